@@ -10,6 +10,7 @@ mod import;
 mod json;
 mod lesson;
 mod lesson_file;
+mod live;
 mod odds;
 mod properties;
 mod quiz;

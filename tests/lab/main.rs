@@ -1,5 +1,6 @@
-//! The lab as clients and agents meet it: over sockets of this machine, with nothing but bytes.
+//! The lab as clients and agents meet it: over sockets and pipes of this machine, with nothing but bytes.
 
+mod bounds;
 mod command;
 mod mcp;
 mod proxy;

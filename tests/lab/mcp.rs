@@ -18,6 +18,7 @@ use crate::wire::{charged_each, charges, open, setup, until};
 
 mod client;
 mod simulator;
+mod stdio;
 
 use client::{Client, send};
 

@@ -1,0 +1,82 @@
+//! What the lab does with clients that misbehave. Tests begin in the order of their names: while the lab's patience is waited
+//! out here, all others run.
+
+use std::io::{ErrorKind, Read, Write};
+use std::net::TcpStream;
+use std::thread;
+use std::time::Duration;
+
+use retryscope::lab::ask::BODY_BYTES_MAX;
+
+use crate::service::{ACME, pay};
+use crate::wire::{charges, connect, exchange, open, request, setup};
+
+#[test]
+fn what_no_client_should_send_is_refused_and_the_lab_serves_on() {
+    let lab = open(setup("none"));
+    let long = "x".repeat(1_000_000);
+    let cases: Vec<(Vec<u8>, &[u16])> = vec![
+        (request("POST", "/charges", &format!("x: {long}\r\n"), ACME), &[431]),
+        // Little enough to be read, and more than is taken; and as much as is taken.
+        (request("POST", "/charges", &format!("x: {}\r\n", &long[..66_000]), ACME), &[431]),
+        (request("GET", "/charges?customer=acme", &format!("x: {}\r\n", &long[..65_000]), ""), &[200]),
+        (request("POST", "/charges", "", &long), &[413]),
+        (b"nonsense\r\n\r\n".to_vec(), &[400]),
+        (request("POST", "/mcp", "", &long), &[413]),
+        (b"POST /charges HTTP/1.1\r\nhost: lab\r\ntransfer-encoding: chunked\r\n\r\nzz\r\n".to_vec(), &[400]),
+        (request("POST", "/charges", "", "{"), &[400]),
+        (request("POST", "/charges", "", r#"{"customer":"acme","amountCents":0}"#), &[400]),
+        // Answered with all charges, it would look as if there were one of that amount.
+        (request("GET", "/charges?amountCents=4900", "", ""), &[400]),
+        (request("POST", "/charges", "", r#"{"customer":"acme","customer":"b","amountCents":1}"#), &[400]),
+        (request("POST", "/charges", &format!("idempotency-key: {}\r\n", "k".repeat(256)), ACME), &[400]),
+        (request("POST", "/charges", "idempotency-key: a\r\nidempotency-key: b\r\n", ACME), &[400]),
+        (request("POST", "/charges", "idempotency-key: \r\n", ACME), &[400]),
+        (request("DELETE", "/charges", "", ""), &[405]),
+    ];
+    for (bytes, statuses) in cases {
+        let shown = String::from_utf8_lossy(&bytes[..bytes.len().min(60)]).into_owned();
+        match exchange(&lab, &bytes) {
+            Ok(answer) => assert!(statuses.contains(&answer.status), "{shown}: {}", answer.status),
+            // The lab may close before all of it was sent.
+            Err(error) => assert!(bytes.len() > 100_000, "{shown}: {error}"),
+        }
+    }
+    // Each of these but the two that are no POST, whoever refused it.
+    let refused = lab.engine.refused();
+    assert_eq!(refused.requests, 12, "{refused:?}");
+    assert_eq!((pay(&lab, None, ACME).status, charges(&lab)), (201, 1));
+}
+
+#[test]
+fn what_never_ends_is_ended_and_nobody_else_waits() {
+    let lab = open(setup("none"));
+    let sends = |text: &str| {
+        let mut stream = connect(&lab);
+        write!(stream, "POST /charges HTTP/1.1\r\nhost: lab\r\n{text}").expect("it takes it");
+        stream
+    };
+    // Until it is closed, however that is.
+    let hears = |mut stream: TcpStream| {
+        let mut said = Vec::new();
+        let ended = stream.read_to_end(&mut said).map_err(|error| error.kind());
+        assert!(ended != Err(ErrorKind::WouldBlock), "it is not waited for");
+        String::from_utf8(said).expect("text")
+    };
+    let (head_stops, body_stops) = (sends("x: "), sends("content-length: 100\r\n\r\n{"));
+    let mut drop_by_drop = sends("x: ");
+    let dripping = thread::spawn(move || {
+        while drop_by_drop.write_all(b"x").is_ok() {
+            thread::sleep(Duration::from_millis(100));
+        }
+    });
+    let mut endless = sends("transfer-encoding: chunked\r\n\r\n");
+    let chunk = format!("3E8\r\n{}\r\n", "x".repeat(1_000));
+    let taken = (0..100_000).take_while(|_| endless.write_all(chunk.as_bytes()).is_ok()).count();
+    assert!(taken < 100_000, "at most {BODY_BYTES_MAX} bytes are read");
+    assert_eq!(pay(&lab, None, ACME).status, 201, "meanwhile others are served");
+    assert!(hears(body_stops).starts_with("HTTP/1.1 408"));
+    assert_eq!(hears(head_stops), "");
+    dripping.join().expect("no panic");
+    assert_eq!(pay(&lab, None, ACME).status, 201);
+}
