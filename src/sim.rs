@@ -110,9 +110,7 @@ impl Simulator {
     }
 
     pub fn count(&mut self, scenario: &Scenario) -> Result<Tally, TooManyEvents> {
-        let mut tally = Tally::default();
-        self.run(scenario, &mut tally)?;
-        Ok(tally)
+        self.count_under(&Participants::new(scenario), &scenario.fault.plan, scenario.seed)
     }
 
     pub fn count_under(
@@ -143,6 +141,8 @@ struct Run<'a, R> {
     id: AgentId,
     spec: &'a AgentSpec<'a>,
     agent: Agent,
+    /// Which of the others acts first by itself, and when. None of them changes while it waits.
+    others_wake: (Time, AgentId),
     /// How many agents will still act by themselves.
     at_work: usize,
     reported_at: Time,
@@ -173,6 +173,7 @@ impl<'a, R: Recorder> Run<'a, R> {
             id: AgentId(0),
             spec,
             agent: Agent::new(spec),
+            others_wake: (Agent::NEVER, AgentId(0)),
             at_work: 1,
             reported_at: Time::ZERO,
         }
@@ -183,10 +184,11 @@ impl<'a, R: Recorder> Run<'a, R> {
         if !self.participants.others().is_empty() {
             self.state.agents.extend(self.participants.agents().map(Agent::new));
             self.at_work = self.state.agents.len();
+            self.others_wake = self.timer_of_others();
         }
         let mut never_landed = 0;
         while self.events <= EVENTS_MAX {
-            let (timer, agent) = self.next_timer();
+            let timer = self.agent.wakes_at.min(self.others_wake.0);
             match self.state.queue.soonest() {
                 // At one instant, messages are delivered before timers fire.
                 Some(due) if due.at <= timer => {
@@ -204,7 +206,9 @@ impl<'a, R: Recorder> Run<'a, R> {
                 _ if timer == Agent::NEVER => break,
                 _ => {
                     self.now = timer;
-                    self.turn_to(agent);
+                    if self.others_wake < (self.agent.wakes_at, self.id) {
+                        self.change_turns(self.others_wake.1);
+                    }
                     self.wake();
                 }
             }
@@ -216,11 +220,10 @@ impl<'a, R: Recorder> Run<'a, R> {
         if self.events > EVENTS_MAX { Err(TooManyEvents) } else { Ok(()) }
     }
 
-    /// The soonest timer of all agents, and whose it is; among equals the first agent's.
-    #[inline]
-    fn next_timer(&self) -> (Time, AgentId) {
+    /// The soonest timer of the agents whose turn it is not, and whose it is; among equals the first agent's.
+    fn timer_of_others(&self) -> (Time, AgentId) {
         let listed = self.state.agents.iter().zip(0..).map(|(agent, n)| (agent.wakes_at, AgentId(n)));
-        listed.filter(|(_, id)| *id != self.id).fold((self.agent.wakes_at, self.id), Ord::min)
+        listed.filter(|(_, id)| *id != self.id).min().unwrap_or((Agent::NEVER, self.id))
     }
 
     #[inline]
@@ -236,6 +239,7 @@ impl<'a, R: Recorder> Run<'a, R> {
         self.agent = self.state.agents[id.index()];
         self.spec = self.participants.spec(id);
         self.id = id;
+        self.others_wake = self.timer_of_others();
     }
 
     #[expect(clippy::inline_always, reason = "what a recorder leaves out is then never built: twice as fast")]

@@ -12,8 +12,9 @@ pub(super) struct Due {
     pub(super) what: Pending,
 }
 
-/// What will happen. Calls and lookups stand here by their numbers.
+/// What will happen. Calls and lookups stand here by their numbers. With a tag of its own, which is read at each step.
 #[derive(Clone, Copy, Debug)]
+#[repr(u8)]
 pub(super) enum Pending {
     Request(u32),
     Lookup(u32),
@@ -134,21 +135,22 @@ impl Queue {
     }
 
     /// Takes up what was settled after all that is here.
-    #[inline]
+    #[expect(clippy::inline_always, reason = "it is then written once, in its place: a copy has to wait for its parts")]
+    #[inline(always)]
     pub(super) fn push(&mut self, due: Due) {
         match self.latest_first.last() {
-            Some(soonest) if soonest.rank() <= due.rank() => {
-                let place = self.place_before(due.rank());
-                self.latest_first.insert(place, due);
-            }
+            Some(soonest) if soonest.at <= due.at => *self.make_room(due.rank()) = due,
             _ => self.latest_first.push(due),
         }
     }
 
-    /// Where something of that rank belongs that was settled after all that is here.
+    /// A new place for something of that rank, to be written over: after all that is not later. The queue is not empty.
     #[inline(never)]
-    fn place_before(&self, rank: u64) -> usize {
-        self.latest_first.partition_point(|due| due.rank() > rank)
+    fn make_room(&mut self, rank: u64) -> &mut Due {
+        let all = &mut self.latest_first;
+        let place = all.partition_point(|due| due.rank() > rank);
+        all.insert(place, all[0]);
+        &mut all[place]
     }
 
     /// An answer to a call has come back: its lease does not run out any more.
