@@ -122,7 +122,7 @@ impl Trace {
     /// Whether it is not known what the client came to in the end: one that was only watched and reported nothing may have
     /// said it where nobody heard.
     pub fn misses_report(&self) -> bool {
-        self.observed().is_some() && self.tally().reports[0].is_none()
+        self.observed().is_some() && self.tally().report().is_none()
     }
 
     /// Whether only one end of a message was seen.

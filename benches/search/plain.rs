@@ -154,7 +154,7 @@ impl World<'_> {
 pub(super) fn agrees() {
     for scenario in Scenario::presets() {
         let tally = Simulator::default().count(&scenario).expect("few events");
-        let report = tally.reports[0].map_or_else(String::new, |(_, report)| Report::to_string(&report));
+        let report = tally.report().map_or_else(String::new, |(_, report)| Report::to_string(&report));
         assert_eq!(run(&scenario), (tally.charges as usize, report), "{:?}", scenario.fault.name);
     }
 }

@@ -120,7 +120,7 @@ fn missed(seen: &Trace, again: &Trace) -> Option<Expect> {
     if effects == self::effects(again) {
         return None;
     }
-    let report = |trace: &Trace| trace.tally().reports[0].map(|(_, said)| said);
+    let report = |trace: &Trace| trace.tally().reports[0];
     let charges = Charges::nearest(effects);
     // Where nobody saw what the client said, it says what it does in the simulation.
     let outcome = Kind::of(Verdict::of(charges.get()), report(seen).or_else(|| report(again)));

@@ -323,7 +323,7 @@ impl Odds<Sum> {
         if !exact {
             self.error.add(weight);
         }
-        if let Some((at, report)) = tally.reports[0] {
+        if let Some((at, report)) = tally.report() {
             self.reported_after_ms.add(weight * at.as_ms() as f64);
             if report == Report::UnknownEscalate {
                 self.escalations.add(weight);

@@ -98,7 +98,7 @@ fn count_runs(
             continue;
         };
         sample.counts.add(tally.worst(prepared));
-        if let Some((at, report)) = tally.reports[0] {
+        if let Some((at, report)) = tally.report() {
             sample.reported_after_ms += at.as_ms();
             sample.escalations += u64::from(report == Report::UnknownEscalate);
         }

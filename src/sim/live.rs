@@ -284,8 +284,8 @@ impl Live {
         self.book.tally.replays
     }
 
-    pub const fn report_so_far(&self) -> Option<(Time, Report)> {
-        self.book.tally.reports[0]
+    pub fn report_so_far(&self) -> Option<(Time, Report)> {
+        self.book.tally.report()
     }
 
     pub const fn now(&self) -> Time {

@@ -26,8 +26,10 @@ pub struct Tally {
     /// How many repeats the service recognised.
     pub replays: u32,
     pub answers_to_nobody: u32,
-    /// What each agent said, and when.
-    pub reports: [Option<(Time, Report)>; Scenario::AGENTS_MAX],
+    /// What each agent said.
+    pub reports: [Option<Report>; Scenario::AGENTS_MAX],
+    /// When the first one did. Millions of tallies are handed around, and the times of all would be half of each.
+    reported_at: Time,
     /// How many charges were committed for each task of the scenario. Where clients from outside ask for any number of tasks,
     /// the first stands for them all: for the one that was charged most, unless that is right and another is missing.
     pub by_task: [u16; Scenario::AGENTS_MAX],
@@ -50,7 +52,12 @@ impl Recorder for Tally {
             What::TimedOut { .. } => self.timeouts += 1,
             What::Replayed { .. } | What::Failed { replayed: true, .. } => self.replays += 1,
             What::ArrivedToNobody(_) => self.answers_to_nobody += 1,
-            What::Reported(report) => self.reports[event.agent.index()] = Some((event.at, report)),
+            What::Reported(report) => {
+                self.reports[event.agent.index()] = Some(report);
+                if event.agent.index() == 0 {
+                    self.reported_at = event.at;
+                }
+            }
             agent_event!()
             | service_event!()
             | any_event!(Stood | AttemptStarted | Sent | Arrived | LookupTimedOut | Ended) => {}
@@ -65,6 +72,11 @@ impl Tally {
             tally.record(*event);
         }
         tally
+    }
+
+    /// When the first agent reported, and what.
+    pub fn report(&self) -> Option<(Time, Report)> {
+        self.reports[0].map(|report| (self.reported_at, report))
     }
 
     /// What the ledger says of the first agent's task.
@@ -87,11 +99,11 @@ impl Tally {
 
     /// What each agent of the scenario said.
     pub fn said(&self, scenario: &Scenario) -> Vec<Option<Report>> {
-        self.reports.iter().take(1 + scenario.others.len()).map(|said| said.map(|(_, report)| report)).collect()
+        self.reports.iter().take(1 + scenario.others.len()).copied().collect()
     }
 
     pub fn kind_of(&self, agent: AgentId, task: TaskId) -> Kind {
-        Kind::of(self.verdict_of(task), self.reports[agent.index()].map(|(_, report)| report))
+        Kind::of(self.verdict_of(task), self.reports[agent.index()])
     }
 
     /// What it came to for each agent, in the order of the scenario.

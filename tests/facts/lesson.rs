@@ -114,19 +114,19 @@ fn the_right_answers_are_right() {
         ("One charge, and the agent reports completed", |asked, _, end| {
             asked.ledger[0].at == Time::from_ms(2_000)
                 && end.charges == 1
-                && matches!(end.reports[0], Some((_, Report::Completed)))
+                && matches!(end.report(), Some((_, Report::Completed)))
         }),
         ("It makes a second charge, whenever it arrives", |asked, shown, end| {
             asked.ledger.len() == 1 && shown.ledger.len() == 2 && end.charges == 2
         }),
         ("The answer to attempt 1", |asked, shown, _| asked.ledger.len() == 1 && shown.ledger.len() == 2),
         ("Yes, and the agent would see just the same", |asked, shown, end| {
-            let says_completed = matches!(end.reports[0], Some((_, Report::Completed)));
+            let says_completed = matches!(end.report(), Some((_, Report::Completed)));
             asked.belief() == shown.belief() && shown.ledger.len() == 2 && end.charges == 2 && says_completed
         }),
         ("Answer with ch_1 and charge nothing", |_, shown, end| shown.ledger.len() == 1 && end.charges == 1),
         ("No trace of its key", |asked, shown, _| asked.ledger.len() == 1 && shown.ledger.len() == 2),
-        ("unknown: escalate", |_, _, end| matches!(end.reports[0], Some((_, Report::UnknownEscalate)))),
+        ("unknown: escalate", |_, _, end| matches!(end.report(), Some((_, Report::UnknownEscalate)))),
     ];
     let asked: Vec<_> = beats().into_iter().filter(|(beat, _)| beat.question.is_some()).collect();
     assert_eq!(asked.len(), truths.len());

@@ -448,7 +448,7 @@ proptest! {
         }
         let lost = run(&scenario).tally();
         // It completes, by an attempt after the first, within T.
-        let Some((at, Report::Completed)) = lost.reports[0] else { return Ok(()) };
+        let Some((at, Report::Completed)) = lost.report() else { return Ok(()) };
         if lost.charges == 0 {
             return Ok(());
         }

@@ -15,7 +15,7 @@ use serde_json::{Value, json};
 fn facts(trace: &Trace) -> Value {
     let tally = trace.tally();
     let end = Snapshot::at(trace, trace.end());
-    let (reported_at, report) = tally.reports[0].expect("every run ends in a report");
+    let (reported_at, report) = tally.report().expect("every run ends in a report");
     let lookups = end.lookups().map(|lookup| {
         let Some((at, LookupEnd::Found(found))) = lookup.ended else { panic!("{lookup:?} is not answered") };
         json!({"atMs": at.as_ms(), "found": found.is_some()})
@@ -63,7 +63,10 @@ fn another_simulator_comes_to_the_same() {
         let trace = simulate(&Scenario::from_json(&line["scenario"].to_string()).unwrap()).unwrap();
         let word = |report: Report| report.to_string().split(':').next().unwrap_or_default().to_owned();
         let end = Snapshot::at(&trace, trace.end());
-        let reports = trace.tally().reports.into_iter().flatten().map(|(at, report)| json!([word(report), at.as_ms()]));
+        let reports = trace
+            .agents()
+            .filter_map(|agent| end.report_of(agent))
+            .map(|(at, report)| json!([word(report), at.as_ms()]));
         let comes_to = json!({
             "chargedAt": trace.ledger().iter().map(|charge| charge.at.as_ms()).collect::<Vec<_>>(),
             "attemptsAt": end.attempts().map(|attempt| attempt.started_at.as_ms()).collect::<Vec<_>>(),

@@ -12,7 +12,6 @@
 //! ```
 
 use ratatui::Frame;
-use ratatui::buffer::Cell;
 use ratatui::layout::Rect;
 use ratatui::style::{Modifier, Style};
 use ratatui::text::Line;
@@ -60,19 +59,15 @@ fn signs() -> impl Iterator<Item = (Glyph, StyleRole)> {
 
 /// Each cell as its sign on its colour.
 fn draw_cells(frame: &mut Frame<'_>, area: Rect, look: Look, heat: &Heat, map: &Map) {
-    // Painted once, and not for each of ten thousand cells.
-    let signs = signs().map(|(glyph, role)| {
-        let mut cell = Cell::default();
-        cell.set_symbol(look.glyph(glyph)).set_style(look.ground()).set_style(filled(look, role));
-        cell.set_diff_option(diff_option(look.ascii));
-        cell
-    });
-    let (signs, own): (Vec<Cell>, _) = (signs.collect(), own_place(map));
+    // Looked up once, and not for each of ten thousand cells.
+    let signs: Vec<_> = signs().map(|(glyph, role)| (look.glyph(glyph), filled(look, role))).collect();
+    let own = own_place(map);
     for ((runs, row), place_of_row) in map.cells.chunks(map.x.values.len()).zip(0..).zip(area.rows()) {
         let shown = lines::cells(frame.buffer_mut(), place_of_row);
         let shown = &mut shown[..runs.len().min(usize::from(area.width))];
         for (cell, run) in shown.iter_mut().zip(runs) {
-            cell.clone_from(&signs[place(*run)]);
+            let (sign, style) = signs[place(*run)];
+            cell.set_symbol(sign).set_style(style).set_diff_option(diff_option(look.ascii));
         }
         // In the row and the column of the cursor sign and colour change places, so that it is seen from afar.
         let crossed = if row == heat.cursor.1 { 0..shown.len() } else { heat.cursor.0..heat.cursor.0 + 1 };
@@ -222,7 +217,7 @@ fn result_sentence(run: &Trace) -> String {
     let (tally, scenario) = (run.tally(), run.scenario());
     let more = |n: u32, what, end| if n > 0 { format!(", {}{end}", counted(n, what)) } else { String::new() };
     let (timeouts, replays) = (more(tally.timeouts, "timeout", ""), more(tally.replays, "repeat", " recognised"));
-    let said = match (tally.reports[0], tally.said(scenario)) {
+    let said = match (tally.report(), tally.said(scenario)) {
         (Some((at, report)), all) if all.len() == 1 => format!("; the agent says \"{report}\" at {at}"),
         (_, all) => {
             let who = if all.len() == 1 { "the agent says" } else { "the agents say" };
