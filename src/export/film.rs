@@ -56,14 +56,21 @@ impl Serialize for Run {
 pub(super) fn row(pictures: &[Picture], y: u16, looks: &mut Vec<Look>) -> Vec<Run> {
     let mut cells: Vec<_> = pictures.iter().map(|picture| picture.row(y)).collect();
     let mut runs: Vec<Run> = Vec::new();
-    let mut x = 0;
+    let (mut x, mut own) = (0, Look::new());
     while let Some((sign, columns, ink)) = cells[0].next() {
-        let others = cells[1..].iter_mut().filter_map(|cells| cells.next().map(|(.., ink)| ink));
-        let own: Look = std::iter::once(ink).chain(others).collect();
-        let look = place(looks, |known| *known == own, || own.clone());
-        let alone = columns > 1 || sign.chars().count() > 1;
+        own.clear();
+        own.push(ink);
+        for other in &mut cells[1..] {
+            own.push(other.next().map_or(ink, |(.., ink)| ink));
+        }
+        // Most cells look as the one before them does.
+        let look = match runs.last() {
+            Some(run) if looks[run.look] == own => run.look,
+            _ => place(looks, |known| *known == own, || own.clone()),
+        };
+        let alone = columns > 1 || (sign.len() > 1 && sign.chars().nth(1).is_some());
         // The blank after a word goes with it: Arabic words that are apart would stand in the wrong order.
-        let is_alike = |run: &Run| run.text.is_ascii() == sign.is_ascii();
+        let is_alike = |run: &Run| run.text.as_bytes().first().is_some_and(u8::is_ascii) == sign.is_ascii();
         let ends_word = |run: &Run| sign == " " && run.text.ends_with(char::is_alphabetic);
         let goes_on = |run: &&mut Run| run.look == look && !(alone || run.alone) && (is_alike(run) || ends_word(run));
         if let Some(run) = runs.last_mut().filter(goes_on) {

@@ -51,8 +51,7 @@ impl Log {
     }
 
     pub(super) fn sent_until(&self, at: Time) -> usize {
-        let events = self.until(at);
-        self.sent.partition_point(|place| (*place as usize) < events)
+        self.sent.partition_point(|place| self.events[*place as usize].at <= at)
     }
 }
 

@@ -52,11 +52,12 @@ impl Picture {
 
     /// The cells of a row without those that a wide sign before them covers.
     fn cells(&self, y: u16) -> impl Iterator<Item = (u16, &Cell)> {
-        let mut x = 0;
+        let wide = usize::from(self.0.area.width);
+        let (row, mut x) = (&self.0.content[usize::from(y) * wide..][..wide], 0);
         std::iter::from_fn(move || {
-            let cell = (x < self.0.area.width).then(|| &self.0[(x, y)])?;
+            let cell = row.get(x)?;
             let columns = u16::try_from(width(cell.symbol())).unwrap_or(1).max(1);
-            x += columns;
+            x += usize::from(columns);
             Some((columns, cell))
         })
     }

@@ -134,7 +134,7 @@ fn shown<'a>(trace: &'a Trace, axis: &Axis, until: Time) -> impl Iterator<Item =
     let mut places = axis.thinned(sent, 1, |at| trace.sent_until(at));
     if places.len() < sent {
         let odd = trace.odd_messages();
-        let odd_until = |at| odd.partition_point(|id| id.index() < trace.sent_until(at));
+        let odd_until = |at| odd.partition_point(|id| trace.message(*id).sent_at <= at);
         places.extend(axis.thinned(odd_until(until), 1, odd_until).into_iter().map(|n| odd[n].index()));
         places.sort_unstable();
         places.dedup();
