@@ -19,11 +19,13 @@ use ratatui::Frame;
 use ratatui::layout::{Constraint, Layout, Rect};
 use ratatui::text::Line;
 
+use super::lines::{Words, write};
 use super::maps::risk;
 use super::{Scene, agent, calls, caption, chrome, ladder, ledger, lesson, letters, lines, numbers, wire};
 use crate::lesson::Pane;
 use crate::model::Time;
 use crate::trace::Trace;
+use crate::trace::world::Gap;
 use crate::tui::app::{App, Medium, Told};
 use crate::tui::keys::Action;
 use crate::tui::lesson::{LessonState, PageKind};
@@ -241,8 +243,22 @@ pub(super) fn panes(frame: &mut Frame<'_>, [upper, area, lower]: [Rect; 3], app:
     ];
     chrome::rule(frame, upper, look, &[(0, &heads[0]), (first, &heads[1]), (second, &heads[2])], Glyph::TeeDown);
     let space_and_time = head(Pane::Ladder, "Space and time");
-    let gap = if is_narrow { "" } else { " " };
-    let (unseen, wrong) = (look.glyph(Glyph::Unseen), look.glyph(Glyph::Wrong));
-    let legend = format!("{unseen}{gap}unseen{gap} {wrong}{gap}wrong");
-    chrome::rule(frame, lower, look, &[(0, &space_and_time), (first, ""), (second, &legend)], Glyph::TeeUp);
+    chrome::rule(frame, lower, look, &[(0, &space_and_time), (first, ""), (second, "")], Glyph::TeeUp);
+    let legend = Rect { x: lower.x + second + 1, width: lower.width.saturating_sub(second + 1), ..lower };
+    write(frame, legend, &shades(scene, legend.width.into()).line());
+}
+
+/// What the shades of the ledger's lane mean; closer together where so many columns are few. Each has its colour once the lane
+/// shows it: nothing is red in a run in which nothing is wrong.
+fn shades(scene: &Scene<'_>, columns: usize) -> Words {
+    let books = scene.trace.books(scene.world.at);
+    let shade = |gap, role, glyph, word: String| {
+        let role = if books.iter().any(|(_, then)| then.gap == gap) { role } else { StyleRole::Dim };
+        Words::new(scene.look).say(StyleRole::Text, " ").glyph(role, glyph).say(StyleRole::Text, word)
+    };
+    let spaced = |blank: &str| {
+        let unseen = shade(Gap::Unseen, StyleRole::Unseen, Glyph::Unseen, format!("{blank}unseen{blank}"));
+        unseen.and(shade(Gap::Wrong, StyleRole::Bad, Glyph::Wrong, format!("{blank}wrong ")))
+    };
+    Some(spaced(" ")).filter(|wide| wide.width() <= columns).unwrap_or_else(|| spaced(""))
 }
