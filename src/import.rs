@@ -10,6 +10,7 @@
 
 mod clocks;
 pub mod conventions;
+mod deletions;
 mod forms;
 mod gather;
 mod item;

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::conventions::{Kept, Link, Role, Seen};
+use super::deletions::Deletions;
 use super::parts::{Parts, retries};
 use super::task::{Call, Effects, End, Form, Found, Look, Served, Task, how_many};
 use super::transaction::{Turn, stayed};
@@ -38,12 +39,15 @@ pub(super) fn task(kept: &Kept, form: Form) -> Result<Task, String> {
         notes.extend(family.tasks_without_calls(&calls));
     }
     let sees_effects = calls.iter().flat_map(|one| &one.call.served).any(|it| it.open + it.effects.len() > 0);
-    let (tasks, is_open) = tasks(&family, &calls, &mut notes);
+    let deletions = Deletions::among(&family.seen);
+    let (tasks, is_open) = tasks(&family, &calls, &deletions, &mut notes);
     let tasks: Vec<Vec<&Group<'_>>> = tasks.iter().map(|of| of.iter().map(|n| &calls[*n]).collect()).collect();
     // What went wrong is what one looks for; else what a tool called, or the most calls; among equals the first.
     let weight = |of: &&Vec<&Group<'_>>| {
         let effects: usize = of.iter().map(|one| one.call.effects()).sum();
-        let is_false = sees_effects && effects == 0 && of.iter().any(|one| one.call.succeeded());
+        // Of a service that is not in the file, nobody knows that it did nothing.
+        let is_seen = sees_effects && of.iter().any(|one| !one.call.served.is_empty());
+        let is_false = is_seen && effects == 0 && of.iter().any(|one| one.call.succeeded());
         let is_by_tool = of.iter().any(|one| one.span.is_tool || family.tools.contains_key(&one.span.id));
         (effects > 1, is_false, is_by_tool, of.len())
     };
@@ -78,6 +82,13 @@ pub(super) fn task(kept: &Kept, form: Form) -> Result<Task, String> {
     }
     let mut chosen = chosen.clone();
     chosen.sort_by_key(|one| one.call.sent);
+    if chosen.windows(2).any(|pair| deletions.between(pair[0].span, pair[1].span)) {
+        notes.push(
+            "Between its calls the client deleted something there. Whether that took an effect back is not in the file; \
+             all are counted."
+                .to_owned(),
+        );
+    }
     let report = family.report(&chosen);
     let reads = family.reads(&chosen, report.map(|(at, _)| at));
     let mut of_task: Vec<Call> = chosen.iter().map(|one| one.call.clone()).collect();
@@ -518,7 +529,12 @@ impl ByContent {
 
 /// Which calls are for one task, by their places: those with the same key, or for the same in the same trace; and what a job
 /// did that was handed out again. And whether some were told apart by their order alone.
-fn tasks(family: &Family<'_>, calls: &[Group<'_>], notes: &mut Vec<String>) -> (Vec<Vec<usize>>, bool) {
+fn tasks(
+    family: &Family<'_>,
+    calls: &[Group<'_>],
+    deletions: &Deletions<'_>,
+    notes: &mut Vec<String>,
+) -> (Vec<Vec<usize>>, bool) {
     let mut marks: BTreeMap<[String; 5], usize> = BTreeMap::new();
     let mut parts = Parts::new(calls.len());
     // What one client called in one trace, where nothing says what for; and how often each job called.
@@ -550,12 +566,21 @@ fn tasks(family: &Family<'_>, calls: &[Group<'_>], notes: &mut Vec<String>) -> (
             parts.join([n, *marks.entry(mark).or_insert(n)]);
         }
     }
+    let mut anew = 0;
     for mut of in by_args.into_values() {
         of.sort_by_key(|n| calls[*n].call.sent);
-        of.windows(2).filter(|pair| !is_another(&calls[pair[0]].call, &calls[pair[1]].call)).for_each(|pair| {
-            parts.join([pair[0], pair[1]]);
-        });
+        for pair in of.windows(2) {
+            let (one, next) = (&calls[pair[0]], &calls[pair[1]]);
+            if one.call.succeeded() && deletions.between(one.span, next.span) {
+                // One key is one task all the same.
+                anew += usize::from(parts.head(pair[0]) != parts.head(pair[1]));
+            } else if !is_another(&one.call, &next.call) {
+                parts.join([pair[0], pair[1]]);
+            }
+        }
     }
+    let again = "Calls that ask for the same again, after a success and a DELETE there";
+    notes.extend(how_many(anew, again, "Each is taken for another task."));
     let mut is_open = false;
     for of in beside.values() {
         retried(calls, of).for_each(|pair| parts.join(pair));

@@ -589,19 +589,20 @@ fn lines(events: &[(u32, &str, &str, &str)]) -> String {
 }
 
 /// Spans as OTLP JSON: each its id, whose first letter is its trace; its parent's id; its kind and name; when it began and
-/// ended, in milliseconds; and its status and key.
+/// ended, in milliseconds; and its status, its key, and what it asks for as `name=value`.
 fn spans(all: &[(&str, &str, &str, [u64; 2], &str)]) -> String {
     let span = |(id, parent, what, [from, to], more): &(&str, &str, &str, [u64; 2], &str)| {
         let (kind, name) = what.split_once(' ').expect("a kind and a name");
         let attribute = |(name, value)| serde_json::json!({"key": name, "value": {"stringValue": value}});
-        let crossing = name.split_once(' ').filter(|(method, _)| ["POST", "GET"].contains(method));
+        let crossing = name.split_once(' ').filter(|(method, _)| ["POST", "GET", "DELETE"].contains(method));
         let mut attributes: Vec<_> = crossing
             .into_iter()
             .flat_map(|(method, path)| [("http.request.method", method), ("url.path", path)])
             .collect();
         attributes.extend((kind == "client" && crossing.is_none()).then_some(("db.system", "sqlite")));
         attributes.extend(more.split(' ').filter(|more| !more.is_empty()).map(|more| {
-            (if more.parse::<u16>().is_ok() { "http.response.status_code" } else { "idempotency.key" }, more)
+            let name = if more.parse::<u16>().is_ok() { "http.response.status_code" } else { "idempotency.key" };
+            more.split_once('=').unwrap_or((name, more))
         }));
         let span = serde_json::json!({
             "traceId": id[..1], "spanId": id, "parentSpanId": parent, "kind": kind, "name": name,
@@ -1669,4 +1670,50 @@ fn a_service_that_is_asked_by_key_keeps_keys() {
         fs::remove_file(&file).expect("to tidy up");
         assert_eq!(checked.status.code(), Some(1), "{}", String::from_utf8_lossy(&checked.stderr));
     }
+}
+
+#[test]
+fn an_order_that_is_cancelled_and_placed_again_is_no_duplicate() {
+    let told = |[first, second]: [&'static str; 2], between| {
+        let order = |[call, serve, write]: [&'static str; 3], at: u64, heard| {
+            [
+                (call, "", "client POST /orders", [at, at + 100], heard),
+                (serve, call, "server POST /orders", [at + 5, at + 15], "201"),
+                (write, serve, "client insert", [at + 8, at + 9], ""),
+            ]
+        };
+        let orders = [order(["a1", "a2", "a3"], 100, first), order(["a4", "a5", "a6"], 500, second)].concat();
+        said(&spans(&[&orders[..], &[between]].concat()), &[])
+    };
+    let (heard, delete) = ("201 item=tea", "client DELETE /orders/17");
+    let cancelled = ("a9", "", delete, [300, 320], "204");
+    holds(&told([heard; 2], cancelled), &["Ledger: 1 effect.", "after a success and a DELETE there: 1."]);
+    // Who has not heard of its order may have deleted any; and one key is one task.
+    for orders in [["item=tea", heard], ["201 item=tea k"; 2]] {
+        holds(&told(orders, cancelled), &["Ledger: 2 effects.", "Between its calls the client deleted something"]);
+    }
+    for other in [
+        ("a9", "", delete, [300, 320], "500"),
+        ("a9", "", delete, [10, 30], "204"),
+        ("a9", "", delete, [490, 520], "204"),
+        ("b9", "", delete, [300, 320], "204"),
+        ("a9", "", "client DELETE /carts/17", [300, 320], "204"),
+        ("a9", "", "client DELETE /orders/17/notes/1", [300, 320], "204"),
+    ] {
+        let text = told([heard; 2], other);
+        assert!(text.contains("Ledger: 2 effects.") && !text.contains("deleted"), "{other:?}: {text}");
+    }
+}
+
+#[test]
+fn a_success_at_a_service_that_was_not_seen_is_not_said_to_have_had_no_effect() {
+    let all = [
+        ("a1", "", "client POST /pay", [0, 20], "201"),
+        ("a2", "a1", "server POST /pay", [5, 15], "201"),
+        ("a3", "a2", "client insert", [8, 9], ""),
+        ("a4", "", "client POST /mail", [30, 50], "201"),
+        ("a5", "a4", "server POST /mail", [35, 45], "201"),
+    ];
+    holds(&said(&spans(&all), &[]), &["as seen: POST /mail", "a success that had no effect"]);
+    holds(&said(&spans(&all[..4]), &[]), &["as seen: POST /pay", "Ledger: 1 effect."]);
 }
