@@ -339,10 +339,10 @@ pub(in crate::tui) fn put(frame: &mut Frame<'_>, (x, y): (u16, u16), text: &str,
     };
     let room = buffer.area.right().saturating_sub(x).min(u16::try_from(room).unwrap_or(u16::MAX));
     let taken = room.min(u16::try_from(columns).unwrap_or(u16::MAX));
-    for (cell, (at, char)) in cells(buffer, Rect::new(x, y, taken, 1)).iter_mut().zip(text.char_indices()) {
+    for (cell, char) in cells(buffer, Rect::new(x, y, taken, 1)).iter_mut().zip(text.chars()) {
         // Most of what is written is blank, and so is most of what it is written on.
         if char != ' ' || cell.symbol() != " " {
-            cell.set_symbol(&text[at..at + char.len_utf8()]);
+            cell.set_char(char);
         }
         cell.set_style(style).set_diff_option(diff_option(char.is_ascii()));
     }
