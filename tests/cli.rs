@@ -315,7 +315,7 @@ fn with_several_agents_and_tasks_a_check_says_whose() {
 /// The first agent of this case is right, and the second claims a success that is none.
 #[test]
 fn a_check_as_json_has_the_outcome_of_every_agent_and_task() {
-    let path = "assets/cases/19-second-payment-swallowed.json";
+    let path = "src/core/assets/cases/19-second-payment-swallowed.json";
     let row = parsed(&fine(["check", "--format", "json", path]));
     assert_eq!(
         (&row["passed"], &row["outcome"], &row["verdict"]),
@@ -372,7 +372,7 @@ fn a_fault_that_never_strikes_is_told_and_fails_a_strict_check() {
 #[test]
 fn a_check_is_read_by_a_build_server() {
     let (status, out, err) =
-        run(["check", "--format", "junit", "assets/cases/03-plain-retry.json", "tests/faults/two-tasks.json"]);
+        run(["check", "--format", "junit", "src/core/assets/cases/03-plain-retry.json", "tests/faults/two-tasks.json"]);
     assert_eq!((status, err.as_str()), (0, ""));
     assert!(out.contains(r#"<testsuite name="retryscope check" tests="2" failures="0" errors="0">"#), "{out}");
     let twice = preset("junit", "naive-retry", "lost-ack");

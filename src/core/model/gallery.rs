@@ -5,7 +5,7 @@ use super::Scenario;
 /// Files of a folder in `assets`, each with its name.
 macro_rules! files {
     ($folder:literal: $($name:literal)+) => {
-        [$(($name, include_str!(concat!(env!("CARGO_MANIFEST_DIR"), "/../../assets/", $folder, "/", $name, ".json")))),+]
+        [$(($name, include_str!(concat!(env!("CARGO_MANIFEST_DIR"), "/assets/", $folder, "/", $name, ".json")))),+]
     };
 }
 pub(crate) use files;

@@ -21,7 +21,7 @@ const KEY: &str = "idempotencyKey";
 
 /// All tools, as of a service that knows keys and lets its ledger be read.
 static TOOLS: LazyLock<Vec<Value>> = LazyLock::new(|| {
-    serde_json::from_str(include_str!("../../../assets/lab/tools.json")).expect("what comes along can be read")
+    serde_json::from_str(include_str!("../../assets/lab/tools.json")).expect("what comes along can be read")
 });
 
 /// Whether the same call again never has an effect of its own, whenever it comes and whatever the service lives through.

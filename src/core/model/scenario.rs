@@ -163,7 +163,7 @@ impl Scenario {
     pub const HORIZON: Span = Span::hours(1);
     pub const AGENTS_MAX: usize = 8;
     /// The JSON Schema of the file form, as a test makes it from the types: whoever only reads it needs none of what makes it.
-    pub const SCHEMA: &str = include_str!("../../assets/scenario.schema.json");
+    pub const SCHEMA: &str = include_str!("../assets/scenario.schema.json");
 
     /// A scenario with everything else as it is by default.
     pub fn new(strategy: Strategy, fault: Fault) -> Self {

@@ -277,7 +277,7 @@ impl Preset for Strategy {
 
     fn known() -> &'static [Self] {
         static PRESETS: LazyLock<Vec<Strategy>> =
-            LazyLock::new(|| presets(include_str!("../../assets/presets/strategies.json")));
+            LazyLock::new(|| presets(include_str!("../assets/presets/strategies.json")));
         &PRESETS
     }
 

@@ -6,7 +6,7 @@ use signal_hook::consts::{
 
 /// All of them but those that whoever started us had ignored (`nohup` does so), which is then theirs to decide. Where the
 /// system does not say, none is.
-pub(crate) fn ending() -> impl Iterator<Item = i32> {
+pub fn ending() -> impl Iterator<Item = i32> {
     let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
     let mask = status.lines().find_map(|line| line.strip_prefix("SigIgn:"));
     let ignored = mask.and_then(|mask| u64::from_str_radix(mask.trim(), 16).ok()).unwrap_or(0);

@@ -5,11 +5,11 @@ use std::io;
 use std::os::unix::fs::{DirBuilderExt as _, MetadataExt as _};
 use std::path::{Path, PathBuf};
 
-use crate::model::Text;
-use crate::model::text::cause;
+use retryscope_core::model::Text;
+use retryscope_core::model::text::cause;
 
 /// `retryscope` below `XDG_RUNTIME_DIR`, else `/tmp/retryscope-UID`. It is made where it is missing, and is this user's alone.
-pub(crate) fn folder() -> io::Result<PathBuf> {
+pub fn folder() -> io::Result<PathBuf> {
     let own = rustix::process::getuid().as_raw();
     // Clients hand on little of their environment, and the two must meet without it: the name of this folder is what is
     // usual, and temporary files are where they are for all.
@@ -21,7 +21,7 @@ pub(crate) fn folder() -> io::Result<PathBuf> {
 }
 
 /// Makes the folder where it is missing, and sees that nobody else can reach into it. An error names it.
-pub(crate) fn secure(folder: &Path) -> io::Result<()> {
+pub fn secure(folder: &Path) -> io::Result<()> {
     let made = DirBuilder::new().mode(0o700).create(folder);
     let (own, is) = (rustix::process::getuid().as_raw(), fs::symlink_metadata(folder));
     let problem = match is {

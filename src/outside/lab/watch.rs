@@ -22,9 +22,9 @@ use tokio::sync::Semaphore;
 use super::engine::Engine;
 use super::mcp::door::unless;
 use super::save::Follower;
-use crate::meeting;
 use crate::model::text::cause;
 use crate::model::{Fault, Text};
+use crate::runtime_dir;
 
 /// How often what has happened is passed on: soon enough for the eye.
 pub(crate) const LOOK_EVERY: Duration = Duration::from_millis(30);
@@ -40,7 +40,7 @@ pub(crate) struct Socket(PathBuf);
 impl Socket {
     /// Opens one, named after this process; to be [served](serve) where the lab serves.
     pub(crate) fn open() -> Result<(Self, StdListener), String> {
-        let folder = meeting::folder().map_err(|error| error.to_string())?;
+        let folder = runtime_dir::folder().map_err(|error| error.to_string())?;
         let path = folder.join(format!("lab-{}.{ENDING}", std::process::id()));
         let problem = |error: io::Error| format!("{}: no socket can be opened there ({})", shown(&path), cause(&error));
         // One of the same name is left from a process that ended hard.
@@ -65,7 +65,7 @@ pub(super) fn shown(path: &Path) -> Text {
 
 /// The sockets of all labs of this user that can be watched, the newest first.
 pub(crate) fn sockets() -> Result<Vec<PathBuf>, String> {
-    let folder = meeting::folder().map_err(|error| error.to_string())?;
+    let folder = runtime_dir::folder().map_err(|error| error.to_string())?;
     let listed = fs::read_dir(&folder).map_err(|error| format!("{}: {}", shown(&folder), cause(&error)))?;
     let mut all: Vec<_> = listed
         .filter_map(|entry| {

@@ -34,7 +34,7 @@ pub(crate) const CONNECTIONS_MAX: usize = 2_048;
 /// How long a peer may take to send the head of a request, or leave a connection idle.
 pub const HEAD_WITHIN: Duration = Duration::from_secs(20);
 /// For who comes with a browser.
-const PAGE: &str = include_str!("../../assets/lab/pay.html");
+const PAGE: &str = include_str!("../assets/lab/pay.html");
 const HEAD_BYTES_MAX: usize = 64 * 1024;
 const TOO_LONG: &str = "the head of a request is at most 64 kB long";
 

@@ -210,8 +210,7 @@ impl Preset for Fault {
 
     fn known() -> &'static [Self] {
         /// Those of the grid first. The delays are those of LIMBO (arXiv 2609.29095).
-        static PRESETS: LazyLock<Vec<Fault>> =
-            LazyLock::new(|| presets(include_str!("../../assets/presets/faults.json")));
+        static PRESETS: LazyLock<Vec<Fault>> = LazyLock::new(|| presets(include_str!("../assets/presets/faults.json")));
         &PRESETS
     }
 

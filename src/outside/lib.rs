@@ -5,8 +5,5 @@ pub mod import;
 pub mod lab;
 pub mod report;
 
-// Fifty lines that the terminal program needs as well, and that are too few for a crate.
-mod meeting;
-mod signals;
-
 use retryscope_core::{advise, model, search, sim, trace};
+use retryscope_platform::{runtime_dir, signals};

@@ -66,7 +66,7 @@ pub enum Remedy {
 }
 
 pub fn questions() -> Vec<Question> {
-    serde_json::from_str(include_str!("../assets/advise.json")).expect("the questions are read in a test")
+    serde_json::from_str(include_str!("assets/advise.json")).expect("the questions are read in a test")
 }
 
 /// What is asked about a run: its service and its client. What went wrong there is left aside.

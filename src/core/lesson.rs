@@ -132,7 +132,7 @@ pub struct ResolvedQuestion {
 impl Lesson {
     /// The lesson that comes with the program: "A timeout is not a failure".
     pub fn built_in() -> Self {
-        from_str(include_str!("../assets/lesson.json")).expect("the built-in lesson passes its check")
+        from_str(include_str!("assets/lesson.json")).expect("the built-in lesson passes its check")
     }
 
     /// The lesson without its extra chapters; nothing where it has no others.
@@ -149,7 +149,7 @@ impl Lesson {
 
 /// A small lesson to start one's own from. It passes its check, and its notes say what can be written where.
 pub const fn starter() -> &'static str {
-    include_str!("../assets/lesson-starter.json")
+    include_str!("assets/lesson-starter.json")
 }
 
 pub fn paragraph(sentences: &[Text]) -> String {

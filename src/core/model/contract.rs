@@ -247,7 +247,7 @@ impl Preset for Contract {
 
     fn known() -> &'static [Self] {
         static PRESETS: LazyLock<Vec<Contract>> =
-            LazyLock::new(|| presets(include_str!("../../assets/presets/contracts.json")));
+            LazyLock::new(|| presets(include_str!("../assets/presets/contracts.json")));
         &PRESETS
     }
 

@@ -76,7 +76,7 @@ const BUILT_IN: [(&str, &str); 14] = files! { "challenges":
 };
 
 /// A file to begin one's own with.
-pub const STARTER: &str = include_str!("../assets/challenge-starter.json");
+pub const STARTER: &str = include_str!("assets/challenge-starter.json");
 
 const HINTS_MAX: usize = 5;
 const NAME: Limit = Limit { rows: 1, columns: 40 };
@@ -84,7 +84,7 @@ const ASK: Limit = Limit { rows: 5, columns: 58 };
 
 impl Challenge {
     /// The JSON Schema of the file form.
-    pub const SCHEMA: &str = include_str!("../assets/challenge.schema.json");
+    pub const SCHEMA: &str = include_str!("assets/challenge.schema.json");
 
     pub fn built_in() -> Vec<Self> {
         BUILT_IN.iter().map(|(_, text)| Self::from_json(text).expect("a shipped challenge")).collect()

@@ -10,8 +10,8 @@ use std::path::PathBuf;
 
 use serde::{Deserialize, Serialize};
 
-use crate::meeting;
 use crate::model::Text;
+use crate::runtime_dir;
 
 /// The most that is read of a file of notes, in bytes.
 const BYTES_MAX: u64 = 1 << 20;
@@ -48,7 +48,7 @@ pub struct Presenter {
 
 impl NotesFolder {
     pub fn of_this_user() -> io::Result<Self> {
-        meeting::folder().map(Self)
+        runtime_dir::folder().map(Self)
     }
 
     /// What the presenter of a number tells, in `json`, and what it holds as long as it runs, its `lock`.
@@ -77,7 +77,7 @@ impl NotesFolder {
 
     /// What the newest presenter last told; none where no presenter runs.
     pub fn listen(&self) -> Option<Prompt> {
-        meeting::secure(&self.0).ok()?;
+        runtime_dir::secure(&self.0).ok()?;
         self.numbers().ok()?.into_iter().filter(|number| self.is_there(*number)).find_map(|number| {
             let file = File::open(self.file(number, "json")).ok()?;
             let mut text = String::new();
@@ -90,7 +90,7 @@ impl NotesFolder {
 impl Presenter {
     /// Takes a place as the newest presenter.
     pub fn take(place: NotesFolder) -> io::Result<Self> {
-        meeting::secure(&place.0)?;
+        runtime_dir::secure(&place.0)?;
         // One comes at a time, so that none takes another, which has no lock yet, for gone.
         let door = File::open(&place.0)?;
         door.lock()?;
