@@ -34,13 +34,15 @@ fn main() {
         return;
     }
     let bare = bare_server();
-    let (mut of_bare, mut of_lab) = (Vec::new(), Vec::new());
+    let mut of_bare = Vec::new();
+    let mut of_lab = Vec::new();
     for _ in 0..ROUNDS {
         // Side by side in time, so that whatever else the machine does strikes both.
         of_bare.push(requests_a_second(bare));
         of_lab.push(requests_a_second(Lab::open(any_port(), setup(), None).expect("a port").address));
     }
-    let (bare_rate, lab_rate) = (median(&mut of_bare), median(&mut of_lab));
+    let bare_rate = median(&mut of_bare);
+    let lab_rate = median(&mut of_lab);
     println!("bare server  {bare_rate:>9.0} requests/s");
     println!("the lab      {lab_rate:>9.0} requests/s, {:.0} % of it", 100.0 * lab_rate / bare_rate);
     let upstream = |pattern: &str| {
@@ -48,7 +50,8 @@ fn main() {
         let address = format!("http://{bare}").parse().expect("an address");
         Lab::open(any_port(), setup(), Some(Upstream { address, struck, count: None, key: None })).expect("a port")
     };
-    let (struck, passing) = (upstream("POST /charges"), upstream("POST /nothing"));
+    let struck = upstream("POST /charges");
+    let passing = upstream("POST /nothing");
     let direct = latency(bare);
     for (name, lab) in [("struck", &struck), ("passing", &passing)] {
         let through = latency(lab.address);
@@ -129,13 +132,15 @@ impl Client {
 }
 
 fn requests_a_second(address: SocketAddr) -> f64 {
-    let (over, paid) = (Arc::new(AtomicBool::new(false)), Arc::new(AtomicU64::new(0)));
+    let over = Arc::new(AtomicBool::new(false));
+    let paid = Arc::new(AtomicU64::new(0));
     let mut clients: Vec<Client> = (0..CLIENTS).map(|_| Client::connect(address)).collect();
     clients.iter_mut().for_each(Client::pay);
     let began = Instant::now();
     thread::scope(|scope| {
         for mut client in clients {
-            let (over, paid) = (Arc::clone(&over), Arc::clone(&paid));
+            let over = Arc::clone(&over);
+            let paid = Arc::clone(&paid);
             scope.spawn(move || {
                 while !over.load(Ordering::Relaxed) {
                     client.pay();

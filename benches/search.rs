@@ -98,7 +98,8 @@ fn map_60_by_60_one_core(bencher: Bencher) {
 /// One item is one plan that the search counts, with its usual bounds; the sweeps for its delays are in it.
 #[divan::bench(args = [1, 0])]
 fn search(bencher: Bencher, cores: usize) {
-    let (scenario, pool) = (scenario(), threads(cores));
+    let scenario = scenario();
+    let pool = threads(cores);
     let find = || Exploration::new(&scenario, Bounds::default(), Forbid::USUAL.to_vec()).finish();
     bencher.counter(ItemsCount::new(find().plans())).bench_local(|| pool.install(find));
 }
@@ -106,14 +107,17 @@ fn search(bencher: Bencher, cores: usize) {
 /// The odds of the default strategy.
 #[divan::bench]
 fn odds_of_the_default(bencher: Bencher) {
-    let (scenario, chances) = (scenario(), Chances::default());
+    let scenario = scenario();
+    let chances = Chances::default();
     bencher.bench_local(|| odds::odds(&scenario, &chances, odds::USUAL_CUT));
 }
 
 /// One item is one sampled run, on all cores.
 #[divan::bench]
 fn sampled_all_cores(bencher: Bencher) {
-    let (scenario, chances, pool) = (scenario(), Chances::default(), threads(0));
+    let scenario = scenario();
+    let chances = Chances::default();
+    let pool = threads(0);
     let never = std::sync::atomic::AtomicBool::new(false);
     bencher
         .counter(ItemsCount::new(100_000_usize))

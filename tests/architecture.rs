@@ -181,7 +181,8 @@ impl Names {
     fn of(code: &BTreeMap<String, String>) -> Self {
         let item =
             Regex::new(r"(?m)^(?:pub(?:\([^)]*\))? )?(?:const )?(?:fn|struct|enum|trait|type|const|static) (\w+)");
-        let (item, using) = (item.expect("a pattern"), Regex::new(r"(?m)^ *(?:pub(?:\([^)]*\))? )?use ([^;]+);"));
+        let item = item.expect("a pattern");
+        let using = Regex::new(r"(?m)^ *(?:pub(?:\([^)]*\))? )?use ([^;]+);");
         let using = using.expect("a pattern");
         let files = code.iter().map(|(module, code)| {
             let items = item.captures_iter(code).map(|found| found[1].to_owned()).collect();
@@ -200,7 +201,8 @@ impl Names {
             "crate" => rest.to_owned(),
             "self" => below(module, rest),
             "super" => {
-                let (mut module, mut rest) = (up(module), rest);
+                let mut module = up(module);
+                let mut rest = rest;
                 while let Some(further) = rest.strip_prefix("super::") {
                     (module, rest) = (up(&module), further);
                 }

@@ -31,7 +31,8 @@ fn run<S: AsRef<OsStr>>(args: impl IntoIterator<Item = S>) -> Ran {
 fn ran(command: &mut Command) -> Ran {
     let output = command.output().unwrap();
     let text = |bytes| String::from_utf8(bytes).expect("output is UTF-8");
-    let (out, err) = (text(output.stdout), text(output.stderr));
+    let out = text(output.stdout);
+    let err = text(output.stderr);
     for printed in [&out, &err] {
         let hidden = printed.chars().find(|c| *c != '\n' && is_hidden(*c));
         assert_eq!(hidden, None, "{printed}");
@@ -215,7 +216,9 @@ fn a_check_says_a_line_a_file_and_fails_when_one_does_not_hold() {
     let lost = json!({"strategy": {"key": "none", "verify": "none", "maxAttempts": 1, "timeout": "1s", "backoff": "0s",
         "onRefused": "fail", "onExhausted": "failed"}, "fault": [{"call": 1, "request": "lose"}]});
     let never = file("check", "never.json", lost.to_string());
-    let (good, twice, never) = (good.to_str().unwrap(), twice.to_str().unwrap(), never.to_str().unwrap());
+    let good = good.to_str().unwrap();
+    let twice = twice.to_str().unwrap();
+    let never = never.to_str().unwrap();
 
     assert_eq!(fine(["check", good]), format!("pass {good}: exactly-once, charges=1, agent said: completed\n"));
     let (status, out, err) = run(["check", twice, good, never]);
@@ -668,7 +671,8 @@ fn a_file_that_cannot_be_written_whole_is_not_there() {
     let (status, _, err) = ran(Command::new("sh").args(["-c", script, env!("CARGO_BIN_EXE_retryscope")]).arg(&place));
     assert!(status == 2 && err.contains("it cannot be written: File too large") && !place.exists(), "{status} {err}");
     // What is written over is whole until the new one is, behind a link as well.
-    let (mine, link) = (file("whole", "mine.html", "mine"), place);
+    let mine = file("whole", "mine.html", "mine");
+    let link = place;
     std::os::unix::fs::symlink("mine.html", &link).unwrap();
     let (status, ..) = ran(Command::new("sh").args(["-c", script, env!("CARGO_BIN_EXE_retryscope")]).arg(&link));
     assert_eq!((status, fs::read_to_string(&mine).unwrap().as_str()), (2, "mine"));
@@ -863,7 +867,9 @@ fn an_export_is_written_to_a_new_file_and_over_another_only_when_told() {
 fn a_hyphen_is_no_file_to_write_to() {
     let scenario = preset("hyphen", "naive-retry", "lost-ack");
     let lines = file("hyphen", "lines.jsonl", "{\"event\":\"received\",\"at\":0,\"call\":\"a\"}");
-    let (folder, scenario, lines) = (lines.parent().unwrap(), scenario.to_str().unwrap(), lines.to_str().unwrap());
+    let folder = lines.parent().unwrap();
+    let scenario = scenario.to_str().unwrap();
+    let lines = lines.to_str().unwrap();
     for asked in [
         &["export", "--format", "txt", "--out", "-"][..],
         &["export", "--format", "txt", "--force", "--out", "-"],

@@ -69,7 +69,8 @@ fn clients_with_an_intent_each_are_charged_once_each_however_answers_are_lost() 
         let sent = AtomicUsize::new(0);
         thread::scope(|scope| {
             for order in 0..CLIENTS {
-                let (lab, sent) = (&lab, &sent);
+                let lab = &lab;
+                let sent = &sent;
                 scope.spawn(move || {
                     // It asks again until it is told anything, with the key of its order.
                     let asks = || sent.fetch_add(1, Ordering::Relaxed) < 100 * CLIENTS;
@@ -135,7 +136,8 @@ fn large_heads_from_many_are_refused_and_others_are_served() {
     let head = format!("POST /charges HTTP/1.1\r\nhost: lab\r\nx: {}\r\n\r\n", "x".repeat(1_000_000));
     thread::scope(|scope| {
         for _ in 0..50 {
-            let (lab, head) = (&lab, &head);
+            let lab = &lab;
+            let head = &head;
             scope.spawn(move || {
                 let mut stream = connect(lab.address);
                 // It may be closed before all of it was sent.

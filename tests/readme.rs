@@ -77,7 +77,8 @@ fn their_examples_are_scenarios() {
 /// What they count is counted.
 #[test]
 fn their_figures_hold() {
-    let (cases, contracts) = (gallery::cases().count(), Contract::names().len());
+    let cases = gallery::cases().count();
+    let contracts = Contract::names().len();
     for (name, said) in [
         ("docs/scenarios.md", format!("`o` lists {cases} incidents")),
         ("docs/scenarios.md", format!("`p` goes through {contracts} contracts")),

@@ -49,7 +49,8 @@ impl Phone {
     }
 
     fn ask(&mut self, method: &str, path: &str, headers: &str, body: &str) -> Answer {
-        let (cookie, long) = (&self.cookie, body.len());
+        let cookie = &self.cookie;
+        let long = body.len();
         let request =
             format!("{method} {path} HTTP/1.1\r\nHost: here\r\n{cookie}{headers}Content-Length: {long}\r\n\r\n{body}");
         let mut stream = TcpStream::connect(self.address).expect("a door");
@@ -166,7 +167,8 @@ fn who_votes_too_often_is_told_to_wait() {
 fn three_hundred_phones_vote_at_once() {
     let mut room = room();
     room.ask(Some(asked(0)));
-    let (address, all) = (room.address(), 300_usize);
+    let address = room.address();
+    let all = 300_usize;
     let start = Arc::new(Barrier::new(all));
     let begun = Instant::now();
     let phones: Vec<_> = (0..all)

@@ -290,7 +290,8 @@ fn a_burst_of_resizes_is_drawn_once() {
 fn any_size_is_survived() {
     let mut user = User::at_shell().starts();
     for (columns, rows) in [(0, 0), (1, 0), (0, 1), (1, 1), (2, 1), (1, 50), (9, 3)] {
-        let (frames, before) = (user.count(FRAME_END), user.received());
+        let frames = user.count(FRAME_END);
+        let before = user.received();
         user.resizes(columns, rows);
         user.types(RIGHT);
         // However small it is, it is cleared.
@@ -749,7 +750,8 @@ impl User {
         let master = self.master.as_ref().expect("an open window");
         let mut reader = master.try_clone_reader().expect("a reader");
         let received = Arc::clone(&self.received);
-        let (looks_away, closes) = (Arc::clone(&self.looks_away), Arc::clone(&self.closes));
+        let looks_away = Arc::clone(&self.looks_away);
+        let closes = Arc::clone(&self.closes);
         thread::spawn(move || {
             let mut buffer = [0; 4096];
             while !closes.load(Ordering::SeqCst) {
@@ -786,7 +788,8 @@ impl User {
 
     fn resizes(&self, columns: u16, rows: u16) {
         // The emulated terminal fails at tiny sizes, and needs no more memory than it deserves.
-        let (width, height) = (columns.clamp(80, 500), rows.clamp(24, 200));
+        let width = columns.clamp(80, 500);
+        let height = rows.clamp(24, 200);
         self.lock().terminal.screen_mut().set_size(height, width);
         let master = self.master.as_ref().expect("an open window");
         master.resize(size(columns, rows)).expect("a resize");

@@ -70,7 +70,9 @@ impl World<'_> {
 
     fn attempt(&mut self, now: u64) {
         self.attempt += 1;
-        let (call, strategy, task) = (self.attempt, &self.scenario.strategy, &self.scenario.task);
+        let call = self.attempt;
+        let strategy = &self.scenario.strategy;
+        let task = &self.scenario.task;
         let key = match strategy.key {
             KeyPolicy::PerAttempt => Some(format!("{}-retry{call}", task.id)),
             KeyPolicy::PerIntent => Some(key::intent_key(&task.id, &task.tool, &task.args.to_value())),

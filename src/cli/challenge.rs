@@ -90,7 +90,8 @@ fn read_all(files: &[PathBuf]) -> Result<Vec<Challenge>, Failure> {
     let is_again = |n: &usize| all[..*n].iter().any(|other| other.name == all[*n].name);
     // By its name it is kept that one was done.
     (0..all.len()).find(is_again).map_or(Ok(()), |n| {
-        let (file, name) = (input::shown(&files[n]), &all[n].name);
+        let file = input::shown(&files[n]);
+        let name = &all[n].name;
         Err(format!("{file}: name: found \"{name}\" again, allowed: another name for each challenge"))
     })?;
     Ok(all)

@@ -18,7 +18,9 @@ use crate::sim::{key_reuse_under, simulate};
 /// `summary`: every strategy that is asked for under every fault, 16 runs where nothing is; with the strategy and the
 /// fault of `own` beside them, and all else as in it.
 pub fn summary(sets: &SetOptions, own: Scenario, format: SummaryFormat) -> Result<String, Failure> {
-    let (mut strategies, mut faults, mut runs) = (sets.strategies(), sets.faults(), Vec::new());
+    let mut strategies = sets.strategies();
+    let mut faults = sets.faults();
+    let mut runs = Vec::new();
     if !strategies.contains(&own.strategy) {
         strategies.push(own.strategy.clone());
     }

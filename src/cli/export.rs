@@ -109,7 +109,8 @@ impl FromStr for Size {
         let fits = |&(columns, rows): &(u16, u16)| {
             (SIZE_MIN.0..=SIZE_MAX.0).contains(&columns) && (SIZE_MIN.1..=SIZE_MAX.1).contains(&rows)
         };
-        let ((w, h), (most_w, most_h)) = (SIZE_MIN, SIZE_MAX);
+        let (w, h) = SIZE_MIN;
+        let (most_w, most_h) = SIZE_MAX;
         let allowed = || format!("allowed: columns x rows from {w}x{h} to {most_w}x{most_h}, such as 100x30");
         size.filter(fits).map(|(columns, rows)| Self(columns, rows)).ok_or_else(allowed)
     }
@@ -124,7 +125,8 @@ impl Format {
 impl Export {
     /// Refuses options that would change nothing.
     fn check(&self) -> Result<(), String> {
-        let (still, moves) = (self.format.is_still(), self.format == Format::Cast);
+        let still = self.format.is_still();
+        let moves = self.format == Format::Cast;
         let drawn = still || moves;
         for (option, given, fits, allowed) in [
             ("--at", self.at.is_some(), still, "svg, txt, ansi"),

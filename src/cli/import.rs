@@ -61,7 +61,8 @@ pub fn import(asked: &Import) -> Result<u8, Failure> {
     let told = notes + &told(asked, &proposal, seen, again.as_ref());
     // Both are opened before either is written.
     let [record, scenario] = [&asked.out, &asked.scenario_out].map(|file| file.as_deref().map(Out::create).transpose());
-    let (record, scenario) = (record?, scenario?);
+    let record = record?;
+    let scenario = scenario?;
     record.map_or(Ok(()), |out| out.write(&record::to_text(&trace)))?;
     scenario.map_or(Ok(()), |out| out.write(&report::json::pretty(&proposal.scenario)))?;
     if asked.format.is_none() && on_a_terminal() {
@@ -146,7 +147,8 @@ fn told(asked: &Import, proposal: &Proposal, seen: &Trace, again: Option<&Trace>
             let requests = trace.messages().filter(|message| matches!(message.payload, Payload::Request { .. }));
             (effects(trace), requests.count(), reported.then(|| trace.worst()))
         };
-        let (same, other) = (comes_to(seen), comes_to(again));
+        let same = comes_to(seen);
+        let other = comes_to(again);
         _ = if same == other || on_the_wire(seen) == on_the_wire(again) {
             writeln!(out, "Simulated, it comes to the same: {other}.")
         } else {

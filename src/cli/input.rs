@@ -128,7 +128,8 @@ pub fn record(file: &Path) -> Result<Trace, String> {
 /// Reads the record of a run that has been opened; `file` is its name.
 pub fn record_from(file: &Path, mut lines: impl BufRead) -> Result<Trace, String> {
     let named = |problem: &dyn std::fmt::Display| format!("{}: {problem}", shown(file));
-    let (mut reader, mut line) = (Reader::default(), Vec::new());
+    let mut reader = Reader::default();
+    let mut line = Vec::new();
     loop {
         line.clear();
         let read = lines.by_ref().take(BYTES_MAX as u64 + 1).read_until(b'\n', &mut line);
@@ -147,7 +148,8 @@ pub fn record_from(file: &Path, mut lines: impl BufRead) -> Result<Trace, String
 
 /// Reads several files, or tells all that is wrong with any.
 pub(super) fn all<T>(files: &[PathBuf], read: impl Fn(&Path) -> Result<T, String>) -> Result<Vec<T>, Failure> {
-    let (mut all, mut problems) = (Vec::new(), Vec::new());
+    let mut all = Vec::new();
+    let mut problems = Vec::new();
     for file in files {
         read(file).map_or_else(|problem| problems.push(problem), |one| all.push(one));
     }

@@ -29,7 +29,8 @@ impl Progress {
 
     /// `explore [######------] 20 %, 3 s`; without a bar where it is not known how much there is.
     fn line(&self, what: &str, secs: u64) -> String {
-        let (done, of) = (self.done.load(Ordering::Relaxed), self.of.load(Ordering::Relaxed));
+        let done = self.done.load(Ordering::Relaxed);
+        let of = self.of.load(Ordering::Relaxed);
         let Some(percent) = (done * 100).checked_div(of) else { return format!("{what}, {secs} s") };
         let full = (done * COLUMNS / of).min(COLUMNS);
         format!("{what} [{}{}] {percent} %, {secs} s", "#".repeat(full), "-".repeat(COLUMNS - full))
@@ -59,7 +60,8 @@ pub fn shown<T>(what: &str, work: impl FnOnce(&Progress) -> T) -> T {
         let progress = &progress;
         // Who cannot be shown it is not stopped by it.
         _ = thread::Builder::new().spawn_scoped(scope, move || {
-            let (started, mut wide) = (Instant::now(), 0);
+            let started = Instant::now();
+            let mut wide = 0;
             while over.recv_timeout(EVERY) == Err(RecvTimeoutError::Timeout) {
                 let line = progress.line(what, started.elapsed().as_secs());
                 write!(stderr(), "\r{line:<wide$}").and_then(|()| stderr().flush()).ok();

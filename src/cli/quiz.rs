@@ -97,7 +97,8 @@ fn printed(title: &str, mut app: App, with_answers: bool) -> String {
     // What is told and asked stands beside the picture.
     app.medium = Medium::Page;
     while app.lesson_state().page().kind == PageKind::Question {
-        let (n, beat) = (app.lesson_state().progress().0, app.lesson_state().beat());
+        let n = app.lesson_state().progress().0;
+        let beat = app.lesson_state().beat();
         let Some(question) = &beat.question else { break };
         let said = wrap(&lesson::paragraph(&beat.say), PRINTED.0.into()).join("\n   ");
         _ = writeln!(text, "\n{n}. {said}\n");
@@ -136,14 +137,16 @@ fn compared(before: &Outcome, after: &Outcome) -> String {
     let mut text = format!("{:wide$}  before   after\n", "");
     for item in &before.items {
         let then = after.items.iter().find(|other| other.about == item.about);
-        let (was, is) = (share(item.right, before.people()), then.and_then(|then| share(then.right, after.people())));
+        let was = share(item.right, before.people());
+        let is = then.and_then(|then| share(then.right, after.people()));
         _ = writeln!(text, "{:wide$}  {:>6}  {:>6}", item.about.as_str(), percent(was), percent(is));
     }
     let all = |outcome: &Outcome| {
         let (right, all) = outcome.right_of();
         share(right, all)
     };
-    let (was, is) = (all(before), all(after));
+    let was = all(before);
+    let is = all(after);
     _ = writeln!(text, "{:wide$}  {:>6}  {:>6}", "in all", percent(was), percent(is));
     match (was, is) {
         (Some(was), Some(is)) if was < 1.0 && is >= was => {

@@ -54,7 +54,8 @@ pub fn open(screen: &Screen) -> Result<u8, Failure> {
         app.set_clock(at);
     }
     if screen.asks_for_the_matrix() {
-        let (strategies, faults) = (screen.sets.strategies(), screen.sets.faults());
+        let strategies = screen.sets.strategies();
+        let faults = screen.sets.faults();
         app.show_matrix(Sets { strategies, faults, every_strategy: false, every_fault: false });
     }
     if screen.kiosk {

@@ -127,7 +127,8 @@ impl SetOptions {
         if let Some(file) = file {
             return input::scenario(file);
         }
-        let (strategy, fault) = (self.strategies().swap_remove(0), self.faults().swap_remove(0));
+        let strategy = self.strategies().swap_remove(0);
+        let fault = self.faults().swap_remove(0);
         Ok(Scenario { contract: contract.unwrap_or_default(), ..Scenario::new(strategy, fault) })
     }
 

@@ -77,7 +77,8 @@ pub fn about(run: &Scenario) -> Scenario {
 
 /// What is asked about before anything is answered: a client without a key that tries three times.
 pub fn begun(contract: Contract) -> Scenario {
-    let (strategy, fault) = (Strategy::preset("naive-retry"), Fault::preset("none"));
+    let strategy = Strategy::preset("naive-retry");
+    let fault = Fault::preset("none");
     Scenario { contract, ..Scenario::new(strategy.expect("a preset"), fault.expect("a preset")) }
 }
 
@@ -150,7 +151,8 @@ pub fn answered(scenario: &Scenario, answers: &[&Answer]) -> Result<Scenario, js
 /// Whether two scenarios answer the same, whatever they and their parts are called.
 pub fn is_same(one: &Scenario, other: &Scenario) -> bool {
     let strategy = Strategy { name: one.strategy.name.clone(), ..other.strategy.clone() };
-    let (name, contract) = (one.name.clone(), one.contract.clone());
+    let name = one.name.clone();
+    let contract = one.contract.clone();
     is_same_service(&one.contract, &other.contract) && *one == Scenario { name, strategy, contract, ..other.clone() }
 }
 
@@ -284,7 +286,8 @@ fn remedy(scenario: &Scenario, now: &Swept, stop: &AtomicBool) -> Remedy {
 fn one_policy(scenario: &Scenario) -> Option<Answer> {
     let mut others = scenario.written_out()["others"].take();
     let own = others.as_array_mut()?.iter_mut().filter_map(|other| other.as_object_mut()?.remove("strategy")).count();
-    let (id, say) = ("one-policy".to_owned(), Text::new("as the first agent does"));
+    let id = "one-policy".to_owned();
+    let say = Text::new("as the first agent does");
     let todo = Some(Text::new("Have every agent retry as the first one does."));
     let differ = own > 0 && scenario.players().all(|(_, strategy, _)| strategy.crash.is_none());
     differ.then(|| Answer { id, say, todo, set: json!({ "others": others }) })
@@ -315,7 +318,8 @@ impl Advice {
 
     pub fn told(&self) -> String {
         let now = &self.now;
-        let (bounds, plans) = (bounds(&self.scenario).brief(&self.scenario), thousands(now.plans));
+        let bounds = bounds(&self.scenario).brief(&self.scenario);
+        let plans = thousands(now.plans);
         let also = |n: u64, what: &str| if n == 0 { String::new() } else { format!(" In {} {what}.", thousands(n)) };
         let falsely = also(now.false_failures, "it reports a failure although it took effect");
         let looks = also(now.escalations, "a person has to look");
@@ -342,7 +346,8 @@ impl Advice {
             if changes.is_empty() { "the policy as it is".to_owned() } else { changes.join("; ") }
         };
         let with = |mend: &Mend, scenario: &Scenario| {
-            let (looks, calls) = (looks(mend.swept.escalations), counted(mend.swept.calls, "call"));
+            let looks = looks(mend.swept.escalations);
+            let calls = counted(mend.swept.calls, "call");
             format!("{}. {}: {looks}, at most {calls}.", policy(mend, scenario), holds(&mend.swept))
         };
         let told = match &self.mend {
@@ -363,7 +368,8 @@ impl Advice {
             }
         };
         let Some(least) = &self.meanwhile else { return told };
-        let (fails, idle) = (fails(&least.swept), least.swept.idle().map(str::to_owned));
+        let fails = fails(&least.swept);
+        let idle = least.swept.idle().map(str::to_owned);
         let until = if matches!(self.mend, Remedy::None) { "The" } else { "Until then, the" };
         let least = format!("{until} least goes wrong with {}.", policy(least, &self.scenario));
         [Some(told), Some(least), fails, idle].into_iter().flatten().collect::<Vec<_>>().join(" ")
@@ -402,7 +408,8 @@ impl Advice {
 
 /// Under how many plans a policy that is safe is so.
 fn holds(Swept { plans, false_failures, .. }: &Swept) -> String {
-    let (plans, falsely) = (thousands(*plans), thousands(*false_failures));
+    let plans = thousands(*plans);
+    let falsely = thousands(*false_failures);
     match false_failures {
         0 => format!("Right under all {plans} fault plans"),
         _ => format!(
@@ -414,7 +421,8 @@ fn holds(Swept { plans, false_failures, .. }: &Swept) -> String {
 /// Under how many it is not, and the smallest of them; none where there is none.
 fn fails(Swept { plans, wrongs, wrong, .. }: &Swept) -> Option<String> {
     let (plan, kind) = wrong.as_ref()?;
-    let (wrongs, plans) = (thousands(*wrongs), thousands(*plans));
+    let wrongs = thousands(*wrongs);
+    let plans = thousands(*plans);
     Some(format!("It fails in {wrongs} of {plans} fault plans: {kind}, where {}.", plan.describe()))
 }
 
@@ -426,7 +434,9 @@ fn todo(answers: &[Answer], scenario: &Scenario) -> Vec<String> {
 /// What a mend changes, in the words of the questions, and what none of them asks about in those of the strategy.
 pub fn changes(scenario: &Scenario, mend: &Mend) -> Vec<String> {
     let mended = Scenario { strategy: mend.strategy.clone(), ..scenario.clone() };
-    let (all, mut changes, mut answers) = (questions(), Vec::new(), Vec::new());
+    let all = questions();
+    let mut changes = Vec::new();
+    let mut answers = Vec::new();
     for question in &all {
         let Some(given) = question.given(&mended).filter(|given| question.given(scenario) != Some(*given)) else {
             continue;

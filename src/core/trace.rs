@@ -75,7 +75,8 @@ const JITTER: Span = Span::ms(50);
 impl Trace {
     pub fn new(scenario: Arc<Scenario>) -> Self {
         let keys = Vec::new();
-        let (names, timeline) = (OnceLock::new(), OnceLock::new());
+        let names = OnceLock::new();
+        let timeline = OnceLock::new();
         let log = Log::of_attempts(scenario.strategy.max_attempts.get() as usize);
         Self { scenario, keys, log, observed: None, names, timeline }
     }

@@ -21,7 +21,8 @@ pub fn cast(app: &mut App, (columns, rows): (u16, u16), title: &str) -> Result<S
     let stops = stops(app.trace())?;
     let header = json!({ "version": 2, "width": columns, "height": rows, "title": title });
     let mut lines = vec![header.to_string()];
-    let (mut canvas, mut at_ms) = (Canvas::new((columns, rows)), 0_u64);
+    let mut canvas = Canvas::new((columns, rows));
+    let mut at_ms = 0_u64;
     let end = app.trace().end();
     for at in stops {
         app.set_clock(at);

@@ -56,7 +56,8 @@ impl Serialize for Run {
 pub(super) fn row(pictures: &[Picture], y: u16, looks: &mut Vec<Look>) -> Vec<Run> {
     let mut cells: Vec<_> = pictures.iter().map(|picture| picture.row(y)).collect();
     let mut runs: Vec<Run> = Vec::new();
-    let (mut x, mut own) = (0, Look::new());
+    let mut x = 0;
+    let mut own = Look::new();
     while let Some((sign, columns, ink)) = cells[0].next() {
         own.clear();
         own.push(ink);

@@ -24,7 +24,8 @@ pub fn diagram(run: &Trace) -> String {
         lines.push(ends(&said));
         return lines.join("\n") + "\n";
     }
-    let (agents, tasks) = (run.of_agents(), run.scenario().tasks());
+    let agents = run.of_agents();
+    let tasks = run.scenario().tasks();
     for (task, charges) in tasks.iter().zip(run.tally().charged_each(run.scenario())) {
         let whose = if tasks.len() == 1 { String::new() } else { format!("{}: ", task.id) };
         let charges = whose + &task.effect().counted(charges);
@@ -94,7 +95,8 @@ fn is_direct(trace: &Trace, message: &Message) -> bool {
 }
 
 fn leaves(trace: &Trace, message: &Message) -> Option<(String, String)> {
-    let ((from, _), named) = (ends(message), format!("{} {}", message.sent_at, named(message)));
+    let (from, _) = ends(message);
+    let named = format!("{} {}", message.sent_at, named(message));
     match message.delivery {
         Delivery::Lost if trace.is_unseen(message.id) => {
             Some((format!("{from}-)W"), format!("{named}, then not seen")))
@@ -109,7 +111,8 @@ fn leaves(trace: &Trace, message: &Message) -> Option<(String, String)> {
 }
 
 fn arrives(trace: &Trace, message: &Message, at: Time, more: &str) -> (String, String) {
-    let ((from, to), named) = (ends(message), named(message));
+    let (from, to) = ends(message);
+    let named = named(message);
     if is_direct(trace, message) {
         (format!("{from}->>{to}"), format!("{} to {at} {named}{more}", message.sent_at))
     } else {

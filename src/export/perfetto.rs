@@ -22,7 +22,9 @@ pub fn trace(run: &Trace) -> String {
         events.push(slice(span, threads[n]));
         if let Some(parent) = span.parent.filter(|parent| spans[*parent].actor != span.actor) {
             let end = |ph: &str, of: usize| {
-                let (pid, tid, ts) = (pid(spans[of].actor), threads[of], micros(span.from));
+                let pid = pid(spans[of].actor);
+                let tid = threads[of];
+                let ts = micros(span.from);
                 json!({ "ph": ph, "bp": "e", "pid": pid, "tid": tid, "id": n, "ts": ts, "name": "part", "cat": "part" })
             };
             events.extend([end("s", parent), end("f", n)]);
@@ -63,7 +65,10 @@ fn slice(span: &Span, lane: usize) -> Value {
     let mut args: Map<String, Value> =
         span.facts.iter().map(|(key, value)| ((*key).to_owned(), json!(value))).collect();
     args.extend(span.error.as_ref().map(|error| ("error".to_owned(), json!(error))));
-    let (ts, dur) = (micros(span.from), micros(span.to) - micros(span.from));
-    let (pid, name, cat) = (pid(span.actor), &span.name, span.actor.into_str());
+    let ts = micros(span.from);
+    let dur = micros(span.to) - micros(span.from);
+    let pid = pid(span.actor);
+    let name = &span.name;
+    let cat = span.actor.into_str();
     json!({ "ph": "X", "pid": pid, "tid": lane, "ts": ts, "dur": dur, "name": name, "cat": cat, "args": args })
 }

@@ -55,7 +55,8 @@ pub fn spans(trace: &Trace) -> Vec<Span> {
         }
     });
     let end = Snapshot::at(trace, trace.end());
-    let (attempts, lookups) = (Box::new(end.attempts()), Box::new(end.lookups()));
+    let attempts = Box::new(end.attempts());
+    let lookups = Box::new(end.lookups());
     let mut reader = Reader { trace, attempts, lookups, spans: tasks.collect(), known: Known::default() };
     trace.events().iter().for_each(|event| reader.read(event));
     reader.spans
@@ -100,7 +101,8 @@ impl Reader<'_> {
     }
 
     fn read(&mut self, event: &Event) {
-        let (at, agent) = (event.at, event.agent);
+        let at = event.at;
+        let agent = event.agent;
         match event.what {
             What::AttemptStarted { attempt, key, times_out_at } => {
                 let until = self.spans[agent.index()].to;
@@ -162,7 +164,9 @@ impl Reader<'_> {
     }
 
     fn sent(&mut self, agent: AgentId, message: &Message) {
-        let (at, id, end) = (message.sent_at, message.id, self.trace.end());
+        let at = message.sent_at;
+        let id = message.id;
+        let end = self.trace.end();
         let (name, parent) = match message.payload {
             Payload::Request { copy_of: Some(original), .. } => {
                 (format!("copy {id} of {original}"), self.attempt(agent))

@@ -32,7 +32,8 @@ fn write(out: &mut String, pictures: &[Picture], title: &str) -> fmt::Result {
     let (columns, rows) = pictures[0].size();
     let mut looks = Vec::new();
     let runs: Vec<Run> = (0..rows).flat_map(|y| row(pictures, y, &mut looks)).collect();
-    let (width, height) = (px(u32::from(columns) * CELL.0), px(u32::from(rows) * CELL.1));
+    let width = px(u32::from(columns) * CELL.0);
+    let height = px(u32::from(rows) * CELL.1);
     writeln!(
         out,
         // Browsers keep blanks by the style, other readers, such as librsvg and resvg, by the attribute alone.
@@ -52,13 +53,17 @@ fn write(out: &mut String, pictures: &[Picture], title: &str) -> fmt::Result {
     }
     writeln!(out, "</style>\n<rect class=\"ground\" width=\"{width}\" height=\"{height}\"/>")?;
     for Run { at, columns, look, .. } in runs.iter().filter(|run| looks[run.look][0].ground != grounds[0]) {
-        let (x, y) = (px(at.0 * CELL.0), px(at.1 * CELL.1));
-        let (w, h) = (px(columns * CELL.0), px(CELL.1));
+        let x = px(at.0 * CELL.0);
+        let y = px(at.1 * CELL.1);
+        let w = px(columns * CELL.0);
+        let h = px(CELL.1);
         writeln!(out, "<rect class=\"g{look}\" x=\"{x}\" y=\"{y}\" width=\"{w}\" height=\"{h}\"/>")?;
     }
     for Run { at, columns, text, look, .. } in runs.iter().filter(|run| !run.text.trim().is_empty()) {
-        let (x, y) = (px(at.0 * CELL.0), px(at.1 * CELL.1 + BASELINE));
-        let (length, text) = (px(columns * CELL.0), escape(text));
+        let x = px(at.0 * CELL.0);
+        let y = px(at.1 * CELL.1 + BASELINE);
+        let length = px(columns * CELL.0);
+        let text = escape(text);
         writeln!(
             out,
             "<text class=\"i{look}\" x=\"{x}\" y=\"{y}\" textLength=\"{length}\" lengthAdjust=\"spacingAndGlyphs\">{text}</text>"

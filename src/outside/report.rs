@@ -53,7 +53,8 @@ fn named(run: &Trace) -> Option<Kind> {
 /// stand in which place.
 fn terms(runs: &[Trace]) -> Vec<String> {
     let Some(run) = runs.first() else { return Vec::new() };
-    let (contract, mut lines) = (&run.scenario().contract, Vec::new());
+    let contract = &run.scenario().contract;
+    let mut lines = Vec::new();
     if *contract != Contract::default() {
         let promise = run.scenario().task.effect().say(&contract.describe());
         lines.push(format!("Contract {}: {promise}.", contract.name));

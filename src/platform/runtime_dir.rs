@@ -23,7 +23,8 @@ pub fn folder() -> io::Result<PathBuf> {
 /// Makes the folder where it is missing, and sees that nobody else can reach into it. An error names it.
 pub fn secure(folder: &Path) -> io::Result<()> {
     let made = DirBuilder::new().mode(0o700).create(folder);
-    let (own, is) = (rustix::process::getuid().as_raw(), fs::symlink_metadata(folder));
+    let own = rustix::process::getuid().as_raw();
+    let is = fs::symlink_metadata(folder);
     let problem = match is {
         Ok(is) if is.is_dir() && is.uid() == own && is.mode() & 0o777 == 0o700 => return Ok(()),
         Ok(_) => "allowed: a folder of this user that nobody else can open (mode 0700)".to_owned(),

@@ -191,7 +191,8 @@ mod tests {
         let mut ballot = Ballot::default();
         let options = ["one", "two"].map(str::to_owned).to_vec();
         ballot.asked = Some(Question { number: 0, ask: "?".to_owned(), options, is_second: false });
-        let (hall, other) = (IpAddr::from([192, 0, 2, 1]), IpAddr::from([192, 0, 2, 2]));
+        let hall = IpAddr::from([192, 0, 2, 1]);
+        let other = IpAddr::from([192, 0, 2, 2]);
         let begun = Instant::now();
         let mut counted_in = |from, second| {
             let now = begun + Duration::from_secs(second);
@@ -209,7 +210,8 @@ mod tests {
     #[test]
     fn who_asks_too_often_is_refused_and_nobody_else() {
         let mut ballot = Ballot::default();
-        let (often, other) = (IpAddr::from([192, 0, 2, 1]), IpAddr::from([192, 0, 2, 2]));
+        let often = IpAddr::from([192, 0, 2, 1]);
+        let other = IpAddr::from([192, 0, 2, 2]);
         let begun = Instant::now();
         let asked = (0..2 * OF_ADDRESS.0).filter(|_| ballot.may_ask(often, begun)).count();
         assert_eq!(asked, OF_ADDRESS.0 as usize);

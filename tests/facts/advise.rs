@@ -87,7 +87,8 @@ fn verdict_and_mend_are_those_of_the_search() {
     ] {
         let scenario = begun(Contract::preset(contract).expect("a preset"));
         let scenario = answers.iter().fold(scenario, |scenario, (ask, say)| answered(&scenario, ask, say));
-        let (advice, found) = (advise(&scenario, &NEVER), explored(&scenario));
+        let advice = advise(&scenario, &NEVER);
+        let found = explored(&scenario);
         assert_eq!(advice.is_safe(), found.forbidden == 0, "{contract} {answers:?}");
         assert_eq!(advice.now.plans, found.plans());
         if let Some(wrong) = advice.counterexample() {
@@ -328,7 +329,8 @@ fn no_advice_is_worse_than_what_it_mends() {
         for (asked, answer) in [("waits", "sdk-no-key"), ("above", "restart"), ("above", "queue"), ("tries", "once")] {
             let scenario = answered(&begun(contract.clone()), asked, answer);
             let advice = advise(&scenario, &NEVER);
-            let (mended, told) = (advice.mended(), advice.mend_told());
+            let mended = advice.mended();
+            let told = advice.mend_told();
             let named = format!("{}, {asked}={answer}: {told}", contract.name);
             let judged = advise::judge(&mended, &NEVER);
             assert_eq!(judged.now.never_works, None, "{named}");
@@ -350,7 +352,8 @@ fn what_a_policy_does_wrong_by_itself_is_mended_there() {
     ] {
         let run = advise::about(&gallery::cases().nth(case - 1).expect("a case").1);
         let advice = advise(&run, &NEVER);
-        let (mended, said) = (advice.mended(), advice.mend_told());
+        let mended = advice.mended();
+        let said = advice.mend_told();
         assert!(matches!(advice.mend, Remedy::Policy(_)) && said.contains(told), "{case}: {said}");
         assert_eq!((&mended.others, &mended.strategy.crash), (&run.others, &None), "{case}: {said}");
         assert!(advise::judge(&mended, &NEVER).is_safe(), "{case}: {said}");

@@ -36,7 +36,8 @@ fn cell(run: &Trace) -> String {
 fn real_clients_did_what_the_simulator_says_of_their_policies() {
     let policies: Vec<Value> = serde_json::from_str(include_str!("../clients/policies.json")).expect("policies");
     let page = include_str!("../../docs/clients.md");
-    let (mut cells, mut wrong) = (0, Vec::new());
+    let mut cells = 0;
+    let mut wrong = Vec::new();
     for table in page.split("\n## ").filter(|table| table.contains("\n| fault |")) {
         let client = table.lines().next().expect("a heading");
         let mut rows = table.lines().filter_map(|line| line.strip_prefix("| ")?.strip_suffix(" |"));

@@ -42,7 +42,8 @@ fn an_e_mail_is_sent_twice_and_nothing_is_charged() {
         assert!(!spoken.contains("charge"), "{spoken}");
     }
     // A table says which service it is about, in every form.
-    let (key_reuse, runs) = (key_reuse_under(&run.scenario().contract), [run]);
+    let key_reuse = key_reuse_under(&run.scenario().contract);
+    let runs = [run];
     for table in [report::summary::text(&runs, &key_reuse), report::markdown::summary(&runs, &key_reuse)] {
         assert!(
             table.contains("Contract our-mail-service: keys are ignored: every request is a new e-mail."),

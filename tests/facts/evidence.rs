@@ -207,7 +207,8 @@ fn the_place_of_a_counterexample_is_tried_first_and_left_as_it_was() {
 
 #[test]
 fn several_files_are_searched_each_named_and_one_that_fails_fails_all() {
-    let (safe, not) = (scratch("safe.json"), scratch("unsafe.json"));
+    let safe = scratch("safe.json");
+    let not = scratch("unsafe.json");
     std::fs::write(&safe, r#"{"strategy": "pinned-intent-key", "fault": "none"}"#).unwrap();
     std::fs::write(&not, r#"{"strategy": "naive-retry", "fault": "none"}"#).unwrap();
     let bounds = ["--calls", "2", "--faults", "1"];
@@ -237,7 +238,8 @@ fn a_search_is_read_by_a_build_server() {
         std::fs::write(&file, format!(r#"{{"strategy": "{strategy}", "fault": "none"}}"#)).unwrap();
         file
     };
-    let (safe, broken) = (policy("junit-safe.json", "pinned-intent-key"), policy("junit-broken.json", "naive-retry"));
+    let safe = policy("junit-safe.json", "pinned-intent-key");
+    let broken = policy("junit-broken.json", "naive-retry");
     let bounds = ["--calls", "2", "--faults", "1"];
     let searched = |files: &[&str]| {
         let args: Vec<&str> =

@@ -187,7 +187,8 @@ fn on_a_thread_of_chrome_events_slices_nest() {
         assert!(slices.len() > 1);
         for a in &slices {
             for b in slices.iter().filter(|b| (a.0, a.1) == (b.0, b.1)) {
-                let (a, b) = ((a.2, a.2 + a.3), (b.2, b.2 + b.3));
+                let a = (a.2, a.2 + a.3);
+                let b = (b.2, b.2 + b.3);
                 let apart = a.1 <= b.0 || b.1 <= a.0;
                 let within = (a.0 <= b.0 && b.1 <= a.1) || (b.0 <= a.0 && a.1 <= b.1);
                 assert!(apart || within, "{a:?} and {b:?} under {}", scenario.fault.name);

@@ -138,7 +138,9 @@ fn what_explains_a_random_run_comes_to_the_same_as_a_rule() {
     };
     let rng = TestRng::deterministic_rng(RngAlgorithm::ChaCha);
     let mut runner = TestRunner::new_with_rng(ProptestConfig::default(), rng);
-    let (mut all, mut same, mut spans) = (0, 0, [0, 0]);
+    let mut all = 0;
+    let mut same = 0;
+    let mut spans = [0, 0];
     while all < 1_000 {
         let scenario = sensible().new_tree(&mut runner).expect("a scenario").current();
         let trace = run(&scenario);
@@ -281,8 +283,10 @@ fn what_real_clients_left_behind_is_read() {
 /// other versions and settings write instead.
 #[test]
 fn the_calls_of_an_agents_tool_are_found_and_each_counts_once() {
-    let (by_http, by_tool) = ("(seen, tool POST /charges)", "(seen, tool create_charge)");
-    let (none, per_attempt) = ("strategy.key = none", "strategy.key = per-attempt (seen");
+    let by_http = "(seen, tool POST /charges)";
+    let by_tool = "(seen, tool create_charge)";
+    let none = "strategy.key = none";
+    let per_attempt = "strategy.key = per-attempt (seen";
     let no_http = [("\"http.", "\"x.")];
     for (name, here, said) in [
         ("openinference.json", &[][..], [by_http, none, "Calls that do not name the tool that made them: 2."]),
@@ -630,7 +634,8 @@ const OK: &str = ",\"status\":200";
 /// Attempts whose answers are lost, one behind the other, and what each did.
 fn lost_answers(count: u32) -> String {
     let attempt = |n: u32| {
-        let (call, at) = (n.to_string(), n * 1_000);
+        let call = n.to_string();
+        let at = n * 1_000;
         let seen = [(0, "sent"), (20, "received"), (25, "effect"), (1_000, "timed-out")];
         lines(&seen.map(|(after, event)| (at + after, event, &*call, ",\"task\":\"a\"")))
     };
@@ -1372,7 +1377,8 @@ fn a_write_that_was_rolled_back_is_no_effect() {
         ]);
         said(&spans(&all), more)
     };
-    let (once, open) = (["Ledger: 1 effect.", "Verdict: exactly-once"], ["Ledger: at least 1 effect.", "not known."]);
+    let once = ["Ledger: 1 effect.", "Verdict: exactly-once"];
+    let open = ["Ledger: at least 1 effect.", "not known."];
     // Who fails may store no key.
     let twice = ["Ledger: 2 effects.", "contract.keys = ignored (guessed: one key took effect more than once"];
     for (steps, right) in [
@@ -1432,8 +1438,8 @@ fn calls_that_nothing_tells_apart_are_one_task_until_one_succeeds() {
     let [second, third] =
         [(["b1", "b2", "b3"], 2_000), (["c1", "c2", "c3"], 4_000)].map(|(ids, at)| order(ids, at, 20, "201"));
     let orders = |took, status| [order(["a1", "a2", "a3"], 0, took, status), second, third].concat();
-    let (mut healthy, three) =
-        (orders(20, "201"), ["The file holds 3 tasks", "Ledger: 1 effect.", "Verdict: exactly-once"]);
+    let mut healthy = orders(20, "201");
+    let three = ["The file holds 3 tasks", "Ledger: 1 effect.", "Verdict: exactly-once"];
     holds(&said(&spans(&healthy), &[]), &three);
     healthy.retain(|(_, _, what, ..)| *what != "client POST /pay");
     holds(&said(&spans(&healthy), &[]), &three);
@@ -1685,7 +1691,8 @@ fn an_order_that_is_cancelled_and_placed_again_is_no_duplicate() {
         let orders = [order(["a1", "a2", "a3"], 100, first), order(["a4", "a5", "a6"], 500, second)].concat();
         said(&spans(&[&orders[..], &[between]].concat()), &[])
     };
-    let (heard, delete) = ("201 item=tea", "client DELETE /orders/17");
+    let heard = "201 item=tea";
+    let delete = "client DELETE /orders/17";
     let cancelled = ("a9", "", delete, [300, 320], "204");
     holds(&told([heard; 2], cancelled), &["Ledger: 1 effect.", "after a success and a DELETE there: 1."]);
     // Who has not heard of its order may have deleted any; and one key is one task.

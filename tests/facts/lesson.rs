@@ -87,7 +87,8 @@ fn words(text: &str) -> impl Iterator<Item = &str> {
 fn told(trace: &Trace, at: Time) -> String {
     let Scenario { strategy, fault, contract, network, .. } = trace.scenario();
     let events = trace.during(Time::ZERO, at).iter().map(|event| format!("{} {}", event.at, sentence(trace, event)));
-    let (runs, duplicates) = (Scenario::presets().count(), duplicates().count());
+    let runs = Scenario::presets().count();
+    let duplicates = duplicates().count();
     [strategy.describe(), fault.plan.describe(), contract.describe(), network.latency.human()]
         .into_iter()
         .chain(events)

@@ -144,7 +144,8 @@ fn strategy_of(scenario: &Scenario, agent: AgentId) -> &Strategy {
 fn agrees(scenario: &Scenario) {
     let trace = simulate(scenario).expect("a short run");
     let (live, out) = replayed(scenario, &trace);
-    let (one, other) = (seen_in(&trace), seen_in(live.trace()));
+    let one = seen_in(&trace);
+    let other = seen_in(live.trace());
     let name = format!(
         "{} under {} with {} {}",
         scenario.strategy.name, scenario.fault.name, scenario.contract.name, scenario.name
@@ -193,7 +194,8 @@ fn what_never_comes_is_told_once_it_is_certain() {
         assert_eq!(told, lost, "{fault}");
     }
     // While a queue may deliver it again, nothing is certain. A lookup is lost on its way there or back.
-    let (call, lookup) = (Outgoing::Lost { call: 1 }, Outgoing::LookupLost { lookup: MessageId::from_index(0) });
+    let call = Outgoing::Lost { call: 1 };
+    let lookup = Outgoing::LookupLost { lookup: MessageId::from_index(0) };
     for (fault, at, expected) in [
         (r#"{"call": 1, "request": {"lease": "10s", "deliveries": 2}, "response": "lose"}"#, 14, &call),
         (r#"{"lookup": 1, "request": "lose"}"#, 0, &lookup),
@@ -287,7 +289,8 @@ fn the_screen_says_why_a_client_was_charged_twice_and_goes_on_saying_so() {
     let scenario =
         Scenario { network: Network { latency: Span::ZERO }, ..Scenario::new(Strategy::presets()[0].clone(), fault) };
     let mut live = Live::new(scenario.clone(), When::AsPlanned, 1_000);
-    let (agent, at) = (AgentId::default(), Time::from_ms);
+    let agent = AgentId::default();
+    let at = Time::from_ms;
     let call = live
         .advance(at(0))
         .request(agent, Some("stripe-node-retry-07c8a833-8379"), args_of(&scenario), false)
@@ -415,7 +418,8 @@ fn a_lookup_finds_what_the_list_shows() {
 #[test]
 fn whoever_is_told_of_both_charges_believes_in_both() {
     let scenario = Scenario::new(Strategy::presets()[0].clone(), Fault::presets()[1].clone());
-    let (agent, at) = (AgentId::default(), Time::from_ms);
+    let agent = AgentId::default();
+    let at = Time::from_ms;
     let mut live = Live::new(scenario.clone(), When::AsPlanned, 1_000);
     let believes = |live: &Live| {
         let world = Snapshot::at(live.trace(), live.trace().end());
@@ -525,7 +529,8 @@ fn of_many_different_tasks_each_finds_its_own_charge() {
     let (mut live, _) = busy();
     while live.take_outgoing().is_some() {}
     let args = |n: u64| retryscope::model::task::Args::of("carl", n);
-    let (agent, secs) = (AgentId::default(), |secs: u64| Time::from_ms(secs * 1_000));
+    let agent = AgentId::default();
+    let secs = |secs: u64| Time::from_ms(secs * 1_000);
     for n in 1..=40 {
         live.advance(secs(30)).request(agent, None, args(n), false).expect("room");
     }
@@ -539,7 +544,8 @@ fn of_many_different_tasks_each_finds_its_own_charge() {
 #[test]
 fn a_live_run_takes_so_much_and_no_more() {
     let scenario = Scenario::new(Strategy::presets()[0].clone(), Fault::presets()[0].clone());
-    let (agent, secs) = (AgentId::default(), |secs: u64| Time::from_ms(secs * 1_000));
+    let agent = AgentId::default();
+    let secs = |secs: u64| Time::from_ms(secs * 1_000);
     // All but the last thousand have arrived, and are worked on elsewhere.
     let mut live = Live::new(scenario.clone(), When::AsPlanned, 0).served_elsewhere(false);
     for n in 0..20_000 {
@@ -593,7 +599,8 @@ fn what_is_counted_late_is_no_second_charge_of_a_key_where_another_waits_for_its
 fn a_service_elsewhere_works_on_each_request_and_its_answer_goes_back() {
     let scenario = Scenario::new(Strategy::presets()[0].clone(), Fault::presets()[0].clone());
     let mut live = Live::new(scenario.clone(), When::AsPlanned, 1_000).served_elsewhere(false);
-    let (agent, secs) = (AgentId::default(), |secs: u64| Time::from_ms(secs * 1_000));
+    let agent = AgentId::default();
+    let secs = |secs: u64| Time::from_ms(secs * 1_000);
     let told = |live: &mut Live, at| {
         live.advance(secs(at));
         std::iter::from_fn(|| live.take_outgoing()).collect::<Vec<_>>()

@@ -91,7 +91,8 @@ fn a_pause_that_is_left_to_chance_is_as_likely_to_outlive_a_key_as_its_length_sa
     let chances = Chances::new([(FaultKind::ResponseLost, 0.1)]);
     let found = odds(&Scenario::from_json(text).unwrap(), &chances, 0.0).unwrap();
     // Of the 60,001 lengths in milliseconds, those from 30,000 on; and the second answer may be lost as well.
-    let (duplicate, silent) = (30_001.0 / 60_001.0, 0.1);
+    let duplicate = 30_001.0 / 60_001.0;
+    let silent = 0.1;
     assert!(near(found.of(Kind::QuietDuplicate), 0.1 * duplicate * (1.0 - silent)), "{found:?}");
     assert!(near(found.of(Kind::LoudDuplicate), 0.1 * duplicate * silent), "{found:?}");
     assert!(near(found.error, 0.0), "{found:?}");
@@ -142,7 +143,8 @@ fn a_million_sampled_runs_agree_with_the_odds() {
 
 #[test]
 fn odds_in_time_are_the_exact_ones_where_little_goes_wrong() {
-    let (scenario, chances) = (scenario("verify-then-retry", "keyed"), Chances::default());
+    let scenario = scenario("verify-then-retry", "keyed");
+    let chances = Chances::default();
     let asked = |stop| odds_in_time(&scenario, &chances, USUAL_CUT, &AtomicBool::new(stop));
     assert_eq!((asked(false), asked(true)), (Some(odds(&scenario, &chances, USUAL_CUT)), None));
 }
@@ -207,7 +209,8 @@ fn the_study_has_the_shape_of_the_paper() {
 
 #[test]
 fn each_cell_of_a_map_is_the_run_that_it_opens() {
-    let (x, y) = (Parameter::named("timeout").unwrap(), Parameter::named("lateness").unwrap());
+    let x = Parameter::named("timeout").unwrap();
+    let y = Parameter::named("lateness").unwrap();
     let scenario = Scenario::new(Strategy::preset("verify-then-retry").unwrap(), Fault::preset("late-commit").unwrap());
     let axis =
         |parameter, to: u64| Axis { parameter, values: (0_u64..12).map(|n| 1_000 + n * (to - 1_000) / 11).collect() };

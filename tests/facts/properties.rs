@@ -385,7 +385,8 @@ proptest! {
         let at = Time::from_ms(trace.end().as_ms() / 100 * share);
         let whole = Snapshot::at(&trace, at);
         // A run that grows event by event, and is looked at all the while, comes to the same.
-        let (mut growing, mut tally) = (Trace::new(Arc::new(scenario.clone())), Tally::default());
+let mut growing = Trace::new(Arc::new(scenario.clone()));
+let mut tally = Tally::default();
         for event in trace.during(Time::ZERO, at) {
             growing.record(*event);
             tally.record(*event);
@@ -565,7 +566,8 @@ fn hostile_extremes_end_in_a_run_or_in_a_refusal() {
 fn every_shipped_case_shows_the_outcome_that_it_must() {
     for (name, scenario) in gallery::cases() {
         let judged = simulate(&scenario).expect(name);
-        let (expect, about) = (scenario.expect.as_ref().expect(name), scenario.about.as_ref().expect(name));
+        let expect = scenario.expect.as_ref().expect(name);
+        let about = scenario.about.as_ref().expect(name);
         // Whose charges are meant is said of every task.
         assert!(expect.charges.is_some() != (expect.tasks.len() == scenario.tasks().len()), "{name}");
         assert_eq!(judged.amiss(), [""; 0], "{name}");

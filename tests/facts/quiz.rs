@@ -185,7 +185,8 @@ fn printed_it_is_a_paper_and_two_outcomes_are_compared() {
         std::fs::write(&place, format!("{{\"title\":\"t\",\"items\":[{items}]}}")).expect("a file");
         place.to_string_lossy().into_owned()
     };
-    let (before, after) = (file("before.json", [4, 2]), file("after.json", [9, 10]));
+    let before = file("before.json", [4, 2]);
+    let after = file("after.json", [9, 10]);
     let (told, _, status) = retryscope(&["quiz", "compare", &before, &after]);
     assert_eq!(status, Some(0));
     assert!(told.contains("item 4    40 %    90 %") && told.contains("in all    30 %    95 %"), "{told}");

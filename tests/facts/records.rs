@@ -131,7 +131,8 @@ fn a_torn_last_line_is_left_out_and_told_of() {
 fn it_is_written_as_it_grows() {
     for trace in runs() {
         let mut growing = Trace::new(std::sync::Arc::new(trace.scenario().clone()));
-        let (mut writer, mut text) = (Writer::default(), String::new());
+        let mut writer = Writer::default();
+        let mut text = String::new();
         for event in trace.events() {
             retryscope::trace::Recorder::record(&mut growing, *event);
             text += &writer.lines(&growing);

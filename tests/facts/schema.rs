@@ -175,7 +175,9 @@ fn changed(file: &Value, place: &str) -> Vec<Value> {
 #[test]
 fn schema_and_reader_agree_on_thousands_of_changed_files() {
     let schema = schema();
-    let (mut tried, mut taken, mut wrong) = (0, 0, Vec::new());
+    let mut tried = 0;
+    let mut taken = 0;
+    let mut wrong = Vec::new();
     // What stands in every file is changed in a few of them; the entries of a list stand in one place.
     let mut seen: HashMap<_, u32> = HashMap::new();
     for file in files() {
@@ -232,7 +234,8 @@ fn the_schema_says_every_default_and_no_object_takes_unknown_names() {
             _ => {}
         }
     }
-    let (mut open, mut silent) = (Vec::new(), Vec::new());
+    let mut open = Vec::new();
+    let mut silent = Vec::new();
     walk(&schema(), "", &mut open, &mut silent);
     assert_eq!(open, ["/$defs/Args"], "arguments are any object");
     // What is simply not there where it is left out.

@@ -87,7 +87,8 @@ fn every_choice(entries: &[Entry], numbers: u32, faults: usize) -> Vec<Vec<Strin
 /// The same, kept where no fault can be spared.
 fn brute_force(scenario: &Scenario, numbers: u32, faults: usize, entries: &[Entry]) -> BTreeMap<Vec<String>, Kind> {
     let plans = every_choice(entries, numbers, faults);
-    let (mut kept, mut runs) = (BTreeMap::new(), BTreeMap::new());
+    let mut kept = BTreeMap::new();
+    let mut runs = BTreeMap::new();
     for mut plan in plans {
         let (run, kind) = events(scenario, &plan);
         // What is left of a plan without one of its faults came before it.
@@ -165,7 +166,8 @@ fn the_search_agrees_with_brute_force_plan_for_plan() {
             delays: Delays::Listed(delays.iter().map(|ms| Span::ms(*ms)).collect()),
             ..Bounds::default()
         };
-        let (found, right) = (searched(&scenario, &bounds), brute_force(&scenario, 2, 2, &entries));
+        let found = searched(&scenario, &bounds);
+        let right = brute_force(&scenario, 2, 2, &entries);
         assert_eq!(found, same_form(right), "{strategy} under {contract}");
         assert!(found.len() > 10);
     }
@@ -212,7 +214,8 @@ fn no_millisecond_shows_what_the_critical_instants_do_not() {
             let bounds = Bounds { calls: 2, faults, kinds: kinds.clone(), ..Bounds::default() };
             let found = searched(&scenario, &bounds);
             let right = same_form(brute_force(&scenario, 2, faults as usize, &entries));
-            let (found, right) = (outcomes(&found), outcomes(&right));
+            let found = outcomes(&found);
+            let right = outcomes(&right);
             let missed: Vec<_> = right.difference(&found).collect();
             assert!(missed.is_empty(), "{strategy}, {kinds:?}: {missed:#?}");
         }
@@ -427,7 +430,8 @@ fn stretches(scenario: &Scenario, plan: &FaultPlan, until: u64) -> [Vec<Stretch>
     };
     let from = 2_001;
     let mut right = Vec::<Stretch>::new();
-    let (mut before, mut here) = (Vec::new(), Vec::new());
+    let mut before = Vec::new();
+    let mut here = Vec::new();
     for ms in from..=until {
         here.clear();
         run(ms, &mut here);
@@ -556,7 +560,8 @@ fn a_policy_that_hardly_ever_gives_up_is_not_searched_for_hours() {
     assert!(is_affordable(&stubborn(100), &bounds));
     // Each attempt is given up before an answer can come.
     let hasty = r#"{"strategy": {"key": "per-attempt", "maxAttempts": 1000, "timeout": "2s"}, "fault": "none"}"#;
-    let (hasty, bounds) = (Scenario::from_json(hasty).unwrap(), Bounds { calls: 3, faults: 2, ..Bounds::default() });
+    let hasty = Scenario::from_json(hasty).unwrap();
+    let bounds = Bounds { calls: 3, faults: 2, ..Bounds::default() };
     let events = simulate(&hasty).unwrap().events().len() as u64;
     assert_eq!(estimate(&hasty, &bounds), bounds.at_most(3, 0, events / 4), "nothing was tried");
     // While the service is down, none is answered.
@@ -575,7 +580,10 @@ fn what_a_search_found_is_what_its_plans_come_to() {
     naive.about = Scenario::from_json(include_str!("../../assets/scenario-email.json")).unwrap().about;
     naive.expect = json::from_str(r#"{"outcome": "right", "charges": 1}"#).unwrap();
     let bounds = Bounds::default();
-    let (mut by_faults, mut missing, mut duplicates, mut first) = (BTreeMap::new(), 0, 0, None);
+    let mut by_faults = BTreeMap::new();
+    let mut missing = 0;
+    let mut duplicates = 0;
+    let mut first = None;
     every_plan(&naive, &bounds, |plan, tally, events| {
         *by_faults.entry(plan.len()).or_insert(0) += 1;
         missing += u64::from(tally.charges == 0);
@@ -649,7 +657,8 @@ fn no_length_of_a_pause_shows_what_the_search_does_not() {
         let mut scenario = Scenario { contract: json::from_str(short_lived).unwrap(), ..small(strategy) };
         scenario.strategy.backoff =
             json::from_str(&format!(r#"{{"first": "{LONGEST}ms", "jitter": "full"}}"#)).unwrap();
-        let (prepared, participants) = (Participants::new(&scenario), Participants::new(&scenario));
+        let prepared = Participants::new(&scenario);
+        let participants = Participants::new(&scenario);
         let mut simulator = Simulator::default();
         for kinds in [
             vec![FaultKind::ResponseLost, FaultKind::ErrorBefore, FaultKind::ReadError],
@@ -678,7 +687,8 @@ fn no_length_of_a_pause_shows_what_the_search_does_not() {
                 }
             }
             let bounds = Bounds { calls: 2, faults: if in_time { 2 } else { 1 }, kinds, ..Bounds::default() };
-            let (mut found, mut plans) = (BTreeSet::new(), BTreeSet::new());
+            let mut found = BTreeSet::new();
+            let mut plans = BTreeSet::new();
             every_plan(&scenario, &bounds, |plan, tally, events| {
                 assert!(plans.insert(serde_json::to_string(plan).unwrap()), "twice: {}", plan.describe());
                 found.insert((tally.worst(&participants) as u8, in_time.then(|| shape(events))));

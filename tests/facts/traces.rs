@@ -281,7 +281,8 @@ fn a_lookup_and_its_finding_have_their_own_alternatives() {
     let charges = |id| -> Vec<(String, u32)> {
         alternatives(&trace, id).unwrap().into_iter().map(|one| (one.words, one.tally.charges)).collect()
     };
-    let (on_time, lost) = (("arrives on time".to_owned(), 1), ("is lost".to_owned(), 2));
+    let on_time = ("arrives on time".to_owned(), 1);
+    let lost = ("is lost".to_owned(), 2);
     let late = ("arrives late, after 90 s".to_owned(), 2);
     // Whoever learns nothing from the lookup sends again, and charges twice.
     let lookup = of(|payload| matches!(payload, Payload::Lookup { .. }));
@@ -482,7 +483,8 @@ fn a_lost_key_cannot_be_looked_up() {
 fn what_the_service_is_at_work_on_is_done_also_beyond_the_horizon() {
     let strategy = json!({"key": "per-intent", "maxAttempts": 1});
     for (processing, horizon, ended) in [("50m", "1h", 3_004), ("2h", "1h", 7_202), ("2h", "0s", 7_202)] {
-        let (contract, fault) = (json!({"processing": processing}), "none");
+        let contract = json!({"processing": processing});
+        let fault = "none";
         let besides = json!({"strategy": strategy, "fault": fault, "contract": contract, "horizon": horizon});
         let trace = naive(&besides);
         assert_eq!((trace.ledger().len(), trace.end().as_ms() / 1_000), (1, ended), "{besides}");

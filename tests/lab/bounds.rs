@@ -63,7 +63,8 @@ fn what_never_ends_is_ended_and_nobody_else_waits() {
         assert!(ended != Err(ErrorKind::WouldBlock), "it is not waited for");
         String::from_utf8(said).expect("text")
     };
-    let (head_stops, body_stops) = (sends("x: "), sends("content-length: 100\r\n\r\n{"));
+    let head_stops = sends("x: ");
+    let body_stops = sends("content-length: 100\r\n\r\n{");
     let mut drop_by_drop = sends("x: ");
     let dripping = thread::spawn(move || {
         while drop_by_drop.write_all(b"x").is_ok() {

@@ -219,12 +219,14 @@ fn the_time_of_a_run_begins_with_its_first_request() {
     let lab = open(setup("none"));
     let script = format!("sleep 1; {MANNER}=pinned exec \"$0\" --ignored --exact command::client");
     let client = ["sh".into(), "-c".into(), script.into(), env::current_exe().expect("this program").into()].to_vec();
-    let (began, terms) = (Instant::now(), Terms { client, ..Terms::default() });
+    let began = Instant::now();
+    let terms = Terms { client, ..Terms::default() };
     let mut session = Session::start(&lab, terms, child::Output::Kept).expect("a client");
     while !session.looks_over() {
         thread::yield_now();
     }
-    let (result, all) = (session.end(), began.elapsed().as_millis());
+    let result = session.end();
+    let all = began.elapsed().as_millis();
     assert!(result.charges == 1 && u128::from(result.wall_ms) + 1_000 <= all, "{} of {all} ms", result.wall_ms);
 }
 

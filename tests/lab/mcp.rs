@@ -80,9 +80,11 @@ fn tools_are_told_as_the_contract_makes_them_or_with_the_opposite_of_each_hint()
     };
     let always = Contract { name: Text::new("always"), keys: Keys::Required, ..Contract::default() };
     for contract in Contract::all().iter().chain([&always]) {
-        let (mut right, mut wrong) = (told(contract, Annotations::True), told(contract, Annotations::Wrong));
+        let mut right = told(contract, Annotations::True);
+        let mut wrong = told(contract, Annotations::Wrong);
         let create = &right["create_charge"];
-        let (schema, hints) = (&create["inputSchema"], &create["annotations"]);
+        let schema = &create["inputSchema"];
+        let hints = &create["annotations"];
         assert_eq!(schema["properties"].get("idempotencyKey").is_some(), contract.stores_keys(), "{}", contract.name);
         let required = schema["required"].as_array().expect("names").contains(&"idempotencyKey".into());
         assert_eq!(required, contract.keys == Keys::Required, "{}", contract.name);
@@ -97,7 +99,8 @@ fn tools_are_told_as_the_contract_makes_them_or_with_the_opposite_of_each_hint()
             assert!(!texts.contains(word), "{word}: {texts}");
         }
         for (right, wrong) in right.values_mut().zip(wrong.values_mut()) {
-            let (right_hints, wrong_hints) = (right["annotations"].take(), wrong["annotations"].take());
+            let right_hints = right["annotations"].take();
+            let wrong_hints = wrong["annotations"].take();
             for (name, hint) in right_hints.as_object().expect("hints") {
                 assert_ne!(&wrong_hints[name], hint, "{name}");
             }
@@ -263,8 +266,8 @@ fn what_no_client_should_send_gets_a_protocol_error_and_the_lab_serves_on() {
     let lab = open(setup("none"));
     let mut client = Client::begin(lab.address);
     let headers = client.headers("application/json");
-    let (deep, long) =
-        ("[".repeat(10_000), format!(r#"{{"jsonrpc":"2.0","id":"{}","method":"ping"}}"#, "i".repeat(300)));
+    let deep = "[".repeat(10_000);
+    let long = format!(r#"{{"jsonrpc":"2.0","id":"{}","method":"ping"}}"#, "i".repeat(300));
     let huge = format!(r#"{{"jsonrpc":"2.0","id":1,"method":"{}"}}"#, "x".repeat(100_000));
     for (body, status, code) in [
         (b"{".as_slice(), 400, -32_700),

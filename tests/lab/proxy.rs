@@ -147,7 +147,8 @@ impl Shop {
                 (status, if says { "x-idempotency-replay: 1\r\n" } else { "" }, r#"{"id":1}"#.to_owned())
             }
             "POST /api/soon" => {
-                let (all, order) = (Arc::clone(&self.orders), json!({ "id": format!("{:?}", Instant::now()) }));
+                let all = Arc::clone(&self.orders);
+                let order = json!({ "id": format!("{:?}", Instant::now()) });
                 let answer = order.to_string();
                 thread::spawn(move || {
                     thread::sleep(Duration::from_millis(100));
@@ -186,7 +187,8 @@ fn rpc(orders: &mut Vec<Value>, asked: &Value) -> Value {
     if let Some(all) = asked.as_array() {
         return all.iter().map(|asked| rpc(orders, asked)).collect();
     }
-    let (id, order) = (&asked["id"], &asked["params"]);
+    let id = &asked["id"];
+    let order = &asked["params"];
     if order["fails"] == true {
         return json!({ "jsonrpc": "2.0", "id": id, "error": { "code": -32_000 } });
     }
@@ -682,7 +684,8 @@ fn what_the_service_made_is_told_by_its_answers_or_counted() {
 /// Services know a repeat by what it asks for, or by a key wherever it stands, and few say so alike.
 #[test]
 fn what_an_answer_does_not_tell_is_not_known() {
-    let (same, own) = (|| [ORDER.to_owned(), ORDER.to_owned()], "x-idempotency-key: order-7\r\n");
+    let same = || [ORDER.to_owned(), ORDER.to_owned()];
+    let own = "x-idempotency-key: order-7\r\n";
     let keyed =
         |pad: usize| ["one", "other"].map(|key| json!({ "idempotency_key": key, "item": "x".repeat(pad) }).to_string());
     for (path, headers, asked, charges, verdict) in [
@@ -696,7 +699,8 @@ fn what_an_answer_does_not_tell_is_not_known() {
         ("/orders", "", keyed(9_000), 2, Some(Verdict::Duplicate)),
     ] {
         for count in [None, Some(Count::new("GET /orders", "/data").expect("a count"))] {
-            let (shop, is_counted) = (Shop::open(), count.is_some());
+            let shop = Shop::open();
+            let is_counted = count.is_some();
             let lab = in_front_of(shop.address, "POST /*", count, setup("none"));
             for body in &asked {
                 assert!(exchange(&lab, &request("POST", path, headers, body)).expect("an answer").status < 400);
@@ -781,7 +785,8 @@ fn what_follows_a_failure_may_be_a_second_attempt() {
             let shop = Shop::open();
             let lab = keyed_by(key, shop.address, "* /*", count.clone(), setup(fault));
             for n in asked {
-                let (key, body) = (format!("idempotency-key: {n}\r\n"), json!({ "at": n }).to_string());
+                let key = format!("idempotency-key: {n}\r\n");
+                let body = json!({ "at": n }).to_string();
                 let path = if count.is_some() { format!("/orders/{n}") } else { "/orders".to_owned() };
                 let method = if count.is_some() { "PUT" } else { "POST" };
                 _ = exchange(&lab, &request(method, &path, &key, &body));

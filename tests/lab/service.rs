@@ -331,7 +331,8 @@ fn the_count_is_what_the_contract_says_however_many_ask_at_once() {
                 }
             });
             lab.engine.finish(lab.engine.run());
-            let (made, told) = (charges(&lab), promised(&contract, CLIENTS, keyed));
+            let made = charges(&lab);
+            let told = promised(&contract, CLIENTS, keyed);
             assert!(told.contains(&made), "{} keyed={keyed}: {made}, promised {told:?}", contract.name);
         }
     }

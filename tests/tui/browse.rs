@@ -62,7 +62,8 @@ fn what_if_my_service_ignores_the_key_is_one_key_away() {
 fn every_contract_has_its_turn_forward_and_back() {
     let mut app = opened();
     press(&mut app, "s");
-    let (mut names, mut said) = (Vec::new(), BTreeSet::new());
+    let mut names = Vec::new();
+    let mut said = BTreeSet::new();
     for _ in 0..Contract::names().len() {
         names.push(app.grid().base.contract.name.to_string());
         let foot = foot(&app);

@@ -192,7 +192,8 @@ fn where_nothing_ever_was_in_flight_the_run_stays_and_says_so() {
 #[test]
 fn each_cause_has_words_where_the_screen_is_designed_for_it() {
     for scenario in Scenario::presets() {
-        let (strategy, fault) = (scenario.strategy.name.to_string(), scenario.fault.name.to_string());
+        let strategy = scenario.strategy.name.to_string();
+        let fault = scenario.fault.name.to_string();
         let mut app = open(&strategy, &fault, 0);
         press(&mut app, "End w");
         let shown = screen(&app);

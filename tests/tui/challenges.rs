@@ -111,7 +111,8 @@ fn a_policy_is_judged_by_every_plan_and_measured_by_the_best() {
     assert!(judged.score >= mend.par(), "nothing is better than the best");
     // Where two faults may strike, more attempts leave less to people, and the best is found.
     let two = challenge("Mend it for two faults");
-    let (begins, par) = (two.judge_all(&two.start()), two.par().expect("it can be done"));
+    let begins = two.judge_all(&two.start());
+    let par = two.par().expect("it can be done");
     assert!(
         begins.score.expect("it is right as it begins") > par && begins.told.contains("It can be done"),
         "{}",

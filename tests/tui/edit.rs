@@ -64,7 +64,8 @@ fn a_page_in_the_editor_is_a_part_of_the_scenario() {
     let mut app = open("naive-retry", "lost-ack");
     let parts = edited(&app).rows().iter().filter(|row| row.depth == 0).map(|row| row.label.clone());
     let parts: Vec<String> = parts.collect();
-    let (forward, back) = (parts[1..].iter().chain(&parts[..1]), parts.iter().rev());
+    let forward = parts[1..].iter().chain(&parts[..1]);
+    let back = parts.iter().rev();
     for (key, part) in forward.map(|part| ("PgDn", part)).chain(back.map(|part| ("PgUp", part))) {
         press(&mut app, key);
         assert_eq!(row(&app).0, *part, "{key}");

@@ -81,7 +81,8 @@ fn every_word_of_every_page_can_be_read_at_60x18() {
     let mut app = lesson();
     loop {
         let screen = text(&paint(&app, (60, 18)));
-        let (shown, lesson) = (words(&screen), app.lesson_state());
+        let shown = words(&screen);
+        let lesson = app.lesson_state();
         let said = words(&lesson.words().iter().map(|text| &**text).collect::<Vec<_>>().join(" "));
         assert!(shown.contains(&said), "page {}: {said}\n{shown}", page(&app));
         if let (Some(question), PageKind::Question) = (&lesson.beat().question, lesson.page().kind) {
@@ -234,7 +235,8 @@ fn what_is_played_out_can_be_read() {
     let mut app = lesson();
     while !app.lesson_state().is_at_end() {
         press(&mut app, "PgDn");
-        let (mut took, began) = (Duration::ZERO, app.at());
+        let mut took = Duration::ZERO;
+        let began = app.at();
         while let Some(wait) = app.wake() {
             took += wait;
             let is_news = app.at() > began && !app.trace().happening(app.at()).is_empty();
@@ -376,7 +378,9 @@ fn what_large_letters_cannot_spell_is_in_ordinary_ones() {
 #[test]
 fn leaving_explores_that_very_run_and_coming_back_resumes_the_page() {
     let mut app = first_question();
-    let (page_before, at, before) = (page(&app), app.at(), screen(&app));
+    let page_before = page(&app);
+    let at = app.at();
+    let before = screen(&app);
     press(&mut app, "Esc");
     assert_eq!((app.place(), app.at()), (Place::Run, at), "the same run at the same clock");
     assert_eq!(press(&mut app, "End 4 f Esc"), ControlFlow::Continue, "Esc never quits");
@@ -432,7 +436,8 @@ fn the_last_pane_says_how_one_did() {
     }
     let shown = screen(&app);
     // Three doors lead on, and all that is told fits the lowest screen.
-    let (low, high) = (text(&paint(&app, (60, 18))), text(&paint(&app, (200, 60))));
+    let low = text(&paint(&app, (60, 18)));
+    let high = text(&paint(&app, (200, 60)));
     for door in [
         "j   Challenges",
         "y   Your own service",
@@ -643,7 +648,8 @@ fn each_question_is_large_where_the_ladder_has_room_beside_it() {
     while !app.lesson_state().is_at_end() {
         if app.lesson_state().page().kind == PageKind::Question {
             let asked = app.lesson_state().beat().question.as_ref().expect("a question").ask.to_string();
-            let (shown, small) = (text(&paint(&app, (120, 40))), text(&paint(&app, (119, 40))));
+            let shown = text(&paint(&app, (120, 40)));
+            let small = text(&paint(&app, (119, 40)));
             assert!(!words(&shown).contains(&words(&asked)) && words(&small).contains(&words(&asked)), "{shown}");
             let ladder =
                 shown.lines().skip_while(|line| !line.starts_with(" agent  ")).take_while(|line| !line.contains('╵'));
@@ -686,7 +692,8 @@ fn what_is_asked_is_not_on_the_screen() {
 /// Where a reply says `Look at: what the agent has seen`, it is all there.
 #[test]
 fn what_a_reply_points_at_in_the_agent_is_not_folded() {
-    let (mut app, mut seen) = (lesson(), 0);
+    let mut app = lesson();
+    let mut seen = 0;
     while !app.lesson_state().is_at_end() {
         forward(&mut app);
         if app.lesson_state().pane() == Some(Pane::Agent) {
@@ -739,7 +746,8 @@ fn a_second_terminal_shows_the_notes_and_what_comes_next() {
     insta::assert_snapshot!("notes-at-a-question", picture(&notes_view));
     // Nobody reads the answer yet while it is played out.
     press(&mut app, "PgDn");
-    let (told, lesson_state) = (app.prompt(), app.lesson_state());
+    let told = app.prompt();
+    let lesson_state = app.lesson_state();
     assert_eq!((&*told.say, &*told.next), (&[][..], lesson_state.words()));
     press(&mut app, "PgUp");
     // What the room sees in place of the page is told.

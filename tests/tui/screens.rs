@@ -41,7 +41,8 @@ fn at(strategy: &str, fault: &str, second: u64, theme: Theme) -> App {
 /// blank a cell that shows nothing but the ground.
 fn with_styles(buffer: &Buffer, look: Look) -> String {
     let ground = look.ground();
-    let (fg, bg) = (ground.fg.unwrap_or(Color::Reset), ground.bg.unwrap_or(Color::Reset));
+    let fg = ground.fg.unwrap_or(Color::Reset);
+    let bg = ground.bg.unwrap_or(Color::Reset);
     let mut legend: Vec<String> = Vec::new();
     let mut map = String::new();
     for y in 0..buffer.area.height {

@@ -34,7 +34,8 @@ fn charged_twice() -> App {
 
 fn charged(times: u64) -> App {
     let call = |n| {
-        let (at, call) = (n * 1_000, n);
+        let at = n * 1_000;
+        let call = n;
         let line = |at, event| format!("{{\"event\":\"{event}\",\"at\":{at},\"call\":\"{call}\",\"task\":\"a\"}}\n");
         [line(at, "sent"), line(at + 20, "effect"), line(at + 900, "timed-out")].concat()
     };

@@ -280,7 +280,8 @@ fn no_name_breaks_a_border() {
         }
         app.screen = Screen::Summary;
         for size in [SIZE_MIN, (60, 18), (80, 24), (120, 40)] {
-            let (drawn, right) = (paint(&app, size), paint(&plain, size));
+            let drawn = paint(&app, size);
+            let right = paint(&plain, size);
             assert_eq!(verdicts(&drawn), verdicts(&right), "named {:?}\n{}", cut(&name), text(&drawn));
         }
     }

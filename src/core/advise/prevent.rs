@@ -35,7 +35,8 @@ pub fn prevent(run: &Scenario, stop: &AtomicBool) -> Option<Prevention> {
     };
     // Only where a failure that was none is what went wrong, no other may be left.
     let is_harmed = simulate(run).is_ok_and(|run| run.kinds().into_iter().any(is_unsafe));
-    let (own, is_affordable) = (&run.strategy, is_affordable(run));
+    let own = &run.strategy;
+    let is_affordable = is_affordable(run);
     // Where every plan would take too long, the run itself is tried all the same.
     let bounds = if is_affordable { bounds(run) } else { Bounds { faults: 0, ..bounds(run) } };
     let mut safe = all_right(&judged(run), &bounds, if is_harmed { is_unsafe } else { is_wrong }, stop);

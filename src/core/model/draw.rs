@@ -67,7 +67,8 @@ pub fn share(bits: u64) -> f64 {
     reason = "spans are below 2^53 ms, and the result lies between them"
 )]
 pub fn log_uniform(bits: u64, from: Span, to: Span) -> Span {
-    let (low, high) = (from.as_ms().max(1), to.as_ms().max(1));
+    let low = from.as_ms().max(1);
+    let high = to.as_ms().max(1);
     let drawn = low as f64 * libm::exp(share(bits) * libm::log(high as f64 / low as f64));
     Span::ms((drawn as u64).clamp(low.min(high), high.max(low)))
 }

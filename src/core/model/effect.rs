@@ -147,7 +147,8 @@ impl Effect {
 
     /// What a look-alike of these arguments has in common with them.
     pub fn alike<'a>(&self, args: &'a Args) -> Vec<(&'a String, &'a Value)> {
-        let (map, usual) = (args.map(), ["customer", "amountCents"]);
+        let map = args.map();
+        let usual = ["customer", "amountCents"];
         let names: Vec<&str> = match self.alike.as_slice() {
             [] if usual.iter().all(|name| map.contains_key(*name)) => usual.to_vec(),
             names => names.iter().map(|name| &**name).collect(),

@@ -148,7 +148,8 @@ impl Sub for Time {
 impl fmt::Display for Time {
     /// As a clock: `00:37`, `01:30`, `1:00:35`; with milliseconds where there are any: `00:37.250`.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (ms, secs) = (self.0 % 1_000, self.0 / 1_000);
+        let ms = self.0 % 1_000;
+        let secs = self.0 / 1_000;
         let clock = if secs < 3_600 {
             format!("{:02}:{:02}", secs / 60, secs % 60)
         } else {
@@ -211,7 +212,8 @@ fn positive_up_to(max: u64) -> String {
     for (n, digit) in digits.bytes().enumerate() {
         let least = if n == 0 { b'1' } else { b'0' };
         if digit > least {
-            let (head, below) = (&digits[..n], char::from(digit - 1));
+            let head = &digits[..n];
+            let below = char::from(digit - 1);
             each.push(format!("{head}[{}-{below}]{}", char::from(least), free(digits.len() - n - 1)));
         }
     }

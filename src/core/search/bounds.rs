@@ -170,7 +170,8 @@ impl Bounds {
             let kinds = self.kinds.iter().filter(|kind| kind.is_of_lookup() == of_lookup);
             kinds.map(|kind| if kind.is_late() { delays } else { 1 }).sum()
         };
-        let (of_call, of_lookup) = (ways(false), ways(true));
+        let of_call = ways(false);
+        let of_lookup = ways(true);
         let with = |faults: u32| -> u64 {
             let among = (0..=faults).map(|among_calls| {
                 let among_lookups = faults - among_calls;
@@ -213,7 +214,8 @@ impl Bounds {
 
     /// The same as options of `retryscope explore`; what is usual there is left out.
     pub fn options(&self) -> String {
-        let (names, usual) = (self.names(), Self::default());
+        let names = self.names();
+        let usual = Self::default();
         let outcomes = if names == usual.names() { String::new() } else { format!(" --outcomes {}", names.join(",")) };
         format!("--calls {} --faults {}{outcomes}", self.calls, self.faults)
     }

@@ -143,7 +143,8 @@ impl Lateness {
 
     /// The probability that a delay from the tail is within `first` to `last` milliseconds, both included.
     pub(super) fn tail_within((from, to): (Span, Span), first: Time, last: Time) -> f64 {
-        let (low, high) = (from.as_ms().max(1), to.as_ms());
+        let low = from.as_ms().max(1);
+        let high = to.as_ms();
         // A draw of `ms` is anything from it to the next millisecond, rounded down.
         #[expect(clippy::cast_precision_loss, reason = "spans are below 2^53 ms")]
         let below = |ms: u64| match ms {

@@ -163,14 +163,17 @@ const PIECES: usize = 512;
 impl<'a> Exploration<'a> {
     /// A search of every plan for the scenario, whatever its own plan is, within bounds.
     pub fn new(scenario: &'a Scenario, bounds: Bounds, forbid: Vec<Forbid>) -> Self {
-        let (prepared, findings) = (Participants::new(scenario), Findings::default());
+        let prepared = Participants::new(scenario);
+        let findings = Findings::default();
         Self { prepared, bounds, forbid, tasks: None, next: 0, findings }
     }
 
     /// Does the first small part, and gives what it found and the pieces that are left; nothing where it was stopped.
     fn cut(&self, stopped: &(impl Fn() -> bool + Sync)) -> Option<(Findings, Vec<Node>)> {
         let mut walk = Walk::new(&self.prepared, &self.bounds, stopped);
-        let (mut findings, mut tasks, mut done) = (Findings::default(), vec![Node::default()], 0);
+        let mut findings = Findings::default();
+        let mut tasks = vec![Node::default()];
+        let mut done = 0;
         while done < tasks.len().min(PIECES) && tasks.len() < done + PIECES && !stopped() {
             let node = tasks[done].clone();
             let step = walk.step(&node, &mut tasks);
@@ -191,7 +194,8 @@ impl<'a> Exploration<'a> {
         let tasks = self.tasks.as_deref().unwrap_or_default();
         let end = tasks.len().min(self.next + pieces);
         let piece = |walk: &mut Walk<'_>, node: &Node| {
-            let (mut to_do, mut findings) = (vec![node.clone()], Findings::default());
+            let mut to_do = vec![node.clone()];
+            let mut findings = Findings::default();
             while let Some((node, step)) = if stopped() { None } else { walk.next(&mut to_do) } {
                 findings.count(&node, step, walk, &self.forbid);
             }
@@ -253,7 +257,8 @@ pub fn estimate(scenario: &Scenario, bounds: &Bounds) -> u64 {
     let late = bounds.kinds.iter().copied().filter(|kind| kind.is_late() && bounds.delays == Delays::Critical);
     // What is late may land between any two instants, each of a few events. Of a long run, to try them would take minutes.
     let down = bounds.outages.first().map(|sees| Outage { from: Span::ZERO, until: Span::MAX, sees: *sees });
-    let (plan, mut events) = (FaultPlan { outages: Vec::from_iter(down), ..FaultPlan::default() }, Vec::new());
+    let plan = FaultPlan { outages: Vec::from_iter(down), ..FaultPlan::default() };
+    let mut events = Vec::new();
     Simulator::default().run_under(&Participants::new(scenario), &plan, scenario.seed, &mut events).ok();
     let mut most = at_most(scenario, bounds, (events.len() as u64 / 4).max(1));
     if most > Bounds::PLANS_MAX {
@@ -319,7 +324,9 @@ pub(super) fn every_plan_while(
     mut visit: impl FnMut(&FaultPlan, &Tally, &[Event]) -> ControlFlow<()>,
 ) -> u64 {
     let prepared = Participants::new(scenario);
-    let (mut walk, mut to_do, mut too_long) = (Walk::new(&prepared, bounds, &|| false), vec![Node::default()], 0);
+    let mut walk = Walk::new(&prepared, bounds, &|| false);
+    let mut to_do = vec![Node::default()];
+    let mut too_long = 0;
     while let Some((node, step)) = walk.next(&mut to_do) {
         match step {
             Step::Distinct(tally) if visit(&node.plan, &tally, &walk.events).is_break() => break,

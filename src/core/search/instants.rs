@@ -135,7 +135,8 @@ fn timeless(mut event: Event) -> Event {
 fn note(prepared: &Participants<'_>, plan: &FaultPlan, events: &[Event], instants: &mut Vec<u64>) {
     let scenario = prepared.scenario;
     let contract = &scenario.contract;
-    let (kept, locked) = (contract.retention.limit(), contract.lock.limit());
+    let kept = contract.retention.limit();
+    let locked = contract.lock.limit();
     // By which a pause counts that is left to chance.
     let least = |shortest: Span, _| shortest;
     instants.clear();
@@ -143,7 +144,8 @@ fn note(prepared: &Participants<'_>, plan: &FaultPlan, events: &[Event], instant
     let mut each = [(0, 0); Scenario::AGENTS_MAX];
     for event in events {
         let strategy = prepared.spec(event.agent).strategy;
-        let (at, (attempts, resent)) = (event.at, &mut each[event.agent.index()]);
+        let at = event.at;
+        let (attempts, resent) = &mut each[event.agent.index()];
         let mut note = |instant: Time| instants.push(instant.as_ms());
         note(at);
         event.what.until().map(&mut note);

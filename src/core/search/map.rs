@@ -208,7 +208,8 @@ impl Map {
         let columns = self.x.values.len();
         let first = self.cells.len();
         let end = (first + cells).min(columns * self.y.values.len());
-        let (mut simulator, mut scenario) = (Simulator::default(), self.base.clone());
+        let mut simulator = Simulator::default();
+        let mut scenario = self.base.clone();
         for n in first..end {
             if n == first || n.is_multiple_of(columns) {
                 // Anew for each row: the largest of some numbers holds others up.

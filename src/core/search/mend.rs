@@ -85,7 +85,8 @@ pub fn sweep(scenario: &Scenario, bounds: &Bounds, is_wrong: fn(Kind) -> bool, s
 /// `first`: nobody wants to know more of it once it does not stand a plan.
 fn swept(scenario: &Scenario, bounds: &Bounds, is_wrong: fn(Kind) -> bool, first: bool, stop: &AtomicBool) -> Swept {
     let participants = Participants::new(scenario);
-    let (mut swept, mut works) = (Swept::default(), false);
+    let mut swept = Swept::default();
+    let mut works = false;
     let too_long = every_plan_while(scenario, bounds, |plan, tally, events| {
         if stop.load(Ordering::Relaxed) {
             return ControlFlow::Break(());

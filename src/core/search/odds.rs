@@ -140,7 +140,8 @@ impl Loose {
         reason = "spans are below 2^53 ms, and the mean lies between them"
     )]
     fn hold(self, plan: &mut FaultPlan) {
-        let (first, last) = (self.within.first.as_ms(), self.within.last.as_ms());
+        let first = self.within.first.as_ms();
+        let last = self.within.last.as_ms();
         let mean = match self.of {
             Of::Pause(..) => first.midpoint(last),
             Of::Delay(..) => ((last + 1 - first) as f64 / libm::log((last + 1) as f64 / first as f64)) as u64,
@@ -183,7 +184,9 @@ impl Tree<'_> {
 
     /// The stretches of a span over which the run keeps its shape.
     fn parts(&mut self, plan: &FaultPlan, Loose { of, within }: Loose) -> Vec<Stretch> {
-        let (simulator, prepared, seed) = (&mut self.simulator, self.prepared, self.prepared.scenario.seed);
+        let simulator = &mut self.simulator;
+        let prepared = self.prepared;
+        let seed = self.prepared.scenario.seed;
         let stop = self.stop;
         let mut under = plan.clone();
         let run = |span: Time, events: &mut Vec<Event>| {
@@ -245,7 +248,8 @@ impl Tree<'_> {
         }
         let (Some((_, place)), true) = (next, all >= self.cut) else {
             // Of any further pause that is left to chance, others would do as well.
-            let (tally, exact) = (Tally::of(&self.events), exact && next.is_none() && drawn.len() <= plan.pauses.len());
+            let tally = Tally::of(&self.events);
+            let exact = exact && next.is_none() && drawn.len() <= plan.pauses.len();
             return self.sums.add(&tally, &self.events, tally.worst(self.prepared), (all, exact));
         };
         let of_lookup = place.of_lookup;

@@ -39,7 +39,8 @@ pub fn wilson(hits: u64, runs: u64, z: f64) -> Interval {
     if runs == 0 {
         return Interval { share: 0.0, low: 0.0, high: 1.0 };
     }
-    let (share, n) = (hits as f64 / runs as f64, runs as f64);
+    let share = hits as f64 / runs as f64;
+    let n = runs as f64;
     let centre = share + z * z / (2.0 * n);
     let half = z * libm::sqrt(share * (1.0 - share) / n + z * z / (4.0 * n * n));
     let scale = 1.0 + z * z / n;
@@ -88,7 +89,8 @@ fn count_runs(
     seed: u32,
 ) -> Sample {
     let calls = calls_at_most(prepared.scenario).min(chances.calls);
-    let (mut sample, mut plan) = (Sample::default(), FaultPlan::default());
+    let mut sample = Sample::default();
+    let mut plan = FaultPlan::default();
     for run in runs {
         let drawn = draw::bits(u64::from(seed), Stream::Sample, run);
         draw_plan(&mut plan, chances, calls, drawn);

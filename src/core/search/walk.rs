@@ -128,8 +128,10 @@ impl<'a> Walk<'a> {
         bounds: &'a Bounds,
         stopped: &'a (dyn Fn() -> bool + Sync),
     ) -> Self {
-        let (events, other) = (Vec::new(), Vec::new());
-        let (simulator, sweep) = (Simulator::default(), Sweep::default());
+        let events = Vec::new();
+        let other = Vec::new();
+        let simulator = Simulator::default();
+        let sweep = Sweep::default();
         Self { prepared, bounds, simulator, sweep, events, other, stopped }
     }
 
@@ -174,7 +176,8 @@ impl<'a> Walk<'a> {
     /// Whether the run is another one without any of the plan's faults.
     fn every_fault_strikes(&mut self, plan: &FaultPlan) -> bool {
         let seed = self.prepared.scenario.seed;
-        let (calls, lookups) = (plan.calls.len(), plan.lookups.len());
+        let calls = plan.calls.len();
+        let lookups = plan.lookups.len();
         (0..plan.len()).all(|n| {
             let mut less = plan.clone();
             if n < calls {
@@ -296,7 +299,9 @@ impl<'a> Walk<'a> {
 
     /// A pause that is left to chance lasts as long as makes a difference. Whether all such lengths were found.
     fn pause(&mut self, node: &Node, pause: DrawnPause, children: &mut Vec<Node>) -> bool {
-        let (prepared, stopped, event) = (self.prepared, self.stopped, pause.event as usize);
+        let prepared = self.prepared;
+        let stopped = self.stopped;
+        let event = pause.event as usize;
         let begins = self.events[event].at;
         let lasting = |at: Time| {
             let mut plan = node.plan.clone();
@@ -313,7 +318,9 @@ impl<'a> Walk<'a> {
         let range = (begins + pause.shortest, begins + pause.longest);
         let (stretches, is_whole) = self.sweep.stretches(prepared, &node.plan, range, run);
         for at in stretches.iter().flat_map(Stretch::ends) {
-            let (plan, last, paused) = (lasting(at), Last::Nothing, Some((event, begins)));
+            let plan = lasting(at);
+            let last = Last::Nothing;
+            let paused = Some((event, begins));
             children.push(Node { plan, late: node.late.clone(), last, sent_anyway: Vec::new(), paused });
         }
         is_whole
@@ -322,7 +329,9 @@ impl<'a> Walk<'a> {
     /// One of the late messages lands, at or after the last decision and up to that event. Whether all of its instants were
     /// found.
     fn land(&mut self, node: &Node, until: usize, children: &mut Vec<Node>) -> bool {
-        let (prepared, stopped, events) = (self.prepared, self.stopped, &self.events);
+        let prepared = self.prepared;
+        let stopped = self.stopped;
+        let events = &self.events;
         let scenario = prepared.scenario;
         let reported = events.iter().rev().find(|event| matches!(event.what, What::Reported(_)));
         let Some(horizon) = reported.map(|event| event.at + scenario.horizon) else { return true };

@@ -59,7 +59,8 @@ pub enum Fixed {
 pub fn alternatives(trace: &Trace, message: MessageId) -> Result<Vec<Alternative>, Fixed> {
     let message = trace.message(message);
     let handle = Handle::of(trace, message).ok_or(Fixed::BeyondPlan)?;
-    let (late, present) = (late(trace, message.agent), without_idle(trace.scenario().fault.plan.clone()));
+    let late = late(trace, message.agent);
+    let present = without_idle(trace.scenario().fault.plan.clone());
     // Each simulates the whole run anew, and a run may be long.
     let kinds = AlternativeKind::VARIANTS.par_iter().filter(|kind| handle.allows(**kind));
     let changed = kinds.map_init(Simulator::default, |simulator, kind| {
@@ -71,7 +72,8 @@ pub fn alternatives(trace: &Trace, message: MessageId) -> Result<Vec<Alternative
         }
         let scenario = Arc::new(Scenario { fault: named(plan), ..trace.scenario().clone() });
         let run = simulator.trace(&scenario).map_err(Fixed::TooMany)?;
-        let (tally, diverges_at) = (Tally::of(run.events()), parts_at(trace, &run));
+        let tally = Tally::of(run.events());
+        let diverges_at = parts_at(trace, &run);
         Ok(Alternative { words, scenario, run: Some(Arc::new(run)), tally, diverges_at })
     });
     let mut all = changed.collect::<Result<Vec<Alternative>, Fixed>>()?;

@@ -9,7 +9,8 @@ use crate::trace::{Answer, Kind, Trace};
 pub type Paragraph = (&'static str, String);
 
 pub fn of(trace: &Trace, with_future: bool) -> Vec<Paragraph> {
-    let (scenario, effect) = (trace.scenario(), trace.scenario().task.effect());
+    let scenario = trace.scenario();
+    let effect = trace.scenario().task.effect();
     let mut all = Vec::new();
     if !scenario.name.is_empty() {
         all.push(("Scenario", shown(&scenario.name)));
@@ -67,11 +68,14 @@ fn agents(trace: &Trace) -> Vec<Paragraph> {
     let scenario = trace.scenario();
     let mut all = Vec::new();
     for agent in trace.agents() {
-        let (task, other) = (trace.task_of(agent), agent.index().checked_sub(1).map(|n| &scenario.others[n]));
+        let task = trace.task_of(agent);
+        let other = agent.index().checked_sub(1).map(|n| &scenario.others[n]);
         let who = capital(&agent.to_string());
         let starts = other.map_or_else(String::new, |other| format!("{who} starts at {}: ", other.starts_at.human()));
         let (tool, args) = trace.asked_of(agent);
-        let (asked, id, tool) = (task.effect().asked(args), shown(&task.id), shown(&tool));
+        let asked = task.effect().asked(args);
+        let id = shown(&task.id);
+        let tool = shown(&tool);
         all.push(("Task", format!("{starts}{asked}, exactly once ({id}, tool {tool}).")));
         if let Some(observed) = trace.observed() {
             // What the client does by itself is not known.
@@ -86,7 +90,8 @@ fn agents(trace: &Trace) -> Vec<Paragraph> {
 }
 
 fn network(scenario: &Scenario) -> String {
-    let (latency, horizon) = (scenario.network.latency.human(), scenario.horizon.human());
+    let latency = scenario.network.latency.human();
+    let horizon = scenario.horizon.human();
     let seed = match scenario.seed {
         0 => String::new(),
         seed => format!(" Chance is drawn from the seed {seed}."),

@@ -47,7 +47,9 @@ impl<R: Recorder> Run<'_, R> {
             self.record(self.id, What::Remembered);
             return self.report(Report::Completed);
         }
-        let (id, now, agent) = (self.id, self.now, &mut self.agent);
+        let id = self.id;
+        let now = self.now;
+        let agent = &mut self.agent;
         agent.attempt += 1;
         let attempt = agent.attempt;
         if nth == 1 {
@@ -166,7 +168,8 @@ impl<R: Recorder> Run<'_, R> {
     /// Pauses before what comes next; where nothing does, there is nothing to wait for.
     #[inline]
     fn pause(&mut self, at_least: Span) {
-        let (strategy, nth) = (self.spec.strategy, self.agent.nth());
+        let strategy = self.spec.strategy;
+        let nth = self.agent.nth();
         if strategy.ends_after(nth) {
             return self.next_attempt();
         }
@@ -319,7 +322,8 @@ impl<R: Recorder> Run<'_, R> {
             self.agent.forgotten = self.agent.attempt;
         }
         self.record(self.id, What::HarnessResumed { key_kept, progress_kept });
-        let (now, nth) = (self.now, self.agent.nth());
+        let now = self.now;
+        let nth = self.agent.nth();
         if nth == 0 {
             return self.start_attempt();
         }

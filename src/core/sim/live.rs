@@ -330,7 +330,8 @@ impl Live {
         if self.is_full() {
             return Err(Full);
         }
-        let (sought, attempt) = (self.names.lookup_for(query), self.attempts[agent.index()]);
+        let sought = self.names.lookup_for(query);
+        let attempt = self.attempts[agent.index()];
         let mut lookup = MessageId::from_index(self.messages);
         self.step(0, |run| lookup = run.send_lookup(agent, attempt, sought));
         self.looking.insert(lookup, OpenLookup { agent, query: query.clone(), found: Found::default() });
@@ -488,7 +489,8 @@ impl Live {
 
     fn bring_about(&mut self, due: Due) {
         let act = |run: &mut Run<'_, Book>| run.bring_about(due);
-        let (agent, message) = (due.agent, due.message);
+        let agent = due.agent;
+        let message = due.message;
         match due.what {
             Pending::Response { call, answer } => {
                 self.step(call, |run| run.acknowledge(call, answer));
@@ -540,11 +542,14 @@ impl Live {
     fn step(&mut self, call: u32, act: impl FnOnce(&mut Run<'_, Book>)) {
         let participants = Participants::new(&self.scenario);
         (self.book.call, self.book.lost, self.book.lost_answer) = (call, false, None);
-        let (task, made) = (self.charged_task(call), self.charges().len());
+        let task = self.charged_task(call);
+        let made = self.charges().len();
         let task = task.unwrap_or_else(|| TaskId(u32::try_from(self.charged_each().len()).unwrap_or(u32::MAX)));
         self.book.task = task;
-        let (faults, seed) = (self.faults.plan(), self.scenario.seed);
-        let (state, book) = (&mut self.state, &mut self.book);
+        let faults = self.faults.plan();
+        let seed = self.scenario.seed;
+        let state = &mut self.state;
+        let book = &mut self.book;
         let mut run = Run::new(&participants, &self.names.classes, faults, seed, state, book);
         (run.now, run.messages) = (self.now, self.messages);
         act(&mut run);

@@ -111,7 +111,8 @@ impl<R: Recorder> Run<'_, R> {
 
     /// The service sets to work, which takes its time.
     fn begin(&mut self, agent: AgentId, request: MessageId, call: u32) {
-        let (pending, until) = (self.pending(call), self.now + self.scenario.contract.processing);
+        let pending = self.pending(call);
+        let until = self.now + self.scenario.contract.processing;
         if let Some(key) = self.key_to_store(pending) {
             self.state.store.take_down(self.entry(key, request, pending, State::Running { until }));
         }
@@ -126,7 +127,8 @@ impl<R: Recorder> Run<'_, R> {
     #[expect(clippy::inline_always, reason = "on the path of every run, and called from one or two places")]
     #[inline(always)]
     pub(super) fn commit(&mut self, agent: AgentId, request: MessageId, pending: PendingCall) -> ChargeId {
-        let (look_alike, task) = (self.classes.of(pending.args).look_alike, self.participants.spec(agent).task);
+        let look_alike = self.classes.of(pending.args).look_alike;
+        let task = self.participants.spec(agent).task;
         let key = self.key_to_store(pending);
         let charge = self.state.store.commit(Row { look_alike: Some(look_alike), at: Some(self.now), key });
         self.record(agent, What::Committed { charge, request, key: pending.key, task, nth: None, earlier: false });
@@ -143,7 +145,8 @@ impl<R: Recorder> Run<'_, R> {
     /// The service comes to the commit, and something goes wrong.
     #[cold]
     fn conclude_badly(&mut self, agent: AgentId, request: MessageId, call: u32, outcome: ServiceOutcome) {
-        let (pending, stores_errors) = (self.pending(call), self.scenario.contract.stores == Stores::Everything);
+        let pending = self.pending(call);
+        let stores_errors = self.scenario.contract.stores == Stores::Everything;
         match outcome {
             ServiceOutcome::Crash => return self.crash(agent, request, pending),
             ServiceOutcome::ErrorAfter => {

@@ -258,7 +258,8 @@ pub fn key_reuse_under(contract: &Contract) -> KeyReuse {
         Ruling::Refuse(refusal) => Answer::Refused(refusal),
         Ruling::ReplayError | Ruling::Hold(_) => Answer::Error { replayed: true },
     };
-    let (first, second) = (ask(0), ask(1));
+    let first = ask(0);
+    let second = ask(1);
     let charges = u32::try_from(store.charges.len()).unwrap_or(u32::MAX);
     KeyReuse { amounts_cents: [4_900, 9_900], first, second, charges }
 }

@@ -108,7 +108,8 @@ fn taken_up(trace: &Trace, charge: &Charge) -> Option<Time> {
 fn unlocked_before(trace: &Trace, charge: &Charge, before: &Charge) -> Option<Time> {
     let contract = &trace.scenario().contract;
     let locked = contract.lock.limit().filter(|_| contract.locks_keys())?;
-    let (unlocked, came) = (taken_up(trace, before)? + locked, taken_up(trace, charge)?);
+    let unlocked = taken_up(trace, before)? + locked;
+    let came = taken_up(trace, charge)?;
     (unlocked..before.at).contains(&came).then_some(unlocked)
 }
 
@@ -168,20 +169,23 @@ impl<'a> Chain<'a> {
             agent if agent == self.agent => String::new(),
             agent => format!(", which {agent} asked for,"),
         };
-        let (id, at) = (before.id, before.at);
+        let id = before.id;
+        let at = before.at;
         match charge.key {
             None => {
                 format!("It carries no key, so the service cannot tell that {id} of {at}{whose} was for the same task.")
             }
             Some(key) if before.key == Some(key) => {
-                let (done, why) = (&self.effect().done, why_forgotten(self.trace, charge, before));
+                let done = &self.effect().done;
+                let why = why_forgotten(self.trace, charge, before);
                 format!("It carries the key of {id}{whose} and is {done} again: {why}.")
             }
             Some(key) if self.trace.key_text(key) == key_words(self.trace, before.key) => {
                 format!("Whether it carries the key of {id} of {at}{whose} is not known.")
             }
             Some(key) => {
-                let (key, other) = (self.trace.key_text(key), key_words(self.trace, before.key));
+                let key = self.trace.key_text(key);
+                let other = key_words(self.trace, before.key);
                 format!("Its key {key} is new to the service, which made {id} of {at} under {other}.")
             }
         }
@@ -197,7 +201,8 @@ impl<'a> Chain<'a> {
             Span::ZERO => "at once".to_owned(),
             took => format!("{} after it left", took.human()),
         };
-        let (id, attempt) = (message.id, self.attempt(number));
+        let id = message.id;
+        let attempt = self.attempt(number);
         let given_up = attempt.filter(|attempt| attempt.ended.is_some_and(|(at, _)| at < arrived_at));
         let waited = match given_up.and_then(|attempt| attempt.ended) {
             Some((at, AttemptEnd::TimedOut | AttemptEnd::Abandoned)) => {
@@ -238,7 +243,8 @@ impl<'a> Chain<'a> {
 
     /// An attempt and the decision for it; before the first, there is only the task.
     fn started(&mut self, attempt: &Attempt) {
-        let (number, at) = (attempt.number, attempt.started_at);
+        let number = attempt.number;
+        let at = attempt.started_at;
         let sentence = format!("Attempt {number} starts with {}.", with_key(self.trace, attempt.key));
         self.link(at, Kind::Attempt, format!("Attempt {number}"), sentence);
         let Some(before) = self.attempt(number.saturating_sub(1)) else {
@@ -418,13 +424,14 @@ impl<'a> Chain<'a> {
             return;
         }
         if answer.and_then(Message::arrives_at).is_none_or(|at| at > until) {
-            let (latency, processing) =
-                (self.trace.scenario().network.latency, self.trace.scenario().contract.processing);
+            let latency = self.trace.scenario().network.latency;
+            let processing = self.trace.scenario().contract.processing;
             let works = match processing {
                 Span::ZERO => String::new(),
                 works => format!(", {} takes {}", self.effect().one(), works.human()),
             };
-            let (latency, waits) = (latency.human(), until.since(request.sent_at).human());
+            let latency = latency.human();
+            let waits = until.since(request.sent_at).human();
             let sentence =
                 format!("The wire did nothing wrong: it takes {latency} each way{works}, and the agent waits {waits}.");
             self.link(request.sent_at, Kind::Fault, "No fault", sentence);
@@ -454,7 +461,8 @@ impl<'a> Chain<'a> {
 
     fn strike(&self, message: &Message) -> Option<String> {
         let latency = self.trace.scenario().network.latency;
-        let (id, name) = (message.id, if message.is_outbound() { "request" } else { "answer" });
+        let id = message.id;
+        let name = if message.is_outbound() { "request" } else { "answer" };
         match (message.payload, message.arrives_at()) {
             (Payload::Request { copy_of: Some(first), .. }, copy) => {
                 let behind = self.trace.message(first).arrives_at().zip(copy).map(|(first, copy)| copy.since(first));
@@ -474,7 +482,8 @@ impl<'a> Chain<'a> {
                 self.answer_to(message).map_or(Some(format!("loses {name} {id}")), |broken| self.strike(broken))
             }
             (_, Some(at)) if at - message.sent_at > latency && !self.trace.is_on_time(message) => {
-                let (took, usual) = ((at - message.sent_at).human(), latency.human());
+                let took = (at - message.sent_at).human();
+                let usual = latency.human();
                 Some(format!("takes {took} for {name} {id}, instead of {usual}"))
             }
             (_, Some(_)) => None,
@@ -483,7 +492,9 @@ impl<'a> Chain<'a> {
 
     /// The requests of an attempt in sending order, without their copies: several where a transport sends again.
     fn requests_of(&self, of: &Attempt) -> impl Iterator<Item = &'a Message> + use<'a> {
-        let (agent, number, until) = (of.agent, of.number, of.ended.map_or(self.made_at, |(at, _)| at));
+        let agent = of.agent;
+        let number = of.number;
+        let until = of.ended.map_or(self.made_at, |(at, _)| at);
         let meanwhile = self.trace.sent_since(of.started_at).take_while(move |message| message.sent_at <= until);
         meanwhile.filter(move |message| {
             message.agent == agent

@@ -117,7 +117,8 @@ fn from_what_was_seen(one: &Trace, other: &Trace) -> Option<Divergence> {
 /// Whether a program that waits for the one may take the other. A quarter of a second is what it needs to start or to end; of
 /// a long wait, a twentieth is what an import rounds away.
 const fn is_near(one: Span, other: Span) -> bool {
-    let (one, other) = (one.as_ms(), other.as_ms());
+    let one = one.as_ms();
+    let other = other.as_ms();
     one.abs_diff(other) <= 250 + (one + other) / 40
 }
 

@@ -59,7 +59,8 @@ impl Trace {
         let is_copied =
             |message: &Message| is(message) && matches!(message.payload, Payload::Request { copy_of: Some(_), .. });
         let on_its_way = fault.request != RequestDelivery::default();
-        let (at_work, answer) = (fault.service != ServiceOutcome::Works, fault.response != MessageDelivery::Delivered);
+        let at_work = fault.service != ServiceOutcome::Works;
+        let answer = fault.response != MessageDelivery::Delivered;
         // The client is told of that, and the service says nothing.
         let breaks = matches!(fault.request, RequestDelivery::Refused | RequestDelivery::Once(MessageDelivery::Reset));
         let why = if *fault == CallFault::none(fault.call) {
@@ -94,7 +95,8 @@ impl Trace {
         let n = fault.lookup.get();
         let is = |message: &Message| matches!(message.payload, Payload::Lookup { number, .. } if number == n);
         let on_its_way = fault.request != MessageDelivery::Delivered;
-        let (at_work, answer) = (fault.service != LookupOutcome::Works, fault.response != MessageDelivery::Delivered);
+        let at_work = fault.service != LookupOutcome::Works;
+        let answer = fault.response != MessageDelivery::Delivered;
         let why = if *fault == LookupFault::none(fault.lookup) {
             None
         } else if !self.messages().any(is) {
@@ -112,7 +114,8 @@ impl Trace {
     }
 
     fn unused_outage(&self, outage: &Outage) -> Option<String> {
-        let (from, until) = (outage.from, outage.until);
+        let from = outage.from;
+        let until = outage.until;
         let within = |event: &&Event| (Time::ZERO + from..Time::ZERO + until).contains(&event.at);
         // What the service made wait and looks at again then, is struck as well.
         let struck = self.events().iter().filter(within).any(|event| {
@@ -120,7 +123,8 @@ impl Trace {
             refused || matches!(event.what, What::Unheard { .. } | What::ReadFailed { .. })
         });
         (!struck).then(|| {
-            let (from, until) = (from.human(), until.human());
+            let from = from.human();
+            let until = until.human();
             format!("The outage from {from} to {until} never strikes: nothing reaches the service in that time.")
         })
     }

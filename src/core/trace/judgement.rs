@@ -72,7 +72,8 @@ impl Trace {
 
     /// What it came to for each agent, in the order of the scenario.
     pub fn of_agents(&self) -> Vec<OfAgent<'_>> {
-        let (end, is_known) = (Snapshot::at(self, self.end()), self.half_known().is_none());
+        let end = Snapshot::at(self, self.end());
+        let is_known = self.half_known().is_none();
         let of = |agent: AgentId| OfAgent {
             number: agent.index() + 1,
             task: &self.task_of(agent).id,
@@ -105,7 +106,8 @@ impl Trace {
 
     /// Whose charges and whose words stand in which place; nothing where there is one of each.
     pub fn order(&self) -> Option<String> {
-        let (agents, tasks) = (self.of_agents(), self.of_tasks());
+        let agents = self.of_agents();
+        let tasks = self.of_tasks();
         let ids = tasks.iter().map(|task| shown(task.id)).collect::<Vec<_>>().join(" / ");
         let whose = agents.iter().map(OfAgent::whose).collect::<Vec<_>>().join(" / ");
         let charges = if tasks.len() > 1 { format!("Charges are told of {ids}. ") } else { String::new() };
@@ -115,7 +117,8 @@ impl Trace {
     /// Why it is not what the scenario expects or, where that expects nothing, not exactly-once for each task: a clause
     /// each, which says whose. Empty where all is as it must be.
     pub fn amiss(&self) -> Vec<String> {
-        let (agents, tasks) = (self.of_agents(), self.of_tasks());
+        let agents = self.of_agents();
+        let tasks = self.of_tasks();
         let Some(expect) = &self.scenario().expect else {
             let wrong = tasks.iter().filter(|task| task.verdict() != Verdict::ExactlyOnce);
             let say = |task: &OfTask<'_>| format!("{} is {}, expected exactly-once", shown(task.id), task.counted());

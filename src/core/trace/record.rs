@@ -70,7 +70,8 @@ impl Writer {
             self.fault = Some(fault.clone());
             self.args = count(arguments(trace.scenario()).len());
             self.observed = trace.observed().cloned();
-            let (scenario, observed) = (trace.scenario().clone(), self.observed.clone());
+            let scenario = trace.scenario().clone();
+            let observed = self.observed.clone();
             write(&mut out, &Line::Run(Box::new(Head { version: VERSION, scenario, observed })));
         }
         for key in &trace.given_keys()[self.keys..] {
@@ -190,7 +191,8 @@ impl Known<'_> {
         if self.0.has_ended() {
             return Err(wrong("event", "found another event, allowed: none after the end"));
         }
-        let (at, from) = (event.at.as_ms(), self.0.end().as_ms());
+        let at = event.at.as_ms();
+        let from = self.0.end().as_ms();
         if !(from..=TIME_MAX.as_ms()).contains(&at) {
             let allowed = format!("{from} ms, as before, to {} ms", TIME_MAX.as_ms());
             return Err(wrong("event.at", format!("found {at} ms, allowed: {allowed}")));
@@ -321,7 +323,8 @@ impl Known<'_> {
 /// A time that is still to come, if there is one.
 fn later(at: Option<Time>, now: Time) -> Checked {
     // What is still to come may lie a longest span behind the last event that may be.
-    let (from, to) = (now.as_ms(), (TIME_MAX + Span::MAX).as_ms());
+    let from = now.as_ms();
+    let to = (TIME_MAX + Span::MAX).as_ms();
     match at.map(Time::as_ms).filter(|at| !(from..=to).contains(at)) {
         Some(at) => Err(format!("found a time of {at} ms, allowed: {from} ms to {to} ms")),
         None => Ok(()),

@@ -26,7 +26,8 @@ pub struct Snapshot<'a> {
 
 impl<'a> Snapshot<'a> {
     pub fn at(trace: &'a Trace, at: Time) -> Self {
-        let (log, timeline) = (&trace.log, trace.timeline());
+        let log = &trace.log;
+        let timeline = trace.timeline();
         let state = timeline.state(log, log.until(at));
         Self {
             at,

@@ -64,7 +64,8 @@ impl State {
 
     /// Takes in what happens, and tells what ends by it.
     pub(super) fn apply(&mut self, log: &Log, event: &Event, mut ends: impl FnMut(End)) {
-        let (agent, id) = (event.agent, event.agent.index());
+        let agent = event.agent;
+        let id = event.agent.index();
         match event.what {
             What::Stood { .. } => self.charges += 1,
             What::Committed { task, nth, .. } => {

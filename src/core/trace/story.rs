@@ -78,8 +78,10 @@ fn args_of<'a>(trace: &'a Trace, event: &Event) -> &'a Args {
 
 /// The same without the agent that it is about.
 pub(super) fn plain(trace: &Trace, event: &Event) -> String {
-    let (effect, args) = (trace.task_of(event.agent).effect(), args_of(trace, event));
-    let (Effect { noun, verb, .. }, made) = (effect, effect.made());
+    let effect = trace.task_of(event.agent).effect();
+    let args = args_of(trace, event);
+    let Effect { noun, verb, .. } = effect;
+    let made = effect.made();
     match event.what {
         What::AttemptStarted { attempt, key, times_out_at } => {
             let key = with_key(trace, key);
@@ -165,7 +167,8 @@ pub(super) fn plain(trace: &Trace, event: &Event) -> String {
 /// What a lookup saw, how old it was, and what stands there now all the same.
 fn read(trace: &Trace, event: &Event, found: Option<ChargeId>, lag: Span) -> String {
     let task = trace.task_of(event.agent);
-    let (noun, words) = (&task.effect().noun, |args: &Args| task.effect().shown(args).join(" and "));
+    let noun = &task.effect().noun;
+    let words = |args: &Args| task.effect().shown(args).join(" and ");
     // What a client that was watched looked for is not on record.
     let is_known = trace.observed().is_none();
     let nothing =
@@ -236,7 +239,8 @@ fn resumed(trace: &Trace, event: &Event, key_kept: bool, progress_kept: bool) ->
 }
 
 fn sent(trace: &Trace, message: &Message, event: &Event) -> String {
-    let (at, noun) = (event.at, &trace.task_of(event.agent).effect().noun);
+    let at = event.at;
+    let noun = &trace.task_of(event.agent).effect().noun;
     let id = message.id;
     let late = late(trace, message);
     if trace.is_unseen(id) {

@@ -132,10 +132,15 @@ impl Timeline {
     }
 
     fn list(&mut self, log: &Log, event: &Event, contract: &Contract, latency: Span) {
-        let (at, agent, place) = (event.at, event.agent, self.folded);
+        let at = event.at;
+        let agent = event.agent;
+        let place = self.folded;
         match event.what {
             What::Stood { charge } => {
-                let (request, key, task, args) = (None, None, None, ArgsId::default());
+                let request = None;
+                let key = None;
+                let task = None;
+                let args = ArgsId::default();
                 self.charge(Charge { id: charge, at, request, key, task, agent, args, nth: 0 });
                 self.deed(at, place, true, true);
             }
@@ -151,7 +156,9 @@ impl Timeline {
                 self.keep_key(log, at, request, contract);
             }
             What::AttemptStarted { attempt: number, key, times_out_at } => {
-                let (task, args, ended) = (self.now.agents[agent.index()].task, None, None);
+                let task = self.now.agents[agent.index()].task;
+                let args = None;
+                let ended = None;
                 self.attempts.push(Attempt { agent, task, number, key, args, started_at: at, times_out_at, ended });
                 self.act(event, Done::Attempt(self.attempts.len() - 1), true, key.is_some());
             }
@@ -267,14 +274,16 @@ impl Timeline {
             let belief = self.now.agents[agent.index()].belief;
             change(&mut self.beliefs[agent.index()], at, (belief, gap == Gap::Wrong));
         }
-        let (empty, duplicate) = (self.now.charges == 0, self.now.is_duplicate());
+        let empty = self.now.charges == 0;
+        let duplicate = self.now.is_duplicate();
         change(&mut self.books, at, Books { gap: farthest, empty, duplicate });
     }
 }
 
 fn add(acts: &mut Vec<Act>, at: Time, done: Done, told: bool, with_more: bool) {
     let (before, more_before) = acts.last().map_or((0, 0), |last| (last.told, last.with_more));
-    let (told, with_more) = (before + usize::from(told), more_before + usize::from(with_more));
+    let told = before + usize::from(told);
+    let with_more = more_before + usize::from(with_more);
     acts.push(Act { at, done, told, with_more });
 }
 

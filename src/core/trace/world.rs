@@ -124,7 +124,8 @@ impl OnWire {
     /// How far along it is at `at`, in parts of a thousand; a lost message gets half way.
     pub fn progress(&self, at: Time) -> u64 {
         let Some(arrives_at) = self.message.arrives_at() else { return 500 };
-        let (gone, whole) = (at.since(self.message.sent_at).as_ms(), arrives_at.since(self.message.sent_at).as_ms());
+        let gone = at.since(self.message.sent_at).as_ms();
+        let whole = arrives_at.since(self.message.sent_at).as_ms();
         (gone * 1_000).checked_div(whole).unwrap_or(1_000).min(1_000)
     }
 }

@@ -19,7 +19,9 @@ const TOUCH: &str = "Swipe to the left for the next page, to the right for the o
 pub fn lesson(lesson: &LessonState, ascii: bool) -> Result<String, String> {
     let mut app = App::teach(lesson.clone(), Look { ascii, ..Look::default() }).map_err(|error| error.to_string())?;
     app.medium = Medium::Page;
-    let (mut film, mut steps, mut questions) = (Film::default(), Vec::new(), Vec::new());
+    let mut film = Film::default();
+    let mut steps = Vec::new();
+    let mut questions = Vec::new();
     let count = lesson.progress().1;
     let mut chapters: Vec<(String, String)> = Vec::new();
     for n in 1..=count {
@@ -29,7 +31,8 @@ pub fn lesson(lesson: &LessonState, ascii: bool) -> Result<String, String> {
             app.advance(app.player.wait().unwrap_or_default());
         }
         let frame = film.take(&mut app);
-        let (lesson, asked) = (app.lesson_state(), &app.lesson_state().beat().question);
+        let lesson = app.lesson_state();
+        let asked = &app.lesson_state().beat().question;
         let asks = asked.as_ref().filter(|_| lesson.page().kind == PageKind::Question);
         questions.extend(asks.map(form));
         let question = asked.as_ref().and(questions.len().checked_sub(1));

@@ -36,7 +36,8 @@ pub fn matrix(ascii: bool) -> Result<String, String> {
     let strips = runs.iter().map(|run| strip(&mut film, run, ascii)).collect::<Result<_, _>>()?;
     let (all, quiet) = report::duplicates(&runs);
     let outcomes = runs.iter().map(|run| {
-        let (charges, kind) = (run.tally().charges, run.worst());
+        let charges = run.tally().charges;
+        let kind = run.worst();
         let words = format!("{}, {}", run.scenario().task.effect().counted(charges), kind.words());
         json!({ "charges": charges, "right": kind == Kind::Right, "words": words })
     });

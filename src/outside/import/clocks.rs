@@ -27,7 +27,8 @@ pub(super) fn agree(task: &mut Task) {
         served.effects.iter_mut().for_each(|at| *at = moved(*at));
     }
     let human = |ns: i128| Span::ms(u64::try_from(ns.unsigned_abs().div_ceil(1_000_000)).unwrap_or(u64::MAX)).human();
-    let (by, way) = (human(off), if off > 0 { "behind" } else { "ahead of" });
+    let by = human(off);
+    let way = if off > 0 { "behind" } else { "ahead of" };
     task.note(format!(
         "The service's clock was {way} the client's: a request arrived before it was sent, or an answer came before it \
          left. Its times are moved by {by}; the true order of what lies as close as that is not known."

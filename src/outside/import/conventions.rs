@@ -294,11 +294,13 @@ impl Kept {
         if self.links.len() == LINKS_MAX {
             self.left_out = true;
         } else if !raw.trace.is_empty() {
-            let (id, parent) = (hashed(&raw.trace, &raw.id), hashed(&raw.parent[0], &raw.parent[1]));
+            let id = hashed(&raw.trace, &raw.id);
+            let parent = hashed(&raw.parent[0], &raw.parent[1]);
             let said = raw.text(&["retryscope.report"]).and_then(|said| Report::named(said.split(':').next()?));
             let task = raw.text(&["retryscope.task.id"]).map_or(0, |name| hashed("", &name));
             let work = if raw.kind.receives() { hashed("", &raw.what()) } else { 0 };
-            let (to, serves) = (raw.to.unwrap_or(raw.from), raw.kind == Kind::Server);
+            let to = raw.to.unwrap_or(raw.from);
+            let serves = raw.kind == Kind::Server;
             let has_failed = raw.failed == Some(true) || raw.status().is_some_and(|status| status >= 400);
             let failed = has_failed.then(|| raw.end().map_or(End::Broke, |(_, end)| end));
             let db = raw.db().map_or(0, |db| hashed("", &db));

@@ -30,7 +30,8 @@ pub(super) fn otlp(mut span: Item) -> Result<Raw, Error> {
     let mut facts = span.facts("attributes")?;
     learn_events(&mut facts, span.objects("events")?, "attributes")?;
     let mut status = span.object("status")?;
-    let (trace, kind) = (span.text("traceId")?, Kind::named(&span.text("kind")?)?);
+    let trace = span.text("traceId")?;
+    let kind = Kind::named(&span.text("kind")?)?;
     let mut parent = [trace.clone(), span.text("parentSpanId")?];
     if let [link] = &mut *span.objects("links")?
         && kind.receives()
@@ -56,7 +57,8 @@ pub(super) fn otlp(mut span: Item) -> Result<Raw, Error> {
 /// What went wrong stands in an event of the span, under names of its own; what a tool is run with may as well.
 fn learn_events(facts: &mut BTreeMap<String, Value>, events: Vec<Item>, under: &'static str) -> Result<(), Error> {
     for mut event in events {
-        let (name, mut own) = (event.text("name")?, event.facts(under)?);
+        let name = event.text("name")?;
+        let mut own = event.facts(under)?;
         // Jaeger has its name among the rest.
         if name == ARGS_EVENT || own.get("event").is_some_and(|name| name == ARGS_EVENT) {
             facts.extend(own.remove("content").map(|args| (ARGS_EVENT.to_owned(), args)));
@@ -82,11 +84,13 @@ pub(super) fn jaeger(mut span: Item) -> Result<Raw, Error> {
         let ns = span.whole(name)?.and_then(|micros| micros.checked_mul(1_000));
         ns.ok_or_else(|| Error::at_path(name, "found none, or one far beyond any date, allowed: microseconds"))
     };
-    let (from, duration) = (micros("startTime")?, micros("duration")?);
+    let from = micros("startTime")?;
+    let duration = micros("duration")?;
     let mut facts = span.facts("tags")?;
     learn_events(&mut facts, span.objects("logs")?, "fields")?;
     let said = |name: &str| facts.get(name).and_then(words).unwrap_or_default();
-    let (trace, kind) = (span.text("traceID")?, Kind::named(&said("span.kind")).unwrap_or_default());
+    let trace = span.text("traceID")?;
+    let kind = Kind::named(&said("span.kind")).unwrap_or_default();
     let mut parent = [trace.clone(), span.text("parentSpanID")?];
     let mut references = span.objects("references")?;
     let is_alone = references.len() == 1 && kind.receives();
@@ -126,7 +130,8 @@ pub(super) fn har(mut entry: Item) -> Result<Raw, Error> {
     let mut lasts = |name| timings.take(name).and_then(|time| time.as_f64());
     let was_sent_alone = lasts("send") > Some(0.0) && lasts("wait") == Some(0.0);
     let to = millis(&time).map(|took| from.saturating_add(took));
-    let (mut request, mut response) = (entry.object("request")?, entry.object("response")?);
+    let mut request = entry.object("request")?;
+    let mut response = entry.object("response")?;
     let method = request.text("method")?;
     if method.is_empty() {
         return Err(Error::at_path("request", "found no method, allowed: one such as POST"));

@@ -86,7 +86,8 @@ fn parts(mut call: Call) -> Vec<Call> {
     let way = call.served[0].from.saturating_sub(call.sent);
     let mut parts: Vec<Call> = Vec::new();
     for served in std::mem::take(&mut call.served) {
-        let (from, mut next) = (served.from, Call { served: vec![served], ..call.clone() });
+        let from = served.from;
+        let mut next = Call { served: vec![served], ..call.clone() };
         if let Some(last) = parts.last_mut() {
             let Served { to, status, .. } = last.served[0];
             let refused = status.filter(|status| matches!(status, 429 | 500..)).zip(to).filter(|(_, to)| *to <= from);
@@ -116,7 +117,8 @@ fn see_effects(task: &mut Task, asked: &Asked) {
     let mut unsure = open;
     let effects = |call: &Call| vec![call.key.clone(); call.effects()];
     let mut done: Vec<Option<String>> = task.calls.iter().flat_map(effects).collect();
-    let (mut presumed, mut repeats) = (0, 0);
+    let mut presumed = 0;
+    let mut repeats = 0;
     for call in &mut task.calls {
         let heard = heard(call);
         let nothing_seen = |served: &Served| served.effects.is_empty() && served.writes + served.open == 0;
@@ -180,7 +182,8 @@ fn see_effects(task: &mut Task, asked: &Asked) {
 fn leave_out_lesser_writes(task: &mut Task) -> usize {
     let served = task.calls.iter().flat_map(|call| &call.served);
     let most = served.map(|served| served.writes).max().unwrap_or_default();
-    let (mut unsure, mut open) = (0, 0);
+    let mut unsure = 0;
+    let mut open = 0;
     for served in task.calls.iter_mut().flat_map(|call| &mut call.served) {
         if served.replayed && served.writes > 0 {
             served.effects.clear();
@@ -202,7 +205,8 @@ fn leave_out_lesser_writes(task: &mut Task) -> usize {
 fn note_unknowns(task: &mut Task) {
     let (ended, served): (Vec<&Call>, Vec<&Call>) =
         task.calls.iter().filter(|call| !call.by_client).partition(|call| call.end.is_some());
-    let (ended, served) = (ended.len(), served.len());
+    let ended = ended.len();
+    let served = served.len();
     if served == task.calls.len() {
         task.note(
             "Only the service's side is in the file. When requests were sent, and what the client saw, is not known.",
@@ -218,7 +222,8 @@ fn note_unknowns(task: &mut Task) {
     }
     let count = |is: fn(&Call) -> bool| task.calls.iter().filter(|call| is(call)).count();
     let unheard = if task.effects == Effects::NotSeen { 0 } else { count(|call| call.served.is_empty()) };
-    let (hidden, open) = (count(Call::has_unknown_key), count(|call| call.by_client && call.end.is_none()));
+    let hidden = count(Call::has_unknown_key);
+    let open = count(|call| call.by_client && call.end.is_none());
     let lost = "They were lost, or what it did for them was not recorded.";
     task.notes.extend(how_many(unheard, "Calls that were not seen at the service", lost));
     task.notes.extend(how_many(hidden, "Calls of which the file hides the key", "Whether they share it is not known."));

@@ -46,7 +46,8 @@ pub(super) struct Line {
 
 impl Line {
     pub(super) fn of(mut line: Item) -> Result<Self, Error> {
-        let (event, said) = (line.text("event")?, line.text("report")?);
+        let event = line.text("event")?;
+        let said = line.text("report")?;
         let allowed = "sent, received, effect, replied, answered, timed-out, broke or reported";
         let what = event.parse().map_err(|_| wrong("event", &event.into(), allowed))?;
         let report = said.split(':').next().and_then(Report::named);

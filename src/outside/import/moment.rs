@@ -36,7 +36,8 @@ pub(super) fn rfc3339(text: &str) -> Option<u64> {
     let (date, time) = text.split_once(['T', 't', ' '])?;
     let (time, offset) = time.split_at(time.find(['Z', 'z', '+', '-'])?);
     let (time, fraction) = time.split_once('.').unwrap_or((time, "0"));
-    let ([year, month, day], [hour, minute, second]) = (numbers('-', [4, 2, 2], date)?, numbers(':', [2, 2, 2], time)?);
+    let [year, month, day] = numbers('-', [4, 2, 2], date)?;
+    let [hour, minute, second] = numbers(':', [2, 2, 2], time)?;
     if !(1970..=2261).contains(&year) || !(1..=12).contains(&month) || hour > 23 || minute > 59 || second > 60 {
         return None;
     }

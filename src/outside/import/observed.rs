@@ -110,7 +110,8 @@ impl<'a> Writer<'a> {
         let mut all_args = BTreeMap::from([(key::canonical(&scenario.task.args.to_value()), ArgsId::default())]);
         let mut keys = BTreeMap::new();
         let mut trace = Trace::new(Arc::new(scenario));
-        let (mut carried, mut attempt) = (Vec::new(), 0);
+        let mut carried = Vec::new();
+        let mut attempt = 0;
         for call in &task.calls {
             attempt += u32::from(attempt == 0 || !call.resent);
             let mut learn = |key| Key::Given(trace.learn_key(Text::new(key)));
@@ -132,8 +133,11 @@ impl<'a> Writer<'a> {
 
     /// Notes where a call went and what it did; what came back is still to be noted, since it may tell of any charge.
     fn follow(&mut self, place: usize) -> Vec<Answered> {
-        let (call, key) = (&self.task.calls[place], self.carried[place].1);
-        let (heard, mut first, mut answers) = (heard(call), None, Vec::new());
+        let call = &self.task.calls[place];
+        let key = self.carried[place].1;
+        let heard = heard(call);
+        let mut first = None;
+        let mut answers = Vec::new();
         for (n, served) in call.served.iter().enumerate() {
             let heard = heard.filter(|(by, ..)| *by == Some(n));
             let (heard, status) = (heard.map(|(_, at, _)| at), served.status.or(heard.and_then(|(.., status)| status)));
@@ -185,7 +189,8 @@ impl<'a> Writer<'a> {
 
     /// A request on its way. A call that was delivered twice crossed the wire twice.
     fn ask(&mut self, place: usize, copy_of: Option<MessageId>, arrives: Option<u64>) -> MessageId {
-        let ((attempt, key, args), call) = (self.carried[place], index(place + 1));
+        let (attempt, key, args) = self.carried[place];
+        let call = index(place + 1);
         let payload = Payload::Request { attempt, call, copy_of, key, args };
         let id = self.send((self.task.calls[place].sent, Rank::Sends), arrives, payload);
         self.unseen.extend(Some(id).filter(|_| arrives.is_none()));
@@ -231,7 +236,8 @@ impl<'a> Writer<'a> {
     fn charges(&mut self) {
         self.charges.sort_by_key(|(at, ..)| *at);
         for (n, (at, request, key)) in self.charges.clone().into_iter().enumerate() {
-            let (charge, task) = (ChargeId::from_index(index(n)), TaskId::default());
+            let charge = ChargeId::from_index(index(n));
+            let task = TaskId::default();
             self.note(at, Rank::Acts, What::Committed { charge, request, key, task, nth: None, earlier: false });
         }
     }
@@ -239,7 +245,8 @@ impl<'a> Writer<'a> {
     fn attempts(&mut self) {
         let task = self.task;
         for (place, call) in task.calls.iter().enumerate() {
-            let ((attempt, key, _), next) = (self.carried[place], task.calls.get(place + 1));
+            let (attempt, key, _) = self.carried[place];
+            let next = task.calls.get(place + 1);
             if place == 0 || !call.resent {
                 self.note(call.sent, Rank::Starts, What::AttemptStarted { attempt, key, times_out_at: None });
             }
@@ -290,8 +297,10 @@ impl<'a> Writer<'a> {
         self.unseen.iter_mut().for_each(renumber);
         self.unseen.sort_unstable();
         let notes = self.task.notes.iter().map(|note| Text::new(note)).collect();
-        let (ledger_known, report_known) = (self.task.effects.are_known(), self.task.report.is_some());
-        let (unseen, promise_known) = (self.unseen, false);
+        let ledger_known = self.task.effects.are_known();
+        let report_known = self.task.report.is_some();
+        let unseen = self.unseen;
+        let promise_known = false;
         let seen = Observed { ledger_known, report_known, promise_known, unseen, notes, ..Observed::whole(source) };
         self.trace.observe(seen);
         self.trace

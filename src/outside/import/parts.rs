@@ -18,7 +18,8 @@ impl Parts {
     }
 
     pub(super) fn join(&mut self, [one, other]: [usize; 2]) {
-        let (a, b) = (self.head(one), self.head(other));
+        let a = self.head(one);
+        let b = self.head(other);
         self.0[a.max(b)] = a.min(b);
     }
 
@@ -43,7 +44,8 @@ impl Parts {
 pub(super) fn retries(mut calls: Vec<(usize, &Call, Option<&str>)>) -> Vec<[usize; 2]> {
     calls.sort_by_key(|(_, call, _)| call.sent);
     let repeats = comes_again(calls.iter().filter_map(|(.., name)| *name));
-    let (mut failed, mut pairs) = (Vec::<(usize, &Call, Option<&str>)>::new(), Vec::new());
+    let mut failed = Vec::<(usize, &Call, Option<&str>)>::new();
+    let mut pairs = Vec::new();
     for (n, next, name) in calls {
         failed.retain(|(_, call, _)| !was_done(call, next.sent));
         let over = |call: &Call| call.over().unwrap_or(call.sent);
@@ -77,7 +79,8 @@ impl Task {
         let names: Vec<Option<String>> =
             self.calls.iter().map(|call| args(call).or_else(|| call.key.clone())).collect();
         let each = self.calls.iter().zip(&names).enumerate().map(|(n, (call, name))| (n, call, name.as_deref()));
-        let (mut parts, mut marks) = (Parts::new(names.len()), BTreeMap::new());
+        let mut parts = Parts::new(names.len());
+        let mut marks = BTreeMap::new();
         for (n, call, name) in each.clone() {
             // A client that has a new key for the same, though it heard of a success, means it once more.
             if let Some(mark) = call.key.as_deref().or(name) {
@@ -92,7 +95,8 @@ impl Task {
 
     /// The same of calls to a service for which each customer is one task.
     pub(super) fn part_by_customer(&mut self) {
-        let (mut parts, mut marks) = (Parts::new(self.calls.len()), BTreeMap::new());
+        let mut parts = Parts::new(self.calls.len());
+        let mut marks = BTreeMap::new();
         for (n, call) in self.calls.iter().enumerate() {
             parts.join([n, *marks.entry(payee(&call.args)).or_insert(n)]);
         }
@@ -100,7 +104,8 @@ impl Task {
     }
 
     fn keep_one(&mut self, parts: &Parts, told_by: &str) {
-        let (all, calls) = (parts.all(), std::mem::take(&mut self.calls));
+        let all = parts.all();
+        let calls = std::mem::take(&mut self.calls);
         // Among equals the first.
         let most =
             all.iter().rev().max_by_key(|part| (part.iter().map(|n| calls[*n].effects()).sum::<usize>(), part.len()));

@@ -176,9 +176,12 @@ impl Proposal {
             return;
         }
         let retries = WholeNumber::nearest(resent);
-        let (mut gaps, mut waits, mut repeats_key) = (Vec::new(), Vec::new(), true);
+        let mut gaps = Vec::new();
+        let mut waits = Vec::new();
+        let mut repeats_key = true;
         for pair in all.iter().flat_map(|attempt| attempt.windows(2)) {
-            let (call, next) = (&pair[0], &pair[1]);
+            let call = &pair[0];
+            let next = &pair[1];
             let Some((end, _)) = call.end else { continue };
             gaps.push(next.sent.saturating_sub(end));
             waits.extend(call.gave_up().map(|at| at.saturating_sub(call.sent)));
@@ -199,7 +202,8 @@ impl Proposal {
 
     fn key(&mut self, task: &Task) {
         let keys: Vec<Option<&str>> = task.calls.iter().map(|call| call.key.as_deref()).collect();
-        let (first, later) = (keys[0], &keys[1..]);
+        let first = keys[0];
+        let later = &keys[1..];
         let (key, sure, why) = if task.calls.iter().any(Call::has_unknown_key) {
             (KeyPolicy::PerIntent, Sure::Unknown, "the file hides the keys; whether they are the same is not known")
         } else if keys.iter().all(Option::is_none) {
@@ -363,7 +367,8 @@ impl Proposal {
 
     /// What went wrong, call by call, so that the scenario comes to what was seen.
     fn plan(&mut self, task: &Task, handed_out_again: bool) {
-        let (mut calls, lookups) = (strikes(task, &self.scenario), strikes_of_reads(task, &self.scenario));
+        let mut calls = strikes(task, &self.scenario);
+        let lookups = strikes_of_reads(task, &self.scenario);
         let struck = calls.len();
         calls.truncate(Fault::LONGEST_PLAN);
         let (sure, why) = if struck > calls.len() {

@@ -102,7 +102,8 @@ struct Meter<'a, R> {
 
 impl<R: Read> Read for Meter<'_, R> {
     fn read(&mut self, into: &mut [u8]) -> io::Result<usize> {
-        let (read, item) = (&self.place.read, &self.place.item);
+        let read = &self.place.read;
+        let item = &self.place.item;
         if read.get() - item.get() > ITEM_MAX {
             return Err(io::Error::other("found one item of more than 32 MiB, allowed: at most that"));
         }
@@ -174,7 +175,9 @@ impl<'de> Visitor<'de> for Walk<'_> {
     }
 
     fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<(), A::Error> {
-        let (first, mut item, mut is_known) = (self.place.kept.borrow().seen.len(), Item::default(), false);
+        let first = self.place.kept.borrow().seen.len();
+        let mut item = Item::default();
+        let mut is_known = false;
         let mut rest = DefaultHasher::new();
         while let Some(name) = map.next_key::<String>()? {
             if self.holds == Holds::Items {

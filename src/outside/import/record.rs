@@ -23,7 +23,8 @@ pub fn recorded(trace: &Trace, asked: &Asked) -> Result<Task, String> {
     let mut task = Task::new(Form::Record, &trace.asked_of(of).0, effects);
     let working = trace.agents().filter(|of| count(*of) > 0).count();
     if working > 1 {
-        let (number, calls) = (of.index() + 1, count(of));
+        let number = of.index() + 1;
+        let calls = count(of);
         let note = format!("{working} agents work in the record; this is agent {number}, with {calls} of the calls.");
         task.note(note);
     }

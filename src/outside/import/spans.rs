@@ -308,7 +308,10 @@ impl<'a> Family<'a> {
         places: &BTreeMap<u64, usize>,
         notes: &mut Vec<String>,
     ) {
-        let (mut loose, mut several, mut undone, mut open) = (0, 0, 0, BTreeSet::new());
+        let mut loose = 0;
+        let mut several = 0;
+        let mut undone = 0;
+        let mut open = BTreeSet::new();
         let turns = self.turns();
         let guessed = self.kept.asked.effects.is_empty();
         // By trace, the request in it where there is one alone.
@@ -317,7 +320,8 @@ impl<'a> Family<'a> {
             alone.entry(&seen.trace).and_modify(|one| *one = None).or_insert(Some(seen.id));
         }
         // Who was killed at work has no span of the request, but what it had written may have one.
-        let (unheard, mut killed) = (self.unheard(groups, places), BTreeMap::new());
+        let unheard = self.unheard(groups, places);
+        let mut killed = BTreeMap::new();
         // By request and what was done for it, who did that: each has a number.
         let mut workers: BTreeMap<(u64, u64), BTreeMap<u64, usize>> = BTreeMap::new();
         for effect in self.seen.iter().filter(|seen| seen.role == Role::Effect) {
@@ -470,7 +474,8 @@ impl<'a> Family<'a> {
     /// Reads of the same service by the same client, from its first call on until it reported: it may have looked after its
     /// last call as well.
     fn reads(&self, chosen: &[&Group<'_>], report: Option<u64>) -> Vec<Look> {
-        let (first, last) = (chosen[0], chosen[chosen.len() - 1]);
+        let first = chosen[0];
+        let last = chosen[chosen.len() - 1];
         let end = last.call.over().unwrap_or(last.call.sent);
         let while_at_work = first.call.sent..=report.map_or(end, |report| report.max(end));
         let head = |what: &str| what.split_once(" /").map(|(_, path)| path.split(['/', '?']).next().map(str::to_owned));
@@ -519,7 +524,8 @@ impl ByContent {
     /// that was sent by then. Where the file lacks the parent that a request names, that may have stood between the two in
     /// one trace; else it was another call: whoever is killed while it waits never says that it called.
     fn place(&self, groups: &[Group<'_>], span: &Seen) -> Option<usize> {
-        let (same, is_alone) = (self.0.get(&Self::of(&span.call)?)?, span.parent == 0);
+        let same = self.0.get(&Self::of(&span.call)?)?;
+        let is_alone = span.parent == 0;
         let is_near = |n: &&usize| is_alone || groups[**n].span.trace == span.trace;
         let free = same.iter().find(|n| groups[**n].call.served.is_empty() && is_near(n));
         let again = || same.iter().rev().find(|n| is_alone && groups[**n].call.sent <= span.call.sent);
@@ -542,7 +548,8 @@ fn tasks(
     let mut by_job: BTreeMap<u64, usize> = BTreeMap::new();
     let mut by_args: BTreeMap<_, Vec<usize>> = BTreeMap::new();
     for (n, one) in calls.iter().enumerate() {
-        let (span, call) = (one.span, &one.call);
+        let span = one.span;
+        let call = &one.call;
         // Two that bear names are two, however alike their calls are.
         let task = family.named_task(span).map_or_else(String::new, |task| task.to_string());
         let mark = |kind: &str, service: &str, by: &str| [kind, service, &span.what, by, &task].map(str::to_owned);
@@ -570,7 +577,8 @@ fn tasks(
     for mut of in by_args.into_values() {
         of.sort_by_key(|n| calls[*n].call.sent);
         for pair in of.windows(2) {
-            let (one, next) = (&calls[pair[0]], &calls[pair[1]]);
+            let one = &calls[pair[0]];
+            let next = &calls[pair[1]];
             if one.call.succeeded() && deletions.between(one.span, next.span) {
                 // One key is one task all the same.
                 anew += usize::from(parts.head(pair[0]) != parts.head(pair[1]));

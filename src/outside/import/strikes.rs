@@ -29,7 +29,8 @@ pub(super) fn strikes(task: &Task, usual: &Scenario) -> Vec<CallFault> {
 /// before its first call.
 pub(super) fn strikes_of_reads(task: &Task, usual: &Scenario) -> Vec<LookupFault> {
     let effects = task.calls.iter().flat_map(|call| &call.served).flat_map(|served| &served.effects);
-    let (first, latency) = (effects.min(), usual.network.latency.as_ms() * 1_000_000);
+    let first = effects.min();
+    let latency = usual.network.latency.as_ms() * 1_000_000;
     let stood = |look: &Look| first.is_some_and(|at| *at <= look.at + latency);
     let struck = task.reads.iter().zip(1_u64..).filter_map(|(look, n)| {
         let none = LookupFault::none(fault::Call::try_from(n).ok()?);
@@ -86,7 +87,8 @@ impl Struck<'_> {
     }
 
     fn request(&self) -> RequestDelivery {
-        let (call, latency) = (self.call, self.usual.network.latency);
+        let call = self.call;
+        let latency = self.usual.network.latency;
         let once = RequestDelivery::Once;
         let Some(first) = self.first.filter(|_| !(self.was_in_vain() && call.broke())) else {
             return once(match call.end {
@@ -104,7 +106,8 @@ impl Struck<'_> {
         let way = match self.done.filter(|done| call.gave_up().is_some_and(|at| *done > at)) {
             // Whatever held it up, the client could not tell it from a long way.
             Some(done) => {
-                let (work, policy) = (self.usual.contract.processing, &self.usual.strategy);
+                let work = self.usual.contract.processing;
+                let policy = &self.usual.strategy;
                 let way = tidy(done.saturating_sub(call.sent + work.as_ms() * 1_000_000));
                 // The simulated service works as long on one as on the other: both are in work only where the first comes in
                 // the midst of the next.

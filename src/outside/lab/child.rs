@@ -156,7 +156,8 @@ fn past_proxies(url: &str) -> String {
 
 /// Passes the output on, line by line, and keeps the last line that says anything.
 fn follow(out: impl Read, output: Output, last_line: &Mutex<String>) {
-    let (mut out, mut line) = (BufReader::new(out), Vec::new());
+    let mut out = BufReader::new(out);
+    let mut line = Vec::new();
     while out.by_ref().take(LINE_BYTES_MAX).read_until(b'\n', &mut line).is_ok_and(|n| n > 0) {
         if output == Output::Passed {
             _ = io::stderr().write_all(&line);

@@ -54,7 +54,8 @@ pub(super) async fn send(
 /// Where the answer to a request sends the client, as a path of the lab's own: it is not to go past the lab, but where no such
 /// path leads. None where that is at another service.
 fn own_path(address: &Uri, asked: &Uri, headers: &HeaderMap) -> Option<HeaderValue> {
-    let (to, origin) = (headers.get(LOCATION)?.to_str().ok()?, format!("http://{}", address.authority()?));
+    let to = headers.get(LOCATION)?.to_str().ok()?;
+    let origin = format!("http://{}", address.authority()?);
     if to.starts_with(|first: char| first.is_ascii_alphanumeric()) && !to.contains(':') {
         // Beside what was asked for (RFC 3986, section 5.2).
         let folder = asked.path().rsplit_once('/')?.0;

@@ -50,7 +50,8 @@ pub struct Setup {
 impl Setup {
     /// As planned; whoever waits for a lost answer waits until it hangs up.
     pub fn new(scenario: Scenario) -> Self {
-        let (annotations, errors) = (Annotations::default(), Errors::default());
+        let annotations = Annotations::default();
+        let errors = Errors::default();
         Self { scenario, when: When::default(), lost: Lost::default(), annotations, errors, time_scale: 1.0 }
     }
 }
@@ -359,7 +360,8 @@ impl Engine {
     /// it again, or answer all alike. What it names is taken down with it.
     pub(crate) fn said_before(&self, order: Order, said: &impl Hash, named: Option<&impl Hash>) -> bool {
         let hasher = BuildHasherDefault::<DefaultHasher>::default();
-        let (said, named) = (hasher.hash_one(said), named.map(|named| hasher.hash_one(named)));
+        let said = hasher.hash_one(said);
+        let named = named.map(|named| hasher.hash_one(named));
         self.act_in(order.run, |inner| inner.live.said_before(order.request, said, named)).unwrap_or_default()
     }
 

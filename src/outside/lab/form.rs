@@ -13,7 +13,8 @@ pub(super) fn read(form: &str) -> Result<Map<String, Value>, String> {
             return Err(format!("found more than {FIELDS_MAX} fields, allowed: at most that many"));
         }
         let (name, value) = pair.split_once('=').unwrap_or((pair, ""));
-        let (name, value) = (decoded(name)?, decoded(value)?);
+        let name = decoded(name)?;
+        let value = decoded(value)?;
         let mut path: Vec<&str> = name.split('[').collect();
         for step in path.iter_mut().skip(1) {
             *step = step.strip_suffix(']').unwrap_or(step);

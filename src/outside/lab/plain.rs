@@ -17,7 +17,8 @@ pub(super) const REPORT_IN_FRONT: &str = "/retryscope/report";
 
 pub(super) fn read(incoming: &Incoming) -> Result<Ask, Unusable> {
     let method = incoming.method();
-    let (post, get) = (method == Method::POST, method == Method::GET || method == Method::HEAD);
+    let post = method == Method::POST;
+    let get = method == Method::GET || method == Method::HEAD;
     match incoming.uri().path() {
         "/charges" if post => {
             let args = from_str::<Args>(text(incoming.body())?).map_err(|error| Unusable::bad(error.to_string()))?;

@@ -99,8 +99,11 @@ struct Agent {
 
 impl Proxy {
     pub(crate) fn new(upstream: Upstream, engine: Engine) -> Self {
-        let (room, at_once) = (Arc::new(Semaphore::new(ROOM_KB)), Semaphore::new(AT_ONCE_MAX as usize));
-        let (reads, begun, counted) = (parking_lot::Mutex::default(), Mutex::default(), Mutex::default());
+        let room = Arc::new(Semaphore::new(ROOM_KB));
+        let at_once = Semaphore::new(AT_ONCE_MAX as usize);
+        let reads = parking_lot::Mutex::default();
+        let begun = Mutex::default();
+        let counted = Mutex::default();
         Self { upstream, engine, room, at_once, begun, reads, counted, left_open: AtomicU32::default() }
     }
 
@@ -136,7 +139,8 @@ impl Proxy {
     }
 
     async fn strike(self: &Arc<Self>, head: request::Parts, body: Body) -> Option<Reply> {
-        let (dialect, path) = (Dialect::of(head.uri.path()), head.uri.path().to_owned());
+        let dialect = Dialect::of(head.uri.path());
+        let path = head.uri.path().to_owned();
         let mut kept = match self.keep(head, body).await {
             Ok(kept) => kept,
             Err(unusable) => {
@@ -164,10 +168,12 @@ impl Proxy {
         let mut headers = kept.head.headers.iter();
         let in_head = headers.find(|(name, _)| self.upstream.names_key(name.as_str()));
         let key = key.or_else(|| in_head.map(|(_, key)| ask::cut(&String::from_utf8_lossy(key.as_bytes()))));
-        let (asked, kept) = (Ask::Charge { key, args }, Arc::new(kept));
+        let asked = Ask::Charge { key, args };
+        let kept = Arc::new(kept);
         let (reply, mut replies) = unbounded_channel();
         // What is due may be handed out from another thread.
-        let (own, here) = (Arc::clone(self), Handle::current());
+        let own = Arc::clone(self);
+        let here = Handle::current();
         let work = move |order| _ = here.spawn(Arc::clone(&own).work(order, Arc::clone(&kept), reply.clone()));
         let on_the_way = OnTheWay { work: Some(Box::new(work)), ..OnTheWay::default() };
         let engine = self.engine.clone();
@@ -292,7 +298,8 @@ impl Proxy {
     /// Sends a request to where it takes effect. A redirect that keeps method and body is followed here, as clients do:
     /// else the fault would strike the redirect, and not what comes of it.
     async fn send(&self, Kept { head, body, .. }: &Kept) -> Result<Response<Body>, Unanswered> {
-        let (mut head, mut sent) = (head.clone(), 0);
+        let mut head = head.clone();
+        let mut sent = 0;
         loop {
             let answered = dial::send(&self.upstream.address, &head, Full::new(body.clone())).await?;
             sent += 1;
@@ -347,7 +354,8 @@ impl Proxy {
     /// Counts until the service has surely done what it will, as far as anyone can tell, and says how many came.
     async fn settled(&self, run: u32) -> u32 {
         let began = Instant::now();
-        let (mut made, mut last) = (0, began);
+        let mut made = 0;
+        let mut last = began;
         let is_open = self.left_open.load(Ordering::Relaxed) == run;
         if is_open {
             self.engine.mind(MAY_WORK_ON, false);
@@ -373,12 +381,14 @@ impl Proxy {
         if counted.is_some_and(|(of, _)| of > run) {
             return Some(0);
         }
-        let (before, began) = (counted.filter(|(of, _)| *of == run).map(|(_, before)| before), Instant::now());
+        let before = counted.filter(|(of, _)| *of == run).map(|(_, before)| before);
+        let began = Instant::now();
         loop {
             match self.count().await {
                 Ok(now) => {
                     self.engine.note_wrong_now(None);
-                    let (before, at_most) = (before.unwrap_or(now), at_most());
+                    let before = before.unwrap_or(now);
+                    let at_most = at_most();
                     if now < before && at_most > 0 {
                         self.engine.mind(FEWER, true);
                     }
@@ -428,7 +438,8 @@ impl Proxy {
 impl Kept {
     /// Reads an answer whole. Events that an agent's server sends before it go on at once: it may ask something, and wait.
     async fn read(&self, body: Body) -> Result<Bytes, Broken> {
-        let (mut body, mut all) = (Limited::new(body, BODY_BYTES_MAX), Vec::new());
+        let mut body = Limited::new(body, BODY_BYTES_MAX);
+        let mut all = Vec::new();
         while let Some(frame) = body.frame().await {
             all.extend_from_slice(&frame?.into_data().unwrap_or_default());
             let Some(Agent { hears, begins }) = &self.agent else { continue };

@@ -96,10 +96,12 @@ const fn is_zero(n: &u64) -> bool {
 
 impl LabResult {
     pub(crate) fn of(engine: &Engine, wall: Duration, cut_off: bool) -> Self {
-        let (refused, trouble) = (engine.refused(), engine.trouble());
+        let refused = engine.refused();
+        let trouble = engine.trouble();
         engine.see(|live, _| {
             let charges = live.charges().len();
-            let (tasks, is_own) = (live.charged_each(), live.trace().knows_promise());
+            let tasks = live.charged_each();
+            let is_own = live.trace().knows_promise();
             let seen = tasks.iter().map(|charges| Verdict::of(*charges)).max().unwrap_or(Verdict::Missing);
             let verdict = Some(seen).filter(|seen| live.trace().knows_ledger() || *seen == Verdict::Duplicate);
             let report = live.report_so_far().map(|(_, report)| report);

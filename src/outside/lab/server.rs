@@ -57,7 +57,8 @@ pub fn listen(address: SocketAddr) -> io::Result<StdListener> {
 /// Has the system allow this process as many open files as the connections need, each with another one to a service behind
 /// it: macOS allows 256 unless it is asked for more.
 fn allow_connections() {
-    let (files, allowed) = (2 * CONNECTIONS_MAX as u64 + 256, getrlimit(Resource::Nofile));
+    let files = 2 * CONNECTIONS_MAX as u64 + 256;
+    let allowed = getrlimit(Resource::Nofile);
     let files = allowed.maximum.map_or(files, |most| files.min(most));
     if allowed.current.is_some_and(|current| current < files) {
         // Where it may not be, fewer are served at once.
@@ -69,7 +70,9 @@ fn allow_connections() {
 pub(crate) async fn serve(listener: StdListener, engine: Engine, proxy: Option<Arc<Proxy>>) -> io::Result<Infallible> {
     let mcp = Mcp::new(engine.clone());
     accept(listener, |stream, _, asked| {
-        let (engine, mcp, proxy) = (engine.clone(), mcp.clone(), proxy.clone());
+        let engine = engine.clone();
+        let mcp = mcp.clone();
+        let proxy = proxy.clone();
         async move { connection(stream, &asked, &engine, &mcp, proxy.as_ref()).await }
     })
     .await
@@ -175,7 +178,8 @@ fn head_bytes(request: &Request<Body>) -> usize {
 
 async fn handle(request: Request<Body>, engine: &Engine, mcp: &Mcp) -> io::Result<Reply> {
     let (head, body) = request.into_parts();
-    let (dialect, speaks_mcp) = (Dialect::of(head.uri.path()), head.uri.path() == mcp::http::PATH);
+    let dialect = Dialect::of(head.uri.path());
+    let speaks_mcp = head.uri.path() == mcp::http::PATH;
     // A browser asks for what nobody has, and means no harm.
     let counts = head.method == Method::POST;
     let refuse = |unusable: &Unusable| {

@@ -102,8 +102,15 @@ impl Session {
 
     /// The same where nobody is started.
     pub(crate) fn without_client(engine: Engine, terms: Terms) -> Self {
-        let (url, output, began, hurry) = (String::new(), Output::Passed, Instant::now(), Arc::default());
-        let (trouble, save, child, closing, ended) = (None, None, None, None, None);
+        let url = String::new();
+        let output = Output::Passed;
+        let began = Instant::now();
+        let hurry = Arc::default();
+        let trouble = None;
+        let save = None;
+        let child = None;
+        let closing = None;
+        let ended = None;
         Self { engine, url, trouble, save, terms, output, child, began, closing, hurry, ended }
     }
 
@@ -168,10 +175,14 @@ impl Session {
 
     /// Begins to end the client and the run, on a thread: a client has its time to end, and so has a service elsewhere.
     fn close(&mut self) -> io::Result<JoinHandle<LabResult>> {
-        let (engine, run, hurry, url) =
-            (self.engine.clone(), self.engine.run(), Arc::clone(&self.hurry), self.url.clone());
+        let engine = self.engine.clone();
+        let run = self.engine.run();
+        let hurry = Arc::clone(&self.hurry);
+        let url = self.url.clone();
         // What came before its first request was the client's own start.
-        let (child, wall, asked_for) = (self.child.take(), self.began.elapsed(), self.engine.see(|_, now| now));
+        let child = self.child.take();
+        let wall = self.began.elapsed();
+        let asked_for = self.engine.see(|_, now| now);
         thread::Builder::new().spawn(move || {
             let cut_off = child.is_some_and(|child| !hear_to_the_end(child, &engine, &url, &hurry));
             drop(hurry);

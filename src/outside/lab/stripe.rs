@@ -20,8 +20,10 @@ const LISTED_BY: [&str; 4] = ["customer", "limit", "starting_after", "expand"];
 const NOBODY: &str = "no customer";
 
 pub(super) fn read(incoming: &Incoming) -> Result<Ask, Unusable> {
-    let (method, path) = (incoming.method(), incoming.uri().path());
-    let (post, get) = (method == Method::POST, method == Method::GET || method == Method::HEAD);
+    let method = incoming.method();
+    let path = incoming.uri().path();
+    let post = method == Method::POST;
+    let get = method == Method::GET || method == Method::HEAD;
     let one = |prefix: &str| path.strip_prefix(prefix).and_then(|rest| rest.strip_prefix('/'));
     match path {
         CHARGES if post => made(incoming, "charge"),
@@ -103,8 +105,10 @@ pub(super) fn body(said: &Said, path: &str, began_unix_s: u64) -> Value {
 
 /// A charge, or the payment intent of its number.
 fn object(charge: &Charge, is_intent: bool, began_unix_s: u64) -> Value {
-    let (args, cents) = (charge.args.to_value(), charge.args.amount_cents().unwrap_or_default());
-    let (id, intent) = (charge.id.to_string(), format!("pi_{}", charge.id.number()));
+    let args = charge.args.to_value();
+    let cents = charge.args.amount_cents().unwrap_or_default();
+    let id = charge.id.to_string();
+    let intent = format!("pi_{}", charge.id.number());
     let mut object = if is_intent {
         json!({
             "id": intent, "object": "payment_intent", "amount_received": cents, "latest_charge": id,

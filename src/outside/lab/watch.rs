@@ -102,7 +102,8 @@ pub(crate) async fn serve(listener: StdListener, engine: Engine) -> io::Result<(
 }
 
 async fn tell(mut to: OwnedWriteHalf, engine: &Engine) -> io::Result<()> {
-    let (mut follower, mut told) = (Follower::default(), None);
+    let mut follower = Follower::default();
+    let mut told = None;
     loop {
         let (mut lines, _, now) = follower.catch_up(engine);
         if !lines.is_empty() || told != Some(now) {

@@ -47,7 +47,9 @@ impl Watched {
 
     /// Waits until the lab has said what it is.
     fn over(lab: UnixStream) -> Result<(Self, Trace), String> {
-        let (lab, reader, began) = (BufReader::new(lab), Reader::default(), Instant::now());
+        let lab = BufReader::new(lab);
+        let reader = Reader::default();
+        let began = Instant::now();
         let mut watched = Self { lab, line: Vec::new(), reader, runs: 0, now: Time::ZERO, ended: None };
         while began.elapsed() < PATIENCE {
             watched.take_all();

@@ -10,7 +10,9 @@ pub fn text(cases: &[(&str, Trace)]) -> String {
     let paragraph = |(name, run): &(&str, Trace)| {
         let scenario = run.scenario();
         let about = scenario.about.as_ref().expect("a case is about something");
-        let (what, sources, kinds) = (&about.what, join(&about.sources, "\n  "), join(&about.kinds, ", "));
+        let what = &about.what;
+        let sources = join(&about.sources, "\n  ");
+        let kinds = join(&about.kinds, ", ");
         let outcome = run.worst();
         let charges = match run.of_tasks().as_slice() {
             [one] => format!("charges={}", one.charges),
@@ -31,7 +33,8 @@ fn join(texts: &[Text], between: &str) -> String {
 pub fn json(cases: &[(&str, Trace)]) -> String {
     let form = |(case, run): &(&str, Trace)| {
         let tasks: Vec<Value> = run.of_tasks().iter().map(task_form).collect();
-        let (outcome, charges) = (run.worst().name(), only_charges(run));
+        let outcome = run.worst().name();
+        let charges = only_charges(run);
         json!({ "case": case, "outcome": outcome, "charges": charges, "tasks": tasks, "scenario": run.scenario() })
     };
     pretty(&cases.iter().map(form).collect::<Vec<_>>())

@@ -22,7 +22,8 @@ pub struct Checked {
 impl Checked {
     /// Judges a run; `strict`: warnings fail it.
     pub fn of(file: Text, run: Trace, strict: bool) -> Self {
-        let (mut why, warnings) = (run.amiss(), run.all_warnings());
+        let mut why = run.amiss();
+        let warnings = run.all_warnings();
         if strict {
             why.extend(warnings.iter().map(|warning| format!("--strict: {}", warning.trim_end_matches('.'))));
         }
@@ -35,7 +36,8 @@ impl Checked {
 
     /// Each task's verdict and charges, and what each agent said.
     fn facts(&self) -> String {
-        let (agents, tasks) = (self.run.of_agents(), self.run.of_tasks());
+        let agents = self.run.of_agents();
+        let tasks = self.run.of_tasks();
         let tasks: Vec<String> = match tasks.as_slice() {
             [one] => vec![one.counted()],
             several => several.iter().map(|task| format!("{}: {}", shown(task.id), task.counted())).collect(),
@@ -50,7 +52,8 @@ impl Checked {
 
     /// `pass` or `FAIL`, the file, each task, each agent, and why.
     pub fn text(&self) -> String {
-        let (file, facts) = (&self.file, self.facts());
+        let file = &self.file;
+        let facts = self.facts();
         if !self.passed() {
             return format!("FAIL {file}: {facts}. Why: {}\n", self.why.join("; "));
         }

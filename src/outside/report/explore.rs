@@ -14,7 +14,9 @@ use crate::trace::Kind;
 
 /// A few lines for people: the bounds, the counts, and a certificate or the smallest counterexample.
 pub fn text(file: Option<&str>, search: &Exploration<'_>) -> String {
-    let (scenario, found, partial) = (search.scenario(), search.findings(), !search.is_done());
+    let scenario = search.scenario();
+    let found = search.findings();
+    let partial = !search.is_done();
     written(|out| {
         file.map_or(Ok(()), |file| write!(out, "{file}: "))?;
         writeln!(out, "{} under {}", shown(&scenario.strategy.name), shown(&scenario.contract.name))?;
@@ -55,7 +57,8 @@ fn forbidden(search: &Exploration<'_>) -> Vec<&'static str> {
 
 /// The counts in a line: `1,296 of 1,296 plans, at most 4 calls and 3 faults: 0 duplicates, 0 missing, 12 honest unknown.`
 fn sum(search: &Exploration<'_>) -> String {
-    let (found, bounds) = (search.findings(), search.bounds());
+    let found = search.findings();
+    let bounds = search.bounds();
     let plans = thousands(found.plans());
     let of = match (search.is_done(), found.too_long) {
         (false, _) => format!("{plans} plans so far"),
@@ -66,7 +69,8 @@ fn sum(search: &Exploration<'_>) -> String {
 
 fn counterexample(out: &mut String, search: &Exploration<'_>, smallest: &Counterexample) -> std::fmt::Result {
     let found = search.findings();
-    let (forbidden, plans) = (thousands(found.forbidden), thousands(found.plans()));
+    let forbidden = thousands(found.forbidden);
+    let plans = thousands(found.plans());
     writeln!(out, "{}", sum(search))?;
     writeln!(
         out,
@@ -85,7 +89,8 @@ fn counterexample(out: &mut String, search: &Exploration<'_>, smallest: &Counter
 /// The same for a build server: a policy that is broken within the bounds fails, one that was not searched whole is an
 /// error.
 pub fn case(file: Option<&str>, search: &Exploration<'_>) -> Case {
-    let (scenario, found) = (search.scenario(), search.findings());
+    let scenario = search.scenario();
+    let found = search.findings();
     let judged = match &found.smallest {
         Some(smallest) => Found::Failure(format!("{}: {}", smallest.kind, smallest.plan.describe())),
         None if !search.is_done() => Found::Error("interrupted before all plans were searched".to_owned()),
@@ -101,7 +106,9 @@ pub fn case(file: Option<&str>, search: &Exploration<'_>) -> Case {
 
 /// The same for programs; `a_line`: on one line, as one of several.
 pub fn json(file: Option<&str>, search: &Exploration<'_>, a_line: bool) -> String {
-    let (scenario, found, bounds) = (search.scenario(), search.findings(), search.bounds());
+    let scenario = search.scenario();
+    let found = search.findings();
+    let bounds = search.bounds();
     let counterexample = found.smallest.as_ref().map(|smallest| {
         json!({
             "faults": smallest.plan.len(), "settledAtMs": smallest.at, "forbidden": smallest.forbidden.name(),

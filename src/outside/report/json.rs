@@ -125,8 +125,11 @@ impl<'a> RunForm<'a> {
 
     fn of(trace: &'a Trace) -> Self {
         let end = Snapshot::at(trace, trace.end());
-        let (agents, tasks) = (trace.of_agents(), trace.of_tasks());
-        let (several, knows_ledger, is_known) = (agents.len() > 1, trace.knows_ledger(), trace.half_known().is_none());
+        let agents = trace.of_agents();
+        let tasks = trace.of_tasks();
+        let several = agents.len() > 1;
+        let knows_ledger = trace.knows_ledger();
+        let is_known = trace.half_known().is_none();
         let whose = |agent: AgentId| several.then(|| agent.index() + 1);
         let attempts = end.attempts().map(|attempt| {
             let form = json!({ "agent": whose(attempt.agent), "number": attempt.number, "atMs": attempt.started_at });
@@ -208,7 +211,8 @@ fn unseen(task: &OfTask<'_>) -> Value {
 
 fn charge_form(trace: &Trace, charge: &Charge) -> Value {
     let args = trace.args_of(charge);
-    let (customer, cents) = (args.customer(), args.amount_cents());
+    let customer = args.customer();
+    let cents = args.amount_cents();
     let said = usize::from(customer.is_some()) + usize::from(cents.is_some());
     let several = charge.task.is_some() && trace.agents().len() > 1;
     let form = json!({

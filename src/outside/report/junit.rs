@@ -30,7 +30,8 @@ pub fn suite(name: &str, cases: &[Case]) -> String {
     let failures = count(|found| matches!(found, Found::Failure(_)));
     let errors = count(|found| matches!(found, Found::Error(_)));
     written(|out| {
-        let (name, tests) = (escape(name), cases.len());
+        let name = escape(name);
+        let tests = cases.len();
         let counts = format!("tests=\"{tests}\" failures=\"{failures}\" errors=\"{errors}\"");
         writeln!(out, "<?xml version=\"1.0\" encoding=\"UTF-8\"?>")?;
         writeln!(out, "<testsuites name=\"{name}\" {counts}>")?;

@@ -20,7 +20,8 @@ fn write(out: &mut impl Write, runs: &[Trace], key_reuse: &KeyReuse) -> fmt::Res
     writeln!(out, "|---|---|--:|---|---|")?;
     for run in runs {
         let scenario = run.scenario();
-        let (fault, strategy) = (cell(&shown(&scenario.fault.name)), cell(&shown(&scenario.strategy.title())));
+        let fault = cell(&shown(&scenario.fault.name));
+        let strategy = cell(&shown(&scenario.strategy.title()));
         let verdict = match run.verdict() {
             Verdict::ExactlyOnce => Verdict::ExactlyOnce.word().to_owned(),
             wrong => format!("**{}**", wrong.word()),

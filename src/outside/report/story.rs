@@ -44,7 +44,8 @@ pub fn line(trace: &Trace, event: &Event) -> String {
 
 fn ending(out: &mut impl Write, run: &Trace) -> fmt::Result {
     let effect = run.scenario().task.effect();
-    let (agents, tasks) = (run.of_agents(), run.of_tasks());
+    let agents = run.of_agents();
+    let tasks = run.of_tasks();
     let counts = run.tally().charged_each(run.scenario()).into_iter().zip(run.scenario().tasks());
     let counts = counts.map(|(charges, task)| task.effect().counted(charges) + &whose(run, "for", &task.id));
     if run.knows_ledger() {

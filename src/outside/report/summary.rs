@@ -28,8 +28,10 @@ fn write(out: &mut impl Write, runs: &[Trace], key_reuse: &KeyReuse) -> fmt::Res
         let fault = &group[0].scenario().fault;
         writeln!(out, "{}: {}", shown(&fault.name), fault.plan.describe())?;
         for run in group {
-            let (title, verdict) = (title(run), run.verdict().word());
-            let (charges, said) = (run.charged(), run.said());
+            let title = title(run);
+            let verdict = run.verdict().word();
+            let charges = run.charged();
+            let said = run.said();
             let name = named(run).map_or_else(String::new, |kind| format!("  ({kind})"));
             writeln!(out, "  {title:<columns$} charges={charges}  {verdict:<9}  agent said: {said}{name}")?;
         }

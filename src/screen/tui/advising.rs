@@ -42,8 +42,11 @@ impl Told {
 
 impl Advising {
     pub fn new(scenario: Scenario) -> Self {
-        let (questions, service, run) = (advise::questions(), scenario.contract.clone(), scenario.clone());
-        let (told, answered) = (Task::default(), scenario);
+        let questions = advise::questions();
+        let service = scenario.contract.clone();
+        let run = scenario.clone();
+        let told = Task::default();
+        let answered = scenario;
         Self { questions, cursor: 0, run, service, answered, told, mended: false, saves: false, refused: None }
     }
 
@@ -53,7 +56,8 @@ impl Advising {
             return;
         }
         let ask = if self.mended { advise::advise } else { advise::judge };
-        let (answered, known) = (self.answered.clone(), self.told.latest.take());
+        let answered = self.answered.clone();
+        let known = self.told.latest.take();
         self.told.start(known, move |publisher| {
             if !advise::is_affordable(&answered) {
                 return;
@@ -148,7 +152,9 @@ impl Advising {
     }
 
     fn take(&mut self, scenario: Scenario) {
-        let (cursor, run, service) = (self.cursor, self.run.clone(), self.service.clone());
+        let cursor = self.cursor;
+        let run = self.run.clone();
+        let service = self.service.clone();
         *self = Self { cursor, run, service, ..Self::new(scenario) };
     }
 }

@@ -223,7 +223,9 @@ impl App {
                 return self.told = Some(Told::Problem(format!("Not shown: {error}")));
             }
         };
-        let (at, screen, by) = (self.at, self.screen, self.analysis.compare.as_ref().map(|compare| compare.by));
+        let at = self.at;
+        let screen = self.screen;
+        let by = self.analysis.compare.as_ref().map(|compare| compare.by);
         self.told = None;
         self.opened_from.clear();
         self.close_analysis();
@@ -399,7 +401,8 @@ impl App {
 
     fn act_on_run(&mut self, action: Action) -> bool {
         let Cell { strategy, fault } = self.grid.chosen;
-        let (strategies, faults) = (self.grid.strategies.len(), self.grid.faults.len());
+        let strategies = self.grid.strategies.len();
+        let faults = self.grid.faults.len();
         match action {
             Action::Nth(strategy) => self.choose(Cell { strategy, fault }),
             Action::Tab(way) => self.choose(Cell { strategy: turned(strategy, strategies, way), fault }),
@@ -508,7 +511,8 @@ impl App {
     }
 
     fn before(&self, screen: Screen) -> Before {
-        let (grid, what_if) = (self.grid.clone(), self.analysis.what_if.clone());
+        let grid = self.grid.clone();
+        let what_if = self.analysis.what_if.clone();
         Before { over_page: false, screen, what_if, grid, at: self.at, future: self.future }
     }
 
@@ -550,7 +554,8 @@ impl App {
         if self.types(&key) {
             return ControlFlow::Continue;
         }
-        let (place, asleep) = (self.place(), self.overlay.is_some() || self.is_kiosk());
+        let place = self.place();
+        let asleep = self.overlay.is_some() || self.is_kiosk();
         let turns_back = self.turns_back() && !asleep && matches!(key.code, KeyCode::PageDown | KeyCode::PageUp);
         let action = if turns_back { Some(Action::Lesson) } else { keys::action(place, &key) };
         let flow = self.update(action);

@@ -51,7 +51,8 @@ impl Phones {
     /// Puts the open question to the room, or none where none is open, and takes over the votes for all.
     pub fn attend(&mut self, lesson: &mut LessonState, is_shown: bool) {
         // Also where the answer has been seen: who went on too early goes back, and the vote goes on.
-        let (page, count) = (lesson.page(), lesson.poll().count);
+        let page = lesson.page();
+        let count = lesson.poll().count;
         let number = |beat: usize, count: usize| u32::try_from(beat * 2 + count).unwrap_or(u32::MAX);
         let question = lesson.beat().question.as_ref().filter(|_| page.kind == PageKind::Question && is_shown);
         let asked = question.map(|question| Question {

@@ -48,7 +48,8 @@ impl Runs {
 impl Row {
     /// A run that is none of the grid.
     pub fn of(name: &str, subject: &str, run: &Arc<Trace>) -> Self {
-        let (name, subject) = (name.to_owned(), subject.to_owned());
+        let name = name.to_owned();
+        let subject = subject.to_owned();
         Self { name, subject, note: String::new(), cell: None, trace: Some(Arc::clone(run)) }
     }
 }
@@ -83,7 +84,8 @@ impl Compare {
         let seen = seen.map(|run| Row::of("as it was seen", "the run that was seen", run));
         // To simulate and fold a long run takes a while, and several may be new.
         let simulated = cells.into_par_iter().map(|cell| {
-            let (strategy, fault) = (&grid.strategies[cell.strategy], &grid.faults[cell.fault]);
+            let strategy = &grid.strategies[cell.strategy];
+            let fault = &grid.faults[cell.fault];
             let (name, note) = match by {
                 By::Strategies => (strategy.title(), strategy.brief()),
                 By::Faults => (fault.name.to_string(), String::new()),

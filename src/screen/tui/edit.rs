@@ -44,7 +44,8 @@ impl Edit {
     /// The fields of a part alone, as a JSON pointer; what it is called, and which preset it is, are then left out.
     pub fn within(scenario: &Scenario, part: &'static str) -> Self {
         let first = scenario.written_out();
-        let (rows, history) = (rows_of(&first, part), vec![scenario.clone()]);
+        let rows = rows_of(&first, part);
+        let history = vec![scenario.clone()];
         Self { part, first, history, now: 0, own: Vec::new(), rows, cursor: 0, typed: None, refused: None }
     }
 

@@ -27,7 +27,8 @@ pub struct Sets {
 impl Default for Sets {
     /// Four by four.
     fn default() -> Self {
-        let (strategies, faults) = (Strategy::presets().to_vec(), Fault::presets().to_vec());
+        let strategies = Strategy::presets().to_vec();
+        let faults = Fault::presets().to_vec();
         Self { strategies, faults, every_strategy: false, every_fault: false }
     }
 }
@@ -86,7 +87,8 @@ impl Grid {
 
     /// Those sets, and what else `own` brings, with all else as in `base`, which is chosen.
     fn of(base: Scenario, sets: Sets, own: [Scenario; 2]) -> Self {
-        let (mut strategies, mut faults) = (sets.strategies.clone(), sets.faults.clone());
+        let mut strategies = sets.strategies.clone();
+        let mut faults = sets.faults.clone();
         for strategy in Strategy::all().iter().filter(|_| sets.every_strategy) {
             place(&mut strategies, strategy);
         }
@@ -150,7 +152,8 @@ impl Grid {
 
     /// Every cell: each fault in turn, and under it each strategy.
     pub fn cells(&self) -> impl Iterator<Item = Cell> + use<> {
-        let (strategies, faults) = (self.strategies.len(), self.faults.len());
+        let strategies = self.strategies.len();
+        let faults = self.faults.len();
         (0..faults).flat_map(move |fault| (0..strategies).map(move |strategy| Cell { strategy, fault }))
     }
 

@@ -142,7 +142,8 @@ fn read_keys(sender: &Sender<Message>) {
 /// Waits, for no longer than `limit`, for what the terminal sends, or for its end. Gives how many bytes came; none where
 /// the time has passed.
 fn read(limit: Option<Duration>, bytes: &mut [u8]) -> io::Result<Option<usize>> {
-    let (input, output) = (stdin(), stdout());
+    let input = stdin();
+    let output = stdout();
     let mut terminals = [PollFd::new(&input, PollFlags::IN), PollFd::new(&output, PollFlags::empty())];
     let until = limit.and_then(|limit| Timespec::try_from(limit).ok());
     match poll(&mut terminals, until.as_ref()) {

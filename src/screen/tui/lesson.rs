@@ -88,7 +88,8 @@ impl LessonState {
             let options = beat.question.as_ref().map_or(0, |question| question.options.len());
             Poll::of(options)
         });
-        let (pages, polls) = (pages.collect(), polls.collect());
+        let pages = pages.collect();
+        let polls = polls.collect();
         Self { pages, polls, lesson, open: 0, room: false, phones: false, locked: false, begun: false }
     }
 
@@ -268,7 +269,8 @@ impl LessonState {
     /// Picks an option, or counts one more hand for it; where phones vote, hands are for `count_hand`. Nothing where no
     /// question is open.
     pub fn pick(&mut self, option: usize) {
-        let (room, phones) = (self.room, self.phones);
+        let room = self.room;
+        let phones = self.phones;
         let Some(poll) = self.asked() else { return };
         poll.choice = Some(option);
         if !room {

@@ -53,7 +53,8 @@ impl Picture {
     /// The cells of a row without those that a wide sign before them covers.
     fn cells(&self, y: u16) -> impl Iterator<Item = (u16, &Cell)> {
         let wide = usize::from(self.0.area.width);
-        let (row, mut x) = (&self.0.content[usize::from(y) * wide..][..wide], 0);
+        let row = &self.0.content[usize::from(y) * wide..][..wide];
+        let mut x = 0;
         std::iter::from_fn(move || {
             let cell = row.get(x)?;
             let columns = u16::try_from(width(cell.symbol())).unwrap_or(1).max(1);

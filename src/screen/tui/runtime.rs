@@ -98,7 +98,8 @@ impl Program for Runtime {
         self.app.advance(elapsed);
         self.save();
         if let Some(file) = &mut self.file {
-            let (now, follows) = (stamp(&file.path), self.app.follows_file());
+            let now = stamp(&file.path);
+            let follows = self.app.follows_file();
             // A file that is gone for a moment is being saved.
             if now.is_some() && now != file.seen {
                 file.seen = now;

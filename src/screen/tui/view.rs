@@ -46,7 +46,8 @@ use super::theme::{Glyph, Look, StyleRole};
 pub const SIZE_MIN: (u16, u16) = (44, 16);
 
 pub fn draw(frame: &mut Frame<'_>, app: &App) {
-    let (area, look) = (frame.area(), app.look);
+    let area = frame.area();
+    let look = app.look;
     // Where the terminal keeps its own ground, there is nothing to paint.
     if look.ground() != Style::new() {
         frame.buffer_mut().set_style(area, look.ground());

@@ -136,7 +136,8 @@ fn of_seen(trace: &Trace) -> String {
 }
 
 fn search(trace: &Trace) -> Task<Option<Prevention>> {
-    let (run, mut task) = (trace.scenario().clone(), Task::default());
+    let run = trace.scenario().clone();
+    let mut task = Task::default();
     task.start(None, move |publisher| {
         publisher.publish(prevent(&run, &publisher.stop), (1, 1));
     });

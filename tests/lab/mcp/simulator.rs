@@ -157,12 +157,14 @@ fn agrees(scenario: &Scenario) {
 
 #[test]
 fn an_agent_of_each_strategy_comes_to_the_same_under_every_fault_and_contract() {
-    let (faults, contracts) = (Fault::all(), Contract::all());
+    let faults = Fault::all();
+    let contracts = Contract::all();
     let runs = 4 * faults.len() * contracts.len();
     assert!(runs > 400, "all of them: {runs}");
     thread::scope(|scope| {
         for strategy in Strategy::presets() {
-            let (faults, contracts) = (&faults, &contracts);
+            let faults = &faults;
+            let contracts = &contracts;
             scope.spawn(move || {
                 for fault in faults {
                     for contract in contracts {

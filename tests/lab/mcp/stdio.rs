@@ -70,7 +70,8 @@ impl Lab {
     fn start(room: &Room, args: &[&str]) -> Self {
         let mut command = lab(room, &[&["--mcp-stdio"], args].concat());
         let mut process = command.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().expect("it starts");
-        let (to, out) = (process.stdin.take(), process.stdout.take().expect("a pipe"));
+        let to = process.stdin.take();
+        let out = process.stdout.take().expect("a pipe");
         Self { process, to, lines: lines_of(out), ids: 0 }
     }
 
@@ -449,8 +450,8 @@ fn a_server_behind_the_lab_ends_in_order_or_is_ended() {
         assert!(lab.end().0);
         let stat = format!("/proc/{}/stat", fs::read_to_string(&pid).expect("a number").trim());
         // Killed, it is there until the system has a processor for its end.
-        let (killed, is_gone) =
-            (Instant::now(), || fs::read_to_string(&stat).map_or(true, |stat| stat.contains(") Z ")));
+        let killed = Instant::now();
+        let is_gone = || fs::read_to_string(&stat).map_or(true, |stat| stat.contains(") Z "));
         while !is_gone() {
             assert!(killed.elapsed() < Duration::from_secs(5), "what was started is still there: {name}");
             thread::sleep(Duration::from_millis(5));
@@ -466,7 +467,8 @@ fn a_server_behind_the_lab_ends_in_order_or_is_ended() {
 #[test]
 fn a_server_is_ended_where_the_lab_cannot_begin() {
     let room = Room::new("refused");
-    let (pid, out) = (room.0.join("pid"), room.0.join("out.json"));
+    let pid = room.0.join("pid");
+    let out = room.0.join("out.json");
     fs::write(&out, "").expect("a file that is there already");
     let script = format!("echo $$ > {}; exec sleep 600", pid.display());
     let args = ["--mcp-stdio", "--out", out.to_str().expect("UTF-8"), "--", "sh", "-c", &script];

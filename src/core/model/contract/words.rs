@@ -74,7 +74,8 @@ impl Contract {
         if self.stores == Stores::Everything {
             say("server errors are stored and answered again", "errors are stored too");
         }
-        let (before, after) = ("the key is recorded before the charge", "the key is recorded after the charge");
+        let before = "the key is recorded before the charge";
+        let after = "the key is recorded after the charge";
         match (self.recorded, self.unfinished) {
             (Recorded::WithEffect, _) => {}
             (Recorded::Before, Unfinished::InProgress) => say(before, before),

@@ -139,7 +139,8 @@ impl MessageDelivery {
 }
 
 fn retry_after<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Span, D::Error> {
-    let (span, max) = (Span::deserialize(deserializer)?, ServiceOutcome::RETRY_AFTER_MAX);
+    let span = Span::deserialize(deserializer)?;
+    let max = ServiceOutcome::RETRY_AFTER_MAX;
     if span > max { Err(de::Error::custom(format_args!("found {span}, allowed: at most {max}"))) } else { Ok(span) }
 }
 

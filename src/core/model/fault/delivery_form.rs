@@ -145,7 +145,8 @@ fn delay_schema(generator: &mut schemars::SchemaGenerator) -> schemars::Schema {
 }
 
 schema!(RequestDelivery, |generator| {
-    let (delay, span) = (delay_schema(generator), generator.subschema_for::<Span>());
+    let delay = delay_schema(generator);
+    let span = generator.subschema_for::<Span>();
     let copied = schemars::json_schema!({
         "type": "object", "additionalProperties": false, "required": ["copies", "apart"],
         "properties": { "copies": generator.subschema_for::<Copies>(), "apart": span },

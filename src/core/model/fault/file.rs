@@ -110,7 +110,8 @@ impl Serialize for FaultPlan {
 }
 
 schema!(FaultPlan, |generator| {
-    let (call, lookup) = (generator.subschema_for::<CallFault>(), generator.subschema_for::<LookupFault>());
+    let call = generator.subschema_for::<CallFault>();
+    let lookup = generator.subschema_for::<LookupFault>();
     let pause = generator.subschema_for::<Pause>();
     let down = generator.subschema_for::<Outage>();
     let down = schemars::json_schema!({

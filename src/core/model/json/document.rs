@@ -49,7 +49,9 @@ impl<'a> Document<'a> {
     /// What is wrong is noted and taken away, and the rest is read again. An error about a value from which something
     /// was taken away could be of our own making, so it is not told, and that value is taken away too.
     pub fn read_at<T: DeserializeOwned>(&self, path: &str) -> Result<T, Errors> {
-        let (mut rest, mut taken, mut errors) = (None, Vec::<String>::new(), Vec::new());
+        let mut rest = None;
+        let mut taken = Vec::<String>::new();
+        let mut errors = Vec::new();
         loop {
             let value = rest.as_ref().unwrap_or(&self.value);
             let found = at(value, path).unwrap_or(&Value::Null);
@@ -243,7 +245,8 @@ fn number(written: &str) -> Result<Value, Error> {
     if let Some(whole) = double.to_string().parse::<i64>().ok().filter(|whole| whole.unsigned_abs() <= WHOLE_MAX) {
         return Ok(whole.into());
     }
-    let (wanted, is_whole) = (digits(written), written.bytes().all(|b| b == b'-' || b.is_ascii_digit()));
+    let wanted = digits(written);
+    let is_whole = written.bytes().all(|b| b == b'-' || b.is_ascii_digit());
     if is_whole && digits(&format!("{double:.*e}", wanted.len().saturating_sub(1))) != wanted {
         return refused("a number that double precision holds with all its digits; a longer one can be a string");
     }

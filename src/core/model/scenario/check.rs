@@ -37,7 +37,8 @@ impl Scenario {
     }
 
     fn check_expect(&self, refuse: &mut impl FnMut(&str, String), expect: &Expect) {
-        let (found, agents) = (expect.agents.len(), 1 + self.others.len());
+        let found = expect.agents.len();
+        let agents = 1 + self.others.len();
         if found != 0 && found != agents {
             refuse("expect.agents", format!("found {found} outcomes, allowed: {agents}, one for each agent"));
         }

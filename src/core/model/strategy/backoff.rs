@@ -137,6 +137,7 @@ impl<'de> Deserialize<'de> for Backoff {
 }
 
 schema!(Backoff, |generator| {
-    let (span, fields) = (generator.subschema_for::<Span>(), generator.subschema_for::<Fields>());
+    let span = generator.subschema_for::<Span>();
+    let fields = generator.subschema_for::<Fields>();
     schemars::json_schema!({ "anyOf": [span, fields] })
 });

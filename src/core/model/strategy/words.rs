@@ -89,7 +89,8 @@ impl Strategy {
     }
 
     pub fn describe(&self) -> String {
-        let (timeout, backoff) = (self.timeout.human(), self.backoff.human());
+        let timeout = self.timeout.human();
+        let backoff = self.backoff.human();
         let attempts = match self.max_attempts.get() {
             1 => "1 attempt; it".to_owned(),
             n => format!("At most {} attempts; each", thousands(n.into())),
@@ -146,7 +147,8 @@ impl Strategy {
         if let Some(Transport { retries, timeout, backoff, repeats_key, retry_on }) = &self.transport {
             let key = if *repeats_key { "the same key" } else { "no key" };
             let times = if retries.get() == 1 { "once".to_owned() } else { format!("up to {retries} times") };
-            let (timeout, backoff) = (timeout.human(), backoff.human());
+            let timeout = timeout.human();
+            let backoff = backoff.human();
             more.push(format!(
                 "Beneath it, the transport waits {timeout} and sends again {times}, with {key}, after {backoff}."
             ));

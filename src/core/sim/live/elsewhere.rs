@@ -100,7 +100,8 @@ impl Live {
         let task_of = |(call, is_done, _): &(u32, bool, usize)| self.charged_task(*call).filter(|_| *is_done);
         let done: BTreeSet<TaskId> = self.ended.iter().filter_map(task_of).collect();
         // The last call of each kind that began a task.
-        let (mut began, mut tasks) = (BTreeMap::new(), BTreeSet::new());
+        let mut began = BTreeMap::new();
+        let mut tasks = BTreeSet::new();
         for (place, call) in (1..=self.calls()).zip(1..) {
             if self.charged_task(call).is_some_and(|task| tasks.insert(task)) {
                 began.insert(self.kind(call), place);
@@ -122,7 +123,8 @@ impl Live {
         let Some(call) = self.elsewhere.as_mut().and_then(|elsewhere| elsewhere.remove(&request.number())) else {
             return false;
         };
-        let (agent, pending) = (AgentId::default(), self.state.calls[call as usize - 1]);
+        let agent = AgentId::default();
+        let pending = self.state.calls[call as usize - 1];
         let is_done = served.is_success();
         // A success is a charge. To a key that came before it may be the same answer again: few services say which.
         let may_repeat = is_done && self.has_charged_key(call);
@@ -180,7 +182,8 @@ impl Live {
     /// have made one, each task having one before any has two, or else of the request that it answered last.
     pub fn made_late(&mut self, made: u32) {
         let Some(last) = self.last_elsewhere else { return };
-        let (mut late, mut is_doubtful) = (BTreeSet::new(), false);
+        let mut late = BTreeSet::new();
+        let mut is_doubtful = false;
         for _ in 0..made {
             let owed = (0..self.owed.len()).min_by_key(|place| {
                 let (_, call, is_open) = self.owed[*place];
@@ -203,7 +206,8 @@ impl Live {
     }
 
     fn made(&mut self, request: MessageId, call: u32, charges: u32, earlier: bool) {
-        let (agent, pending) = (AgentId::default(), self.state.calls[call as usize - 1]);
+        let agent = AgentId::default();
+        let pending = self.state.calls[call as usize - 1];
         self.book.earlier = earlier;
         for _ in 0..charges {
             self.step(call, |run| {

@@ -201,9 +201,11 @@ impl Between {
         let (key, args) = asked(&params);
         let (reply, mut replies) = unbounded_channel();
         // What is due may be handed out from another thread.
-        let (own, here) = (Arc::clone(self), Handle::current());
+        let own = Arc::clone(self);
+        let here = Handle::current();
         let work = move |order| _ = here.spawn(Arc::clone(&own).work(order, params.clone(), reply.clone()));
-        let (ticket, work) = (Arc::clone(&call.ticket), Some(Box::new(work) as _));
+        let ticket = Arc::clone(&call.ticket);
+        let work = Some(Box::new(work) as _);
         let on_the_way = OnTheWay { ticket, work, ..OnTheWay::default() };
         let said = Ask::Charge { key, args }.carry_out(&self.engine, on_the_way).await?;
         let of_fault = |_| tools::answer(&Value::Null, said, self.engine.setup().errors);

@@ -133,7 +133,8 @@ impl Mcp {
             let told = json!({ "jsonrpc": "2.0", "method": "notifications/progress", "params": params });
             Box::new(move || tell(told)) as _
         });
-        let (ticket, run) = (Arc::clone(&under_way.ticket), self.engine.run());
+        let ticket = Arc::clone(&under_way.ticket);
+        let run = self.engine.run();
         let on_the_way = OnTheWay { ticket, in_hand, cut, work: None };
         match unless(under_way.stopped.notified(), asked.carry_out(&self.engine, on_the_way)).await {
             None => Ended::Stopped,
@@ -154,7 +155,8 @@ fn agreed(asked: &str) -> Value {
 
 /// Does the work, unless the other comes first: then none.
 pub(in crate::lab) async fn unless<T>(other: impl Future, work: impl Future<Output = T>) -> Option<T> {
-    let (mut other, mut work) = (pin!(other), pin!(work));
+    let mut other = pin!(other);
+    let mut work = pin!(work);
     poll_fn(|context| match work.as_mut().poll(context) {
         Poll::Ready(done) => Poll::Ready(Some(done)),
         Poll::Pending => other.as_mut().poll(context).map(|_| None),

@@ -149,7 +149,8 @@ fn streamed(mcp: &Mcp, session: Arc<Session>, call: Call) -> Reply {
     let client = (!resumes).then(|| say.clone());
     let events = session.begin_stream(&call.under_way, say, resumes);
     tokio::spawn(async move {
-        let (told, broken) = (Arc::clone(&events), Arc::clone(&events));
+        let told = Arc::clone(&events);
+        let broken = Arc::clone(&events);
         let cut = resumes.then(|| Box::new(move || broken.end()) as _);
         let work = mcp.carry_out(call, move |value| told.say(&value), cut);
         let ended = match &client {

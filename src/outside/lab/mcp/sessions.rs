@@ -99,7 +99,8 @@ impl Session {
     pub(super) fn begin_stream(&self, call: &Arc<UnderWay>, to: Listener, resumes: bool) -> Arc<Stream> {
         let mut streams = self.streams.lock();
         let next = streams.back().and_then(|last| last.number).map_or(1, |last| last + 1);
-        let (number, told) = (resumes.then_some(next), Mutex::new((Vec::new(), Some(to))));
+        let number = resumes.then_some(next);
+        let told = Mutex::new((Vec::new(), Some(to)));
         let stream = Arc::new(Stream { number, told, call: Arc::downgrade(call) });
         if resumes {
             stream.tell("data:");
@@ -115,7 +116,8 @@ impl Session {
     /// that was lost, or waits on. None where there is no such stream any more.
     pub(super) fn resume(&self, event: &str, to: Listener, engine: &Engine) -> Option<()> {
         let (number, event) = event.split_once('-')?;
-        let (number, event) = (number.parse().ok()?, event.parse::<usize>().ok()?);
+        let number = number.parse().ok()?;
+        let event = event.parse::<usize>().ok()?;
         let stream = self.streams.lock().iter().find(|stream| stream.number == Some(number)).cloned()?;
         let mut told = stream.told.lock();
         for bytes in told.0.iter().skip(event.saturating_add(1)) {

@@ -63,7 +63,9 @@ impl Pipes {
                 Err(Some(answer)) if self.to.send(answer.to_string()).await.is_ok() => continue,
                 Err(Some(_)) => break,
             };
-            let (mcp, session, to) = (mcp.clone(), Arc::clone(&session), self.to.clone());
+            let mcp = mcp.clone();
+            let session = Arc::clone(&session);
+            let to = self.to.clone();
             tokio::spawn(async move {
                 let tell = to.clone();
                 // What is told on the way may be left out where the client does not read.

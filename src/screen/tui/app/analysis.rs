@@ -45,7 +45,8 @@ impl App {
 
     /// Puts the open question to the room, and takes its votes over.
     pub(super) fn sync_phones(&mut self) {
-        let (in_lesson, is_covered) = (self.lesson().is_some(), self.overlay == Some(Overlay::Join));
+        let in_lesson = self.lesson().is_some();
+        let is_covered = self.overlay == Some(Overlay::Join);
         if let Some(phones) = &mut self.analysis.phones {
             // A question waits until the screen has shown it; what is laid over it then does not close it.
             phones.attend(&mut self.lesson, in_lesson && (!is_covered || phones.asked.is_some()));
@@ -154,11 +155,13 @@ impl App {
         match action {
             Action::Move(_) | Action::Nth(_) => _ = action.moves(&mut compare.runs.row, compare.runs.rows.len()),
             Action::Fault(way) => {
-                let (cell, by) = (compare.turned(&self.grid, way), compare.by);
+                let cell = compare.turned(&self.grid, way);
+                let by = compare.by;
                 self.compare(cell, by);
             }
             Action::Compare => {
-                let (cell, by) = (compare.base(), compare.by);
+                let cell = compare.base();
+                let by = compare.by;
                 self.compare(cell, if by == By::Strategies { By::Faults } else { By::Strategies });
             }
             Action::Open => {

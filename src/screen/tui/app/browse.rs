@@ -56,7 +56,8 @@ impl App {
             return;
         }
         self.player.pause();
-        let (place, all) = (self.grid.contract_place() + 1, self.grid.contracts().len());
+        let place = self.grid.contract_place() + 1;
+        let all = self.grid.contracts().len();
         let contract = &self.grid.base.contract;
         // The summary tells of it below its grid.
         if self.screen != Screen::Summary {

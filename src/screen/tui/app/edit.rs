@@ -77,7 +77,8 @@ impl App {
 
     pub(super) fn act_in_edit(&mut self, action: Action) -> bool {
         let Some(edit) = &mut self.analysis.edit else { return false };
-        let (before, rows) = (edit.scenario().clone(), edit.rows().len());
+        let before = edit.scenario().clone();
+        let rows = edit.rows().len();
         match action {
             Action::Move(direction @ (Direction::Left | Direction::Right)) => edit.step(direction.way()),
             Action::Open if edit.row().kind == RowKind::Addition || !takes_text(edit.row()) => edit.step(Way::Forward),

@@ -70,7 +70,8 @@ impl App {
             None => None,
         };
         // What is played out tells itself, and the next press leads to the words of its own page.
-        let (words, after) = (self.lesson.words(), self.lesson.next_words());
+        let words = self.lesson.words();
+        let after = self.lesson.next_words();
         let (say, next) = if self.plays_out() { (&[][..], words) } else { (words, after) };
         Prompt {
             title: Text::new(&self.lesson.title()),
@@ -170,7 +171,8 @@ impl App {
 
     /// Whether a room or a test would end with the program, and what was answered there be lost.
     fn loses_answers(&self) -> bool {
-        let (lesson, phones) = (&self.lesson, &self.analysis.phones);
+        let lesson = &self.lesson;
+        let phones = &self.analysis.phones;
         let counts = lesson.room || (lesson.is_quiz() && lesson.page().kind == PageKind::Question);
         phones.as_ref().is_some_and(|phones| phones.ballot.joined() > 0)
             || (counts && lesson.items().any(|(.., poll)| !poll.is_unanswered()))

@@ -45,7 +45,8 @@ impl App {
     pub(super) fn follow(&mut self) {
         let (Some(live), Some(seen)) = (&mut self.live, &mut self.grid.seen) else { return };
         let trace = Arc::make_mut(seen);
-        let (before, of) = (trace.recorded(), live.run);
+        let before = trace.recorded();
+        let of = live.run;
         let now = live.feed.catch_up(trace, &mut live.run);
         let is_fresh = live.run != of;
         if is_fresh {

@@ -72,7 +72,8 @@ fn fields(schema: &'static Value, object: Option<&Map<String, Value>>, pointer: 
             continue;
         }
         let needed = schema["required"].as_array().is_some_and(|needed| needed.iter().any(|one| one == name));
-        let (value, default) = (object.and_then(|object| object.get(name)), property.get("default"));
+        let value = object.and_then(|object| object.get(name));
+        let default = property.get("default");
         let forms = forms(property);
         rows.push(Row {
             pointer: pointer.clone(),
@@ -103,22 +104,26 @@ fn items_of(schema: &'static Value, items: &[Value], pointer: &str, depth: usize
     let forms = forms(schema);
     let words = forms.iter().filter_map(|form| form["enum"].as_array()).flatten().filter_map(Value::as_str);
     let members = words.map(|word| {
-        let (label, accepts) = (word.to_owned(), yes_or_no());
-        let (value, kind) = (Some(items.iter().any(|item| item == word).into()), RowKind::Member(label.clone()));
+        let label = word.to_owned();
+        let accepts = yes_or_no();
+        let value = Some(items.iter().any(|item| item == word).into());
+        let kind = RowKind::Member(label.clone());
         Row { pointer: pointer.to_owned(), label, depth, value, accepts, kind, ..Row::default() }
     });
     let mut rows: Vec<Row> = members.collect();
     for (n, item) in items.iter().enumerate() {
         let Some(object) = item.as_object() else { continue };
         let at = format!("{pointer}/{n}");
-        let (label, value) = (name_of(item), Some(item.clone()));
+        let label = name_of(item);
+        let value = Some(item.clone());
         rows.push(Row { pointer: at.clone(), label, depth, value, ..Row::default() });
         let form = forms.iter().find(|form| fits(form, object));
         rows.extend(form.into_iter().flat_map(|form| fields(form, Some(object), &at, depth + 1)));
     }
     for form in forms.iter().filter(|form| form["properties"].is_object()) {
         let sample = sample(form);
-        let (label, accepts) = (format!("add: {}", name_of(&sample)), vec![ValueKind::Composite(sample)]);
+        let label = format!("add: {}", name_of(&sample));
+        let accepts = vec![ValueKind::Composite(sample)];
         let kind = RowKind::Addition;
         rows.push(Row { pointer: pointer.to_owned(), label, depth, accepts, kind, ..Row::default() });
     }

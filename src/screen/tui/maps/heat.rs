@@ -113,7 +113,9 @@ impl Heat {
     /// The run under the cursor: the open run itself where its numbers are the very ones.
     pub fn chosen(&self) -> Option<Scenario> {
         let map = self.task.latest.as_ref()?;
-        let (x, y, own) = (&map.x, &map.y, &map.base);
+        let x = &map.x;
+        let y = &map.y;
+        let own = &map.base;
         let is_own = [(x, self.cursor.0), (y, self.cursor.1)]
             .into_iter()
             .all(|(axis, n)| axis.parameter.get(own) == Some(axis.values[n]));

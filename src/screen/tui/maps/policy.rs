@@ -56,7 +56,9 @@ impl Policies {
 
     /// Works out page after page, the open one first, and tells after every policy.
     fn start(&mut self, about: Scenario) {
-        let (contracts, first, mut pages) = (self.contracts.clone(), self.page, self.pages().to_vec());
+        let contracts = self.contracts.clone();
+        let first = self.page;
+        let mut pages = self.pages().to_vec();
         let progress = |pages: &[Page]| (pages.iter().map(Vec::len).sum(), pages.len() * POLICIES);
         let known = progress(&pages);
         self.task.start(Some(pages.clone()), move |publisher| {

@@ -62,7 +62,9 @@ impl Search {
         let about = Some((scenario.clone(), self.bounds.clone(), self.forbidden));
         if self.about != about || self.task.is_due() {
             self.about = about;
-            let (scenario, bounds, (_, forbid)) = (scenario.clone(), self.bounds.clone(), self.forbids());
+            let scenario = scenario.clone();
+            let bounds = self.bounds.clone();
+            let (_, forbid) = self.forbids();
             self.task.start(None, move |publisher| {
                 if !is_affordable(&scenario, &bounds) {
                     publisher.publish(None, (1, 1));

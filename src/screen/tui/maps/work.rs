@@ -61,7 +61,8 @@ impl<T: Send + 'static> Task<T> {
     pub fn start(&mut self, at_first: Option<T>, job: impl FnOnce(&Publisher<T>) + Send + 'static) {
         self.let_go(State::Due);
         let work = Arc::new(Publisher { told: Mutex::default(), stop: AtomicBool::default() });
-        let (publisher, before) = (Arc::clone(&work), self.thread.take());
+        let publisher = Arc::clone(&work);
+        let before = self.thread.take();
         let started = thread::Builder::new().name("evidence".to_owned()).spawn(move || {
             // Two never work at once. The one before was told to stop; how it ended does not matter.
             before.map(JoinHandle::join);

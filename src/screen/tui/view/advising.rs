@@ -29,9 +29,12 @@ const SIDE_BY_SIDE: u16 = 132;
 
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
     let Some(advising) = app.advising() else { return };
-    let (look, scenario, questions) = (app.look, advising.scenario(), &advising.questions);
+    let look = app.look;
+    let scenario = advising.scenario();
+    let questions = &advising.questions;
     let body = chrome::page(frame, area, app, "your service and client", &scenario.contract.name);
-    let (is_wide, widths) = (body.width >= SIDE_BY_SIDE, [Constraint::Fill(2), Constraint::Fill(3)]);
+    let is_wide = body.width >= SIDE_BY_SIDE;
+    let widths = [Constraint::Fill(2), Constraint::Fill(3)];
     let [left, beside] = if is_wide { chrome::side_by_side(frame, body, look, widths) } else { [body, Rect::ZERO] };
     let columns = columns_in(left);
     let height = usize::from(left.height);

@@ -23,7 +23,9 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, scene: &Scene<'_>) {
     if scene.trace.agents().len() > 1 {
         return several(frame, area, scene);
     }
-    let (agent, columns, high) = (AgentId::default(), usize::from(area.width), usize::from(area.height));
+    let agent = AgentId::default();
+    let columns = usize::from(area.width);
+    let high = usize::from(area.height);
     let mut feet = vec![belief(scene, columns), report(scene, columns)];
     let acts = scene.trace.acts(agent, scene.world.at);
     // What is said elsewhere as well pushes nothing out of sight.
@@ -88,10 +90,13 @@ fn heading(scene: &Scene<'_>, agent: AgentId, columns: usize) -> Line<'static> {
 
 /// What an agent has seen and done, in order, and last what it waits for, where that has room.
 fn seen(frame: &mut Frame<'_>, area: Rect, scene: &Scene<'_>, agent: AgentId) {
-    let (world, columns, rows) = (&scene.world, usize::from(area.width), usize::from(area.height));
+    let world = &scene.world;
+    let columns = usize::from(area.width);
+    let rows = usize::from(area.height);
     let acts = scene.trace.acts(agent, world.at);
     // What became of the attempts is worth more than their keys: the newest of these have the rows that are left.
-    let (told, all) = (rows_of(acts, false), rows_of(acts, true));
+    let told = rows_of(acts, false);
+    let all = rows_of(acts, true);
     let (all, mut keys) = match rows.checked_sub(told) {
         Some(left) => (all.min(rows), left),
         None if rows > 2 => (all, all),
@@ -219,7 +224,8 @@ fn waiting(scene: &Scene<'_>, attempt: &Attempt, columns: usize) -> Words {
     let Some(times_out_at) = attempt.times_out_at else {
         return words.say(StyleRole::Text, format!("for {}", lines::left(now.since(attempt.started_at))));
     };
-    let (left, whole) = (times_out_at.since(now), times_out_at.since(attempt.started_at));
+    let left = times_out_at.since(now);
+    let whole = times_out_at.since(attempt.started_at);
     let said = format!("{} left", lines::left(left));
     let room = columns.saturating_sub(words.width() + said.len() + 1).min(12);
     if room < 3 {

@@ -13,7 +13,8 @@ use crate::tui::theme::{Glyph, Look, StyleRole};
 /// The ledger's count for each task, the belief and the report of each agent at the clock, as many of them as `columns`
 /// have room for. What is told of several stands in their order: `1 / 0 charges  beliefs done / wrong`.
 pub(super) fn state(scene: &Scene<'_>, columns: usize) -> Words {
-    let (world, look) = (&scene.world, scene.look);
+    let world = &scene.world;
+    let look = scene.look;
     let all: Vec<_> = scene.trace.agents().map(|agent| scene.believed(agent)).collect();
     // The sign and the colour are those of whoever is wrong, else of whoever is not sure.
     let of = |role| all.iter().find(|(one, ..)| *one == role);
@@ -117,7 +118,9 @@ pub(super) fn draw_caption(
     parts: Option<(usize, Divergence)>,
     (name, scene): (&str, &Scene<'_>),
 ) {
-    let (look, columns, rows) = (scene.look, columns_in(area), usize::from(area.height));
+    let look = scene.look;
+    let columns = columns_in(area);
+    let rows = usize::from(area.height);
     let (alike, parted) = divergence_words(runs, parts, scene);
     let mut lines = wrapped(look, StyleRole::Divergence, &format!("{alike}{parted}."), columns);
     if lines.len() > rows {
@@ -150,7 +153,8 @@ fn divergence_words(
             Some(event) => format!("{name} {}", story::in_short(trace, &event)),
             None => format!("{name} does not"),
         };
-        let (one, two) = (said(first_name, first, divergence.one), said(name, other, divergence.other));
+        let one = said(first_name, first, divergence.one);
+        let two = said(name, other, divergence.other);
         // What happens is told before what does not.
         if divergence.one.is_some() { format!(": {one}, {two}") } else { format!(": {two}, {one}") }
     });

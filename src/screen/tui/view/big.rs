@@ -100,7 +100,9 @@ const LADDER_MIN: u16 = ladder::ROWS_BESIDES_WIRE + 5;
 
 /// The question and its answers, as large as they fit together; below them how to pick. What is left is given back.
 fn question(frame: &mut Frame<'_>, area: Rect, app: &App, question: &ResolvedQuestion, said: &str) -> Rect {
-    let (look, lesson, columns) = (app.look, app.lesson_state(), columns_in(area));
+    let look = app.look;
+    let lesson = app.lesson_state();
+    let columns = columns_in(area);
     let mut small = lesson::answers(app, question, columns);
     let below = small.split_off(question.options.len());
     let options = question.options.iter().enumerate().flat_map(|(n, option)| {
@@ -136,7 +138,9 @@ fn question(frame: &mut Frame<'_>, area: Rect, app: &App, question: &ResolvedQue
 /// What the question came to: the charges, the right answer, the one that was given and why, each as large as they fit together
 /// above the ladder; what is left is given back.
 fn reveal(frame: &mut Frame<'_>, area: Rect, app: &App, question: &ResolvedQuestion, scene: &Scene<'_>) -> Rect {
-    let (look, lesson, columns) = (app.look, app.lesson_state(), columns_in(area));
+    let look = app.look;
+    let lesson = app.lesson_state();
+    let columns = columns_in(area);
     let small = lesson::reveal(app, question, columns).into_iter().take(question.options.len());
     let said = run::caption(app, scene, columns, 3).1.join(" ");
     // Where on the screen that is seen is not said: here its parts have no headings.
@@ -177,7 +181,8 @@ fn hands(lesson: &LessonState, option: usize) -> String {
 
 /// The clock on the left, the charges on the right; these alone where not both have room, since the bar has the time as well.
 fn figures(frame: &mut Frame<'_>, area: Rect, scene: &Scene<'_>) {
-    let (world, each) = (&scene.world, scene.world.charged_each());
+    let world = &scene.world;
+    let each = scene.world.charged_each();
     let wrong = each.iter().filter(|charges| scene.wrong(**charges).is_some()).count();
     let columns = |text: &str, size: Size| size.width * extent(text.chars().count()) + 2;
     let counted = scene.trace.scenario().task.effect().counted_each(&each);
@@ -228,6 +233,7 @@ fn beliefs(scene: &Scene<'_>) -> (StyleRole, String) {
             None => format!("{who}'s belief: {}.", world.belief_of(agent).word()),
         }
     });
-    let (role, agent) = (gravity(&gravest).1, said.collect::<Vec<_>>().join(" "));
+    let role = gravity(&gravest).1;
+    let agent = said.collect::<Vec<_>>().join(" ");
     (role, format!("{agent} The truth: {truth}."))
 }

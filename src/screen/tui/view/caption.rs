@@ -23,7 +23,8 @@ fn was_seen(scene: &Scene<'_>) -> bool {
 }
 
 fn of_instant(scene: &Scene<'_>) -> (StyleRole, String, Option<String>) {
-    let (trace, world) = (scene.trace, &scene.world);
+    let trace = scene.trace;
+    let world = &scene.world;
     let happening = trace.happening(world.at);
     let fresh = !happening.is_empty();
     // That the run is over is no news beside what the client said last.
@@ -99,7 +100,8 @@ fn wrong(scene: &Scene<'_>, agent: AgentId) -> String {
 
 /// What goes on at an instant at which nothing happens: of the first agent that still does something.
 fn meanwhile(scene: &Scene<'_>) -> String {
-    let (trace, world) = (scene.trace, &scene.world);
+    let trace = scene.trace;
+    let world = &scene.world;
     let idle = |agent: &AgentId| matches!(world.doing_of(*agent), Doing::Reported | Doing::Nothing);
     let agent = trace.agents().find(|agent| !idle(agent)).unwrap_or_default();
     let name = capital(&name(trace, agent));
@@ -129,7 +131,8 @@ fn hidden(scene: &Scene<'_>) -> Option<String> {
     let unseen = |agent: &AgentId| scene.world.gap_of(*agent) == Gap::Unseen && scene.world.charged_for(*agent) == 1;
     let agent = trace.agents().find(unseen)?;
     let task = trace.task_of(agent);
-    let (effect, shown) = (task.effect(), task.effect().shown(&task.args));
+    let effect = task.effect();
+    let shown = task.effect().shown(&task.args);
     let of = shown.last().map_or_else(String::new, |last| format!(" of {last}"));
     Some(format!("The ledger already holds {}{of}, which {} cannot see.", effect.one(), name(trace, agent)))
 }
@@ -137,7 +140,8 @@ fn hidden(scene: &Scene<'_>) -> Option<String> {
 /// What is still on its way though nobody waits for it.
 fn late(world: &Snapshot<'_>) -> Option<String> {
     let on_wire = world.wire.iter().find(|on_wire| !on_wire.awaited)?;
-    let (what, id) = (capital(on_wire.message.word()), on_wire.message.id);
+    let what = capital(on_wire.message.word());
+    let id = on_wire.message.id;
     Some(format!("{what} {id} is still on its way, and nobody waits for it."))
 }
 

@@ -49,7 +49,8 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
 /// All that is told of a case. Where there is little room, blank lines go first.
 fn words(look: Look, case: &Trace, columns: usize, rows: usize) -> Vec<Line<'static>> {
     let said = |role, text: &str| wrapped(look, role, text, columns);
-    let (scenario, kind) = (case.scenario(), case.worst());
+    let scenario = case.scenario();
+    let kind = case.worst();
     let outcome = told(look, kind, kind).say(StyleRole::Text, format!(", {}", charged(case)));
     let mut parts = vec![[said(StyleRole::Title, &scenario.name), vec![outcome.line()]].concat()];
     let mut small_print = Vec::new();

@@ -21,12 +21,14 @@ use crate::tui::app::App;
 use crate::tui::theme::{Glyph, Look, StyleRole};
 
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
-    let (look, challenges) = (app.look, app.challenges());
+    let look = app.look;
+    let challenges = app.challenges();
     let all: Vec<(&Challenge, Option<bool>)> = challenges.each().collect();
     let done = all.iter().filter(|(_, done)| done.is_some()).count();
     let at_par = all.iter().filter(|(_, done)| *done == Some(true)).count();
     let well = if at_par < done { format!(", {at_par} as well as can be") } else { String::new() };
-    let (title, state) = (counted(all.len(), "challenge"), format!("{done} done{well}"));
+    let title = counted(all.len(), "challenge");
+    let state = format!("{done} done{well}");
     let body = chrome::page(frame, area, app, &title, &state);
     let [left, right] = chrome::list_and_words(frame, body, look);
     list::draw(frame, left, look, (challenges.choice, all.len()), |n, room| {

@@ -114,7 +114,8 @@ pub(in crate::tui) fn rule(frame: &mut Frame<'_>, row: Rect, look: Look, titles:
 
 /// Fills an area with a sign of the lines between panes.
 fn fill(frame: &mut Frame<'_>, area: Rect, look: Look, glyph: Glyph) {
-    let (style, diff_option) = (alone(look.style(StyleRole::Dim)), diff_option(look.ascii));
+    let style = alone(look.style(StyleRole::Dim));
+    let diff_option = diff_option(look.ascii);
     for row in area.intersection(frame.area()).rows() {
         for cell in cells(frame.buffer_mut(), row) {
             cell.set_symbol(look.glyph(glyph)).set_style(style).set_diff_option(diff_option);
@@ -152,7 +153,9 @@ pub(super) fn list_and_words(frame: &mut Frame<'_>, area: Rect, look: Look) -> [
 /// The footer: the keys that the table marks for it, as many as have room; help, how to go back and
 /// how to quit always. While the lesson is locked, only the keys that hold then, and which one unlocks.
 fn footer(frame: &mut Frame<'_>, row: Rect, app: &App) {
-    let (look, place, locked) = (app.look, app.place(), app.is_locked());
+    let look = app.look;
+    let place = app.place();
+    let locked = app.is_locked();
     // A screen does not name the key that opens it, and the lesson says at its end where else one can go.
     let leads_away = |binding: &&Binding| {
         use Place::{Ask, Cases, Lesson, Map, Odds, Policies, Search, Summary};

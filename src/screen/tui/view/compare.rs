@@ -79,7 +79,8 @@ pub(super) fn draw_runs(frame: &mut Frame<'_>, area: Rect, app: &App, runs: &Run
 }
 
 fn title(app: &App, compare: &Compare) -> String {
-    let (cell, grid) = (compare.base(), app.grid());
+    let cell = compare.base();
+    let grid = app.grid();
     match compare.by {
         By::Strategies => format!("{} strategies under {}", grid.strategies.len(), grid.faults[cell.fault].name),
         By::Faults => format!("{}: {} faults", grid.strategies[cell.strategy].title(), grid.faults.len()),

@@ -12,7 +12,8 @@ use crate::tui::theme::StyleRole;
 const HEADINGS: usize = 11;
 
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, first: usize) {
-    let (look, trace) = (app.look, app.told_of());
+    let look = app.look;
+    let trace = app.told_of();
     let body = chrome::page(frame, area, app, &format!("all of this run  {}", run::name(look, trace)), "");
     let columns = columns_in(body);
     let lines = app.details().into_iter().map(|(heading, text)| {

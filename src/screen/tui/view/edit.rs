@@ -43,7 +43,8 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
         0 => String::new(),
         n => format!("{}  ", counted(n, "change")),
     };
-    let (open, placing) = (app.challenges().opened(), app.challenges().placing());
+    let open = app.challenges().opened();
+    let placing = app.challenges().placing();
     let title = match open {
         Some((challenge, _)) => format!("{}: {}", challenge.kind.word(), challenge.name),
         None => format!("edit  {}", run::name(app.look, app.trace())),
@@ -119,7 +120,8 @@ fn field(look: Look, edit: &Edit, row: &Row, chosen: bool, columns: usize) -> Wo
 
 /// What the run comes to; and what the open challenge asks, what the chosen field means, or why a change was not taken.
 fn draw_foot(frame: &mut Frame<'_>, area: Rect, app: &App, edit: &Edit, open: Option<(&Challenge, &Open)>) {
-    let (look, columns) = (app.look, columns_in(area));
+    let look = app.look;
+    let columns = columns_in(area);
     let mut lines = vec![verdict(app, columns)];
     let (role, text) = match (&edit.refused, open) {
         (Some(refused), _) => (StyleRole::Bad, refused.clone()),
@@ -166,7 +168,8 @@ fn task(challenge: &Challenge, open: &Open) -> (StyleRole, String) {
 }
 
 fn verdict(app: &App, columns: usize) -> Line<'static> {
-    let (look, trace) = (app.look, app.trace());
+    let look = app.look;
+    let trace = app.trace();
     let kind = trace.worst();
     let said = cut(look, &format!("{kind}, {}", charged(trace)), columns.saturating_sub(3));
     told(look, kind, said).line()

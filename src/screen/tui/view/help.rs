@@ -60,7 +60,8 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, page: usize) {
 fn columns(entries: impl Iterator<Item = Entry>, rows: usize) -> Vec<Vec<Entry>> {
     let mut columns: Vec<Vec<Entry>> = vec![Vec::new()];
     for entry in entries {
-        let (is_heading, taken) = (entry.label.is_empty(), columns.last().map_or(0, Vec::len));
+        let is_heading = entry.label.is_empty();
+        let taken = columns.last().map_or(0, Vec::len);
         if taken + usize::from(is_heading) >= rows {
             columns.push(Vec::new());
         }

@@ -30,7 +30,8 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
     let codes = QUIET.into_iter().flat_map(|quiet| [true, false].map(|large| (quiet, large)));
     let words = Words::new(look, phones, body.width, None).height();
     let code = codes.filter_map(|(quiet, large)| code(look, phones, quiet, large)).find_map(|code| {
-        let (wide, high) = (extent(code.first()?.width()), extent(code.len()));
+        let wide = extent(code.first()?.width());
+        let high = extent(code.len());
         let is_above = high + words <= body.height;
         let is_beside = high <= body.height && wide + WORDS_MIN <= body.width;
         ((is_above && wide <= body.width) || is_beside).then_some((code, wide, is_above))
@@ -38,7 +39,8 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
     // Without the code the address is typed: it is as large as it can be.
     let Some((code, wide, is_above)) = code else { return Words::largest(look, phones, body, 3).draw(frame, body) };
     let [left, right] = Layout::horizontal([Constraint::Length(wide), Constraint::Fill(1)]).areas(body);
-    let (beside, below) = (Words::largest(look, phones, right, 3), lower(body, code.len()));
+    let beside = Words::largest(look, phones, right, 3);
+    let below = lower(body, code.len());
     let words = Words::largest(look, phones, below, 1);
     let high = extent(code.len());
     if !is_above || (words.address.is_empty() && !beside.address.is_empty()) {
@@ -101,7 +103,8 @@ impl<'a> Words<'a> {
 
 /// An address in pieces of at most so many signs, each ending where one may pause: after `//`, a dot or a colon.
 fn pieces(address: &str, each: usize) -> Vec<&str> {
-    let (mut pieces, mut rest) = (Vec::new(), address);
+    let mut pieces = Vec::new();
+    let mut rest = address;
     while rest.len() > each {
         let scheme = rest.find("//").map(|at| at + 2);
         let pause = scheme.or_else(|| Some(rest.get(..each)?.rfind(['.', ':'])? + 1));
@@ -125,7 +128,8 @@ fn code(look: Look, phones: &Phones, quiet: usize, large: bool) -> Option<Vec<Li
     let side = code.width();
     let colours = code.to_colors();
     let is_dark = |x: usize, y: usize| {
-        let (x, y) = (x.checked_sub(quiet), y.checked_sub(quiet));
+        let x = x.checked_sub(quiet);
+        let y = y.checked_sub(quiet);
         x.zip(y).is_some_and(|(x, y)| x < side && y < side && colours[y * side + x].select(true, false))
     };
     let whole = side + 2 * quiet;

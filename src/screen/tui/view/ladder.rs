@@ -67,7 +67,8 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, scene: &Scene<'_>) {
     draw_planned(frame, area, scene, &Plan { axis: &axis, is_whole, divergence: None });
     if !is_whole && area.height > 1 {
         // Where there is no scale, each fold says how much time it leaves out.
-        let (row, sign) = (area.y + u16::from(area.height > 2), scene.look.glyph(Glyph::Fold));
+        let row = area.y + u16::from(area.height > 2);
+        let sign = scene.look.glyph(Glyph::Fold);
         for (columns, left_out) in axis.folds() {
             let text = format!("{sign}{}{sign}", about(left_out));
             put(frame, (area.x + NAMES + columns.start, row), &text, text.len(), scene.look.style(StyleRole::Dim));
@@ -90,7 +91,9 @@ pub(super) fn draw_planned(frame: &mut Frame<'_>, area: Rect, scene: &Scene<'_>,
     let wire_rows = area.height - agents - beliefs - 1 - u16::from(plan.is_whole);
     let painter = Painter::new(area, scene, plan);
     let until = if scene.future { scene.until } else { scene.world.at };
-    let (wire, ledger, belief) = (agents, agents + wire_rows, agents + wire_rows + 1);
+    let wire = agents;
+    let ledger = agents + wire_rows;
+    let belief = agents + wire_rows + 1;
     let lanes_end = belief + beliefs;
 
     let name = |frame: &mut Frame<'_>, row: u16, name: &str, role| {
@@ -284,7 +287,8 @@ impl<'a> Painter<'a> {
         }
         let marks: Vec<_> = self.axis.marks().into_iter().map(|(_, at)| foot(Glyph::Tick, at)).collect();
         for (n, (columns, left_out)) in self.axis.folds().enumerate() {
-            let (fold, words) = (middle(&columns), format!("{} left out", about(left_out)));
+            let fold = middle(&columns);
+            let words = format!("{} left out", about(left_out));
             // The first says what it means, where it takes the place of the fewest instants.
             let hides = |start: &u16| {
                 let end = start + columns_of(&words);

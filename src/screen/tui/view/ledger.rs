@@ -35,8 +35,10 @@ pub(super) fn rows(trace: &Trace) -> usize {
 
 /// What the service did, and what ran out, in the order of time; at the end whether it is down.
 fn done(frame: &mut Frame<'_>, area: Rect, scene: &Scene<'_>) {
-    let (world, columns) = (&scene.world, usize::from(area.width));
-    let (deeds, expiries) = (scene.trace.deeds(world.at), scene.trace.expiries(world.at));
+    let world = &scene.world;
+    let columns = usize::from(area.width);
+    let deeds = scene.trace.deeds(world.at);
+    let expiries = scene.trace.expiries(world.at);
     let outage = scene.trace.scenario().fault.plan.outage(world.at).map(|_| {
         let text = if columns < 22 { " service down" } else { " the service is down" };
         [None, Some(scene.margin(false).glyph(StyleRole::Lost, Glyph::Down).say(StyleRole::Lost, text).line())]
@@ -178,7 +180,8 @@ fn charge(scene: &Scene<'_>, charge: &Charge, columns: usize) -> [Line<'static>;
 
 fn count(scene: &Scene<'_>, columns: usize) -> Line<'static> {
     let world = &scene.world;
-    let (charges, effect) = (world.charged(), scene.trace.scenario().task.effect());
+    let charges = world.charged();
+    let effect = scene.trace.scenario().task.effect();
     let each = world.charged_each();
     if each.len() > 1 {
         return count_each(scene, &each, columns);

@@ -66,7 +66,8 @@ pub(super) fn chosen(lesson: &LessonState) -> Option<usize> {
 
 /// The answers to pick from, with the hands that were counted, and how to pick.
 pub(super) fn answers(app: &App, question: &ResolvedQuestion, columns: usize) -> Vec<Line<'static>> {
-    let (look, lesson) = (app.look, app.lesson_state());
+    let look = app.look;
+    let lesson = app.lesson_state();
     let answer = |(n, option): (usize, &Choice)| {
         let is_chosen = chosen(lesson) == Some(n);
         let sign = if is_chosen { look.glyph(Glyph::Chosen) } else { " " };
@@ -79,7 +80,8 @@ pub(super) fn answers(app: &App, question: &ResolvedQuestion, columns: usize) ->
 }
 
 fn how_to_pick(app: &App, last: usize) -> String {
-    let (lesson, poll) = (app.lesson_state(), app.lesson_state().poll());
+    let lesson = app.lesson_state();
+    let poll = app.lesson_state().poll();
     let is_first = poll.count == 0;
     if lesson.phones {
         let count = if is_first { "Tab: talk, and vote again" } else { "This is the second vote" };
@@ -125,7 +127,8 @@ fn results(look: Look, lesson: &LessonState, columns: usize) -> Vec<Line<'static
 
 /// Which answers are right, and the reply to the one that was given.
 pub(super) fn reveal(app: &App, question: &ResolvedQuestion, columns: usize) -> Vec<Line<'static>> {
-    let (look, lesson) = (app.look, app.lesson_state());
+    let look = app.look;
+    let lesson = app.lesson_state();
     let answer = |(n, option): (usize, &Choice)| {
         let (role, glyph) = if option.right { (StyleRole::Good, Glyph::Done) } else { (StyleRole::Dim, Glyph::Failed) };
         let is_mine = lesson.poll().picked == Some(n) && !lesson.room;

@@ -14,14 +14,16 @@ pub(super) const QUARTER: Size = Size::new(4, 4);
 
 /// Writes a line of large letters from the left of an area; what does not fit is cut.
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, look: Look, size: Size, text: &str, role: StyleRole) {
-    let (across, down) = (8 / size.width, 8 / size.height);
+    let across = 8 / size.width;
+    let down = 8 / size.height;
     let buffer = frame.buffer_mut();
     for (sign, left) in text.chars().zip((area.left()..area.right()).step_by(size.width.into())) {
         let letter = Rect { x: left, width: size.width, height: size.height, ..area }.intersection(area);
         buffer.set_style(letter, look.style(role));
         let Some(glyph) = glyph(sign) else { continue };
         for cell in letter.positions() {
-            let (x, y) = ((cell.x - letter.x) * across, (cell.y - letter.y) * down);
+            let x = (cell.x - letter.x) * across;
+            let y = (cell.y - letter.y) * down;
             // A cell with fewer than four dots shows each of them larger.
             let set = |dx: u16, dy: u16| glyph[usize::from(y + dy.min(down - 1))] >> (x + dx.min(across - 1)) & 1;
             let quarters = set(0, 0) | set(1, 0) << 1 | set(0, 1) << 2 | set(1, 1) << 3;

@@ -74,7 +74,8 @@ impl Words {
     /// A bar of so many cells, `part` thousandths of it full.
     pub(super) fn bar(self, role: StyleRole, columns: usize, part: u64, full: Glyph, rest: Glyph) -> Self {
         let filled = usize::try_from(part.min(1_000) * columns as u64 / 1_000).unwrap_or(columns);
-        let (full, rest) = (self.look.glyph(full).repeat(filled), self.look.glyph(rest).repeat(columns - filled));
+        let full = self.look.glyph(full).repeat(filled);
+        let rest = self.look.glyph(rest).repeat(columns - filled);
         self.say(role, full).say(StyleRole::Dim, rest)
     }
 
@@ -308,7 +309,8 @@ pub(in crate::tui) fn write(frame: &mut Frame<'_>, row: Rect, line: &Line<'_>) {
     let row = row.intersection(frame.area());
     let mut x = row.x;
     for span in line.iter().filter(|_| !row.is_empty()) {
-        let (room, style) = (row.right() - x, line.style.patch(span.style));
+        let room = row.right() - x;
+        let style = line.style.patch(span.style);
         x += put(frame, (x, row.y), &span.content, room.into(), style);
         if x == row.right() && width(span.content.trim_end()) > room.into() {
             put(frame, (x - 1, row.y), "\u{2026}", 1, style);
@@ -328,7 +330,8 @@ pub(in crate::tui) const fn alone(style: Style) -> Style {
 /// To cut a text into what a terminal shows as one character takes most of a frame's time. Nearly all that is on a screen is
 /// a character a column anyway.
 pub(in crate::tui) fn put(frame: &mut Frame<'_>, (x, y): (u16, u16), text: &str, room: usize, style: Style) -> u16 {
-    let (buffer, style) = (frame.buffer_mut(), alone(style));
+    let buffer = frame.buffer_mut();
+    let style = alone(style);
     let Some(columns) = plain_width(text) else {
         let taken = buffer.set_stringn(x, y, text, room, style).0.saturating_sub(x);
         for cell in cells(buffer, Rect::new(x, y, taken, 1)) {

@@ -28,7 +28,9 @@ use crate::tui::theme::{Glyph, Look, StyleRole};
 const RUN_MIN: u16 = 3;
 
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
-    let (look, evidence, scenario) = (app.look, &app.evidence, app.trace().scenario());
+    let look = app.look;
+    let evidence = &app.evidence;
+    let scenario = app.trace().scenario();
     let (what, contract) = match evidence.tab {
         Tab::Policies => ("all policies".to_owned(), evidence.policy.contracts.get(evidence.policy.page)),
         Tab::Odds => ("all strategies".to_owned(), evidence.chance.under()),

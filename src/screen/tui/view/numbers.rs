@@ -12,7 +12,8 @@ use crate::tui::theme::{Glyph, Look};
 /// All the numbers of the run on as few lines as `columns` allow: the usual ones first, then the fault, then whatever
 /// differs from what it is by default. Of a run that was seen, the client's own numbers are not known.
 pub(super) fn lines(look: Look, trace: &Trace, columns: usize) -> Vec<String> {
-    let (scenario, seen) = (trace.scenario(), trace.observed().is_some());
+    let scenario = trace.scenario();
+    let seen = trace.observed().is_some();
     let Scenario { strategy, contract, .. } = scenario;
     let each_way = if columns < 70 { "" } else { " each way" };
     let usual = [
@@ -89,7 +90,8 @@ fn of_strategy(strategy: &Strategy) -> Vec<String> {
 fn of_world(scenario: &Scenario) -> impl Iterator<Item = String> {
     let others = scenario.others.iter().zip(2..);
     let others = others.map(|(other, n)| format!("agent {n} at {}", other.starts_at.human()));
-    let (horizon, seed) = (scenario.horizon, scenario.seed);
+    let horizon = scenario.horizon;
+    let seed = scenario.seed;
     let horizon = (horizon != Scenario::HORIZON).then(|| format!("horizon {}", horizon.human()));
     others.chain(horizon).chain((seed != 0).then(|| format!("seed {seed}")))
 }

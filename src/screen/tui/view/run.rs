@@ -137,7 +137,8 @@ pub(super) fn foot(app: &App, scene: &Scene<'_>, columns: usize) -> Vec<Line<'st
 /// What an engineer should know, in a line; and all the numbers of the run. What has no room is replaced by an ellipsis, and
 /// stands with the details.
 fn parameters(scene: &Scene<'_>, columns: usize, medium: Medium) -> Vec<Line<'static>> {
-    let (look, mut lines) = (scene.look, Vec::new());
+    let look = scene.look;
+    let mut lines = Vec::new();
     let warnings = scene.trace.warnings();
     if let Some(warning) = warnings.first() {
         let more = match warnings.len() - 1 {

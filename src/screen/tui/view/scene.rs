@@ -35,7 +35,8 @@ impl<'a> Scene<'a> {
     }
 
     pub(crate) fn whole(look: Look, trace: &'a Trace) -> Self {
-        let (world, until) = (Snapshot::at(trace, trace.end()), trace.end());
+        let world = Snapshot::at(trace, trace.end());
+        let until = trace.end();
         Self { trace, world, look, future: true, until, beliefs: true, marked: None }
     }
 

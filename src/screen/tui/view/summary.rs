@@ -86,7 +86,8 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
     paragraph(frame, below, &foot);
     if is_big {
         let (counts, duplicates) = counts(app);
-        let (all, quiet) = (counts.all(), counts.of(Kind::QuietDuplicate));
+        let all = counts.all();
+        let quiet = counts.of(Kind::QuietDuplicate);
         let said = format!("Duplicates: {duplicates} of {all}. Reported as completed: {quiet}.");
         letters::words(frame, below, look, &said, StyleRole::Bad, 0);
     }
@@ -115,7 +116,8 @@ fn draw_run(frame: &mut Frame<'_>, area: Rect, app: &App) -> Rect {
 /// Draws the grid, as much of it as has room; what the bar says: what the cells tell, where a lesson does not, or which of them
 /// are in sight.
 fn draw_grid(frame: &mut Frame<'_>, area: Rect, app: &App, is_big: bool) -> String {
-    let (grid, look) = (app.grid(), app.look);
+    let grid = app.grid();
+    let look = app.look;
     // A narrow screen has no room for a margin.
     let is_narrow = area.width < run::NARROW;
     let large = if is_big { large_names(area, look, grid) } else { Vec::new() };
@@ -126,7 +128,8 @@ fn draw_grid(frame: &mut Frame<'_>, area: Rect, app: &App, is_big: bool) -> Stri
     };
     let margin = u16::from(!is_narrow && large.is_empty());
     let head = if large.is_empty() { head(grid.strategies.len()) } else { HEAD_LARGE };
-    let (across, down) = (area.width.saturating_sub(margin + names), area.height.saturating_sub(head));
+    let across = area.width.saturating_sub(margin + names);
+    let down = area.height.saturating_sub(head);
     let strategies = list::window(app.grid().choice.strategy, grid.strategies.len(), across / CELL_MIN);
     let faults = list::window(app.grid().choice.fault, grid.faults.len(), down);
     let wide = (across / extent(strategies.len()).max(1)).min(CELL_MAX);
@@ -139,7 +142,8 @@ fn draw_grid(frame: &mut Frame<'_>, area: Rect, app: &App, is_big: bool) -> Stri
     let left = Rect { x: area.x + margin, width: names, height: head.min(area.height), ..area };
     // Where a cell's words stand. The column before them is free for a mark.
     let place = |column: u16, row: u16| {
-        let (x, y) = (left.right() + wide * column + 1, area.y + head + u16::from(is_apart) + high * row);
+        let x = left.right() + wide * column + 1;
+        let y = area.y + head + u16::from(is_apart) + high * row;
         Rect { x, y, width: wide.saturating_sub(1), height: high }.intersection(area)
     };
     // The rows of the strategies' names: below them stand key and verify.
@@ -190,7 +194,8 @@ fn large_names(area: Rect, look: Look, grid: &Grid) -> Vec<Vec<String>> {
 }
 
 fn draw_cell(frame: &mut Frame<'_>, area: Rect, app: &App, cell: Cell, is_big: bool) {
-    let (grid, look) = (app.grid(), app.look);
+    let grid = app.grid();
+    let look = app.look;
     let run = grid.outcome(cell);
     let words = match &run {
         Some((tally, kind)) if is_big => large(frame, area, app, tally, *kind),
@@ -238,7 +243,8 @@ fn mark(frame: &mut Frame<'_>, area: Rect, app: &App, cell: Cell) {
     if marked.is_empty() {
         return;
     }
-    let (strategy, fault) = (&app.grid().strategies[cell.strategy].name, &app.grid().faults[cell.fault].name);
+    let strategy = &app.grid().strategies[cell.strategy].name;
+    let fault = &app.grid().faults[cell.fault].name;
     if marked.iter().any(|run| run.strategy == *strategy && run.fault == *fault) {
         let sign = Rect { x: area.x.saturating_sub(1), width: 1, height: area.height.min(1), ..area };
         write(frame, sign, &Words::new(app.look).glyph(StyleRole::Title, Glyph::Chosen).line());
@@ -248,7 +254,9 @@ fn mark(frame: &mut Frame<'_>, area: Rect, app: &App, cell: Cell) {
 }
 
 fn outcome(app: &App, tally: &Tally, kind: Kind, columns: usize, rows: u16) -> Vec<Line<'static>> {
-    let (look, scenario, marks) = (app.look, &app.grid().base, looks(kind));
+    let look = app.look;
+    let scenario = &app.grid().base;
+    let marks = looks(kind);
     let role = if marks.role == StyleRole::Bad { StyleRole::Alarm } else { marks.role };
     let said = |report: &Option<Report>| report.map_or_else(|| "no report".to_owned(), |report| report.to_string());
     let report = of_each(tally.said(scenario).iter().map(said));
@@ -262,7 +270,8 @@ fn outcome(app: &App, tally: &Tally, kind: Kind, columns: usize, rows: u16) -> V
     let each = tally.charged_each(scenario);
     let charges = scenario.task.effect().counted_each(&each);
     let each = each.iter().map(u32::to_string).collect::<Vec<_>>().join("/");
-    let (long, short) = (format!(" {}", marks.word), format!(" {}", marks.short));
+    let long = format!(" {}", marks.word);
+    let short = format!(" {}", marks.short);
     let count = if rows >= 4 { String::new() } else { format!(" {each}") };
     // The word in full with the number, the short one with it, what was counted, the short one alone. Where there is no room
     // for any, the number says it.
@@ -338,12 +347,15 @@ fn promise(look: Look, grid: &Grid, columns: usize, rows: usize) -> Vec<Line<'st
 
 /// The run that is chosen, and what its outcome means.
 fn choice(app: &App, columns: usize) -> Option<Line<'static>> {
-    let (grid, look) = (app.grid(), app.look);
+    let grid = app.grid();
+    let look = app.look;
     let (_, kind) = grid.outcome(grid.choice)?;
     let scenario = grid.scenario(grid.choice);
     // Names come after the sign, so that no name moves it.
     let words = told(look, kind, format!("{kind}: "));
-    let (title, brief, times) = (scenario.strategy.title(), scenario.strategy.brief(), look.glyph(Glyph::Times));
+    let title = scenario.strategy.title();
+    let brief = scenario.strategy.brief();
+    let times = look.glyph(Glyph::Times);
     let words = words.cut(StyleRole::Title, &format!("{title} ({brief}) {times} {}.", scenario.fault.name), columns);
     let meaning = format!(" {}", scenario.task.effect().say(kind.meaning()));
     Some(words.fitting(StyleRole::Text, meaning, columns).line())
@@ -351,7 +363,8 @@ fn choice(app: &App, columns: usize) -> Option<Line<'static>> {
 
 /// What the runs come to, by the worst for any agent; and in how many a task is charged more than once, whatever else is wrong.
 fn counts(app: &App) -> (Counts, usize) {
-    let (mut counts, mut duplicates) = (Counts::default(), 0);
+    let mut counts = Counts::default();
+    let mut duplicates = 0;
     for (tally, kind) in app.grid().cells().filter_map(|cell| app.grid().outcome(cell)) {
         counts.add(kind);
         duplicates += usize::from(tally.by_task.iter().any(|charges| *charges > 1));
@@ -361,7 +374,8 @@ fn counts(app: &App) -> (Counts, usize) {
 
 /// The two totals that there always are; and a line of the others, as far as there is something to say.
 fn totals(app: &App, columns: usize) -> Vec<Line<'static>> {
-    let (look, (counts, duplicates)) = (app.look, counts(app));
+    let look = app.look;
+    let (counts, duplicates) = counts(app);
     let totals = Words::new(look)
         .say(StyleRole::Bad, format!("Duplicates: {duplicates}"))
         .say(StyleRole::Text, format!(" of {} runs. Reported as completed: ", counts.all()))

@@ -47,7 +47,8 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
 
 /// The alternatives, with what each comes to; or why there are none.
 fn draw_list(frame: &mut Frame<'_>, area: Rect, look: Look, what_if: &WhatIf) {
-    let (columns, message) = (usize::from(area.width), &what_if.messages[what_if.message]);
+    let columns = usize::from(area.width);
+    let message = &what_if.messages[what_if.message];
     let all = match &what_if.alternatives {
         Ok(all) => all,
         Err(fixed) => {
@@ -62,7 +63,8 @@ fn draw_list(frame: &mut Frame<'_>, area: Rect, look: Look, what_if: &WhatIf) {
         let charges = all.iter().map(|one| beside::charges(look, &one.tally, &one.scenario, loud));
         charges.map(|words| words.width() + 2).fold(least, usize::max)
     };
-    let (quiet, loud) = (counts(false, 12), counts(true, 23));
+    let quiet = counts(false, 12);
+    let loud = counts(true, 23);
     let is_loud = columns > WORDS + loud + REPORT + PARTS;
     let widths = (columns, if is_loud { loud } else { quiet });
     let ledger = Words::new(look).say(StyleRole::Dim, "ledger");
@@ -128,7 +130,8 @@ pub(super) fn draw_placing(frame: &mut Frame<'_>, area: Rect, look: Look, placin
     }
     let columns = usize::from(area.width);
     write(frame, area, &messages(look, placing, columns));
-    let (rest, room) = (lower(area, 1), usize::from(area.height).saturating_sub(1).max(1));
+    let rest = lower(area, 1);
+    let room = usize::from(area.height).saturating_sub(1).max(1);
     let list = match &placing.alternatives {
         Ok(list) => list,
         Err(fixed) => {
@@ -141,7 +144,8 @@ pub(super) fn draw_placing(frame: &mut Frame<'_>, area: Rect, look: Look, placin
     let high = list.len().div_ceil(across);
     let wide = columns / across;
     let placed = |words: Words, n: usize| {
-        let (one, chosen) = (&list[n], n == placing.alternative);
+        let one = &list[n];
+        let chosen = n == placing.alternative;
         let role = |role| if chosen { StyleRole::Cursor } else { role };
         let present = if one.is_present() { look.glyph(Glyph::Done) } else { " " };
         let words = words.upto(n / high * wide).and(Words::of_choice(look, chosen));

@@ -34,7 +34,8 @@ const WIDE: u16 = 110;
 
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
     let Some(why) = &app.analysis.why else { return };
-    let (look, scenario) = (app.look, app.trace().scenario());
+    let look = app.look;
+    let scenario = app.trace().scenario();
     let wide = area.width >= WIDE;
     let shares = [Constraint::Percentage(62), Constraint::Fill(1)];
     // The words take what they need, and the ladder the rest; where there is little room, the ladder is low.
@@ -90,7 +91,8 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
 /// The chain; `beside` with each sentence beside its title, else below it.
 fn draw_chain(frame: &mut Frame<'_>, area: Rect, look: Look, why: &Why, beside: bool) {
     let [tabs, body] = Layout::vertical([Constraint::Length(1), Constraint::Fill(1)]).areas(area);
-    let (columns, rows) = (usize::from(area.width), usize::from(body.height));
+    let columns = usize::from(area.width);
+    let rows = usize::from(body.height);
     let charges = charges(look, why, columns);
     write(frame, tabs, &charges);
     // All in full where there is room, else only the chosen one.
@@ -99,7 +101,8 @@ fn draw_chain(frame: &mut Frame<'_>, area: Rect, look: Look, why: &Why, beside: 
         blocks = links(look, why, columns, beside, |n| n == why.link);
     }
     let rows_of = |links: usize| blocks.iter().take(links).map(Vec::len).sum::<usize>();
-    let (before, chosen_end) = (rows_of(why.link), rows_of(why.link + 1));
+    let before = rows_of(why.link);
+    let chosen_end = rows_of(why.link + 1);
     let lines: Vec<Line<'static>> = blocks.into_iter().flatten().collect();
     // The chosen link stays in sight, and so does the first row of what lies below it, where that is possible.
     let skip = (chosen_end + 1).min(lines.len()).saturating_sub(rows).min(before);

@@ -96,7 +96,8 @@ impl Axis {
         if len <= width {
             return (0..len).collect();
         }
-        let (mut places, mut first) = (vec![0], 1);
+        let mut places = vec![0];
+        let mut first = 1;
         let ends = (dots..width).step_by(dots).map(|dot| until(self.time(dot as u64).back(Span::ms(1))).min(len));
         for end in ends.chain([len]) {
             places.extend(first.max(end.saturating_sub(AT_ONE_PLACE))..end);
@@ -160,7 +161,8 @@ fn choose_folds(longest_first: &[(Time, Time)], end: Time, columns: u64, column_
     let mut open = end.as_ms();
     for (folds, gap) in longest_first.iter().enumerate() {
         let left = columns.saturating_sub(folds as u64 * FOLD_COLUMNS).max(1);
-        let (per_column, length) = (open.div_ceil(left).max(1), (gap.1 - gap.0).as_ms());
+        let per_column = open.div_ceil(left).max(1);
+        let length = (gap.1 - gap.0).as_ms();
         let saves = length / per_column >= FOLD_COLUMNS + SAVING_MIN;
         if per_column <= column_ms_max || !saves || left <= 2 * FOLD_COLUMNS {
             return folds;
@@ -173,7 +175,8 @@ fn choose_folds(longest_first: &[(Time, Time)], end: Time, columns: u64, column_
 /// The stretches that are folded and those between them, each from where the one before it ends.
 fn lay_out(folded: &[(Time, Time)], end: Time, scale: Scale) -> Vec<Piece> {
     let mut pieces: Vec<Piece> = Vec::new();
-    let (mut passed, mut folds) = (Span::ZERO, 0);
+    let mut passed = Span::ZERO;
+    let mut folds = 0;
     let ends = folded.iter().flat_map(|gap| [(gap.0, false), (gap.1, true)]).chain([(end, false)]);
     for (until, folded) in ends {
         let (from, first_dot) = pieces.last().map_or((Time::ZERO, 0), |last| (last.until, last.end_dot));

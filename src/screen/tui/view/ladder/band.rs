@@ -171,7 +171,8 @@ impl Line {
         let last_dot = (u64::from(rows) * 4).saturating_sub(1);
         let dot = axis.dot(start);
         let wide = axis.dot(across) - dot;
-        let (role, unseen) = (role(trace, message), trace.is_unseen(message.id));
+        let role = role(trace, message);
+        let unseen = trace.is_unseen(message.id);
         Self { message: *message, start, end, across, dot, wide, last_dot, steep: wide < last_dot, role, unseen }
     }
 
@@ -182,7 +183,8 @@ impl Line {
 
     /// The dot row at an instant: 0 at the agent.
     fn y(&self, at: Time) -> u64 {
-        let (gone, whole) = (at.since(self.start).as_ms(), self.across.since(self.start).as_ms());
+        let gone = at.since(self.start).as_ms();
+        let whole = self.across.since(self.start).as_ms();
         let down = (gone * self.last_dot).checked_div(whole).unwrap_or(self.last_dot).min(self.last_dot);
         if self.message.is_outbound() { down } else { self.last_dot - down }
     }
@@ -203,7 +205,8 @@ impl Line {
         let at = |step: u64| self.start + Span::ms((whole * step).checked_div(self.last_dot).unwrap_or(0));
         let y = |step: u64| if self.message.is_outbound() { step } else { self.last_dot - step };
         // Once it is in the last column, it stays there.
-        let (mut x, last_x) = (self.dot, axis.dot(end));
+        let mut x = self.dot;
+        let last_x = axis.dot(end);
         for first in (0..=self.last_dot).step_by(4) {
             let last = self.last_dot.min(first + 3);
             let is_passed = at(last) <= end && (x == last_x || x == axis.dot(at(last)));
@@ -244,7 +247,8 @@ mod tests {
                 let axis = Axis::new(&Idle::between([trace.end()]), columns);
                 for message in trace.messages().filter(|message| message.arrives_at().is_some()) {
                     let line = Line::of(message, &trace, &axis, rows);
-                    let (mut rows_seen, mut steps) = (Vec::new(), 0);
+                    let mut rows_seen = Vec::new();
+                    let mut steps = 0;
                     line.draw(&axis, trace.end(), |_, y, all, _| {
                         rows_seen.extend(if all { y / 4 * 4..=y / 4 * 4 + 3 } else { y..=y });
                         steps += 1;

@@ -75,7 +75,8 @@ impl Lane {
         }
         // Where something is left out, the words that are not stand apart, and the first of all is one of them.
         let first = marks.first().cloned();
-        let (mut next, mut apart) = (u16::MAX, 0);
+        let mut next = u16::MAX;
+        let mut apart = 0;
         for mut mark in marks.into_iter().rev() {
             if !mark.word.is_empty() && mark.column + mark.columns() + apart > next {
                 apart = 1;

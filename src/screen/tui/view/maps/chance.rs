@@ -21,7 +21,8 @@ const TASKS: f64 = 10_000.0;
 
 /// Paints the strategies, and the chosen one in figures; what is left below them is for its run.
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) -> Rect {
-    let (look, chance) = (app.look, &app.evidence.chance);
+    let look = app.look;
+    let chance = &app.evidence.chance;
     let rows = chance.rows();
     let foot = foot(look, app, columns_in(area), area.height < 18);
     let layout = Columns::of(area.width, rows);
@@ -77,7 +78,9 @@ impl Columns {
     }
 
     fn head(&self, look: Look) -> Line<'static> {
-        let (name, bar, [key, verify]) = (self.name, self.bar + 1, POLICY);
+        let name = self.name;
+        let bar = self.bar + 1;
+        let [key, verify] = POLICY;
         let scale = format!("wrong, to {:.0}", (self.most * TASKS).ceil());
         let scale = if text::width(&scale) > self.bar { "wrong" } else { &scale };
         let text = format!(" {:<name$}{:<key$}{:<verify$}{scale:<bar$}", "of 10,000 tasks", "key", "verify");
@@ -86,7 +89,8 @@ impl Columns {
     }
 
     fn row(&self, look: Look, row: &Row) -> Words {
-        let (strategy, [key, verify]) = (&row.strategy, POLICY);
+        let strategy = &row.strategy;
+        let [key, verify] = POLICY;
         let words = Words::new(look).say(StyleRole::Title, cut(look, &strategy.title(), self.name - 1)).upto(self.name);
         let policy = format!("{:<key$}{:<verify$}", strategy.key.word(), strategy.verify.word());
         let words = words.say(StyleRole::Text, policy);
@@ -105,7 +109,8 @@ impl Columns {
         reason = "a few cells"
     )]
     fn stack(&self, mut words: Words, odds: &Odds) -> Words {
-        let (look, mut left) = (words.look, self.bar);
+        let look = words.look;
+        let mut left = self.bar;
         for kind in Kind::ALL.into_iter().rev().filter(|kind| *kind != Kind::Right) {
             let share = if self.most > 0.0 { odds.of(kind) / self.most } else { 0.0 };
             let cells = (share * self.bar as f64).round() as usize;
@@ -177,7 +182,9 @@ fn outcomes(look: Look, odds: &Odds, columns: usize, low: bool) -> Vec<Line<'sta
         Some(_) if low => String::new(),
         Some(how) => format!(" Each figure is {how}."),
     };
-    let (takes, calls, lookups) = (seconds(odds.reported_after_ms), odds.calls, odds.lookups);
+    let takes = seconds(odds.reported_after_ms);
+    let calls = odds.calls;
+    let lookups = odds.lookups;
     let asked = tasks(odds.escalations);
     let costs =
         format!("A task takes {takes}, {calls:.3} calls, {lookups:.3} lookups; in {asked} a person is asked.{how}");

@@ -29,7 +29,8 @@ use crate::tui::view::lines::{
 use crate::tui::view::outcome::{Looks, charged, filled, looks, told};
 
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
-    let (look, heat) = (app.look, &app.evidence.heat);
+    let look = app.look;
+    let heat = &app.evidence.heat;
     let Some(map) = &heat.task.latest else { return };
     let [headline, values, cells, scale, words, signs] = parts(area);
     let axes = Words::new(look).say(StyleRole::Dim, "Upward: ").say(StyleRole::Title, map.y.parameter.title);
@@ -90,7 +91,8 @@ fn draw_cells(frame: &mut Frame<'_>, area: Rect, look: Look, heat: &Heat, map: &
 fn draw_halves(frame: &mut Frame<'_>, area: Rect, look: Look, heat: &Heat, map: &Map) {
     let colour = |role| if role == StyleRole::Good { None } else { look.style(role).fg };
     let colours: Vec<_> = signs().map(|(_, role)| colour(role)).collect();
-    let (columns, own) = (map.x.values.len(), own_place(map));
+    let columns = map.x.values.len();
+    let own = own_place(map);
     for ((runs, row), place_of_row) in map.cells.chunks(2 * columns).zip((0..).step_by(2)).zip(area.rows()) {
         for (column, cell) in lines::cells(frame.buffer_mut(), place_of_row).iter_mut().enumerate().take(columns) {
             let Some(above) = runs.get(column) else { return };
@@ -116,7 +118,9 @@ fn draw_halves(frame: &mut Frame<'_>, area: Rect, look: Look, heat: &Heat, map: 
 
 /// The values on the left: round ones, and the cursor's own.
 fn draw_values(frame: &mut Frame<'_>, area: Rect, look: Look, heat: &Heat, map: &Map) {
-    let (values, cursor, per_row) = (&map.y.values, heat.cursor.1, heat.per_row(look));
+    let values = &map.y.values;
+    let cursor = heat.cursor.1;
+    let per_row = heat.per_row(look);
     let every = if values.len() / per_row > 24 { 5 } else { 2 } * per_row;
     let apart = round_step(values, every);
     for (first, row) in (0..values.len()).step_by(per_row).zip(area.rows()) {
@@ -161,7 +165,8 @@ fn round_step(values: &[u64], every: usize) -> u64 {
 
 /// A value of an axis, in seconds where all of them are short.
 fn text(axis: &map::Axis, n: usize) -> String {
-    let (value, most) = (axis.values[n], axis.values.iter().max());
+    let value = axis.values[n];
+    let most = axis.values.iter().max();
     if axis.parameter.is_span && most < Some(&600_000) && value.is_multiple_of(1_000) {
         return format!("{} s", value / 1_000);
     }
@@ -170,7 +175,8 @@ fn text(axis: &map::Axis, n: usize) -> String {
 
 /// What the signs mean, and how much of the map each takes: below each other, or else on as few lines as they need.
 fn signs_of(look: Look, map: &Map, columns: usize, is_list: bool) -> Vec<Line<'static>> {
-    let (all, words) = (map.cells.len() as u64, || Words::new(look));
+    let all = map.cells.len() as u64;
+    let words = || Words::new(look);
     let kinds = Kind::ALL.into_iter().filter(|kind| map.counts.of(*kind) > 0);
     let mut signs: Vec<Words> = kinds
         .map(|kind| {
@@ -197,7 +203,8 @@ fn words_of(look: Look, heat: &Heat, map: &Map, run: Option<&Trace>, columns: us
     let Some(run) = run else {
         return wrapped(look, StyleRole::Dim, "The run under the cursor has too many events.", columns);
     };
-    let (kind, effect) = (run.worst(), run.scenario().task.effect());
+    let kind = run.worst();
+    let effect = run.scenario().task.effect();
     let words = told(look, kind, kind.words()).say(StyleRole::Text, ": ");
     let [(x, across), (y, upward)] = [(&map.x, heat.cursor.0), (&map.y, heat.cursor.1)]
         .map(|(axis, n)| (axis.parameter, axis.parameter.human(axis.values[n])));
@@ -214,9 +221,11 @@ fn words_of(look: Look, heat: &Heat, map: &Map, run: Option<&Trace>, columns: us
 
 /// The numbers of a run in a sentence.
 fn result_sentence(run: &Trace) -> String {
-    let (tally, scenario) = (run.tally(), run.scenario());
+    let tally = run.tally();
+    let scenario = run.scenario();
     let more = |n: u32, what, end| if n > 0 { format!(", {}{end}", counted(n, what)) } else { String::new() };
-    let (timeouts, replays) = (more(tally.timeouts, "timeout", ""), more(tally.replays, "repeat", " recognised"));
+    let timeouts = more(tally.timeouts, "timeout", "");
+    let replays = more(tally.replays, "repeat", " recognised");
     let said = match (tally.report(), tally.said(scenario)) {
         (Some((at, report)), all) if all.len() == 1 => format!("; the agent says \"{report}\" at {at}"),
         (_, all) => {

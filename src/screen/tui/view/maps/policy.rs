@@ -30,7 +30,8 @@ const LOW: u16 = 18;
 /// Paints the open page, all pages small beside it, and the policy under the cursor in words; what is left below them is for
 /// its run.
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) -> Rect {
-    let (look, policy) = (app.look, &app.evidence.policy);
+    let look = app.look;
+    let policy = &app.evidence.policy;
     let is_narrow = area.width < 76;
     let place = format!("Contract {} of {}.", policy.page + 1, policy.contracts.len());
     let all_else = if is_narrow { "." } else { ", all else as in the open run." };
@@ -43,7 +44,8 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) -> Rect {
     let table = Rect { width: names + 1 + 4 * wide, height: 2 + 5 * high, ..body }.intersection(body);
     paragraph(frame, table, &page(look, policy, (names.into(), wide.into(), high.into())));
     let [column, row] = [policy.cursor % VERIFIES.len(), policy.cursor / VERIFIES.len()].map(extent);
-    let (x, y) = (table.x + 1 + names + column * wide, table.y + 1 + row * high);
+    let x = table.x + 1 + names + column * wide;
+    let y = table.y + 1 + row * high;
     let chosen = Rect { x, y, width: wide.saturating_sub(1), height: high }.intersection(table);
     frame.buffer_mut().set_style(chosen, look.chosen());
     let beside = table.right() + 3;
@@ -82,7 +84,8 @@ fn grade(found: Option<&Option<Findings>>) -> Grade {
 
 /// The open page: so many columns for the names of the keys and for each policy, and a row or two.
 fn page(look: Look, policy: &Policies, (names, wide, high): (usize, usize, usize)) -> Vec<Line<'static>> {
-    let (own, room) = (policy.own(), wide.saturating_sub(1));
+    let own = policy.own();
+    let room = wide.saturating_sub(1);
     let head = VERIFIES.into_iter().enumerate().fold(Words::new(look), |head, (n, verify)| {
         let words = verify.words();
         let short = words.rsplit([' ', '-']).next().unwrap_or(words);
@@ -122,14 +125,16 @@ fn detail(found: Option<&Option<Findings>>) -> String {
 
 /// All pages small, the open one among them where not all have room; and how many rows all of them take.
 fn draw_small(frame: &mut Frame<'_>, area: Rect, look: Look, policy: &Policies) -> u16 {
-    let (across, down) = (usize::from(area.width / SMALL.0), usize::from((area.height + 1) / SMALL.1));
+    let across = usize::from(area.width / SMALL.0);
+    let down = usize::from((area.height + 1) / SMALL.1);
     let shown = across * down;
     if shown == 0 {
         return 0;
     }
     let pages = policy.pages().iter().enumerate().skip(policy.page / shown * shown).take(shown);
     for ((n, page), at) in pages.zip(0..) {
-        let (x, y) = (area.x + SMALL.0 * extent(at % across), area.y + SMALL.1 * extent(at / across));
+        let x = area.x + SMALL.0 * extent(at % across);
+        let y = area.y + SMALL.1 * extent(at / across);
         let is_open = n == policy.page;
         let name = cut(look, &policy.contracts[n].name, usize::from(SMALL.0) - 1);
         let name = Words::new(look).say(if is_open { StyleRole::Cursor } else { StyleRole::Dim }, name);

@@ -31,7 +31,8 @@ pub(in crate::tui::view) const fn rows(app: &App, of: u16) -> u16 {
 }
 
 pub(in crate::tui::view) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, scene: &Scene<'_>) {
-    let (look, task) = (scene.look, &app.evidence.risk.task);
+    let look = scene.look;
+    let task = &app.evidence.risk.task;
     let (Some((moments, walked)), Some(row)) = (&task.latest, area.rows().next()) else { return };
     let last = |holds: &dyn Fn(&Moment) -> bool| moments[..moments.partition_point(holds)].last();
     let room = area.width.saturating_sub(ladder::NAMES + 1);
@@ -67,7 +68,8 @@ pub(in crate::tui::view) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, s
 fn level(moment: &Moment) -> (Glyph, StyleRole) {
     use Glyph::{Level1, Level2, Level3, Level4, Level5, Level6, Level7, Level8};
     const LEVELS: [Glyph; 8] = [Level1, Level2, Level3, Level4, Level5, Level6, Level7, Level8];
-    let (duplicates, all) = (moment.ends.duplicates(), moment.ends.all());
+    let duplicates = moment.ends.duplicates();
+    let all = moment.ends.all();
     let role = if duplicates * 2 < all { StyleRole::Late } else { StyleRole::Bad };
     match duplicates {
         0 => (Glyph::Dot, StyleRole::Good),
@@ -77,8 +79,10 @@ fn level(moment: &Moment) -> (Glyph, StyleRole) {
 
 /// The share of duplicates at a moment, and whether there is a return; with as much about it as has room.
 fn in_words(moment: &Moment, scenario: &Scenario, columns: usize) -> String {
-    let (duplicates, all) = (moment.ends.duplicates(), moment.ends.all());
-    let (ending, of) = (thousands(duplicates), thousands(all));
+    let duplicates = moment.ends.duplicates();
+    let all = moment.ends.all();
+    let ending = thousands(duplicates);
+    let of = thousands(all);
     let said = match (duplicates, all) {
         (0, 1) => return "Nothing else can happen any more: no duplicate.".to_owned(),
         (1, 1) => return "Nothing else can happen any more: a duplicate.".to_owned(),

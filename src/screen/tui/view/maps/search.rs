@@ -23,7 +23,8 @@ const FIGURES: usize = 9 + 8;
 
 /// Paints what is asked, what was found and a run that shows it in words; what is left below them is the run's.
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) -> Rect {
-    let (look, search) = (app.look, &app.evidence.search);
+    let look = app.look;
+    let search = &app.evidence.search;
     let columns = columns_in(area);
     let low = area.height < 18;
     let mut lines = verdict(look, search, columns);
@@ -88,7 +89,8 @@ fn answer(look: Look, search: &Search, findings: &Findings, columns: usize) -> V
         }
         _ => String::new(),
     };
-    let (sign, plans) = (look.glyph(glyph), thousands(findings.plans()));
+    let sign = look.glyph(glyph);
+    let plans = thousands(findings.plans());
     let text = format!("{sign} {how_many} of {plans} fault plans {end} in {what}.{falsely}{left_out}");
     wrapped(look, role, &text, columns)
 }
