@@ -1,27 +1,19 @@
-//! Signals that are no end: Ctrl-C in a command that takes a while ends it with what it has.
+//! Lets Ctrl-C stop a long command early, with partial results.
 
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 
-use signal_hook::consts::{SIGCHLD, SIGINT, SIGXFSZ};
-use signal_hook::flag::{register, register_conditional_default};
+use retryscope_platform::signals;
 
 use crate::model::text::cause;
 
-/// A flag that is raised when the program is interrupted, instead of its being ended. A second time ends it.
+/// Returns a flag that the first Ctrl-C sets. A second Ctrl-C ends the process.
 pub fn flag() -> Result<Arc<AtomicBool>, String> {
-    let raised = Arc::new(AtomicBool::new(false));
-    let said = |error: std::io::Error| format!("signals cannot be caught ({})", cause(&error));
-    // In this order: the first time it is not yet raised.
-    register_conditional_default(SIGINT, Arc::clone(&raised)).map_err(said)?;
-    register(SIGINT, Arc::clone(&raised)).map_err(said)?;
-    Ok(raised)
+    signals::interrupt_flag().map_err(|error| format!("cannot install a Ctrl-C handler: {}", cause(&error)))
 }
 
-/// Has two signals do nothing. Where whoever started us ignores the first, the system says of no client that it has ended; the
-/// second ends the program where a file may not grow, which is then an error like any other.
+/// Installs the signal handlers that every command needs.
+#[deprecated(note = "`cli::main` does this")]
 pub fn defuse() {
-    for signal in [SIGCHLD, SIGXFSZ] {
-        _ = register(signal, Arc::default());
-    }
+    signals::init();
 }

@@ -1,6 +1,5 @@
 //! What is kept in small files: what was done of the challenges, between starts, and what a quiz came to.
 
-use std::env;
 use std::fs;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
@@ -18,9 +17,7 @@ use crate::tui::challenges::Progress;
 
 /// Where it is kept, by the XDG Base Directory Specification; nowhere without a home.
 pub(super) fn place() -> Option<PathBuf> {
-    let absolute = |name: &str| env::var_os(name).map(PathBuf::from).filter(|path| path.is_absolute());
-    let state = absolute("XDG_STATE_HOME").or_else(|| Some(absolute("HOME")?.join(".local/state")))?;
-    Some(state.join("retryscope/challenges.json"))
+    Some(retryscope_platform::files::state_dir()?.join("challenges.json"))
 }
 
 /// What was done so far; nothing where nothing is kept or can be read.

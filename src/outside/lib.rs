@@ -6,4 +6,3 @@ pub mod lab;
 pub mod report;
 
 use retryscope_core::{advise, model, search, sim, trace};
-use retryscope_platform::{runtime_dir, signals};

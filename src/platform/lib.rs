@@ -1,4 +1,39 @@
-//! Operating-system calls for retryscope. This crate is internal: its API can change in any release.
+//! Operating-system support for retryscope. This crate is internal: its API can change in any release.
+//!
+//! The `unix` and `windows` folders implement the same modules, so no other crate needs a `cfg` for the target.
+//!
+//! - [`input`]: keys, clicks and pasted text.
+//! - [`terminal`]: terminal size, output and modes.
+//! - [`signals`]: Ctrl-C, termination and job control.
+//! - [`process`]: shell commands, and child processes that are stopped together with their descendants.
+//! - [`files`]: the state directory and the private runtime directory.
+//! - [`ipc`]: connections between processes of the same user.
+//! - [`net`]: options for listening sockets.
 
-pub mod runtime_dir;
-pub mod signals;
+pub mod input;
+#[cfg(unix)]
+mod unix;
+#[cfg(windows)]
+mod windows;
+
+#[cfg(unix)]
+pub use unix::{files, ipc, net, process, signals, terminal};
+#[cfg(windows)]
+pub use windows::{files, ipc, net, process, signals, terminal};
+
+/// The POSIX number of `SIGHUP`. On every system, a closed terminal gives exit status 128 plus this number.
+pub const SIGHUP: i32 = 1;
+
+/// A request from the operating system or from another process.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Signal {
+    /// The terminal was resized.
+    Resize,
+    /// Suspend the process (Ctrl-Z).
+    Suspend,
+    /// The process was resumed.
+    Resume,
+    /// Exit. Holds the POSIX signal number.
+    Terminate(i32),
+}

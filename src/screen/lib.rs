@@ -3,4 +3,3 @@
 pub mod tui;
 
 use retryscope_core::{advise, challenge, lesson, model, search, sim, trace};
-use retryscope_platform::{runtime_dir, signals};

@@ -1,6 +1,6 @@
-//! The terminal program: the loop between a [`Program`] and the terminal that it borrows.
+//! The TUI's event loop, which connects a [`Program`] to the terminal.
 //!
-//! Only this file knows the wall clock, and only `terminal.rs` and `input.rs` touch the terminal.
+//! Only this file reads the wall clock, and only `terminal.rs` and `input.rs` access the terminal.
 
 pub mod advising;
 pub mod app;
@@ -10,7 +10,6 @@ pub mod challenges;
 pub mod choice;
 pub mod clock;
 pub mod compare;
-mod decode;
 pub mod edit;
 pub mod grid;
 mod input;
@@ -35,57 +34,63 @@ use std::time::{Duration, Instant};
 
 use crossterm::event::{KeyCode, KeyEvent};
 use ratatui::Frame;
-use ratatui::layout::Size;
-use rustix::process::{Signal, getpgrp, getppid, getsid, kill_current_process_group};
-use signal_hook::consts::{SIGHUP, SIGTSTP};
-use signal_hook::low_level::emulate_default_handler;
+use ratatui::layout::{Position, Size};
+use retryscope_platform::input::InputEvent;
+use retryscope_platform::terminal::is_closed;
+use retryscope_platform::{SIGHUP, Signal, signals};
 
-use decode::Told;
 use input::{Inbox, Message};
 use terminal::Screen;
 use theme::Look;
 
 use crate::model::text;
 
-/// The shortest wait for something that moves by itself: at most a hundred frames a second.
+/// The minimum time between animation frames.
 const WAKE_MIN: Duration = Duration::from_millis(10);
 
-/// How late a turn of the loop may be and still count in full. What holds it up for longer, a stop or a
-/// terminal that stalls, must not make the picture leap.
+/// The most that a late frame catches up, so that an animation does not jump after a suspend or a stall.
 const LATE_MAX: Duration = Duration::from_millis(500);
 
-/// What the loop needs of a terminal program.
+/// A full-screen program driven by [`run`].
 pub trait Program {
-    /// Paints the state. Drawing never changes it. Not called while the terminal has no cells at all.
+    /// Renders the current state. Not called while the terminal has zero size.
     fn draw(&self, frame: &mut Frame<'_>);
 
-    /// A key was pressed or repeats. Releases and pasted text never get here. Gives what is wanted of the loop.
+    /// Handles a key press or repeat.
     fn key(&mut self, key: KeyEvent) -> ControlFlow;
 
-    /// Text was pasted, of any kind and length. It is no keys: a `q` in it does not quit.
+    /// Handles a left click on a cell, counted from 0.
+    fn click(&mut self, _at: Position) -> ControlFlow {
+        ControlFlow::Continue
+    }
+
+    /// Whether to capture the mouse. While it is captured, most terminals need Shift to select text.
+    fn wants_mouse(&self) -> bool {
+        false
+    }
+
+    /// Handles pasted text. It is not treated as keys, so a pasted `q` does not quit.
     fn paste(&mut self, _text: &str) {}
 
-    /// What it looks like, to be fitted to what the terminal tells of itself.
+    /// The display settings, which the event loop adapts to the terminal's background and character support.
     fn look(&mut self) -> &mut Look;
 
-    /// The terminal has this size, in cells, capped at what is drawn. Told once at the start, and when it changes.
+    /// Receives the drawable size in cells, at start-up and after each resize.
     fn resized(&mut self, _size: Size) {}
 
-    /// Wall time has passed while [`Program::wake`] gave a time: at most that time and half a second, however
-    /// long the program was stopped.
+    /// Advances animations. `elapsed` exceeds the last [`Program::wake`] by at most half a second.
     fn advance(&mut self, elapsed: Duration);
 
-    /// How long until something moves by itself; at least 10 ms are waited. `None` while nothing does: the
-    /// loop then sleeps until something happens.
+    /// The time until the next animation step (at least 10 ms), or `None` to sleep until there is input.
     fn wake(&self) -> Option<Duration>;
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ControlFlow {
     Continue,
-    /// To end with this exit status.
+    /// Exit with this status.
     Quit(u8),
-    /// To stop until the shell continues it, as Ctrl-Z does everywhere.
+    /// Suspend until the shell resumes the process (Ctrl-Z).
     Suspend,
 }
 
@@ -99,36 +104,36 @@ impl fmt::Display for Error {
     }
 }
 
-/// How long a terminal may take to answer what it is asked at the start, as over `ssh`. Whoever quits sooner waits for so long:
-/// else the answer would stand at the shell's prompt.
-const ANSWERS_WITHIN: Duration = Duration::from_millis(300);
+impl std::error::Error for Error {}
 
-const START: &str = "The terminal program cannot start";
-const TAKE: &str = "The terminal cannot be used";
-const WRITE: &str = "The terminal cannot be written to";
+/// How long the terminal may take to reply to the start-up queries. An earlier exit waits this long, or the reply would
+/// appear at the shell prompt.
+const QUERY_TIMEOUT: Duration = Duration::from_millis(300);
+
+const START: &str = "The TUI cannot start";
+const SET_UP: &str = "Cannot set up the terminal";
+const WRITE: &str = "Cannot write to the terminal";
 
 fn cannot(what: &'static str) -> impl Fn(io::Error) -> Error {
     move |cause| Error(what, cause)
 }
 
-/// Runs a program on the terminal until it wants to end or a signal ends it, and gives the exit status that says so. On
-/// return the terminal is given back.
+/// Runs `program` until it quits or a signal ends it, restores the terminal and returns the exit status.
 ///
-/// To be called once, from the main thread, as the last thing that the process does: signals stay received after it, and
-/// each that ends programs ends this one. A terminal that vanished is no error but a hangup. Where the program panics, the
-/// terminal is given back before the message is printed.
+/// Call this once, from the main thread, shortly before the process exits: the signal handlers stay installed. A closed
+/// terminal counts as `SIGHUP`. On a panic, the terminal is restored before the message is printed.
 pub fn run(program: &mut impl Program) -> Result<u8, Error> {
     let inbox = Inbox::open().map_err(cannot(START))?;
     terminal::restore_on_panic();
-    let taken = Screen::take().and_then(|screen| inbox.read_keys().map(|()| screen));
-    let asked = Instant::now();
-    let ended = taken.map_err(cannot(TAKE)).and_then(|mut screen| {
-        let status = step(program, &mut screen, &inbox)?;
-        thread::sleep(ANSWERS_WITHIN.saturating_sub(asked.elapsed()));
+    let opened = Screen::open().and_then(|screen| inbox.read_keys().map(|()| screen));
+    let queried = Instant::now();
+    let ended = opened.map_err(cannot(SET_UP)).and_then(|mut screen| {
+        let status = event_loop(program, &mut screen, &inbox)?;
+        thread::sleep(QUERY_TIMEOUT.saturating_sub(queried.elapsed()));
         Ok(status)
     });
     match ended {
-        Err(Error(_, cause)) if terminal::is_gone(&cause) => Ok(status_after(SIGHUP)),
+        Err(Error(_, cause)) if is_closed(&cause) => Ok(status_after(SIGHUP)),
         ended => ended,
     }
 }
@@ -137,16 +142,17 @@ fn status_after(signal: i32) -> u8 {
     u8::try_from(128 + signal).unwrap_or(u8::MAX)
 }
 
-/// The loop: draw, wait, tell the program what happened.
-fn step(program: &mut impl Program, screen: &mut Screen, inbox: &Inbox) -> Result<u8, Error> {
-    // When the program last heard how much time has passed, while something moves by itself.
+/// Draws, waits and dispatches messages until the program exits.
+fn event_loop(program: &mut impl Program, screen: &mut Screen, inbox: &Inbox) -> Result<u8, Error> {
+    // The time of the last `advance`, while an animation is running.
     let mut since: Option<Instant> = None;
-    let mut told = None;
+    let mut last_size = None;
     loop {
         let size = terminal::size().map_err(cannot(WRITE))?;
-        if told.replace(size) != Some(size) {
+        if last_size.replace(size) != Some(size) {
             program.resized(size);
         }
+        screen.capture_mouse(program.wants_mouse()).map_err(cannot(WRITE))?;
         screen.draw(size, |frame| program.draw(frame)).map_err(cannot(WRITE))?;
         let wake = program.wake().map(|wake| wake.max(WAKE_MIN));
         since = wake.and(since.or_else(|| Some(Instant::now())));
@@ -164,56 +170,51 @@ fn step(program: &mut impl Program, screen: &mut Screen, inbox: &Inbox) -> Resul
     }
 }
 
-/// Whether no shell is above us that could continue what was stopped: in a window that was opened for this program alone, or
-/// over `ssh`. The system itself then leaves a program that knows nothing of stops running (POSIX, orphaned process group).
-fn is_alone() -> bool {
-    let session = getsid(None).ok();
-    let of_parent = getppid().and_then(|parent| getsid(Some(parent)).ok());
-    Some(getpgrp()) == session || of_parent != session
-}
-
-/// Passes one message on. Gives the exit status where it is the last.
+/// Handles one message. Returns the exit status if the program should exit.
 fn handle(message: Message, program: &mut impl Program, screen: &mut Screen) -> Result<Option<u8>, Error> {
     match message {
-        Message::Told(Told::Key(key)) => {
-            panic_or_hang_if_told(key);
-            match program.key(key) {
-                ControlFlow::Continue => {}
-                ControlFlow::Quit(status) => return Ok(Some(status)),
-                ControlFlow::Suspend if is_alone() => {}
-                ControlFlow::Suspend => {
-                    // The terminal is given back first: a shell above takes it as soon as its child has stopped. The
-                    // whole group is told, as the terminal itself would, so that a wrapper script stops with us.
-                    // We hear of it as well, and stop then.
-                    terminal::restore();
-                    kill_current_process_group(Signal::TSTP).map_err(|error| Error(START, error.into()))?;
-                }
-            }
+        Message::Input(InputEvent::Key(key)) => {
+            inject_test_fault(key);
+            return apply(program.key(key));
         }
-        Message::Told(Told::Pasted(text)) => program.paste(&text),
-        Message::Told(Told::Light) => program.look().on_light = true,
-        Message::Told(Told::Ascii) => {
+        Message::Input(InputEvent::Click { column, row }) => return apply(program.click(Position::new(column, row))),
+        Message::Input(InputEvent::Pasted(text)) => program.paste(&text),
+        Message::Input(InputEvent::Light) => program.look().on_light = true,
+        Message::Input(InputEvent::Ascii) => {
             program.look().ascii = true;
-            // Taken for other signs, those of the frame before may have told the terminal anything.
-            screen.retake().map_err(cannot(TAKE))?;
+            // The terminal may have read the previous frame's UTF-8 as control characters.
+            screen.activate().map_err(cannot(SET_UP))?;
         }
-        Message::Resized => screen.repaint(),
-        Message::Stop if is_alone() => {}
-        Message::Stop => {
+        Message::Input(InputEvent::Resized) | Message::Signal(Signal::Resize) => screen.repaint(),
+        Message::Signal(Signal::Suspend) if signals::has_job_control() => {
             terminal::restore();
-            // Returns when somebody continues us, which comes as a message of its own.
-            emulate_default_handler(SIGTSTP).map_err(cannot(START))?;
+            signals::suspend().map_err(cannot(START))?;
         }
-        Message::Continued => screen.retake().map_err(cannot(TAKE))?,
-        Message::End(signal) => return Ok(Some(status_after(signal))),
-        Message::Unreadable(cause) => return Err(Error("Keys cannot be read from the terminal", cause)),
+        Message::Signal(Signal::Resume) => screen.activate().map_err(cannot(SET_UP))?,
+        Message::Signal(Signal::Terminate(signal)) => return Ok(Some(status_after(signal))),
+        Message::Unreadable(cause) => return Err(Error("Cannot read from the terminal", cause)),
+        Message::Input(_) | Message::Signal(_) => {}
     }
     Ok(None)
 }
 
-/// Makes a fault that is not supposed to exist, so that `tests/terminal.rs` can show that the terminal survives
-/// it: in debug builds, with `RETRYSCOPE_FAULT` set to `panic` or `hang`, the key `!` does just that.
-fn panic_or_hang_if_told(key: KeyEvent) {
+/// Carries out the program's request. Returns the exit status if it asked to quit.
+fn apply(flow: ControlFlow) -> Result<Option<u8>, Error> {
+    match flow {
+        ControlFlow::Quit(status) => return Ok(Some(status)),
+        ControlFlow::Suspend if signals::has_job_control() => {
+            // Restore first: the shell takes over the terminal as soon as its child stops.
+            terminal::restore();
+            signals::request_suspend().map_err(cannot(START))?;
+        }
+        ControlFlow::Continue | ControlFlow::Suspend => {}
+    }
+    Ok(None)
+}
+
+/// In debug builds, `!` panics or hangs if `RETRYSCOPE_FAULT` says so. `tests/terminal.rs` uses this to check that the
+/// terminal is still restored.
+fn inject_test_fault(key: KeyEvent) {
     if !cfg!(debug_assertions) || key.code != KeyCode::Char('!') {
         return;
     }

@@ -2,7 +2,6 @@
 
 use std::ffi::OsString;
 use std::io::{self, BufRead, BufReader, Read, Write};
-use std::os::unix::process::CommandExt;
 use std::process::{ChildStdin, ChildStdout, Command, ExitStatus, Stdio};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -11,7 +10,7 @@ use std::thread;
 use std::time::{Duration, Instant, SystemTime};
 
 use parking_lot::Mutex;
-use rustix::process::{Pid, Signal, kill_process_group, test_kill_process_group};
+use retryscope_platform::process::{self, ProcessTree};
 
 use crate::model::Text;
 use crate::model::text::{cause, reason};
@@ -25,55 +24,37 @@ const RUN_VARIABLE: &str = "RETRYSCOPE_RUN";
 const PROXY_VARIABLES: [&str; 2] = ["no_proxy", "NO_PROXY"];
 /// How long a client has to end by itself once it is told to.
 const GRACE: Duration = Duration::from_secs(2);
-/// How long the system may take to end what was killed.
-const GONE_WITHIN: Duration = Duration::from_millis(100);
 /// How long the last lines of a client that has ended may take: what it left behind may hold its output open.
 const SAID_WITHIN: Duration = Duration::from_millis(500);
 const LINE_BYTES_MAX: u64 = 64 * 1024;
 
 /// A process in a group of its own: what it starts ends with it.
 #[derive(Debug)]
-pub(crate) struct Process(std::process::Child);
+pub(crate) struct Process(ProcessTree);
 
 impl Process {
     pub(crate) fn start(command: &[OsString], set: impl FnOnce(&mut Command) -> &mut Command) -> Result<Self, String> {
         let [program, args @ ..] = command else { return Err("there is no command".to_owned()) };
-        let started = set(Command::new(program).args(args).process_group(0).stdout(Stdio::piped())).spawn();
+        let mut command = process::command(program);
+        set(command.args(args).stdout(Stdio::piped()));
+        let started = ProcessTree::spawn(command);
         let name = Text::new(&program.to_string_lossy());
         started.map(Self).map_err(|error| format!("{name} cannot be started: {}", reason(&error, "program", "run it")))
     }
 
-    pub(crate) const fn take_pipes(&mut self) -> (Option<ChildStdin>, Option<ChildStdout>) {
-        (self.0.stdin.take(), self.0.stdout.take())
+    pub(crate) fn take_pipes(&mut self) -> (Option<ChildStdin>, Option<ChildStdout>) {
+        (self.0.take_stdin(), self.0.take_stdout())
     }
 
     pub(crate) fn ended(&mut self) -> Option<ExitStatus> {
-        self.0.try_wait().ok().flatten()
+        self.0.exit_status()
     }
 
     /// Waits for its end and that of all it started, and no longer than this, nor once `hurry` is raised.
     pub(crate) fn wait_within(&mut self, grace: Duration, hurry: &AtomicBool) {
         let asked = Instant::now();
-        let mut runs = || self.ended().is_none() || test_kill_process_group(self.group()).is_ok();
-        while runs() && asked.elapsed() < grace && !hurry.load(Ordering::Relaxed) {
+        while self.0.is_running() && asked.elapsed() < grace && !hurry.load(Ordering::Relaxed) {
             thread::sleep(Duration::from_millis(10));
-        }
-    }
-
-    fn group(&self) -> Pid {
-        Pid::from_child(&self.0)
-    }
-}
-
-impl Drop for Process {
-    fn drop(&mut self) {
-        // They may have gone already.
-        _ = kill_process_group(self.group(), Signal::KILL);
-        _ = self.0.wait();
-        // What it had started is going too. Whoever is to collect it may never do so, and then it stays in the group.
-        let killed = Instant::now();
-        while test_kill_process_group(self.group()).is_ok() && killed.elapsed() < GONE_WITHIN {
-            thread::sleep(Duration::from_millis(1));
         }
     }
 }
@@ -139,7 +120,7 @@ impl Child {
     /// Tells it to end, and ends it where it does not, or at once where `hurry` is raised. What it has said is passed on then.
     pub(crate) fn end(self, hurry: &AtomicBool) {
         let Self { mut process, output_ends, .. } = self;
-        _ = kill_process_group(process.group(), Signal::TERM);
+        process.0.terminate();
         process.wait_within(GRACE, hurry);
         drop(process);
         _ = output_ends.recv_timeout(SAID_WITHIN);
@@ -151,7 +132,13 @@ impl Child {
 fn past_proxies(url: &str) -> String {
     let host = url.trim_start_matches("http://").rsplit_once(':').map_or(url, |(host, _)| host);
     let named = PROXY_VARIABLES.into_iter().filter_map(|name| std::env::var(name).ok()).find(|named| !named.is_empty());
-    named.into_iter().chain([host.trim_matches(['[', ']']).to_owned()]).collect::<Vec<_>>().join(",")
+    let host = host.trim_matches(['[', ']']);
+    match named {
+        // `*` only disables the proxy if it is the whole value.
+        Some(hosts) if hosts.trim() == "*" => hosts,
+        Some(hosts) => format!("{hosts},{host}"),
+        None => host.to_owned(),
+    }
 }
 
 /// Passes the output on, line by line, and keeps the last line that says anything.

@@ -15,7 +15,7 @@ use hyper::server::conn::http1;
 use hyper::service::service_fn;
 use hyper::{Method, Request, Response, StatusCode};
 use hyper_util::rt::{TokioIo, TokioTimer};
-use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
+use retryscope_platform::net;
 use tokio::io::{AsyncRead, Join, ReadBuf, join};
 use tokio::net::tcp::{OwnedReadHalf, OwnedWriteHalf};
 use tokio::net::{TcpListener, TcpSocket, TcpStream};
@@ -43,27 +43,16 @@ connection: close\r\n\r\nthere are as many connections as there may be\n";
 
 /// Opens the port. As many may come at one moment as may be connected: the standard library's own queue holds 128.
 pub fn listen(address: SocketAddr) -> io::Result<StdListener> {
-    allow_connections();
+    // Each connection may need a second one to the upstream.
+    net::raise_open_file_limit(2 * CONNECTIONS_MAX as u64 + 256);
     let listen = async {
         let socket = if address.is_ipv4() { TcpSocket::new_v4()? } else { TcpSocket::new_v6()? };
-        socket.set_reuseaddr(true)?;
+        socket.set_reuseaddr(net::REUSE_ADDRESS)?;
         socket.bind(address)?;
         socket.listen(u32::try_from(CONNECTIONS_MAX).unwrap_or(u32::MAX))?.into_std()
     };
     // Such a socket is made within a runtime, and served in the one that whoever serves it has.
     Builder::new_current_thread().enable_io().build()?.block_on(listen)
-}
-
-/// Has the system allow this process as many open files as the connections need, each with another one to a service behind
-/// it: macOS allows 256 unless it is asked for more.
-fn allow_connections() {
-    let files = 2 * CONNECTIONS_MAX as u64 + 256;
-    let allowed = getrlimit(Resource::Nofile);
-    let files = allowed.maximum.map_or(files, |most| files.min(most));
-    if allowed.current.is_some_and(|current| current < files) {
-        // Where it may not be, fewer are served at once.
-        _ = setrlimit(Resource::Nofile, Rlimit { current: Some(files), ..allowed });
-    }
 }
 
 /// Serves connections for as long as anyone awaits this; with a proxy in front of a service, by that one.

@@ -9,6 +9,7 @@ use std::thread::{self, JoinHandle};
 use std::time::{Duration, Instant};
 
 use clap::Args;
+use retryscope_platform::signals;
 
 use super::Lab;
 use super::child::{Child, Output};
@@ -18,7 +19,6 @@ use super::result::LabResult;
 use super::save::Save;
 use crate::model::text::capital;
 use crate::model::{Span, Text};
-use crate::signals;
 
 /// How often the lab looks at what has happened: soon enough for the eye.
 pub const LOOK_EVERY: Duration = Duration::from_millis(15);
@@ -49,18 +49,13 @@ pub struct Signals(Arc<AtomicUsize>);
 impl Signals {
     /// Takes them down from now on. One that cannot be caught ends the program as ever.
     pub fn take_down() -> Self {
-        let last = Arc::new(AtomicUsize::new(0));
-        for signal in signals::ending() {
-            let number = usize::try_from(signal).unwrap_or(1);
-            _ = signal_hook::flag::register_usize(signal, Arc::clone(&last), number);
-        }
-        Self(last)
+        Self(signals::record_termination())
     }
 
     /// Has the last of them come once more, for a screen that did not listen yet when it came.
     pub fn come_again(&self) {
         if let Ok(signal @ 1..) = i32::try_from(self.0.swap(0, Ordering::Relaxed)) {
-            _ = signal_hook::low_level::raise(signal);
+            signals::raise(signal);
         }
     }
 

@@ -7,16 +7,14 @@
 use std::fmt::Write as _;
 use std::fs;
 use std::io;
-use std::os::unix::fs::PermissionsExt as _;
-use std::os::unix::net::UnixListener as StdListener;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
+use retryscope_platform::files;
+use retryscope_platform::ipc::{Listener, ServerStream};
 use serde_json::{Value, json};
-use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader};
-use tokio::net::unix::{OwnedReadHalf, OwnedWriteHalf};
-use tokio::net::{UnixListener, UnixStream};
+use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader, ReadHalf, WriteHalf};
 use tokio::sync::Semaphore;
 
 use super::engine::Engine;
@@ -24,7 +22,6 @@ use super::mcp::door::unless;
 use super::save::Follower;
 use crate::model::text::cause;
 use crate::model::{Fault, Text};
-use crate::runtime_dir;
 
 /// How often what has happened is passed on: soon enough for the eye.
 pub(crate) const LOOK_EVERY: Duration = Duration::from_millis(30);
@@ -39,16 +36,13 @@ pub(crate) struct Socket(PathBuf);
 
 impl Socket {
     /// Opens one, named after this process; to be [served](serve) where the lab serves.
-    pub(crate) fn open() -> Result<(Self, StdListener), String> {
-        let folder = runtime_dir::folder().map_err(|error| error.to_string())?;
+    pub(crate) fn open() -> Result<(Self, Listener), String> {
+        let folder = files::runtime_dir().map_err(|error| error.to_string())?;
         let path = folder.join(format!("lab-{}.{ENDING}", std::process::id()));
         let problem = |error: io::Error| format!("{}: no socket can be opened there ({})", shown(&path), cause(&error));
         // One of the same name is left from a process that ended hard.
         _ = fs::remove_file(&path);
-        let listener = StdListener::bind(&path).map_err(problem)?;
-        // Nobody else could reach it meanwhile: the folder is this user's alone.
-        fs::set_permissions(&path, fs::Permissions::from_mode(0o600)).map_err(problem)?;
-        listener.set_nonblocking(true).map_err(problem)?;
+        let listener = Listener::bind(&path).map_err(problem)?;
         Ok((Self(path), listener))
     }
 }
@@ -65,7 +59,7 @@ pub(super) fn shown(path: &Path) -> Text {
 
 /// The sockets of all labs of this user that can be watched, the newest first.
 pub(crate) fn sockets() -> Result<Vec<PathBuf>, String> {
-    let folder = runtime_dir::folder().map_err(|error| error.to_string())?;
+    let folder = files::runtime_dir().map_err(|error| error.to_string())?;
     let listed = fs::read_dir(&folder).map_err(|error| format!("{}: {}", shown(&folder), cause(&error)))?;
     let mut all: Vec<_> = listed
         .filter_map(|entry| {
@@ -79,21 +73,17 @@ pub(crate) fn sockets() -> Result<Vec<PathBuf>, String> {
 }
 
 /// Serves those who look, for as long as anyone awaits this.
-pub(crate) async fn serve(listener: StdListener, engine: Engine) -> io::Result<()> {
-    let listener = UnixListener::from_std(listener)?;
+pub(crate) async fn serve(listener: Listener, engine: Engine) -> io::Result<()> {
     let slots = Arc::new(Semaphore::new(WATCHERS_MAX));
     loop {
-        let Ok((stream, _)) = listener.accept().await else {
+        let Ok(stream) = listener.accept().await else {
             tokio::time::sleep(LOOK_EVERY).await;
             continue;
         };
-        // The folder keeps others out, and so does this.
-        let is_own = stream.peer_cred().is_ok_and(|peer| peer.uid() == rustix::process::getuid().as_raw());
-        let slot = Arc::clone(&slots).try_acquire_owned();
-        let (Ok(slot), true) = (slot, is_own) else { continue };
+        let Ok(slot) = Arc::clone(&slots).try_acquire_owned() else { continue };
         let engine = engine.clone();
         tokio::spawn(async move {
-            let (from, to) = UnixStream::into_split(stream);
+            let (from, to) = tokio::io::split(stream);
             // Who has gone says no more. Writing alone tells that late: nothing is told while the clock stands still.
             _ = unless(listen(from, engine.clone()), tell(to, &engine)).await;
             drop(slot);
@@ -101,7 +91,7 @@ pub(crate) async fn serve(listener: StdListener, engine: Engine) -> io::Result<(
     }
 }
 
-async fn tell(mut to: OwnedWriteHalf, engine: &Engine) -> io::Result<()> {
+async fn tell(mut to: WriteHalf<ServerStream>, engine: &Engine) -> io::Result<()> {
     let mut follower = Follower::default();
     let mut told = None;
     loop {
@@ -116,7 +106,7 @@ async fn tell(mut to: OwnedWriteHalf, engine: &Engine) -> io::Result<()> {
 }
 
 /// Does what the keys of a watcher's screen say.
-async fn listen(from: OwnedReadHalf, engine: Engine) {
+async fn listen(from: ReadHalf<ServerStream>, engine: Engine) {
     let mut lines = BufReader::new(from.take(SAID_BYTES_MAX)).lines();
     while let Ok(Some(line)) = lines.next_line().await {
         let said: Value = serde_json::from_str(&line).unwrap_or_default();

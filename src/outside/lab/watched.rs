@@ -1,10 +1,10 @@
 //! A lab in another process, as it is seen through its socket.
 
 use std::io::{BufRead as _, BufReader, ErrorKind, Write as _};
-use std::os::unix::net::UnixStream;
 use std::thread;
 use std::time::{Duration, Instant};
 
+use retryscope_platform::ipc::{self, ClientStream};
 use serde_json::{Value, json};
 
 use super::engine::take_up;
@@ -20,7 +20,7 @@ const PATIENCE: Duration = Duration::from_secs(5);
 
 #[derive(Debug)]
 pub struct Watched {
-    lab: BufReader<UnixStream>,
+    lab: BufReader<ClientStream>,
     /// What has come of the present line.
     line: Vec<u8>,
     reader: Reader,
@@ -33,7 +33,7 @@ impl Watched {
     /// Joins the lab that was begun last; with its present run.
     pub fn join() -> Result<(Self, Trace), String> {
         for path in watch::sockets()? {
-            match UnixStream::connect(&path).and_then(|lab| lab.set_nonblocking(true).map(|()| lab)) {
+            match ipc::connect(&path).and_then(|lab| lab.set_nonblocking(true).map(|()| lab)) {
                 Ok(lab) => return Self::over(lab),
                 // Whoever opened it is gone.
                 Err(error) if matches!(error.kind(), ErrorKind::ConnectionRefused | ErrorKind::NotFound) => {
@@ -46,7 +46,7 @@ impl Watched {
     }
 
     /// Waits until the lab has said what it is.
-    fn over(lab: UnixStream) -> Result<(Self, Trace), String> {
+    fn over(lab: ClientStream) -> Result<(Self, Trace), String> {
         let lab = BufReader::new(lab);
         let reader = Reader::default();
         let began = Instant::now();

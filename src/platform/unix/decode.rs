@@ -1,66 +1,55 @@
-//! What a terminal sends: keys, for the most part.
+//! Decodes terminal input: ECMA-48 sequences, with the keys of xterm and the Linux console.
 //!
-//! A terminal sends more than keys: late replies to what another program asked, reports of the mouse, pasted text. All
-//! of that is swallowed whole, however it is split over reads. What is malformed is nothing: no byte can end the
-//! program, and none that stands inside a sequence counts as a key.
-//!
-//! The shapes are those of ECMA-48, the keys those of xterm and of the Linux console.
+//! A terminal also sends mouse reports, pasted text and late replies to queries. crossterm's Unix parser can report
+//! parts of those as keys, so a stray `q` would end a talk. This decoder consumes each sequence whole, however it is
+//! split across reads, and ignores malformed input.
 
 use std::time::Duration;
 
 use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 
-/// How long an escape may be the head of a sequence, before it is the key.
+use crate::input::InputEvent;
+
+/// How long to wait after ESC before treating it as the Escape key.
 const ESCAPE_WAIT: Duration = Duration::from_millis(50);
 
-/// How long the rest of anything longer may take: a reply over a slow line, and not the next thing that is typed.
+/// How long to wait for the rest of a sequence, for example over a slow connection.
 const REST_WAIT: Duration = Duration::from_secs(1);
 
-/// The longest report that is read; a longer one is swallowed.
+/// The longest CSI sequence that is decoded, in bytes. Longer ones are discarded.
 const CSI_MAX: usize = 64;
 
-/// How much is kept of a string, in bytes: more than a colour takes.
+/// Bytes kept of a control string: enough for a colour reply.
 const STRING_MAX: usize = 32;
 
 const ESC: u8 = 0x1b;
 
-/// What stands around pasted text.
+/// The bracketed paste delimiters.
 const PASTE: [&[u8]; 2] = [b"\x1b[200~", b"\x1b[201~"];
 
-/// The most bytes that are kept of a pasted text; nothing that is typed here may be as long.
+/// Bytes kept of pasted text: more than any input field accepts.
 const PASTE_MAX: usize = 1024;
-
-/// What a terminal sends and is not swallowed.
-#[derive(Debug, PartialEq, Eq)]
-pub(super) enum Told {
-    Key(KeyEvent),
-    Pasted(String),
-    /// It can show ASCII alone.
-    Ascii,
-    /// Its background is light.
-    Light,
-}
 
 #[derive(Debug, Default)]
 pub(super) struct Decoder {
-    /// What has come of a sequence that goes on.
+    /// The incomplete sequence read so far.
     head: Vec<u8>,
-    /// The beginning of the string that goes on, or went on last.
+    /// The start of the current or most recent control string.
     string: Vec<u8>,
-    /// Whether the terminal has said where the cursor is.
-    is_placed: bool,
+    /// Whether the cursor position reply has arrived.
+    has_cursor_reply: bool,
 }
 
 impl Decoder {
-    /// What this byte completes, if it does.
-    #[expect(clippy::match_same_arms, reason = "each sequence is told by itself")]
-    pub(super) fn byte(&mut self, byte: u8) -> Option<Told> {
+    /// Consumes a byte and returns the event that it completes, if any.
+    #[expect(clippy::match_same_arms, reason = "one arm per kind of sequence")]
+    pub(super) fn byte(&mut self, byte: u8) -> Option<InputEvent> {
         let mut head = std::mem::take(&mut self.head);
         match (&*head, byte) {
             _ if head.starts_with(PASTE[0]) => return self.paste(head, byte),
-            // A string goes on to BEL, or to ST in one byte or two.
+            // A control string ends with BEL, or with ST in its one-byte or two-byte form.
             ([ESC, b']' | b'P' | b'_' | b'^' | b'X', ..], 0x07 | 0x9c) | ([ESC, _, ESC], b'\\') => {
-                return (head[1] == b']' && is_light(&self.string)).then_some(Told::Light);
+                return (head[1] == b']' && is_light(&self.string)).then_some(InputEvent::Light);
             }
             ([ESC, _, ESC], ESC) | ([ESC, b']' | b'P' | b'_' | b'^' | b'X'], 0x08..=0x0d | b' '..) => {
                 self.string.extend((self.string.len() < STRING_MAX).then_some(byte));
@@ -70,7 +59,7 @@ impl Decoder {
             ([ESC, b']' | b'P' | b'_' | b'^' | b'X'], ESC) => {}
             // Any other escape cuts it short.
             ([ESC, _, ESC], _) => return self.begin_with_escape(byte),
-            // No sequence holds any other control character: it is cut short, and a Ctrl-C counts.
+            // Any other control character aborts the sequence, so Ctrl-C always works.
             (_, ..b' ') if byte != ESC => return control(byte),
             // Twice: the first was the key.
             ([ESC], ESC) => {
@@ -80,27 +69,27 @@ impl Decoder {
             (_, ESC) => head.clear(),
             ([], 0x7f) => return Some(plain(KeyCode::Backspace)),
             ([], ..0x80) => return Some(typed(char::from(byte))),
-            // The heads of sequences in one byte each.
+            // C1 controls: the one-byte forms of the introducers.
             ([], 0x80..0xa0) => return self.begin_with_escape(byte - 0x40),
-            // A character of several bytes. Where it is cut short, this byte begins anew.
+            // A multi-byte UTF-8 character. If it is truncated, decoding restarts at this byte.
             ([] | [ESC], 0xc2..0xf5) => {}
             ([0xc2..0xf5, ..] | [ESC, 0xc2..0xf5, ..], 0x80..0xc0) => return self.character(head, byte),
             ([0xc2..0xf5, ..] | [ESC, 0xc2..0xf5, ..], _) => return self.byte(byte),
             ([ESC], b'[' | b'O' | b']' | b'P' | b'_' | b'^' | b'X') => self.string.clear(),
             ([ESC, b'O'], _) => return final_key(byte).map(plain),
-            // The Linux console begins its function keys so; and a mouse report of the old form has three bytes more.
+            // Linux console function keys, and X10 mouse reports, which have three more bytes.
             ([ESC, b'['], b'[' | b'M') | ([ESC, b'[', b'M'] | [ESC, b'[', b'M', _], _) => {}
             ([ESC, b'[', b'['], b'A'..=b'E') => return Some(plain(KeyCode::F(byte - b'A' + 1))),
             ([ESC, b'[', b'M' | b'[', ..], _) => return None,
-            // Numbers and a last byte. Once too long it stays so, whatever comes.
+            // Parameter bytes. An overlong sequence stays overlong, so it is discarded at its end.
             ([ESC, b'[', numbers @ ..], b' '..=b'?') => head.truncate(2 + numbers.len().min(CSI_MAX)),
             ([ESC, b'[', b'2', b'0', b'0'], b'~') => {}
-            // The cursor's place, which is told with the letter of F3, and asked for once: after one sign, in column 3 where
-            // that took two.
+            // The cursor position reply, which looks like F3. Column 3 means that the test character took two columns.
             ([ESC, b'[', place @ ..], b'R') => {
-                let is_answer = !std::mem::replace(&mut self.is_placed, true);
-                return (is_answer && place.ends_with(b";3")).then_some(Told::Ascii);
+                let is_reply = !std::mem::replace(&mut self.has_cursor_reply, true);
+                return (is_reply && place.ends_with(b";3")).then_some(InputEvent::Ascii);
             }
+            ([ESC, b'[', b'<', numbers @ ..], b'M') => return click(numbers),
             ([ESC, b'[', numbers @ ..], b'@'..=b'~') if numbers.len() <= CSI_MAX => return csi_key(numbers, byte),
             ([ESC, b'[', ..], 0x80..) => return self.byte(byte),
             _ => return None,
@@ -110,7 +99,7 @@ impl Decoder {
         None
     }
 
-    /// How long the rest of what has begun may take to come; none where nothing has begun.
+    /// How long to wait for the rest of the current sequence, if there is one.
     pub(super) fn timeout(&self) -> Option<Duration> {
         match *self.head {
             [] => None,
@@ -119,23 +108,24 @@ impl Decoder {
         }
     }
 
-    /// The rest does not come. An escape alone is the key; all else is nothing.
-    pub(super) fn time_out(&mut self) -> Option<Told> {
+    /// Discards an incomplete sequence. A lone ESC is the Escape key.
+    pub(super) fn time_out(&mut self) -> Option<InputEvent> {
         (std::mem::take(&mut self.head) == [ESC]).then(|| plain(KeyCode::Esc))
     }
 
-    fn begin_with_escape(&mut self, byte: u8) -> Option<Told> {
+    fn begin_with_escape(&mut self, byte: u8) -> Option<InputEvent> {
         self.head = vec![ESC];
         self.byte(byte)
     }
 
-    /// One byte more of a character beyond ASCII. With Alt it means nothing here.
-    fn character(&mut self, mut head: Vec<u8>, byte: u8) -> Option<Told> {
+    /// Consumes a UTF-8 continuation byte. Characters typed with Alt are ignored.
+    fn character(&mut self, mut head: Vec<u8>, byte: u8) -> Option<InputEvent> {
         head.push(byte);
         let (has_alt, bytes) = head.strip_prefix(&[ESC]).map_or((false, &*head), |bytes| (true, bytes));
         match str::from_utf8(bytes).map(|text| text.chars().next()) {
             Ok(Some(head @ '\u{80}'..'\u{a0}')) if !has_alt => self.begin_with_escape(u8::try_from(head).ok()? - 0x40),
-            Ok(c) => c.filter(|_| !has_alt).map(typed),
+            Ok(_) if has_alt => None,
+            Ok(c) => c.map(typed),
             Err(error) => {
                 if error.error_len().is_none() {
                     self.head = head;
@@ -145,13 +135,13 @@ impl Decoder {
         }
     }
 
-    fn paste(&mut self, mut head: Vec<u8>, byte: u8) -> Option<Told> {
+    fn paste(&mut self, mut head: Vec<u8>, byte: u8) -> Option<InputEvent> {
         let [start, end] = PASTE;
         head.push(byte);
         if let Some(text) = head[start.len()..].strip_suffix(end) {
-            return Some(Told::Pasted(String::from_utf8_lossy(text).into_owned()));
+            return Some(InputEvent::Pasted(String::from_utf8_lossy(text).into_owned()));
         }
-        // Of a long text the beginning is kept, and what may be the head of its end.
+        // Keep the start of a long paste, and enough of its tail to recognise the end delimiter.
         if head.len() >= start.len() + PASTE_MAX + end.len() {
             head.remove(start.len() + PASTE_MAX);
         }
@@ -160,8 +150,8 @@ impl Decoder {
     }
 }
 
-/// Whether a string says that the background is light, in the form of X11: `11;rgb:` and red, green and blue, each in one to four
-/// hexadecimal digits, of which the first tells enough. Weighted as bright as the eye sees them (Rec. 601).
+/// Whether an OSC 11 reply (`11;rgb:R/G/B`) describes a light colour. Uses the first hex digit of each channel, with
+/// Rec. 601 luma weights.
 fn is_light(string: &[u8]) -> bool {
     let parts = string.strip_prefix(b"11;rgb:").into_iter().flat_map(|colour| colour.split(|byte| *byte == b'/'));
     let weighted = parts.zip([3, 6, 1]).filter_map(|(part, weight)| {
@@ -171,20 +161,20 @@ fn is_light(string: &[u8]) -> bool {
     weighted.sum::<u32>() > 75
 }
 
-const fn key(code: KeyCode, modifiers: KeyModifiers) -> Told {
-    Told::Key(KeyEvent::new(code, modifiers))
+const fn key(code: KeyCode, modifiers: KeyModifiers) -> InputEvent {
+    InputEvent::Key(KeyEvent::new(code, modifiers))
 }
 
-const fn plain(code: KeyCode) -> Told {
+const fn plain(code: KeyCode) -> InputEvent {
     key(code, KeyModifiers::NONE)
 }
 
-fn typed(c: char) -> Told {
+fn typed(c: char) -> InputEvent {
     key(KeyCode::Char(c), if c.is_uppercase() { KeyModifiers::SHIFT } else { KeyModifiers::NONE })
 }
 
 /// A control character: Enter, Tab, Backspace, or a letter with Ctrl.
-fn control(byte: u8) -> Option<Told> {
+fn control(byte: u8) -> Option<InputEvent> {
     match byte {
         b'\r' => Some(plain(KeyCode::Enter)),
         b'\t' => Some(plain(KeyCode::Tab)),
@@ -209,8 +199,8 @@ const fn final_key(byte: u8) -> Option<KeyCode> {
     })
 }
 
-/// The key that a whole report tells of; most tell of none.
-fn csi_key(bytes: &[u8], last: u8) -> Option<Told> {
+/// Decodes a complete CSI sequence, if it is a key.
+fn csi_key(bytes: &[u8], last: u8) -> Option<InputEvent> {
     let mut numbers = [[0_u16; 2]; 3];
     let text = str::from_utf8(bytes).ok()?;
     for (n, number) in text.split(';').enumerate() {
@@ -238,11 +228,18 @@ fn csi_key(bytes: &[u8], last: u8) -> Option<Told> {
         (b'~', 11..=15, 0) => function_key(first - 10),
         (b'~', 17..=21, 0) => function_key(first - 11),
         (b'~', 23..=24, 0) => function_key(first - 12),
-        // What xterm and kitty send where they were told to name every key by its character.
+        // xterm's modifyOtherKeys and kitty's keyboard protocol.
         (b'~', 27, character) | (b'u', character, 0) => character_key(character),
         _ => None,
     }?;
     Some(key(code, modifiers))
+}
+
+/// Decodes an SGR mouse press, `button;column;row` counted from 1. Only the left button (0) is a click.
+fn click(numbers: &[u8]) -> Option<InputEvent> {
+    let (column, row) = str::from_utf8(numbers).ok()?.strip_prefix("0;")?.split_once(';')?;
+    let cell = |number: &str| number.parse::<u16>().ok()?.checked_sub(1);
+    Some(InputEvent::Click { column: cell(column)?, row: cell(row)? })
 }
 
 fn function_key(number: u16) -> Option<KeyCode> {
@@ -255,16 +252,16 @@ fn character_key(number: u16) -> Option<KeyCode> {
         13 => Some(KeyCode::Enter),
         27 => Some(KeyCode::Esc),
         8 | 127 => Some(KeyCode::Backspace),
-        // Where kitty numbers keys that are no characters.
+        // kitty uses the private use area for non-character keys.
         0xe000..=0xf8ff => None,
         _ => char::from_u32(number.into()).filter(|c| !c.is_control()).map(KeyCode::Char),
     }
 }
 
-/// What is held down; none where the number stands for nothing.
+/// Decodes the modifier parameter, if it is valid.
 fn modifiers(held: u16) -> Option<KeyModifiers> {
     let bits = u8::try_from(held.max(1) - 1).ok()?;
-    // As crossterm numbers them, but for Alt and Ctrl, which change places.
+    // The bits match crossterm's, except that Alt and Ctrl are swapped.
     let alt_and_ctrl = (bits & 0b010) << 1 | (bits & 0b100) >> 1;
     Some(KeyModifiers::from_bits_truncate((bits & !0b110) | alt_and_ctrl))
 }
@@ -277,9 +274,9 @@ mod tests {
 
     fn keys(bytes: &[u8]) -> Vec<KeyEvent> {
         let mut decoder = Decoder::default();
-        let told: Vec<_> = bytes.iter().filter_map(|byte| decoder.byte(*byte)).collect();
-        let key = |told| if let Told::Key(key) = told { Some(key) } else { None };
-        told.into_iter().chain(decoder.time_out()).filter_map(key).collect()
+        let events: Vec<_> = bytes.iter().filter_map(|byte| decoder.byte(*byte)).collect();
+        let key = |events| if let InputEvent::Key(key) = events { Some(key) } else { None };
+        events.into_iter().chain(decoder.time_out()).filter_map(key).collect()
     }
 
     fn codes(bytes: &[u8]) -> Vec<KeyCode> {
@@ -322,8 +319,8 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_key_is_swallowed_whole() {
-        let told: [&[u8]; 27] = [
+    fn other_sequences_produce_no_keys() {
+        let events: [&[u8]; 27] = [
             // A mouse report with coordinates that do not exist, in its three forms; the cursor's place.
             b"\x1b[<0;0;0M",
             b"\x1b[M   ",
@@ -355,7 +352,7 @@ mod tests {
             b"\x80\xbf\xc0\xff\xfe\xed\xa0\x80",
             b"\x1b[200~q\x1b[C\x03\x1b\x1b[201~",
         ];
-        for bytes in told {
+        for bytes in events {
             assert_eq!(codes(bytes), [], "{:?}", String::from_utf8_lossy(bytes));
             let after = [bytes, b"w"].concat();
             assert_eq!(codes(&after), [KeyCode::Char('w')], "{:?}", String::from_utf8_lossy(bytes));
@@ -365,8 +362,16 @@ mod tests {
     }
 
     #[test]
+    fn only_a_left_press_on_a_real_cell_is_a_click() {
+        let mut decoder = Decoder::default();
+        let bytes = b"\x1b[<0;12;1M\x1b[<0;12;1m\x1b[<2;3;4M\x1b[<64;3;4M\x1b[<0;0;0M\x1b[<0;99999;1M";
+        let events: Vec<_> = bytes.iter().filter_map(|byte| decoder.byte(*byte)).collect();
+        assert_eq!(events, [InputEvent::Click { column: 11, row: 0 }]);
+    }
+
+    #[test]
     fn the_background_is_light_or_not() {
-        let told = |bytes: &str| {
+        let events = |bytes: &str| {
             let mut decoder = Decoder::default();
             bytes.bytes().filter_map(|byte| decoder.byte(byte)).collect::<Vec<_>>()
         };
@@ -379,16 +384,16 @@ mod tests {
             "\x07",
             "x/\x07",
         ];
-        for (colours, right) in [(&light[..], &[Told::Light][..]), (&dark, &[])] {
+        for (colours, right) in [(&light[..], &[InputEvent::Light][..]), (&dark, &[])] {
             for colour in colours {
-                assert_eq!(told(&format!("\x1b]11;rgb:{colour}")), right, "{colour:?}");
+                assert_eq!(events(&format!("\x1b]11;rgb:{colour}")), right, "{colour:?}");
             }
         }
         // Another question's answer, and a string of another kind after one that was cut short.
         for other in
             ["\x1b]10;rgb:ffff/ffff/ffff\x07", "\x1b]11;rgb:ffff/ffff/ffff\x1b]0;\x07", "\x1bP11;rgb:f/f/f\x07"]
         {
-            assert_eq!(told(other), [], "{other:?}");
+            assert_eq!(events(other), [], "{other:?}");
         }
     }
 
@@ -400,15 +405,15 @@ mod tests {
             bytes.filter_map(|byte| decoder.byte(byte)).collect::<Vec<_>>()
         };
         for text in ["", "45s", "q\x1b[C\n\x1b[201", "é\u{1f600}"] {
-            assert_eq!(pasted(text), [Told::Pasted(text.to_owned())]);
+            assert_eq!(pasted(text), [InputEvent::Pasted(text.to_owned())]);
         }
         for length in [PASTE_MAX - 3, 5_000] {
-            assert_eq!(pasted(&"x".repeat(length)), [Told::Pasted("x".repeat(length.min(PASTE_MAX)))]);
+            assert_eq!(pasted(&"x".repeat(length)), [InputEvent::Pasted("x".repeat(length.min(PASTE_MAX)))]);
         }
     }
 
     #[test]
-    fn what_never_ends_is_given_up() {
+    fn incomplete_sequences_time_out() {
         for head in ["\x1b]11;", "\x1bP", "\x1b[", "\x1b[1;", "\x1bO", "\x1b[M", "\x1b[[", "\x1b[200~", "\u{1b}\u{1b}["]
         {
             let mut decoder = Decoder::default();

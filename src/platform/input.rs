@@ -1,0 +1,89 @@
+//! Terminal input as events.
+//!
+//! Windows uses crossterm's event reader. Unix uses our own decoder (`unix/decode.rs` explains why), unless
+//! `RETRYSCOPE_INPUT=crossterm` is set, which lets tests exercise the portable reader in a pseudo-terminal.
+
+use std::io;
+
+use crossterm::event::{self, Event, KeyCode, KeyEvent, KeyEventKind, KeyModifiers, MouseButton, MouseEventKind};
+
+/// Input from the user, or the terminal's reply to [`queries`].
+#[derive(Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum InputEvent {
+    /// A key was pressed or repeated.
+    Key(KeyEvent),
+    /// The left mouse button was pressed on this cell, counted from 0.
+    Click { column: u16, row: u16 },
+    /// Text was pasted.
+    Pasted(String),
+    /// The terminal was resized.
+    Resized,
+    /// The terminal only displays ASCII correctly.
+    Ascii,
+    /// The terminal has a light background.
+    Light,
+}
+
+fn uses_crossterm() -> bool {
+    cfg!(windows) || std::env::var_os("RETRYSCOPE_INPUT").is_some_and(|reader| reader == "crossterm")
+}
+
+/// Escape sequences that query the background colour and the width of a non-ASCII character.
+///
+/// The character takes two columns in a terminal without UTF-8 or with East Asian widths; the first frame overwrites it.
+/// Empty for crossterm's reader, which would report the replies as keys.
+pub fn queries() -> &'static str {
+    if uses_crossterm() { "" } else { "\u{1b}]11;?\u{1b}\\\r\u{b7}\u{1b}[6n" }
+}
+
+/// Blocks and passes each event to `deliver` until it returns false or reading fails.
+pub fn read_events(mut deliver: impl FnMut(InputEvent) -> bool) -> io::Result<()> {
+    #[cfg(unix)]
+    if !uses_crossterm() {
+        return crate::unix::input::read_events(deliver);
+    }
+    while convert(event::read()?).is_none_or(&mut deliver) {}
+    Ok(())
+}
+
+fn convert(event: Event) -> Option<InputEvent> {
+    match event {
+        // Windows also reports releases, which would make every key act twice.
+        Event::Key(key) if key.kind != KeyEventKind::Release => Some(InputEvent::Key(without_alt_gr(key))),
+        Event::Mouse(mouse) if mouse.kind == MouseEventKind::Down(MouseButton::Left) => {
+            Some(InputEvent::Click { column: mouse.column, row: mouse.row })
+        }
+        Event::Paste(text) => Some(InputEvent::Pasted(text)),
+        Event::Resize(..) => Some(InputEvent::Resized),
+        _ => None,
+    }
+}
+
+/// Windows reports `AltGr` as Ctrl+Alt, and many keyboard layouts need it to type `[` and `]`.
+fn without_alt_gr(key: KeyEvent) -> KeyEvent {
+    let alt_gr = KeyModifiers::CONTROL | KeyModifiers::ALT;
+    let is_symbol = matches!(key.code, KeyCode::Char(c) if !c.is_ascii_alphanumeric());
+    let modifiers = if is_symbol && key.modifiers.contains(alt_gr) { key.modifiers - alt_gr } else { key.modifiers };
+    KeyEvent::new(key.code, modifiers)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn presses_and_repeats_count_but_releases_do_not() {
+        let event = |kind| convert(Event::Key(KeyEvent::new_with_kind(KeyCode::Right, KeyModifiers::NONE, kind)));
+        assert_eq!(event(KeyEventKind::Press), Some(InputEvent::Key(KeyCode::Right.into())));
+        assert_eq!(event(KeyEventKind::Repeat), event(KeyEventKind::Press));
+        assert_eq!(event(KeyEventKind::Release), None);
+    }
+
+    #[test]
+    fn alt_gr_types_a_plain_symbol() {
+        let key = |c| KeyEvent::new(KeyCode::Char(c), KeyModifiers::CONTROL | KeyModifiers::ALT);
+        assert_eq!(without_alt_gr(key(']')), KeyCode::Char(']').into());
+        assert_eq!(without_alt_gr(key('q')), key('q'));
+    }
+}

@@ -1,0 +1,10 @@
+//! Linux and macOS.
+
+mod decode;
+pub mod files;
+pub(crate) mod input;
+pub mod ipc;
+pub mod net;
+pub mod process;
+pub mod signals;
+pub mod terminal;

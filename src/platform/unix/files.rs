@@ -1,0 +1,57 @@
+//! Per-user directories and private files.
+
+use std::env;
+use std::fs::{self, DirBuilder, File};
+use std::io;
+use std::os::unix::fs::{DirBuilderExt as _, MetadataExt as _, OpenOptionsExt as _};
+use std::path::{Path, PathBuf};
+
+use retryscope_core::model::Text;
+use retryscope_core::model::text::cause;
+use rustix::process::getuid;
+
+/// The directory for saved progress, following the XDG Base Directory Specification. `None` without a home directory.
+pub fn state_dir() -> Option<PathBuf> {
+    let base = absolute_path("XDG_STATE_HOME").or_else(|| Some(absolute_path("HOME")?.join(".local/state")))?;
+    Some(base.join("retryscope"))
+}
+
+/// Creates and returns the private directory through which this user's retryscope processes find each other.
+pub fn runtime_dir() -> io::Result<PathBuf> {
+    let uid = getuid().as_raw();
+    // MCP clients pass on little of their environment, so the fallbacks must not depend on it (no `TMPDIR`).
+    let base = PathBuf::from(env::var_os("XDG_RUNTIME_DIR").unwrap_or_else(|| format!("/run/user/{uid}").into()));
+    let exists = base.is_absolute() && base.is_dir();
+    let dir = if exists { base.join("retryscope") } else { format!("/tmp/retryscope-{uid}").into() };
+    ensure_private_dir(&dir)?;
+    Ok(dir)
+}
+
+/// Creates `dir` if needed, and fails if another user could access it.
+pub fn ensure_private_dir(dir: &Path) -> io::Result<()> {
+    let created = DirBuilder::new().mode(0o700).create(dir);
+    let problem = match fs::symlink_metadata(dir) {
+        Ok(found) if found.is_dir() && found.uid() == getuid().as_raw() && found.mode() & 0o777 == 0o700 => {
+            return Ok(());
+        }
+        Ok(_) => "must be a directory of this user that nobody else can open (mode 0700)".to_owned(),
+        Err(error) => cause(&created.err().unwrap_or(error)),
+    };
+    Err(io::Error::other(format!("{}: {problem}", Text::new(&dir.to_string_lossy()))))
+}
+
+/// Creates a new file that only this user can read.
+pub fn create_private(path: &Path) -> io::Result<File> {
+    File::options().create_new(true).write(true).mode(0o600).open(path)
+}
+
+/// Takes an exclusive advisory lock on `dir` until the returned file is dropped.
+pub fn lock_dir(dir: &Path) -> io::Result<File> {
+    let file = File::open(dir)?;
+    file.lock()?;
+    Ok(file)
+}
+
+fn absolute_path(variable: &str) -> Option<PathBuf> {
+    env::var_os(variable).map(PathBuf::from).filter(|path| path.is_absolute())
+}

@@ -1,0 +1,56 @@
+//! Terminal size, output and modes.
+
+use std::io;
+
+use rustix::event::{PollFd, PollFlags, poll};
+use rustix::io::{Errno, retry_on_intr};
+use rustix::stdio::stdout;
+use rustix::termios::{QueueSelector, tcflush, tcgetwinsize};
+
+/// Switches to raw mode.
+pub fn enter_raw_mode() -> io::Result<()> {
+    crossterm::terminal::enable_raw_mode()
+}
+
+/// Leaves raw mode and stops mouse reports.
+pub fn leave_raw_mode() -> io::Result<()> {
+    // The mode comes first, because a write blocks if the terminal is not being read.
+    crossterm::terminal::disable_raw_mode().and(capture_mouse(false))
+}
+
+/// Turns reports of mouse buttons on or off. Motion is not reported, so an idle program stays asleep.
+pub fn capture_mouse(enabled: bool) -> io::Result<()> {
+    write_all(if enabled { b"\x1b[?1000h\x1b[?1006h" } else { b"\x1b[?1006l\x1b[?1000l" })
+}
+
+/// The size as columns and rows.
+pub fn size() -> io::Result<(u16, u16)> {
+    let size = tcgetwinsize(stdout())?;
+    Ok((size.ws_col, size.ws_row))
+}
+
+/// Discards output that the terminal has not read yet.
+pub fn discard_output() {
+    _ = tcflush(stdout(), QueueSelector::OFlush);
+}
+
+/// Writes to the terminal without the lock of [`io::stdout`], so that a blocked thread cannot stop another from
+/// restoring the terminal.
+pub fn write_all(mut bytes: &[u8]) -> io::Result<()> {
+    while !bytes.is_empty() {
+        match rustix::io::write(stdout(), bytes) {
+            Ok(0) => return Err(io::ErrorKind::WriteZero.into()),
+            Ok(written) => bytes = &bytes[written..],
+            Err(Errno::INTR) => {}
+            // An earlier program may have left the terminal in non-blocking mode.
+            Err(Errno::AGAIN) => _ = retry_on_intr(|| poll(&mut [PollFd::new(&stdout(), PollFlags::OUT)], None))?,
+            Err(error) => return Err(error.into()),
+        }
+    }
+    Ok(())
+}
+
+/// Whether an I/O error means that the terminal was closed.
+pub fn is_closed(error: &io::Error) -> bool {
+    matches!(Errno::from_io_error(error), Some(Errno::IO | Errno::PIPE | Errno::NXIO))
+}

@@ -1,0 +1,45 @@
+//! Per-user directories and private files. They inherit the access list of `%LOCALAPPDATA%`, which excludes other users.
+
+use std::env;
+use std::fs::{self, File};
+use std::io;
+use std::path::{Path, PathBuf};
+
+/// The directory for saved progress: below `XDG_STATE_HOME` if that is set, otherwise below `%LOCALAPPDATA%`.
+pub fn state_dir() -> Option<PathBuf> {
+    Some(absolute_path("XDG_STATE_HOME").or_else(local_app_data)?.join("retryscope"))
+}
+
+/// Creates and returns the private directory through which this user's retryscope processes find each other.
+pub fn runtime_dir() -> io::Result<PathBuf> {
+    let base = local_app_data().ok_or_else(|| io::Error::other("LOCALAPPDATA is not set"))?;
+    let dir = base.join(r"retryscope\run");
+    ensure_private_dir(&dir)?;
+    Ok(dir)
+}
+
+/// Creates `dir` if needed, with the access list of its parent.
+pub fn ensure_private_dir(dir: &Path) -> io::Result<()> {
+    fs::create_dir_all(dir)
+}
+
+/// Creates a new file, with the access list of its directory.
+pub fn create_private(path: &Path) -> io::Result<File> {
+    File::create_new(path)
+}
+
+/// Takes an exclusive lock for `dir` until the returned file is dropped. Windows can only lock files, so this uses one
+/// beside the directory.
+pub fn lock_dir(dir: &Path) -> io::Result<File> {
+    let file = File::options().create(true).truncate(false).write(true).open(dir.with_extension("lock"))?;
+    file.lock()?;
+    Ok(file)
+}
+
+fn local_app_data() -> Option<PathBuf> {
+    absolute_path("LOCALAPPDATA").or_else(|| Some(env::home_dir()?.join(r"AppData\Local")))
+}
+
+fn absolute_path(variable: &str) -> Option<PathBuf> {
+    env::var_os(variable).map(PathBuf::from).filter(|path| path.is_absolute())
+}

@@ -1,0 +1,50 @@
+//! Terminal size, output and modes.
+
+use std::io::{self, ErrorKind, Write as _};
+
+use crossterm::event::{DisableMouseCapture, EnableMouseCapture};
+use crossterm::execute;
+
+/// `ERROR_PIPE_NOT_CONNECTED`, returned once the console host has exited.
+const CONSOLE_CLOSED: i32 = 233;
+
+/// Switches to raw mode and enables escape sequences.
+pub fn enter_raw_mode() -> io::Result<()> {
+    if !crossterm::ansi_support::supports_ansi() {
+        return Err(io::Error::other("this console does not support escape sequences; use Windows Terminal"));
+    }
+    crossterm::terminal::enable_raw_mode()
+}
+
+/// Leaves raw mode and stops mouse reports.
+pub fn leave_raw_mode() -> io::Result<()> {
+    // The mouse comes first, because crossterm restores the raw console mode that it saved when capture began.
+    // This fails harmlessly if the mouse was never captured.
+    _ = capture_mouse(false);
+    crossterm::terminal::disable_raw_mode()
+}
+
+/// Turns mouse reports on or off.
+pub fn capture_mouse(enabled: bool) -> io::Result<()> {
+    if enabled { execute!(io::stdout(), EnableMouseCapture) } else { execute!(io::stdout(), DisableMouseCapture) }
+}
+
+/// The size as columns and rows.
+pub fn size() -> io::Result<(u16, u16)> {
+    crossterm::terminal::size()
+}
+
+/// Does nothing: a Windows console has no output queue to discard.
+pub fn discard_output() {}
+
+/// Writes to the console. The standard library converts to UTF-16, so the code page does not matter.
+pub fn write_all(bytes: &[u8]) -> io::Result<()> {
+    let mut console = io::stdout().lock();
+    console.write_all(bytes)?;
+    console.flush()
+}
+
+/// Whether an I/O error means that the console was closed.
+pub fn is_closed(error: &io::Error) -> bool {
+    error.kind() == ErrorKind::BrokenPipe || error.raw_os_error() == Some(CONSOLE_CLOSED)
+}
