@@ -1,20 +1,20 @@
-//! What shells and packagers want, made from the same types as the command line.
+//! Generates shell completions and the man page from the argument parser.
 
-use clap::{Command, CommandFactory};
+use clap::Command;
 use clap_complete::Shell;
 use clap_mangen::Man;
 
-use super::Cli;
+use super::program;
 
 pub fn completions(shell: Shell) -> String {
     let mut script = Vec::new();
-    clap_complete::generate(shell, &mut Cli::command(), "retryscope", &mut script);
+    clap_complete::generate(shell, &mut program::command(), "retryscope", &mut script);
     String::from_utf8(script).expect("completion scripts are text")
 }
 
 /// The manual page in roff: the program, then each command with its options.
 pub fn man() -> String {
-    let mut command = Cli::command();
+    let mut command = program::command();
     command.build();
     let mut page = section(&command, Man::render).replace(".SH EXTRA\n", ".SH EXAMPLES AND EXIT STATUS\n");
     for sub in command.get_subcommands() {
@@ -32,12 +32,12 @@ pub fn man() -> String {
     page
 }
 
-/// The commands that do something, each by its whole name.
+/// All runnable subcommands, with their full names.
 fn leaves(command: &Command) -> Vec<(String, &Command)> {
     let mut all = Vec::new();
     for sub in command.get_subcommands() {
         let name = sub.get_name();
-        // Some do something without one of theirs as well.
+        // Some commands also run without a subcommand.
         if !sub.is_subcommand_required_set() {
             all.push((name.to_owned(), sub));
         }
@@ -48,7 +48,7 @@ fn leaves(command: &Command) -> Vec<(String, &Command)> {
 
 fn section(command: &Command, render: fn(&Man, &mut dyn std::io::Write) -> std::io::Result<()>) -> String {
     let mut roff = Vec::new();
-    render(&Man::new(command.clone()), &mut roff).expect("memory takes all that is written to it");
+    render(&Man::new(command.clone()), &mut roff).expect("writing to a Vec cannot fail");
     String::from_utf8(roff).expect("help is text")
 }
 
@@ -56,11 +56,10 @@ fn section(command: &Command, render: fn(&Man, &mut dyn std::io::Write) -> std::
 mod tests {
     use super::*;
 
-    /// What stands below the options is wrapped to the terminal: a paragraph that is wrapped before would be broken twice, and
-    /// an example has to be copied whole.
+    /// clap wraps this text to the terminal, so paragraphs must be single lines and examples must be short.
     #[test]
     fn the_ends_of_the_help_texts_fit_any_terminal() {
-        let command = Cli::command();
+        let command = program::command();
         let all = leaves(&command).into_iter().map(|(_, leaf)| leaf).chain([&command]);
         for text in all.filter_map(|command| command.get_after_help().map(ToString::to_string)) {
             let lines: Vec<&str> = text.lines().collect();

@@ -1,0 +1,119 @@
+//! The examples and exit statuses at the end of each help page.
+
+pub(super) const PROGRAM: &str = "\
+Examples:
+  retryscope                            start the walkthrough
+  retryscope --fault lost-ack           step through a lost response
+  retryscope run --fault redelivery     print a run, event by event
+  retryscope mine.json                  open a scenario, log or lesson
+  retryscope check mine.json            fail if a policy charges twice
+
+Exit status: 0 on success, 1 if a check failed or output could not be written, 2 for invalid arguments, an invalid \
+file or an unreachable service, 128+n after signal n.";
+
+pub(super) const RUN: &str = "\
+Examples:
+  retryscope run
+  retryscope run --strategy pinned-intent-key --fault lost-ack
+  retryscope run mine.json --format json";
+
+pub(super) const CHECK: &str = "\
+Examples:
+  retryscope check mine.json
+  retryscope check --strict scenarios/*.json
+  retryscope check --format junit scenarios/*.json > check.xml
+  generate-scenario | retryscope check -
+
+A scenario's expect field gives the expected outcome, optionally per agent or task:
+  \"expect\": { \"outcome\": \"right\" }
+  \"expect\": { \"outcome\": \"false-success\", \"agents\": [\"right\", \"false-success\"] }
+  \"expect\": { \"outcome\": \"false-success\", \"tasks\": { \"task-43\": 0 } }
+
+Each result starts with pass or FAIL. Warnings, such as a fault that was never injected, go to standard error and \
+into the JSON.
+
+check tests one run: the file's policy under the file's faults. To test the policy under every fault plan within \
+bounds, also run retryscope explore FILE.
+
+Exit status: 0 if every run matches its expect field (default: exactly-once), 1 if one does not or --strict finds a \
+warning, 2 if a file is invalid, in which case no verdict is printed.";
+
+pub(super) const KEY: &str = r#"Examples:
+  retryscope key --task order-7 --tool pay --args '{"amountCents": 4900}'"#;
+
+pub(super) const FIELDS: &str = "\
+Examples:
+  retryscope fields
+  retryscope fields strategy
+  retryscope fields retryAfter";
+
+pub(super) const LESSON: &str = "\
+Examples:
+  retryscope lesson new > mine.json
+  retryscope lesson check mine.json
+
+Exit status: 0 if the lesson is valid, 1 if it has errors, 2 if the file cannot be read.";
+
+pub(super) const CHALLENGE: &str = "\
+Examples:
+  retryscope challenge
+  retryscope challenge new > mine.json
+  retryscope challenge check mine.json
+  retryscope challenge mine.json
+
+Progress is saved in retryscope/challenges.json below $XDG_STATE_HOME (default: ~/.local/state, or \
+%LOCALAPPDATA% on Windows).
+
+Exit status of check: 0 if every challenge is solvable, 1 if one is not, 2 if a file is invalid.";
+
+pub(super) const QUIZ: &str = "\
+Examples:
+  retryscope quiz --out before.json
+  retryscope quiz --form b --out after.json
+  retryscope quiz compare before.json after.json
+  retryscope quiz --room --bind 0.0.0.0 --out before.json
+  retryscope quiz --form b --answers | cat
+
+Without a terminal the questions are printed.";
+
+pub(super) const EXPLORE: &str = "\
+Examples:
+  retryscope explore --strategy pinned-intent-key --contract stripe-v1
+  retryscope explore mine.json --forbid duplicate,false-success,false-failure
+  retryscope explore mine.json --out worst.json && echo safe within these bounds
+  retryscope explore policies/*.json --format junit > explore.xml
+
+Exit status: 0 if no forbidden outcome occurs within the bounds, 1 if one does, 2 for invalid bounds or files, 130 \
+after Ctrl-C, which prints the partial result.";
+
+pub(super) const ODDS: &str = "\
+Examples:
+  retryscope odds
+  retryscope odds --strategy naive-retry,guard --contract paypal
+  retryscope odds mine.json --odds chances.json --format json
+
+The --odds file gives probabilities:
+  { \"calls\": { \"request-lost\": 0.01, \"request-late\": 0.002 },
+    \"lookups\": { \"read-error\": 0.01 },
+    \"lateness\": { \"from\": \"40s\", \"to\": \"2h\" }, \"copiesApart\": \"1s\" }";
+
+pub(super) const LAB: &str = "\
+Examples:
+  retryscope lab --fault lost-ack
+  retryscope lab --fault lost-ack -- python pay.py
+  retryscope lab --faults all --time-scale 0.05 -- node pay.js
+  retryscope lab --upstream http://127.0.0.1:3000 --faults all -- node order.js
+
+The client gets the lab's address in RETRYSCOPE_URL and STRIPE_API_BASE. Its exit status is its reported status, \
+unless its last line of output is completed, failed or unknown, or it calls POST /report.
+
+Exit status: 0 if every task of the client took effect exactly once, 1 if one did not or the verdict is unknown, 2 for \
+invalid input or an unreachable upstream, 128+n after signal n.";
+
+pub(super) const SUMMARY: &str = "\
+Examples:
+  retryscope summary
+  retryscope summary --format markdown > runs.md
+  retryscope summary --contract github-create-issue
+  retryscope summary mine.json
+  retryscope summary --strategies guard,pinned-intent-key --faults all";
