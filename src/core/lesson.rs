@@ -1,17 +1,18 @@
-//! Lessons: what to show, when, and what to say and ask about it, as data.
+//! Lessons as data: the runs to show, the narration and the questions.
 //!
-//! A lesson is a JSON file: chapters of beats. A beat names a run, where its clock stands, the screen, and one or two
-//! sentences; it may have a note for the presenter and a question with its reveal.
+//! A lesson is a JSON file with chapters of beats. A *beat* is one step: a run, a clock position, a screen and one or
+//! two sentences, plus an optional presenter note and question.
 //!
 //! `docs/talks.md` has an example, and every field.
 //!
-//! How much room each text has is in [`limits`]. A file is read strictly and refused whole, with everything that is wrong
-//! in it ([`from_str`]). What comes of it is a list of [`ResolvedBeat`]s; to play the lesson is to walk that list.
+//! [`from_str`] validates a file and resolves it to a list of [`ResolvedBeat`]s. [`warnings`] gives style advice,
+//! such as text that exceeds the [`limits`]; a warning never stops a lesson from opening.
 
 mod check;
 mod form;
 pub mod limits;
 mod moment;
+mod style;
 
 use serde::de::IgnoredAny;
 use serde::{Deserialize, Deserializer};
@@ -20,7 +21,7 @@ use crate::model::by_name::present;
 pub use crate::model::json::Error as Finding;
 use crate::model::{Scenario, Text, Time};
 
-pub use check::from_str;
+pub use check::{from_str, warnings};
 
 #[derive(Clone, Debug, PartialEq, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -28,7 +29,7 @@ pub struct Lesson {
     pub title: Text,
     pub about: Text,
     pub chapters: Vec<Chapter>,
-    /// In order. Each is read by itself, so that everything wrong in them is found at once.
+    /// The beats of all chapters, in order. They are parsed separately so that all errors are reported at once.
     #[serde(skip)]
     pub beats: Vec<ResolvedBeat>,
 }
@@ -37,15 +38,15 @@ pub struct Lesson {
 #[serde(deny_unknown_fields)]
 pub struct Chapter {
     pub title: Text,
-    /// Whether a short lesson does without it.
+    /// Whether `--short` skips this chapter.
     #[serde(default)]
     pub extra: bool,
-    /// How many it has.
+    /// The number of beats.
     #[serde(deserialize_with = "count")]
     pub beats: usize,
 }
 
-/// How many beats there are, whatever is in them.
+/// Counts the beats without parsing them.
 fn count<'de, D: Deserializer<'de>>(deserializer: D) -> Result<usize, D::Error> {
     Vec::<IgnoredAny>::deserialize(deserializer).map(|beats| beats.len())
 }
@@ -64,7 +65,7 @@ pub struct MarkedRun {
 pub enum View {
     #[default]
     Run,
-    /// All runs, and what each came to.
+    /// The outcome of every strategy under every fault.
     Summary,
     /// The strategies under the fault of the run, at one clock.
     CompareStrategies,
@@ -80,7 +81,7 @@ pub struct Choice {
     pub right: bool,
     /// Why it is right, or why it is tempting and wrong.
     pub why: Text,
-    /// Where on the screen that is seen.
+    /// The pane that shows the evidence.
     #[serde(default, deserialize_with = "present")]
     pub see: Option<Pane>,
 }
@@ -88,25 +89,26 @@ pub struct Choice {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Pane {
-    /// What the client has seen.
+    /// The Agent pane.
     Agent,
-    /// What is in flight.
+    /// The In flight pane.
     Wire,
-    /// What the service did.
+    /// The Ledger pane.
     Ledger,
+    /// The timeline.
     Ladder,
 }
 
-/// A beat made ready to be played: nothing in it needs to be looked up.
+/// A beat whose run and clock position have been resolved.
 #[derive(Clone, Debug, PartialEq)]
 pub struct ResolvedBeat {
-    /// Which chapter, counted from 0.
+    /// The index of its chapter.
     pub chapter: usize,
     pub title: Text,
     pub scenario: Scenario,
     pub screen: View,
     pub at: Time,
-    /// Whether what is still to come is hidden, until the question is answered if there is one.
+    /// Whether future events are hidden.
     pub hidden: bool,
     /// One or two sentences.
     pub say: Vec<Text>,
@@ -118,14 +120,14 @@ pub struct ResolvedBeat {
 #[derive(Clone, Debug, PartialEq)]
 pub struct ResolvedQuestion {
     pub ask: Text,
-    /// What can be answered: two to four, one of them right.
+    /// Two to four options, exactly one of them right.
     pub options: Vec<Choice>,
-    /// Which option is right, counted from 0.
+    /// The index of the right option.
     pub right: usize,
-    /// What runs when the answer is seen; `None` is what ran before.
+    /// The run shown with the answer; `None` continues the beat's run.
     pub reveal_run: Option<Scenario>,
     pub reveal_at: Time,
-    /// One or two sentences that take the place of the beat's.
+    /// The narration of the answer page.
     pub reveal_say: Vec<Text>,
 }
 
@@ -135,7 +137,12 @@ impl Lesson {
         from_str(include_str!("assets/lesson.json")).expect("the built-in lesson passes its check")
     }
 
-    /// The lesson without its extra chapters; nothing where it has no others.
+    /// The optional chapters that the last page of the built-in lesson links to.
+    pub fn advanced() -> Self {
+        from_str(include_str!("assets/lesson-advanced.json")).expect("the advanced chapters pass their check")
+    }
+
+    /// The lesson without its extra chapters. Empty if all chapters are extra.
     #[must_use]
     pub fn short(mut self) -> Self {
         self.beats.retain(|beat| !self.chapters[beat.chapter].extra);
@@ -147,11 +154,12 @@ impl Lesson {
     }
 }
 
-/// A small lesson to start one's own from. It passes its check, and its notes say what can be written where.
+/// The template that `lesson new` prints. Its notes explain the fields.
 pub const fn starter() -> &'static str {
     include_str!("assets/lesson-starter.json")
 }
 
+/// Joins sentences with spaces.
 pub fn paragraph(sentences: &[Text]) -> String {
     sentences.iter().map(Text::as_str).collect::<Vec<_>>().join(" ")
 }

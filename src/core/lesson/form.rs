@@ -1,23 +1,23 @@
-//! The file form of a lesson's beats, each of which is read by itself.
+//! The file format of a beat.
 
 use serde::Deserialize;
 
-use super::moment::When;
+use super::moment::Moment;
 use super::{Choice, MarkedRun, View};
 use crate::model::by_name::present;
 use crate::model::{Scenario, Text};
 
-/// One thing to look at, and what to say about it.
+/// One step of a lesson: a view of a run and its narration.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct Beat {
-    /// What runs; `None` is the run of the beat before.
+    /// `None` inherits the run of the previous beat.
     #[serde(default, deserialize_with = "present")]
     pub(super) run: Option<Scenario>,
     #[serde(default)]
     pub(super) screen: View,
     #[serde(default)]
-    pub(super) at: When,
+    pub(super) at: Moment,
     #[serde(default)]
     pub(super) future: Future,
     pub(super) say: Vec<Text>,
@@ -38,7 +38,7 @@ pub(super) enum Future {
     Hidden,
 }
 
-/// What to predict before it is seen.
+/// A prediction that the audience makes before the run continues.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct Question {
@@ -50,16 +50,16 @@ pub(super) struct Question {
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct Reveal {
-    /// What runs; `None` is the run of the beat.
+    /// `None` continues the beat's run.
     #[serde(default, deserialize_with = "present")]
     pub(super) run: Option<Scenario>,
-    /// Where the clock then stands; in the run of the beat, not before the clock of the beat.
+    /// The clock position of the answer. In the beat's own run it must not precede the question.
     #[serde(default = "at_the_end")]
-    pub(super) at: When,
-    /// One or two sentences that take the place of the beat's.
+    pub(super) at: Moment,
+    /// The narration of the answer page.
     pub(super) say: Vec<Text>,
 }
 
-const fn at_the_end() -> When {
-    When::End
+const fn at_the_end() -> Moment {
+    Moment::End
 }

@@ -1,10 +1,10 @@
-//! How much room each text of a lesson has, so that it can be read at 80×24 and still at 60×18.
+//! The space available to each text of a lesson on the smallest supported screen, 60×18.
 //!
-//! The player's layout and the check use the same numbers: a text that passes is shown whole.
+//! Text within these limits is shown in full. Longer text gets a warning and may be truncated.
 
 use crate::model::text::{fit, width, wrap};
 
-/// Space for a text: so many rows of so many terminal columns.
+/// The space for a text, in terminal cells.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Limit {
     pub rows: usize,
@@ -22,22 +22,37 @@ pub const OPTION: Limit = Limit { rows: 1, columns: 50 };
 /// Why an option is right or tempting.
 pub const WHY: Limit = Limit { rows: 2, columns: 56 };
 
+/// The hard limit for any text. It bounds the cost of wrapping text on every frame.
+const CHARACTERS_MAX: usize = 2_000;
+
+/// The error message for text that is blank or exceeds the hard limit.
+pub(crate) fn text_error(text: &str) -> Option<String> {
+    if text.trim().is_empty() {
+        return Some("found no words, allowed: text".to_owned());
+    }
+    let length = text.chars().count();
+    (length > CHARACTERS_MAX).then(|| format!("found {length} characters, allowed: at most {CHARACTERS_MAX}"))
+}
+
 impl Limit {
-    /// What is wrong with `text` in this space, if anything: that it says nothing, or takes more.
+    /// Describes the problem if `text` is blank or does not fit.
     pub fn refuses(self, text: &str) -> Option<String> {
+        text_error(text).or_else(|| self.overflow(text))
+    }
+
+    /// The warning for text that does not fit.
+    pub(crate) fn overflow(self, text: &str) -> Option<String> {
         let Self { rows, columns } = self;
         let lines = wrap(text, columns);
-        if text.trim().is_empty() {
-            return Some("found no words, allowed: text".to_owned());
-        }
-        if rows == 1 && width(text) > columns {
-            return Some(format!("found {} columns, allowed: at most {columns} columns", width(text)));
-        }
-        if let Some(wide) = lines.iter().find(|line| width(line) > columns) {
-            let word = fit(wide, 20, "...");
-            return Some(format!("found a word too wide for a line, \"{word}\", allowed: at most {columns} columns"));
-        }
-        let found = lines.len();
-        (found > rows).then(|| format!("found {found} lines of {columns} columns, allowed: at most {rows}"))
+        let problem = if rows == 1 && width(text) > columns {
+            format!("{} columns wide, but only {columns} fit", width(text))
+        } else if let Some(word) = lines.iter().find(|line| width(line) > columns) {
+            format!("the word \"{}\" is wider than {columns} columns", fit(word, 20, "..."))
+        } else if lines.len() > rows {
+            format!("{} lines of {columns} columns, but only {rows} fit", lines.len())
+        } else {
+            return None;
+        };
+        Some(format!("{problem}; it may be truncated"))
     }
 }

@@ -1,4 +1,4 @@
-//! Where the clock of a beat stands, and the instant that this is in a run.
+//! A beat's clock position (`at`), and how it resolves to a time in a run.
 
 use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::json;
@@ -11,24 +11,24 @@ use crate::trace::event::any_event;
 use crate::trace::{Delivery, Event, Message, Payload, Trace, What};
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(super) enum When {
+pub(super) enum Moment {
     #[default]
     Start,
     End,
     Time(Time),
     Event {
-        kind: EventKind,
+        kind: LessonEvent,
         nth: Nth,
     },
 }
 
-/// The how-manieth event of a kind, counted from 1.
+/// Which occurrence of an event, counted from 1.
 type Nth = WholeNumber<1, EVENTS_MAX>;
 
-/// A kind of event, for the file of a lesson; written as `attempt-started`.
+/// An event as lesson files name it, such as `attempt-started`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub(super) enum EventKind {
+pub(super) enum LessonEvent {
     AttemptStarted,
     RequestSent,
     /// The network makes an extra copy of a request.
@@ -36,15 +36,15 @@ pub(super) enum EventKind {
     /// A request, or a copy of one, reaches the service.
     RequestArrived,
     Committed,
-    /// The service recognises a key and answers with the charge that it made before.
+    /// The service recognizes a key and replays the stored response.
     Replayed,
     Refused,
     AnswerSent,
-    /// The answer to a request reaches the agent, which waits for it.
+    /// A response reaches the agent while it is waiting.
     AnswerArrived,
-    /// A message leaves that will never arrive.
+    /// A message is sent that will never arrive.
     MessageLost,
-    /// An answer reaches the agent, which no longer waits for it.
+    /// A response reaches the agent after it has stopped waiting.
     AnswerToNobody,
     TimedOut,
     Paused,
@@ -57,14 +57,14 @@ pub(super) enum EventKind {
     Ended,
 }
 
-impl EventKind {
-    /// What an event is. A message that is lost is two things at once: sent, and lost.
+impl LessonEvent {
+    /// All kinds that match an event. A lost message counts as both sent and lost.
     fn each(trace: &Trace, event: &Event) -> impl Iterator<Item = Self> {
         let is_lost = matches!(event.what, What::Sent(Message { delivery: Delivery::Lost, .. }));
         Self::of(trace, event).into_iter().chain(is_lost.then_some(Self::MessageLost))
     }
 
-    /// The kind of an event; none where a lookup, or what it found, does no more than move.
+    /// The main kind of an event, or `None` if lessons cannot refer to it.
     fn of(trace: &Trace, event: &Event) -> Option<Self> {
         match event.what {
             What::Sent(message) => match message.payload {
@@ -97,8 +97,8 @@ impl EventKind {
     }
 }
 
-impl When {
-    /// The instant that this is in a run, unless that ends before, or no such event happens in it.
+impl Moment {
+    /// The time in `trace`. Fails if the run ends earlier or has no such event.
     pub(super) fn instant(self, trace: &Trace) -> Result<Time, String> {
         match self {
             Self::Start => Ok(Time::ZERO),
@@ -109,7 +109,7 @@ impl When {
             }
             Self::Event { kind, nth } => {
                 let mut events =
-                    trace.events().iter().filter(|event| EventKind::each(trace, event).any(|is| is == kind));
+                    trace.events().iter().filter(|event| LessonEvent::each(trace, event).any(|is| is == kind));
                 let event = events.nth(nth.get() as usize - 1);
                 event.map(|event| event.at).ok_or_else(|| no_such_event(trace, kind, nth))
             }
@@ -117,8 +117,8 @@ impl When {
     }
 }
 
-fn no_such_event(trace: &Trace, kind: EventKind, nth: Nth) -> String {
-    let all: Vec<EventKind> = trace.events().iter().flat_map(|event| EventKind::each(trace, event)).collect();
+fn no_such_event(trace: &Trace, kind: LessonEvent, nth: Nth) -> String {
+    let all: Vec<LessonEvent> = trace.events().iter().flat_map(|event| LessonEvent::each(trace, event)).collect();
     let name = json!(kind);
     if let there @ 1.. = all.iter().filter(|there| **there == kind).count() {
         return format!("found {name} number {nth}, allowed: 1 to {there}, as often as it happens in the run");
@@ -131,7 +131,7 @@ fn no_such_event(trace: &Trace, kind: EventKind, nth: Nth) -> String {
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 struct EventForm {
-    event: EventKind,
+    event: LessonEvent,
     #[serde(default = "first")]
     nth: Nth,
 }
@@ -140,13 +140,13 @@ const fn first() -> Nth {
     Nth::new(1)
 }
 
-impl From<EventForm> for When {
+impl From<EventForm> for Moment {
     fn from(form: EventForm) -> Self {
         Self::Event { kind: form.event, nth: form.nth }
     }
 }
 
-impl<'de> Deserialize<'de> for When {
+impl<'de> Deserialize<'de> for Moment {
     /// `start`, `end`, a time, or `{"event": .., "nth": ..}`.
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         const OTHERWISE: &str = r#"a time such as 37s or 00:37, or an event such as {"event": "committed", "nth": 2}"#;

@@ -313,6 +313,7 @@ impl App {
         match (self.overlay, action) {
             // Whatever stops a lesson that plays by itself, or wakes a blank screen, does nothing else.
             _ if kiosk || flow != ControlFlow::Continue => {}
+            _ if self.skip_animation(action) => {}
             (Some(Overlay::Blank | Overlay::Join), _) => self.overlay = None,
             (Some(Overlay::Help(page)), Some(action)) => self.act_in_help(page, action),
             (Some(Overlay::Details(first)), Some(action)) => self.act_in_details(first, action),
