@@ -88,8 +88,10 @@ pub fn fields(name: Option<&str>) -> Result<String, Failure> {
     match report::fields::text(name) {
         none if none.is_empty() => {
             let found = quote(name.unwrap_or_default());
-            Err(format!("found {found}, allowed: a field such as strategy.key or timeout; all: retryscope fields")
-                .into())
+            Err(format!(
+                "found {found}, allowed: a field such as strategy.key or timeout; `retryscope fields` lists them all"
+            )
+            .into())
         }
         lines => Ok(lines),
     }

@@ -34,11 +34,7 @@ pub struct TooManyEvents;
 
 impl std::fmt::Display for TooManyEvents {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(
-            f,
-            "the run has more than {} events; allowed: fewer attempts or fewer copies",
-            thousands(EVENTS_MAX.into())
-        )
+        write!(f, "the run has more than {} events; use fewer attempts or fewer copies", thousands(EVENTS_MAX.into()))
     }
 }
 

@@ -9,6 +9,7 @@ pub mod feed;
 mod hindsight;
 pub mod idle;
 pub mod judgement;
+mod label;
 mod log;
 pub mod observed;
 pub mod outcome;
@@ -408,7 +409,11 @@ impl Trace {
 
     /// Why it is not known what the ledger comes to; none where it is: a duplicate that was seen is one, whatever else is there.
     pub fn unseen_ledger(&self) -> Option<&'static str> {
-        let why = if self.ledger().is_empty() { "nobody saw the ledger" } else { "nobody saw all of the ledger" };
+        let why = if self.ledger().is_empty() {
+            "the ledger was not observed"
+        } else {
+            "the ledger was only partly observed"
+        };
         (!self.knows_ledger() && self.tally().verdict() != Verdict::Duplicate).then_some(why)
     }
 

@@ -13,6 +13,7 @@ pub mod json;
 pub mod junit;
 pub mod markdown;
 pub mod odds;
+mod stable_wording;
 pub mod story;
 pub mod study;
 pub mod summary;
@@ -56,14 +57,14 @@ fn terms(runs: &[Trace]) -> Vec<String> {
     let contract = &run.scenario().contract;
     let mut lines = Vec::new();
     if *contract != Contract::default() {
-        let promise = run.scenario().task.effect().say(&contract.describe());
+        let promise = run.scenario().task.effect().say(&stable_wording::contract(contract));
         lines.push(format!("Contract {}: {promise}.", contract.name));
     }
     if let Some(source) = &contract.source {
         lines.push(format!("Read {} at {}", source.read, source.address));
         lines.extend(source.unsaid.iter().map(|unsaid| format!("Not said there: {unsaid}.")));
     }
-    lines.extend(run.order());
+    lines.extend(run.order().as_deref().map(stable_wording::sentence));
     lines
 }
 
@@ -84,7 +85,8 @@ fn totals(runs: &[Trace]) -> Vec<String> {
         |run: &Trace| format!("{}: {}", shown(&run.scenario().strategy.title()), run.scenario().strategy.brief());
     let minds = |run: &Trace| {
         let title = shown(&run.scenario().strategy.title());
-        run.scenario().warnings().into_iter().map(move |warning| format!("Mind, {title}: {warning}"))
+        let warnings = run.scenario().warnings().into_iter();
+        warnings.map(move |warning| format!("Mind, {title}: {}", stable_wording::sentence(&warning)))
     };
     for line in runs.iter().map(policy).chain(runs.iter().flat_map(minds)) {
         if !lines.contains(&line) {
@@ -97,6 +99,6 @@ fn totals(runs: &[Trace]) -> Vec<String> {
 /// What `write` writes, as one text.
 fn written(write: impl FnOnce(&mut String) -> fmt::Result) -> String {
     let mut out = String::new();
-    write(&mut out).expect("a string takes all that is written to it");
+    write(&mut out).expect("writing to a String cannot fail");
     out
 }

@@ -75,7 +75,7 @@ schema!(Args, |generator| {
     let cents = generator.subschema_for::<Cents>();
     schemars::json_schema!({
         "type": "object",
-        "description": "What the tool is called with: whatever it takes.",
+        "description": "The tool's arguments: any JSON object.",
         "properties": { "customer": { "type": "string" }, "amountCents": cents },
     })
 });

@@ -36,7 +36,7 @@ pub trait Preset: Clone + PartialEq + 'static {
 
 /// The presets in a file that comes along, in the form in which a user writes them.
 pub(crate) fn presets<T: DeserializeOwned>(text: &str) -> Vec<T> {
-    json::from_str(text).expect("the presets that come along can be read")
+    json::from_str(text).expect("the built-in presets are valid")
 }
 
 /// Writes a preset by its name, and anything else out.

@@ -206,7 +206,7 @@ impl FaultPlan {
 }
 
 impl Preset for Fault {
-    const OTHERWISE: &'static str = r#"an array of plans such as {"call": 1, "response": "lose"}"#;
+    const OTHERWISE: &'static str = r#"an array of faults such as {"call": 1, "response": "lose"}"#;
 
     fn known() -> &'static [Self] {
         /// Those of the grid first. The delays are those of LIMBO (arXiv 2609.29095).
@@ -239,29 +239,29 @@ impl Fault {
 
 impl CallFault {
     fn describe(&self) -> String {
-        let clauses = [self.request.words("request"), self.service.words(), self.response.words("answer")];
+        let clauses = [self.request.words("request"), self.service.words(), self.response.words("response")];
         in_words(format!("call {}", self.call), clauses)
     }
 }
 
 impl LookupFault {
     fn describe(&self) -> String {
-        let clauses = [self.request.words("lookup"), self.service.words(), self.response.words("finding")];
+        let clauses = [self.request.words("lookup"), self.service.words(), self.response.words("result")];
         in_words(format!("lookup {}", self.lookup), clauses)
     }
 }
 
 impl Pause {
     fn describe(&self) -> String {
-        format!("pause {} lasts {}", self.pause, self.lasts.human())
+        format!("backoff {} lasts {}", self.pause, self.lasts.human())
     }
 }
 
 impl Outage {
     fn describe(&self) -> String {
         let sees = match self.sees {
-            OutageAnswer::Unavailable => "says so",
-            OutageAnswer::Nothing => "says nothing",
+            OutageAnswer::Unavailable => "returns 503",
+            OutageAnswer::Nothing => "does not respond",
         };
         format!("the service is down from {} to {} and {sees}", self.from.human(), self.until.human())
     }

@@ -29,7 +29,7 @@ pub fn cause(error: &impl fmt::Display) -> String {
 pub fn reason(error: &io::Error, thing: &str, to_do: &str) -> String {
     match error.kind() {
         io::ErrorKind::NotFound => format!("there is no such {thing}"),
-        io::ErrorKind::PermissionDenied => format!("there is no permission to {to_do}"),
+        io::ErrorKind::PermissionDenied => format!("permission denied: cannot {to_do}"),
         io::ErrorKind::IsADirectory => "it is a directory, not a file".to_owned(),
         io::ErrorKind::StorageFull => "no space is left".to_owned(),
         _ => cause(error),

@@ -92,7 +92,7 @@ impl Span {
     /// A span of at least 1 ms, for serde's `deserialize_with`.
     pub fn deserialize_nonzero<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         match Self::deserialize(deserializer)? {
-            Self::ZERO => Err(serde::de::Error::custom("found no time at all, allowed: at least 1ms")),
+            Self::ZERO => Err(serde::de::Error::custom("found a zero duration, allowed: at least 1ms")),
             span => Ok(span),
         }
     }

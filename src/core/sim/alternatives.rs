@@ -48,10 +48,10 @@ pub struct Alternative {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Display)]
 pub enum Fixed {
     /// A run with a change would have too many events.
-    #[strum(to_string = "What else could become of it cannot be shown: {0}.")]
+    #[strum(to_string = "Cannot show alternatives for this message: {0}.")]
     TooMany(TooManyEvents),
     /// It is a notice, or has a number so high that a fault plan cannot name it.
-    #[strum(to_string = "No fault plan can name this message: nothing else can become of it.")]
+    #[strum(to_string = "Faults cannot be injected into this message.")]
     BeyondPlan,
 }
 
@@ -78,7 +78,7 @@ pub fn alternatives(trace: &Trace, message: MessageId) -> Result<Vec<Alternative
     });
     let mut all = changed.collect::<Result<Vec<Alternative>, Fixed>>()?;
     if !all.iter().any(Alternative::is_present) {
-        all.push(Alternative::present(trace, "stays as it is".to_owned()));
+        all.push(Alternative::present(trace, "is unchanged".to_owned()));
     }
     Ok(all)
 }
@@ -172,7 +172,7 @@ impl Handle {
                 } else {
                     *request = RequestDelivery::default();
                 }
-                return Some(if is_last { "is lost" } else { "is lost, and all after it" }.to_owned());
+                return Some(if is_last { "is lost" } else { "is lost, with later copies" }.to_owned());
             }
             Self::Lookup(number) => {
                 let fault = plan.lookup_mut(number);
@@ -200,7 +200,7 @@ impl AlternativeKind {
         match (self, delivery) {
             (Self::OnTime, _) => "arrives on time".to_owned(),
             (Self::Lost, _) => "is lost".to_owned(),
-            (Self::AnswerLost, _) => "has its answer lost".to_owned(),
+            (Self::AnswerLost, _) => "has its response lost".to_owned(),
             (Self::Late, MessageDelivery::Delayed(by)) => format!("arrives late, after {}", by.human()),
             (Self::Late, _) => "arrives late".to_owned(),
             (Self::Twice, _) => "arrives twice".to_owned(),

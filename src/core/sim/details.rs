@@ -24,8 +24,8 @@ pub fn of(trace: &Trace, with_future: bool) -> Vec<Paragraph> {
         all.push(("Outcome", outcome(trace)));
     }
     warnings.extend(trace.observed().into_iter().flat_map(|observed| &observed.notes).map(ToString::to_string));
-    all.extend(warnings.into_iter().map(|warning| ("Mind", warning)));
-    all.extend(scenario.check().err().map(|refused| ("Mind", format!("A file that says so is refused: {refused}."))));
+    all.extend(warnings.into_iter().map(|warning| ("Warning", warning)));
+    all.extend(scenario.check().err().map(|errors| ("Warning", format!("This scenario is invalid: {errors}."))));
     all.extend(agents(trace));
     // What strikes is still to come, as well.
     if with_future {
@@ -38,10 +38,10 @@ pub fn of(trace: &Trace, with_future: bool) -> Vec<Paragraph> {
         all.extend(source.into_iter().chain(unsaid).map(|said| ("", said)));
         all.push(("", effect.say(&key_reuse(contract))));
     } else {
-        all.push(("Service", "What it promises is not known.".to_owned()));
+        all.push(("Service", "Its idempotency contract is unknown.".to_owned()));
     }
     for prior in &contract.ledger {
-        all.push(("Before", format!("{}, stands in the ledger from the start.", effect.shown(&prior.0).join(", "))));
+        all.push(("Before", format!("Already in the ledger at the start: {}.", effect.shown(&prior.0).join(", "))));
     }
     if trace.observed().is_none() {
         all.push(("Network", network(scenario)));
@@ -79,7 +79,7 @@ fn agents(trace: &Trace) -> Vec<Paragraph> {
         all.push(("Task", format!("{starts}{asked}, exactly once ({id}, tool {tool}).")));
         if let Some(observed) = trace.observed() {
             // What the client does by itself is not known.
-            all.push(("Seen", format!("{}. This run was not simulated.", observed.source)));
+            all.push(("Observed", format!("{}. This run was not simulated.", observed.source)));
         } else if let Some(strategy) = other.map_or(Some(&scenario.strategy), |other| other.strategy.as_ref()) {
             let said = task.effect().say(&strategy.describe());
             let whose = if other.is_some() { format!("{who}: ") } else { String::new() };
@@ -94,28 +94,28 @@ fn network(scenario: &Scenario) -> String {
     let horizon = scenario.horizon.human();
     let seed = match scenario.seed {
         0 => String::new(),
-        seed => format!(" Chance is drawn from the seed {seed}."),
+        seed => format!(" Random seed: {seed}."),
     };
-    format!("{latency} each way. The world goes on for {horizon} after the last report.{seed}")
+    format!("{latency} each way. The simulation continues for {horizon} after the last report.{seed}")
 }
 
 /// Where the promise was read and when, and what is not said there; nothing where it has no source.
 pub fn sources(contract: &Contract) -> (Option<String>, Option<String>) {
     let Some(source) = &contract.source else { return (None, None) };
-    let read = format!("Read {} at {}", source.read, source.address);
+    let read = format!("Retrieved {} from {}", source.read, source.address);
     let unsaid: Vec<&str> = source.unsaid.iter().map(|text| &**text).collect();
-    (Some(read), (!unsaid.is_empty()).then(|| format!("Not said: {}.", unsaid.join("; "))))
+    (Some(read), (!unsaid.is_empty()).then(|| format!("Not documented: {}.", unsaid.join("; "))))
 }
 
 /// What the service does with one key for two amounts, in a sentence.
 pub fn key_reuse(contract: &Contract) -> String {
     let KeyReuse { first, second, .. } = key_reuse_under(contract);
     let again = match (first, second) {
-        (Answer::Refused(refusal), _) => return format!("A request with a key: refused, {refusal}."),
+        (Answer::Refused(refusal), _) => return format!("A request with an idempotency key: refused, {refusal}."),
         (_, Answer::Refused(refusal)) => &format!("refused, {refusal}"),
-        (_, Answer::Success { replayed: true, .. }) => "answered with the first charge, and nothing is charged",
+        (_, Answer::Success { replayed: true, .. }) => "the first response is replayed, and nothing is charged",
         (_, Answer::Success { replayed: false, .. }) => "charged again",
         (_, Answer::Error { .. } | Answer::Broken { .. }) => "a server error",
     };
-    format!("The same key sent again for another amount: {again}.")
+    format!("The same idempotency key reused for another amount: {again}.")
 }

@@ -53,16 +53,16 @@ pub fn why_again(trace: &Trace, world: &Snapshot<'_>) -> Option<String> {
     let mut made = world.ledger.iter().rev().filter(|charge| charge.request.is_some());
     let (charge, before) = made.find_map(|charge| Some((charge, before(world, charge)?)))?;
     let noun = &trace.task_of(charge.agent).effect().noun;
-    let new = |came: &str| format!("it came {came}, so the service took it for a new {noun}");
+    let new = |came: &str| format!("it arrived {came}, so the service treated it as a new {noun}");
     let why = match charge.key {
-        _ if trace.scenario().contract.keys == Keys::Ignored => "the service takes no notice of keys".to_owned(),
-        None => new("without a key"),
+        _ if trace.scenario().contract.keys == Keys::Ignored => "the service ignores idempotency keys".to_owned(),
+        None => new("without an idempotency key"),
         Some(key) if before.key == Some(key) => why_forgotten(trace, charge, before),
         // Two that only look the same are not known.
         Some(key) if trace.key_text(key) == key_words(trace, before.key) => {
-            "whether it came with the same key is not known".to_owned()
+            "it is unknown whether it had the same idempotency key".to_owned()
         }
-        Some(_) => new("with a new key"),
+        Some(_) => new("with a new idempotency key"),
     };
     Some(format!("Why {}: {why}.", charge.id))
 }
@@ -76,17 +76,17 @@ fn before<'a>(world: &Snapshot<'a>, charge: &Charge) -> Option<&'a Charge> {
 fn why_forgotten(trace: &Trace, charge: &Charge, before: &Charge) -> String {
     let contract = &trace.scenario().contract;
     if let Some(until) = unlocked_before(trace, charge, before) {
-        return format!("the first request with it kept others out only until {until}, and was not done by then");
+        return format!("the lock on the key expired at {until}, before the first request had finished");
     }
     match contract.retention {
-        _ if contract.keys == Keys::Ignored => "the service takes no notice of keys".to_owned(),
+        _ if contract.keys == Keys::Ignored => "the service ignores idempotency keys".to_owned(),
         Retention::For(kept) if charge.at.since(before.at) >= kept => {
-            format!("the service keeps a key for {}, and that was over", kept.human())
+            format!("the idempotency key had expired after {}", kept.human())
         }
         _ if contract.in_progress == InProgress::BothRun
             && taken_up(trace, charge).is_none_or(|came| came < before.at) =>
         {
-            "the service looked for the key before the first request with it was done".to_owned()
+            "the service checked the key before the first request had finished".to_owned()
         }
         _ if contract.recorded == Recorded::After => "the service had crashed before it recorded the key".to_owned(),
         _ => "the service did not find the key".to_owned(),
@@ -148,9 +148,10 @@ impl<'a> Chain<'a> {
         let sentence = match charge.request {
             Some(request) => {
                 let does = self.effect().does(self.trace.args(charge.args));
-                format!("The service {does} for request {request}. {}", self.not_recognised(charge))
+                let label = self.trace.message_label(request);
+                format!("The service {does} for {label}. {}", self.not_recognised(charge))
             }
-            None => "It stood in the ledger before the run began.".to_owned(),
+            None => "It was in the ledger before the run began.".to_owned(),
         };
         self.link(charge.at, Kind::Charge, format!("{} {}", capital(&self.effect().noun), charge.id), sentence);
     }
@@ -160,33 +161,35 @@ impl<'a> Chain<'a> {
             let of_task = if self.trace.has_more_tasks() { " for its task" } else { "" };
             return match charge.key {
                 None => {
-                    format!("It is the first {}{of_task}, and carries no key to be recognised by.", self.effect().noun)
+                    format!("It is the first {}{of_task}, and has no idempotency key.", self.effect().noun)
                 }
-                Some(key) => format!("It is the first with the key {}.", self.trace.key_text(key)),
+                Some(key) => format!("It is the first with idempotency key {}.", self.trace.key_text(key)),
             };
         };
         let whose = match before.agent {
             agent if agent == self.agent => String::new(),
-            agent => format!(", which {agent} asked for,"),
+            agent => format!(", which {agent} requested,"),
         };
         let id = before.id;
         let at = before.at;
         match charge.key {
             None => {
-                format!("It carries no key, so the service cannot tell that {id} of {at}{whose} was for the same task.")
+                format!(
+                    "It has no idempotency key, so the service cannot tell that {id} at {at}{whose} was for the same task."
+                )
             }
             Some(key) if before.key == Some(key) => {
                 let done = &self.effect().done;
                 let why = why_forgotten(self.trace, charge, before);
-                format!("It carries the key of {id}{whose} and is {done} again: {why}.")
+                format!("It has the same key as {id}{whose} but is {done} again: {why}.")
             }
             Some(key) if self.trace.key_text(key) == key_words(self.trace, before.key) => {
-                format!("Whether it carries the key of {id} of {at}{whose} is not known.")
+                format!("It is unknown whether it has the same idempotency key as {id}{whose} from {at}.")
             }
             Some(key) => {
                 let key = self.trace.key_text(key);
                 let other = key_words(self.trace, before.key);
-                format!("Its key {key} is new to the service, which made {id} of {at} under {other}.")
+                format!("Its idempotency key {key} is new to the service, which made {id} at {at} with {other}.")
             }
         }
     }
@@ -198,41 +201,40 @@ impl<'a> Chain<'a> {
         // Where the service works on a request for a while, it arrives before it is committed.
         let arrived_at = message.arrives_at().unwrap_or(self.made_at).min(self.made_at);
         let took = match arrived_at - message.sent_at {
-            Span::ZERO => "at once".to_owned(),
-            took => format!("{} after it left", took.human()),
+            Span::ZERO => "immediately".to_owned(),
+            took => format!("{} after it was sent", took.human()),
         };
-        let id = message.id;
+        let label = capital(&self.trace.message_label(message.id));
         let attempt = self.attempt(number);
         let given_up = attempt.filter(|attempt| attempt.ended.is_some_and(|(at, _)| at < arrived_at));
         let waited = match given_up.and_then(|attempt| attempt.ended) {
             Some((at, AttemptEnd::TimedOut | AttemptEnd::Abandoned)) => {
-                format!(" Since {at} nobody has waited for its answer.")
+                format!(" The agent stopped waiting for it at {at}.")
             }
             Some((at, AttemptEnd::Answered(Answer::Broken { .. }))) => {
-                format!(" The connection had broken at {at}.")
+                format!(" The connection had failed at {at}.")
             }
-            Some((at, AttemptEnd::Answered(_))) => format!(" The agent had its answer at {at} already."),
+            Some((at, AttemptEnd::Answered(_))) => format!(" The agent already had a response at {at}."),
             None => String::new(),
         };
-        let what = copy_of.map_or_else(|| format!("Request {id}"), |first| format!("The copy {id} of request {first}"));
-        self.link(arrived_at, Kind::Arrival, "Arrival", format!("{what} reaches the service, {took}.{waited}"));
+        self.link(arrived_at, Kind::Arrival, "Arrival", format!("{label} reaches the service, {took}.{waited}"));
         if let Some(given_up) = given_up
             && let Some(Attempt { number, started_at: at, .. }) = self.attempt(number.saturating_add(1))
             && at < arrived_at
         {
-            let sentence = format!("While it was on its way, the agent tried again: attempt {number} started at {at}.");
+            let sentence = format!("While it was in flight, the agent retried: attempt {number} started at {at}.");
             self.link(at, Kind::Attempt, format!("Attempt {number}"), sentence);
             self.decided_to_repeat(&given_up);
         }
-        let sentence = format!("Request {id} belongs to attempt {number} and left at {}.", message.sent_at);
-        self.link(message.sent_at, Kind::Message, format!("Request {id}"), sentence);
+        let sentence = format!("{label} was sent at {}, for attempt {number}.", message.sent_at);
+        self.link(message.sent_at, Kind::Message, format!("Request {number}"), sentence);
         if let Some(attempt) = attempt {
             // Where the transport beneath the harness sent the request, and not the harness itself.
             let first = copy_of.map_or(message, |first| self.trace.message(first));
             if let Some(given_up) = self.requests_of(&attempt).take_while(|other| other.id < first.id).last() {
                 let mut meanwhile = self.own(given_up.sent_at, first.sent_at);
                 if let Some(event) = meanwhile.rfind(|event| matches!(event.what, What::Resending { .. })) {
-                    self.link(event.at, Kind::Decision, "Sent again", plain(self.trace, event));
+                    self.link(event.at, Kind::Decision, "Transport retry", plain(self.trace, event));
                     self.kept_from_answer(given_up, event.at);
                 }
             }
@@ -254,7 +256,7 @@ impl<'a> Chain<'a> {
                 n => format!(" of agent {}", n + 1),
             };
             let (tool, _) = self.trace.asked_of(self.agent);
-            let sentence = format!("It is the first attempt{whose}: {} asks for {tool} once.", task.id);
+            let sentence = format!("It is the first attempt{whose}: {} needs one {tool} call.", task.id);
             return self.link(at, Kind::Decision, "The task", sentence);
         };
         self.decided_to_repeat(&before);
@@ -279,33 +281,33 @@ impl<'a> Chain<'a> {
         let is_unread = |event: &&Event| matches!(event.what, What::NothingToRead { attempt } if attempt == number);
         let unread = self.own(attempt.started_at, until).find(is_unread);
         if let Some(event) = unread {
-            self.link(event.at, Kind::Decision, "Could not look", plain(self.trace, event));
+            self.link(event.at, Kind::Decision, "No lookup", plain(self.trace, event));
         }
         let forgets = |event: &&Event| matches!(event.what, What::HarnessResumed { progress_kept: false, .. });
         let forgot = self.own(attempt.started_at, until).find(forgets);
         if let Some(event) = forgot {
-            let sentence = format!("After a crash the agent knows nothing of attempt {number}, and begins again.");
-            self.link(event.at, Kind::Decision, "Began again", sentence);
+            let sentence = format!("After a crash the agent has no record of attempt {number}, and starts over.");
+            self.link(event.at, Kind::Decision, "Restarted", sentence);
         }
-        let unsaid = format!("which does not say whether the {} was {}", self.effect().noun, self.effect().made());
+        let unsaid = format!("which does not reveal whether the {} was {}", self.effect().noun, self.effect().made());
         let Some((at, end)) = attempt.ended else { return };
         let (title, sentence) = match end {
             AttemptEnd::TimedOut => {
                 let waited = (at - attempt.started_at).human();
                 let why = self.why_no_answer(attempt, at);
                 let is_blind = lookup.is_none() && unread.is_none() && forgot.is_none();
-                let blind = if is_blind { " The strategy does not look before it tries again." } else { "" };
-                ("Timed out", format!("Attempt {number} has no answer after {waited}{why}.{blind}"))
+                let blind = if is_blind { " The strategy retries without verifying." } else { "" };
+                ("Timed out", format!("Attempt {number} has no response after {waited}{why}.{blind}"))
             }
             AttemptEnd::Answered(Answer::Refused(refusal)) => {
                 let retries = if forgot.is_none() { ", and the strategy retries" } else { "" };
-                ("Refused", format!("Attempt {number} is refused, {refusal}{retries}."))
+                ("Refused", format!("Attempt {number} is refused ({refusal}){retries}."))
             }
             AttemptEnd::Answered(Answer::Error { .. }) => {
                 ("Server error", format!("Attempt {number} gets a server error, {unsaid}."))
             }
             AttemptEnd::Answered(Answer::Broken { .. }) => {
-                ("Broken", format!("The connection of attempt {number} breaks, {unsaid}."))
+                ("Disconnected", format!("Attempt {number} gets a connection error, {unsaid}."))
             }
             AttemptEnd::Abandoned => ("Crashed", format!("The agent crashes during attempt {number}, {unsaid}.")),
             AttemptEnd::Answered(Answer::Success { .. }) => {
@@ -317,8 +319,10 @@ impl<'a> Chain<'a> {
         let earlier = self.world.attempts().filter(|one| one.agent == self.agent && one.number < number).filter(failed);
         let mut earlier = earlier.filter_map(|one| Some((one.number, one.ended?.0)));
         let before = match (earlier.next(), earlier.count()) {
-            (Some((first, at)), 0) => format!(" Attempt {first} had ended no better at {at}."),
-            (Some((_, at)), more) => format!(" The {} before it had ended no better, the first at {at}.", more + 1),
+            (Some((first, at)), 0) => format!(" Attempt {first} had also ended without success at {at}."),
+            (Some((_, at)), more) => {
+                format!(" The {} earlier attempts had also ended without success, the first at {at}.", more + 1)
+            }
             (None, _) => String::new(),
         };
         self.link(at, Kind::Decision, title, sentence + &before);
@@ -337,21 +341,21 @@ impl<'a> Chain<'a> {
                 let made = self.world.ledger.iter().find(|charge| charge.task == Some(task) && charge.at <= at);
                 let (title, why) = match (made, self.under_way(at)) {
                     (Some(made), _) => (
-                        "Looked in vain",
-                        format!("{} of {} was made by then, and the read did not show it.", made.id, made.at),
+                        "Lookup missed it",
+                        format!("{} had existed since {}, but the lookup did not return it.", made.id, made.at),
                     ),
-                    (None, Some(message)) => ("Looked too early", self.came_before(message, at)),
-                    (None, None) => ("Looked", "No request was on its way either.".to_owned()),
+                    (None, Some(message)) => ("Lookup too early", self.came_before(message, at)),
+                    (None, None) => ("Lookup", "No request was in flight either.".to_owned()),
                 };
-                (at, title, format!("The service looked in the ledger at {at} and found nothing. {why}"))
+                (at, title, format!("The lookup read the ledger at {at} and found nothing. {why}"))
             }
             LookupEnd::TimedOut => {
-                let sentence = format!("The agent looked for the {noun} and had no answer, so it learned nothing.");
-                (ended_at, "Looked in vain", sentence)
+                let sentence = format!("The lookup for the {noun} timed out, so the agent learned nothing.");
+                (ended_at, "Lookup timed out", sentence)
             }
             LookupEnd::Failed => {
                 let sentence = format!("After attempt {attempt} the lookup failed, so the agent learned nothing.");
-                (ended_at, "Looked in vain", sentence)
+                (ended_at, "Lookup failed", sentence)
             }
             LookupEnd::Found(Some(_)) | LookupEnd::Abandoned => return,
         };
@@ -361,15 +365,15 @@ impl<'a> Chain<'a> {
     /// The read-back came before the commit: the charge was made later, or may still be.
     fn came_before(&self, message: &Message, read_at: Time) -> String {
         let is_on_its_way = message.arrives_at().is_some_and(|at| at > read_at);
-        let state = if is_on_its_way { "on its way" } else { "being worked on" };
+        let state = if is_on_its_way { "in flight" } else { "being processed" };
         let then = match self.charge_of(message) {
             Some(Charge { at, .. }) => {
                 let early = (*at - read_at).human();
-                format!(" and committed at {at}: the read-back came {early} before the commit")
+                format!(" and committed at {at}: the lookup ran {early} before the commit")
             }
-            None => ", and no read shows what is still to come".to_owned(),
+            None => ", and a lookup cannot see a future commit".to_owned(),
         };
-        format!("Request {} was still {state}{then}.", message.id)
+        format!("{} was still {state}{then}.", capital(&self.trace.message_label(message.id)))
     }
 
     fn charge_of(&self, request: &Message) -> Option<&'a Charge> {
@@ -397,19 +401,21 @@ impl<'a> Chain<'a> {
 
     fn why_no_answer(&self, attempt: &Attempt, at: Time) -> String {
         let Some(request) = self.requests_of(attempt).last() else { return String::new() };
-        let id = request.id;
+        let label = |message: &Message| self.trace.message_label(message.id);
         match (request.arrives_at(), self.answer_to(request)) {
-            _ if self.trace.is_unseen(id) => String::new(),
-            (None, _) => format!(": request {id} was lost"),
-            (Some(arrives), _) if arrives > at => format!(": request {id} was still on its way"),
-            (_, Some(answer)) if answer.sent_at > at => format!(": the service had not yet answered request {id}"),
+            _ if self.trace.is_unseen(request.id) => String::new(),
+            (None, _) => format!(": {} was lost", label(request)),
+            (Some(arrives), _) if arrives > at => format!(": {} was still in flight", label(request)),
+            (_, Some(answer)) if answer.sent_at > at => {
+                format!(": the service had not yet responded to {}", label(request))
+            }
             (_, Some(answer)) if answer.arrives_at().is_none() => {
                 let charged = self.charge_of(request);
                 let charged = charged.map_or_else(String::new, |charge| format!(", though {} was made", charge.id));
-                format!(": the answer {} was lost{charged}", answer.id)
+                format!(": {} was lost{charged}", label(answer))
             }
-            (_, Some(answer)) => format!(": the {} {} was still on its way", answer.word(), answer.id),
-            (_, None) => format!(": the service did not answer request {id}"),
+            (_, Some(answer)) => format!(": {} was still in flight", label(answer)),
+            (_, None) => format!(": the service did not respond to {}", label(request)),
         }
     }
 
@@ -432,8 +438,9 @@ impl<'a> Chain<'a> {
             };
             let latency = latency.human();
             let waits = until.since(request.sent_at).human();
-            let sentence =
-                format!("The wire did nothing wrong: it takes {latency} each way{works}, and the agent waits {waits}.");
+            let sentence = format!(
+                "The timeout is too short: the network takes {latency} each way{works}, and the agent waits {waits}."
+            );
             self.link(request.sent_at, Kind::Fault, "No fault", sentence);
         }
     }
@@ -455,14 +462,18 @@ impl<'a> Chain<'a> {
     fn struck(&mut self, message: &Message) -> bool {
         let Some(strike) = self.strike(message) else { return false };
         let name = &self.trace.scenario().fault.name;
-        self.link(message.sent_at, Kind::Fault, "The fault", format!("The wire {strike}. That is the fault {name}."));
+        self.link(
+            message.sent_at,
+            Kind::Fault,
+            "The fault",
+            format!("The network {strike}. This is the {name} fault."),
+        );
         true
     }
 
     fn strike(&self, message: &Message) -> Option<String> {
         let latency = self.trace.scenario().network.latency;
-        let id = message.id;
-        let name = if message.is_outbound() { "request" } else { "answer" };
+        let label = |id| self.trace.message_label(id);
         match (message.payload, message.arrives_at()) {
             (Payload::Request { copy_of: Some(first), .. }, copy) => {
                 let behind = self.trace.message(first).arrives_at().zip(copy).map(|(first, copy)| copy.since(first));
@@ -470,21 +481,21 @@ impl<'a> Chain<'a> {
                 let within = self
                     .trace
                     .lease_of(message)
-                    .map(|lease| format!(": no answer was back within the lease of {}", lease.human()));
+                    .map(|lease| format!(": no response came within the lease of {}", lease.human()));
                 let within = within.unwrap_or_default();
-                Some(format!("delivers request {first} again, {behind} behind the first{within}"))
+                Some(format!("redelivers {}, {behind} after the original{within}", label(first)))
             }
             (Payload::Response { to, answer: Answer::Broken { refused }, .. }, _) => {
-                Some(format!("{} the connection of request {to}", if refused { "refuses" } else { "breaks" }))
+                Some(format!("{} the connection for {}", if refused { "refuses" } else { "resets" }, label(to)))
             }
             // A request has an answer all the same where the connection broke.
-            (_, None) => {
-                self.answer_to(message).map_or(Some(format!("loses {name} {id}")), |broken| self.strike(broken))
-            }
+            (_, None) => self
+                .answer_to(message)
+                .map_or(Some(format!("loses {}", label(message.id))), |broken| self.strike(broken)),
             (_, Some(at)) if at - message.sent_at > latency && !self.trace.is_on_time(message) => {
                 let took = (at - message.sent_at).human();
                 let usual = latency.human();
-                Some(format!("takes {took} for {name} {id}, instead of {usual}"))
+                Some(format!("takes {took} to deliver {}, instead of {usual}", label(message.id)))
             }
             (_, Some(_)) => None,
         }

@@ -480,8 +480,9 @@ impl Message {
             Payload::Request { copy_of: Some(_), .. } => "copy",
             Payload::Request { .. } => "request",
             // That a connection broke is no answer.
-            Payload::Response { answer: Answer::Broken { .. }, .. } | Payload::LookupFailed { .. } => "news",
-            Payload::Response { .. } | Payload::Finding { .. } => "answer",
+            Payload::Response { answer: Answer::Broken { .. }, .. } | Payload::LookupFailed { .. } => "error",
+            Payload::Response { .. } => "response",
+            Payload::Finding { .. } => "result",
             Payload::Notice { notice: Notice::Progress, .. } => "progress",
             Payload::Notice { notice: Notice::Cancel, .. } => "cancel",
             Payload::Lookup { .. } => "lookup",

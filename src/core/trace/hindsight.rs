@@ -16,7 +16,7 @@ impl Trace {
             |charge: &&Charge| charge.task.is_some() && *self.args(charge.args) != self.task_of(charge.agent).args;
         // A real client asks in words of its own.
         let other = self.ledger().iter().find(is_other).filter(|_| self.observed().is_none());
-        known.extend(other.map(|charge| format!("{} has other arguments than its task.", charge.id)));
+        known.extend(other.map(|charge| format!("The arguments of {} differ from those of its task.", charge.id)));
         known
     }
 
@@ -49,8 +49,8 @@ impl Trace {
         };
         let drawn = self.events().windows(2).filter(is_drawn).count();
         let is_unused = plan.pause.get() as usize > drawn;
-        let said = || format!("What the plan says of pause {} is never used", plan.pause);
-        is_unused.then(|| format!("{}: the run leaves {} to chance.", said(), counted(drawn, "pause")))
+        let said = || format!("The entry for pause {} is never used", plan.pause);
+        is_unused.then(|| format!("{}: the run has {} with jitter.", said(), counted(drawn, "backoff")))
     }
 
     fn unused_call(&self, fault: &CallFault) -> Option<String> {
@@ -72,23 +72,23 @@ impl Trace {
         } else if at_work && self.knows_ledger() && !self.goes_wrong(is) {
             // What nobody saw of a service may have happened.
             let why = if self.reaches(is) {
-                "the service does no work for it"
+                "the service never processes it"
             } else {
-                "its request never reaches a service that is up"
+                "its request never reaches a running service"
             };
             Some((told(on_its_way || answer && self.is_answered(is)), why.to_owned()))
         } else if answer && self.observed().is_none() && (breaks || !self.is_answered(is)) {
             // An answer that nobody saw may have been lost.
-            Some((told(on_its_way || at_work), "there is no answer to it".to_owned()))
+            Some((told(on_its_way || at_work), "there is no response to it".to_owned()))
         } else if matches!(fault.request, RequestDelivery::Leased { .. })
             && *fault == (CallFault { request: fault.request, ..CallFault::none(fault.call) })
             && !self.messages().any(is_copied)
         {
-            Some((WHOLE, "it is answered within its lease".to_owned()))
+            Some((WHOLE, "it is acknowledged within its lease".to_owned()))
         } else {
             None
         };
-        why.map(|(what, why)| format!("{what} on call {n} never strikes: {why}."))
+        why.map(|(what, why)| format!("{what} on call {n} is never injected: {why}."))
     }
 
     fn unused_lookup(&self, fault: &LookupFault) -> Option<String> {
@@ -104,13 +104,13 @@ impl Trace {
             Some((WHOLE, format!("the run makes {}", counted(self.messages().filter(sent).count(), "lookup"))))
         } else if at_work && !self.reaches(is) {
             let struck = on_its_way || answer && self.is_answered(is);
-            Some((told(struck), "it never reaches a service that is up".to_owned()))
+            Some((told(struck), "it never reaches a running service".to_owned()))
         } else if answer && (fault.request == MessageDelivery::Reset || !self.is_answered(is)) {
-            Some((told(on_its_way || at_work), "there is no answer to it".to_owned()))
+            Some((told(on_its_way || at_work), "there is no response to it".to_owned()))
         } else {
             None
         };
-        why.map(|(what, why)| format!("{what} on lookup {n} never strikes: {why}."))
+        why.map(|(what, why)| format!("{what} on lookup {n} is never injected: {why}."))
     }
 
     fn unused_outage(&self, outage: &Outage) -> Option<String> {
@@ -125,7 +125,7 @@ impl Trace {
         (!struck).then(|| {
             let from = from.human();
             let until = until.human();
-            format!("The outage from {from} to {until} never strikes: nothing reaches the service in that time.")
+            format!("The outage from {from} to {until} has no effect: nothing reaches the service in that time.")
         })
     }
 
@@ -138,7 +138,7 @@ impl Trace {
         let whose = if self.agents().len() == 1 { String::new() } else { format!(" of {agent}") };
         let reported = |event: &&Event| event.agent == agent && matches!(event.what, What::Reported(_));
         let over = self.events().iter().find(reported).map_or(self.end(), |event| event.at).since(Time::ZERO).human();
-        Some(format!("The crash{whose} at {} never strikes: the agent is done after {over}.", crash.at.human()))
+        Some(format!("The crash{whose} at {} never happens: the agent is done after {over}.", crash.at.human()))
     }
 
     /// Whether such a message arrives at the service while that is up.
@@ -172,7 +172,7 @@ const WHOLE: &str = "The fault";
 
 /// What of a fault never strikes, where another part of it has `struck` or has not.
 const fn told(struck: bool) -> &'static str {
-    if struck { "A part of the fault" } else { WHOLE }
+    if struck { "Part of the fault" } else { WHOLE }
 }
 
 fn counted(n: usize, what: &str) -> String {

@@ -110,8 +110,8 @@ impl Trace {
         let tasks = self.of_tasks();
         let ids = tasks.iter().map(|task| shown(task.id)).collect::<Vec<_>>().join(" / ");
         let whose = agents.iter().map(OfAgent::whose).collect::<Vec<_>>().join(" / ");
-        let charges = if tasks.len() > 1 { format!("Charges are told of {ids}. ") } else { String::new() };
-        (agents.len() > 1).then(|| format!("{charges}Reports are told of {whose}."))
+        let charges = if tasks.len() > 1 { format!("Charges are listed for {ids}. ") } else { String::new() };
+        (agents.len() > 1).then(|| format!("{charges}Reports are listed for {whose}."))
     }
 
     /// Why it is not what the scenario expects or, where that expects nothing, not exactly-once for each task: a clause
@@ -129,7 +129,7 @@ impl Trace {
         if worst != expect.outcome {
             let whose = agents.iter().filter(|agent| agent.kind == Some(worst)).map(OfAgent::whose).collect::<Vec<_>>();
             let whose = if agents.len() > 1 { format!(" of {}", whose.join(" and of ")) } else { String::new() };
-            amiss.push(format!("{worst} is the outcome{whose}, expected {}", expect.outcome));
+            amiss.push(format!("the outcome{whose} is {worst}, expected {}", expect.outcome));
         }
         for OfTask { id, charges } in &tasks {
             let named = expect.tasks.iter().filter(|(named, _)| named.as_str() == &***id).map(|(_, must)| must);
@@ -138,7 +138,9 @@ impl Trace {
         }
         let came = agents.iter().zip(&expect.agents).filter_map(|(agent, must)| Some((agent, agent.kind?, *must)));
         let wrong = came.filter(|(_, kind, must)| kind != must);
-        amiss.extend(wrong.map(|(agent, kind, must)| format!("{} came to {kind}, expected {must}", agent.whose())));
+        amiss.extend(
+            wrong.map(|(agent, kind, must)| format!("the outcome of {} is {kind}, expected {must}", agent.whose())),
+        );
         amiss
     }
 

@@ -130,7 +130,7 @@ impl Reader {
         }
         let Some(trace) = &mut self.trace else {
             let Line::Run(head) = line else {
-                return Err(wrong("", r#"found another line first, allowed: {"run":{…}}"#));
+                return Err(wrong("", r#"found an unexpected first line, allowed: {"run":{…}}"#));
             };
             if head.version != VERSION {
                 return Err(wrong("run.version", format!("found {}, allowed: {VERSION}", head.version)));
@@ -143,7 +143,7 @@ impl Reader {
             return Ok(());
         };
         match line {
-            Line::Run(_) => return Err(wrong("run", "found a second run, allowed: one in a file")),
+            Line::Run(_) => return Err(wrong("run", "found a second run, allowed: one per file")),
             Line::Key(key) => _ = trace.learn_key(key),
             Line::Args(args) => _ = trace.learn_args(args),
             Line::Fault(fault) => trace.set_fault(fault),
@@ -161,7 +161,7 @@ impl Reader {
     pub fn last_line(&mut self, text: &str) -> Result<(), Errors> {
         let Err(errors) = self.line(text) else { return Ok(()) };
         let Some(trace) = &mut self.trace else { return Err(errors) };
-        let breaks_off = "The record breaks off in the middle of a line: what came after is not in it.";
+        let breaks_off = "The record is truncated in the middle of a line: later events are missing.";
         trace.amend(|observed| observed.notes.push(Text::new(breaks_off)));
         Ok(())
     }
@@ -172,7 +172,7 @@ impl Reader {
     }
 
     pub fn finish(self) -> Result<Trace, Errors> {
-        self.trace.ok_or_else(|| wrong("", r#"found no line, allowed: {"run":{…}} and what happened in it"#))
+        self.trace.ok_or_else(|| wrong("", r#"found an empty record, allowed: {"run":{…}} followed by its events"#))
     }
 }
 
@@ -194,7 +194,7 @@ impl Known<'_> {
         let at = event.at.as_ms();
         let from = self.0.end().as_ms();
         if !(from..=TIME_MAX.as_ms()).contains(&at) {
-            let allowed = format!("{from} ms, as before, to {} ms", TIME_MAX.as_ms());
+            let allowed = format!("{from} ms (the previous event) to {} ms", TIME_MAX.as_ms());
             return Err(wrong("event.at", format!("found {at} ms, allowed: {allowed}")));
         }
         self.agent(event.agent).map_err(|message| wrong("event.agent", message))?;
@@ -237,7 +237,7 @@ impl Known<'_> {
         number("message", message.id.number(), next, next)?;
         self.agent(message.agent)?;
         if message.sent_at != at {
-            return Err("found another sentAt than the event's own time".to_owned());
+            return Err("found a sentAt that differs from the event's time".to_owned());
         }
         match message.payload {
             Payload::Request { copy_of, key, args, .. } => {

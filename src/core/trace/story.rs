@@ -7,6 +7,7 @@ use super::{Answer, Charge, ChargeId, Delivery, Event, Key, Message, MessageId, 
 use crate::model::contract::{Retention, Unfinished};
 use crate::model::strategy::{KeyPolicy, Memo};
 use crate::model::task::Args;
+use crate::model::text::capital;
 use crate::model::{Effect, Span, Time};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, IntoStaticStr)]
@@ -82,22 +83,20 @@ pub(super) fn plain(trace: &Trace, event: &Event) -> String {
     let args = args_of(trace, event);
     let Effect { noun, verb, .. } = effect;
     let made = effect.made();
+    let label = event.what.message().map(|id| trace.message_label(id)).unwrap_or_default();
     match event.what {
         What::AttemptStarted { attempt, key, times_out_at } => {
             let key = with_key(trace, key);
-            let patience = times_out_at.map(|until| format!(" and waits {} at most", until.since(event.at).human()));
+            let patience = times_out_at.map(|until| format!(" and a {} timeout", until.since(event.at).human()));
             format!("Attempt {attempt} starts with {key}{}.", patience.unwrap_or_default())
         }
         What::Sent(message) => sent(trace, &message, event),
         What::Arrived(id) => arrived(trace, id, effect),
-        What::ArrivedToNobody(id) => {
-            let word = trace.message(id).word();
-            format!("The {word} {id} reaches the agent, but nobody is waiting for it any more.")
+        What::ArrivedToNobody(_) => format!("{} arrives, but the agent is no longer waiting for it.", capital(&label)),
+        What::Committed { charge, earlier: true, .. } => {
+            format!("The service recognises {label} as a repeat: {charge} had already been {made}.")
         }
-        What::Committed { charge, request, earlier: true, .. } => {
-            format!("The service knows request {request} from before: {charge} had been {made} already.")
-        }
-        What::Committed { charge, request, .. } => {
+        What::Committed { charge, .. } => {
             let task = match trace.scenario().tasks().len() {
                 1 if trace.has_more_tasks() => " for its task".to_owned(),
                 1 => String::new(),
@@ -107,59 +106,59 @@ pub(super) fn plain(trace: &Trace, event: &Event) -> String {
                 0 | 1 => String::new(),
                 n => format!(" This is {noun} number {n}{task}."),
             };
-            format!("The service {} for request {request}: {charge}.{nth}", effect.does(args))
+            format!("The service {} for {label}: {charge}.{nth}", effect.does(args))
         }
         What::Stood { charge } => {
-            format!("Before it all begins, {charge} stands in the ledger{}.", effect.in_detail(args))
+            format!("{charge} is already in the ledger at the start{}.", effect.in_detail(args))
         }
         What::Began { request, until } => began(trace, event.at, request, until),
-        What::Held { request, until: Some(until) } => format!(
-            "The service makes request {request} wait until {until}: the first request with its key still holds it."
-        ),
-        What::Held { request, until: None } => {
-            format!("The service makes request {request} wait for the first with its key, which will never end.")
+        What::Held { until: Some(until), .. } => {
+            format!("The service holds {label} until {until}: an earlier request has locked its idempotency key.")
         }
-        What::Failed { request, replayed: false } => {
-            format!("The service fails on request {request}: a server error.")
+        What::Held { until: None, .. } => {
+            format!("The service holds {label} forever: the request that locked its key will never finish.")
         }
-        What::Failed { request, replayed: true } => {
-            format!("The service knows the key of request {request}: it answers with the stored error again.")
+        What::Failed { replayed: false, .. } => {
+            format!("The service fails on {label} with a server error.")
+        }
+        What::Failed { replayed: true, .. } => {
+            format!("The service recognises the idempotency key of {label} and replays the stored error.")
         }
         What::ServiceCrashed { request, key_recorded } => crashed(trace, event, request, key_recorded),
-        What::Unheard { message } => format!("The service is down: nobody hears {message}."),
-        What::ReadFailed { .. } => "The service cannot read the ledger, and says so.".to_owned(),
+        What::Unheard { .. } => format!("The service is down: {label} gets no response."),
+        What::ReadFailed { .. } => "The service cannot read the ledger and returns an error.".to_owned(),
         What::NothingToRead { attempt } => {
-            format!("The agent would look for the {noun} of attempt {attempt}, but there is nothing it could ask.")
+            format!("The agent cannot verify attempt {attempt}: there is no way to look up the {noun}.")
         }
         What::Remembered => match trace.strategy_of(event.agent).memo {
-            Memo::ByArguments => "The agent remembers a success with the same arguments, and sends nothing.".to_owned(),
-            Memo::ByTask | Memo::None => "The agent remembers that this task was done, and sends nothing.".to_owned(),
+            Memo::ByArguments => "The agent has a cached success for the same arguments, and sends nothing.".to_owned(),
+            Memo::ByTask | Memo::None => "The agent has a cached success for this task, and sends nothing.".to_owned(),
         },
-        What::Resending { attempt, until } => format!(
-            "Beneath the agent, the transport gives up the request of attempt {attempt}; it means to send again at {until}."
-        ),
+        What::Resending { attempt, until } => {
+            format!("The transport layer schedules a resend of request {attempt} for {until}, unseen by the agent.")
+        }
         What::HarnessCrashed { until } => {
-            format!("The agent crashes. It resumes at {until}. An answer to what it had sent will reach nobody.")
+            format!("The agent crashes and will resume at {until}. It will miss any response to earlier requests.")
         }
         What::HarnessResumed { key_kept, progress_kept } => resumed(trace, event, key_kept, progress_kept),
-        What::Replayed { charge: None, request } => format!(
-            "The service knows the key of request {request}: it answers that it is done, though no {noun} was {made} for it."
+        What::Replayed { charge: None, .. } => format!(
+            "The service recognises the idempotency key of {label} and returns success, though no {noun} was {made}."
         ),
-        What::Replayed { charge: Some(charge), request } => format!(
-            "The service knows the key of request {request}: it answers with {charge} again and {verb} nothing."
-        ),
-        What::Refused { refusal, request } => format!("The service refuses request {request}: {refusal}."),
+        What::Replayed { charge: Some(charge), .. } => {
+            format!("The service recognises the idempotency key of {label}: it replays {charge} and {verb} nothing.")
+        }
+        What::Refused { refusal, .. } => format!("The service refuses {label}: {refusal}."),
         What::Read { found, lag, .. } => read(trace, event, found, lag),
         What::TimedOut { attempt } => format!(
-            "Attempt {attempt} times out. The agent has seen no answer; it cannot know whether the {noun} was {made}."
+            "Attempt {attempt} times out. With no response, the agent cannot know whether the {noun} was {made}."
         ),
-        What::LookupTimedOut { lookup } => format!("The lookup {lookup} times out. The agent has learned nothing."),
-        What::Paused { until } if until == event.at => "The agent does not pause.".to_owned(),
-        What::Paused { until } => format!("The agent pauses until {until}."),
+        What::LookupTimedOut { .. } => format!("{} times out. The agent has learned nothing.", capital(&label)),
+        What::Paused { until } if until == event.at => "The agent continues without a backoff.".to_owned(),
+        What::Paused { until } => format!("The agent backs off until {until}."),
         What::Reported(report) => format!("The agent reports: {report}."),
-        What::Ended { never_landed: 0 } => "Nothing is on its way any more. The run is over.".to_owned(),
+        What::Ended { never_landed: 0 } => "Nothing is in flight. The run is over.".to_owned(),
         What::Ended { never_landed } => {
-            format!("The horizon is reached. Messages that never landed: {never_landed}. The run is over.")
+            format!("The run ends at its time limit (the horizon). Messages still in flight: {never_landed}.")
         }
     }
 }
@@ -171,37 +170,29 @@ fn read(trace: &Trace, event: &Event, found: Option<ChargeId>, lag: Span) -> Str
     let words = |args: &Args| task.effect().shown(args).join(" and ");
     // What a client that was watched looked for is not on record.
     let is_known = trace.observed().is_none();
-    let nothing =
-        if is_known { format!("no {noun} for {}", words(&task.args)) } else { "nothing that it asks for".into() };
+    let nothing = if is_known { format!("no {noun} for {}", words(&task.args)) } else { "no match".into() };
     let old = if lag.is_zero() {
         String::new()
     } else {
-        let at = (lag <= event.at.since(Time::ZERO)).then(|| format!(", at {}", event.at.back(lag)));
-        format!(" as it was {} before{}", lag.human(), at.unwrap_or_default())
+        let at = (lag <= event.at.since(Time::ZERO)).then(|| format!(" (at {})", event.at.back(lag)));
+        format!(" as it was {} earlier{}", lag.human(), at.unwrap_or_default())
     };
     if let Some(row) = found.and_then(|charge| trace.ledger().iter().find(|row| row.id == charge)) {
-        return format!(
-            "The service looks in the ledger{old}: {} is there, for {}.",
-            row.id,
-            words(trace.args(row.args))
-        );
+        return format!("The lookup reads the ledger{old} and finds {}, for {}.", row.id, words(trace.args(row.args)));
     }
     let is_missed = |row: &&Charge| is_known && row.at < event.at && *trace.args(row.args) == task.args;
     let missed: Vec<&Charge> = trace.ledger().iter().filter(is_missed).collect();
     // What came into the ledger since the read was taken is hidden by its age; all else does not match.
     if let Some(row) = missed.iter().find(|row| row.at + lag > event.at) {
         return format!(
-            "The service looks in the ledger{old}: {nothing} is found. {} of {} is there now, and this read does not \
-             show it.",
+            "The lookup reads the ledger{old} and finds {nothing}. {} has existed since {}, but the read is stale.",
             row.id, row.at
         );
     }
     match missed.first() {
-        None if lag.is_zero() => format!("The service looks in the ledger: {nothing} is there now."),
-        None => format!("The service looks in the ledger{old}: {nothing} was there."),
+        None => format!("The lookup reads the ledger{old} and finds {nothing}."),
         Some(row) => format!(
-            "The service looks in the ledger{old}: it finds no {noun} that matches. {} of {} is there, and does not \
-             match what was asked.",
+            "The lookup reads the ledger{old} and finds no matching {noun}. {} from {} does not match the query.",
             row.id, row.at
         ),
     }
@@ -209,8 +200,8 @@ fn read(trace: &Trace, event: &Event, found: Option<ChargeId>, lag: Span) -> Str
 
 fn began(trace: &Trace, at: Time, request: MessageId, until: Time) -> String {
     let lock = locked_until(trace, at, request).filter(|unlocked| *unlocked < until);
-    let lock = lock.map_or_else(String::new, |unlocked| format!(" Its key keeps others out only until {unlocked}."));
-    format!("The service sets to work on request {request}; it will be done at {until}.{lock}")
+    let lock = lock.map_or_else(String::new, |unlocked| format!(" The lock on its key expires at {unlocked}."));
+    format!("The service starts processing {} and will finish at {until}.{lock}", trace.message_label(request))
 }
 
 fn crashed(trace: &Trace, event: &Event, request: MessageId, key_recorded: bool) -> String {
@@ -219,22 +210,22 @@ fn crashed(trace: &Trace, event: &Event, request: MessageId, key_recorded: bool)
         let lock = locked_until(trace, arrival(trace, request, event.at), request);
         let keeps_out = trace.scenario().contract.unfinished == Unfinished::InProgress;
         let lock = lock.filter(|until| keeps_out && *until > event.at);
-        let lock = lock.map_or_else(String::new, |until| format!(" It keeps others out until {until}."));
-        format!("The key is recorded, and the {} is not {}.{lock}", effect.noun, effect.made())
+        let lock = lock.map_or_else(String::new, |until| format!(" The key stays locked until {until}."));
+        format!("The idempotency key is recorded, but the {} is not {}.{lock}", effect.noun, effect.made())
     } else {
-        "No key is recorded.".to_owned()
+        "No idempotency key is recorded.".to_owned()
     };
-    format!("The service crashes on request {request}. {left} No answer is sent.")
+    format!("The service crashes on {}. {left} No response is sent.", trace.message_label(request))
 }
 
 fn resumed(trace: &Trace, event: &Event, key_kept: bool, progress_kept: bool) -> String {
     let key = match trace.strategy_of(event.agent).key {
-        KeyPolicy::PerIntent => "derives the same key again, and ",
-        KeyPolicy::PerRun if key_kept => "still has its key, and ",
-        KeyPolicy::PerRun => "has lost its key, and ",
+        KeyPolicy::PerIntent => "derives the same idempotency key and ",
+        KeyPolicy::PerRun if key_kept => "still has its idempotency key and ",
+        KeyPolicy::PerRun => "has lost its idempotency key and ",
         KeyPolicy::None | KeyPolicy::PerAttempt | KeyPolicy::AfterFirst => "",
     };
-    let progress = if progress_kept { "knows what it had tried" } else { "begins again" };
+    let progress = if progress_kept { "remembers its earlier attempts" } else { "starts over" };
     format!("The agent resumes: it {key}{progress}.")
 }
 
@@ -242,90 +233,73 @@ fn sent(trace: &Trace, message: &Message, event: &Event) -> String {
     let at = event.at;
     let noun = &trace.task_of(event.agent).effect().noun;
     let id = message.id;
+    let label = trace.message_label(id);
     let late = late(trace, message);
     if trace.is_unseen(id) {
-        return unseen(message);
+        return unseen(message, &label);
     }
     match (message.payload, message.delivery) {
         (Payload::Request { copy_of: Some(original), .. }, Delivery::Arrives(arrives)) => {
             let behind = trace.message(original).arrives_at().map_or(arrives - at, |first| arrives.since(first));
+            let original = trace.message_label(original);
             match trace.lease_of(message) {
                 Some(lease) => format!(
-                    "No answer to request {original} is back within its lease of {}: the queue delivers it again, as {id}.",
+                    "No response to {original} came within its lease of {}, so the queue redelivers it.",
                     lease.human()
                 ),
                 None => {
-                    format!("The wire carries a copy of request {original}: {id} is {} behind.", behind.human())
+                    format!("The network duplicates {original}: the copy is {} behind.", behind.human())
                 }
             }
         }
-        (Payload::Request { attempt, .. }, Delivery::Arrives(_)) => {
-            format!("Request {id} of attempt {attempt} leaves{late}.")
-        }
-        (Payload::Request { attempt, .. }, Delivery::Lost) => {
-            format!("Request {id} of attempt {attempt} leaves, and never arrives.")
-        }
+        (Payload::Request { .. }, Delivery::Arrives(_)) => format!("The agent sends {label}{late}."),
+        (Payload::Request { .. }, Delivery::Lost) => format!("{} is sent, but never arrives.", capital(&label)),
         (Payload::Response { to, answer: Answer::Broken { refused: true }, .. }, _) => {
-            format!("Nobody takes the connection for request {to}; {id} tells the agent.")
+            format!("The connection for {} is refused.", trace.message_label(to))
         }
         (Payload::Response { to, answer: Answer::Broken { refused: false }, .. }, _) => {
-            format!("The connection of request {to} breaks; {id} tells the agent.")
+            format!("The connection for {} is reset.", trace.message_label(to))
         }
-        (Payload::Response { to, .. }, Delivery::Arrives(_)) => {
-            format!("The service answers request {to} with {id}{late}.")
+        (Payload::Response { .. } | Payload::Finding { .. }, Delivery::Arrives(_)) => {
+            format!("The service sends {label}{late}.")
         }
-        (Payload::Response { to, .. }, Delivery::Lost) => {
-            format!("The answer {id} to request {to} is lost on the way. The agent will never see it.")
+        (Payload::Response { .. } | Payload::Finding { .. } | Payload::LookupFailed { .. }, Delivery::Lost) => {
+            format!("{} is lost. The agent will never see it.", capital(&label))
         }
         (Payload::Notice { attempt, notice: Notice::Progress, .. }, _) => {
-            format!("The service tells with {id} that it has the request of attempt {attempt} in hand.")
+            format!("The service sends a progress notification for request {attempt}.")
         }
         (Payload::Notice { attempt, notice: Notice::Cancel, .. }, _) => {
-            format!("The agent cancels attempt {attempt} with {id}. It cannot know whether the {noun} was made before.")
+            format!("The agent cancels attempt {attempt}. It cannot know whether the {noun} was already made.")
         }
         (Payload::Lookup { attempt, .. }, delivery) => {
             let looks = match attempt {
                 0 => format!("Before its first attempt, the agent looks for the {noun}"),
-                _ => format!("Before it goes on, the agent looks for the {noun} of attempt {attempt}"),
+                _ => format!("The agent checks whether attempt {attempt} made the {noun}"),
             };
             let leaves =
-                if delivery == Delivery::Lost { "is lost on the way".to_owned() } else { format!("leaves{late}") };
-            format!("{looks}: lookup {id} {leaves}.")
-        }
-        (Payload::Finding { to, .. }, Delivery::Arrives(_)) => {
-            format!("The service answers lookup {to} with {id}{late}.")
+                if delivery == Delivery::Lost { format!("{label} is lost") } else { format!("it sends {label}{late}") };
+            format!("{looks}: {leaves}.")
         }
         // The service could not look, or the connection broke.
         (Payload::LookupFailed { to }, Delivery::Arrives(_)) => {
-            format!("Lookup {to} fails; the agent is told by {id}{late}.")
-        }
-        (Payload::Finding { to, .. } | Payload::LookupFailed { to }, Delivery::Lost) => {
-            format!("The answer {id} to lookup {to} is lost on the way.")
+            format!("{} fails with an error{late}.", capital(&trace.message_label(to)))
         }
     }
 }
 
 /// A message of which one end is not known, as the record of a real run may leave it.
-fn unseen(message: &Message) -> String {
-    let id = message.id;
+fn unseen(message: &Message, label: &str) -> String {
     match (message.payload, message.arrives_at()) {
-        (Payload::Request { attempt, .. }, _) => {
-            format!("Request {id} of attempt {attempt} leaves. What became of it on the other side was not seen.")
+        (Payload::Request { .. } | Payload::Lookup { .. }, _) => {
+            format!("The agent sends {label}. The service's side was not observed.")
         }
-        (Payload::Response { to, .. }, Some(_)) => {
-            format!("An answer to request {to} comes: {id}. When it left was not seen.")
+        (Payload::Response { .. }, Some(_)) => {
+            format!("{} is on its way. The time it was sent was not observed.", capital(label))
         }
-        (Payload::Response { to, .. }, None) => {
-            format!("The service answers request {to} with {id}. The agent was not seen to get it.")
-        }
-        (Payload::Notice { attempt, .. }, _) => format!("Of notice {id} about attempt {attempt} one end was seen."),
-        (Payload::Lookup { attempt, .. }, _) => {
-            format!(
-                "After attempt {attempt} the agent looks: lookup {id} leaves. What the other side did was not seen."
-            )
-        }
-        (Payload::Finding { to, .. } | Payload::LookupFailed { to }, _) => {
-            format!("The answer {id} to lookup {to} was seen at one end only.")
+        (Payload::Response { .. }, None) => format!("The service sends {label}. Its arrival was not observed."),
+        (Payload::Notice { .. } | Payload::Finding { .. } | Payload::LookupFailed { .. }, _) => {
+            format!("{} was observed at one end only.", capital(label))
         }
     }
 }
@@ -333,11 +307,9 @@ fn unseen(message: &Message) -> String {
 /// How a message's journey is out of the ordinary: `, and will take 90 s to arrive` where the message is what the sentence
 /// is about.
 fn late(trace: &Trace, message: &Message) -> String {
-    let link =
-        if matches!(message.payload, Payload::Request { .. } | Payload::Lookup { .. }) { "and" } else { "which" };
     match message.arrives_at() {
         Some(at) if !trace.is_on_time(message) => {
-            format!(", {link} will take {} to arrive", (at - message.sent_at).human())
+            format!(", which will take {} to arrive", (at - message.sent_at).human())
         }
         _ => String::new(),
     }
@@ -345,40 +317,40 @@ fn late(trace: &Trace, message: &Message) -> String {
 
 fn arrived(trace: &Trace, id: MessageId, effect: &Effect) -> String {
     let message = trace.message(id);
+    let label = capital(&trace.message_label(id));
     // What a transport may send again for has not come to the attempt.
     let transport = trace.strategy_of(message.agent).transport.is_some();
-    let asked = |attempt, to| if transport { format!("request {to}") } else { format!("attempt {attempt}") };
+    let asked = |attempt, to| if transport { trace.message_label(to) } else { format!("attempt {attempt}") };
     match message.payload {
-        Payload::Request { copy_of: Some(original), .. } => {
-            format!("The copy {id} of request {original} reaches the service.")
-        }
-        Payload::Request { attempt, .. } => format!("Request {id} of attempt {attempt} reaches the service."),
+        Payload::Request { .. } | Payload::Lookup { .. } => format!("{label} reaches the service."),
         Payload::Notice { attempt, notice: Notice::Progress, .. } => {
-            format!("The agent hears that the service has the request of attempt {attempt} in hand.")
+            format!("The agent learns that request {attempt} is in progress.")
         }
         Payload::Notice { attempt, notice: Notice::Cancel, .. } => {
-            format!("The cancellation {id} of attempt {attempt} reaches the service, which undoes nothing.")
+            format!("The cancellation of attempt {attempt} reaches the service, which undoes nothing.")
         }
-        Payload::Lookup { .. } => format!("Lookup {id} reaches the service."),
         Payload::Response { attempt, answer: Answer::Success { charge, .. }, .. } => {
             let what = match charge {
-                Some(charge) => format!("attempt {attempt} succeeded, with {charge}"),
+                Some(charge) => format!("attempt {attempt} succeeded with {charge}"),
                 None if trace.is_unseen(id) => format!("attempt {attempt} succeeded"),
-                None => format!("it says that attempt {attempt} is done, and names no {}", effect.noun),
+                None => format!("attempt {attempt} succeeded, but no {} is named", effect.noun),
             };
-            format!("The answer {id} reaches the agent: {what}.")
+            format!("{label} reaches the agent: {what}.")
         }
         Payload::Response { attempt, to, answer: Answer::Refused(refusal), .. } => {
-            format!("The answer {id} reaches the agent: {} was refused, {refusal}.", asked(attempt, to))
+            format!("{label} reaches the agent: {} was refused ({refusal}).", asked(attempt, to))
         }
         Payload::Response { attempt, to, answer: Answer::Error { .. }, .. } => format!(
-            "The answer {id} reaches the agent: {} met a server error. It cannot know what is done.",
+            "{label} reaches the agent: {} got a server error. It may still have taken effect.",
             asked(attempt, to)
         ),
         Payload::Response { attempt, to, answer: Answer::Broken { refused }, .. } => {
-            let who = if transport { "The transport beneath the agent" } else { "The agent" };
-            let how = if refused { "was refused" } else { "broke" };
-            format!("{who} learns that the connection of {} {how}. It cannot know what is done.", asked(attempt, to))
+            let who = if transport { "The transport layer" } else { "The agent" };
+            let how = if refused { "was refused" } else { "was reset" };
+            format!(
+                "{who} learns that the connection for {} {how}. It cannot tell whether it took effect.",
+                asked(attempt, to)
+            )
         }
         Payload::LookupFailed { .. } => "The agent learns that the lookup failed.".to_owned(),
         Payload::Finding { found: Some(charge), more, .. } => {
@@ -386,7 +358,7 @@ fn arrived(trace: &Trace, id: MessageId, effect: &Effect) -> String {
             format!("The agent learns that {charge} is in the ledger{more}.")
         }
         Payload::Finding { found: None, .. } => {
-            format!("The agent is told that no such {} was found.", effect.noun)
+            format!("The agent learns that the lookup found no {}.", effect.noun)
         }
     }
 }
@@ -395,53 +367,53 @@ fn arrived(trace: &Trace, id: MessageId, effect: &Effect) -> String {
 pub fn in_short(trace: &Trace, event: &Event) -> String {
     match event.what {
         What::AttemptStarted { attempt: 1, .. } => "starts".to_owned(),
-        What::AttemptStarted { .. } => "tries again".to_owned(),
+        What::AttemptStarted { .. } => "retries".to_owned(),
         What::Sent(message) => match message.payload {
-            Payload::Lookup { .. } => "looks first".to_owned(),
+            Payload::Lookup { .. } => "verifies first".to_owned(),
             Payload::Request { args, .. } => {
-                format!("asks for {}", trace.task_of(event.agent).effect().asked(trace.args(args)))
+                format!("requests {}", trace.task_of(event.agent).effect().asked(trace.args(args)))
             }
             Payload::Response { answer: Answer::Broken { refused: true }, .. } => {
                 "has its connection refused".to_owned()
             }
             Payload::Response { answer: Answer::Broken { refused: false }, .. } => {
-                "has its connection break".to_owned()
+                "has its connection reset".to_owned()
             }
             Payload::LookupFailed { .. } => "has its lookup fail".to_owned(),
-            Payload::Response { .. } | Payload::Finding { .. } => "has its answer leave".to_owned(),
-            Payload::Notice { .. } => "goes on".to_owned(),
+            Payload::Response { .. } | Payload::Finding { .. } => "is sent a response".to_owned(),
+            Payload::Notice { .. } => "continues".to_owned(),
         },
         What::Arrived(id) | What::ArrivedToNobody(id) => match trace.message(id).payload {
             Payload::Request { copy_of: Some(_), .. } => "has a copy arrive".to_owned(),
             Payload::Request { .. } => "has its request arrive".to_owned(),
             Payload::Lookup { .. } => "has its lookup arrive".to_owned(),
-            Payload::Notice { .. } => "goes on".to_owned(),
+            Payload::Notice { .. } => "continues".to_owned(),
             Payload::Response { .. } | Payload::Finding { .. } | Payload::LookupFailed { .. } => {
-                "has its answer".to_owned()
+                "gets a response".to_owned()
             }
         },
         What::Committed { charge, .. } => format!("{} {charge}", trace.task_of(event.agent).effect().verb),
-        What::Replayed { .. } => "has its key known".to_owned(),
+        What::Replayed { .. } => "gets a replay".to_owned(),
         What::Refused { refusal, .. } => format!("has its request refused: {refusal}"),
         What::Read { found: Some(charge), .. } => format!("finds {charge}"),
         What::Read { found: None, .. } => "finds nothing".to_owned(),
         What::TimedOut { .. } | What::LookupTimedOut { .. } => "times out".to_owned(),
-        What::Paused { until } => format!("pauses until {until}"),
-        What::Began { .. } => "has its request worked on".to_owned(),
-        What::Held { .. } => "has its request wait".to_owned(),
+        What::Paused { until } => format!("backs off until {until}"),
+        What::Began { .. } => "has its request processed".to_owned(),
+        What::Held { .. } => "has its request held".to_owned(),
         What::Failed { .. } => "gets a server error".to_owned(),
         What::ServiceCrashed { .. } => "has the service crash".to_owned(),
         What::Unheard { .. } => "finds the service down".to_owned(),
         What::ReadFailed { .. } => "fails to read".to_owned(),
-        What::Resending { until, .. } => format!("sends again below at {until}"),
+        What::Resending { until, .. } => format!("schedules a resend for {until}"),
         What::HarnessCrashed { until } => format!("crashes until {until}"),
         What::HarnessResumed { progress_kept, .. } => {
-            (if progress_kept { "resumes" } else { "begins anew" }).to_owned()
+            (if progress_kept { "resumes" } else { "starts over" }).to_owned()
         }
         What::Reported(report) => format!("reports {report}"),
-        What::NothingToRead { .. } => "has nothing to read".to_owned(),
-        What::Remembered => "remembers a success".to_owned(),
-        What::Stood { .. } | What::Ended { .. } => "goes on".to_owned(),
+        What::NothingToRead { .. } => "cannot verify".to_owned(),
+        What::Remembered => "uses a cached success".to_owned(),
+        What::Stood { .. } | What::Ended { .. } => "continues".to_owned(),
     }
 }
 
@@ -486,7 +458,7 @@ pub fn headline(trace: &Trace, at: Time) -> String {
 
 /// What an attempt starts with: `no key`, or `the key` and its text.
 pub(super) fn with_key(trace: &Trace, key: Option<Key>) -> String {
-    key.map_or_else(|| "no key".to_owned(), |key| format!("the key {}", trace.key_text(key)))
+    key.map_or_else(|| "no idempotency key".to_owned(), |key| format!("idempotency key {}", trace.key_text(key)))
 }
 
 /// The key of an attempt in a few words: `no key`, or the key itself.

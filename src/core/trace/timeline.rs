@@ -7,6 +7,7 @@ use std::collections::BTreeMap;
 
 use super::event::{Event, Key, Message, MessageId, Payload, Recorder, What, any_event};
 use super::idle::Idle;
+use super::label::Repeats;
 use super::log::{Log, count_work};
 use super::outcome::Tally;
 use super::state::{End, State};
@@ -37,6 +38,7 @@ pub(super) struct Timeline {
     locks: BTreeMap<MessageId, Time>,
     /// Messages that were lost, or took another time than they should, in sending order.
     pub(super) odd: Vec<MessageId>,
+    pub(super) repeats: Repeats,
     pub(super) tally: Tally,
     pub(super) idle: Idle,
     kept: Vec<State>,
@@ -163,6 +165,7 @@ impl Timeline {
                 self.act(event, Done::Attempt(self.attempts.len() - 1), true, key.is_some());
             }
             What::Sent(message) => {
+                self.repeats.record(&message);
                 if message.arrives_at().is_none_or(|arrives| arrives - message.sent_at != latency) {
                     self.odd.push(message.id);
                 }

@@ -9,7 +9,7 @@ use crate::trace::Trace;
 pub fn text(cases: &[(&str, Trace)]) -> String {
     let paragraph = |(name, run): &(&str, Trace)| {
         let scenario = run.scenario();
-        let about = scenario.about.as_ref().expect("a case is about something");
+        let about = scenario.about.as_ref().expect("every built-in case has a description");
         let what = &about.what;
         let sources = join(&about.sources, "\n  ");
         let kinds = join(&about.kinds, ", ");

@@ -43,8 +43,8 @@ impl Checked {
             several => several.iter().map(|task| format!("{}: {}", shown(task.id), task.counted())).collect(),
         };
         let said = |agent: &OfAgent<'_>| match agents.len() {
-            1 => format!("agent said: {}", agent.flagged()),
-            _ => format!("{} said: {}", agent.whose(), agent.flagged()),
+            1 => format!("agent reported: {}", agent.flagged()),
+            _ => format!("{} reported: {}", agent.whose(), agent.flagged()),
         };
         let between = if tasks.len() + agents.len() > 2 { "; " } else { ", " };
         tasks.into_iter().chain(agents.iter().map(said)).collect::<Vec<_>>().join(between)

@@ -92,7 +92,7 @@ fn told(property: &'static Value, required: bool, values: &str) -> String {
     let stop = if meaning.is_empty() || meaning.ends_with('.') { "" } else { "." };
     let default = match &property["default"] {
         Value::Null if required => "Required".to_owned(),
-        Value::Null => "May be left out".to_owned(),
+        Value::Null => "Optional".to_owned(),
         Value::String(text) if !text.is_empty() => format!("Default: {text}"),
         other => format!("Default: {other}"),
     };
@@ -114,7 +114,7 @@ fn list(schema: &'static Value, values: &mut Vec<String>) {
         return words.iter().map(plain).for_each(add);
     }
     let value = match schema["type"].as_str() {
-        Some("string") if schema.get("pattern").is_some() => "a span such as 90s".to_owned(),
+        Some("string") if schema.get("pattern").is_some() => "a duration such as 90s".to_owned(),
         Some("string") => "text".to_owned(),
         Some("boolean") => "true | false".to_owned(),
         Some("integer") => match (&schema["minimum"], &schema["maximum"]) {

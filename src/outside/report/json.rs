@@ -61,7 +61,7 @@ fn safe(json: &serde_json::Result<String>) -> String {
     for c in json.chars() {
         if c != '\n' && is_hidden(c) {
             for unit in c.encode_utf16(&mut [0; 2]) {
-                write!(safe, "\\u{unit:04x}").expect("a string takes all that is written to it");
+                write!(safe, "\\u{unit:04x}").expect("writing to a String cannot fail");
             }
         } else {
             safe.push(c);

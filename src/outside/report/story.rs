@@ -9,7 +9,7 @@ use crate::model::task::Name;
 use crate::model::text::capital;
 use crate::sim::details;
 use crate::trace::judgement::OfAgent;
-use crate::trace::story::{key_words, sentence, who};
+use crate::trace::story::{sentence, who};
 use crate::trace::world::Charge;
 use crate::trace::{Event, Kind, Trace, Verdict};
 
@@ -51,7 +51,7 @@ fn ending(out: &mut impl Write, run: &Trace) -> fmt::Result {
     if run.knows_ledger() {
         writeln!(out, "Ledger: {}.", counts.collect::<Vec<_>>().join(", "))?;
     } else if run.ledger().is_empty() {
-        writeln!(out, "Ledger: not known. Nobody saw it.")?;
+        writeln!(out, "Ledger: not known. It was not observed.")?;
     } else {
         writeln!(out, "Ledger: at least {}.", counts.collect::<Vec<_>>().join(", "))?;
     }
@@ -62,7 +62,7 @@ fn ending(out: &mut impl Write, run: &Trace) -> fmt::Result {
     for agent in &agents {
         match agent.report {
             Some((at, report)) => writeln!(out, "{} reported at {at}: {report}.", capital(&name(agent)))?,
-            None if run.misses_report() => writeln!(out, "What {} reported is not known.", name(agent))?,
+            None if run.misses_report() => writeln!(out, "The status that {} reported is not known.", name(agent))?,
             None => writeln!(out, "{} reported nothing.", capital(&name(agent)))?,
         }
     }
@@ -72,11 +72,11 @@ fn ending(out: &mut impl Write, run: &Trace) -> fmt::Result {
     let (each, one) = if run.has_more_tasks() { ("each", "a") } else { ("the", "the") };
     for task in &tasks {
         let meaning = match task.verdict() {
-            Verdict::ExactlyOnce => format!("{each} task should have taken effect once, and did"),
+            Verdict::ExactlyOnce => format!("{each} task took effect once, as intended"),
             Verdict::Duplicate => {
-                format!("{one} task should have taken effect once, and took effect {} times", task.charges)
+                format!("{one} task took effect {} times instead of once", task.charges)
             }
-            Verdict::Missing => format!("{one} task should have taken effect once, and did not"),
+            Verdict::Missing => format!("{one} task never took effect"),
         };
         writeln!(out, "Verdict{}: {}: {meaning}.", whose(run, "of", task.id), task.verdict().name())?;
     }
@@ -91,7 +91,7 @@ fn ending(out: &mut impl Write, run: &Trace) -> fmt::Result {
             _ => format!(" of {}", agent.whose()),
         };
         let meaning = if kind == Kind::QuietDuplicate {
-            format!("The agent reports success, so nobody is told that there is more than one {}.", effect.noun)
+            format!("The agent reports success, so the extra {} goes unnoticed.", effect.noun)
         } else {
             effect.say(kind.meaning())
         };
@@ -108,12 +108,12 @@ fn whose(run: &Trace, of: &str, task: &Name) -> String {
 fn entry(run: &Trace, charge: &Charge) -> String {
     let effect = run.task_of(charge.agent).effect();
     if charge.task.is_none() {
-        return format!("{} from before{}.", charge.id, effect.in_detail(run.args_of(charge)));
+        return format!("{} (pre-existing){}.", charge.id, effect.in_detail(run.args_of(charge)));
     }
     let mut what = effect.shown(run.args(charge.args));
     let key = match charge.key {
-        None => key_words(run, None),
-        key => format!("key {}", key_words(run, key)),
+        None => "no idempotency key".to_owned(),
+        Some(key) => format!("idempotency key {}", run.key_text(key)),
     };
     let whose = whose(run, "for", &run.task_of(charge.agent).id);
     what.push(key);

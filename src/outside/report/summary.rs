@@ -2,7 +2,7 @@
 
 use std::fmt::{self, Write};
 
-use super::{named, shown, terms, totals, written};
+use super::{named, shown, stable_wording, terms, totals, written};
 use crate::model::task::money;
 use crate::model::text::width;
 use crate::sim::KeyReuse;
@@ -26,7 +26,7 @@ fn write(out: &mut impl Write, runs: &[Trace], key_reuse: &KeyReuse) -> fmt::Res
     }
     for group in runs.chunk_by(|a, b| a.scenario().fault == b.scenario().fault) {
         let fault = &group[0].scenario().fault;
-        writeln!(out, "{}: {}", shown(&fault.name), fault.plan.describe())?;
+        writeln!(out, "{}: {}", shown(&fault.name), stable_wording::fault(&fault.plan))?;
         for run in group {
             let title = title(run);
             let verdict = run.verdict().word();

@@ -21,12 +21,12 @@ impl Contract {
         let mut say = |full: &str, short: &str| clauses.push(if brief { short } else { full }.to_owned());
         match self.keys {
             Keys::Ignored => say(
-                "keys are ignored: every request is a new charge",
-                "keys are ignored, and every request is a new charge",
+                "idempotency keys are ignored: every request is a new charge",
+                "idempotency keys are ignored, so every request is a new charge",
             ),
             Keys::Refused => say(
-                "a request with a key is refused: every other request is a new charge",
-                "a request with a key is refused, and every other one is a new charge",
+                "a request with an idempotency key is refused: every other request is a new charge",
+                "a request with an idempotency key is refused; any other is a new charge",
             ),
             Keys::Stored | Keys::Required => self.say_keys(&mut say),
         }
@@ -37,11 +37,11 @@ impl Contract {
         match (self.reads.path, self.reads.lag) {
             (ReadPath::Works, Span::ZERO) => {}
             (ReadPath::Works, lag) => {
-                let sees = format!("a lookup sees what was there {} ago", lag.human());
+                let sees = format!("lookups lag {} behind the ledger", lag.human());
                 say(&sees, &sees);
             }
             (ReadPath::Fails, _) => say("lookups get an error", "lookups fail"),
-            (ReadPath::None, _) => say("there is no way to look a charge up", "nothing can be looked up"),
+            (ReadPath::None, _) => say("there is no way to look a charge up", "there are no lookups"),
         }
         clauses.retain(|clause| !clause.is_empty());
         clauses
@@ -53,17 +53,19 @@ impl Contract {
             say("", "a key is required");
         }
         let (again, gets) = match self.repeat {
-            Repeat::Replay => ("gets the first charge again", "gets the first answer"),
-            Repeat::Conflict => ("gets a conflict", "gets a conflict"),
+            Repeat::Replay => ("replays the first response", "is replayed"),
+            Repeat::Conflict => ("gets a conflict", "is a conflict"),
         };
         match self.mismatch {
             Mismatch::Refuse => say(
-                &format!("a known key with the same arguments {again}; with other arguments it is refused"),
-                &format!("a known key {gets}, with other arguments a refusal"),
+                &format!(
+                    "a known idempotency key with the same arguments {again}; with different arguments it is refused"
+                ),
+                &format!("a known idempotency key {gets}, or refused if arguments differ"),
             ),
             Mismatch::Answer => say(
-                &format!("a known key {again}, whatever its arguments"),
-                &format!("a known key {gets}, whatever its arguments"),
+                &format!("a known idempotency key {again}, whatever its arguments"),
+                &format!("a known idempotency key {gets}, whatever its arguments"),
             ),
         }
         say(if required { "a request without a key is refused" } else { "no key, or a new one, is a new charge" }, "");
@@ -72,7 +74,7 @@ impl Contract {
             Some(kept) => say(&kept, &kept),
         }
         if self.stores == Stores::Everything {
-            say("server errors are stored and answered again", "errors are stored too");
+            say("server errors are stored and replayed", "errors are stored too");
         }
         let before = "the key is recorded before the charge";
         let after = "the key is recorded after the charge";
@@ -80,21 +82,21 @@ impl Contract {
             (Recorded::WithEffect, _) => {}
             (Recorded::Before, Unfinished::InProgress) => say(before, before),
             (Recorded::Before, Unfinished::Success) => say(
-                "the key is recorded before the charge, and answered as success even without one",
-                "a key is recorded before the charge, and is a success even without it",
+                "the key is recorded before the charge, and replayed as a success even without one",
+                "a key is recorded before the charge, and counts as a success even without it",
             ),
             (Recorded::After, _) => say(after, after),
         }
         let (full, short) = match self.in_progress {
             InProgress::Conflict => ("gets a conflict", ""),
-            InProgress::Wait => ("waits for it", "a repeat of a running request waits"),
-            InProgress::BothRun => ("runs beside it", "a repeat of a running request runs too"),
+            InProgress::Wait => ("waits for it", "a concurrent retry waits"),
+            InProgress::BothRun => ("runs concurrently", "a concurrent retry runs too"),
         };
         let runs = self.processing > Span::ZERO;
-        say(&if runs { format!("a repeat of a running request {full}") } else { String::new() }, short);
+        say(&if runs { format!("a retry of a request in progress {full}") } else { String::new() }, short);
         if let Some(locked) = self.lock.limit().map(Span::human) {
             say(
-                &format!("a request in progress keeps its key for {locked}, and then a repeat runs"),
+                &format!("a request in progress locks its key for {locked}, after which a retry runs"),
                 &format!("a request in progress locks its key for {locked}"),
             );
         }

@@ -115,7 +115,7 @@ impl RequestDelivery {
                 Some(format!("the {what} arrives {times}, {} apart", apart.human()))
             }
             Self::Leased { lease, deliveries } => Some(format!(
-                "a queue delivers the {what} again every {} until it is answered, {deliveries} times at most",
+                "a queue redelivers the {what} every {} until it is acknowledged, {deliveries} times at most",
                 lease.human()
             )),
             Self::Refused => Some(format!("the connection for the {what} is refused")),
@@ -131,9 +131,9 @@ impl MessageDelivery {
             Self::Lost => Some(format!("the {what} is lost")),
             Self::Delayed(by) => Some(format!("the {what} takes {} to arrive", by.human())),
             Self::Drawn { from, to } => {
-                Some(format!("the {what} takes something from {} to {} to arrive", from.human(), to.human()))
+                Some(format!("the {what} takes from {} to {} to arrive", from.human(), to.human()))
             }
-            Self::Reset => Some(format!("the connection breaks under the {what}")),
+            Self::Reset => Some(format!("the connection is reset during the {what}")),
         }
     }
 }
@@ -158,9 +158,9 @@ impl ServiceOutcome {
             Self::ErrorBefore => "the service fails before the commit".to_owned(),
             Self::ErrorAfter => "the service fails after the commit".to_owned(),
             Self::Unavailable => "the service is unavailable".to_owned(),
-            Self::RateLimited { retry_after: Span::ZERO } => "the service has too many requests".to_owned(),
+            Self::RateLimited { retry_after: Span::ZERO } => "the request is rate-limited".to_owned(),
             Self::RateLimited { retry_after } => {
-                format!("the service asks to come again after {}", retry_after.human())
+                format!("the request is rate-limited for {}", retry_after.human())
             }
             Self::Crash => "the service crashes at the commit".to_owned(),
         })

@@ -135,7 +135,7 @@ fn delay_schema(generator: &mut schemars::SchemaGenerator) -> schemars::Schema {
     let span = generator.subschema_for::<Span>();
     let drawn = schemars::json_schema!({
         "type": "object", "additionalProperties": false, "required": ["from", "to"],
-        "description": "Drawn log-uniformly between the two, from the scenario's seed.",
+        "description": "A random delay in this range: log-uniform, from the scenario's seed.",
         "properties": { "from": Span::schema_nonzero(generator), "to": Span::schema_nonzero(generator) },
     });
     schemars::json_schema!({
@@ -153,7 +153,7 @@ schema!(RequestDelivery, |generator| {
     });
     let leased = schemars::json_schema!({
         "type": "object", "additionalProperties": false, "required": ["lease", "deliveries"],
-        "description": "Delivered again each time that the lease runs out and no answer has come back. Each lease begins as the request arrives.",
+        "description": "Redelivered whenever the lease expires without a response. Each lease starts when the request arrives.",
         "properties": {
             "lease": Span::schema_nonzero(generator),
             "deliveries": generator.subschema_for::<Copies>(),

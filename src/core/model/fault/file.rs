@@ -41,19 +41,19 @@ impl<'de> Deserialize<'de> for FaultPlan {
         let plans = Vec::<Entry>::deserialize(deserializer)?;
         let wrong = |message| Err(de::Error::custom(message));
         if plans.len() > Fault::LONGEST_PLAN {
-            return wrong(format!("found {} plans, allowed: at most {}", plans.len(), Fault::LONGEST_PLAN));
+            return wrong(format!("found {} entries, allowed: at most {}", plans.len(), Fault::LONGEST_PLAN));
         }
         let mut all = Self::default();
         for plan in plans {
             match plan {
                 Entry::Call(fault) if all.call(fault.call.get()).is_some() => {
-                    return wrong(format!("found two plans for call {}, allowed: one a call", fault.call));
+                    return wrong(format!("found two entries for call {}, allowed: one per call", fault.call));
                 }
                 Entry::Lookup(fault) if all.lookup(fault.lookup.get()).is_some() => {
-                    return wrong(format!("found two plans for lookup {}, allowed: one a lookup", fault.lookup));
+                    return wrong(format!("found two entries for lookup {}, allowed: one per lookup", fault.lookup));
                 }
                 Entry::Pause(plan) if all.pause(plan.pause.get()).is_some() => {
-                    return wrong(format!("found two plans for pause {}, allowed: one a pause", plan.pause));
+                    return wrong(format!("found two entries for pause {}, allowed: one per pause", plan.pause));
                 }
                 Entry::Call(fault) => all.calls.push(fault),
                 Entry::Lookup(fault) => all.lookups.push(fault),

@@ -33,7 +33,7 @@ impl<'de> Deserializer<'de> for Strict<'de> {
                 let mut rest = Items(items.iter().enumerate());
                 let value = visitor.visit_seq(&mut rest)?;
                 // Some arrays have so many items and no more.
-                let more = |(taken, _)| Error::found(format!("{} of them", items.len()), format!("{taken} of them"));
+                let more = |(taken, _)| Error::found(format!("{} items", items.len()), format!("{taken} items"));
                 rest.0.next().map_or(Ok(value), |left| Err(more(left)))
             }
             Value::Object(map) => visitor.visit_map(Members::of(map)),
@@ -156,7 +156,7 @@ impl<'de> Variant<'de> {
                     (None, _) => "none",
                     _ => "several",
                 };
-                Err(Error::found(format_args!("{number} of them"), format_args!("one of {}", one_of(variants))))
+                Err(Error::found(format_args!("{number} of these fields"), format_args!("one of {}", one_of(variants))))
             }
             other if by_member => Err(no_object(other)),
             Value::String(name) => Ok(Self { name, holds: None, is_under: false }),
@@ -180,7 +180,7 @@ impl<'de> MapAccess<'de> for Variant<'de> {
     fn next_value_seed<V: DeserializeSeed<'de>>(&mut self, seed: V) -> Result<V::Value, Error> {
         // A variant that holds nothing takes a null for it.
         seed.deserialize(Strict(self.holds.unwrap_or(&Value::Null))).map_err(|error| match self.holds {
-            None => Error::found("the word alone", "an object"),
+            None => Error::found("a plain string", "an object"),
             Some(_) if self.is_under => error.in_member(self.name),
             Some(_) => error,
         })

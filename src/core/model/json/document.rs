@@ -179,7 +179,7 @@ impl<'a> Source<'a> {
             let name = string(raw_name).map_err(at_name)?;
             let value = self.value(raw_value, depth).map_err(|error| error.in_member(&name))?;
             let wrong = if map.contains_key(&name) {
-                Some("the name stands here twice, allowed: once")
+                Some("duplicate field, allowed: each field once")
             } else {
                 name.starts_with(RESERVED).then_some("the name is reserved, allowed: any other")
             };
@@ -209,7 +209,7 @@ impl<'a> Source<'a> {
 }
 
 /// The syntax of the whole text was seen to before.
-const SEEN_TO: &str = "its syntax is right";
+const SEEN_TO: &str = "the syntax was already validated";
 
 fn items(raw: &RawValue) -> Vec<&RawValue> {
     serde_json::from_str(raw.get()).expect(SEEN_TO)
@@ -248,7 +248,7 @@ fn number(written: &str) -> Result<Value, Error> {
     let wanted = digits(written);
     let is_whole = written.bytes().all(|b| b == b'-' || b.is_ascii_digit());
     if is_whole && digits(&format!("{double:.*e}", wanted.len().saturating_sub(1))) != wanted {
-        return refused("a number that double precision holds with all its digits; a longer one can be a string");
+        return refused("a number that fits in double precision; write longer numbers as strings");
     }
     Ok(Value::from(double))
 }
@@ -264,7 +264,7 @@ fn digits(written: &str) -> String {
 pub fn utf8(bytes: Vec<u8>) -> Result<String, Error> {
     String::from_utf8(bytes).map_err(|error| {
         let valid = String::from_utf8_lossy(&error.as_bytes()[..error.utf8_error().valid_up_to()]);
-        Error::found("bytes that are no text", "text in UTF-8").or_at(|| place(&valid, valid.len()))
+        Error::found("invalid UTF-8", "text in UTF-8").or_at(|| place(&valid, valid.len()))
     })
 }
 
@@ -305,13 +305,13 @@ fn syntax(text: &str, error: &serde_json::Error) -> Error {
     let message = match said {
         _ if hint.is_some() => hint.unwrap_or_default().to_owned(),
         _ if rest.starts_with(['}', ']']) && text[..offset].trim_end().ends_with(',') => {
-            "found a comma after the last one, allowed: commas between values".to_owned()
+            "trailing comma is not allowed in JSON".to_owned()
         }
         "trailing characters" => "found text after the end, allowed: one JSON value".to_owned(),
         "EOF while parsing a value" if text.trim().is_empty() => "found nothing, allowed: a JSON value".to_owned(),
         _ if is_control => "found a control character in a string, allowed: its escape, such as \\n or \\t".to_owned(),
-        eof if error.is_eof() => format!("the text ends too early ({eof})"),
-        other => format!("this is no JSON: {other}"),
+        eof if error.is_eof() => format!("unexpected end of input ({eof})"),
+        other => format!("invalid JSON: {other}"),
     };
     Error::new(message).or_at(|| place(text, offset))
 }

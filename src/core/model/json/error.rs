@@ -175,7 +175,7 @@ impl de::Error for Error {
     }
 
     fn invalid_length(length: usize, allowed: &dyn Expected) -> Self {
-        Self::found(format_args!("{length} of them"), allowed)
+        Self::found(format_args!("{length} items"), allowed)
     }
 
     fn unknown_variant(variant: &str, allowed: &'static [&'static str]) -> Self {
@@ -232,7 +232,7 @@ fn in_words(allowed: &str) -> String {
         "a boolean" => "true or false".to_owned(),
         "a sequence" => "an array".to_owned(),
         "f32" | "f64" => "a number".to_owned(),
-        "unit" => "the word alone".to_owned(),
+        "unit" => "a plain string".to_owned(),
         _ => match allowed.strip_prefix('u').and_then(|bits| bits.parse::<u32>().ok()) {
             // No more than double precision holds.
             Some(bits) => format!("a whole number from 0 to {}", (1_u64 << bits.min(53)) - 1),

@@ -26,7 +26,7 @@ impl Scenario {
             let own = other.is_none_or(|n| self.others[n].strategy.is_some());
             self.check_agent(&mut refuse, &place, (strategy, own), task, starts_at);
             if self.players().take(n).any(|(known, ..)| known.id == task.id && known != task) {
-                let found = format!("found the id {} with another tool or other arguments", task.id);
+                let found = format!("found the id {} with a different tool or arguments", task.id);
                 refuse(&format!("{place}task"), found + ", allowed: the same task, or another id");
             }
         }
@@ -66,11 +66,14 @@ impl Scenario {
             if !self.contract.stores_keys() {
                 refuse(
                     &path,
-                    "found by-key, but the service keeps no keys; allowed: none, look-alike, look-alike-since".into(),
+                    "found by-key, but the service does not store idempotency keys; allowed: none, look-alike, look-alike-since".into(),
                 );
             }
             if strategy.key == KeyPolicy::None {
-                refuse(&path, "found by-key, but the strategy sends no key; allowed: a key, or look-alike".into());
+                refuse(
+                    &path,
+                    "found by-key, but the strategy sends no idempotency key; allowed: a key, or look-alike".into(),
+                );
             }
         }
         if let Some(crash) = &strategy.crash
@@ -112,30 +115,30 @@ impl Scenario {
         let Contract { keys, reads, .. } = self.contract;
         let stood = self.contract.ledger.iter().any(|prior| prior.looks_like(&task.args, task.effect()));
         let warnings = [
-            (!keyless && keys == Keys::Ignored, "The strategy sends a key, and the service ignores it."),
-            (!keyless && keys == Keys::Refused, "The service refuses every request that has a key."),
-            (keyless && keys == Keys::Required, "The service refuses every request without a key."),
-            (verifies && reads.path == ReadPath::None, "The strategy verifies, and the service has nothing to read."),
-            (verifies && reads.path == ReadPath::Fails, "The strategy verifies, and every read fails."),
+            (!keyless && keys == Keys::Ignored, "The strategy sends an idempotency key, but the service ignores it."),
+            (!keyless && keys == Keys::Refused, "The service refuses every request that has an idempotency key."),
+            (keyless && keys == Keys::Required, "The service refuses every request without an idempotency key."),
+            (verifies && reads.path == ReadPath::None, "The strategy verifies, but the service has no lookup."),
+            (verifies && reads.path == ReadPath::Fails, "The strategy verifies, but every lookup fails."),
             (
                 strategy.verify == Verify::ByKey && !reads.by_key,
-                "The strategy verifies by key, and the service says nothing of finding a charge by its key: each lookup fails.",
+                "The strategy verifies by key, but the contract has no way of finding a charge by its key: each lookup fails.",
             ),
             (
                 strategy.verify == Verify::LookAlike && stood,
-                "A charge that stood in the ledger before looks like this task's, and the verify takes it for its own.",
+                "A charge that is already in the ledger looks like this task's, so verification mistakes it for the agent's own.",
             ),
             (
                 strategy.on_timeout == Reaction::Completed,
-                "The strategy reports a timeout as completed, which no timeout can tell.",
+                "The strategy reports a timeout as completed, but a timeout does not prove success.",
             ),
             (
                 strategy.backoff.cap < strategy.backoff.first,
-                "The cap of the backoff is below its first pause: no pause is longer than the cap.",
+                "The backoff cap is below the first delay, so every delay is cut to the cap.",
             ),
             (
                 strategy.max_attempts.get() == 1 && strategy.drift.is_some(),
-                "The arguments change on a later attempt, and there is none.",
+                "The arguments change on a later attempt, but only one attempt is allowed.",
             ),
         ];
         let warnings = warnings.into_iter().filter(|(holds, _)| *holds).map(|(_, warning)| task.effect().say(warning));
@@ -146,5 +149,5 @@ impl Scenario {
 /// That something bears the name of a preset and is another.
 fn borrowed<T: Preset>(what: &str, name: &str, value: &T) -> Option<String> {
     let is_another = T::named(name).is_some_and(|preset| preset != *value);
-    is_another.then(|| format!("The {what} is called {name}, and is not what that name stands for."))
+    is_another.then(|| format!("The {what} is called {name}, but differs from the preset of that name."))
 }

@@ -67,8 +67,8 @@ impl Backoff {
         };
         match self.jitter {
             Jitter::None => {}
-            Jitter::Full => words.push_str(", any part of it"),
-            Jitter::Equal => words.push_str(", from half of it on"),
+            Jitter::Full => words.push_str(", full jitter"),
+            Jitter::Equal => words.push_str(", equal jitter"),
         }
         words
     }

@@ -56,7 +56,11 @@ impl TryFrom<Vec<Trouble>> for RetryOn {
 
     fn try_from(troubles: Vec<Trouble>) -> Result<Self, Self::Error> {
         let set = Self(troubles.iter().fold(0, |set, trouble| set | 1 << *trouble as u8));
-        if set.each().count() == troubles.len() { Ok(set) } else { Err("found one of them twice, allowed: each once") }
+        if set.each().count() == troubles.len() {
+            Ok(set)
+        } else {
+            Err("found a duplicate item, allowed: each item once")
+        }
     }
 }
 

@@ -13,7 +13,7 @@ impl KeyPolicy {
             Self::None => ("no key", "none", "No idempotency key."),
             Self::PerAttempt => ("key per attempt", "attempt", "A new idempotency key for each attempt."),
             Self::PerIntent => ("key per intent", "intent", "The same idempotency key for every attempt."),
-            Self::PerRun => ("key per run", "run", "An idempotency key made anew by each run of the agent."),
+            Self::PerRun => ("key per run", "run", "A new idempotency key for each run of the agent."),
             Self::AfterFirst => (
                 "key after first",
                 "retries",
@@ -40,19 +40,15 @@ impl Verify {
     const fn told(self) -> Told {
         match self {
             Self::None => ("no verify", "none", ""),
-            Self::LookAlike => (
-                "look-alike",
-                "alike",
-                "After the pause it looks in the ledger for a charge of the same customer and amount.",
-            ),
+            Self::LookAlike => {
+                ("look-alike", "alike", "After the backoff it looks for a charge with the same customer and amount.")
+            }
             Self::LookAlikeSince => (
                 "alike, since",
                 "since",
-                "After the pause it looks in the ledger for a charge of the same customer and amount made since it began.",
+                "After the backoff it looks for a charge with the same customer and amount, made since its first attempt.",
             ),
-            Self::ByKey => {
-                ("by key", "by key", "After the pause it looks in the ledger for the charge made under its key.")
-            }
+            Self::ByKey => ("by key", "by key", "After the backoff it looks up the charge by its idempotency key."),
         }
     }
 
@@ -97,17 +93,16 @@ impl Strategy {
         };
         let pause = match (self.max_attempts.get(), self.verify) {
             (1, Verify::None) => String::new(),
-            (1, _) => format!(" The pause after it: {backoff}."),
-            (_, Verify::None) => format!(" The pause between them: {backoff}."),
-            _ => format!(" The pause after each: {backoff}."),
+            (1, _) => format!(" Backoff before verifying: {backoff}."),
+            (_, Verify::None) => format!(" Backoff between attempts: {backoff}."),
+            _ => format!(" Backoff after each attempt: {backoff}."),
         };
         let key = self.key.describe();
         let verify = match self.verify.describe() {
             "" => String::new(),
             verify => format!(" {verify}"),
         };
-        let refused =
-            self.on_refused.end().map_or("is tried again".to_owned(), |end| format!("ends the task as {end}"));
+        let refused = self.on_refused.end().map_or("is retried".to_owned(), |end| format!("ends the task as {end}"));
         let exhausted = match self.on_exhausted {
             OnExhausted::Failed => "failed",
             OnExhausted::Escalate => "unknown: escalate",
@@ -115,7 +110,7 @@ impl Strategy {
         };
         let more = self.describe_more();
         format!(
-            "{attempts} waits {timeout} for an answer.{pause} {key}{verify} A refusal {refused}. Out of attempts, it reports: \
+            "{attempts} waits {timeout} for a response.{pause} {key}{verify} A refusal {refused}. Out of attempts, it reports: \
              {exhausted}.{more}"
         )
     }
@@ -126,23 +121,23 @@ impl Strategy {
         let reactions = [
             ("A timeout", self.on_timeout),
             ("A server error", self.on_server_error),
-            ("A broken connection", self.on_reset),
+            ("A connection error", self.on_reset),
             ("A conflict", self.on_conflict),
-            ("A refusal for now", self.on_unavailable),
-            ("A verify that tells nothing", self.on_unverified),
+            ("A 503 or 429 response", self.on_unavailable),
+            ("An inconclusive lookup", self.on_unverified),
         ];
         let ending = |(what, reaction): (&str, Reaction)| Some(format!("{what} ends the task as {}.", reaction.end()?));
         let mut more: Vec<String> = reactions.into_iter().filter_map(ending).collect();
         if self.verify_after > Span::ZERO {
-            more.push(format!("It verifies {} after an attempt at the soonest.", self.verify_after.human()));
+            more.push(format!("It verifies no sooner than {} after an attempt starts.", self.verify_after.human()));
         }
         if self.verify_knows_lag {
-            more.push("Before it verifies, it waits out the lag of reads.".to_owned());
+            more.push("It waits for the read lag to pass before it verifies.".to_owned());
         }
         match self.memo {
             Memo::None => {}
-            Memo::ByTask => more.push("The client remembers which tasks are done.".to_owned()),
-            Memo::ByArguments => more.push("The client remembers which arguments are done.".to_owned()),
+            Memo::ByTask => more.push("The client caches successes by task.".to_owned()),
+            Memo::ByArguments => more.push("The client caches successes by arguments.".to_owned()),
         }
         if let Some(Transport { retries, timeout, backoff, repeats_key, retry_on }) = &self.transport {
             let key = if *repeats_key { "the same key" } else { "no key" };
@@ -150,24 +145,25 @@ impl Strategy {
             let timeout = timeout.human();
             let backoff = backoff.human();
             more.push(format!(
-                "Beneath it, the transport waits {timeout} and sends again {times}, with {key}, after {backoff}."
+                "Its transport layer retries {times} with {key} (timeout {timeout}; backoff {backoff})."
             ));
             if *retry_on != RetryOn::ALL {
                 let after: Vec<&str> = retry_on.each().map(|trouble| trouble.into_str()).collect();
                 let after = if after.is_empty() { "nothing".to_owned() } else { after.join(", ") };
-                more.push(format!("It does so after {after} alone."));
+                more.push(format!("It only retries on: {after}."));
             }
         }
         if let Some(drift) = &self.drift {
-            let key = if drift.key_follows { "the key follows" } else { "the key stays" };
-            more.push(format!("From attempt {} on the arguments are other; {key}.", drift.from_attempt));
+            let key = if drift.key_follows { "the key changes with them" } else { "the key stays the same" };
+            more.push(format!("The arguments change from attempt {} on; {key}.", drift.from_attempt));
         }
         if let Some(Crash { at, resume_after, key, progress }) = &self.crash {
             let word = |survival| if survival == Survival::Kept { "kept" } else { "lost" };
             // Only a key that was made up can be lost.
-            let key = if self.key == KeyPolicy::PerRun { format!("its key {}, ", word(*key)) } else { String::new() };
+            let key =
+                if self.key == KeyPolicy::PerRun { format!("its key {} and ", word(*key)) } else { String::new() };
             more.push(format!(
-                "The agent crashes {} into the run and resumes {} later, {key}its progress {}.",
+                "The agent crashes {} into the run and resumes {} later with {key}its progress {}.",
                 at.human(),
                 resume_after.human(),
                 word(*progress)

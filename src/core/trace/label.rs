@@ -1,0 +1,89 @@
+//! Names for messages in text and on screen. Attempt 2 sends "request 2" and gets "response 2".
+
+use std::collections::BTreeMap;
+
+use super::{Answer, Message, MessageId, Notice, Payload, Trace};
+use crate::model::AgentId;
+
+impl Trace {
+    /// The number shown for a message: its attempt or, for a lookup and its result, the lookup's number.
+    pub fn message_number(&self, id: MessageId) -> u32 {
+        match self.message(id).payload {
+            Payload::Request { attempt, .. } | Payload::Response { attempt, .. } | Payload::Notice { attempt, .. } => {
+                attempt
+            }
+            Payload::Lookup { number, .. } => number,
+            Payload::Finding { to, .. } | Payload::LookupFailed { to } => self.message_number(to),
+        }
+    }
+
+    /// The name shown for a message, such as `request 2`, `response 2` or `lookup 1`.
+    ///
+    /// An attempt can have several requests. A redelivery is `request 1 (copy)` and a transport-level retry is
+    /// `request 1 (resend)`; further ones are numbered, as in `(copy 2)`. A response has its request's suffix.
+    pub fn message_label(&self, id: MessageId) -> String {
+        let message = self.message(id);
+        let noun = match message.payload {
+            Payload::Request { .. } => "request",
+            Payload::Response { answer: Answer::Broken { .. }, .. } => "connection error",
+            Payload::Response { .. } => "response",
+            Payload::Lookup { .. } => "lookup",
+            Payload::Finding { .. } => "lookup result",
+            Payload::LookupFailed { .. } => "lookup error",
+            Payload::Notice { notice: Notice::Progress, .. } => "progress notification",
+            Payload::Notice { notice: Notice::Cancel, .. } => "cancellation",
+        };
+        let suffix = self.timeline().repeats.suffix(message.answers().unwrap_or(id));
+        format!("{noun} {}{suffix}", self.message_number(id))
+    }
+}
+
+/// Numbers the resends and copies of each request as messages are recorded.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Repeats {
+    by_message: Vec<Repeat>,
+    /// Requests sent so far by agent and attempt, not counting copies.
+    by_attempt: BTreeMap<(AgentId, u32), u32>,
+}
+
+#[derive(Clone, Copy, Debug, Default)]
+struct Repeat {
+    /// 0 for an attempt's first request.
+    resend: u32,
+    /// 0 for an original.
+    copy: u32,
+    /// How many copies of this request exist so far.
+    copies_made: u32,
+}
+
+impl Repeats {
+    pub(super) fn record(&mut self, message: &Message) {
+        let mut repeat = Repeat::default();
+        match message.payload {
+            Payload::Request { copy_of: Some(original), .. } => {
+                let original = &mut self.by_message[original.index()];
+                original.copies_made += 1;
+                repeat.resend = original.resend;
+                repeat.copy = original.copies_made;
+            }
+            Payload::Request { attempt, .. } => {
+                let sent = self.by_attempt.entry((message.agent, attempt)).or_default();
+                repeat.resend = *sent;
+                *sent += 1;
+            }
+            _ => {}
+        }
+        self.by_message.push(repeat);
+    }
+
+    fn suffix(&self, id: MessageId) -> String {
+        let Repeat { resend, copy, .. } = self.by_message[id.index()];
+        let numbered = |noun: &str, number| match number {
+            0 => None,
+            1 => Some(noun.to_owned()),
+            _ => Some(format!("{noun} {number}")),
+        };
+        let parts: Vec<String> = numbered("resend", resend).into_iter().chain(numbered("copy", copy)).collect();
+        if parts.is_empty() { String::new() } else { format!(" ({})", parts.join(", ")) }
+    }
+}
