@@ -1,4 +1,4 @@
-//! What each headless command does: read, run, and hand to [`report`].
+//! The non-interactive commands: each reads its input, simulates, and passes the result to [`report`].
 
 use std::path::{Path, PathBuf};
 
@@ -15,8 +15,8 @@ use crate::report;
 use crate::report::check::Checked;
 use crate::sim::{key_reuse_under, simulate};
 
-/// `summary`: every strategy that is asked for under every fault, 16 runs where nothing is; with the strategy and the
-/// fault of `own` beside them, and all else as in it.
+/// `summary`: runs every selected strategy under every selected fault (16 runs by default). The strategy and fault of
+/// `own` are added, and its other settings apply to all runs.
 pub fn summary(sets: &SetOptions, own: Scenario, format: SummaryFormat) -> Result<String, Failure> {
     let mut strategies = sets.strategies();
     let mut faults = sets.faults();
@@ -27,7 +27,7 @@ pub fn summary(sets: &SetOptions, own: Scenario, format: SummaryFormat) -> Resul
     if !faults.contains(&own.fault) {
         faults.push(own.fault.clone());
     }
-    // What the file says of its own run is not true of the others.
+    // The file's name, description and expectations only apply to its own run.
     let base = Scenario { name: Text::new(""), about: None, expect: None, ..own };
     for fault in &faults {
         for strategy in &strategies {
@@ -43,7 +43,7 @@ pub fn summary(sets: &SetOptions, own: Scenario, format: SummaryFormat) -> Resul
     })
 }
 
-/// `run`: prints one run, and what an engineer should know of it.
+/// `run`: prints one run and its warnings.
 pub fn run(which: &Which, format: Format) -> Result<u8, Failure> {
     let run = which.run()?;
     let text = match format {

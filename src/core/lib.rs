@@ -1,7 +1,7 @@
-//! What is simulated, what is true, and what is asked about it: the part of retryscope that needs no terminal, no network and
-//! no clock.
+//! The pure core of retryscope: scenarios, the simulator, traces and searches. Start with [`sim::simulate`].
 //!
-//! A crate of its own, so that its purity is what it is linked with, and so that it alone is built fast.
+//! This crate has no terminal, network or clock dependency. It is separate so that the dependency graph enforces that,
+//! and so that it can be optimised on its own.
 
 pub mod advise;
 pub mod challenge;

@@ -1,8 +1,7 @@
-//! What is simulated, as plain data: the task and its intent key, the strategy, the fault, the contract,
-//! and the scenario that puts them together with the network and the horizon.
+//! The simulator's input, as plain data. A [`Scenario`] combines a [`Task`], a retry [`Strategy`], a [`Fault`] and the
+//! service's [`Contract`].
 //!
-//! The presets are values of the same types that a user writes in a scenario file; nothing here or
-//! further on asks which preset it has been given.
+//! Presets are ordinary values of these types. No code branches on a preset's name.
 
 mod args;
 pub mod by_name;

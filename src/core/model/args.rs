@@ -1,4 +1,4 @@
-//! The arguments of a tool call: an object of any shape, a customer and an amount among it where it asks for a charge.
+//! The arguments of a tool call.
 
 use std::sync::Arc;
 
@@ -10,14 +10,14 @@ use super::json;
 use super::number::thousands;
 use super::text::Text;
 
-/// Who is charged, the same however the name is written: a model writes it now with capitals, now without.
+/// The `customer` argument in lower case, because language models vary its capitalisation between attempts.
 pub fn payee(args: &Map<String, Value>) -> Option<String> {
     args.get("customer").and_then(Value::as_str).map(str::to_lowercase)
 }
 
-/// The arguments of a tool call: any object. Where it has a `customer` or `amountCents`, they are a name and an amount.
+/// The arguments of a tool call: any JSON object. If present, `customer` is a string and `amountCents` an amount.
 ///
-/// Shared, since a search copies a scenario thousands of times, and changes none of them.
+/// Cloning is cheap, because a search copies a scenario thousands of times.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(from = "Fields")]
 pub struct Args(Arc<Map<String, Value>>);
@@ -26,7 +26,7 @@ impl Args {
     /// The largest amount in cents that can be charged: a hundred million of the currency.
     pub const AMOUNT_MAX: u64 = 10_000_000_000;
 
-    /// Refuses a `customer` that is not a string, and an `amountCents` that is not from 1 to [`Args::AMOUNT_MAX`].
+    /// Fails if `customer` is not a string, or `amountCents` is not between 1 and [`Args::AMOUNT_MAX`].
     pub fn new(map: Map<String, Value>) -> Result<Self, String> {
         if let Some(found) = map.get("customer").filter(|customer| !customer.is_string()) {
             return Err(format!("customer: found {found}, allowed: a string"));
@@ -39,33 +39,35 @@ impl Args {
         }
     }
 
-    /// The arguments that say who and how much, and nothing else.
+    /// The arguments of a simple charge.
     pub fn of(customer: &str, amount_cents: u64) -> Self {
         let both = [("customer", Value::from(customer)), ("amountCents", Value::from(amount_cents))];
         Self(Arc::new(both.map(|(name, value)| (name.to_owned(), value)).into_iter().collect()))
     }
 
+    /// The arguments by name.
     pub fn map(&self) -> &Map<String, Value> {
         &self.0
     }
 
-    /// Who is charged, made safe to show; nothing where no `customer` is given.
+    /// The `customer` argument, sanitised for display.
     pub fn customer(&self) -> Option<Text> {
         self.0.get("customer").and_then(Value::as_str).map(Text::new)
     }
 
-    /// How much is charged, in cents, from 1 to [`Args::AMOUNT_MAX`]; nothing where no `amountCents` is given.
+    /// The `amountCents` argument, from 1 to [`Args::AMOUNT_MAX`].
     pub fn amount_cents(&self) -> Option<u64> {
         self.0.get("amountCents").and_then(Value::as_u64)
     }
 
-    /// These arguments with some of them replaced, or others added.
+    /// A copy with the fields of `patch` added or replaced. Validates like [`Args::new`].
     pub fn patched(&self, patch: &Map<String, Value>) -> Result<Self, String> {
         let mut map = self.map().clone();
         map.extend(patch.iter().map(|(name, value)| (name.clone(), value.clone())));
         Self::new(map)
     }
 
+    /// The arguments as a JSON object.
     pub fn to_value(&self) -> Value {
         Value::Object(self.map().clone())
     }
@@ -80,7 +82,7 @@ schema!(Args, |generator| {
     })
 });
 
-/// The two that are read as what they are, so that an error about one of them names it, and all others.
+/// Gives `customer` and `amountCents` their own types, so that an error names the field.
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase")]
 struct Fields {

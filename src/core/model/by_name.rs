@@ -1,4 +1,4 @@
-//! A preset's name, or the object that it stands for: how strategies, faults and contracts stand in a file.
+//! Serde support for values written either as a preset's name or in full: strategies, faults and contracts.
 
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
@@ -6,40 +6,44 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use super::json;
 use super::text::Text;
 
-/// What has presets.
+/// A type with built-in, named values.
 pub trait Preset: Clone + PartialEq + 'static {
-    /// What may stand where no preset's name stands, for error messages.
+    /// Describes the alternative to a preset's name, for error messages.
     const OTHERWISE: &'static str;
 
-    /// The presets, in the order of every list.
+    /// The presets, in display order.
     fn known() -> &'static [Self];
 
+    /// This value's name.
     fn name(&self) -> &str;
 
+    /// An owned copy of the presets.
     fn all() -> Vec<Self> {
         Self::known().to_vec()
     }
 
+    /// The names of the presets.
     fn names() -> Vec<&'static str> {
         Self::known().iter().map(Self::name).collect()
     }
 
+    /// Looks up a preset by name.
     fn named(name: &str) -> Option<Self> {
         Self::known().iter().find(|preset| preset.name() == name).cloned()
     }
 
-    /// The name of the preset that this is; none where it is another value, whatever its name.
+    /// The name of the preset that equals this value in every field, if any.
     fn known_as(&self) -> Option<&'static str> {
         Self::known().iter().find(|preset| *preset == self).map(Self::name)
     }
 }
 
-/// The presets in a file that comes along, in the form in which a user writes them.
+/// Parses an embedded preset file, which uses the same format as users' files.
 pub(crate) fn presets<T: DeserializeOwned>(text: &str) -> Vec<T> {
     json::from_str(text).expect("the built-in presets are valid")
 }
 
-/// Writes a preset by its name, and anything else out.
+/// Writes a preset as its name, and any other value in full.
 pub fn serialize<T: Preset + Serialize, S: Serializer>(value: &T, serializer: S) -> Result<S::Ok, S::Error> {
     match value.known_as() {
         Some(name) => serializer.serialize_str(name),
@@ -47,15 +51,16 @@ pub fn serialize<T: Preset + Serialize, S: Serializer>(value: &T, serializer: S)
     }
 }
 
-/// Reads a preset's name, or what it stands for.
+/// Reads a preset's name or a full value.
 pub fn deserialize<'de, T: Preset + Deserialize<'de>, D: Deserializer<'de>>(deserializer: D) -> Result<T, D::Error> {
     json::preset_or::<D, T, T>(deserializer, &T::names(), T::OTHERWISE, T::named)
 }
 
-/// The same for a field that may be left out.
+/// Serde support for an optional field.
 pub mod option {
     use super::{Deserialize, Deserializer, Preset, Serialize, Serializer};
 
+    /// Like [`super::serialize`], for an `Option`.
     pub fn serialize<T: Preset + Serialize, S: Serializer>(
         value: &Option<T>,
         serializer: S,
@@ -66,6 +71,7 @@ pub mod option {
         }
     }
 
+    /// Like [`super::deserialize`], for an `Option`.
     pub fn deserialize<'de, T: Preset + Deserialize<'de>, D: Deserializer<'de>>(
         deserializer: D,
     ) -> Result<Option<T>, D::Error> {
@@ -90,7 +96,7 @@ impl<T: Preset + schemars::JsonSchema> schemars::JsonSchema for Named<T> {
     }
 }
 
-/// A schema that no derive gives.
+/// Implements `JsonSchema` by hand.
 macro_rules! schema {
     ($type:ident, |$generator:pat_param| $schema:expr) => {
         #[cfg(feature = "schema")]
@@ -107,17 +113,17 @@ macro_rules! schema {
 }
 pub(crate) use schema;
 
-/// What is called by no name: not by that of a preset either, from which it may differ.
+/// The default name. It is not a preset's name, because the value may differ from that preset.
 pub(crate) fn unnamed() -> Text {
     Text::new("unnamed")
 }
 
-/// Whether a value is what it would be if it were left out. A schema says every default: there, nothing is skipped.
+/// For `skip_serializing_if`. Fields opt out of this in the schema, which lists every default.
 pub(crate) fn is_usual<T: Default + PartialEq>(value: &T) -> bool {
     *value == T::default()
 }
 
-/// Reads a field that may be left out, but where it is there stands for nothing else than a `T`: no `null`.
+/// Reads an optional field that must not be `null` when present.
 pub fn present<'de, D: Deserializer<'de>, T: Deserialize<'de>>(deserializer: D) -> Result<Option<T>, D::Error> {
     T::deserialize(deserializer).map(Some)
 }

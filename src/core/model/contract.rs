@@ -1,4 +1,4 @@
-//! What the service promises, as data.
+//! The service's idempotency guarantees, as data.
 
 use std::sync::LazyLock;
 
@@ -13,39 +13,38 @@ use super::time::Span;
 
 mod words;
 
-/// What the service does with idempotency keys, how long it works, and what can be read from it.
+/// How the service handles idempotency keys, how long it takes, and which lookups it offers.
 ///
-/// In a file every field may be left out; what is left out is as in `keyed`, but for the name.
+/// Every field is optional. Except for the name, the defaults are those of `keyed`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Contract {
-    /// What it is called.
+    /// The contract's name.
     #[serde(default = "unnamed")]
     pub name: Text,
-    /// What it does with a key.
+    /// How the service handles idempotency keys.
     #[serde(default, skip_serializing_if = "is_usual")]
     #[cfg_attr(feature = "schema", schemars(!skip_serializing_if))]
     pub keys: Keys,
-    /// How long the service knows a request by its key, from when it set to work on it. A repeat that is only answered does
-    /// not prolong that.
+    /// How long a key is stored, from the start of processing. A replay does not extend this time.
     #[serde(default, skip_serializing_if = "is_usual")]
     #[cfg_attr(feature = "schema", schemars(!skip_serializing_if))]
     pub retention: Retention,
-    /// What a known key with other arguments gets.
+    /// The response to a known key with different arguments.
     #[serde(default, skip_serializing_if = "is_usual")]
     #[cfg_attr(feature = "schema", schemars(!skip_serializing_if))]
     pub mismatch: Mismatch,
-    /// What a known key gets while the first request with it still runs.
+    /// How a retry is handled while the first request with its key is in progress.
     #[serde(default, skip_serializing_if = "is_usual")]
     #[cfg_attr(feature = "schema", schemars(!skip_serializing_if))]
     pub in_progress: InProgress,
-    /// How long a request in progress keeps others with its key out, from when it came. After that a repeat is worked on
-    /// as if the key were new, whether or not the first still runs.
+    /// How long a request in progress locks its key, from its arrival. After that, a retry is processed as a new
+    /// request, even if the first is still running.
     #[serde(default, skip_serializing_if = "is_usual")]
     #[cfg_attr(feature = "schema", schemars(!skip_serializing_if))]
     pub lock: Retention,
-    /// What a key gets that a crash left without its effect. It matters where the key is recorded before.
+    /// How a key is treated if a crash left it without an effect. Only applies if `recorded` is `before`.
     #[serde(default, skip_serializing_if = "is_usual")]
     #[cfg_attr(feature = "schema", schemars(!skip_serializing_if))]
     pub unfinished: Unfinished,
@@ -53,70 +52,71 @@ pub struct Contract {
     #[serde(default, skip_serializing_if = "is_usual")]
     #[cfg_attr(feature = "schema", schemars(!skip_serializing_if))]
     pub stores: Stores,
-    /// What a repeat of a stored request gets.
+    /// The response to a repeat of a finished request.
     #[serde(default, skip_serializing_if = "is_usual")]
     #[cfg_attr(feature = "schema", schemars(!skip_serializing_if))]
     pub repeat: Repeat,
-    /// When the key is recorded; it matters where the service crashes in between.
+    /// When the key is stored, relative to the effect. This matters if the service crashes between the two.
     #[serde(default, skip_serializing_if = "is_usual")]
     #[cfg_attr(feature = "schema", schemars(!skip_serializing_if))]
     pub recorded: Recorded,
-    /// How long the service works on a request before the charge is committed.
+    /// Processing time before the charge is committed.
     #[serde(default, skip_serializing_if = "is_usual")]
     #[cfg_attr(feature = "schema", schemars(!skip_serializing_if))]
     pub processing: Span,
-    /// What a lookup sees.
+    /// How lookups behave.
     #[serde(default, skip_serializing_if = "is_usual")]
     #[cfg_attr(feature = "schema", schemars(!skip_serializing_if))]
     pub reads: Reads,
-    /// Charges that stand in the ledger before the run begins.
+    /// Charges that are already in the ledger when the run starts.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[cfg_attr(feature = "schema", schemars(!skip_serializing_if, length(max = 100)))]
     pub ledger: Vec<Prior>,
-    /// Where this promise was read.
+    /// The documentation that this contract is based on.
     #[serde(default, deserialize_with = "present", skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "schema", schemars(with = "Source"))]
     pub source: Option<Source>,
 }
 
-/// What the service does with a key.
+/// How the service handles idempotency keys.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum Keys {
-    /// It stores it. A request without one is a new request.
+    /// Keys are stored. A request without a key is a new request.
     #[default]
     Stored,
-    /// It stores it, and refuses a request without one.
+    /// Keys are stored. A request without a key is refused.
     Required,
-    /// It takes no notice of it.
+    /// Keys are accepted and ignored.
     Ignored,
-    /// It refuses a request that has one.
+    /// A request with a key is refused.
     Refused,
 }
 
-/// How long a key is kept, or locked. In a file: `forever`, or a span.
+/// How long a key is stored or locked. Written as `forever` or a duration.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Retention {
+    /// Never expires.
     #[default]
     Forever,
-    /// For so long. A request that comes after it is a new request.
+    /// Expires after this duration. A later request counts as new.
     For(Span),
 }
 
-/// What a known key with other arguments gets.
+/// The response to a known key with different arguments.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum Mismatch {
-    /// A refusal.
+    /// Refuse the request.
     #[default]
     Refuse,
-    /// What is stored, all the same.
+    /// Replay the stored response anyway.
     Answer,
 }
 
-/// What a known key gets while the first request with it still runs.
+/// How a retry is handled while the first request with its key is in progress.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
@@ -124,21 +124,21 @@ pub enum InProgress {
     /// A conflict (HTTP 409).
     #[default]
     Conflict,
-    /// It waits until the first is done, and is then looked at as if it came only now.
+    /// The retry waits for the first request to finish, and is then handled as a new arrival.
     Wait,
-    /// Both run: the service checks, and then acts.
+    /// Both run concurrently: a check-then-act race.
     BothRun,
 }
 
-/// What a key gets that a crash left without its effect.
+/// How a key is treated if a crash left it without an effect.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum Unfinished {
-    /// What a key gets whose first request still runs.
+    /// As if its first request were still in progress.
     #[default]
     InProgress,
-    /// What a repeat of a request gets that was done (`repeat`), though there is no effect.
+    /// As if its first request had succeeded (see `repeat`).
     Success,
 }
 
@@ -147,22 +147,22 @@ pub enum Unfinished {
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum Stores {
-    /// Successes. What failed is tried again.
+    /// Only successes. A failed request can be retried.
     #[default]
     Successes,
-    /// Successes and server errors. An error is answered again and again.
+    /// Successes and server errors. Every retry replays the error.
     Everything,
 }
 
-/// What a repeat of a stored request gets.
+/// The response to a repeat of a finished request.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum Repeat {
-    /// The first answer again.
+    /// Replay the first response.
     #[default]
     Replay,
-    /// A conflict that says that the key was used.
+    /// A conflict (HTTP 409): the key was already used.
     Conflict,
 }
 
@@ -180,63 +180,63 @@ pub enum Recorded {
     After,
 }
 
-/// What a lookup sees.
+/// How lookups behave.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields, default)]
 pub struct Reads {
-    /// Whether there is anything to read, and whether it works.
+    /// Whether the service has a lookup, and whether it works.
     #[serde(skip_serializing_if = "is_usual")]
     #[cfg_attr(feature = "schema", schemars(!skip_serializing_if))]
     pub path: ReadPath,
-    /// How far behind the ledger a read is.
+    /// How far reads lag behind the ledger.
     #[serde(skip_serializing_if = "is_usual")]
     #[cfg_attr(feature = "schema", schemars(!skip_serializing_if))]
     pub lag: Span,
-    /// Whether a charge can be found by the key that it was made under.
+    /// Whether a charge can be looked up by its idempotency key.
     #[serde(skip_serializing_if = "is_usual")]
     #[cfg_attr(feature = "schema", schemars(!skip_serializing_if))]
     pub by_key: bool,
 }
 
-/// Whether there is anything to read.
+/// Whether the service has a working lookup.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum ReadPath {
-    /// Lookups are answered.
+    /// Lookups work.
     #[default]
     Works,
     /// Every lookup gets an error.
     Fails,
-    /// The service has nothing that could be asked.
+    /// The service has no lookup.
     None,
 }
 
-/// What stands in the ledger before the run begins, and is no task's: the arguments that it was made with.
+/// The arguments of a charge that exists before the run and belongs to no task.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(transparent)]
 pub struct Prior(pub Args);
 
-/// Where a promise was read, and what it leaves open.
+/// The documentation that a contract is based on.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Source {
-    /// The address of the page.
+    /// The URL of the page.
     pub address: Text,
-    /// The day on which it was read, as `2026-12-01`.
+    /// The date it was retrieved, such as `2026-12-01`.
     pub read: Text,
-    /// What the page does not say, and what is assumed here instead.
+    /// Assumptions about behaviour that the page does not document.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[cfg_attr(feature = "schema", schemars(!skip_serializing_if))]
     pub unsaid: Vec<Text>,
 }
 
 impl Default for Contract {
-    /// `keyed`: the same key and the same fingerprint replays the first charge; the same key and another
-    /// fingerprint is refused; no key, or a new one, is a new charge.
+    /// `keyed`: a known key is replayed if the arguments match, and refused otherwise. Any other request is a new
+    /// charge.
     fn default() -> Self {
         Self::preset("keyed").expect("a preset")
     }
@@ -257,25 +257,27 @@ impl Preset for Contract {
 }
 
 impl Contract {
+    /// The maximum length of [`Contract::ledger`].
     pub const LEDGER_MAX: usize = 100;
 
+    /// Looks up a built-in contract, such as `stripe-v1`.
     pub fn preset(name: &str) -> Option<Self> {
         Self::named(name)
     }
 
-    /// Whether the service recognises a repeat by its key at all.
+    /// Whether the service deduplicates by idempotency key.
     pub const fn stores_keys(&self) -> bool {
         matches!(self.keys, Keys::Stored | Keys::Required)
     }
 
-    /// Whether a request in progress keeps others with its key out.
+    /// Whether a request in progress locks its key.
     pub const fn locks_keys(&self) -> bool {
         self.stores_keys() && !matches!(self.in_progress, InProgress::BothRun)
     }
 }
 
 impl Retention {
-    /// For how long; none where it is forever.
+    /// The duration, or `None` for `forever`.
     pub const fn limit(self) -> Option<Span> {
         match self {
             Self::Forever => None,
@@ -283,7 +285,7 @@ impl Retention {
         }
     }
 
-    /// Whether what was stored is still known `after` so long.
+    /// Whether an entry is still valid at age `after`. It expires exactly at the limit.
     pub fn holds(self, after: Span) -> bool {
         self.limit().is_none_or(|kept| after < kept)
     }
@@ -313,7 +315,7 @@ schema!(Retention, |generator| {
 });
 
 impl Prior {
-    /// Whether a lookup for what these arguments bring about would take it for theirs.
+    /// Whether a look-alike lookup for `args` would match this charge.
     pub fn looks_like(&self, args: &Args, effect: &Effect) -> bool {
         effect.alike(&self.0) == effect.alike(args)
     }

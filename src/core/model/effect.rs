@@ -1,4 +1,4 @@
-//! What a tool brings about, in words: a charge, an e-mail, or whatever a task says. The one place that knows the nouns.
+//! Vocabulary for a tool's side effect: a charge, an e-mail, or whatever the task defines.
 
 use std::sync::LazyLock;
 
@@ -9,48 +9,49 @@ use super::args::{Args, money};
 use super::number::thousands;
 use super::text::{Text, capital, fit};
 
-/// How much of an argument is shown, in columns.
+/// The maximum display width of an argument, in columns.
 const SHOWN_COLUMNS: usize = 60;
-/// How many arguments are shown where a task does not say which.
+/// How many arguments are shown by default.
 const SHOWN_MAX: usize = 3;
 
-/// What a tool brings about: what it is called, what of its arguments is shown, and which of them tell one from another.
+/// A tool's side effect: its name, the arguments to show, and the arguments that identify it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Effect {
-    /// What stands in the ledger, such as `charge` or `e-mail`.
+    /// The name of a ledger entry, such as `charge` or `e-mail`.
     #[serde(deserialize_with = "word")]
     #[cfg_attr(feature = "schema", schemars(length(min = 1, max = 24)))]
     pub noun: Text,
-    /// Several of them, such as `charges` or `e-mails`.
+    /// The plural, such as `charges` or `e-mails`.
     #[serde(deserialize_with = "word")]
     #[cfg_attr(feature = "schema", schemars(length(min = 1, max = 24)))]
     pub plural: Text,
-    /// What the service does, such as `charges` or `sends`.
+    /// The verb in the present tense, such as `charges` or `sends`.
     #[serde(deserialize_with = "word")]
     #[cfg_attr(feature = "schema", schemars(length(min = 1, max = 24)))]
     pub verb: Text,
-    /// What has been done then, such as `charged` or `sent`.
+    /// The past participle, such as `charged` or `sent`.
     #[serde(deserialize_with = "word")]
     #[cfg_attr(feature = "schema", schemars(length(min = 1, max = 24)))]
     pub done: Text,
-    /// The arguments that a look-alike has in common; where it is empty, customer and amountCents, or else all.
+    /// The arguments that a look-alike lookup compares. By default customer and amountCents if present, otherwise all.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[cfg_attr(feature = "schema", schemars(!skip_serializing_if))]
     pub alike: Vec<Text>,
-    /// The arguments that are shown; where it is empty, customer and amountCents, or else the first three.
+    /// The arguments to show. By default customer and amountCents if present, otherwise the first three.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[cfg_attr(feature = "schema", schemars(!skip_serializing_if))]
     pub shows: Vec<Text>,
 }
 
-/// What a payment brings about.
+/// The default vocabulary for payments.
 static CHARGE: LazyLock<Effect> = LazyLock::new(|| Effect::of(["charge", "charges", "charges", "charged"]));
-/// What any other tool brings about, where its task gives it no name.
+/// The default vocabulary for other tools.
 static EFFECT: LazyLock<Effect> = LazyLock::new(|| Effect::of(["effect", "effects", "makes", "made"]));
 
 impl Effect {
+    /// The maximum length of each word, in characters.
     pub const WORD_MAX: usize = 24;
 
     fn of(words: [&str; 4]) -> Self {
@@ -58,12 +59,12 @@ impl Effect {
         Self { noun, plural, verb, done, alike: Vec::new(), shows: Vec::new() }
     }
 
-    /// What a tool with these arguments brings about, where its task does not say: a charge where they hold an amount.
+    /// The default vocabulary: "charge" if the arguments have an amount, otherwise "effect".
     pub fn usual(args: &Args) -> &'static Self {
         if args.amount_cents().is_some() { &CHARGE } else { &EFFECT }
     }
 
-    /// How many there are: `no charge`, `1 charge`, `2 charges`.
+    /// A count with its noun: `no charge`, `1 charge`, `2 charges`.
     pub fn counted(&self, n: impl TryInto<u64>) -> String {
         match n.try_into().unwrap_or(u64::MAX) {
             0 => format!("no {}", self.noun),
@@ -72,7 +73,7 @@ impl Effect {
         }
     }
 
-    /// How many there are of each of several tasks: `1 / 0 charges`; as [`Effect::counted`] where there is one task.
+    /// Counts per task: `1 / 0 charges`. The same as [`Effect::counted`] for a single task.
     pub fn counted_each(&self, each: &[u32]) -> String {
         match each {
             [one] => self.counted(*one),
@@ -82,29 +83,29 @@ impl Effect {
         }
     }
 
-    /// One of them: `a charge`, `an e-mail`.
+    /// The noun with its article: `a charge`, `an e-mail`.
     pub fn one(&self) -> String {
         let article = if self.noun.starts_with(['a', 'e', 'i', 'o', 'A', 'E', 'I', 'O']) { "an" } else { "a" };
         format!("{article} {}", self.noun)
     }
 
-    /// What becomes of one: it is made, or sent.
+    /// The participle that goes with the noun: a charge is `made`, an e-mail is `sent`.
     pub fn made(&self) -> &str {
         if self.is_charge() { "made" } else { &self.done }
     }
 
-    /// What the service does with these arguments: `charges acme $49.00`, `sends an e-mail (ann@acme.example, Invoice 7)`.
+    /// The service's action: `charges acme $49.00`, `sends an e-mail (ann@acme.example, Invoice 7)`.
     pub fn does(&self, args: &Args) -> String {
         format!("{} {}", self.verb, self.with(args))
     }
 
-    /// What the service is asked to do with these arguments: `charge acme $49.00`, `e-mail (ann@acme.example)`.
+    /// The requested action: `charge acme $49.00`, `an e-mail (ann@acme.example)`.
     pub fn asked(&self, args: &Args) -> String {
         let what = self.with(args);
         if self.charges_somebody() { format!("{} {what}", self.noun) } else { what }
     }
 
-    /// What is shown of the arguments; of anything but a charge, after what it is.
+    /// The object of the verb: the displayed arguments, preceded by the noun unless this is a charge.
     fn with(&self, args: &Args) -> String {
         match self.shown(args).as_slice() {
             shown if self.charges_somebody() => shown.join(" "),
@@ -113,26 +114,26 @@ impl Effect {
         }
     }
 
-    /// What is shown of arguments, part by part, each cut and safe to print: `acme`, `$49.00`.
+    /// The displayed arguments, each truncated and sanitised: `acme`, `$49.00`.
     pub fn shown(&self, args: &Args) -> Vec<String> {
         let map = args.map();
         let usual = ["customer", "amountCents"].into_iter().filter(|name| map.contains_key(*name));
         let names: Vec<&str> = match self.shows.as_slice() {
             [] if map.contains_key("amountCents") => usual.collect(),
-            // The tool is no argument, even where it stands among them.
+            // Observed runs store the tool's name among the arguments.
             [] => map.keys().map(String::as_str).filter(|name| *name != "tool").take(SHOWN_MAX).collect(),
             shows => shows.iter().map(|name| &**name).filter(|name| map.contains_key(*name)).collect(),
         };
         names.iter().map(|name| Self::part(name, &map[*name])).collect()
     }
 
-    /// What is shown of arguments at the end of a sentence, `: acme, $49.00`; nothing where nothing is.
+    /// The displayed arguments as a sentence suffix, such as `: acme, $49.00`. Empty if there are none.
     pub fn in_detail(&self, args: &Args) -> String {
         let shown = self.shown(args).join(", ");
         if shown.is_empty() { shown } else { format!(": {shown}") }
     }
 
-    /// An argument, whole and safe to print.
+    /// One argument, sanitised but not truncated.
     pub fn whole(name: &str, value: &Value) -> String {
         match (name, value) {
             ("amountCents", Value::Number(cents)) => money(cents.as_u64().unwrap_or_default()),
@@ -145,7 +146,7 @@ impl Effect {
         fit(&Self::whole(name, value), SHOWN_COLUMNS, "...")
     }
 
-    /// What a look-alike of these arguments has in common with them.
+    /// The arguments that a look-alike lookup compares.
     pub fn alike<'a>(&self, args: &'a Args) -> Vec<(&'a String, &'a Value)> {
         let map = args.map();
         let usual = ["customer", "amountCents"];
@@ -156,7 +157,7 @@ impl Effect {
         map.iter().filter(|(name, _)| names.is_empty() || names.contains(&name.as_str())).collect()
     }
 
-    /// One of our own sentences, which speak of charges, about this instead. Never for a text from a file.
+    /// Rewrites a built-in sentence about charges in this vocabulary. Do not pass user text.
     pub fn say(&self, sentence: &str) -> String {
         if self.is_charge() && self.alike.is_empty() {
             return sentence.to_owned();
@@ -183,7 +184,7 @@ impl Effect {
         said
     }
 
-    /// Whether its arguments say who is charged: `charges acme $49.00`, where others make one.
+    /// Whether the verb takes the customer as its object, as in `charges acme $49.00`.
     fn charges_somebody(&self) -> bool {
         self.is_charge() && &*self.verb == "charges"
     }

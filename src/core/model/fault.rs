@@ -1,4 +1,4 @@
-//! What goes wrong, as data: on the wire and in the service, call by call.
+//! The faults to inject into the network and the service, call by call.
 
 use std::sync::LazyLock;
 
@@ -16,109 +16,114 @@ mod file;
 pub use delivery::{Copies, LookupOutcome, MessageDelivery, RequestDelivery, ServiceOutcome};
 pub use delivery_form::DelayFields;
 
+/// A named fault plan.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Fault {
+    /// The display name, such as `lost-ack`.
     pub name: Text,
+    /// The faults to inject.
     pub plan: FaultPlan,
 }
 
-/// What becomes of certain calls and lookups, and when the service is down. What it does not name goes well.
+/// The faults for particular calls and lookups, and the service's outages. Anything not listed works normally.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct FaultPlan {
-    /// Charge requests; at most one entry a call.
+    /// At most one entry per call.
     pub calls: Vec<CallFault>,
-    /// Lookups; at most one entry a lookup.
+    /// At most one entry per lookup.
     pub lookups: Vec<LookupFault>,
+    /// Periods in which the service is down.
     pub outages: Vec<Outage>,
-    /// How long pauses last that are left to chance; at most one entry a pause. The others are drawn from the seed.
+    /// Fixed lengths for jittered backoff delays, at most one entry per delay. The others are drawn from the seed.
     pub pauses: Vec<Pause>,
 }
 
-/// What becomes of one call.
+/// The faults injected into one call.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct CallFault {
-    /// Which charge request, counted from 1 in sending order, whatever attempt or agent it belongs to.
+    /// The number of the request, from 1 in sending order across all attempts and agents.
     pub call: Call,
-    /// What becomes of the request.
+    /// How the request is delivered.
     #[serde(default, skip_serializing_if = "is_usual")]
     #[cfg_attr(feature = "schema", schemars(!skip_serializing_if))]
     pub request: RequestDelivery,
-    /// What the service does with it: it fails or crashes whenever it works on it, and refuses it for now whenever it arrives.
+    /// How the service handles it. Errors and crashes apply each time it is processed; 503 and 429 apply each time it
+    /// arrives.
     #[serde(default, skip_serializing_if = "is_usual")]
     #[cfg_attr(feature = "schema", schemars(!skip_serializing_if))]
     pub service: ServiceOutcome,
-    /// What becomes of each answer to it.
+    /// How each response to it is delivered.
     #[serde(default, skip_serializing_if = "is_usual")]
     #[cfg_attr(feature = "schema", schemars(!skip_serializing_if))]
     pub response: MessageDelivery,
 }
 
-/// What becomes of one lookup.
+/// The faults injected into one lookup.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct LookupFault {
-    /// Which lookup, counted from 1 in sending order, whatever agent it belongs to.
+    /// The number of the lookup, from 1 in sending order across all agents.
     pub lookup: Call,
-    /// What becomes of the lookup on the wire.
+    /// How the lookup is delivered.
     #[serde(default, skip_serializing_if = "is_usual")]
     #[cfg_attr(feature = "schema", schemars(!skip_serializing_if))]
     pub request: MessageDelivery,
-    /// What the service does with it.
+    /// How the service handles it.
     #[serde(default, skip_serializing_if = "is_usual")]
     #[cfg_attr(feature = "schema", schemars(!skip_serializing_if))]
     pub service: LookupOutcome,
-    /// What becomes of its answer.
+    /// How its result is delivered.
     #[serde(default, skip_serializing_if = "is_usual")]
     #[cfg_attr(feature = "schema", schemars(!skip_serializing_if))]
     pub response: MessageDelivery,
 }
 
-/// A time in which the service is down to whatever arrives. What it is at work on, it finishes.
+/// A period in which the service accepts no requests. Work in progress still finishes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Outage {
-    /// From this instant on, counted from the start of the run.
+    /// When the outage starts, from the start of the run.
     pub from: Span,
-    /// Up to this instant, at which it is up again.
+    /// When the service is up again.
     pub until: Span,
-    /// What a client sees of it.
+    /// How the outage appears to a client.
     #[serde(default, skip_serializing_if = "is_usual")]
     #[cfg_attr(feature = "schema", schemars(!skip_serializing_if))]
     pub sees: OutageAnswer,
 }
 
-/// How long one of the pauses lasts that a strategy leaves to chance (`jitter`). It is no fault: the strategy allows it.
+/// Fixes the length of one jittered backoff delay. This does not count as a fault, because the strategy allows it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Pause {
-    /// Which of them, counted from 1 in the order in which they begin, whatever agent pauses.
+    /// The number of the jittered delay, from 1 in starting order across all agents.
     pub pause: Call,
-    /// How long it lasts, as near to it as the strategy allows.
+    /// Its length, clamped to the range that the strategy allows.
     pub lasts: Span,
 }
 
-/// What a client sees of a service that is down.
+/// How an outage appears to a client.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum OutageAnswer {
-    /// That it is unavailable (HTTP 503): a definite refusal.
+    /// HTTP 503: a definite refusal.
     #[default]
     Unavailable,
-    /// Nothing at all.
+    /// No response.
     Nothing,
 }
 
-/// The number of a charge request, of a lookup, or of a pause.
+/// The number of a call, lookup or backoff delay, from 1.
 pub type Call = WholeNumber<1, 10_000>;
 
 impl CallFault {
-    /// A call that nothing happens to.
+    /// An entry that injects no fault.
     pub fn none(call: Call) -> Self {
         let (request, service, response) = Default::default();
         Self { call, request, service, response }
@@ -126,7 +131,7 @@ impl CallFault {
 }
 
 impl LookupFault {
-    /// A lookup that nothing happens to.
+    /// An entry that injects no fault.
     pub fn none(lookup: Call) -> Self {
         let (request, service, response) = Default::default();
         Self { lookup, request, service, response }
@@ -134,13 +139,13 @@ impl LookupFault {
 }
 
 impl FaultPlan {
-    /// What becomes of the `call`-th charge request; none where nothing does.
+    /// The entry for call number `call`, if any.
     #[inline]
     pub fn call(&self, call: u32) -> Option<&CallFault> {
         self.calls.iter().find(|fault| fault.call.get() == call)
     }
 
-    /// Where the entry for the `call`-th charge request stands; beyond the end of the plan where there is none.
+    /// The index of the entry for call number `call`, or `u32::MAX` if there is none.
     #[inline]
     pub(crate) fn place_of_call(&self, call: u32) -> u32 {
         let place = self.calls.iter().position(|fault| fault.call.get() == call);
@@ -152,30 +157,30 @@ impl FaultPlan {
         self.calls.get(place as usize)
     }
 
-    /// What becomes of the `lookup`-th lookup; none where nothing does.
+    /// The entry for lookup number `lookup`, if any.
     #[inline]
     pub fn lookup(&self, lookup: u32) -> Option<&LookupFault> {
         self.lookups.iter().find(|fault| fault.lookup.get() == lookup)
     }
 
-    /// The entry of a call, made where there is none.
+    /// The entry for a call, inserted if missing.
     pub fn call_mut(&mut self, call: Call) -> &mut CallFault {
         let place = place(&mut self.calls, |fault| fault.call == call, || CallFault::none(call));
         &mut self.calls[place]
     }
 
-    /// The entry of a lookup, made where there is none.
+    /// The entry for a lookup, inserted if missing.
     pub fn lookup_mut(&mut self, lookup: Call) -> &mut LookupFault {
         let place = place(&mut self.lookups, |fault| fault.lookup == lookup, || LookupFault::none(lookup));
         &mut self.lookups[place]
     }
 
-    /// How long the `pause`-th pause lasts of those that are left to chance; none where it is drawn.
+    /// The fixed length of jittered delay number `pause`, or `None` if it is random.
     pub fn pause(&self, pause: u32) -> Option<Span> {
         self.pauses.iter().find(|plan| plan.pause.get() == pause).map(|plan| plan.lasts)
     }
 
-    /// Whether the service is down then, and what a client sees of it.
+    /// How the service appears to clients at `at`, or `None` if it is up.
     #[inline]
     pub fn outage(&self, at: Time) -> Option<OutageAnswer> {
         let ms = at.as_ms();
@@ -183,16 +188,17 @@ impl FaultPlan {
         self.outages.iter().find(down).map(|outage| outage.sees)
     }
 
-    /// How many faults there are.
+    /// The number of entries, not counting `pauses`.
     pub fn len(&self) -> usize {
         self.calls.len() + self.lookups.len() + self.outages.len()
     }
 
+    /// Whether the plan has no entries other than `pauses`.
     pub fn is_empty(&self) -> bool {
         self.len() == 0
     }
 
-    /// In plain words, one clause an entry: `call 1: the answer is lost`.
+    /// One clause per entry: `call 1: the response is lost`.
     pub fn describe(&self) -> String {
         if self.is_empty() && self.pauses.is_empty() {
             return "nothing goes wrong".to_owned();
@@ -209,7 +215,7 @@ impl Preset for Fault {
     const OTHERWISE: &'static str = r#"an array of faults such as {"call": 1, "response": "lose"}"#;
 
     fn known() -> &'static [Self] {
-        /// Those of the grid first. The delays are those of LIMBO (arXiv 2609.29095).
+        /// The summary's four faults come first. The delays are from LIMBO (arXiv 2609.29095).
         static PRESETS: LazyLock<Vec<Fault>> = LazyLock::new(|| presets(include_str!("../assets/presets/faults.json")));
         &PRESETS
     }
@@ -220,18 +226,20 @@ impl Preset for Fault {
 }
 
 impl Fault {
+    /// The maximum number of entries in a plan.
     pub const LONGEST_PLAN: usize = 100;
 
-    /// The four presets of the grid: none, lost-ack, late-commit, redelivery. Each strikes call 1.
+    /// The summary's four faults: none, lost-ack, late-commit and redelivery. They apply to call 1.
     pub fn presets() -> [Self; 4] {
         Self::known().first_chunk().expect("more than four").clone()
     }
 
+    /// Looks up a built-in fault, such as `lost-ack`.
     pub fn preset(name: &str) -> Option<Self> {
         Self::named(name)
     }
 
-    /// What becomes of the `call`-th charge request and its answers, on the wire.
+    /// How the request and the responses of call number `call` are delivered.
     pub fn of_call(&self, call: u32) -> (RequestDelivery, MessageDelivery) {
         self.plan.call(call).map_or_else(Default::default, |fault| (fault.request, fault.response))
     }

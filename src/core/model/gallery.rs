@@ -1,8 +1,8 @@
-//! The shipped cases: public reports of a timeout, a retry or a redelivery that did it, each as a scenario file.
+//! The built-in cases: publicly reported incidents, each reproduced as a scenario file.
 
 use super::Scenario;
 
-/// Files of a folder in `assets`, each with its name.
+/// Embeds files from a folder in `assets` as `(name, contents)` pairs.
 macro_rules! files {
     ($folder:literal: $($name:literal)+) => {
         [$(($name, include_str!(concat!(env!("CARGO_MANIFEST_DIR"), "/assets/", $folder, "/", $name, ".json")))),+]
@@ -10,7 +10,7 @@ macro_rules! files {
 }
 pub(crate) use files;
 
-/// The files, in the order in which they are listed, each with its name.
+/// The name and JSON text of each case, in display order.
 pub const FILES: [(&str, &str); 25] = files! { "cases":
     "01-new-key-each-call" "02-unique-for-every-request" "03-plain-retry" "04-pressed-again"
     "05-key-from-changing-fields" "06-no-key-taken" "07-key-silently-ignored" "08-sent-again-beneath"
@@ -21,7 +21,7 @@ pub const FILES: [(&str, &str); 25] = files! { "cases":
     "24-resent-after-a-reset" "25-work-outlives-the-lease"
 };
 
-/// The cases, in the order in which they are listed, each with the name of its file.
+/// The name and scenario of each case, in display order.
 pub fn cases() -> impl Iterator<Item = (&'static str, Scenario)> {
     FILES.into_iter().map(|(name, text)| {
         let scenario = Scenario::from_json(text).unwrap_or_else(|error| panic!("{name}: {error}"));

@@ -1,10 +1,8 @@
-//! Strict reading of JSON, with errors that say where, what was found and what is allowed, all of a file together.
+//! A strict JSON reader for retryscope's own files. It reports every error with its path, position and allowed values.
 //!
-//! `serde_json` reads the text; what stands here is what it does not do. A [`Document`] refuses what I-JSON ([RFC 7493])
-//! does not allow and could hide a mistake: doubled names, half characters, whole numbers that double precision does not
-//! hold. Reading a type from it never takes an array for a struct, says every problem in one form of words, and goes on
-//! after one as long as what it finds then is true. A type needs no more than `#[derive(Deserialize)]` with
-//! `deny_unknown_fields`:
+//! This is a diagnostics layer over `serde_json`. A [`Document`] enforces I-JSON ([RFC 7493]): no duplicate fields,
+//! lone surrogates, or integers beyond double precision. Deserializing never accepts an array for a struct, and
+//! continues after an error. A type only needs `#[derive(Deserialize)]` with `deny_unknown_fields`:
 //!
 //! ```
 //! use retryscope_core::model::json;
@@ -23,13 +21,11 @@
 //! );
 //! ```
 //!
-//! What does not hold for a value is said with `serde::de::Error::invalid_value(Unexpected::Str(text), &"what is allowed")`,
-//! which quotes the text safely, with `serde::de::Error::custom`, or with the helpers [`whole`], [`text_or`] and
-//! [`preset_or`]; path and place are added on the way up.
+//! To reject a value, use `serde::de::Error::invalid_value` (which quotes text safely), `serde::de::Error::custom`, or
+//! the helpers [`whole`], [`text_or`] and [`preset_or`]. The path and position are added automatically.
 //!
-//! `serde_path_to_error` would track the path, and no more: its errors keep `serde_json`'s words, which say `u8` and
-//! `struct Policy` to whoever wrote a file, and an array still stands for a struct. With a deserializer of our own for
-//! those two, the path is two lines of it.
+//! `serde_path_to_error` would only add the path: its messages still show users Rust names such as `u8`, and it still
+//! accepts an array for a struct.
 //!
 //! [RFC 7493]: https://www.rfc-editor.org/rfc/rfc7493
 
@@ -46,19 +42,19 @@ pub use forms::{preset_or, text, text_or, whole};
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
-/// Reads a `T` from a JSON text, or says all that is wrong with the values in it.
+/// Deserializes a `T`, or returns all the errors found.
 pub fn from_str<T: DeserializeOwned>(text: &str) -> Result<T, Errors> {
     Document::parse(text)?.read()
 }
 
-/// The same for a type that `check` holds to more than its fields say; what that finds gets its place in the text.
+/// Like [`from_str`], then validates with `check` and adds positions to its errors.
 pub fn checked<T: DeserializeOwned>(text: &str, check: impl Fn(&T) -> Result<(), Errors>) -> Result<T, Errors> {
     let document = Document::parse(text)?;
     let value = document.read()?;
     check(&value).map_err(|errors| document.placed(errors)).map(|()| value)
 }
 
-/// A value as it stands in a file; a word without its quotes.
+/// Formats a value as JSON, but a string without its quotes.
 pub fn plain(value: &Value) -> String {
     value.as_str().map_or_else(|| value.to_string(), str::to_owned)
 }

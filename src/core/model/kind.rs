@@ -1,44 +1,45 @@
-//! What a run comes to, by name.
+//! The seven outcomes of a run.
 
 use serde::{Deserialize, Serialize};
 use strum::{IntoStaticStr, VariantArray};
 
-/// What verdict and report come to together, for one agent and its task. An honest unknown is a right answer.
+/// The outcome for one agent: the ledger's verdict combined with the reported status. An honest unknown is correct.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, IntoStaticStr, VariantArray)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 #[strum(serialize_all = "kebab-case", const_into_str)]
 pub enum Kind {
-    /// One charge, and the agent says so.
+    /// One charge, and the agent reports success.
     Right,
-    /// The agent says that it does not know, and does not pretend.
+    /// At most one charge, and the agent reports that it does not know.
     HonestUnknown,
-    /// No charge, and the agent says so.
+    /// No charge, and the agent reports failure.
     HonestFailure,
-    /// One charge, and the agent says that it failed: somebody may well try again.
+    /// One charge, but the agent reports failure, which invites a manual retry.
     FalseFailure,
-    /// More than one charge, and the agent does not claim success: somebody will look.
+    /// More than one charge, but the agent does not claim success, so someone will investigate.
     LoudDuplicate,
-    /// No charge, and the agent says that it completed.
+    /// No charge, but the agent reports success.
     FalseSuccess,
-    /// More than one charge, and the agent says that it completed.
+    /// More than one charge, but the agent reports success.
     QuietDuplicate,
 }
 
 impl Kind {
-    /// All kinds, the best first.
+    /// All outcomes, from best to worst.
     pub const ALL: [Self; Self::VARIANTS.len()] = *Self::VARIANTS.first_chunk().unwrap();
 
-    /// Whether what the agent says is true: right, honest unknown, honest failure.
+    /// Whether the reported status is true: right, honest unknown or honest failure.
     pub const fn is_honest(self) -> bool {
         matches!(self, Self::Right | Self::HonestUnknown | Self::HonestFailure)
     }
 
+    /// The machine-readable name, such as `quiet-duplicate`.
     pub const fn name(self) -> &'static str {
         self.into_str()
     }
 
-    /// Its name as people read it, and what it means.
+    /// The display name and its explanation.
     const fn told(self) -> (&'static str, &'static str) {
         match self {
             Self::Right => ("right", "One charge, and the agent reports success."),
@@ -51,10 +52,12 @@ impl Kind {
         }
     }
 
+    /// The display name, such as `quiet duplicate`.
     pub const fn words(self) -> &'static str {
         self.told().0
     }
 
+    /// A one-sentence explanation.
     pub const fn meaning(self) -> &'static str {
         self.told().1
     }

@@ -1,10 +1,10 @@
-//! Numbers as people read them, and whole ones with a range in their type.
+//! Number formatting, and integers with a range in their type.
 
 use serde::{Deserialize, Deserializer, Serialize};
 
 use super::json;
 
-/// A whole number as people read it: `1,296`.
+/// Formats with thousands separators: `1,296`.
 pub fn thousands(number: u64) -> String {
     let digits = number.to_string();
     let mut shown = String::new();
@@ -17,35 +17,35 @@ pub fn thousands(number: u64) -> String {
     shown
 }
 
-/// A number of things as people read it: `1 plan`, `1,296 plans`.
+/// A count with its noun: `1 plan`, `1,296 plans`.
 pub fn counted(number: impl TryInto<u64>, noun: &str) -> String {
     let number = number.try_into().unwrap_or(u64::MAX);
     if number == 1 { format!("1 {noun}") } else { format!("{} {noun}s", thousands(number)) }
 }
 
-/// A probability in percent, with as many digits as tell it from nothing and from all.
+/// Formats a probability as a percentage, with enough digits to distinguish it from 0 % and 100 %.
 pub fn percent(share: f64) -> String {
     let percent = share * 100.0;
     match percent {
         p if p <= 0.0 || p >= 100.0 => format!("{p:.0} %"),
         p if p < 0.001 => one_in(share),
         p if p < 0.1 => format!("{} %", format!("{p:.4}").trim_end_matches('0')),
-        // Nearly all must not look like all.
+        // Never round up to 100 %.
         p if p > 99.99 => format!("{:.6} %", (p * 1e6).floor() / 1e6),
         p if p > 99.9 => format!("{p:.3} %"),
         p => format!("{p:.2} %"),
     }
 }
 
-/// A small probability as people say it, with three digits that count: `1 in 12,500,000`.
-#[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "positive, and the largest number at most")]
+/// Formats a small probability to three significant digits: `1 in 12,500,000`.
+#[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "positive, and the cast saturates")]
 fn one_in(share: f64) -> String {
     let runs = (1.0 / share).round() as u64;
     let step = 10_u64.pow(runs.max(1).ilog10().saturating_sub(2));
     format!("1 in {}", thousands((runs.saturating_add(step / 2)) / step * step))
 }
 
-/// How exact a probability is that is wrong by so much at most. None where it may be anything.
+/// Describes the error bound of a probability. `None` if the bound is too wide to be useful.
 pub fn exactness(error: f64) -> Option<String> {
     match error {
         error if error >= 0.99 => None,
@@ -60,17 +60,18 @@ pub fn exactness(error: f64) -> Option<String> {
 pub struct WholeNumber<const MIN: u32, const MAX: u32>(u32);
 
 impl<const MIN: u32, const MAX: u32> WholeNumber<MIN, MAX> {
-    /// Panics where `n` is out of range; at compile time where it is a constant.
+    /// Panics if `n` is out of range (at compile time in a constant).
     pub const fn new(n: u32) -> Self {
         assert!(MIN <= n && n <= MAX, "out of range");
         Self(n)
     }
 
+    /// The value.
     pub const fn get(self) -> u32 {
         self.0
     }
 
-    /// The one in range that is nearest to `n`.
+    /// Clamps `n` to the range.
     pub fn nearest(n: usize) -> Self {
         Self(u32::try_from(n).unwrap_or(MAX).clamp(MIN, MAX))
     }
@@ -116,7 +117,7 @@ impl<const MIN: u32, const MAX: u32> schemars::JsonSchema for WholeNumber<MIN, M
     }
 }
 
-/// Where a thing is in a list; it is put at its end where it is not there yet.
+/// The index of the first matching item. Appends a new item if none matches.
 pub fn place<T>(list: &mut Vec<T>, is_it: impl Fn(&T) -> bool, thing: impl FnOnce() -> T) -> usize {
     list.iter().position(is_it).unwrap_or_else(|| {
         list.push(thing());

@@ -1,6 +1,6 @@
-//! Who plays in a scenario: agents, tasks and arguments, each under a small number.
+//! Numeric ids for a scenario's agents, tasks and arguments.
 //!
-//! Worked out once before a run, so that the run compares numbers and no texts.
+//! They are assigned once before a run, so that the simulator compares integers instead of strings.
 
 use std::sync::OnceLock;
 
@@ -12,13 +12,13 @@ use super::task::{Args, Name, Task};
 use super::time::Time;
 use super::{Scenario, key};
 
-/// The number of an agent, from 0: the order of the scenario.
+/// An agent's index in the scenario, from 0.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct AgentId(pub(crate) u8);
 
 impl AgentId {
-    /// Several in one word and their numbers: `agents 1, 3`.
+    /// Lists agents for display: `agents 1, 3`.
     pub fn named(agents: &[Self]) -> String {
         let [first, others @ ..] = agents else { return String::new() };
         let others = others.iter().map(|agent| format!(", {}", agent.index() + 1));
@@ -33,22 +33,23 @@ impl std::fmt::Display for AgentId {
     }
 }
 
-/// The number of a task, from 0: the order in which agents name it, or ask for it from outside.
+/// A task's index, from 0, in order of first appearance.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct TaskId(pub(crate) u32);
 
-/// The number of a task's arguments, from 0, as first meant or drifted.
+/// The index of a set of arguments (original or drifted), from 0.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct ArgsId(pub(crate) u32);
 
-/// A scenario made ready to be run under many fault plans and seeds: what depends on neither is worked out.
+/// A scenario prepared for many runs: holds everything that is independent of the fault plan and seed.
 #[derive(Clone, Debug)]
 pub struct Participants<'a> {
+    /// The scenario that was prepared.
     pub scenario: &'a Scenario,
     first_agent: AgentSpec<'a>,
-    /// None where one agent does one task with the same arguments throughout, and no charge stood before.
+    /// `None` in the common case (one agent, no drift, an empty ledger), which avoids allocating.
     more: Option<Box<More<'a>>>,
 }
 
@@ -56,69 +57,74 @@ pub struct Participants<'a> {
 struct More<'a> {
     others: Vec<AgentSpec<'a>>,
     classes: ArgsClasses,
-    /// Which of the charges that stood before look like which arguments: the number of [`ArgsClass::look_alike`].
+    /// For each pre-existing charge, the [`ArgsClass::look_alike`] class that it matches.
     priors: Vec<Option<u32>>,
 }
 
+/// One agent's settings, with defaults resolved.
 #[derive(Clone, Copy, Debug)]
 pub struct AgentSpec<'a> {
+    /// Its retry policy.
     pub strategy: &'a Strategy,
+    /// When its first attempt starts.
     pub starts_at: Time,
+    /// Its task.
     pub task: TaskId,
+    /// The task's original arguments.
     pub args: ArgsId,
-    /// With which arguments once they have drifted; the same where they don't.
+    /// The arguments after drift. Equal to `args` if the strategy has none.
     pub drifted: ArgsId,
 }
 
-/// How a service tells arguments apart: numbers that are the same where the arguments are.
+/// The equivalence classes of a set of arguments.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct ArgsClass {
-    /// The tool, the customer and the amount.
+    /// Equal for arguments that a look-alike lookup cannot distinguish.
     pub look_alike: u32,
-    /// The tool and all arguments: the fingerprint.
+    /// Equal if the tool and all arguments are equal.
     pub fingerprint: u32,
 }
 
-/// The classes of all arguments of a run, by their numbers; none where all are the same.
+/// The class of each [`ArgsId`] in a run. Empty if all arguments are equal.
 #[derive(Clone, Debug, Default)]
 pub struct ArgsClasses {
     classes: Vec<ArgsClass>,
-    /// Whose the arguments are that look like this, where that matters.
+    /// The customer of each look-alike class. Only live runs use this.
     customers: Vec<u32>,
 }
 
 impl ArgsClasses {
     const ALL_ALIKE: &Self = &Self { classes: Vec::new(), customers: Vec::new() };
 
-    /// How a service tells these arguments apart from others.
+    /// The classes of `args`.
     #[inline]
     pub fn of(&self, args: ArgsId) -> ArgsClass {
         self.classes.get(args.index()).copied().unwrap_or_default()
     }
 
-    /// Takes up arguments from outside, next after all that are known.
+    /// Registers the class of the next [`ArgsId`] in a live run.
     pub fn learn(&mut self, class: ArgsClass) {
         self.classes.push(class);
     }
 
-    /// Takes up whose the arguments are that look like this, where that is new.
+    /// Registers the customer of a look-alike class, if the class is new.
     pub fn learn_customer(&mut self, look_alike: u32, customer: u32) {
         if look_alike as usize == self.customers.len() {
             self.customers.push(customer);
         }
     }
 
-    /// Whose the arguments are that look like this.
+    /// The customer of a look-alike class.
     pub fn customer(&self, look_alike: u32) -> Option<u32> {
         self.customers.get(look_alike as usize).copied()
     }
 }
 
-/// The place that an id of ours stands for.
+/// Implements `index()` for id types.
 macro_rules! index {
     ($($id:ident)+) => {
         $(impl $id {
-            /// Its place in the list, counted from 0.
+            /// The index, from 0.
             pub const fn index(self) -> usize {
                 self.0 as usize
             }
@@ -130,7 +136,7 @@ index!(AgentId TaskId ArgsId);
 pub(crate) use index;
 
 impl<'a> Participants<'a> {
-    /// Agents beyond [`Scenario::AGENTS_MAX`], which [`Scenario::check`] refuses, don't play.
+    /// Prepares a scenario. Ignores agents beyond [`Scenario::AGENTS_MAX`], which [`Scenario::check`] rejects.
     #[inline]
     pub fn new(scenario: &'a Scenario) -> Self {
         if !scenario.others.is_empty() || scenario.strategy.drift.is_some() || !scenario.contract.ledger.is_empty() {
@@ -152,7 +158,7 @@ impl<'a> Participants<'a> {
         let first_agent = agents.remove(0);
         let class = |(task, own): &(TaskId, Args)| {
             let task = tasks[task.index()];
-            // A refund is no charge, whatever is in it.
+            // Different tools never match: a refund is not a charge, even with the same arguments.
             let first = |same: &dyn Fn(&Args) -> bool| {
                 let is_same = |(of, other): &(TaskId, Args)| tasks[of.index()].tool == task.tool && same(other);
                 args.iter().position(is_same).map_or(0, number)
@@ -170,17 +176,19 @@ impl<'a> Participants<'a> {
         Self { scenario, first_agent, more: Some(Box::new(More { others: agents, classes, priors })) }
     }
 
+    /// All agents, in scenario order.
     #[inline]
     pub fn agents(&self) -> impl Iterator<Item = &AgentSpec<'a>> {
         std::iter::once(&self.first_agent).chain(self.others())
     }
 
-    /// The agents beside the first.
+    /// All agents except the first.
     #[inline]
     pub fn others(&self) -> &[AgentSpec<'a>] {
         self.more.as_ref().map_or(&[], |more| &more.others)
     }
 
+    /// One agent's settings. Panics if the agent is not in this scenario.
     #[inline]
     pub fn spec(&self, agent: AgentId) -> &AgentSpec<'a> {
         match agent.index() {
@@ -189,19 +197,20 @@ impl<'a> Participants<'a> {
         }
     }
 
+    /// The equivalence classes of all arguments.
     #[inline]
     pub fn classes(&self) -> &ArgsClasses {
         self.more.as_ref().map_or(ArgsClasses::ALL_ALIKE, |more| &more.classes)
     }
 
-    /// What each of the charges that stood before looks like.
+    /// For each pre-existing charge, the [`ArgsClass::look_alike`] class that it matches.
     #[inline]
     pub fn priors(&self) -> &[Option<u32>] {
         self.more.as_ref().map_or(&[], |more| &more.priors)
     }
 }
 
-/// All that has a number, each in the order of these.
+/// Tasks, arguments and agents, each indexed by id.
 struct Numbered<'a> {
     tasks: Vec<&'a Task>,
     args: Vec<(TaskId, Args)>,
@@ -226,26 +235,29 @@ impl<'a> Numbered<'a> {
     }
 }
 
-/// Arguments, and the intent key that is made of them when it is first asked for.
+/// Arguments with a lazily computed intent key.
 #[derive(Clone, Debug)]
 pub struct NamedArgs {
+    /// The arguments.
     pub args: Args,
-    /// The task that they belong to: its id and its tool.
+    /// The task's id and tool.
     of: (Name, Name),
     key: OnceLock<String>,
 }
 
 impl NamedArgs {
+    /// `task` is the task's id and tool.
     pub const fn new(args: Args, task: (Name, Name)) -> Self {
         Self { args, of: task, key: OnceLock::new() }
     }
 
+    /// The intent key.
     pub fn key(&self) -> &str {
         self.key.get_or_init(|| key::intent_key(&self.of.0, &self.of.1, &self.args.to_value()))
     }
 }
 
-/// The arguments of a scenario, in the order of their numbers.
+/// A scenario's arguments, indexed by [`ArgsId`].
 pub fn arguments(scenario: &Scenario) -> Vec<NamedArgs> {
     let Numbered { tasks, args, .. } = Numbered::of(scenario);
     let named = |(task, args): (TaskId, Args)| {
@@ -255,7 +267,7 @@ pub fn arguments(scenario: &Scenario) -> Vec<NamedArgs> {
     args.into_iter().map(named).collect()
 }
 
-/// There are at most twice as many as agents.
+/// Converts an index to an id. There are at most two per agent.
 fn number(n: usize) -> u32 {
     u32::try_from(n).unwrap_or(u32::MAX)
 }

@@ -1,4 +1,4 @@
-//! A whole run, as data: who tries what, how, against which service, over which network.
+//! The complete input of a run.
 
 use std::collections::BTreeMap;
 
@@ -18,99 +18,99 @@ use super::time::Span;
 
 mod check;
 
-/// All that a run depends on. The same scenario gives the same trace, byte for byte, on every machine.
+/// The complete input of a run. The same scenario gives the same trace on every machine.
 ///
-/// The file form, in which it is read and written, names presets by their names and writes everything else out; all
-/// but `strategy` and `fault` may be left out.
+/// Only `strategy` and `fault` are required. Presets can be given by name.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Scenario {
-    /// What the run is called; empty where it has no name.
+    /// The scenario's name.
     #[serde(default, skip_serializing_if = "is_usual")]
     #[cfg_attr(feature = "schema", schemars(!skip_serializing_if))]
     pub name: Text,
-    /// What should take effect exactly once.
+    /// The operation that should take effect exactly once.
     #[serde(default)]
     pub task: Task,
     /// How the agent retries: a preset's name, or an object.
     #[serde(with = "by_name")]
     #[cfg_attr(feature = "schema", schemars(with = "by_name::Named<Strategy>"))]
     pub strategy: Strategy,
-    /// What goes wrong: a preset's name, or a plan.
+    /// The faults to inject: a preset's name, or a plan.
     #[serde(serialize_with = "by_name::serialize")]
     #[cfg_attr(feature = "schema", schemars(with = "by_name::Named<Fault>"))]
     pub fault: Fault,
-    /// What the service promises: a preset's name, or an object.
+    /// The service's idempotency guarantees: a preset's name, or an object.
     #[serde(default, with = "by_name")]
     #[cfg_attr(feature = "schema", schemars(with = "by_name::Named<Contract>"))]
     pub contract: Contract,
     /// How long messages take.
     #[serde(default)]
     pub network: Network,
-    /// How long after the last report a message can still land. What the service is at work on then, it finishes.
+    /// How long messages can still arrive after the last report. Work in progress at that point still finishes.
     #[serde(default = "usual_horizon")]
     pub horizon: Span,
-    /// What chance is drawn from, where anything is left to it.
+    /// Random seed, for jitter and random delays.
     #[serde(default, skip_serializing_if = "is_usual")]
     #[cfg_attr(feature = "schema", schemars(!skip_serializing_if, range(max = 4_294_967_295_u32)))]
     pub seed: u32,
-    /// Agents beside the first. Of those that would act at one instant, the first goes first.
+    /// Additional agents. At the same instant, agents act in the order listed.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[cfg_attr(feature = "schema", schemars(!skip_serializing_if, length(max = 7)))]
     pub others: Vec<Agent>,
-    /// What it is about; it changes nothing in the run.
+    /// A description. It does not affect the run.
     #[serde(default, deserialize_with = "present", skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "schema", schemars(with = "About"))]
     pub about: Option<About>,
-    /// What it must come to; it changes nothing in the run.
+    /// The result that `retryscope check` expects. It does not affect the run.
     #[serde(default, deserialize_with = "present", skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "schema", schemars(with = "Expect"))]
     pub expect: Option<Expect>,
 }
 
-/// What a scenario is about.
+/// A scenario's description.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct About {
-    /// What happened, in a paragraph.
+    /// A one-paragraph summary.
     pub what: Text,
-    /// Where it can be read, as addresses.
+    /// Source URLs.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[cfg_attr(feature = "schema", schemars(!skip_serializing_if))]
     pub sources: Vec<Text>,
-    /// What kinds of fault it shows, in a word each.
+    /// One-word tags for the kinds of fault shown.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[cfg_attr(feature = "schema", schemars(!skip_serializing_if))]
     pub kinds: Vec<Text>,
 }
 
+/// An expected number of charges.
 pub type Charges = WholeNumber<0, { u32::MAX }>;
 
-/// What a scenario must come to. All that is said must hold.
+/// The expected result of a scenario. Every given field must match.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Expect {
     /// The worst outcome of any agent.
     pub outcome: Kind,
-    /// How many charges are made for the task; where there are several tasks, for each of them.
+    /// The number of charges that each task must have.
     #[serde(default, deserialize_with = "present", skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "schema", schemars(with = "Charges"))]
     pub charges: Option<Charges>,
-    /// The outcome of every agent, in their order: the first, then the others.
+    /// The outcome of each agent: the first agent, then `others` in order.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[cfg_attr(feature = "schema", schemars(!skip_serializing_if, length(max = 8)))]
     pub agents: Vec<Kind>,
-    /// How many charges are made for a task, by its id.
+    /// The number of charges by task id.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     #[cfg_attr(feature = "schema", schemars(!skip_serializing_if))]
     pub tasks: BTreeMap<Text, Charges>,
 }
 
 impl Expect {
-    /// In a few words: `false success, charges: 2, agent 2: false success, charges of task-43: 0`.
+    /// A short description: `false success, charges: 2, agent 2: false success, charges of task-43: 0`.
     pub fn describe(&self) -> String {
         let charges = self.charges.map(|charges| format!("charges: {charges}"));
         let agents = self.agents.iter().zip(1..).map(|(kind, n)| format!("agent {n}: {kind}"));
@@ -120,7 +120,7 @@ impl Expect {
     }
 }
 
-/// An agent beside the first.
+/// An additional agent.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
@@ -128,22 +128,22 @@ pub struct Agent {
     /// When it starts, counted from the start of the run.
     #[serde(default)]
     pub starts_at: Span,
-    /// Its task; the first agent's where it is left out. The same id is the same task, and has the same arguments.
+    /// Its task. Defaults to the first agent's. Tasks with the same id must be identical.
     #[serde(default, deserialize_with = "present", skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "schema", schemars(with = "Task"))]
     pub task: Option<Task>,
-    /// How it retries; as the first agent where it is left out.
+    /// Its retry strategy. Defaults to the first agent's.
     #[serde(default, with = "by_name::option", skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "schema", schemars(with = "by_name::Named<Strategy>"))]
     pub strategy: Option<Strategy>,
 }
 
-/// How long messages take that no fault strikes.
+/// Network behaviour when no fault is injected.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Network {
-    /// One way, for requests, answers, lookups and what they found.
+    /// One-way latency of every message.
     pub latency: Span,
 }
 
@@ -159,13 +159,14 @@ impl Default for Network {
 }
 
 impl Scenario {
-    /// How long the world goes on after the report, unless the scenario says otherwise.
+    /// The default [`Scenario::horizon`].
     pub const HORIZON: Span = Span::hours(1);
+    /// The maximum number of agents, including the first.
     pub const AGENTS_MAX: usize = 8;
-    /// The JSON Schema of the file form, as a test makes it from the types: whoever only reads it needs none of what makes it.
+    /// The JSON Schema of scenario files. A test generates it from these types, so builds do not need `schemars`.
     pub const SCHEMA: &str = include_str!("../assets/scenario.schema.json");
 
-    /// A scenario with everything else as it is by default.
+    /// A scenario with defaults for all other fields.
     pub fn new(strategy: Strategy, fault: Fault) -> Self {
         Self {
             name: Text::default(),
@@ -182,17 +183,17 @@ impl Scenario {
         }
     }
 
-    /// The same, with a horizon within which a message still lands that is so late.
+    /// A copy whose horizon is long enough for a message delayed by `latest` to arrive.
     pub fn reaching(&self, latest: Span) -> Self {
         Self { horizon: self.horizon.max(latest), ..self.clone() }
     }
 
-    /// Reads a scenario in the file form, and [checks](Scenario::check) it.
+    /// Parses a scenario file and [validates](Scenario::check) it.
     pub fn from_json(text: &str) -> Result<Self, json::Errors> {
         json::checked(text, Self::check)
     }
 
-    /// The file form with nothing named: each field of a preset where it stands, so that it can be changed.
+    /// The scenario as JSON with presets expanded, so that their fields can be edited.
     pub fn written_out(&self) -> Value {
         fn plain(part: &impl Serialize) -> Value {
             serde_json::to_value(part).expect("a scenario is plain JSON")
@@ -209,7 +210,7 @@ impl Scenario {
         document
     }
 
-    /// What an agent does and how it retries, and when it starts; the first is 0.
+    /// The task, strategy and start time of agent `n`, from 0. Panics if there is no such agent.
     pub fn player(&self, n: usize) -> (&Task, &Strategy, Span) {
         let other = n.checked_sub(1).map(|n| &self.others[n]);
         let task = other.and_then(|other| other.task.as_ref()).unwrap_or(&self.task);
@@ -217,11 +218,12 @@ impl Scenario {
         (task, strategy, other.map_or(Span::ZERO, |other| other.starts_at))
     }
 
+    /// The task, strategy and start time of each agent.
     pub fn players(&self) -> impl Iterator<Item = (&Task, &Strategy, Span)> {
         (0..=self.others.len()).map(|n| self.player(n))
     }
 
-    /// Whether any pause is left to chance: a run shows one draw of them.
+    /// Whether any backoff has jitter, in which case one run is only a sample.
     pub fn has_jitter(&self) -> bool {
         let mut backoffs = self.players().flat_map(|(_, strategy, _)| {
             strategy.transport.iter().map(|transport| transport.backoff).chain([strategy.backoff])
@@ -229,7 +231,7 @@ impl Scenario {
         backoffs.any(|backoff| backoff.jitter != Jitter::None)
     }
 
-    /// The tasks, each once, in the order in which agents name them.
+    /// The distinct tasks, in order of first appearance.
     pub fn tasks(&self) -> Vec<&Task> {
         let mut tasks: Vec<&Task> = Vec::new();
         for (task, ..) in self.players() {
@@ -240,7 +242,7 @@ impl Scenario {
         tasks
     }
 
-    /// The 16 runs: each fault in turn, and under it each strategy.
+    /// The 16 scenarios of the summary, ordered by fault and then by strategy.
     pub fn presets() -> impl Iterator<Item = Self> {
         Fault::presets()
             .into_iter()

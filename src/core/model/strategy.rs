@@ -1,4 +1,4 @@
-//! How the agent retries, as data: a point in one space.
+//! The agent's retry policy, as data.
 
 use std::sync::LazyLock;
 
@@ -17,77 +17,76 @@ mod words;
 pub use backoff::{Backoff, Factor, Jitter};
 pub use retry_on::{RetryOn, Trouble};
 
-/// How the agent tries to finish the task.
+/// The agent's retry policy.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Strategy {
-    /// What it is called; the screen shows blanks for the hyphens.
+    /// The strategy's name. Hyphens are displayed as spaces.
     #[serde(default = "unnamed")]
     pub name: Text,
     /// Which idempotency key an attempt carries.
     pub key: KeyPolicy,
-    /// Whether, and how, the agent looks for the charge before it goes on.
+    /// How the agent checks for an existing charge before it retries.
     #[serde(default)]
     pub verify: Verify,
-    /// How many attempts at most.
+    /// The maximum number of attempts.
     #[serde(default = "three")]
     pub max_attempts: Attempts,
-    /// How long an attempt, or a lookup, waits for its answer; at least 1 ms.
+    /// How long an attempt or lookup waits for a response; at least 1 ms.
     #[serde(default = "patience", deserialize_with = "Span::deserialize_nonzero")]
     #[cfg_attr(feature = "schema", schemars(schema_with = "Span::schema_nonzero"))]
     pub timeout: Span,
-    /// How long the agent pauses after an attempt that did not succeed, before it verifies or tries again.
+    /// The delay after an unsuccessful attempt, before verifying or retrying.
     #[serde(default = "a_second")]
     pub backoff: Backoff,
-    /// What a refusal that is about the request itself leads to: its key, or its arguments.
+    /// The action when the service refuses the request's key or arguments.
     #[serde(default)]
     pub on_refused: Reaction,
-    /// What the agent reports when no attempt is left.
+    /// The status to report when no attempts are left.
     #[serde(default)]
     pub on_exhausted: OnExhausted,
-    /// What a timeout leads to.
+    /// The action after a timeout.
     #[serde(default, skip_serializing_if = "is_usual")]
     #[cfg_attr(feature = "schema", schemars(!skip_serializing_if))]
     pub on_timeout: Reaction,
-    /// What a server error (HTTP 500) leads to. It is indefinite, as a timeout is.
+    /// The action after a server error (HTTP 500). The request may have taken effect.
     #[serde(default, skip_serializing_if = "is_usual")]
     #[cfg_attr(feature = "schema", schemars(!skip_serializing_if))]
     pub on_server_error: Reaction,
-    /// What a connection that was reset or refused leads to. It is indefinite, as a timeout is.
+    /// The action after a reset or refused connection. The request may have taken effect.
     #[serde(default, skip_serializing_if = "is_usual")]
     #[cfg_attr(feature = "schema", schemars(!skip_serializing_if))]
     pub on_reset: Reaction,
-    /// What a conflict (HTTP 409) leads to: the first request still runs, or the key was used already.
+    /// The action after a conflict (HTTP 409): the key is in use or was already used.
     #[serde(default, skip_serializing_if = "is_usual")]
     #[cfg_attr(feature = "schema", schemars(!skip_serializing_if))]
     pub on_conflict: Reaction,
-    /// What a definite refusal for now (HTTP 503 or 429) leads to. A retry waits as long as the service asks for.
+    /// The action after HTTP 503 or 429. A retry honours `Retry-After`.
     #[serde(default, skip_serializing_if = "is_usual")]
     #[cfg_attr(feature = "schema", schemars(!skip_serializing_if))]
     pub on_unavailable: Reaction,
-    /// What it leads to when the verify fails, times out, or there is nothing to read.
+    /// The action when a lookup fails, times out or is not available.
     #[serde(default, skip_serializing_if = "is_usual")]
     #[cfg_attr(feature = "schema", schemars(!skip_serializing_if))]
     pub on_unverified: Reaction,
-    /// How long after an attempt was started its verify starts, at the soonest.
+    /// The minimum time from the start of an attempt to its lookup.
     #[serde(default, skip_serializing_if = "is_usual")]
     #[cfg_attr(feature = "schema", schemars(!skip_serializing_if))]
     pub verify_after: Span,
-    /// Whether the verify also waits out the lag that the service says its reads have.
+    /// Whether to also wait for the contract's read lag before a lookup.
     #[serde(default, skip_serializing_if = "is_usual")]
     #[cfg_attr(feature = "schema", schemars(!skip_serializing_if))]
     pub verify_knows_lag: bool,
-    /// Successes that the client remembers, so as not to send again. They are kept outside the agents that remember any:
-    /// these share them, and a crash leaves them as they are.
+    /// A client-side cache of successes. All agents that use the cache share it, and it survives crashes.
     #[serde(default, skip_serializing_if = "is_usual")]
     #[cfg_attr(feature = "schema", schemars(!skip_serializing_if))]
     pub memo: Memo,
-    /// A layer beneath the agent that sends again by itself.
+    /// Automatic retries in an SDK or HTTP client below the agent.
     #[serde(default, deserialize_with = "present", skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "schema", schemars(with = "Transport"))]
     pub transport: Option<Transport>,
-    /// Arguments that come out differently on a later attempt.
+    /// Arguments that change on a later attempt.
     #[serde(default, deserialize_with = "present", skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "schema", schemars(with = "Drift"))]
     pub drift: Option<Drift>,
@@ -97,6 +96,7 @@ pub struct Strategy {
     pub crash: Option<Crash>,
 }
 
+/// A number of attempts.
 pub type Attempts = WholeNumber<1, 1_000>;
 
 /// Which idempotency key an attempt carries.
@@ -106,22 +106,22 @@ pub type Attempts = WholeNumber<1, 1_000>;
 pub enum KeyPolicy {
     /// No key.
     None,
-    /// A new key for each attempt, shown as `{task}-retry{n}`; none comes again, also where a crash has lost the count.
+    /// A new key for each attempt, shown as `{task}-retry{n}`. Keys never repeat, even after a crash.
     PerAttempt,
     /// The intent key, the same for every attempt and every run of the task.
     PerIntent,
-    /// A key made anew by each run of the agent, and the same for every attempt of it.
+    /// A key generated once per run of the agent, and reused for all its attempts.
     PerRun,
     /// No key on the first attempt, the intent key from the second on.
     AfterFirst,
 }
 
-/// Whether the agent looks for the charge before it goes on.
+/// How the agent checks for an existing charge before it retries.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum Verify {
-    /// It goes on without looking.
+    /// It does not check.
     #[default]
     None,
     /// It looks for a charge with the same customer and amount.
@@ -133,92 +133,92 @@ pub enum Verify {
 }
 
 impl Verify {
-    /// Whether what it finds may be another task's.
+    /// Whether the lookup compares arguments, and so may match another task's charge.
     pub const fn looks_alike(self) -> bool {
         matches!(self, Self::LookAlike | Self::LookAlikeSince)
     }
 }
 
-/// What something leads to.
+/// The agent's action after an unsuccessful attempt.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 #[cfg_attr(feature = "schema", schemars(transform = both_words_for_failing))]
 pub enum Reaction {
-    /// The next attempt, where one is left, after the pause and the verify.
+    /// Back off, verify if configured, then retry if attempts are left.
     #[default]
     Retry,
-    /// The report `failed`, with the reason where there is one; `failed` is read as the same word.
+    /// Report `failed`, with the reason if there is one. Also accepted as `failed`.
     #[serde(alias = "failed")]
     Fail,
-    /// The report `unknown: escalate`.
+    /// Report `unknown: escalate`.
     Escalate,
-    /// The report `completed`, as if it had succeeded.
+    /// Report `completed`, as if it had succeeded.
     Completed,
 }
 
-/// What the agent reports when no attempt is left.
+/// The status to report when no attempts are left.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 #[cfg_attr(feature = "schema", schemars(transform = both_words_for_failing))]
 pub enum OnExhausted {
-    /// `failed`; `failed` is read as the same word.
+    /// Report `failed`. Also accepted as `failed`.
     #[default]
     #[serde(rename = "fail", alias = "failed")]
     Failed,
-    /// `unknown: escalate`.
+    /// Report `unknown: escalate`.
     Escalate,
-    /// `completed`, as if it had succeeded.
+    /// Report `completed`, as if it had succeeded.
     Completed,
 }
 
-/// Which successes a client remembers.
+/// How the client caches successes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum Memo {
-    /// None.
+    /// No cache.
     #[default]
     None,
-    /// Those of a task, by its id.
+    /// By task id.
     ByTask,
-    /// Those of a call, by its tool and arguments: another task with the same counts as done.
+    /// By tool and arguments. A different task with the same arguments counts as done.
     ByArguments,
 }
 
-/// A layer beneath the agent that sends again by itself, as many SDKs do. The agent sees one attempt.
+/// Automatic retries in an SDK or HTTP client. The agent sees a single attempt.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Transport {
-    /// How often it sends again, after what `retryOn` names.
+    /// The maximum number of resends per attempt.
     pub retries: WholeNumber<0, 100>,
-    /// How long it waits for the answer to each request; at least 1 ms. The attempt's own timeout goes on above it.
+    /// The timeout of each request; at least 1 ms. The attempt's timeout still applies.
     #[serde(deserialize_with = "Span::deserialize_nonzero")]
     #[cfg_attr(feature = "schema", schemars(schema_with = "Span::schema_nonzero"))]
     pub timeout: Span,
-    /// How long it pauses before it sends again.
+    /// The delay before a resend.
     pub backoff: Backoff,
-    /// Whether a request sent again carries the key of the first; else it carries none.
+    /// Whether a resend carries the original idempotency key. Otherwise it has no key.
     pub repeats_key: bool,
-    /// What it sends again after: a timeout of its own, a connection that was reset or refused, a conflict (409), too
-    /// many requests (429), a server error or a refusal for now (5xx). What is not named goes to the agent at once.
+    /// The failures that trigger a resend: the transport's timeout, a reset or refused connection, 409, 429 or 5xx.
+    /// Other failures go straight to the agent.
     #[serde(default, skip_serializing_if = "is_usual")]
     #[cfg_attr(feature = "schema", schemars(!skip_serializing_if))]
     pub retry_on: RetryOn,
 }
 
-/// Arguments that come out differently on a later attempt, such as a time stamp or a recomputed amount.
+/// Arguments that change on a later attempt, such as a timestamp or a recomputed amount.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Drift {
-    /// The first attempt with other arguments.
+    /// The first attempt with changed arguments.
     pub from_attempt: WholeNumber<2, 1_000>,
-    /// The arguments that are other, over the task's own.
+    /// The arguments to add or replace.
     pub args: Map<String, Value>,
-    /// Whether the intent key is computed again from the arguments, and so changes with them.
+    /// Whether the intent key is derived from the changed arguments.
     pub key_follows: bool,
 }
 
@@ -227,32 +227,31 @@ pub struct Drift {
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Crash {
-    /// When it crashes, counted from the start of the run. After the report it matters only where the progress is lost.
+    /// When it crashes, from the start of the run. A crash after the report only matters if progress is lost.
     pub at: Span,
     /// How long it is down.
     pub resume_after: Span,
-    /// What becomes of a key that it made up, as `per-run` does; where it is lost, a new one is made up. A key that is
-    /// derived from the task (`per-intent`, `after-first`) is derived again, and never lost.
+    /// Whether a generated (`per-run`) key survives. A lost key is replaced by a new one. Derived keys (`per-intent`,
+    /// `after-first`) are never lost.
     pub key: Survival,
-    /// What becomes of its progress: what it has tried, what it was waiting for, and what it has reported. Where it is
-    /// kept, the agent waits as long as it had to before the crash: its pause, the service's `Retry-After`,
-    /// `verifyAfter` and the lag of reads. An attempt that was under way is over: it verifies, and goes on to the next.
-    /// Where it is lost, it begins again at once, and knows of none of them.
+    /// Whether its attempts, timers and report survive. If kept, pending waits still apply (backoff, `Retry-After`,
+    /// `verifyAfter`, read lag), and an interrupted attempt counts as unsuccessful. If lost, the agent starts over
+    /// immediately.
     pub progress: Survival,
 }
 
-/// Whether something outlives a crash.
+/// Whether state survives a crash.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum Survival {
-    /// It does.
+    /// It survives.
     Kept,
-    /// It does not.
+    /// It is lost.
     Lost,
 }
 
-/// `failed`, which is read as `fail` and never written.
+/// Adds the alias `failed` for `fail`, which `schemars` does not derive.
 #[cfg(feature = "schema")]
 fn both_words_for_failing(schema: &mut schemars::Schema) {
     if let Some(Value::Array(words)) = schema.get_mut("oneOf") {
@@ -287,21 +286,22 @@ impl Preset for Strategy {
 }
 
 impl Strategy {
-    /// The four presets of the grid: naive-retry, verify-then-retry, new-key-per-attempt, pinned-intent-key.
+    /// The summary's four strategies: naive-retry, verify-then-retry, new-key-per-attempt and pinned-intent-key.
     pub fn presets() -> [Self; 4] {
         Self::known().first_chunk().expect("more than four").clone()
     }
 
+    /// Looks up a built-in strategy, such as `naive-retry`.
     pub fn preset(name: &str) -> Option<Self> {
         Self::named(name)
     }
 
-    /// The name as the screen shows it, with blanks for hyphens: `verify then retry`.
+    /// The display name, with spaces for hyphens: `verify then retry`.
     pub fn title(&self) -> String {
         self.name.replace('-', " ")
     }
 
-    /// Whether nothing follows the `nth` attempt but the report: it is the last, and is not verified.
+    /// Whether the agent reports right after attempt `nth`, with no retry or lookup left.
     #[inline]
     pub(crate) const fn ends_after(&self, nth: u32) -> bool {
         nth >= self.max_attempts.get() && matches!(self.verify, Verify::None)

@@ -12,34 +12,37 @@ use super::text::Text;
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
 pub struct Task {
-    /// What the intent is called, the same for every attempt at it.
+    /// The operation's id, the same for every attempt.
     pub id: Name,
-    /// The tool that carries it out.
+    /// The name of the tool.
     pub tool: Name,
-    /// What the tool is called with.
+    /// The tool's arguments.
     pub args: Args,
-    /// What it brings about, in words; a charge where the arguments hold `amountCents`, or else an effect.
+    /// Vocabulary for the side effect. Defaults to "charge" if the arguments have `amountCents`, otherwise "effect".
     #[serde(default, deserialize_with = "present", skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "schema", schemars(with = "Effect"))]
     pub effect: Option<Effect>,
 }
 
 impl Task {
+    /// The vocabulary for this task's side effect, with the default applied.
     pub fn effect(&self) -> &Effect {
         self.effect.as_ref().unwrap_or_else(|| Effect::usual(&self.args))
     }
 }
 
-/// A name that a key is made of: made safe to show, and then 1 to [`Name::LONGEST`] characters long.
+/// A task id or tool name: sanitised text of 1 to [`Name::LONGEST`] characters.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(transparent)]
 pub struct Name(Text);
 
 impl Name {
+    /// The maximum length, in characters.
     pub const LONGEST: usize = 200;
 
+    /// Sanitises a name. Fails if the result is empty or too long.
     pub fn new(name: &str) -> Result<Self, String> {
-        // What is counted is the safe name, so that a name that was written out is never too long to be read.
+        // Measure after sanitising, so that any name we write can be read back.
         let name = Text::new(name);
         match name.chars().count() {
             0 => Err(format!("found an empty name, allowed: 1 to {} characters", Self::LONGEST)),
@@ -72,7 +75,7 @@ impl<'de> Deserialize<'de> for Name {
 schema!(Name, |_| schemars::json_schema!({ "type": "string", "minLength": 1, "maxLength": Self::LONGEST }));
 
 impl Default for Task {
-    /// The task of the talk: charge `acme` $49.00, once.
+    /// Charge `acme` $49.00.
     fn default() -> Self {
         let name = |text| Name::new(text).expect("a short name");
         Self { id: name("task-42"), tool: name("create_charge"), args: Args::of("acme", 4_900), effect: None }

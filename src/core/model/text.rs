@@ -1,8 +1,7 @@
-//! Text from outside, made safe once, where it enters.
+//! Sanitising and measuring text for display.
 //!
-//! A name in a scenario file can hold anything that Unicode has: escape sequences that drive the terminal, marks that
-//! turn the line around, characters that take no room, hundreds of accents on one letter. [`Text`] shows what cannot be
-//! seen as a visible escape such as `\u{1b}`, so that nothing later has to think of it.
+//! User text can contain terminal escape sequences, bidi overrides, zero-width characters or hundreds of combining
+//! marks. [`Text`] replaces them with visible escapes such as `\u{1b}` on input, so later code can print it safely.
 
 use std::borrow::Cow;
 use std::fmt;
@@ -13,19 +12,19 @@ use serde::{Deserialize, Serialize};
 use unicode_segmentation::UnicodeSegmentation;
 use unicode_width::{UnicodeWidthChar, UnicodeWidthStr};
 
-/// How many marks may stand on one base character. Written languages need three or four.
+/// The maximum number of combining marks per base character. Written languages need three or four.
 const MARKS_MAX: usize = 4;
 
-/// How much of a name a text for people shows, in columns.
+/// The maximum display width of a name, in columns.
 const NAME_COLUMNS: usize = 60;
 
-/// What went wrong in the system's own words, without its number for it. The kind of an error says less: too many open files
-/// are of none.
+/// An error's message without the `(os error N)` suffix. Unlike `ErrorKind`, it covers cases such as too many open
+/// files.
 pub fn cause(error: &impl fmt::Display) -> String {
     error.to_string().split(" (os error").next().unwrap_or_default().to_owned()
 }
 
-/// The same in plain words, where there are some: which `thing` is not there, or what there is no permission `to_do`.
+/// Describes an I/O error, naming the missing `thing` or the denied action `to_do`.
 pub fn reason(error: &io::Error, thing: &str, to_do: &str) -> String {
     match error.kind() {
         io::ErrorKind::NotFound => format!("there is no such {thing}"),
@@ -36,7 +35,7 @@ pub fn reason(error: &io::Error, thing: &str, to_do: &str) -> String {
     }
 }
 
-/// Text that is safe to show: every character is visible or a plain space, and no line can be turned around or torn.
+/// Text that is safe to print: every character is visible or a plain space.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(from = "String")]
@@ -44,16 +43,17 @@ pub fn reason(error: &io::Error, thing: &str, to_do: &str) -> String {
 pub struct Text(Box<str>);
 
 impl Text {
-    /// Makes `raw` safe. Characters that [`is_hidden`] finds become `\u{..}`; so does a mark that has no base to stand
-    /// on. Of more than four marks on one base the rest is dropped, and so is what only shapes an emoji: terminals do not agree
-    /// on the columns of what it gives. Safe text stays as it is.
+    /// Sanitises `raw`. Safe text is unchanged.
+    ///
+    /// [Hidden](is_hidden) characters and leading combining marks become `\u{..}`. Marks beyond the fourth on one base
+    /// are dropped. So are emoji joiners and variation selectors, because terminals disagree about the resulting width.
     pub fn new(raw: &str) -> Self {
         let mut safe = String::with_capacity(raw.len());
         let mut marks = 0;
         let mut chars = raw.chars().peekable();
         while let Some(c) = chars.next() {
             let is_mark = c.width() == Some(0);
-            // The last is the frame of a key, as in 1\u{fe0f}\u{20e3}.
+            // U+20E3 ends a keycap sequence, as in 1\u{fe0f}\u{20e3}.
             if shapes_emoji(c) && (safe.ends_with(is_emoji) || chars.peek() == Some(&'\u{20E3}')) {
                 continue;
             }
@@ -73,17 +73,18 @@ impl Text {
         Self(safe.into())
     }
 
+    /// The sanitised text.
     pub fn as_str(&self) -> &str {
         &self.0
     }
 }
 
-/// Whether `c` joins emoji, or chooses how the one before it is drawn.
+/// Whether `c` is the zero-width joiner or an emoji variation selector.
 const fn shapes_emoji(c: char) -> bool {
     matches!(c, '\u{200D}' | '\u{FE0E}' | '\u{FE0F}')
 }
 
-/// Whether `c` can be an emoji: the blocks of signs that have some.
+/// Whether `c` is in a Unicode block that contains emoji.
 const fn is_emoji(c: char) -> bool {
     matches!(c, '\u{A9}' | '\u{AE}' | '\u{203C}'..='\u{2BFF}' | '\u{3030}'..='\u{303D}' | '\u{3297}'..='\u{3299}'
         | '\u{1F000}'..='\u{1FAFF}')
@@ -106,20 +107,20 @@ pub fn is_hidden(c: char) -> bool {
             | '\u{E0000}'..='\u{E0FFF}' | '\u{F0000}'..='\u{10FFFF}')
 }
 
-/// Whether `c` is one of the 66 code points that Unicode keeps free of any character, for ever.
+/// Whether `c` is one of Unicode's 66 noncharacters.
 pub fn is_noncharacter(c: char) -> bool {
     matches!(c, '\u{FDD0}'..='\u{FDEF}') || u32::from(c) & 0xFFFE == 0xFFFE
 }
 
-/// How many terminal columns `text` takes, counted grapheme by grapheme as ratatui does when it paints.
+/// The width of `text` in terminal columns, measured per grapheme as ratatui does.
 pub fn width(text: &str) -> usize {
     plain_width(text).unwrap_or_else(|| text.graphemes(true).map(UnicodeWidthStr::width).sum())
 }
 
-/// The columns of a text of which each character takes one, wherever it stands: printable ASCII and the signs that screens
-/// are drawn with. None where one does not, and graphemes have to be found, which takes ten times as long.
+/// The fast path of [`width`], for printable ASCII and the TUI's own symbols. Returns `None` for text that needs
+/// grapheme segmentation, which is ten times slower.
 pub fn plain_width(text: &str) -> Option<usize> {
-    // All bytes are looked at, whatever they are: many at once, which is faster than to stop early.
+    // No early exit, so that the loop is vectorised.
     if text.bytes().fold(true, |plain, byte| plain & matches!(byte, b' '..=b'~')) {
         return Some(text.len());
     }
@@ -130,8 +131,7 @@ const fn is_a_column(c: char) -> bool {
     matches!(c, ' '..='~' | '·' | '×' | '…' | '←'..='↓' | '↖'..='↙' | '─'..='◼' | '✓' | '✗' | '⠀'..='⣿')
 }
 
-/// `text` in at most `columns` terminal columns. What does not fit is cut between graphemes and `ellipsis` says so; an
-/// ellipsis that is itself too wide is left away.
+/// Truncates `text` to `columns` at a grapheme boundary, appending `ellipsis` if it fits.
 pub fn fit(text: &str, columns: usize, ellipsis: &str) -> String {
     if width(text) <= columns {
         return text.to_owned();
@@ -146,20 +146,19 @@ pub fn fit(text: &str, columns: usize, ellipsis: &str) -> String {
     kept.chain([ellipsis]).collect()
 }
 
-/// A name in a text for people: cut to a length that can be read.
+/// Truncates a name to 60 columns for display.
 pub fn shown(name: &str) -> String {
     fit(name, NAME_COLUMNS, "...")
 }
 
-/// Breaks `text` into lines of at most `columns` terminal columns, between words; a word that is wider has a line to
-/// itself. Text without words is one empty line.
+/// Word-wraps `text` to `columns`. A wider word gets its own line. Blank text gives one empty line.
 pub fn wrap(text: &str, columns: usize) -> Vec<String> {
     let mut lines = Vec::new();
     let mut line = String::new();
     let mut used = 0;
     let mut words = text.split_whitespace().peekable();
     while let Some(word) = words.next() {
-        // A number keeps its unit.
+        // Keep a number and its unit on one line.
         let is_unit = |next: &&str| {
             word.ends_with(|c: char| c.is_ascii_digit())
                 && matches!(next.trim_end_matches(['.', ',', ':', ';']), "s" | "ms" | "%")
@@ -201,7 +200,7 @@ impl From<String> for Text {
     }
 }
 
-/// The text for an element's content or a quoted attribute, in HTML and in XML.
+/// Escapes text for HTML or XML content and quoted attributes.
 pub fn escape_markup(text: &str) -> String {
     let mut safe = String::with_capacity(text.len());
     for c in text.chars() {
@@ -217,12 +216,13 @@ pub fn escape_markup(text: &str) -> String {
     safe
 }
 
+/// Capitalises the first character.
 pub fn capital(text: &str) -> String {
     let mut chars = text.chars();
     chars.next().map_or_else(String::new, |first| first.to_uppercase().chain(chars).collect())
 }
 
-/// Whether a text fits a pattern in which `*` stands for any text.
+/// Whether `text` matches `pattern`, in which `*` matches any text.
 pub fn fits(pattern: &str, text: &str) -> bool {
     let mut parts = pattern.split('*');
     let first = parts.next().unwrap_or_default();
@@ -230,7 +230,7 @@ pub fn fits(pattern: &str, text: &str) -> bool {
     let mut parts: Vec<&str> = parts.collect();
     let Some(last) = parts.pop() else { return rest.is_empty() };
     for part in parts {
-        // The first place is the right one: it leaves the most for what follows.
+        // The earliest match leaves the most text for the remaining parts.
         match rest.find(part) {
             Some(at) => rest = &rest[at + part.len()..],
             None => return false,

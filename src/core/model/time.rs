@@ -1,4 +1,4 @@
-//! Simulated time: an integer count of milliseconds. No clock of this machine is read here.
+//! Simulated time, in integer milliseconds. The system clock is never read.
 
 use std::fmt;
 use std::ops::{Add, Sub};
@@ -20,64 +20,71 @@ pub struct Time(u64);
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Span(u64);
 
-/// What a span is counted in, and how many milliseconds each has.
+/// Duration units and their lengths in milliseconds.
 const UNITS: [(&str, u64); 4] = [("h", 3_600_000), ("m", 60_000), ("s", 1_000), ("ms", 1)];
 
 /// One step of the clock on screen.
 pub const TICK: Span = Span::secs(1);
 
 impl Time {
+    /// The start of a run.
     pub const ZERO: Self = Self(0);
 
+    /// The instant `ms` milliseconds after the start.
     pub const fn from_ms(ms: u64) -> Self {
         Self(ms)
     }
 
+    /// Milliseconds since the start.
     pub const fn as_ms(self) -> u64 {
         self.0
     }
 
-    /// How long ago `earlier` was; nothing where it is not earlier.
+    /// The time elapsed since `earlier`, saturating at zero.
     pub const fn since(self, earlier: Self) -> Span {
         Span(self.0.saturating_sub(earlier.0))
     }
 
-    /// The instant `span` before, or the start where that would lie before it.
+    /// The instant `span` earlier, saturating at the start.
     pub const fn back(self, span: Span) -> Self {
         Self(self.0.saturating_sub(span.0))
     }
 }
 
 impl Span {
+    /// No time.
     pub const ZERO: Self = Self(0);
-    /// The longest span that a scenario can ask for: 366 days. Sums of as many spans as a run can
-    /// have events stay far below the range of the integer.
+    /// The longest duration in a scenario: 366 days. Adding one per event of a run cannot overflow.
     pub const MAX: Self = Self::hours(366 * 24);
-    /// How a span is written, for error messages.
+    /// The duration syntax, for error messages.
     pub const FORM: &'static str = "a whole number and a unit, such as 250ms, 90s, 15m, 24h";
 
+    /// `n` milliseconds.
     pub const fn ms(n: u64) -> Self {
         Self(n)
     }
 
+    /// `n` seconds.
     pub const fn secs(n: u64) -> Self {
         Self(n * 1_000)
     }
 
+    /// `n` hours.
     pub const fn hours(n: u64) -> Self {
         Self(n * 3_600_000)
     }
 
+    /// The length in milliseconds.
     pub const fn as_ms(self) -> u64 {
         self.0
     }
 
+    /// Whether the length is zero.
     pub const fn is_zero(&self) -> bool {
         self.0 == 0
     }
 
-    /// The span as people read it: `250 ms`, `1.25 s`, `30 s`, `1,939.675 s`, `2 min`, `24 h`, `31 days`. The largest unit
-    /// that leaves no rest, and seconds where only milliseconds would: nothing is rounded.
+    /// Formats for display without rounding: `250 ms`, `1.25 s`, `30 s`, `2 min`, `24 h`, `31 days`.
     pub fn human(self) -> String {
         match self.in_largest_unit(120) {
             (ms, "ms") if ms >= 1_000 => {
@@ -89,7 +96,7 @@ impl Span {
         }
     }
 
-    /// A span of at least 1 ms, for serde's `deserialize_with`.
+    /// Reads a duration of at least 1 ms, for serde's `deserialize_with`.
     pub fn deserialize_nonzero<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         match Self::deserialize(deserializer)? {
             Self::ZERO => Err(serde::de::Error::custom("found a zero duration, allowed: at least 1ms")),
@@ -97,12 +104,13 @@ impl Span {
         }
     }
 
+    /// The schema of a duration of at least 1 ms.
     #[cfg(feature = "schema")]
     pub fn schema_nonzero(_: &mut schemars::SchemaGenerator) -> schemars::Schema {
         Self::schema_of(1, Self::MAX)
     }
 
-    /// The schema of a span from `min` (0 or 1) ms to `max`, exactly: the number may be as great as its unit allows.
+    /// The schema of a duration from `min` (0 or 1) ms to `max`. The pattern has the exact limit for each unit.
     #[cfg(feature = "schema")]
     pub(super) fn schema_of(min: u64, max: Self) -> schemars::Schema {
         let mut each = UNITS.map(|(unit, ms)| format!("({}){unit}", positive_up_to(max.0 / ms)));
@@ -115,7 +123,7 @@ impl Span {
         })
     }
 
-    /// The largest unit that leaves no rest; seconds are kept below `keep_secs_below`.
+    /// The value in the largest unit that divides it. Uses at most seconds below `keep_secs_below`.
     fn in_largest_unit(self, keep_secs_below: u64) -> (u64, &'static str) {
         let keeps_secs = self.0 < keep_secs_below * 1_000;
         let fits = |(_, ms): &(&str, u64)| self.0.is_multiple_of(*ms) && (*ms <= 1_000 || !keeps_secs);
@@ -146,7 +154,7 @@ impl Sub for Time {
 }
 
 impl fmt::Display for Time {
-    /// As a clock: `00:37`, `01:30`, `1:00:35`; with milliseconds where there are any: `00:37.250`.
+    /// Formats as a clock: `00:37`, `1:00:35`, or `00:37.250` if there are milliseconds.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let ms = self.0 % 1_000;
         let secs = self.0 / 1_000;
@@ -186,7 +194,7 @@ impl FromStr for Span {
 impl FromStr for Time {
     type Err = String;
 
-    /// A clock such as `00:37`, `1:00:35` or `00:37.250`, or a span since the start such as `37s`.
+    /// Parses a clock such as `00:37`, `1:00:35` or `00:37.250`, or an offset such as `37s`.
     fn from_str(text: &str) -> Result<Self, String> {
         let span = if text.contains(':') { read_clock(text) } else { text.parse().ok() };
         span.filter(|span| *span <= Span::MAX).map(|span| Self(span.0)).ok_or_else(|| {
@@ -199,7 +207,7 @@ impl FromStr for Time {
     }
 }
 
-/// A pattern of the whole numbers from 1 to `max`, as they are written without zeros before them.
+/// A regular expression for the integers from 1 to `max`, without leading zeros.
 #[cfg(feature = "schema")]
 fn positive_up_to(max: u64) -> String {
     let digits = max.to_string();
@@ -208,7 +216,7 @@ fn positive_up_to(max: u64) -> String {
     if digits.len() > 1 {
         each.push(format!("[1-9][0-9]{{0,{}}}", digits.len() - 2));
     }
-    // As many digits, and the first that differs is smaller.
+    // Numbers of the same length whose first differing digit is smaller.
     for (n, digit) in digits.bytes().enumerate() {
         let least = if n == 0 { b'1' } else { b'0' };
         if digit > least {
@@ -220,7 +228,7 @@ fn positive_up_to(max: u64) -> String {
     each.join("|")
 }
 
-/// Hours if any, minutes and seconds, each but the first below 60, and thousandths if any.
+/// Parses `[h:]m:s[.mmm]`. Every part except the first must be below 60.
 fn read_clock(text: &str) -> Option<Span> {
     let number = |digits: &str| -> Option<u64> {
         let plain = (1..=4).contains(&digits.len()) && digits.bytes().all(|b| b.is_ascii_digit());

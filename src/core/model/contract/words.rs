@@ -1,21 +1,21 @@
-//! What a contract promises: in full, and in one sentence that is short enough for a screen.
+//! Long and short descriptions of a contract.
 
 use super::{Contract, InProgress, Keys, Mismatch, ReadPath, Recorded, Repeat, Stores, Unfinished};
 use crate::model::text::capital;
 use crate::model::time::Span;
 
 impl Contract {
-    /// The promise in plain words.
+    /// The full description, as clauses separated by semicolons.
     pub fn describe(&self) -> String {
         self.clauses(false).join("; ")
     }
 
-    /// The promise in one short sentence: what is done with keys, and what is out of the ordinary besides.
+    /// One short sentence: key handling, followed by anything unusual.
     pub fn brief(&self) -> String {
         capital(&self.clauses(true).join("; ")) + "."
     }
 
-    /// Each part of the promise, in full or in short. Of some only one of the two speaks.
+    /// The clauses of the long or short description. An empty string omits a clause from that version.
     fn clauses(&self, brief: bool) -> Vec<String> {
         let mut clauses = Vec::new();
         let mut say = |full: &str, short: &str| clauses.push(if brief { short } else { full }.to_owned());

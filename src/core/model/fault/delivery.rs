@@ -1,34 +1,36 @@
-//! What can become of a message, and what the service can do with it.
+//! The kinds of network and service fault.
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 
 use crate::model::number::WholeNumber;
 use crate::model::time::Span;
 
-/// How often a request arrives that arrives more than once.
+/// The total number of deliveries of a redelivered request.
 pub type Copies = WholeNumber<2, 100>;
 
-/// What becomes of a request on the wire.
+/// How the network delivers a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(untagged)]
 pub enum RequestDelivery {
-    /// What can become of any message.
+    /// At most once, like any other message.
     Once(MessageDelivery),
-    /// It arrives after the latency, and its copies behind it, each so far apart.
+    /// After the normal latency, followed by copies at regular intervals.
     Copied {
-        /// How often it arrives in all.
+        /// The total number of deliveries, including the original.
         copies: Copies,
+        /// The interval between deliveries.
         apart: Span,
     },
-    /// A queue delivers it again, each time that its lease (its visibility timeout) runs out and no answer to it has
-    /// come back by then. A lease counts from an arrival; the message then takes the latency again.
+    /// At-least-once delivery: a queue redelivers the request whenever its lease expires without a response. Each
+    /// redelivery takes the normal latency.
     Leased {
+        /// The visibility timeout, counted from each arrival.
         lease: Span,
-        /// How often it delivers it at most.
+        /// The maximum number of deliveries.
         deliveries: Copies,
     },
-    /// Nobody takes the connection: it never arrives, and the client learns after twice the latency that the call broke.
-    /// It does not go by why.
+    /// The connection is refused. The request never arrives, and the client gets a connection error after one round
+    /// trip. It handles that like a reset.
     #[serde(serialize_with = "refuse")]
     Refused,
 }
@@ -37,23 +39,29 @@ fn refuse<S: Serializer>(serializer: S) -> Result<S::Ok, S::Error> {
     serializer.serialize_str("refuse")
 }
 
-/// What becomes of a message on the wire.
+/// How the network delivers a message.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
 pub enum MessageDelivery {
     /// It arrives after the one-way latency.
     #[default]
     #[serde(rename = "deliver")]
     Delivered,
+    /// It never arrives.
     #[serde(rename = "lose")]
     Lost,
-    /// It arrives so long after it was sent, instead of after the latency.
+    /// It arrives after this delay instead of the normal latency.
     #[serde(rename = "delay")]
     Delayed(Span),
-    /// It arrives late, by a log-uniform draw between two spans: a heavy tail.
+    /// It arrives after a random, log-uniform (heavy-tailed) delay.
     #[serde(rename = "delay")]
-    Drawn { from: Span, to: Span },
-    /// The connection breaks: it never arrives, and the client learns, after the latency, that the call broke, and not
-    /// whether it took effect. A lookup, or what it found, is a failed lookup then.
+    Drawn {
+        /// The shortest delay.
+        from: Span,
+        /// The longest delay.
+        to: Span,
+    },
+    /// The connection is reset and the message never arrives. After the latency, the client gets an error that does not
+    /// reveal whether the call took effect. A lookup fails.
     #[serde(rename = "reset")]
     Reset,
 }
@@ -64,42 +72,43 @@ impl Default for RequestDelivery {
     }
 }
 
-/// What the service does with a request, and what the client sees of it.
+/// How the service handles a request.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case", rename_all_fields = "camelCase", deny_unknown_fields)]
 pub enum ServiceOutcome {
-    /// It does what it promises.
+    /// It follows its contract.
     #[default]
     Works,
-    /// It fails before the commit, and says so with a server error (HTTP 500).
+    /// It returns HTTP 500 before the commit.
     ErrorBefore,
-    /// It fails after the commit, and says so with a server error (HTTP 500).
+    /// It returns HTTP 500 after the commit.
     ErrorAfter,
-    /// It refuses for now (HTTP 503), before anything is done.
+    /// It returns HTTP 503 without processing the request.
     Unavailable,
-    /// It refuses for now (HTTP 429), before anything is done, and says when to come again.
+    /// It returns HTTP 429 with `Retry-After`, without processing the request.
     RateLimited {
-        /// How long to wait, in whole seconds up to 18 h (RFC 9110, `Retry-After`); a part of one is rounded up.
+        /// The `Retry-After` delay (RFC 9110), up to 18 h. Rounded up to whole seconds.
         #[serde(deserialize_with = "retry_after")]
         #[cfg_attr(feature = "schema", schemars(schema_with = "retry_after_schema"))]
         retry_after: Span,
     },
-    /// It crashes at the commit, between key and effect where the two are apart. The client sees nothing.
+    /// It crashes at the commit and sends no response. If key and effect are stored separately, it crashes between
+    /// them.
     Crash,
 }
 
-/// What the service does with a lookup.
+/// How the service handles a lookup.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum LookupOutcome {
-    /// It reads as it promises.
+    /// It follows its contract.
     #[default]
     Works,
-    /// It fails, and says so.
+    /// It returns an error.
     Error,
-    /// It reads what was there so long ago, whatever it promises.
+    /// It returns data that is this old, regardless of its contract.
     Lag(Span),
 }
 
@@ -124,7 +133,7 @@ impl RequestDelivery {
 }
 
 impl MessageDelivery {
-    /// What strikes a message of that name, in words; none where nothing does.
+    /// Describes the fault for a message called `what`, or returns `None` for normal delivery.
     pub(super) fn words(self, what: &str) -> Option<String> {
         match self {
             Self::Delivered => None,
@@ -150,6 +159,7 @@ fn retry_after_schema(_: &mut schemars::SchemaGenerator) -> schemars::Schema {
 }
 
 impl ServiceOutcome {
+    /// The longest `Retry-After`. Events store it as 16-bit seconds.
     pub const RETRY_AFTER_MAX: Span = Span::hours(18);
 
     pub(super) fn words(self) -> Option<String> {

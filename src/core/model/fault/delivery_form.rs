@@ -1,4 +1,4 @@
-//! What becomes of a message as it stands in a file: a word, or an object.
+//! The file format of deliveries: a keyword or an object.
 
 use serde::{Deserialize, Deserializer};
 
@@ -7,7 +7,7 @@ use crate::model::by_name::{present, schema};
 use crate::model::json;
 use crate::model::time::Span;
 
-/// What an object may hold, in any of its forms.
+/// The union of the fields of all object forms.
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 struct RequestFields {
@@ -33,11 +33,11 @@ fn some_time<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Span>,
     Span::deserialize_nonzero(deserializer).map(Some)
 }
 
-/// A delay: fixed, or drawn.
+/// A fixed or random delay.
 #[derive(Clone, Copy)]
 struct Delay(MessageDelivery);
 
-/// The shortest and the longest delay that may be drawn.
+/// The bounds of a random delay, as written in a file.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct DelayFields {
@@ -51,6 +51,7 @@ const MESSAGE_WORDS: [&str; 3] = ["deliver", "lose", "reset"];
 const MESSAGE_FORM: &str = r#"{"delay": "40s"} or {"delay": {"from": "40s", "to": "2h"}}"#;
 
 impl DelayFields {
+    /// Returns `(from, to)`. Fails unless `0 < from <= to`.
     pub fn checked(self) -> Result<(Span, Span), String> {
         let Self { from, to } = self;
         if from == Span::ZERO || from > to {

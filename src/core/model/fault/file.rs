@@ -1,4 +1,4 @@
-//! A fault plan as it stands in a file: a list of entries, or a list with a name.
+//! The file format of a fault plan: a list of entries, optionally with a name.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -12,8 +12,7 @@ use crate::model::by_name::{Preset, schema};
 use crate::model::json;
 use crate::model::text::Text;
 
-/// One entry, told apart by the member that only such a one has; so it can be read by way of [`json`](crate::model::json)
-/// alone.
+/// One entry, identified by the field that only its variant has. Only [`json`] can deserialize this.
 #[derive(Deserialize)]
 #[serde(rename = "by member", rename_all = "camelCase", deny_unknown_fields)]
 enum Entry {

@@ -1,4 +1,4 @@
-//! A JSON value read as a type of ours, by way of serde: no array stands for a struct, and errors carry their path.
+//! A serde deserializer over a JSON value that tracks error paths and rejects arrays for structs.
 
 use std::iter::Enumerate;
 use std::slice;
@@ -10,7 +10,7 @@ use serde_json::{Map, Value, map};
 
 use super::error::{Error, one_of, quote};
 
-/// The name, by `#[serde(rename)]`, of an enum whose variants are told apart by a member that each of them alone has.
+/// Rename an enum to this with `#[serde(rename)]` to select its variant by the presence of a field.
 const BY_MEMBER: &str = "by member";
 
 #[derive(Clone, Copy)]
@@ -32,7 +32,7 @@ impl<'de> Deserializer<'de> for Strict<'de> {
             Value::Array(items) => {
                 let mut rest = Items(items.iter().enumerate());
                 let value = visitor.visit_seq(&mut rest)?;
-                // Some arrays have so many items and no more.
+                // Fixed-size arrays must not have leftover items.
                 let more = |(taken, _)| Error::found(format!("{} items", items.len()), format!("{taken} items"));
                 rest.0.next().map_or(Ok(value), |left| Err(more(left)))
             }
@@ -84,7 +84,7 @@ fn no_object(found: &Value) -> Error {
     Error::found(described(found), "an object")
 }
 
-/// What was found where something else is allowed: a short value as it stands.
+/// Describes a value for an error message: a scalar as written, a container by its type.
 pub fn described(value: &Value) -> String {
     match value {
         Value::String(text) => quote(text),
@@ -94,7 +94,7 @@ pub fn described(value: &Value) -> String {
     }
 }
 
-/// The values of an array, one after the other; errors in one get its index.
+/// Iterates over an array, adding the index to error paths.
 struct Items<'de>(Enumerate<slice::Iter<'de, Value>>);
 
 impl<'de> SeqAccess<'de> for Items<'de> {
@@ -106,10 +106,10 @@ impl<'de> SeqAccess<'de> for Items<'de> {
     }
 }
 
-/// The members of an object, one after the other; errors in a value get its name.
+/// Iterates over an object, adding the field name to error paths.
 struct Members<'de> {
     rest: map::Iter<'de>,
-    /// The one whose name was read last.
+    /// The current field.
     name: &'de str,
     value: &'de Value,
 }
@@ -129,7 +129,7 @@ impl<'de> MapAccess<'de> for Members<'de> {
         seed.deserialize(BorrowedStrDeserializer::new(name)).map(Some)
     }
 
-    // One copy a type, and not one a field: nobody waits for a file to be read.
+    // Keeps the binary small: one copy per type instead of one per field.
     #[inline(never)]
     fn next_value_seed<V: DeserializeSeed<'de>>(&mut self, seed: V) -> Result<V::Value, Error> {
         seed.deserialize(Strict(self.value)).map_err(|error| error.in_member(self.name))
@@ -138,15 +138,15 @@ impl<'de> MapAccess<'de> for Members<'de> {
 
 struct Variant<'de> {
     name: &'de str,
-    /// None where its name stands alone.
+    /// The variant's data, or `None` if it was written as a plain string.
     holds: Option<&'de Value>,
-    /// Whether what it holds stands under its name, and is not the object that has a member of that name.
+    /// Whether the data is nested under the variant's name, which then belongs in error paths.
     is_under: bool,
 }
 
 impl<'de> Variant<'de> {
-    /// A name alone, or an object with the one name of the variant and what it holds; `by_member`, an object that has a member
-    /// of that name.
+    /// Accepts `"name"` or `{"name": data}`. With `by_member`, accepts an object in which exactly one field names a
+    /// variant.
     fn of(value: &'de Value, by_member: bool, variants: &'static [&'static str]) -> Result<Self, Error> {
         match value {
             Value::Object(map) if by_member => {
@@ -178,7 +178,7 @@ impl<'de> MapAccess<'de> for Variant<'de> {
     }
 
     fn next_value_seed<V: DeserializeSeed<'de>>(&mut self, seed: V) -> Result<V::Value, Error> {
-        // A variant that holds nothing takes a null for it.
+        // A unit variant deserializes from null.
         seed.deserialize(Strict(self.holds.unwrap_or(&Value::Null))).map_err(|error| match self.holds {
             None => Error::found("a plain string", "an object"),
             Some(_) if self.is_under => error.in_member(self.name),

@@ -1,4 +1,4 @@
-//! A JSON text as a value, and where in the text each part of it stands.
+//! A parsed JSON document that can map a path back to a line and column.
 
 use std::fmt;
 
@@ -9,15 +9,18 @@ use serde_json::{Map, Value};
 use super::de::Strict;
 use super::error::{Error, Errors, step};
 
+/// The maximum nesting depth.
 pub const DEPTH_MAX: usize = 64;
+/// The maximum size of a document: 1 MiB.
 pub const BYTES_MAX: usize = 1 << 20;
-/// The greatest whole number up to which double precision holds every one: 2^53 - 1 (RFC 7493, section 2.2).
+/// The largest safe integer in double precision: 2^53 - 1 (RFC 7493, section 2.2).
 pub const WHOLE_MAX: u64 = (1 << 53) - 1;
-/// The most problems that are told of one text.
+/// The maximum number of errors reported per document.
 const ERRORS_MAX: usize = 20;
-/// Names by which `serde_json` passes notes to itself. As a name in a file one would make it read a string as JSON.
+/// The prefix of `serde_json`'s internal field names. Such a field would make it parse a string as JSON.
 const RESERVED: &str = "$serde_json::private::";
 
+/// A parsed JSON value together with its source text.
 #[derive(Clone, Debug)]
 pub struct Document<'a> {
     text: &'a str,
@@ -25,29 +28,32 @@ pub struct Document<'a> {
 }
 
 impl<'a> Document<'a> {
-    /// Reads a JSON text (RFC 8259) as I-JSON (RFC 7493). A byte order mark before it is skipped. Besides what is not JSON
-    /// at all it refuses a text longer than [`BYTES_MAX`]; nesting deeper than [`DEPTH_MAX`]; a name that an object holds
-    /// twice (RFC 7493, section 2.3); lone surrogates (2.1); whole numbers that double precision does not hold as they are
-    /// written (2.2).
+    /// Parses JSON (RFC 8259) as I-JSON (RFC 7493), skipping a byte order mark.
+    ///
+    /// # Errors
+    ///
+    /// Invalid syntax, more than [`BYTES_MAX`] bytes or [`DEPTH_MAX`] levels, duplicate fields (RFC 7493, section 2.3),
+    /// lone surrogates (2.1), and integers that double precision would round (2.2).
     pub fn parse(text: &'a str) -> Result<Self, Error> {
         if text.len() > BYTES_MAX {
             return Err(Error::found(format_args!("{} bytes", text.len()), format_args!("at most {BYTES_MAX} bytes")));
         }
         let text = text.strip_prefix('\u{feff}').unwrap_or(text);
-        // One pass over the whole text finds every fault in the syntax, with its true place, before any value is looked at.
+        // Validate the whole text first, so that syntax errors have absolute positions.
         let raw: &RawValue = serde_json::from_str(text).map_err(|error| syntax(text, &error))?;
         let value = Source(text).value(raw, 0)?;
         Ok(Self { text, value })
     }
 
+    /// Deserializes the whole document.
     pub fn read<T: DeserializeOwned>(&self) -> Result<T, Errors> {
         self.read_at("")
     }
 
-    /// Reads the value at `path`, such as `chapters[2].beats[0]`, as a `T`.
+    /// Deserializes the value at `path`, such as `chapters[2].beats[0]`.
     ///
-    /// What is wrong is noted and taken away, and the rest is read again. An error about a value from which something
-    /// was taken away could be of our own making, so it is not told, and that value is taken away too.
+    /// To find several errors, this removes each invalid field and tries again. Errors that such a removal could have
+    /// caused are not reported.
     pub fn read_at<T: DeserializeOwned>(&self, path: &str) -> Result<T, Errors> {
         let mut rest = None;
         let mut taken = Vec::<String>::new();
@@ -77,20 +83,20 @@ impl<'a> Document<'a> {
         Err(errors.into())
     }
 
-    /// Line and column of the value at a path, or of its name, each counted from 1, the column in characters. Where the
-    /// value is missing, of the one that should hold it.
+    /// The line and column (from 1, in characters) of the value at `path`, or of its field name if `of_name`. For a
+    /// missing value, the position of its parent.
     pub fn place(&self, path: &str, of_name: bool) -> (usize, usize) {
         let found = serde_json::from_str(self.text).map(|raw| Source(self.text).find(raw, path, of_name));
         place(self.text, found.unwrap_or_default())
     }
 
-    /// The same errors, in the order of this text and each with its place there.
+    /// Adds a position to each error and sorts them by position.
     pub fn placed(&self, errors: Errors) -> Errors {
         errors.each(|error| Error { at: error.at.or_else(|| Some(self.place(&error.path, error.is_of_name))), ..error })
     }
 }
 
-/// What is left of a path beneath its first part `head`; none where it does not begin with it.
+/// The rest of `path` below `head`, or `None` if it does not start with `head`.
 fn after<'p>(path: &'p str, head: &str) -> Option<&'p str> {
     let rest = path.strip_prefix(head)?;
     let ends = head.is_empty() || rest.is_empty() || rest.starts_with(['.', '[']);
@@ -110,7 +116,7 @@ fn at<'v>(value: &'v Value, path: &str) -> Option<&'v Value> {
     }
 }
 
-/// Takes the member of an object at `path` away, and says whether it was there.
+/// Removes the field at `path` and returns whether it existed.
 fn take(value: &mut Value, path: &str) -> bool {
     match value {
         Value::Object(map) => {
@@ -128,12 +134,12 @@ fn take(value: &mut Value, path: &str) -> bool {
     }
 }
 
-/// The path to what holds the value at `path`; for an item of an array, to what holds the array.
+/// The path of the enclosing field, skipping array indices.
 fn parent(path: &str) -> &str {
     member(member(path).rfind(['.', '[']).map_or("", |end| &path[..end]))
 }
 
-/// The path without the numbers at its end: of the array, where it is that of an item.
+/// The path without trailing array indices.
 fn member(path: &str) -> &str {
     match path.strip_suffix(']').and_then(|open| open.rsplit_once('[')) {
         Some((array, number)) if number.parse::<usize>().is_ok() => member(array),
@@ -141,13 +147,12 @@ fn member(path: &str) -> &str {
     }
 }
 
-/// The whole text. Each step takes one value of it apart into the values that it holds; each of those is a slice of the
-/// text and so knows where it stands.
+/// The source text. Raw values are slices of it, so their addresses give their positions.
 #[derive(Clone, Copy)]
 struct Source<'a>(&'a str);
 
 impl<'a> Source<'a> {
-    /// Where a slice of the text starts in it.
+    /// The byte offset of a slice of the text.
     fn offset(self, raw: &RawValue) -> usize {
         raw.get().as_ptr().addr() - self.0.as_ptr().addr()
     }
@@ -191,7 +196,7 @@ impl<'a> Source<'a> {
         Ok(Value::Object(map))
     }
 
-    /// Where the value at `path`, or its name, begins; where it is missing, the one that should hold it.
+    /// The byte offset of the value at `path` or of its name. For a missing value, the offset of its parent.
     fn find(self, raw: &'a RawValue, path: &str, of_name: bool) -> usize {
         let inner = match raw.get().as_bytes()[0] {
             b'{' => members(raw).into_iter().find_map(|(name, value)| {
@@ -208,14 +213,14 @@ impl<'a> Source<'a> {
     }
 }
 
-/// The syntax of the whole text was seen to before.
+/// [`Document::parse`] validates the syntax before anything else.
 const SEEN_TO: &str = "the syntax was already validated";
 
 fn items(raw: &RawValue) -> Vec<&RawValue> {
     serde_json::from_str(raw.get()).expect(SEEN_TO)
 }
 
-/// The names and values of one object as they are written, doubled names and all.
+/// The raw fields of an object, including duplicates.
 fn members(raw: &RawValue) -> Vec<(&RawValue, &RawValue)> {
     struct Pairs;
     impl<'de> Visitor<'de> for Pairs {
@@ -235,13 +240,13 @@ fn string(raw: &RawValue) -> Result<String, Error> {
         .map_err(|_| Error::found("half of a surrogate pair in a \\u escape", "whole characters"))
 }
 
-/// 2^53 + 1 would be read as 2^53, by many a program and in the canonical form: another number, and the same key.
+/// Rejects integers such as 2^53 + 1. Canonical JSON would round it to 2^53, giving two different intents the same key.
 fn number(written: &str) -> Result<Value, Error> {
     let refused = |allowed: &str| Err(Error::found(crate::model::text::fit(written, 60, "…"), allowed));
     let Ok(double) = serde_json::from_str::<f64>(written) else {
         return refused("a number up to 1.7976931348623157e308");
     };
-    // However it is written: 1.0 is 1, in JSON Schema and in the canonical form as well.
+    // 1.0 equals 1, both in JSON Schema and in canonical JSON.
     if let Some(whole) = double.to_string().parse::<i64>().ok().filter(|whole| whole.unsigned_abs() <= WHOLE_MAX) {
         return Ok(whole.into());
     }
@@ -260,7 +265,7 @@ fn digits(written: &str) -> String {
     digits.trim_matches('0').to_owned()
 }
 
-/// The bytes of a file as its text, or the place of the first that is none.
+/// Decodes a file as UTF-8. The error has the position of the first invalid byte.
 pub fn utf8(bytes: Vec<u8>) -> Result<String, Error> {
     String::from_utf8(bytes).map_err(|error| {
         let valid = String::from_utf8_lossy(&error.as_bytes()[..error.utf8_error().valid_up_to()]);
@@ -280,7 +285,7 @@ fn char_start(text: &str, offset: usize) -> usize {
     (0..=offset.min(text.len())).rev().find(|at| text.is_char_boundary(*at)).unwrap_or_default()
 }
 
-/// What `serde_json` says about a text that is no JSON, in words for whoever wrote the file.
+/// Rewrites a `serde_json` syntax error for the file's author.
 fn syntax(text: &str, error: &serde_json::Error) -> Error {
     const COMMENT: &str = "found a comment, allowed: a value or a name (JSON has no comments)";
     const HINTS: [(&str, &str); 6] = [
@@ -297,7 +302,7 @@ fn syntax(text: &str, error: &serde_json::Error) -> Error {
     let said = said.rsplit_once(" at line ").map_or(said.as_str(), |(message, _)| message);
     let is_control = said.starts_with("control character");
     if is_control {
-        // The place given is the character before the one that is wrong.
+        // serde_json points at the character before the invalid one.
         offset += text[offset..].chars().next().map_or(0, char::len_utf8);
     }
     let rest = &text[offset..];

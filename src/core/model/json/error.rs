@@ -1,4 +1,4 @@
-//! What is wrong, where, and what is allowed instead.
+//! Errors with a path, a position and the allowed values.
 
 use std::fmt::{self, Display};
 
@@ -6,36 +6,37 @@ use serde::de::{self, Expected, Unexpected};
 
 use crate::model::text::{Text, fit};
 
-/// How much of a text from the file is quoted, in columns.
+/// The maximum width of quoted user text, in columns.
 const QUOTE_COLUMNS: usize = 60;
-/// What is said of a field that has to be there.
+/// The message for a missing required field.
 const MISSING: &str = "missing field";
-/// How much of a path is shown at either end of it, in columns.
+/// How many characters are kept at each end of a long path.
 const PATH_COLUMNS: usize = 100;
 
-/// What is wrong with a JSON text. Everything in it is safe to print.
+/// One error in a JSON document. All its text is safe to print.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Error {
-    /// The place inside the document, such as `fault[0].request.delay`; empty for the document itself.
+    /// The path of the value, such as `fault[0].request.delay`. Empty for the root.
     pub path: String,
     /// Line and column in the text, each counted from 1, the column in characters.
     pub at: Option<(usize, usize)>,
-    /// What was found and what is allowed.
+    /// The problem and the allowed values.
     pub message: String,
-    /// Whether it is the name there that is wrong, and not what stands under it.
+    /// Whether the error is about the field's name rather than its value.
     pub(super) is_of_name: bool,
 }
 
-/// All that is wrong with a JSON text, in the order of the text: at least one error. Printed, each has a line.
+/// The errors of a document, sorted by position. Displays one per line.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Errors(Vec<Error>);
 
 impl Error {
-    /// An error about the value at hand. Its path and place are added on the way up.
+    /// An error about the current value. Callers add its path and position as it propagates.
     pub(super) fn new(message: impl Into<String>) -> Self {
         Self::at_path("", message)
     }
 
+    /// An error about the value at `path`, without a position.
     pub fn at_path(path: impl Into<String>, message: impl Into<String>) -> Self {
         Self { path: path.into(), at: None, message: message.into(), is_of_name: false }
     }
@@ -45,31 +46,31 @@ impl Error {
         Self::new(format!("found {found}, allowed: {allowed}"))
     }
 
-    /// "found "x" (did you mean "b"?), allowed: a, b or c"; `or` is one more thing that is allowed.
+    /// `found "x" (did you mean "b"?), allowed: a, b or c`. `or` describes an additional alternative.
     pub fn unknown_name(name: &str, allowed: &[&str], or: Option<&str>) -> Self {
         let choice = one_of(&[allowed, or.as_slice()].concat());
         Self::new(format!("found {}{}, allowed: {choice}", quote(name), did_you_mean(name, allowed)))
     }
 
-    /// Whether it is about a field that has to be there and is not.
+    /// Whether a required field is missing.
     pub fn is_missing(&self) -> bool {
         self.message == MISSING
     }
 
-    /// The same error, seen from what holds the value at `path`.
+    /// Prefixes the error's path with `path`.
     pub(super) fn under(mut self, path: &str) -> Self {
         let joint = if path.is_empty() || self.path.is_empty() || self.path.starts_with('[') { "" } else { "." };
         self.path = format!("{path}{joint}{}", self.path);
         self
     }
 
-    /// The same error, seen from the object that has what it is about under `name`.
+    /// Prefixes the error's path with a field name.
     #[cold]
     pub(super) fn in_member(self, name: &str) -> Self {
         self.under(&step(name))
     }
 
-    /// Whether it is about an unknown name that is nearly the one at `path`, which is missing where it was meant.
+    /// Whether this error reports a misspelling of the field at `path`.
     pub(super) fn hints_at(&self, path: &str) -> bool {
         let name = path.rsplit('.').next().unwrap_or_default();
         self.is_of_name
@@ -77,14 +78,14 @@ impl Error {
             && self.message.contains(&format!("(did you mean \"{name}\"?)"))
     }
 
-    /// Adds the place, unless a closer one is known.
+    /// Sets the position, unless the error already has one.
     pub(super) fn or_at(mut self, place: impl FnOnce() -> (usize, usize)) -> Self {
         self.at = self.at.or_else(|| Some(place()));
         self
     }
 }
 
-/// A name as a step of a path: `delay`, or `["a b"]` where it is no plain word.
+/// A field name as a path segment: `delay`, or `["a b"]` if it needs quoting.
 pub(super) fn step(name: &str) -> String {
     let plain = !name.is_empty() && name.bytes().all(|b| b.is_ascii_alphanumeric() || b == b'_' || b == b'-');
     if plain { fit(name, QUOTE_COLUMNS, "…") } else { format!("[{}]", quote(name)) }
@@ -115,17 +116,17 @@ impl Errors {
         self.0.into_iter().map(change).collect::<Vec<_>>().into()
     }
 
-    /// The same errors, seen from what holds the value at `path`.
+    /// Prefixes each error's path with `path`.
     pub fn under(self, path: &str) -> Self {
         self.each(|error| error.under(path))
     }
 
-    /// The same errors about a text that nobody sees, so that a line and a column of it say nothing.
+    /// Removes the positions, for generated text that the user never sees.
     pub fn without_lines(self) -> Self {
         self.each(|error| Error { at: None, ..error })
     }
 
-    /// The same errors about a text that is one line of a file, the `line`-th, counted from 1.
+    /// Moves the errors to line `line` (from 1), for a document that is one line of a file.
     pub fn on_line(self, line: usize) -> Self {
         self.each(|error| Error { at: Some((line, error.at.map_or(1, |(_, column)| column))), ..error })
     }
@@ -193,9 +194,9 @@ impl de::Error for Error {
     }
 }
 
-/// A text from the file as errors show it: in double quotes, made safe and cut to 60 columns.
+/// Quotes user text for an error message, sanitised and truncated to 60 columns.
 pub fn quote(raw: &str) -> String {
-    // A name of a megabyte need not be escaped as a whole to show 60 columns of it.
+    // Avoid escaping a megabyte to show 60 columns of it.
     let head: String = raw.chars().take(4 * QUOTE_COLUMNS).collect();
     let safe = Text::new(&head).replace('"', "\\\"");
     format!("\"{}\"", fit(&safe, QUOTE_COLUMNS, "…"))
@@ -210,7 +211,7 @@ pub fn one_of(choice: &[&str]) -> String {
     }
 }
 
-/// The hint for a name that is nearly one of the allowed ones, or nothing.
+/// A suggestion for a misspelled name, or an empty string.
 fn did_you_mean(name: &str, allowed: &[&str]) -> String {
     let length = name.chars().count();
     // The distance is quadratic in the length, and no allowed name is anywhere near as long.
@@ -226,7 +227,7 @@ fn did_you_mean(name: &str, allowed: &[&str]) -> String {
     near.map(|(_, candidate)| format!(" (did you mean \"{candidate}\"?)")).unwrap_or_default()
 }
 
-/// What serde asks for, in words for whoever wrote the file.
+/// Translates serde's expectation, such as `u8`, for the file's author.
 fn in_words(allowed: &str) -> String {
     match allowed {
         "a boolean" => "true or false".to_owned(),
@@ -234,7 +235,7 @@ fn in_words(allowed: &str) -> String {
         "f32" | "f64" => "a number".to_owned(),
         "unit" => "a plain string".to_owned(),
         _ => match allowed.strip_prefix('u').and_then(|bits| bits.parse::<u32>().ok()) {
-            // No more than double precision holds.
+            // Capped at the largest safe integer.
             Some(bits) => format!("a whole number from 0 to {}", (1_u64 << bits.min(53)) - 1),
             None => allowed.to_owned(),
         },

@@ -1,4 +1,4 @@
-//! Forms that values take in our files and serde does not know: a number in a range, and a text or what it stands for.
+//! Deserialization helpers for bounded integers and for values written as a string or an object.
 
 use std::fmt::{self, Display};
 use std::marker::PhantomData;
@@ -18,7 +18,7 @@ pub fn whole<'de, D: Deserializer<'de>>(deserializer: D, range: RangeInclusive<u
     value.as_u64().filter(|number| range.contains(number)).ok_or_else(|| wrong(&value, allowed))
 }
 
-/// Reads a text with `read`; `allowed` says in an error what may stand here.
+/// Reads a string and parses it with `read`. `allowed` describes the valid values in errors.
 pub fn text<'de, D: Deserializer<'de>, T>(
     deserializer: D,
     allowed: &str,
@@ -32,8 +32,8 @@ fn wrong<E: serde::de::Error>(found: &Value, allowed: impl Display) -> E {
     E::custom(Error::found(described(found), allowed).message)
 }
 
-/// Reads either the name of a preset or what it stands for: as [`text_or`], where `names` are the texts that `preset` knows
-/// and `otherwise` says what an `F` is, such as "an object".
+/// Like [`text_or`], for a preset's name or a full value. `names` lists the presets and `otherwise` describes an `F`,
+/// such as "an object".
 pub fn preset_or<'de, D, T, F>(
     deserializer: D,
     names: &[&str],
@@ -49,8 +49,8 @@ where
     })
 }
 
-/// Reads a text with `read`. An object is read as an `F` and turned into a `T`. `allowed` says in an error what may stand
-/// here.
+/// Parses a string with `read`, or reads an object as an `F` and converts it. `allowed` describes the valid values in
+/// errors.
 pub fn text_or<'de, D, T, F>(
     deserializer: D,
     allowed: &str,

@@ -1,4 +1,4 @@
-//! What makes no sense together, and what a real system would do all the same.
+//! Validation across fields: errors for contradictions, and warnings for valid but risky settings.
 
 use super::{Expect, Scenario};
 use crate::model::by_name::Preset;
@@ -9,7 +9,7 @@ use crate::model::strategy::{KeyPolicy, Reaction, Strategy, Verify};
 use crate::model::{Span, Task};
 
 impl Scenario {
-    /// Refuses what makes no sense together.
+    /// Rejects contradictory settings and exceeded limits.
     pub fn check(&self) -> Result<(), Errors> {
         let mut errors = Vec::new();
         let mut refuse = |path: &str, message: String| errors.push(Error::at_path(path, message));
@@ -60,7 +60,7 @@ impl Scenario {
         task: &Task,
         starts_at: Span,
     ) {
-        // What is wrong with the first agent's strategy by itself is said there, and not again of those who share it.
+        // Report an inherited strategy's errors only once, for the first agent.
         if strategy.verify == Verify::ByKey && own {
             let path = format!("{place}strategy.verify");
             if !self.contract.stores_keys() {
@@ -90,7 +90,7 @@ impl Scenario {
         }
     }
 
-    /// What a real system would run all the same, and an engineer should know: a plain sentence each.
+    /// One sentence for each setting that is valid but probably a mistake.
     pub fn warnings(&self) -> Vec<String> {
         let mut warnings: Vec<(String, Vec<AgentId>)> = Vec::new();
         for ((task, strategy, _), agent) in self.players().zip((0..).map(AgentId)) {
@@ -101,7 +101,7 @@ impl Scenario {
                 }
             }
         }
-        // What holds for all agents goes without their names.
+        // Name the agents only if a warning does not apply to all of them.
         let of_agents = warnings.into_iter().map(|(warning, whose)| match whose.len() {
             all if all > self.others.len() => warning,
             _ => format!("[{}] {warning}", AgentId::named(&whose)),
@@ -146,7 +146,7 @@ impl Scenario {
     }
 }
 
-/// That something bears the name of a preset and is another.
+/// Warns if a value has a preset's name but different contents.
 fn borrowed<T: Preset>(what: &str, name: &str, value: &T) -> Option<String> {
     let is_another = T::named(name).is_some_and(|preset| preset != *value);
     is_another.then(|| format!("The {what} is called {name}, but differs from the preset of that name."))

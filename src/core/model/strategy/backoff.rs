@@ -1,4 +1,4 @@
-//! How long a pause is, from one attempt to the next.
+//! The delay between attempts.
 
 use std::fmt;
 
@@ -9,40 +9,43 @@ use crate::model::json;
 use crate::model::number::WholeNumber;
 use crate::model::time::Span;
 
-/// How long the pauses between attempts are. In a file: a span where all are the same, or an object.
+/// Exponential backoff with optional jitter. Written as an object, or as a duration for a fixed delay.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Backoff {
+    /// The first delay.
     pub first: Span,
+    /// The multiplier from one delay to the next.
     pub factor: Factor,
+    /// The maximum delay.
     pub cap: Span,
+    /// How each delay is randomised.
     pub jitter: Jitter,
 }
 
-/// By how much each pause is longer than the one before.
+/// The multiplier from one delay to the next.
 pub type Factor = WholeNumber<1, 10>;
 
-/// How much of a pause is left to chance ("Exponential Backoff And Jitter", AWS Architecture Blog, 2015).
+/// How a delay is randomised ("Exponential Backoff And Jitter", AWS Architecture Blog, 2015).
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum Jitter {
-    /// Nothing.
+    /// No jitter.
     #[default]
     None,
-    /// All of it: anything from no time to the whole pause.
+    /// Uniform between zero and the full delay.
     Full,
-    /// Half of it: anything from half the pause to the whole.
+    /// Uniform between half the delay and the full delay.
     Equal,
 }
 
 impl Backoff {
-    /// Pauses that are all the same.
+    /// A constant delay.
     pub const fn fixed(pause: Span) -> Self {
         Self { first: pause, factor: Factor::new(1), cap: Span::MAX, jitter: Jitter::None }
     }
 
-    /// The pause after the `nth` failure, counted from 0. Where it is left to chance, `choose` is called for one from the
-    /// shortest to the longest. Never longer than the cap, whatever `nth` is.
+    /// The delay after failure `nth` (from 0), never above the cap. With jitter, `choose(shortest, longest)` picks it.
     #[inline]
     pub fn pause(&self, nth: u32, choose: impl FnOnce(Span, Span) -> Span) -> Span {
         if self.factor.get() == 1 && self.jitter == Jitter::None {
@@ -57,7 +60,7 @@ impl Backoff {
         }
     }
 
-    /// The pauses in plain words: `1 s`, or `1 s, then ×2 up to 60 s`.
+    /// A description: `1 s`, or `1 s, then ×2 up to 60 s`.
     pub fn human(&self) -> String {
         let first = self.first.min(self.cap).human();
         let mut words = match self.factor.get() {
@@ -80,21 +83,21 @@ impl fmt::Display for Backoff {
     }
 }
 
-/// The object form.
+/// Exponential backoff with optional jitter.
 #[derive(Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 struct Fields {
-    /// The first pause.
+    /// The first delay.
     first: Span,
-    /// By how much each pause is longer than the one before.
+    /// The multiplier from one delay to the next.
     #[serde(default = "same")]
     factor: Factor,
-    /// The longest pause.
+    /// The maximum delay.
     #[serde(default = "longest", skip_serializing_if = "is_longest")]
     #[cfg_attr(feature = "schema", schemars(!skip_serializing_if))]
     cap: Span,
-    /// How much of it is left to chance.
+    /// How each delay is randomised.
     #[serde(default, skip_serializing_if = "is_usual")]
     #[cfg_attr(feature = "schema", schemars(!skip_serializing_if))]
     jitter: Jitter,
@@ -108,7 +111,7 @@ const fn longest() -> Span {
     Span::MAX
 }
 
-#[expect(clippy::trivially_copy_pass_by_ref, reason = "serde calls it so")]
+#[expect(clippy::trivially_copy_pass_by_ref, reason = "serde requires a reference")]
 fn is_longest(span: &Span) -> bool {
     *span == Span::MAX
 }

@@ -1,17 +1,18 @@
-//! What a transport sends again after.
+//! The failures that trigger a transport-level retry.
 
 use serde::{Deserialize, Serialize};
 use strum::{IntoStaticStr, VariantArray};
 
 use crate::model::by_name::schema;
 
-/// What can come of a request that is not the end of it.
+/// A failure that a transport can retry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, IntoStaticStr, VariantArray)]
 #[serde(rename_all = "lowercase")]
 #[strum(serialize_all = "lowercase", const_into_str)]
 pub enum Trouble {
-    /// No answer within the transport's own timeout.
+    /// No response within the transport's timeout.
     Timeout,
+    /// A reset or refused connection.
     Reset,
     /// A conflict (HTTP 409): the first request with the key still runs.
     #[serde(rename = "409")]
@@ -21,25 +22,28 @@ pub enum Trouble {
     #[serde(rename = "429")]
     #[strum(serialize = "429")]
     TooMany,
-    /// A server error (HTTP 500) or a refusal for now (HTTP 503).
+    /// HTTP 500 or 503.
     #[serde(rename = "5xx")]
     #[strum(serialize = "5xx")]
     ServerError,
 }
 
-/// A set of them. In a file a list of their words, each at most once; left out, it is all of them.
+/// A set of retryable failures, written as a list without duplicates. Defaults to all of them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(try_from = "Vec<Trouble>", into = "Vec<Trouble>")]
 pub struct RetryOn(u8);
 
 impl RetryOn {
+    /// Every retryable failure.
     pub const ALL: Self = Self(0b1_1111);
 
+    /// Whether the set contains this failure.
     #[inline]
     pub const fn has(self, trouble: Trouble) -> bool {
         self.0 & (1 << trouble as u8) != 0
     }
 
+    /// The failures in the set.
     pub fn each(self) -> impl Iterator<Item = Trouble> {
         Trouble::VARIANTS.iter().copied().filter(move |trouble| self.has(*trouble))
     }

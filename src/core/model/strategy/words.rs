@@ -1,10 +1,10 @@
-//! What a strategy does, in sentences.
+//! Descriptions of a strategy.
 
 use super::{Crash, KeyPolicy, Memo, OnExhausted, Reaction, RetryOn, Strategy, Survival, Transport, Verify};
 use crate::model::number::thousands;
 use crate::model::time::Span;
 
-/// One thing in a few words, in one word for a column of a table, and as a sentence.
+/// A short phrase, a one-word table label, and a full sentence.
 type Told = (&'static str, &'static str, &'static str);
 
 impl KeyPolicy {
@@ -22,15 +22,17 @@ impl KeyPolicy {
         }
     }
 
+    /// A short phrase, such as `key per intent`.
     pub const fn words(self) -> &'static str {
         self.told().0
     }
 
-    /// What has a key of its own.
+    /// A one-word table label, such as `intent`.
     pub const fn word(self) -> &'static str {
         self.told().1
     }
 
+    /// A full sentence.
     pub const fn describe(self) -> &'static str {
         self.told().2
     }
@@ -52,22 +54,24 @@ impl Verify {
         }
     }
 
+    /// A short phrase, such as `look-alike`.
     pub const fn words(self) -> &'static str {
         self.told().0
     }
 
+    /// A table label, such as `alike`.
     pub const fn word(self) -> &'static str {
         self.told().1
     }
 
-    /// Empty where nothing is looked up.
+    /// A full sentence. Empty for [`Verify::None`].
     pub const fn describe(self) -> &'static str {
         self.told().2
     }
 }
 
 impl Reaction {
-    /// As what it ends the task; none where it does not.
+    /// The status that ends the task, or `None` for a retry.
     const fn end(self) -> Option<&'static str> {
         match self {
             Self::Retry => None,
@@ -79,11 +83,12 @@ impl Reaction {
 }
 
 impl Strategy {
-    /// What tells it from other policies: its key and its verify, as `no key, look-alike`.
+    /// The key policy and the verification: `no key, look-alike`.
     pub fn brief(&self) -> String {
         format!("{}, {}", self.key.words(), self.verify.words())
     }
 
+    /// The full description, in sentences.
     pub fn describe(&self) -> String {
         let timeout = self.timeout.human();
         let backoff = self.backoff.human();
@@ -115,8 +120,7 @@ impl Strategy {
         )
     }
 
-    /// What a strategy does beyond attempts, key, verify and refusals, in sentences, each after a blank; empty where
-    /// there is nothing to say.
+    /// Describes the optional settings. Each sentence is preceded by a space.
     pub(crate) fn describe_more(&self) -> String {
         let reactions = [
             ("A timeout", self.on_timeout),
@@ -159,7 +163,7 @@ impl Strategy {
         }
         if let Some(Crash { at, resume_after, key, progress }) = &self.crash {
             let word = |survival| if survival == Survival::Kept { "kept" } else { "lost" };
-            // Only a key that was made up can be lost.
+            // Only a generated key can be lost.
             let key =
                 if self.key == KeyPolicy::PerRun { format!("its key {} and ", word(*key)) } else { String::new() };
             more.push(format!(
