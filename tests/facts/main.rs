@@ -21,3 +21,5 @@ mod search;
 mod sentences;
 mod traces;
 mod values;
+
+mod generators;
