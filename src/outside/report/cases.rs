@@ -1,11 +1,12 @@
-//! The shipped cases: `retryscope cases`.
+//! The output of `retryscope cases`.
 
 use serde_json::{Value, json};
 
-use super::json::{only_charges, pretty, task_form};
+use super::json::{first_task_charges, pretty, task_form};
 use crate::model::Text;
 use crate::trace::Trace;
 
+/// One paragraph per case.
 pub fn text(cases: &[(&str, Trace)]) -> String {
     let paragraph = |(name, run): &(&str, Trace)| {
         let scenario = run.scenario();
@@ -30,11 +31,12 @@ fn join(texts: &[Text], between: &str) -> String {
     texts.iter().map(Text::as_str).collect::<Vec<_>>().join(between)
 }
 
+/// One object per case.
 pub fn json(cases: &[(&str, Trace)]) -> String {
     let form = |(case, run): &(&str, Trace)| {
         let tasks: Vec<Value> = run.of_tasks().iter().map(task_form).collect();
         let outcome = run.worst().name();
-        let charges = only_charges(run);
+        let charges = first_task_charges(run);
         json!({ "case": case, "outcome": outcome, "charges": charges, "tasks": tasks, "scenario": run.scenario() })
     };
     pretty(&cases.iter().map(form).collect::<Vec<_>>())

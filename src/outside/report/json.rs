@@ -39,22 +39,22 @@ pub fn summary(runs: &[Trace], key_reuse: &KeyReuse) -> String {
     pretty(&SummaryForm { runs, duplicates, quiet_duplicates, outcomes, key_reuse })
 }
 
-/// One event in one line: what the lab prints as it goes.
+/// One event on one line, for the lab's live log.
 pub fn event(trace: &Trace, event: &Event) -> String {
     line(&EventForm::of(trace, event))
 }
 
-/// As it stands in a file, over many lines.
+/// Indented JSON with a trailing newline.
 pub fn pretty(form: &impl Serialize) -> String {
     safe(&serde_json::to_string_pretty(form))
 }
 
+/// Compact JSON with a trailing newline.
 pub fn line(form: &impl Serialize) -> String {
     safe(&serde_json::to_string(form))
 }
 
-/// The JSON and a newline. Characters that would drive or confuse a terminal stand in it as escapes, which change
-/// nothing for a program that reads it: a name or an argument may hold anything.
+/// Appends a newline and escapes characters that could control a terminal. The JSON value is unchanged.
 fn safe(json: &serde_json::Result<String>) -> String {
     let json = json.as_deref().expect("all names in an object are strings");
     let mut safe = String::with_capacity(json.len() + 1);
@@ -77,31 +77,33 @@ struct SummaryForm<'a> {
     runs: Vec<RunForm<'a>>,
     duplicates: usize,
     quiet_duplicates: usize,
-    /// How many runs come to what, by the outcome's name.
+    /// The number of runs per outcome.
     outcomes: BTreeMap<&'static str, usize>,
     key_reuse: Value,
 }
 
-/// What is said once of a run stands for all of it; what is said of an agent or a task, where there are several, stands
-/// with them.
+/// One run. Values that were not observed are null.
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
 pub(super) struct RunForm<'a> {
-    /// In the file form, so that it can be fed back.
+    /// In the scenario file format, so that it can be run again.
     scenario: &'a Scenario,
     strategy: &'a str,
     fault: &'a str,
-    /// How many were made for the task; null where there are several tasks.
+    /// The charges of the first task.
     charges: Option<u32>,
-    /// The worst that the ledger says of any task. This and what else nobody saw of a run from outside is null.
+    /// The worst verdict of any task.
     verdict: Option<&'static str>,
     /// Whether any agent reports success though its task took effect more than once.
     quiet: Option<bool>,
-    /// The worst that verdict and report come to together, for any agent.
+    /// The worst outcome of any agent.
     outcome: Option<&'static str>,
-    /// What the agent said; null where there are several agents.
+    /// The first agent's reported status.
     report: Option<String>,
     reported_at_ms: Option<Time>,
+    /// The agents after the first. `agents` has all of them, in more detail.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    others: Vec<Value>,
     agents: Vec<Value>,
     tasks: Vec<Value>,
     ledger: Option<Vec<Value>>,
@@ -118,7 +120,7 @@ pub(super) struct RunForm<'a> {
 }
 
 impl<'a> RunForm<'a> {
-    /// With what an engineer should know of it.
+    /// A run with its warnings.
     pub(super) fn warned(run: &'a Trace, warnings: Vec<String>) -> Self {
         Self { warnings: Some(warnings), ..Self::of(run) }
     }
@@ -141,17 +143,18 @@ impl<'a> RunForm<'a> {
             Some(with(known([json!({ "agent": whose(lookup.agent), "atMs": at })]), "found", found))
         });
         let timeouts = trace.events().iter().filter(|event| matches!(event.what, What::TimedOut { .. }));
-        let only = agents.first().filter(|_| !several).and_then(|agent| agent.report);
+        let first_report = agents.first().and_then(|agent| agent.report);
         Self {
             scenario: trace.scenario(),
             strategy: &trace.scenario().strategy.name,
             fault: &trace.scenario().fault.name,
-            charges: only_charges(trace).filter(|_| knows_ledger),
+            charges: knows_ledger.then(|| first_task_charges(trace)),
             verdict: trace.unseen_ledger().is_none().then(|| trace.verdict().name()),
             quiet: is_known.then(|| trace.is_quiet()),
             outcome: is_known.then(|| trace.worst().name()),
-            report: only.map(|(_, report)| report.to_string()),
-            reported_at_ms: only.map(|(at, _)| at),
+            report: first_report.map(|(_, report)| report.to_string()),
+            reported_at_ms: first_report.map(|(at, _)| at),
+            others: agents.iter().skip(1).map(other_agent_json).collect(),
             agents: agents.iter().map(agent_form).collect(),
             tasks: tasks.iter().map(|task| if knows_ledger { task_form(task) } else { unseen(task) }).collect(),
             ledger: knows_ledger.then(|| trace.ledger().iter().map(|charge| charge_form(trace, charge)).collect()),
@@ -167,44 +170,47 @@ impl<'a> RunForm<'a> {
     }
 }
 
-/// Something of each outcome, by the outcome's name.
+/// An object with one value per outcome.
 pub(super) fn by_name<T: Into<Value>>(of: impl Fn(Kind) -> T) -> Value {
     Kind::ALL.into_iter().map(|kind| (kind.name(), of(kind))).collect()
 }
 
-/// How many were made; none where the scenario has several tasks.
-pub(super) fn only_charges(run: &Trace) -> Option<u32> {
-    match run.tally().charged_each(run.scenario()).as_slice() {
-        [all] => Some(*all),
-        _ => None,
-    }
+/// The charges of the first task. An observed run lists one task, which stands for all of them.
+pub(super) fn first_task_charges(run: &Trace) -> u32 {
+    run.tally().charged_each(run.scenario())[0]
 }
 
-/// One object of all members that have a value.
+/// Merges objects, dropping null fields.
 fn known(parts: impl IntoIterator<Item = Value>) -> Value {
     let members = parts.into_iter().filter_map(|part| if let Value::Object(all) = part { Some(all) } else { None });
     members.flatten().filter(|(_, value)| !value.is_null()).collect()
 }
 
-/// The same object with a member that may be null.
+/// Adds a field, even if it is null.
 fn with(mut form: Value, name: &str, value: impl Into<Value>) -> Value {
     form[name] = value.into();
     form
 }
 
-fn agent_form(agent: &OfAgent<'_>) -> Value {
+fn other_agent_json(agent: &OfAgent<'_>) -> Value {
     json!({
-        "agent": agent.number, "task": agent.task, "outcome": agent.kind.map(Kind::name),
-        "honest": agent.kind.map(Kind::is_honest),
+        "task": agent.task, "outcome": agent.kind.map(Kind::name),
         "report": agent.report.map(|(_, report)| report.to_string()), "reportedAtMs": agent.report.map(|(at, _)| at),
     })
+}
+
+fn agent_form(agent: &OfAgent<'_>) -> Value {
+    let mut fields = other_agent_json(agent);
+    fields["agent"] = agent.number.into();
+    fields["honest"] = agent.kind.map(Kind::is_honest).into();
+    fields
 }
 
 pub(super) fn task_form(task: &OfTask<'_>) -> Value {
     json!({ "task": task.id, "charges": task.charges, "verdict": task.verdict().name() })
 }
 
-/// A task of which nobody knows how often it took effect.
+/// A task whose effects were not observed.
 fn unseen(task: &OfTask<'_>) -> Value {
     json!({ "task": task.id, "charges": null, "verdict": null })
 }
@@ -222,13 +228,13 @@ fn charge_form(trace: &Trace, charge: &Charge) -> Value {
     with(known([form]), "key", key_text(trace, charge.key))
 }
 
-/// One event: `message` is the number that a message has wherever it is spoken of, `text` the sentence of the story.
+/// One event. `message` is the message id and `text` is the narration.
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct EventForm {
     at_ms: Time,
     who: &'static str,
-    /// Whose it is, counted from 1, where there are several agents.
+    /// The agent's number, from 1. Omitted if there is only one.
     #[serde(skip_serializing_if = "Option::is_none")]
     agent: Option<usize>,
     kind: &'static str,
@@ -253,7 +259,7 @@ impl EventForm {
     }
 }
 
-/// What there is to know of an event besides its message and when it is over.
+/// The fields specific to each kind of event.
 fn details(trace: &Trace, what: What) -> Value {
     match what {
         What::AttemptStarted { attempt, key, .. } => json!({ "attempt": attempt, "key": key_text(trace, key) }),
@@ -274,7 +280,7 @@ fn details(trace: &Trace, what: What) -> Value {
     }
 }
 
-/// A message, with the one that it copies or answers. Messages count from 1, as they are shown.
+/// A message's id and kind, and the id of the message it copies or responds to.
 fn message_form(trace: &Trace, id: MessageId) -> Value {
     let (kind, attempt, of) = match trace.message(id).payload {
         Payload::Request { attempt, copy_of: Some(original), .. } => ("copy", Some(attempt), Some(original)),
