@@ -1,6 +1,6 @@
-//! From scenario to trace: the queue, the harness, the network and the service, on a simulated clock.
+//! A deterministic discrete-event simulator. Start with [`simulate`]; reuse a [`Simulator`] for many runs.
 //!
-//! Everything here is a function of the scenario: no clock, no randomness but what is drawn from its seed, no I/O.
+//! A run depends only on its scenario: there is no I/O, no system clock, and all randomness comes from the seed.
 
 mod agent;
 pub mod alternatives;
@@ -24,8 +24,7 @@ use agent::Agent;
 use queue::{LookupQuery, PendingCall, Queue};
 use store::Store;
 
-/// The most events that a run may have. Messages, charges and stored keys are fewer; and as no span is longer than
-/// [`Span::MAX`](crate::model::Span::MAX), no instant comes near the end of the clock.
+/// The maximum number of events in a run. Together with [`Span::MAX`], this bounds memory and prevents clock overflow.
 pub const EVENTS_MAX: u32 = 10_000;
 
 /// A run had more than [`EVENTS_MAX`] events, and was stopped.
@@ -40,11 +39,35 @@ impl std::fmt::Display for TooManyEvents {
 
 impl std::error::Error for TooManyEvents {}
 
+/// Runs a scenario to its end and returns every event in time order.
+///
+/// The result is deterministic, and simulated time costs no real time. At the same instant, the service finishes its
+/// work first, then messages arrive in sending order, then lookups read the ledger, then timers fire. After the last
+/// report, messages can still arrive until [`Scenario::horizon`].
+///
+/// This does not validate the scenario. Call [`Scenario::check`] on one that you build in code.
+///
+/// ```
+/// use retryscope_core::model::{Fault, Scenario, Strategy};
+/// use retryscope_core::sim::simulate;
+/// use retryscope_core::trace::Verdict;
+///
+/// let lost_ack = Fault::preset("lost-ack").unwrap();
+/// let run = |strategy| simulate(&Scenario::new(Strategy::preset(strategy).unwrap(), lost_ack.clone()));
+///
+/// assert_eq!(run("naive-retry")?.verdict(), Verdict::Duplicate);
+/// assert_eq!(run("pinned-intent-key")?.verdict(), Verdict::ExactlyOnce);
+/// # Ok::<(), retryscope_core::sim::TooManyEvents>(())
+/// ```
+///
+/// # Errors
+///
+/// [`TooManyEvents`] if the run exceeds [`EVENTS_MAX`] events.
 pub fn simulate(scenario: &Scenario) -> Result<Trace, TooManyEvents> {
     Simulator::default().trace(&Arc::new(scenario.clone()))
 }
 
-/// What a run works with. Kept from one run to the next, it allocates nothing for the later ones.
+/// Reusable buffers for simulation. Once they have grown, later runs do not allocate them again.
 #[derive(Debug, Default)]
 pub struct Simulator {
     queue: Queue,
@@ -54,34 +77,34 @@ pub struct Simulator {
     queries: Vec<LookupQuery>,
     store: Store,
     agents: Vec<Agent>,
-    /// What clients remember as done.
+    /// The clients' shared cache of successes.
     memo: Vec<(TaskId, ArgsId)>,
     drawn: Vec<DrawnPause>,
 }
 
-/// A pause that is left to chance, in the order in which they begin.
+/// A jittered backoff delay and its possible range.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct DrawnPause {
-    /// With which event of the run it begins, counted from 0.
+    /// The index of the event that starts it.
     pub(crate) event: u32,
     pub(crate) shortest: Span,
     pub(crate) longest: Span,
 }
 
 impl Simulator {
-    /// The pauses of the last run that were left to chance.
+    /// The jittered delays of the last run, in starting order.
     pub(crate) fn drawn(&self) -> &[DrawnPause] {
         &self.drawn
     }
 
-    /// Runs a scenario to its end and tells `recorder` what happens, in time order. Where there are more than
-    /// [`EVENTS_MAX`] events, it has had the first of them, up to the end of a step.
+    /// Runs a scenario and passes each event to `recorder` in time order. On [`TooManyEvents`], the recorder has
+    /// received all events up to the end of the step that exceeded the limit.
     #[inline]
     pub fn run(&mut self, scenario: &Scenario, recorder: &mut impl Recorder) -> Result<(), TooManyEvents> {
         self.run_under(&Participants::new(scenario), &scenario.fault.plan, scenario.seed, recorder)
     }
 
-    /// Runs the scenario of these participants under another fault plan and seed than its own.
+    /// Like [`Simulator::run`], with a different fault plan and seed.
     pub fn run_under(
         &mut self,
         participants: &Participants<'_>,
@@ -99,16 +122,19 @@ impl Simulator {
         Run::new(participants, participants.classes(), faults, seed, self, recorder).finish()
     }
 
+    /// Like [`simulate`], without copying the scenario.
     pub fn trace(&mut self, scenario: &Arc<Scenario>) -> Result<Trace, TooManyEvents> {
         let mut trace = Trace::new(Arc::clone(scenario));
         self.run(scenario, &mut trace)?;
         Ok(trace)
     }
 
+    /// Runs a scenario and keeps only the counts, which is faster than building a trace.
     pub fn count(&mut self, scenario: &Scenario) -> Result<Tally, TooManyEvents> {
         self.count_under(&Participants::new(scenario), &scenario.fault.plan, scenario.seed)
     }
 
+    /// Like [`Simulator::count`], with a different fault plan and seed.
     pub fn count_under(
         &mut self,
         participants: &Participants<'_>,
@@ -121,6 +147,7 @@ impl Simulator {
     }
 }
 
+/// One run in progress. Its methods are in `harness`, `network` and `service`.
 struct Run<'a, R> {
     scenario: &'a Scenario,
     participants: &'a Participants<'a>,
@@ -130,16 +157,16 @@ struct Run<'a, R> {
     state: &'a mut Simulator,
     recorder: &'a mut R,
     now: Time,
-    /// How many events there were. It is looked at after each step, and one step has few.
+    /// The number of events so far, checked against the limit after each step.
     events: u32,
     messages: u32,
-    /// Whose turn it is, and that agent. The others wait in the simulator's list.
+    /// The current agent. The others are parked in `Simulator::agents`.
     id: AgentId,
     spec: &'a AgentSpec<'a>,
     agent: Agent,
-    /// Which of the others acts first by itself, and when. None of them changes while it waits.
+    /// The earliest timer among the parked agents.
     others_wake: (Time, AgentId),
-    /// How many agents will still act by themselves.
+    /// The number of agents that have not finished.
     at_work: usize,
     reported_at: Time,
 }
@@ -188,7 +215,7 @@ impl<'a, R: Recorder> Run<'a, R> {
             match self.state.queue.soonest() {
                 // At one instant, messages are delivered before timers fire.
                 Some(due) if due.at <= timer => {
-                    // Beyond the horizon no message lands; what the service is at work on, it still finishes.
+                    // After the horizon no message arrives, but work in progress still finishes.
                     if self.at_work == 0 && due.at > self.reported_at + self.scenario.horizon && !due.is_work() {
                         never_landed += self.state.queue.drop_messages();
                         continue;
@@ -216,7 +243,7 @@ impl<'a, R: Recorder> Run<'a, R> {
         if self.events > EVENTS_MAX { Err(TooManyEvents) } else { Ok(()) }
     }
 
-    /// The soonest timer of the agents whose turn it is not, and whose it is; among equals the first agent's.
+    /// The earliest timer among the parked agents. The lowest id wins a tie.
     fn timer_of_others(&self) -> (Time, AgentId) {
         let listed = self.state.agents.iter().zip(0..).map(|(agent, n)| (agent.wakes_at, AgentId(n)));
         listed.filter(|(_, id)| *id != self.id).min().unwrap_or((Agent::NEVER, self.id))
@@ -238,7 +265,7 @@ impl<'a, R: Recorder> Run<'a, R> {
         self.others_wake = self.timer_of_others();
     }
 
-    #[expect(clippy::inline_always, reason = "what a recorder leaves out is then never built: twice as fast")]
+    #[expect(clippy::inline_always, reason = "events that a recorder ignores are optimised away: twice as fast")]
     #[inline(always)]
     fn record(&mut self, agent: AgentId, what: What) {
         self.events = self.events.wrapping_add(1);

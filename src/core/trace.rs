@@ -1,6 +1,7 @@
-//! What happened: the events of a run in time order, the world at an instant, and the outcome.
+//! The record of a run. A [`Trace`] holds its events in time order, a [`Snapshot`] is its state at one instant, and a
+//! [`Tally`] counts its results.
 //!
-//! Whatever is shown, told or counted is a function of the trace and a time. A trace may grow while it is looked at.
+//! Every view is a pure function of a trace and a time. A live trace can grow between views.
 
 pub mod cause;
 pub mod divergence;
@@ -43,15 +44,16 @@ use log::{Log, count_work};
 use timeline::Timeline;
 use world::Charge;
 
-/// A run: what was asked for, and all that has happened, in time order.
+/// A scenario and the events of its run, in time order.
 ///
-/// What is seen of it is folded once, when it is first asked for; what is recorded after that costs its own fold.
+/// Derived data such as the ledger is computed on first use, then updated incrementally. Methods that take an id panic
+/// if it does not belong to this trace.
 #[derive(Clone, Debug)]
 pub struct Trace {
     scenario: Arc<Scenario>,
     keys: Vec<Text>,
     log: Log,
-    /// What is not known of it, where it was seen and not simulated.
+    /// Present if the run was observed on real systems rather than simulated.
     observed: Option<Arc<Observed>>,
     names: OnceLock<Names>,
     timeline: OnceLock<Box<Timeline>>,
@@ -70,10 +72,11 @@ impl PartialEq for Trace {
     }
 }
 
-/// By how much more than usual a message that was seen may take at least, and still be on time.
+/// An observed message is on time if it takes at most twice the latency plus this margin.
 const JITTER: Span = Span::ms(50);
 
 impl Trace {
+    /// An empty trace. Add events through [`Recorder`].
     pub fn new(scenario: Arc<Scenario>) -> Self {
         let keys = Vec::new();
         let names = OnceLock::new();
@@ -82,79 +85,86 @@ impl Trace {
         Self { scenario, keys, log, observed: None, names, timeline }
     }
 
+    /// The scenario of this run.
     pub fn scenario(&self) -> &Scenario {
         &self.scenario
     }
 
+    /// The limits of the evidence for an observed run. `None` for a simulated run.
     pub fn observed(&self) -> Option<&Observed> {
         self.observed.as_deref()
     }
 
+    /// Marks the run as observed, replacing any earlier description.
     pub fn observe(&mut self, observed: Observed) {
         self.observed = Some(Arc::new(observed));
         self.timeline = OnceLock::new();
     }
 
-    /// Takes down what else is to be known of a run that was seen.
+    /// Edits the description of an observed run, creating it if needed.
     pub fn amend(&mut self, change: impl FnOnce(&mut Observed)) {
         let mut observed = self.observed().cloned().unwrap_or_else(|| Observed::whole(Text::new("a record")));
         change(&mut observed);
         self.observe(observed);
     }
 
+    /// Whether the whole ledger is known. Always true for a simulated run.
     pub fn knows_ledger(&self) -> bool {
         self.observed().is_none_or(|observed| observed.ledger_known)
     }
 
+    /// Whether a report from the client would have been observed.
     pub fn knows_report(&self) -> bool {
         self.observed().is_none_or(|observed| observed.report_known)
     }
 
-    /// Whether it is known what the service promises.
+    /// Whether the service's contract is known.
     pub fn knows_promise(&self) -> bool {
         self.observed().is_none_or(|observed| observed.promise_known)
     }
 
-    /// What a real system would do all the same. What is only guessed of a policy and a service, after what was seen of them,
-    /// is nothing to warn of.
+    /// The scenario's [warnings](Scenario::warnings). Empty if its settings were only inferred from observations.
     pub fn warnings(&self) -> Vec<String> {
         if self.knows_promise() { self.scenario.warnings() } else { Vec::new() }
     }
 
-    /// Whether it is not known what the client came to in the end: one that was only watched and reported nothing may have
-    /// said it where nobody heard.
+    /// Whether this is an observed run without a report. The client may have reported somewhere else.
     pub fn misses_report(&self) -> bool {
         self.observed().is_some() && self.tally().report().is_none()
     }
 
-    /// Whether only one end of a message was seen.
+    /// Whether only one end of a message was observed.
     pub fn is_unseen(&self, id: MessageId) -> bool {
         self.observed().is_some_and(|observed| observed.unseen.binary_search(&id).is_ok())
     }
 
+    /// All events, in time order.
     pub fn events(&self) -> &[Event] {
         count_work(self.log.events.len());
         &self.log.events
     }
 
+    /// The number of events.
     pub const fn recorded(&self) -> usize {
         self.log.events.len()
     }
 
-    /// Whether the last of them is the end of the run.
+    /// Whether the end of the run has been recorded.
     pub fn has_ended(&self) -> bool {
         matches!(self.log.events.last(), Some(Event { what: What::Ended { .. }, .. }))
     }
 
+    /// The event at an index.
     pub fn event(&self, place: usize) -> Option<&Event> {
         self.log.events.get(place)
     }
 
+    /// All messages, in sending order.
     pub fn messages(&self) -> impl ExactSizeIterator<Item = &Message> + DoubleEndedIterator {
         self.log.messages_from(0)
     }
 
-    /// What was put on the wire from an instant on.
+    /// The messages sent at or after `at`.
     pub fn sent_since(&self, at: Time) -> impl Iterator<Item = &Message> {
         let before = at.as_ms().checked_sub(1).map_or(0, |before| self.log.sent_until(Time::from_ms(before)));
         self.log.messages_from(before)
@@ -165,14 +175,14 @@ impl Trace {
         self.log.sent_until(at)
     }
 
-    /// Whether a message takes as long as is usual. What was seen never takes quite the same.
+    /// Whether a message arrives with the normal latency. Observed runs get some tolerance.
     pub fn is_on_time(&self, message: &Message) -> bool {
         let usual = self.scenario.network.latency;
         let took = message.arrives_at().map(|at| at - message.sent_at);
         took.is_some_and(|took| took == usual || (self.observed().is_some() && took <= usual + usual + JITTER))
     }
 
-    /// The lease under which a queue delivers a request, where it does so by the fault plan.
+    /// The request's lease, if the fault plan delivers it through a queue.
     pub fn lease_of(&self, request: &Message) -> Option<Span> {
         let Payload::Request { call, .. } = request.payload else { return None };
         match self.scenario.fault.plan.call(call)?.request {
@@ -181,15 +191,17 @@ impl Trace {
         }
     }
 
+    /// The message with this id.
     pub fn message(&self, id: MessageId) -> &Message {
         self.log.message(id)
     }
 
-    /// When the last event happened; the start where there is none.
+    /// The time of the last event, or zero.
     pub fn end(&self) -> Time {
         self.log.events.last().map_or(Time::ZERO, |event| event.at)
     }
 
+    /// The events at exactly `at`.
     pub fn happening(&self, at: Time) -> &[Event] {
         self.during(at, at)
     }
@@ -202,16 +214,18 @@ impl Trace {
         events
     }
 
+    /// The time of the first event after `at`.
     pub fn next_event(&self, at: Time) -> Option<Time> {
         self.log.events.get(self.log.until(at)).map(|event| event.at)
     }
 
+    /// The time of the last event before `at`.
     pub fn event_before(&self, at: Time) -> Option<Time> {
         let before = self.log.events.partition_point(|event| event.at < at);
         before.checked_sub(1).map(|place| self.log.events[place].at)
     }
 
-    // ── What is folded ───────────────────────────────────────────────────────────────────────────
+    // ── Derived data ─────────────────────────────────────────────────────────────────────────────
 
     fn timeline(&self) -> &Timeline {
         self.timeline.get_or_init(|| {
@@ -221,11 +235,12 @@ impl Trace {
         })
     }
 
+    /// All charges in commit order, including pre-existing ones.
     pub fn ledger(&self) -> &[Charge] {
         &self.timeline().ledger
     }
 
-    /// What an agent did up to and including an instant, in order.
+    /// An agent's actions up to and including `until`.
     pub fn acts(&self, agent: AgentId, until: Time) -> &[Act] {
         timeline::up_to(&self.timeline().acts[agent.index()], until, |act| act.at)
     }
@@ -235,36 +250,37 @@ impl Trace {
         self.acts(agent, self.end()).last().is_some_and(|last| last.with_more > 0)
     }
 
-    /// What the service did up to and including an instant, in order.
+    /// The service's actions up to and including `until`.
     pub fn deeds(&self, until: Time) -> &[Act] {
         timeline::up_to(&self.timeline().deeds, until, |act| act.at)
     }
 
-    /// What an agent believed up to and including an instant, from when on, and whether it was wrong.
+    /// Each change of an agent's belief up to `until`, as `(since, (belief, is_wrong))`.
     pub fn beliefs(&self, agent: AgentId, until: Time) -> &[(Time, (Belief, bool))] {
         timeline::up_to(&self.timeline().beliefs[agent.index()], until, |belief| belief.0)
     }
 
-    /// How the ledger stood up to and including an instant, from when on.
+    /// Each change of the ledger's status up to `until`.
     pub fn books(&self, until: Time) -> &[(Time, Books)] {
         timeline::up_to(&self.timeline().books, until, |books| books.0)
     }
 
-    /// When keys expire that the service records, and requests in progress no longer keep others out, as far as that is
-    /// before the end of the run.
+    /// The keys and locks that expire up to `until` or the end of the run, whichever is earlier.
     pub fn expiries(&self, until: Time) -> &[(Time, Expiry)] {
         timeline::up_to(&self.timeline().expiries, until.min(self.end()), |expiry| expiry.0)
     }
 
-    /// Messages that were lost, or took another time than the network's, in sending order.
+    /// Messages that were lost or did not take exactly the network latency, in sending order.
     pub fn odd_messages(&self) -> &[MessageId] {
         &self.timeline().odd
     }
 
+    /// The longest periods without events.
     pub fn idle(&self) -> &Idle {
         &self.timeline().idle
     }
 
+    /// The run's counts. In an observed run, a missing task takes precedence over tasks that took effect once.
     pub fn tally(&self) -> Tally {
         let mut tally = self.timeline().tally;
         if tally.by_task[0] == 1 && self.observed().is_some_and(|observed| observed.tasks_missing > 0) {
@@ -273,7 +289,7 @@ impl Trace {
         tally
     }
 
-    // ── What numbers stand for ───────────────────────────────────────────────────────────────────
+    // ── Resolving ids ────────────────────────────────────────────────────────────────────────────
 
     fn names(&self) -> &Names {
         self.names.get_or_init(|| Names {
@@ -282,7 +298,7 @@ impl Trace {
         })
     }
 
-    /// The key as the service gets it.
+    /// The idempotency key as it is sent to the service.
     pub fn key_text(&self, key: Key) -> String {
         match key {
             Key::Intent(args) => self.names().args[args.index()].key().to_owned(),
@@ -292,7 +308,7 @@ impl Trace {
         }
     }
 
-    /// What keys begin with that an agent makes up: its task's id, and which agent it is beside the first.
+    /// The prefix of generated keys: the task id and, except for the first agent, the agent's number.
     fn made_up_by(&self, agent: AgentId) -> String {
         let id = &self.task_of(agent).id;
         match agent.index() {
@@ -301,79 +317,88 @@ impl Trace {
         }
     }
 
+    /// The ids of all agents.
     pub fn agents(&self) -> impl ExactSizeIterator<Item = AgentId> {
         let agents = (1 + self.scenario.others.len()).min(Scenario::AGENTS_MAX);
         (0..u8::try_from(agents).unwrap_or(u8::MAX)).map(AgentId)
     }
 
+    /// The id of an agent's task.
     pub fn task_id_of(&self, agent: AgentId) -> TaskId {
         self.names().tasks[agent.index()]
     }
 
+    /// An agent's task.
     pub fn task_of(&self, agent: AgentId) -> &Task {
         self.scenario.player(agent.index()).0
     }
 
-    /// Whether a client from outside was charged for more tasks than the scenario has.
+    /// Whether a real client was charged for more tasks than the scenario lists.
     pub fn has_more_tasks(&self) -> bool {
         let tally = self.tally();
         tally.charges > tally.by_task.iter().map(|charges| u32::from(*charges)).sum()
     }
 
-    /// What an agent believes in that is done: one charge, or one for each task that it asked for; or more than one.
+    /// Describes the belief of an agent that has succeeded: `one charge`, `one charge each` or `more than one charge`.
     pub fn believed_done(&self, agent: AgentId, belief: Belief) -> String {
         let each = if self.has_more_tasks() { " each" } else { "" };
         let more = if belief == Belief::Several { "more than " } else { "" };
         format!("{more}one {}{each}", self.task_of(agent).effect().noun)
     }
 
-    /// How the run is named: by the first agent's strategy, or by where it was seen.
+    /// The first agent's strategy name, or the source of an observed run.
     pub fn whose(&self) -> String {
         self.observed().map_or_else(|| self.scenario.strategy.title(), |observed| observed.source.to_string())
     }
 
-    /// The tool that an agent asked for and with which arguments: those of its task or, in a run that was seen, of its
-    /// first request.
+    /// The tool and arguments of an agent's task or, in an observed run, of its first request.
     pub fn asked_of(&self, agent: AgentId) -> (String, &Args) {
         let task = self.task_of(agent);
         let seen = self.observed().and_then(|_| self.timeline().attempts.iter().find(|one| one.agent == agent)?.args);
         let args = seen.map_or(&task.args, |args| self.args(args));
-        let tool = args.map().get("tool").filter(|_| seen.is_some());
+        let tool = seen.and(args.map().get("tool"));
         (tool.map_or_else(|| task.tool.to_string(), |tool| Effect::whole("tool", tool)), args)
     }
 
+    /// An agent's retry strategy.
     pub fn strategy_of(&self, agent: AgentId) -> &Strategy {
         self.scenario.player(agent.index()).1
     }
 
+    /// The arguments with this id.
     pub fn args(&self, args: ArgsId) -> &Args {
         &self.names().args[args.index()].args
     }
 
-    /// What a charge is for; of one that stood before, the contract knows it.
+    /// The arguments of a charge. Those of a pre-existing charge come from the contract.
     pub fn args_of(&self, charge: &Charge) -> &Args {
-        let prior = self.scenario.contract.ledger.get(charge.id.index()).filter(|_| charge.task.is_none());
-        prior.map_or_else(|| self.args(charge.args), |prior| &prior.0)
+        match self.scenario.contract.ledger.get(charge.id.index()) {
+            Some(prior) if charge.task.is_none() => &prior.0,
+            _ => self.args(charge.args),
+        }
     }
 
+    /// The number of registered argument sets.
     pub fn args_known(&self) -> u32 {
         u32::try_from(self.names().args.len()).unwrap_or(u32::MAX)
     }
 
+    /// Replaces the scenario's fault without changing any event.
     pub fn set_fault(&mut self, fault: Fault) {
         Arc::make_mut(&mut self.scenario).fault = fault;
     }
 
-    /// How the agent retries, as far as what was seen explains it.
+    /// Replaces the scenario's strategy, for example with one inferred from observations.
     pub fn set_strategy(&mut self, strategy: Strategy) {
         Arc::make_mut(&mut self.scenario).strategy = strategy;
     }
 
+    /// The idempotency keys sent by real clients, indexed by [`KeyId`].
     pub fn given_keys(&self) -> &[Text] {
         &self.keys
     }
 
-    /// Takes up arguments that came from outside, next after all that are known.
+    /// Registers a real client's arguments under the next id.
     pub fn learn_args(&mut self, args: Args) -> ArgsId {
         let id = ArgsId(self.args_known());
         let task = (self.scenario.task.id.clone(), self.scenario.task.tool.clone());
@@ -383,13 +408,13 @@ impl Trace {
         id
     }
 
-    /// Takes up a key that came from outside, next after all that are known.
+    /// Registers a real client's idempotency key under the next id.
     pub fn learn_key(&mut self, key: Text) -> KeyId {
         self.keys.push(key);
         KeyId(u32::try_from(self.keys.len() - 1).unwrap_or(u32::MAX))
     }
 
-    /// Takes up what has happened in `other` since this was the same as it.
+    /// Appends everything new in `other`, which must be a later state of the same run.
     pub fn catch_up(&mut self, other: &Self) {
         if self.observed != other.observed {
             self.observed.clone_from(&other.observed);
@@ -407,7 +432,7 @@ impl Trace {
         }
     }
 
-    /// Why it is not known what the ledger comes to; none where it is: a duplicate that was seen is one, whatever else is there.
+    /// Why the verdict is unknown, if it is. An observed duplicate is certain even with an incomplete ledger.
     pub fn unseen_ledger(&self) -> Option<&'static str> {
         let why = if self.ledger().is_empty() {
             "the ledger was not observed"
@@ -417,7 +442,7 @@ impl Trace {
         (!self.knows_ledger() && self.tally().verdict() != Verdict::Duplicate).then_some(why)
     }
 
-    /// What is known of the outcome, in words, where nobody saw the ledger or heard the report; none where all is known.
+    /// Describes the outcome if the ledger or the report is unknown. `None` if both are known.
     pub fn half_known(&self) -> Option<String> {
         if let Some(why) = self.unseen_ledger() {
             return Some(format!("not known, {why}"));
@@ -425,7 +450,7 @@ impl Trace {
         self.misses_report().then(|| format!("{}; the report is not known", self.tally().verdict().name()))
     }
 
-    /// What it came to for each agent and its task. Where that is not known, nobody is blamed.
+    /// Each agent's outcome. If the evidence is incomplete, all are honest unknowns.
     pub fn kinds(&self) -> Vec<Kind> {
         if self.half_known().is_some() {
             return self.agents().map(|_| Kind::HonestUnknown).collect();
@@ -434,6 +459,7 @@ impl Trace {
         self.agents().map(|agent| tally.kind_of(agent, self.task_id_of(agent))).collect()
     }
 
+    /// The worst outcome of any agent.
     pub fn worst(&self) -> Kind {
         self.kinds().into_iter().max().unwrap_or(Kind::HonestUnknown)
     }
@@ -450,7 +476,7 @@ impl Recorder for Trace {
 }
 
 impl Act {
-    /// The event that it was, where it is neither an attempt nor a lookup.
+    /// The underlying event, unless this is an attempt or a lookup.
     pub fn event(self, trace: &Trace) -> Option<&Event> {
         match self.done {
             Done::Other(place) => trace.event(place),

@@ -1,8 +1,7 @@
-//! What a run came to, for people and for programs: a file an output.
+//! Formats results for people and programs, with one module per output.
 //!
-//! Every report is a function from finished runs to text. Nothing here reads, writes or knows a terminal; all text that
-//! came from outside was made safe before, and what has to stay as it was (the arguments of the task) is only ever
-//! written as JSON, which [`json`] escapes.
+//! Every report is a pure function from finished runs to text. User text is sanitised on input. Task arguments must
+//! stay exact, so they are only written in full as JSON, which [`json`] escapes.
 
 pub mod advise;
 pub mod cases;
@@ -26,13 +25,13 @@ pub use crate::model::number::thousands;
 use crate::model::text::shown;
 use crate::trace::{Kind, Trace, Verdict};
 
-/// How many runs are duplicates, and how many of these the agent reported as completed.
+/// The number of runs with a duplicate, and how many of those were reported as completed.
 pub fn duplicates(runs: &[Trace]) -> (usize, usize) {
     let count = |is: fn(&Trace) -> bool| runs.iter().filter(|run| is(run)).count();
     (count(|run| run.verdict() == Verdict::Duplicate), count(Trace::is_quiet))
 }
 
-/// The total of a kind in words: `Honest unknowns, which are right answers`.
+/// The label of an outcome's total.
 const fn total(kind: Kind) -> &'static str {
     match kind {
         Kind::Right => "Right",
@@ -45,13 +44,12 @@ const fn total(kind: Kind) -> &'static str {
     }
 }
 
-/// The name of an outcome, where verdict and report alone don't say it at a glance.
+/// The run's outcome, unless it is obvious from the verdict and the report.
 fn named(run: &Trace) -> Option<Kind> {
     Some(run.worst()).filter(|kind| *kind != Kind::Right && *kind != Kind::QuietDuplicate)
 }
 
-/// What holds for all runs of a table: the service's promise, where that is out of the ordinary, and whose charges and words
-/// stand in which place.
+/// The lines above a summary: a non-default contract, its source, and the legend for several agents.
 fn terms(runs: &[Trace]) -> Vec<String> {
     let Some(run) = runs.first() else { return Vec::new() };
     let contract = &run.scenario().contract;
@@ -68,7 +66,7 @@ fn terms(runs: &[Trace]) -> Vec<String> {
     lines
 }
 
-/// What the runs come to in all, and what an engineer should know of them, a line each and each once.
+/// The lines below a summary: totals, strategies and warnings, without repeats.
 fn totals(runs: &[Trace]) -> Vec<String> {
     let (all, quiet) = duplicates(runs);
     let mut lines = vec![
@@ -80,7 +78,6 @@ fn totals(runs: &[Trace]) -> Vec<String> {
         let first = of_kind.next().map(|run| run.scenario().task.effect().say(total(kind)));
         lines.extend(first.map(|said| format!("{said}: {}", 1 + of_kind.count())));
     }
-    // What tells the policies apart, then what is to be minded of them.
     let policy =
         |run: &Trace| format!("{}: {}", shown(&run.scenario().strategy.title()), run.scenario().strategy.brief());
     let minds = |run: &Trace| {
@@ -96,7 +93,7 @@ fn totals(runs: &[Trace]) -> Vec<String> {
     lines
 }
 
-/// What `write` writes, as one text.
+/// Collects the output of `write` in a string.
 fn written(write: impl FnOnce(&mut String) -> fmt::Result) -> String {
     let mut out = String::new();
     write(&mut out).expect("writing to a String cannot fail");

@@ -165,6 +165,7 @@ impl Effect {
         let alike: Vec<&str> = self.alike.iter().map(|name| &**name).collect();
         let alike = if alike.is_empty() { "arguments".to_owned() } else { alike.join(" and ") };
         let sentence = sentence
+            .replace("of the same customer", "with the same customer")
             .replace("customer and amount", &alike)
             .replace("for another amount", "with other arguments")
             .replace("a charge", &self.one())

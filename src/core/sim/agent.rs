@@ -1,4 +1,4 @@
-//! An agent under way: what the harness that drives it keeps of it.
+//! The mutable state of a simulated agent.
 
 use crate::model::participants::AgentSpec;
 use crate::model::{ArgsId, Time};
@@ -7,48 +7,48 @@ use crate::trace::{Key, MessageId};
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Agent {
     pub(super) doing: Doing,
-    /// When it acts by itself: its timer, or its crash.
+    /// The earlier of its timer and its crash.
     pub(super) wakes_at: Time,
-    /// When it will crash; [`Agent::NEVER`] where it won't.
+    /// [`Agent::NEVER`] if no crash is pending.
     pub(super) crashes_at: Time,
-    /// The number of the present attempt, counted from 1; 0 before the first.
+    /// The current attempt, from 1. Zero before the first.
     pub(super) attempt: u32,
-    /// How many attempts it has forgotten.
+    /// The number of attempts lost in a crash.
     pub(super) forgotten: u32,
-    /// What the present attempt asks for.
+    /// The current attempt's idempotency key.
     pub(super) key: Option<Key>,
     pub(super) args: ArgsId,
-    /// How often the transport has sent again in this attempt.
+    /// Transport-level retries in the current attempt.
     pub(super) resent: u32,
     pub(super) attempt_started_at: Time,
-    /// When its first attempt that it remembers started.
+    /// The start of the first attempt that it remembers.
     pub(super) began_at: Time,
-    /// Until when it pauses after the present attempt; none before it does.
+    /// The end of the current attempt's backoff, once that has started.
     pub(super) pauses_until: Option<Time>,
-    /// When the transport meant to send the present attempt again.
+    /// The time of the transport's next resend.
     pub(super) resends_at: Time,
-    /// The how-manieth key this is that it made up for a run of its own, counted from 1.
+    /// The generation of its per-run key, from 1.
     pub(super) run: u8,
 }
 
-/// What an agent is doing. Whatever it waits for has one timer.
+/// An agent's phase. Each phase has at most one timer.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) enum Doing {
     #[default]
     Starting,
-    /// It waits for the answer to that call.
+    /// Waiting for the response to this call.
     Attempting(u32),
-    /// The transport pauses before it sends again.
+    /// The transport is backing off before a resend.
     Resending,
     Pausing,
-    /// It waits for what a lookup found.
+    /// Waiting for the result of this lookup.
     LookingUp(MessageId),
     Down,
     Reported,
 }
 
 impl Agent {
-    /// The timer of what has none.
+    /// The deadline of a timer that is not set.
     pub(super) const NEVER: Time = Time::from_ms(u64::MAX);
 
     pub(super) fn new(spec: &AgentSpec<'_>) -> Self {
@@ -62,7 +62,7 @@ impl Agent {
         self.wakes_at = until.min(self.crashes_at);
     }
 
-    /// The how-manieth attempt this is of those that it remembers, counted from 1.
+    /// The attempt number as the agent counts it, excluding attempts lost in a crash.
     #[inline]
     pub(super) const fn nth(&self) -> u32 {
         self.attempt - self.forgotten

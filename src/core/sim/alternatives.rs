@@ -1,7 +1,6 @@
-//! What could have become of a message instead: each as a changed fault plan, counted from the start.
+//! What-if analysis: the other ways in which a message could have been delivered.
 //!
-//! History is never patched: a changed run has a scenario of its own, and everything after the change follows
-//! from it.
+//! Each alternative changes the fault plan and simulates again from the start. A trace is never patched.
 
 use std::sync::Arc;
 
@@ -16,52 +15,53 @@ use crate::model::{AgentId, Fault, FaultPlan, Scenario, Span, Time};
 use crate::trace::divergence::parts_at;
 use crate::trace::{Delivery, Message, MessageId, Payload, Tally, Trace};
 
-/// In the order of the list.
+/// In display order.
 #[derive(Clone, Copy, PartialEq, Eq, VariantArray)]
 enum AlternativeKind {
-    /// It arrives after the latency, and its answer too.
+    /// The message and its response both arrive normally.
     OnTime,
     Lost,
     AnswerLost,
-    /// The connection breaks under it.
+    /// The connection is reset.
     Reset,
     /// It arrives long after the timeout.
     Late,
     Twice,
 }
 
-/// Something that could become of a message, and what it leads to.
+/// One way to deliver a message, and the resulting run.
 #[derive(Clone, Debug)]
 pub struct Alternative {
-    /// What it is, after the message's name: `is lost`.
+    /// A description that follows the message's label, such as `is lost`.
     pub words: String,
-    /// With what was changed.
+    /// The scenario with the changed fault plan.
     pub scenario: Arc<Scenario>,
-    /// The run of that; none where this is what becomes of it in the present run.
+    /// The resulting run, or `None` if this is the current run.
     pub run: Option<Arc<Trace>>,
-    /// What it comes to, for every agent.
+    /// The counts of the resulting run.
     pub tally: Tally,
-    /// When it parts from the present run; never, where nothing changes.
+    /// When it diverges from the current run, if it does.
     pub diverges_at: Option<Time>,
 }
 
+/// Why a message has no alternatives.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Display)]
 pub enum Fixed {
     /// A run with a change would have too many events.
     #[strum(to_string = "Cannot show alternatives for this message: {0}.")]
     TooMany(TooManyEvents),
-    /// It is a notice, or has a number so high that a fault plan cannot name it.
+    /// A fault plan cannot address the message: it is a notification, or its call number is too high.
     #[strum(to_string = "Faults cannot be injected into this message.")]
     BeyondPlan,
 }
 
-/// Everything that could become of a message of this run, what does become of it included; or why nothing else can.
+/// All the ways to deliver `message`, including the current one.
 pub fn alternatives(trace: &Trace, message: MessageId) -> Result<Vec<Alternative>, Fixed> {
     let message = trace.message(message);
     let handle = Handle::of(trace, message).ok_or(Fixed::BeyondPlan)?;
     let late = late(trace, message.agent);
     let present = without_idle(trace.scenario().fault.plan.clone());
-    // Each simulates the whole run anew, and a run may be long.
+    // In parallel, because each alternative repeats a possibly long run.
     let kinds = AlternativeKind::VARIANTS.par_iter().filter(|kind| handle.allows(**kind));
     let changed = kinds.map_init(Simulator::default, |simulator, kind| {
         let mut plan = present.clone();
@@ -89,22 +89,22 @@ impl Alternative {
         Self { words, scenario, run: None, tally: trace.tally(), diverges_at: None }
     }
 
-    /// Whether this is what becomes of it in the present run.
+    /// Whether this is the current run.
     pub const fn is_present(&self) -> bool {
         self.run.is_none()
     }
 }
 
-/// Where a fault plan takes hold of a message.
+/// The part of a fault plan that controls a message.
 #[derive(Clone, Copy)]
 enum Handle {
     Request(Call),
-    /// A copy of a request, and how often that arrived before. A plan says how often it arrives, and not what becomes of each
-    /// copy: where one is lost, so are those after it.
+    /// A copy of a request, with the number of earlier deliveries. A plan only has a delivery count, so losing one copy
+    /// also loses the later ones.
     Copy(Call, u32),
     Answer(Call),
     Lookup(Call),
-    /// What the service says to a lookup.
+    /// The result of a lookup.
     Finding(Call),
 }
 
@@ -125,7 +125,7 @@ impl Handle {
             Payload::Response { to, .. } | Payload::Finding { to, .. } | Payload::LookupFailed { to } => {
                 let asked = trace.message(to);
                 match asked.payload {
-                    // Where what it asked came to nothing, what tells so hangs on that.
+                    // A connection error for a lost request is controlled by the request's fault.
                     _ if asked.delivery == Delivery::Lost => Self::of(trace, asked),
                     Payload::Request { call, .. } => number(call).map(Self::Answer),
                     Payload::Lookup { number: n, .. } => number(n).map(Self::Finding),
@@ -135,7 +135,7 @@ impl Handle {
         }
     }
 
-    /// Whether that can become of it.
+    /// Whether the alternative applies to this kind of message.
     const fn allows(self, kind: AlternativeKind) -> bool {
         match kind {
             AlternativeKind::Lost => true,
@@ -146,7 +146,7 @@ impl Handle {
         }
     }
 
-    /// Puts that kind into a plan, and says what becomes of the message; nothing where no plan can name it.
+    /// Applies the alternative to `plan` and describes it. `None` if the plan cannot express it.
     fn change(self, plan: &mut FaultPlan, kind: AlternativeKind, late: Span) -> Option<String> {
         let once = |request| if let RequestDelivery::Once(one) = request { one } else { MessageDelivery::Delivered };
         let answer = |response: &mut MessageDelivery| {
@@ -187,7 +187,7 @@ impl Handle {
     }
 }
 
-/// A plan without the entries that say that nothing happens.
+/// Removes entries that inject no fault.
 fn without_idle(mut plan: FaultPlan) -> FaultPlan {
     plan.calls.retain(|fault| *fault != CallFault::none(fault.call));
     plan.lookups.retain(|fault| *fault != LookupFault::none(fault.lookup));
@@ -195,7 +195,7 @@ fn without_idle(mut plan: FaultPlan) -> FaultPlan {
 }
 
 impl AlternativeKind {
-    /// What becomes of the message, after its name.
+    /// A description that follows the message's label.
     fn words(self, delivery: MessageDelivery) -> String {
         match (self, delivery) {
             (Self::OnTime, _) => "arrives on time".to_owned(),
@@ -208,7 +208,7 @@ impl AlternativeKind {
         }
     }
 
-    /// What then becomes of a request and its answers. A request that is late or copied already stays so.
+    /// The new delivery of a request and its responses. An existing fault of the same kind keeps its parameters.
     fn of_request(self, present: RequestDelivery, late: Span) -> (RequestDelivery, MessageDelivery) {
         let request = match (self, present) {
             (Self::Twice, RequestDelivery::Copied { .. } | RequestDelivery::Leased { .. })
@@ -221,7 +221,7 @@ impl AlternativeKind {
         (request, if self == Self::AnswerLost { MessageDelivery::Lost } else { MessageDelivery::Delivered })
     }
 
-    /// What then becomes of a message. One that is late already stays so.
+    /// The new delivery of a single message. An existing delay is never shortened.
     fn of_answer(self, present: MessageDelivery, late: Span) -> MessageDelivery {
         match (self, present) {
             (Self::Lost | Self::AnswerLost, _) => MessageDelivery::Lost,
@@ -234,13 +234,13 @@ impl AlternativeKind {
     }
 }
 
-/// Long past the agent's timeout, and past the latency: three times as long, as in the preset `late-commit`.
+/// Three times the timeout (as in `late-commit`) or the latency, whichever is longer.
 fn late(trace: &Trace, agent: AgentId) -> Span {
     let usual = trace.strategy_of(agent).timeout.max(trace.scenario().network.latency);
     Span::ms(usual.as_ms().saturating_mul(3)).min(Span::MAX)
 }
 
-/// The plan under the name of the preset that it is, if it is one.
+/// Names the plan after the preset it equals, or "changed".
 fn named(plan: FaultPlan) -> Fault {
     let preset = Fault::all().into_iter().find(|preset| preset.plan == plan);
     preset.unwrap_or_else(|| Fault { name: Text::new("changed"), plan })

@@ -1,13 +1,14 @@
-//! All there is to know of a run: every number and every promise, a paragraph each.
+//! A run's settings, warnings and outcome as labelled paragraphs.
 
 use crate::model::text::{capital, shown};
 use crate::model::{Contract, Scenario};
 use crate::sim::{KeyReuse, key_reuse_under};
 use crate::trace::{Answer, Kind, Trace};
 
-/// A paragraph: its heading, nothing where it goes on with the one before, and what it says.
+/// A heading and its text. An empty heading continues the previous paragraph.
 pub type Paragraph = (&'static str, String);
 
+/// Describes a run. Unless `with_future` is set, omits the fault, the outcome and any warning that would reveal them.
 pub fn of(trace: &Trace, with_future: bool) -> Vec<Paragraph> {
     let scenario = trace.scenario();
     let effect = trace.scenario().task.effect();
@@ -27,7 +28,6 @@ pub fn of(trace: &Trace, with_future: bool) -> Vec<Paragraph> {
     all.extend(warnings.into_iter().map(|warning| ("Warning", warning)));
     all.extend(scenario.check().err().map(|errors| ("Warning", format!("This scenario is invalid: {errors}."))));
     all.extend(agents(trace));
-    // What strikes is still to come, as well.
     if with_future {
         all.push(("Fault", format!("{}: {}.", shown(&scenario.fault.name), scenario.fault.plan.describe())));
     }
@@ -78,7 +78,7 @@ fn agents(trace: &Trace) -> Vec<Paragraph> {
         let tool = shown(&tool);
         all.push(("Task", format!("{starts}{asked}, exactly once ({id}, tool {tool}).")));
         if let Some(observed) = trace.observed() {
-            // What the client does by itself is not known.
+            // A real client's strategy is unknown.
             all.push(("Observed", format!("{}. This run was not simulated.", observed.source)));
         } else if let Some(strategy) = other.map_or(Some(&scenario.strategy), |other| other.strategy.as_ref()) {
             let said = task.effect().say(&strategy.describe());
@@ -99,7 +99,7 @@ fn network(scenario: &Scenario) -> String {
     format!("{latency} each way. The simulation continues for {horizon} after the last report.{seed}")
 }
 
-/// Where the promise was read and when, and what is not said there; nothing where it has no source.
+/// The contract's source and the assumptions made, each as a sentence if present.
 pub fn sources(contract: &Contract) -> (Option<String>, Option<String>) {
     let Some(source) = &contract.source else { return (None, None) };
     let read = format!("Retrieved {} from {}", source.read, source.address);
@@ -107,7 +107,7 @@ pub fn sources(contract: &Contract) -> (Option<String>, Option<String>) {
     (Some(read), (!unsaid.is_empty()).then(|| format!("Not documented: {}.", unsaid.join("; "))))
 }
 
-/// What the service does with one key for two amounts, in a sentence.
+/// Describes how the service handles one idempotency key used for two amounts.
 pub fn key_reuse(contract: &Contract) -> String {
     let KeyReuse { first, second, .. } = key_reuse_under(contract);
     let again = match (first, second) {

@@ -1,4 +1,4 @@
-//! The harness that drives an agent: attempts, pauses, lookups, the report; and beneath it the transport.
+//! The client side of a run: the agent's attempts, backoff, lookups and report, and transport-level retries.
 
 use super::agent::{Agent, Doing};
 use super::queue::{Looked, LookupQuery, PendingCall};
@@ -11,7 +11,7 @@ use crate::model::{Span, Time};
 use crate::trace::{Answer, Key, MessageId, Recorder, Refusal, Report, What};
 
 impl<R: Recorder> Run<'_, R> {
-    /// The timer of whatever an agent is doing runs out, or it crashes.
+    /// Handles the current agent's timer or crash.
     #[inline]
     pub(super) fn wake(&mut self) {
         if self.agent.crashes_at <= self.now {
@@ -81,8 +81,8 @@ impl<R: Recorder> Run<'_, R> {
         self.agent.attempt_started_at + self.spec.strategy.timeout
     }
 
-    /// Sends a request, and waits for its answer until the attempt ends at the latest.
-    #[expect(clippy::inline_always, reason = "on the path of every run, and called from one or two places")]
+    /// Sends a request and waits for its response, until `ends_at` at the latest.
+    #[expect(clippy::inline_always, reason = "hot path with few callers")]
     #[inline(always)]
     fn call(&mut self, key: Option<Key>, ends_at: Time) {
         let call = u32::try_from(self.state.calls.len() + 1).unwrap_or(u32::MAX);
@@ -126,7 +126,7 @@ impl<R: Recorder> Run<'_, R> {
         self.react(reaction, refusal);
     }
 
-    // ── The transport beneath the harness ────────────────────────────────────────────────────────
+    // ── Transport-level retries ──────────────────────────────────────────────────────────────────
 
     #[inline]
     fn may_resend(&self, after: Trouble) -> bool {
@@ -134,7 +134,7 @@ impl<R: Recorder> Run<'_, R> {
         transport.is_some_and(|transport| self.agent.resent < transport.retries.get() && transport.retry_on.has(after))
     }
 
-    /// Gives up a call, to send its request again.
+    /// Abandons a call and schedules its resend.
     #[cold]
     fn resend(&mut self, call: u32, at_least: Span) {
         let (Some(transport), resent) = (self.spec.strategy.transport.as_ref(), self.agent.resent) else { return };
@@ -151,10 +151,11 @@ impl<R: Recorder> Run<'_, R> {
     #[cold]
     fn send_again(&mut self) {
         let repeats_key = self.spec.strategy.transport.as_ref().is_some_and(|transport| transport.repeats_key);
-        self.call(self.agent.key.filter(|_| repeats_key), self.attempt_ends_at());
+        let key = if repeats_key { self.agent.key } else { None };
+        self.call(key, self.attempt_ends_at());
     }
 
-    // ── What comes after an attempt ──────────────────────────────────────────────────────────────
+    // ── After an attempt ─────────────────────────────────────────────────────────────────────────
 
     fn react(&mut self, reaction: Reaction, refusal: Option<Refusal>) {
         match reaction {
@@ -165,7 +166,7 @@ impl<R: Recorder> Run<'_, R> {
         }
     }
 
-    /// Pauses before what comes next; where nothing does, there is nothing to wait for.
+    /// Backs off, unless only the report is left.
     #[inline]
     fn pause(&mut self, at_least: Span) {
         let strategy = self.spec.strategy;
@@ -180,7 +181,7 @@ impl<R: Recorder> Run<'_, R> {
         self.pause_until(self.may_go_on_at(until));
     }
 
-    /// A pause that is left to chance: as the plan has it, or drawn.
+    /// A jittered delay: fixed by the fault plan, or else random.
     #[cold]
     fn draw_pause(&mut self, (stream, number): (Stream, u64), shortest: Span, longest: Span) -> Span {
         self.state.drawn.push(DrawnPause { event: self.events, shortest, longest });
@@ -192,7 +193,7 @@ impl<R: Recorder> Run<'_, R> {
         self.faults.pause(nth).map_or_else(drawn, |lasts| lasts.clamp(shortest, longest))
     }
 
-    /// When the harness may go on that would at `at`, if it verifies and has to wait before that.
+    /// Postpones `at` by the waits that the strategy requires before a lookup.
     #[inline]
     fn may_go_on_at(&self, at: Time) -> Time {
         let strategy = self.spec.strategy;
@@ -220,7 +221,8 @@ impl<R: Recorder> Run<'_, R> {
             Verify::LookAlikeSince => looks(Some(began_at)),
             Verify::ByKey => key.map(LookupQuery::Key),
         };
-        let Some(query) = query.filter(|_| self.scenario.contract.reads.path != ReadPath::None) else {
+        let has_lookup = self.scenario.contract.reads.path != ReadPath::None;
+        let (true, Some(query)) = (has_lookup, query) else {
             self.record(self.id, What::NothingToRead { attempt });
             return self.go_on_unverified();
         };
@@ -228,7 +230,7 @@ impl<R: Recorder> Run<'_, R> {
         self.agent.wait(Doing::LookingUp(lookup), self.now + self.spec.strategy.timeout);
     }
 
-    /// What a lookup found reaches an agent, or that it failed.
+    /// Handles the arrival of a lookup's result or error.
     pub(super) fn on_lookup_result(&mut self, message: MessageId, to: MessageId, looked: Looked) {
         if self.agent.doing != Doing::LookingUp(to) {
             return self.record(self.id, What::ArrivedToNobody(message));
@@ -241,7 +243,7 @@ impl<R: Recorder> Run<'_, R> {
         }
     }
 
-    /// The next attempt or, out of attempts, the report.
+    /// Starts the next attempt, or reports if none is left.
     fn next_attempt(&mut self) {
         let strategy = self.spec.strategy;
         if self.agent.nth() < strategy.max_attempts.get() {
@@ -254,7 +256,7 @@ impl<R: Recorder> Run<'_, R> {
         });
     }
 
-    /// As the strategy says for when it could not verify; to retry is to go on without.
+    /// Applies `onUnverified`. The backoff has already passed, so a retry starts immediately.
     fn go_on_unverified(&mut self) {
         match self.spec.strategy.on_unverified {
             Reaction::Retry => self.next_attempt(),
@@ -272,7 +274,7 @@ impl<R: Recorder> Run<'_, R> {
         self.report(Report::Completed);
     }
 
-    /// Whether the client remembers that what it means to ask for was done.
+    /// Whether the success cache covers the next request.
     #[cold]
     fn remembers(&self) -> bool {
         let AgentSpec { strategy, task: own, .. } = *self.spec;
@@ -311,7 +313,7 @@ impl<R: Recorder> Run<'_, R> {
     fn resume(&mut self) {
         let strategy = self.spec.strategy;
         let Some(crash) = strategy.crash.as_ref() else { return };
-        // Only what was made up can be lost: what is derived from the task is derived again.
+        // Only a generated key can be lost. A derived key is derived again.
         let key_kept = crash.key == Survival::Kept || strategy.key != KeyPolicy::PerRun;
         let progress_kept = crash.progress == Survival::Kept;
         if !key_kept {
@@ -327,13 +329,13 @@ impl<R: Recorder> Run<'_, R> {
         if nth == 0 {
             return self.start_attempt();
         }
-        // What it had meant to wait for before the crash, it waits for after it.
+        // Waits that were pending before the crash still apply.
         let until = self.agent.pauses_until.unwrap_or_else(|| self.may_go_on_at(now.max(self.agent.resends_at)));
         if until > now && !strategy.ends_after(nth) { self.pause_until(until) } else { self.verify_or_go_on() }
     }
 }
 
-/// How long the service asks to be left alone.
+/// The `Retry-After` delay, or zero.
 fn asked_to_wait(refusal: Option<Refusal>) -> Span {
     match refusal {
         Some(Refusal::RateLimited { retry_after_s }) => Span::secs(u64::from(retry_after_s)),

@@ -1,4 +1,4 @@
-//! The network: what becomes of each message is settled when it leaves.
+//! The simulated network. A message's delivery is decided when it is sent.
 
 use super::Run;
 use super::queue::{Due, Looked, LookupQuery, Pending, PendingCall};
@@ -8,7 +8,7 @@ use crate::model::{AgentId, Span};
 use crate::trace::{Answer, Delivery, Message, MessageId, Payload, Recorder, What};
 
 impl<R: Recorder> Run<'_, R> {
-    /// What was due happens.
+    /// Handles the next item from the queue.
     #[inline]
     pub(super) fn bring_about(&mut self, due: Due) {
         let Due { agent, message, what, .. } = due;
@@ -29,7 +29,7 @@ impl<R: Recorder> Run<'_, R> {
         }
     }
 
-    /// An answer has come back: a queue that delivered the request does so no more. Word of a broken connection is none.
+    /// A response acknowledges a leased request and stops its redelivery. A connection error does not.
     #[inline]
     pub(super) fn acknowledge(&mut self, call: u32, answer: Answer) {
         if self.state.queue.is_empty() || matches!(answer, Answer::Broken { .. }) {
@@ -41,7 +41,7 @@ impl<R: Recorder> Run<'_, R> {
         }
     }
 
-    /// The lease of a request ran out: a copy leaves, and has a lease of its own if there may be another.
+    /// Redelivers a request whose lease expired, with a new lease if deliveries are left.
     #[cold]
     fn deliver_again(&mut self, agent: AgentId, original: MessageId, call: u32, left: u32) {
         let PendingCall { attempt, call, key, args, fault } = self.pending(call);
@@ -56,7 +56,7 @@ impl<R: Recorder> Run<'_, R> {
         }
     }
 
-    /// Instead of an answer, the client learns that the connection broke.
+    /// Sends the client a connection error instead of a response.
     #[cold]
     fn send_broken(&mut self, agent: AgentId, to: MessageId, call: u32, refused: bool) {
         let attempt = self.pending(call).attempt;
@@ -72,7 +72,7 @@ impl<R: Recorder> Run<'_, R> {
         self.state.calls[call as usize - 1]
     }
 
-    #[expect(clippy::inline_always, reason = "what a recorder leaves out is then never built: twice as fast")]
+    #[expect(clippy::inline_always, reason = "events that a recorder ignores are optimised away: twice as fast")]
     #[inline(always)]
     fn send(&mut self, agent: AgentId, payload: Payload, delivery: Delivery, what: Pending) -> MessageId {
         let id = MessageId::from_index(self.messages);
@@ -84,7 +84,7 @@ impl<R: Recorder> Run<'_, R> {
         id
     }
 
-    #[expect(clippy::inline_always, reason = "on the path of every run, and called from one or two places")]
+    #[expect(clippy::inline_always, reason = "hot path with few callers")]
     #[inline(always)]
     pub(super) fn send_request(&mut self, agent: AgentId, pending: PendingCall) {
         let delivery = match self.faults.at_place(pending.fault).map(|fault| fault.request) {
@@ -98,7 +98,7 @@ impl<R: Recorder> Run<'_, R> {
         self.send(agent, request, delivery, Pending::Request(call));
     }
 
-    /// Sends a request that more comes of than one arrival or none.
+    /// The slow path: a request that is copied, leased, reset or refused.
     #[inline(never)]
     fn send_oddly(&mut self, agent: AgentId, call: u32, delivery: RequestDelivery) {
         let PendingCall { attempt, key, args, .. } = self.pending(call);
@@ -127,7 +127,7 @@ impl<R: Recorder> Run<'_, R> {
         }
     }
 
-    #[expect(clippy::inline_always, reason = "on the path of every run, and called from one or two places")]
+    #[expect(clippy::inline_always, reason = "hot path with few callers")]
     #[inline(always)]
     pub(super) fn send_response(&mut self, agent: AgentId, to: MessageId, pending: PendingCall, answer: Answer) {
         let PendingCall { attempt, call, fault, .. } = pending;
@@ -155,10 +155,10 @@ impl<R: Recorder> Run<'_, R> {
         to
     }
 
-    /// Sends what a lookup found, or that it failed.
+    /// Sends a lookup's result or error.
     pub(super) fn send_finding(&mut self, agent: AgentId, to: MessageId, number: u32, looked: Looked) {
         let delivery = self.faults.lookup(number).map_or(MessageDelivery::Delivered, |fault| fault.response);
-        // What it found does not come: for the client the lookup failed.
+        // To the client, a reset result is a failed lookup.
         let (delivery, looked) = match delivery {
             MessageDelivery::Reset => (MessageDelivery::Delivered, Looked::Failed),
             delivery => (delivery, looked),

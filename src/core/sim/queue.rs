@@ -1,4 +1,4 @@
-//! What will happen by itself, in the order in which it does: messages that arrive, and work that is done.
+//! The event queue: message arrivals, finished work and lease expiries, in time order.
 
 use crate::model::{AgentId, ArgsId, Time};
 use crate::trace::{Answer, ChargeId, Key, MessageId};
@@ -7,32 +7,32 @@ use crate::trace::{Answer, ChargeId, Key, MessageId};
 pub(super) struct Due {
     pub(super) at: Time,
     pub(super) agent: AgentId,
-    /// The message that arrives, or that is worked on.
+    /// The message that arrives or is being processed.
     pub(super) message: MessageId,
     pub(super) what: Pending,
 }
 
-/// What will happen. Calls and lookups stand here by their numbers. With a tag of its own, which is read at each step.
+/// A scheduled action. Calls and lookups are identified by number. `repr(u8)` keeps the tag cheap to read at each step.
 #[derive(Clone, Copy, Debug)]
 #[repr(u8)]
 pub(super) enum Pending {
     Request(u32),
     Lookup(u32),
-    /// An answer reaches the agent.
+    /// A response reaches the agent.
     Response {
         call: u32,
         answer: Answer,
     },
-    /// What came of a lookup reaches the agent.
+    /// A lookup's result reaches the agent.
     Finding {
         to: MessageId,
         looked: Looked,
     },
-    /// The service looks again at a request that it made wait.
+    /// The service re-examines a held request.
     Again(u32),
-    /// The service has done its work on a request.
+    /// The service finishes processing a request.
     Done(u32),
-    /// The lease of a request runs out: it is delivered again, at most so many times.
+    /// A request's lease expires, with `left` deliveries remaining.
     LeaseEnds {
         call: u32,
         left: u32,
@@ -45,7 +45,7 @@ pub(super) struct PendingCall {
     pub(super) call: u32,
     pub(super) key: Option<Key>,
     pub(super) args: ArgsId,
-    /// The place of its entry in the fault plan; beyond its end where it has none.
+    /// The index of its entry in the fault plan. Out of range if it has none.
     pub(super) fault: u32,
 }
 
@@ -58,10 +58,10 @@ pub(super) enum Looked {
 
 #[derive(Clone, Copy, Debug)]
 pub(super) enum LookupQuery {
-    /// A charge that looks like what has this number.
+    /// A charge in this look-alike class.
     Looks {
         like: u32,
-        /// Only what was made in this run, at that instant or later.
+        /// Only charges committed in this run, at or after this time.
         since: Option<Time>,
     },
     Key(Key),
@@ -70,23 +70,22 @@ pub(super) enum LookupQuery {
     All,
 }
 
-/// What is due, by time and, at one instant, in the order in which it was settled.
+/// Scheduled actions, ordered by rank and then by insertion.
 ///
-/// Few things are under way at once, so a sorted list beats a heap; the soonest is last.
+/// The queue is short, so a sorted list is faster than a heap. The earliest item is last.
 #[derive(Debug, Default)]
 pub(super) struct Queue {
     latest_first: Vec<Due>,
 }
 
 impl Due {
-    /// Whether the service does it by itself, without a message that lands.
+    /// Whether this is internal to the service rather than a message.
     pub(super) const fn is_work(&self) -> bool {
         matches!(self.what, Pending::Again(_) | Pending::Done(_))
     }
 
-    /// What it comes before. At one instant work is done before messages are delivered, and lookups are read after all
-    /// other messages, so that a read sees whatever is committed then. The timer of a lease fires last: an answer which is
-    /// back exactly then acknowledges the request.
+    /// The sort key. At the same instant, work finishes first, then messages arrive, then lookups read and leases
+    /// expire. So a lookup sees a simultaneous commit, and a simultaneous response still acknowledges its lease.
     #[inline]
     const fn rank(&self) -> u64 {
         let among_equals = match self.what {
@@ -112,10 +111,10 @@ impl Queue {
         self.latest_first.is_empty()
     }
 
-    /// Whether anything is under way for a call.
+    /// Whether anything is scheduled for a call.
     pub(super) fn holds_call(&self, call: u32) -> bool {
         self.latest_first.iter().any(|due| match due.what {
-            // Where a lease ends, the request is delivered again.
+            // An expiring lease counts, because it redelivers the request.
             Pending::Request(of)
             | Pending::Again(of)
             | Pending::Done(of)
@@ -125,7 +124,7 @@ impl Queue {
         })
     }
 
-    /// Leaves only what the service does without a message that lands. Gives how many messages were on their way.
+    /// Keeps only the service's internal work. Returns the number of in-flight messages dropped.
     #[cold]
     pub(super) fn drop_messages(&mut self) -> u32 {
         let is_message = |due: &&Due| !due.is_work() && !matches!(due.what, Pending::LeaseEnds { .. });
@@ -134,8 +133,8 @@ impl Queue {
         u32::try_from(messages).unwrap_or(u32::MAX)
     }
 
-    /// Takes up what was settled after all that is here.
-    #[expect(clippy::inline_always, reason = "it is then written once, in its place: a copy has to wait for its parts")]
+    /// Inserts after all items of equal or lower rank.
+    #[expect(clippy::inline_always, reason = "builds the item in place, avoiding a stalled copy")]
     #[inline(always)]
     pub(super) fn push(&mut self, due: Due) {
         match self.latest_first.last() {
@@ -144,7 +143,7 @@ impl Queue {
         }
     }
 
-    /// A new place for something of that rank, to be written over: after all that is not later. The queue is not empty.
+    /// Inserts a placeholder for an item of this rank. The queue must not be empty.
     #[inline(never)]
     fn make_room(&mut self, rank: u64) -> &mut Due {
         let all = &mut self.latest_first;
@@ -153,7 +152,7 @@ impl Queue {
         &mut all[place]
     }
 
-    /// An answer to a call has come back: its lease does not run out any more.
+    /// Cancels the lease timer of an acknowledged call.
     #[cold]
     pub(super) fn end_lease(&mut self, call: u32) {
         self.latest_first.retain(|due| !matches!(due.what, Pending::LeaseEnds { call: of, .. } if of == call));

@@ -1,4 +1,4 @@
-//! The billing service: what it does with requests and lookups, by its contract and by the fault plan.
+//! The simulated service: handles requests and lookups according to its contract and the fault plan.
 
 use super::Run;
 use super::queue::{Due, Looked, LookupQuery, Pending, PendingCall};
@@ -9,7 +9,7 @@ use crate::model::{AgentId, Span};
 use crate::trace::{Answer, ChargeId, Key, MessageId, Recorder, Refusal, What};
 
 impl<R: Recorder> Run<'_, R> {
-    /// Tells of the charges that stood before the run.
+    /// Records the charges that exist before the run.
     #[inline]
     pub(super) fn open_the_books(&mut self) {
         for look_alike in self.participants.priors() {
@@ -18,7 +18,7 @@ impl<R: Recorder> Run<'_, R> {
         }
     }
 
-    /// A request reaches the service or is looked at again, or the work on it `is_done`.
+    /// Handles a request that arrives or is re-examined, or finishes it if `is_done`.
     #[inline]
     pub(super) fn serve(&mut self, agent: AgentId, request: MessageId, call: u32, is_done: bool) {
         let pending = self.pending(call);
@@ -56,14 +56,14 @@ impl<R: Recorder> Run<'_, R> {
         self.send_response(agent, request, pending, Answer::Success { charge: Some(charge), replayed: false });
     }
 
-    /// Answers with anything but a new charge, which is what most runs are about and takes a way of its own.
+    /// Sends any response other than a new charge, which has its own inlined fast path.
     #[inline(never)]
     fn answer(&mut self, agent: AgentId, request: MessageId, call: u32, answer: Answer) {
         self.send_response(agent, request, self.pending(call), answer);
     }
 
-    /// Whether the service is down, or refuses for now, before it has looked at a request.
-    #[expect(clippy::inline_always, reason = "on the path of every run, and called from one or two places")]
+    /// Rejects a request for an outage, 503 or 429, before its key is examined. Returns whether it did.
+    #[expect(clippy::inline_always, reason = "hot path with few callers")]
     #[inline(always)]
     pub(super) fn turned_away(
         &mut self,
@@ -103,13 +103,13 @@ impl<R: Recorder> Run<'_, R> {
         self.answer(agent, request, call, Answer::Refused(refusal));
     }
 
-    /// The key under which the service stores a request; none where it stores none.
+    /// The request's idempotency key, if the service stores keys.
     #[inline]
     fn key_to_store(&self, pending: PendingCall) -> Option<Key> {
         if self.scenario.contract.stores_keys() { pending.key } else { None }
     }
 
-    /// The service sets to work, which takes its time.
+    /// Starts processing a request that takes time.
     fn begin(&mut self, agent: AgentId, request: MessageId, call: u32) {
         let pending = self.pending(call);
         let until = self.now + self.scenario.contract.processing;
@@ -124,7 +124,7 @@ impl<R: Recorder> Run<'_, R> {
         Entry { key, request, fingerprint: self.classes.of(pending.args).fingerprint, at: self.now, state }
     }
 
-    #[expect(clippy::inline_always, reason = "on the path of every run, and called from one or two places")]
+    #[expect(clippy::inline_always, reason = "hot path with few callers")]
     #[inline(always)]
     pub(super) fn commit(&mut self, agent: AgentId, request: MessageId, pending: PendingCall) -> ChargeId {
         let look_alike = self.classes.of(pending.args).look_alike;
@@ -142,7 +142,7 @@ impl<R: Recorder> Run<'_, R> {
         }
     }
 
-    /// The service comes to the commit, and something goes wrong.
+    /// Injects an error or a crash at the commit.
     #[cold]
     fn conclude_badly(&mut self, agent: AgentId, request: MessageId, call: u32, outcome: ServiceOutcome) {
         let pending = self.pending(call);
@@ -161,7 +161,7 @@ impl<R: Recorder> Run<'_, R> {
         self.answer(agent, request, call, Answer::Error { replayed: false });
     }
 
-    /// The service crashes at the commit: after the first of key and effect, where one comes before the other.
+    /// Crashes at the commit. If key and effect are stored separately, only the first of them survives.
     fn crash(&mut self, agent: AgentId, request: MessageId, pending: PendingCall) {
         let key_recorded = self.scenario.contract.recorded == Recorded::Before && self.key_to_store(pending).is_some();
         if key_recorded {

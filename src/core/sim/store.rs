@@ -1,4 +1,4 @@
-//! What the service keeps: the ledger, and what it remembers of keys.
+//! The service's storage: the ledger and the idempotency key store.
 
 use std::collections::BTreeMap;
 
@@ -12,21 +12,21 @@ use crate::trace::{Answer, ChargeId, Key, MessageId, Refusal};
 pub(super) struct Store {
     charges: Vec<Row>,
     keys: Vec<Entry>,
-    /// The keys in place of the list, each with its entries, where they may be very many.
+    /// Replaces `keys` in live runs, which can have very many.
     by_key: Option<BTreeMap<Key, Vec<Entry>>>,
 }
 
-/// A charge in the ledger, as far as lookups tell charges apart.
+/// The fields of a charge that lookups can query.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Row {
-    /// What it looks like; none where it looks like no task's.
+    /// Its look-alike class, if it matches any task.
     pub(super) look_alike: Option<u32>,
-    /// When it was committed; none where that was before the run.
+    /// The commit time, or `None` for a pre-existing charge.
     pub(super) at: Option<Time>,
     pub(super) key: Option<Key>,
 }
 
-/// A key that the service knows.
+/// A stored idempotency key.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Entry {
     pub(super) key: Key,
@@ -37,7 +37,7 @@ pub(super) struct Entry {
     pub(super) state: State,
 }
 
-/// What the service knows of a request.
+/// The state of the request stored under a key.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum State {
     Running {
@@ -46,24 +46,24 @@ pub(super) enum State {
     /// The key is recorded, and the service crashed before the effect.
     Stuck,
     Charged(ChargeId),
-    /// It failed, and that is stored.
+    /// A stored server error.
     Failed,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Ruling {
     Run,
-    /// Answer with the charge made before; with none where a crash left the key without one.
+    /// Replay the stored success. It has no charge if a crash left the key without one.
     Replay(Option<ChargeId>),
-    /// Answer with the error made before.
+    /// Replay the stored error.
     ReplayError,
     Refuse(Refusal),
-    /// Look at it again then; never, where the first came to no end.
+    /// Hold the request until this time, or forever if the first request never finishes.
     Hold(Option<Time>),
 }
 
 impl Entry {
-    /// Whether the service takes its first request to be still in progress.
+    /// Whether the service considers this request to be in progress.
     #[inline]
     fn is_in_progress(&self, contract: &Contract) -> bool {
         match self.state {
@@ -80,12 +80,12 @@ impl Store {
         self.keys.clear();
     }
 
-    /// A store that finds one key among very many.
+    /// A store that stays fast with many keys.
     pub(super) fn indexed() -> Self {
         Self { by_key: Some(BTreeMap::new()), ..Self::default() }
     }
 
-    /// The entries among which those of a key are.
+    /// The bucket that contains the entries for `key`, possibly among others.
     #[inline]
     fn around(&self, key: Key) -> &[Entry] {
         match &self.by_key {
@@ -102,8 +102,8 @@ impl Store {
         }
     }
 
-    /// What the contract has the service do with a request.
-    #[expect(clippy::inline_always, reason = "on the path of every run, and called from one or two places")]
+    /// Decides how to handle a request under the contract.
+    #[expect(clippy::inline_always, reason = "hot path with few callers")]
     #[inline(always)]
     pub(super) fn rule(&self, contract: &Contract, now: Time, key: Option<Key>, fingerprint: u32) -> Ruling {
         let known = match (key, contract.keys) {
@@ -130,11 +130,11 @@ impl Store {
         }
     }
 
-    /// What a repeat gets while the first is in progress, until `over` if that ever ends.
-    #[expect(clippy::inline_always, reason = "a ruling then stays in registers on the path of every run")]
+    /// Decides how to handle a retry while the first request is in progress. `over` is its end, if it has one.
+    #[expect(clippy::inline_always, reason = "keeps the decision in registers on the hot path")]
     #[inline(always)]
     fn rule_in_progress(contract: &Contract, known: &Entry, over: Option<Time>) -> Ruling {
-        // Whoever waits looks again when the first is done, or no longer keeps others out.
+        // A held request is re-examined when the first finishes or its lock expires.
         let unlocked = contract.lock.limit().map(|locked| known.at + locked);
         match contract.in_progress {
             InProgress::Conflict => Ruling::Refuse(Refusal::InProgress),
@@ -160,14 +160,14 @@ impl Store {
         charge
     }
 
-    /// Takes down a key with a new request, in place of one that a crash left behind.
+    /// Stores a key, replacing any entry that a crash left behind.
     pub(super) fn take_down(&mut self, entry: Entry) {
         let keys = self.around_mut(entry.key);
         keys.retain(|left| left.key != entry.key || !matches!(left.state, State::Stuck));
         keys.push(entry);
     }
 
-    /// Settles what became of a request: in its own entry, or else in a new one.
+    /// Stores a request's result, updating its entry if it has one.
     #[inline]
     pub(super) fn settle(&mut self, settled: Entry) {
         let keys = self.around_mut(settled.key);
@@ -177,7 +177,8 @@ impl Store {
         }
     }
 
-    /// Brings the last entry together with what was known of its key. Apart, so that the first entry is written but once.
+    /// Merges the entry just pushed with earlier entries for its key. Separate, so that the common case is a single
+    /// push.
     #[inline(never)]
     fn settle_last(&mut self, key: Key) {
         let keys = self.around_mut(key);
@@ -193,13 +194,13 @@ impl Store {
         self.around_mut(key).retain(|entry| entry.request != request);
     }
 
-    /// How many charges a read sees that sees what was there `lag` ago.
+    /// The number of charges visible to a read that lags by `lag`.
     pub(super) fn seen(&self, now: Time, lag: Span) -> u32 {
         let seen = self.charges.partition_point(|row| row.at.is_none_or(|at| at + lag <= now));
         u32::try_from(seen).unwrap_or(u32::MAX)
     }
 
-    /// The charges that a lookup finds, in order, that sees the first so many of the ledger.
+    /// The matches for `query` among the first `seen` charges.
     pub(super) fn found(&self, classes: &ArgsClasses, seen: u32, query: LookupQuery) -> impl Iterator<Item = ChargeId> {
         let is_sought = move |id: &ChargeId| {
             let row = &self.charges[id.index()];
@@ -229,19 +230,20 @@ fn found_among_mut(by_key: &mut BTreeMap<Key, Vec<Entry>>, key: Key) -> &mut Vec
     by_key.entry(key).or_default()
 }
 
-/// What the service says to one key used for two different amounts.
+/// The service's responses to one idempotency key used for two different amounts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct KeyReuse {
-    /// The two amounts in cents, in the order in which they are asked for.
+    /// The two amounts in cents, in request order.
     pub amounts_cents: [u64; 2],
+    /// The response to the first request.
     pub first: Answer,
-    /// The answer to the second, with the same key and another amount.
+    /// The response to the second request.
     pub second: Answer,
-    /// How many charges the ledger then holds.
+    /// The resulting number of charges.
     pub charges: u32,
 }
 
-/// Asks the service for a charge, then for another amount under the same key once the first is done.
+/// Requests a charge, waits for it, then requests a different amount with the same idempotency key.
 pub fn key_reuse_under(contract: &Contract) -> KeyReuse {
     let mut store = Store::default();
     let key = Key::Intent(crate::model::ArgsId::default());

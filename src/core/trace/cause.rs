@@ -1,7 +1,6 @@
-//! Why a charge stands in the ledger: the chain that led to it, link by link, back to the fault.
+//! Explains a charge as a chain of causes leading back to the fault.
 //!
-//! Only what had happened by a given instant is told, so that an explanation never gives away what is
-//! still to come.
+//! An explanation only uses events up to a given instant, so it never reveals the future.
 
 use super::story::{key_words, plain, with_key};
 use super::world::{Attempt, AttemptEnd, Charge, Lookup, LookupEnd};
@@ -10,31 +9,37 @@ use crate::model::contract::{InProgress, Keys, Recorded, Retention};
 use crate::model::text::capital;
 use crate::model::{AgentId, Effect, Span, Time};
 
-/// A link of the chain: something that happened, and why it matters to the charge.
+/// One step in a chain of causes.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Link {
+    /// When it happened.
     pub at: Time,
+    /// Its role in the chain.
     pub kind: Kind,
-    /// What it is, in two or three words.
+    /// A title of up to three words.
     pub title: String,
-    /// What happened, in one to three plain sentences.
+    /// An explanation of one to three sentences.
     pub sentence: String,
 }
 
+/// The role of a [`Link`] in its chain.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Kind {
+    /// The service committed the charge.
     Charge,
     /// The request reached the service.
     Arrival,
+    /// The request was sent.
     Message,
+    /// An attempt started.
     Attempt,
-    /// Why the harness started the attempt: what it saw, and what it could not see.
+    /// The agent's reason for the attempt.
     Decision,
+    /// The root cause.
     Fault,
 }
 
-/// The chain that led to a charge, from the charge back to its first cause, as far as it is known at `known`.
-/// Empty where no such charge stands in the ledger by then.
+/// The causes of a charge, latest first, using events up to `known`. Empty if the charge does not exist by then.
 pub fn chain(trace: &Trace, charge: ChargeId, known: Time) -> Vec<Link> {
     let world = Snapshot::at(trace, known);
     let Some(charge) = world.ledger.get(charge.index()) else { return Vec::new() };
@@ -43,12 +48,12 @@ pub fn chain(trace: &Trace, charge: ChargeId, known: Time) -> Vec<Link> {
     if let Some(request) = charge.request {
         chain.request(trace.message(request));
     }
-    // Each is told after what it led to; at one instant the order stays.
+    // The sort is stable, so simultaneous links stay in effect-then-cause order.
     chain.links.sort_by_key(|link| std::cmp::Reverse(link.at));
     chain.links
 }
 
-/// Why the last of several charges for one task was made, in one sentence; none where there are not several.
+/// Explains the latest duplicate charge in one sentence, if there is one.
 pub fn why_again(trace: &Trace, world: &Snapshot<'_>) -> Option<String> {
     let mut made = world.ledger.iter().rev().filter(|charge| charge.request.is_some());
     let (charge, before) = made.find_map(|charge| Some((charge, before(world, charge)?)))?;
@@ -58,7 +63,7 @@ pub fn why_again(trace: &Trace, world: &Snapshot<'_>) -> Option<String> {
         _ if trace.scenario().contract.keys == Keys::Ignored => "the service ignores idempotency keys".to_owned(),
         None => new("without an idempotency key"),
         Some(key) if before.key == Some(key) => why_forgotten(trace, charge, before),
-        // Two that only look the same are not known.
+        // Distinct keys with the same text are placeholders for keys that were not observed.
         Some(key) if trace.key_text(key) == key_words(trace, before.key) => {
             "it is unknown whether it had the same idempotency key".to_owned()
         }
@@ -67,7 +72,7 @@ pub fn why_again(trace: &Trace, world: &Snapshot<'_>) -> Option<String> {
     Some(format!("Why {}: {why}.", charge.id))
 }
 
-/// The charge that it was not taken for: the last for its task with its key or, where there is none, the last.
+/// The charge that this one duplicates: the task's latest with the same key, or else its latest.
 fn before<'a>(world: &Snapshot<'a>, charge: &Charge) -> Option<&'a Charge> {
     let earlier = world.ledger[..charge.id.index()].iter().filter(|other| other.task == charge.task);
     earlier.max_by_key(|other| (charge.key.is_some() && other.key == charge.key, other.id))
@@ -93,7 +98,7 @@ fn why_forgotten(trace: &Trace, charge: &Charge, before: &Charge) -> String {
     }
 }
 
-/// When the service took up the request of a charge: as it came, or after it had made it wait.
+/// When the service started on a charge's request: on arrival, or after holding it.
 fn taken_up(trace: &Trace, charge: &Charge) -> Option<Time> {
     let came = trace.message(charge.request?).arrives_at()?;
     let waits = trace.during(came, charge.at).iter().rev().find_map(|event| match event.what {
@@ -103,11 +108,13 @@ fn taken_up(trace: &Trace, charge: &Charge) -> Option<Time> {
     Some(waits.unwrap_or(came))
 }
 
-/// When the request of the charge before no longer kept others with its key out, where this charge's came after that and
-/// before it was done.
+/// When the earlier request's lock expired, if this charge's request started between then and the earlier commit.
 fn unlocked_before(trace: &Trace, charge: &Charge, before: &Charge) -> Option<Time> {
     let contract = &trace.scenario().contract;
-    let locked = contract.lock.limit().filter(|_| contract.locks_keys())?;
+    if !contract.locks_keys() {
+        return None;
+    }
+    let locked = contract.lock.limit()?;
     let unlocked = taken_up(trace, before)? + locked;
     let came = taken_up(trace, charge)?;
     (unlocked..before.at).contains(&came).then_some(unlocked)
@@ -117,7 +124,7 @@ struct Chain<'a> {
     trace: &'a Trace,
     world: &'a Snapshot<'a>,
     agent: AgentId,
-    /// When it was made: no cause is later.
+    /// The commit time of the charge. No cause is later.
     made_at: Time,
     links: Vec<Link>,
 }
@@ -131,12 +138,12 @@ impl<'a> Chain<'a> {
         self.trace.task_of(self.agent).effect()
     }
 
-    /// The agent's attempt of that number, as it stands.
+    /// The agent's attempt with this number.
     fn attempt(&self, number: u32) -> Option<Attempt> {
         self.world.attempts().rfind(|attempt| attempt.agent == self.agent && attempt.number == number)
     }
 
-    /// What happened to the agent and its messages from one instant up to another.
+    /// The agent's events between two instants, inclusive.
     fn own(&self, from: Time, until: Time) -> impl DoubleEndedIterator<Item = &'a Event> + use<'a> {
         let agent = self.agent;
         self.trace.during(from, until).iter().filter(move |event| event.agent == agent)
@@ -194,11 +201,11 @@ impl<'a> Chain<'a> {
         }
     }
 
-    // ── The request, there and back to its attempt ───────────────────────────────────────────────
+    // ── The request and its attempt ──────────────────────────────────────────────────────────────
 
     fn request(&mut self, message: &Message) {
         let Payload::Request { attempt: number, copy_of, .. } = message.payload else { return };
-        // Where the service works on a request for a while, it arrives before it is committed.
+        // With processing time, the arrival precedes the commit.
         let arrived_at = message.arrives_at().unwrap_or(self.made_at).min(self.made_at);
         let took = match arrived_at - message.sent_at {
             Span::ZERO => "immediately".to_owned(),
@@ -229,7 +236,7 @@ impl<'a> Chain<'a> {
         let sentence = format!("{label} was sent at {}, for attempt {number}.", message.sent_at);
         self.link(message.sent_at, Kind::Message, format!("Request {number}"), sentence);
         if let Some(attempt) = attempt {
-            // Where the transport beneath the harness sent the request, and not the harness itself.
+            // An earlier request in the same attempt means that the transport resent this one.
             let first = copy_of.map_or(message, |first| self.trace.message(first));
             if let Some(given_up) = self.requests_of(&attempt).take_while(|other| other.id < first.id).last() {
                 let mut meanwhile = self.own(given_up.sent_at, first.sent_at);
@@ -243,7 +250,7 @@ impl<'a> Chain<'a> {
         self.struck(message);
     }
 
-    /// An attempt and the decision for it; before the first, there is only the task.
+    /// Adds an attempt and its cause: the previous attempt, or the task itself.
     fn started(&mut self, attempt: &Attempt) {
         let number = attempt.number;
         let at = attempt.started_at;
@@ -276,7 +283,7 @@ impl<'a> Chain<'a> {
         if let Some(lookup) = lookup {
             self.looked(&lookup, number);
         }
-        // Whatever it had come to, after a crash without its progress the harness begins again.
+        // A crash that loses progress restarts the agent, however the attempt ended.
         let until = self.attempt(number.saturating_add(1)).map_or(self.made_at, |next| next.started_at);
         let is_unread = |event: &&Event| matches!(event.what, What::NothingToRead { attempt } if attempt == number);
         let unread = self.own(attempt.started_at, until).find(is_unread);
@@ -314,7 +321,7 @@ impl<'a> Chain<'a> {
                 return self.link(at, Kind::Decision, "Done", format!("Attempt {number} had succeeded."));
             }
         };
-        // What is told of the attempts before the one that is told in full.
+        // Earlier attempts are only summarised.
         let failed = |one: &Attempt| !matches!(one.ended, Some((_, AttemptEnd::Answered(Answer::Success { .. }))));
         let earlier = self.world.attempts().filter(|one| one.agent == self.agent && one.number < number).filter(failed);
         let mut earlier = earlier.filter_map(|one| Some((one.number, one.ended?.0)));
@@ -328,7 +335,7 @@ impl<'a> Chain<'a> {
         self.link(at, Kind::Decision, title, sentence + &before);
     }
 
-    /// A lookup that did not stop the agent after an attempt.
+    /// Adds a lookup that failed to prevent the retry.
     fn looked(&mut self, lookup: &Lookup, attempt: u32) {
         let noun = &self.effect().noun;
         let Some((ended_at, end)) = lookup.ended else { return };
@@ -362,7 +369,7 @@ impl<'a> Chain<'a> {
         self.link(at, Kind::Decision, title, sentence);
     }
 
-    /// The read-back came before the commit: the charge was made later, or may still be.
+    /// Explains a lookup that ran before the commit.
     fn came_before(&self, message: &Message, read_at: Time) -> String {
         let is_on_its_way = message.arrives_at().is_some_and(|at| at > read_at);
         let state = if is_on_its_way { "in flight" } else { "being processed" };
@@ -380,7 +387,7 @@ impl<'a> Chain<'a> {
         self.world.ledger.iter().find(|charge| charge.request == Some(request.id))
     }
 
-    /// A request that had left before `at` and not yet had its effect, if it may have one; rather one of which that is known.
+    /// A request that is in flight or being processed at `at`. Prefers one that is known to have committed later.
     fn under_way(&self, at: Time) -> Option<&'a Message> {
         let wire = Snapshot::at(self.trace, at).wire;
         let on_wire = wire.into_iter().map(|on_wire| on_wire.message.id);
@@ -419,9 +426,9 @@ impl<'a> Chain<'a> {
         }
     }
 
-    /// What the wire or the service did to keep a request, which was given up at `until`, from its answer.
+    /// Adds the fault that left a request without a response when it was abandoned at `until`.
     fn kept_from_answer(&mut self, request: &Message, until: Time) {
-        // What came later kept nothing from whoever no longer waited.
+        // A response sent after the agent stopped waiting is not a cause.
         let answer = self.answer_to(request).filter(|answer| answer.sent_at <= until);
         if self.struck(request)
             || answer.is_some_and(|answer| self.struck(answer))
@@ -445,7 +452,7 @@ impl<'a> Chain<'a> {
         }
     }
 
-    /// The link of what the service did by `until` to a request instead of what it promises. Whether it did anything.
+    /// Adds the service fault that hit a request by `until`. Returns whether there was one.
     fn service_struck(&mut self, message: &Message, until: Time) -> bool {
         let struck = self.own(message.sent_at, until).find(|event| match event.what {
             What::Failed { request, .. } | What::ServiceCrashed { request, .. } => request == message.id,
@@ -458,7 +465,7 @@ impl<'a> Chain<'a> {
         struck.is_some()
     }
 
-    /// The link of what the wire did to a message. Whether it did anything.
+    /// Adds the network fault that hit a message. Returns whether there was one.
     fn struck(&mut self, message: &Message) -> bool {
         let Some(strike) = self.strike(message) else { return false };
         let name = &self.trace.scenario().fault.name;
@@ -488,7 +495,7 @@ impl<'a> Chain<'a> {
             (Payload::Response { to, answer: Answer::Broken { refused }, .. }, _) => {
                 Some(format!("{} the connection for {}", if refused { "refuses" } else { "resets" }, label(to)))
             }
-            // A request has an answer all the same where the connection broke.
+            // A lost request only has a reply if that is a connection error.
             (_, None) => self
                 .answer_to(message)
                 .map_or(Some(format!("loses {}", label(message.id))), |broken| self.strike(broken)),
@@ -501,7 +508,7 @@ impl<'a> Chain<'a> {
         }
     }
 
-    /// The requests of an attempt in sending order, without their copies: several where a transport sends again.
+    /// An attempt's requests in sending order, including resends but not copies.
     fn requests_of(&self, of: &Attempt) -> impl Iterator<Item = &'a Message> + use<'a> {
         let agent = of.agent;
         let number = of.number;
@@ -513,7 +520,7 @@ impl<'a> Chain<'a> {
         })
     }
 
-    /// The answer to a request, if it was sent before the charge was made.
+    /// The response to a request, if it was sent by the time of the charge.
     fn answer_to(&self, request: &Message) -> Option<&'a Message> {
         let mut later = self.trace.sent_since(request.sent_at).take_while(|message| message.sent_at <= self.made_at);
         later.find(|message| message.answers() == Some(request.id))

@@ -1,25 +1,25 @@
-//! Where two runs part: the first instant at which not the same happens in both.
+//! Finds the first observable difference between runs.
 
 use super::event::{ledger_event, service_event};
 use super::{Answer, Delivery, Event, Message, MessageId, Payload, Trace, What};
 use crate::model::task::Args;
 use crate::model::{AgentId, ArgsId, Span, Time};
 
-/// Where two runs part, and what then happens in each.
+/// The first difference between two runs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Divergence {
     /// The first instant at which something happens in one run and not in the other.
     pub at: Time,
-    /// What happens then in the one and not in the other, if anything does.
+    /// The first event at that instant that only the first run has.
     pub one: Option<Event>,
+    /// The first event at that instant that only the second run has.
     pub other: Option<Event>,
 }
 
-/// Where two runs part; none where all is alike to the end.
+/// The first difference between two runs, if any.
 ///
-/// What happens counts, not what will: a message that will be lost or copied leaves as any other does, so two
-/// runs part when it arrives in one of them. Nor do they part because of the key that a request
-/// carries, but when the service acts on it; nor because messages have other numbers.
+/// Only observable behaviour counts. A message that will be lost makes a difference when it fails to arrive, and an
+/// idempotency key when the service acts on it. Message ids are ignored.
 pub fn divergence(one: &Trace, other: &Trace) -> Option<Divergence> {
     if one.observed().or(other.observed()).is_some() {
         return from_what_was_seen(one, other);
@@ -34,17 +34,17 @@ pub fn divergence(one: &Trace, other: &Trace) -> Option<Divergence> {
     Some(Divergence { at, one, other })
 }
 
-/// When two simulated runs part.
+/// The time at which two simulated runs diverge.
 pub fn parts_at(one: &Trace, other: &Trace) -> Option<Time> {
     let args = |trace: &Trace| (0..trace.args_known()).map(|n| trace.args(ArgsId(n)).clone()).collect::<Vec<_>>();
-    // What is the same to the last number need not be looked at any closer.
+    // Skip the identical prefix without normalising it.
     let both = one.events().iter().zip(other.events()).take_while(|(one, other)| one == other);
     let same = if args(one) == args(other) { both.count() } else { 0 };
     let [own, theirs] = [one, other].map(|trace| all_seen(trace, &trace.events()[same..], one));
     first_difference(own.map(|(event, seen)| (event.at, seen)), theirs.map(|(event, seen)| (event.at, seen)))
 }
 
-/// When two runs part, of each of which it is told in order what happens when.
+/// The time of the first difference between two time-ordered sequences.
 pub(crate) fn first_difference<T: PartialEq>(
     mut one: impl Iterator<Item = (Time, T)>,
     mut other: impl Iterator<Item = (Time, T)>,
@@ -58,7 +58,7 @@ pub(crate) fn first_difference<T: PartialEq>(
     }
 }
 
-/// What can be seen of some events of a run. Arguments have the number of the first that are the same in run `one`.
+/// Normalises `events` for comparison, mapping argument ids to those of run `one`.
 fn all_seen<'a>(
     trace: &'a Trace,
     events: &'a [Event],
@@ -78,10 +78,9 @@ fn all_seen<'a>(
     })
 }
 
-/// The same where a run is of real programs. Those take a little longer for everything, each time another, and that adds up:
-/// what counts is how long after the one before a thing happens.
+/// [`divergence`] for observed runs. Real timing errors accumulate, so this compares the intervals between events.
 fn from_what_was_seen(one: &Trace, other: &Trace) -> Option<Divergence> {
-    // Of what was not seen nobody can say that it was another.
+    // Only compare what was observed in both runs.
     let ledger_known = one.knows_ledger() && other.knows_ledger();
     let report_known = !one.misses_report() && !other.misses_report();
     let [mut own, mut theirs] = [one, other].map(|trace| {
@@ -114,16 +113,15 @@ fn from_what_was_seen(one: &Trace, other: &Trace) -> Option<Divergence> {
     }
 }
 
-/// Whether a program that waits for the one may take the other. A quarter of a second is what it needs to start or to end; of
-/// a long wait, a twentieth is what an import rounds away.
+/// Whether two intervals match, allowing 250 ms for process start-up and 5 % for the importer's rounding.
 const fn is_near(one: Span, other: Span) -> bool {
     let one = one.as_ms();
     let other = other.as_ms();
     one.abs_diff(other) <= 250 + (one + other) / 40
 }
 
-/// What of an event is known from outside: not what is still to come, nor what exactly a real client asks for and is told. An
-/// answer counts when it arrives: that one left which was lost, few write down.
+/// Reduces an event to what real logs reliably show: no deadlines, arguments or response details. Responses only count
+/// on arrival, because few systems log a response that was lost.
 const fn as_told((agent, mut what, mut carried): Seen) -> Option<Seen> {
     match &mut what {
         What::Sent(Message {
@@ -154,33 +152,33 @@ const fn as_told((agent, mut what, mut carried): Seen) -> Option<Seen> {
     Some((agent, what, carried))
 }
 
-/// Where any two of several runs part first: the first of them and the one of that place, counted from 0.
+/// The earliest divergence between the first run and any other, with the index of that other run.
 pub fn first_divergence<'a>(traces: impl IntoIterator<Item = &'a Trace>) -> Option<(usize, Divergence)> {
     let mut traces = traces.into_iter();
     let first = traces.next()?;
-    // As long as all are like the first, no two differ.
+    // Runs that all match the first also match each other.
     let parted = traces.zip(1..).filter_map(|(trace, place)| Some((place, divergence(first, trace)?)));
     parted.min_by_key(|(_, divergence)| divergence.at)
 }
 
-/// Whose event it is, what happens, and what arrives.
+/// A normalised event: its agent, its kind, and the payload that arrives.
 pub(crate) type Seen = (AgentId, What, Option<Payload>);
 
-/// What happens in an event, without what nobody can see yet and without the numbers of messages, of which `payload` tells
-/// what they are. None where nothing happens that could be seen.
+/// Removes message ids and anything that is not observable yet. `payload` resolves a message id. Returns `None` for an
+/// event with no observable effect.
 pub(crate) fn seen(event: &Event, payload: impl Fn(MessageId) -> Payload) -> Option<Seen> {
     let mut what = event.what;
     let carried = match &mut what {
         What::Sent(Message { payload: Payload::Request { copy_of: Some(_), .. } | Payload::Notice { .. }, .. })
         | What::Ended { .. } => return None,
-        // What is only told along the way changes nothing.
+        // Notifications have no effect.
         What::Arrived(id) if matches!(payload(*id), Payload::Notice { .. }) => return None,
         What::Sent(message) => {
             message.delivery = Delivery::Lost;
             message.payload = plain_payload(message.payload);
             None
         }
-        // When its timer runs out is seen then.
+        // The deadline only becomes observable when it passes.
         What::AttemptStarted { key, times_out_at, .. } => {
             (*key, *times_out_at) = (None, None);
             None
@@ -189,12 +187,12 @@ pub(crate) fn seen(event: &Event, payload: impl Fn(MessageId) -> Payload) -> Opt
             *key = None;
             None
         }
-        // Whoever still knows a key acts on it later, if at all.
+        // A surviving key only becomes observable when it is used.
         What::ServiceCrashed { key_recorded: key_kept, .. } | What::HarnessResumed { key_kept, .. } => {
             *key_kept = false;
             None
         }
-        // How old what it saw is, nobody is told.
+        // The client cannot see how stale a read is.
         What::Read { lag, .. } => {
             *lag = Span::ZERO;
             None
@@ -210,7 +208,7 @@ pub(crate) fn seen(event: &Event, payload: impl Fn(MessageId) -> Payload) -> Opt
     Some((event.agent, what, carried))
 }
 
-/// In place of the number of a message.
+/// Replaces every message id.
 const ANY: MessageId = MessageId::from_index(0);
 
 fn plain_payload(mut payload: Payload) -> Payload {

@@ -1,4 +1,4 @@
-//! The events that a run is made of. All are small and plain, so that recording one costs nothing.
+//! The events of a run. They are small and `Copy`, so recording one is cheap.
 
 use serde::{Deserialize, Serialize};
 use strum::{Display, IntoStaticStr};
@@ -7,160 +7,191 @@ use crate::model::number::WholeNumber;
 use crate::model::participants::index;
 use crate::model::{AgentId, ArgsId, Span, TaskId, Time};
 
+/// One thing that happened in a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Event {
+    /// When it happened.
     pub at: Time,
-    /// Whose: the agent that acts, or that the message or the charge belongs to. The first, where it is nobody's.
+    /// The agent that acts, or that owns the message or charge. The first agent for global events.
     pub agent: AgentId,
+    /// The kind of event and its data.
     pub what: What,
 }
 
-/// Where the simulator writes down what happens, in time order.
+/// Receives the simulator's events in time order.
 ///
 /// It is a trait so that a sweep can count outcomes without allocating a trace.
 pub trait Recorder {
+    /// Handles the next event.
     fn record(&mut self, event: Event);
 }
 
+/// The kind of an [`Event`] and its data.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, IntoStaticStr)]
 #[serde(rename_all = "camelCase", rename_all_fields = "camelCase", deny_unknown_fields)]
 #[strum(serialize_all = "camelCase")]
 pub enum What {
-    /// A charge stands in the ledger before the run begins. It is no task's.
+    /// A charge exists before the run starts. It belongs to no task.
     Stood {
-        /// The charge; its place is that in the contract's ledger.
+        /// The charge. Its index is also its index in the contract's ledger.
         charge: ChargeId,
     },
-    /// The agent starts its `attempt`-th try at the task; its timer starts.
+    /// The agent starts an attempt and its timer.
     AttemptStarted {
         /// Counted from 1.
         attempt: u32,
+        /// The attempt's idempotency key.
         key: Option<Key>,
-        /// When its timer runs out; none where that is not known, as of a client from outside.
+        /// The deadline. Unknown for real clients.
         times_out_at: Option<Time>,
     },
-    /// A message leaves. Whether and when it arrives is settled by then, though nobody can know it yet.
+    /// A message is sent. Its delivery is already decided, although neither side can know it.
     Sent(Message),
     /// A message reaches the service, or the agent that waits for it.
     Arrived(MessageId),
-    /// An answer reaches the agent, which no longer waits for it.
+    /// A response arrives after the agent has stopped waiting for it.
     ArrivedToNobody(MessageId),
     /// The service commits a new charge.
     Committed {
+        /// The new charge.
         charge: ChargeId,
+        /// The request that caused it.
         request: MessageId,
+        /// The request's idempotency key.
         key: Option<Key>,
+        /// The task it belongs to.
         task: TaskId,
-        /// Which charge for its task it is, counted from 1, where clients from outside ask for any number of tasks. None
-        /// where the tasks are those of the scenario.
+        /// Its ordinal within its task, from 1, in observed runs with any number of tasks. `None` if the scenario lists
+        /// the tasks.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         nth: Option<u32>,
-        /// Whether it had been made unseen, such as before the run, and a real service knows the request from then.
+        /// Whether the charge was made earlier without being observed, and is only known from a replay.
         #[serde(default, skip_serializing_if = "std::ops::Not::not")]
         earlier: bool,
     },
-    /// The service recognises the key and answers with what it did before.
+    /// The service recognises the idempotency key and replays a success.
     Replayed {
-        /// The charge made before; none where a crash left the key without one.
+        /// The original charge. `None` if a crash left the key without one.
         charge: Option<ChargeId>,
+        /// The repeated request.
         request: MessageId,
     },
+    /// The service refuses a request without processing it.
     Refused {
+        /// The reason.
         refusal: Refusal,
+        /// The refused request.
         request: MessageId,
     },
-    /// The service begins to work on a request; the charge is made at the end.
+    /// The service starts processing a request.
     Began {
+        /// The request.
         request: MessageId,
+        /// When processing ends and the charge is committed.
         until: Time,
     },
-    /// The service makes a request wait, since the first with its key still runs.
+    /// The service holds a request because another with the same key is in progress.
     Held {
+        /// The held request.
         request: MessageId,
-        /// When it is looked at again; never, where the first came to no end.
+        /// When it is re-examined. `None` if the other request never finishes.
         until: Option<Time>,
     },
-    /// The service fails, and answers with a server error.
+    /// The service returns a server error.
     Failed {
+        /// The request that failed.
         request: MessageId,
-        /// Whether it answers with an error that it stored for an earlier request.
+        /// Whether this replays a stored error.
         replayed: bool,
     },
-    /// The service crashes at the commit. No answer is sent.
+    /// The service crashes at the commit and sends no response.
     ServiceCrashed {
+        /// The request being processed.
         request: MessageId,
+        /// Whether the key was stored before the crash.
         key_recorded: bool,
     },
-    /// The service is down, and the message comes to nothing.
+    /// The service is down and drops a message.
     Unheard {
+        /// The dropped request or lookup.
         message: MessageId,
     },
     /// The service reads the ledger for a lookup.
     Read {
+        /// The lookup.
         lookup: MessageId,
+        /// The first matching charge.
         found: Option<ChargeId>,
-        /// How old the ledger was that it saw; none where it saw the ledger as it is.
+        /// How stale the read is.
         #[serde(default, skip_serializing_if = "Span::is_zero")]
         lag: Span,
     },
-    /// The service fails to read the ledger for a lookup, and says so.
+    /// The service returns an error for a lookup.
     ReadFailed {
+        /// The lookup.
         lookup: MessageId,
     },
-    /// The agent would look the charge up, and there is nothing to read.
+    /// The agent cannot verify, because no lookup is possible.
     NothingToRead {
-        /// The attempt after which it would look.
+        /// The attempt that it would verify.
         attempt: u32,
     },
-    /// The agent remembers a success, and sends nothing.
+    /// The agent finds a cached success and sends nothing.
     Remembered,
-    /// Beneath the agent, the transport gives up a request, and will send it again.
+    /// The transport abandons a request and schedules a resend.
     Resending {
-        /// The attempt; for the agent it goes on.
+        /// The attempt, which continues from the agent's point of view.
         attempt: u32,
+        /// When the resend is due.
         until: Time,
     },
-    /// The harness crashes. Whatever it waited for arrives to nobody.
+    /// The agent crashes, and will miss the responses it was waiting for.
     HarnessCrashed {
+        /// When it resumes.
         until: Time,
     },
+    /// The agent resumes after a crash.
     HarnessResumed {
-        /// Whether its key is still known to it.
+        /// Whether it still has its idempotency key.
         key_kept: bool,
-        /// Whether it knows what it had tried and reported.
+        /// Whether it remembers its attempts and its report.
         progress_kept: bool,
     },
-    /// The timer of an attempt runs out before an answer came.
+    /// An attempt times out.
     TimedOut {
+        /// The attempt's number.
         attempt: u32,
     },
-    /// The timer of a lookup runs out before an answer came.
+    /// A lookup times out.
     LookupTimedOut {
+        /// The lookup.
         lookup: MessageId,
     },
+    /// The agent backs off.
     Paused {
+        /// When the backoff ends.
         until: Time,
     },
-    /// The agent reports. The task is over for it.
+    /// The agent reports its final status.
     Reported(Report),
-    /// Nothing can happen any more: all is still, or the horizon is reached.
+    /// The run ends: nothing is pending, or the horizon is reached.
     Ended {
-        /// How many messages were still on their way at the horizon, and never land.
+        /// The number of messages still in flight at the horizon.
         never_landed: u32,
     },
 }
 
-/// Any of these events, as a pattern.
+/// A pattern that matches any of the named event kinds.
 #[macro_export]
 macro_rules! any_event {
     ($($what:ident)|+) => { $($crate::trace::What::$what { .. })|+ };
 }
 
-// The events in groups, as patterns: a match names those that it tells of, and passes over the rest by their groups. A new
-// event stands in one of them, and does not compile until every match that names its group says what it means.
+// These groups let a match skip related events without a wildcard. A new event kind does not compile until it is added
+// to a group or handled by every match.
 
-/// How an attempt or a lookup begins and ends, and the report.
+/// A pattern for attempt starts, timeouts and the report.
 #[macro_export]
 macro_rules! attempt_event {
     () => {
@@ -168,7 +199,7 @@ macro_rules! attempt_event {
     };
 }
 
-/// What else the agent does by itself.
+/// A pattern for the agent's other events: backoff, cache hits, resends and crashes.
 #[macro_export]
 macro_rules! agent_event {
     () => {
@@ -176,7 +207,7 @@ macro_rules! agent_event {
     };
 }
 
-/// What leaves and arrives.
+/// A pattern for messages being sent or arriving.
 #[macro_export]
 macro_rules! wire_event {
     () => {
@@ -184,7 +215,7 @@ macro_rules! wire_event {
     };
 }
 
-/// What stands in the ledger, and what is answered from it.
+/// A pattern for pre-existing, committed and replayed charges.
 #[macro_export]
 macro_rules! ledger_event {
     () => {
@@ -192,7 +223,7 @@ macro_rules! ledger_event {
     };
 }
 
-/// What else the service does.
+/// A pattern for the service's other events.
 #[macro_export]
 macro_rules! service_event {
     () => {
@@ -202,7 +233,7 @@ macro_rules! service_event {
 
 pub use {agent_event, any_event, attempt_event, ledger_event, service_event, wire_event};
 
-/// Numbers that count from 1, and how they are shown.
+/// Defines 1-based id types and their display formats.
 macro_rules! numbers {
     ($($(#[$doc:meta])* $name:ident: $shown:literal;)+) => {
         $(
@@ -212,7 +243,7 @@ macro_rules! numbers {
             pub struct $name(WholeNumber<1, { u32::MAX }>);
 
             impl $name {
-                /// The `n`-th, counted from 0.
+                /// The id for index `n`, from 0.
                 pub const fn from_index(n: u32) -> Self {
                     Self(WholeNumber::new(n + 1))
                 }
@@ -222,7 +253,7 @@ macro_rules! numbers {
                     self.0.get()
                 }
 
-                /// Its place in the list, counted from 0.
+                /// The index, from 0.
                 pub const fn index(self) -> usize {
                     (self.0.get() - 1) as usize
                 }
@@ -238,166 +269,211 @@ macro_rules! numbers {
 }
 
 numbers! {
-    /// The number of a message in sending order; the same where it is sent and where it arrives.
+    /// A message's id, in sending order. Show users [`Trace::message_label`](super::Trace::message_label) instead.
     MessageId: "#{}";
     /// The number of a charge in the order of the ledger.
     ChargeId: "ch_{}";
 }
 
-/// One thing crossing the wire.
+/// A message on the network.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Message {
+    /// Its id.
     pub id: MessageId,
     /// The agent that sent it, or that it goes to.
     pub agent: AgentId,
+    /// When it was sent.
     pub sent_at: Time,
+    /// Whether and when it arrives.
     #[serde(rename = "fate")]
     pub delivery: Delivery,
+    /// Its contents.
     pub payload: Payload,
 }
 
+/// Whether and when a message arrives.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", rename_all_fields = "camelCase", deny_unknown_fields)]
 pub enum Delivery {
-    /// It arrives then, if the run lasts so long.
+    /// It arrives at this time, unless the run ends first.
     Arrives(Time),
+    /// It never arrives.
     Lost,
 }
 
+/// The contents of a message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", rename_all_fields = "camelCase", deny_unknown_fields)]
 pub enum Payload {
-    /// The agent asks for a charge.
+    /// A request for a charge.
     Request {
+        /// The attempt's number.
         attempt: u32,
-        /// The number of the charge request, counted from 1 in sending order; a copy has its original's.
+        /// The call number, from 1 in sending order. A copy has the number of its original.
         call: u32,
+        /// The original request, if this is a redelivery.
         copy_of: Option<MessageId>,
+        /// Its idempotency key.
         key: Option<Key>,
+        /// Its arguments.
         args: ArgsId,
     },
+    /// A response or connection error.
     Response {
+        /// The request it responds to.
         to: MessageId,
+        /// The request's attempt number.
         attempt: u32,
+        /// The request's call number.
         call: u32,
+        /// The result.
         answer: Answer,
     },
-    /// One side tells the other something about a call that asks for nothing: with MCP, a notification.
+    /// A one-way notification about a call, as in MCP.
     Notice {
+        /// The attempt's number.
         attempt: u32,
+        /// The call's number.
         call: u32,
+        /// The kind of notification.
         notice: Notice,
     },
     /// The agent asks whether the charge is in the ledger.
     Lookup {
+        /// The attempt being verified, or 0 before the first.
         attempt: u32,
         /// The number of the lookup, counted from 1 in sending order.
         number: u32,
     },
-    /// The agent learns that the service could not look, or that the connection broke.
+    /// A lookup's server error or connection error.
     LookupFailed {
+        /// The lookup.
         to: MessageId,
     },
+    /// A lookup's result.
     Finding {
+        /// The lookup.
         to: MessageId,
+        /// The first matching charge.
         found: Option<ChargeId>,
-        /// Whether a client from outside was told of more than that one.
+        /// Whether a real client was given further matches.
         #[serde(default, skip_serializing_if = "std::ops::Not::not")]
         more: bool,
     },
 }
 
+/// A one-way notification about a call.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub enum Notice {
-    /// The service: that it has the request in hand.
+    /// From the service: the request is in progress.
     Progress,
-    /// The agent: that it waits no longer. What it asked for may have taken effect.
+    /// From the agent: it has stopped waiting. The request may still take effect.
     Cancel,
 }
 
+/// The result of a request, as the client sees it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", rename_all_fields = "camelCase", deny_unknown_fields)]
 pub enum Answer {
+    /// The service reports success.
     Success {
-        /// The charge; none where a crash left its key without one.
+        /// The charge. `None` if it was not observed, or a crash left the key without one.
         charge: Option<ChargeId>,
         /// Whether the charge was made for an earlier request with the same key.
         replayed: bool,
     },
+    /// The service did not process this request.
     Refused(Refusal),
-    /// A server error: it may be done, or not, or only in part.
+    /// A server error. The request may or may not have taken effect.
     Error {
-        /// Whether the error was made for an earlier request with the same key.
+        /// Whether this replays a stored error.
         replayed: bool,
     },
-    /// No answer comes: the client learns that the connection broke. It may be done, or not.
+    /// A connection error. The request may or may not have taken effect.
     Broken {
-        /// Whether nobody took the connection. A client does not go by it.
+        /// Whether the connection was refused rather than reset. Simulated clients treat both alike.
         refused: bool,
     },
 }
 
+/// Why the service refused a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Display)]
 #[serde(rename_all = "camelCase", rename_all_fields = "camelCase", deny_unknown_fields)]
 pub enum Refusal {
+    /// The key was already used with different arguments (HTTP 422).
     #[strum(to_string = "idempotency key reused with different parameters")]
     KeyReused,
+    /// The service requires a key (HTTP 400).
     #[strum(to_string = "an idempotency key is required")]
     KeyMissing,
+    /// The service does not accept keys (HTTP 400).
     #[strum(to_string = "idempotency keys are not accepted")]
     KeyNotTaken,
+    /// Another request with this key is in progress (HTTP 409).
     #[strum(to_string = "a request with this idempotency key is in progress")]
     InProgress,
-    /// The service does not answer it again.
+    /// The key was already used, and the service does not replay responses (HTTP 409).
     #[strum(to_string = "this idempotency key was used already")]
     AlreadyUsed,
+    /// HTTP 503.
     #[strum(to_string = "the service is unavailable")]
     Unavailable,
-    /// With this HTTP status, and no more is known.
+    /// A real service's refusal, of which only the status is known.
     #[strum(to_string = "the service answered {status}")]
-    Status { status: u16 },
-    /// RFC 9110, `Retry-After`.
+    Status {
+        /// The HTTP status code.
+        status: u16,
+    },
+    /// HTTP 429.
     #[strum(to_string = "too many requests, retry after {retry_after_s} s")]
-    RateLimited { retry_after_s: u16 },
+    RateLimited {
+        /// The `Retry-After` delay in seconds (RFC 9110).
+        retry_after_s: u16,
+    },
 }
 
-/// The number of a key that came from outside, from 0.
+/// The index of a real client's idempotency key, from 0.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct KeyId(pub(crate) u32);
 
 index!(KeyId);
 
-/// The idempotency key that a request carries, as a rule; [`super::Trace::key_text`] spells it out.
+/// A compact reference to an idempotency key. [`super::Trace::key_text`] gives its text.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", rename_all_fields = "camelCase", deny_unknown_fields)]
 pub enum Key {
     /// The intent key of a task with these arguments.
     Intent(ArgsId),
-    /// The key of an agent's n-th attempt alone.
+    /// The key of one attempt of an agent.
     Attempt(AgentId, u32),
-    /// The key that an agent made up in its n-th run, counted from 1.
+    /// The key that an agent generated in its n-th run, from 1.
     Run(AgentId, u8),
+    /// A key sent by a real client.
     Given(KeyId),
 }
 
-/// What the agent says in the end.
+/// The final status that an agent reports.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Display)]
 #[serde(rename_all = "camelCase", rename_all_fields = "camelCase", deny_unknown_fields)]
 #[strum(serialize_all = "lowercase")]
 pub enum Report {
+    /// The task succeeded.
     Completed,
+    /// The task failed.
     Failed,
+    /// The task failed because the service refused it.
     #[strum(to_string = "failed: {0}")]
     FailedBecause(Refusal),
+    /// The result is unknown, and a person should check it.
     #[strum(to_string = "unknown: escalate")]
     UnknownEscalate,
 }
 
 impl Report {
-    /// By the word that a client says it with.
+    /// Parses `completed`, `failed` or `unknown`.
     pub fn named(word: &str) -> Option<Self> {
         let words = [("completed", Self::Completed), ("failed", Self::Failed), ("unknown", Self::UnknownEscalate)];
         words.into_iter().find(|(name, _)| *name == word.trim()).map(|(_, report)| report)
@@ -405,11 +481,12 @@ impl Report {
 }
 
 impl What {
+    /// The message that this event is about, if any.
     pub fn message(mut self) -> Option<MessageId> {
         self.message_mut().copied()
     }
 
-    /// Where the number of the message stands that it is about.
+    /// Mutable access to [`Self::message`].
     pub fn message_mut(&mut self) -> Option<&mut MessageId> {
         match self {
             Self::Sent(message) => Some(&mut message.id),
@@ -430,12 +507,12 @@ impl What {
         }
     }
 
-    /// When it is over, or what it sends arrives, where that is known.
+    /// The future time that this event schedules: a deadline, an arrival or the end of a wait.
     pub fn until(mut self) -> Option<Time> {
         self.until_mut().copied()
     }
 
-    /// Where that time stands.
+    /// Mutable access to [`Self::until`].
     pub const fn until_mut(&mut self) -> Option<&mut Time> {
         match self {
             Self::AttemptStarted { times_out_at: until, .. } | Self::Held { until, .. } => until.as_mut(),
@@ -455,7 +532,7 @@ impl What {
 }
 
 impl Answer {
-    /// Its HTTP status, or the one that it would have; none where the connection broke.
+    /// The equivalent HTTP status. `None` for a connection error.
     pub const fn status(self) -> Option<u16> {
         Some(match self {
             Self::Success { .. } => 200,
@@ -474,12 +551,11 @@ impl Answer {
 }
 
 impl Message {
-    /// What it is called, wherever it is spoken of.
+    /// A one-word name for the kind of message, such as `request`.
     pub const fn word(&self) -> &'static str {
         match self.payload {
             Payload::Request { copy_of: Some(_), .. } => "copy",
             Payload::Request { .. } => "request",
-            // That a connection broke is no answer.
             Payload::Response { answer: Answer::Broken { .. }, .. } | Payload::LookupFailed { .. } => "error",
             Payload::Response { .. } => "response",
             Payload::Finding { .. } => "result",
@@ -489,6 +565,7 @@ impl Message {
         }
     }
 
+    /// The arrival time, or `None` if it is lost.
     pub const fn arrives_at(&self) -> Option<Time> {
         match self.delivery {
             Delivery::Arrives(at) => Some(at),
@@ -496,6 +573,7 @@ impl Message {
         }
     }
 
+    /// The request or lookup that this message responds to.
     pub const fn answers(&self) -> Option<MessageId> {
         match self.payload {
             Payload::Response { to, .. } | Payload::Finding { to, .. } | Payload::LookupFailed { to } => Some(to),
@@ -503,7 +581,7 @@ impl Message {
         }
     }
 
-    /// Whether it goes from the agent to the service, and not back.
+    /// Whether it travels from the agent to the service.
     pub const fn is_outbound(&self) -> bool {
         matches!(
             self.payload,

@@ -1,31 +1,31 @@
-//! Where a run comes from that goes on: something outside that real clients talk to.
+//! The interface through which a view follows a live run.
 
 use std::fmt::Debug;
 
 use super::Trace;
 use crate::model::{Fault, Time};
 
-/// A run that goes on while it is looked at. It does not care whether anyone looks.
+/// A live run, which continues whether or not it is being viewed.
 pub trait Feed: Debug {
-    /// Takes up in `trace` what has happened since, anew where another run than that of this number goes on; and gives the
-    /// run's time.
+    /// Appends new events to `trace` and returns the current time. If a new run has started, replaces `trace` and
+    /// updates the run number `run`.
     fn catch_up(&mut self, trace: &mut Trace, run: &mut u32) -> Time;
 
-    /// Strikes the next call with what a fault does to its first.
+    /// Injects the fault's entry for call 1 into the next call.
     fn arm(&mut self, fault: &Fault);
 
-    /// Begins a fresh ledger; a client that the lab runs is run again.
+    /// Starts a new run with an empty ledger, restarting the client if the lab runs one.
     fn begin_anew(&mut self);
 
-    /// Whether a client is run, and none need be pointed there.
+    /// Whether the lab runs the client itself.
     fn runs_client(&self) -> bool {
         false
     }
 
-    /// How clients get here, and what the last of them said: for the line below the ladder.
+    /// A status line: how to connect, and the client's latest output.
     fn says(&self) -> String;
 
-    /// What went wrong with it that no client can be told; told until something else does.
+    /// The latest internal error that could not be sent to a client.
     fn trouble(&self) -> Option<String> {
         None
     }

@@ -1,4 +1,4 @@
-//! What the end of a run shows: first, what of its fault plan never struck, since a run that passes under it has shown nothing.
+//! Warnings that need the finished run. A run proves nothing about a fault that was never injected.
 
 use super::{Charge, Event, Message, Payload, Refusal, Trace, What};
 use crate::model::fault::{
@@ -9,25 +9,27 @@ use crate::model::strategy::Jitter;
 use crate::model::{AgentId, Time};
 
 impl Trace {
-    /// What an engineer should know of the finished run: what never struck, and a charge that is not what its task asks for.
+    /// Warns about unused faults, and about a charge whose arguments differ from its task's.
     pub fn hindsight(&self) -> Vec<String> {
         let mut known = self.unused_faults();
         let is_other =
             |charge: &&Charge| charge.task.is_some() && *self.args(charge.args) != self.task_of(charge.agent).args;
-        // A real client asks in words of its own.
-        let other = self.ledger().iter().find(is_other).filter(|_| self.observed().is_none());
+        // A real client chooses its own arguments.
+        if self.observed().is_some() {
+            return known;
+        }
+        let other = self.ledger().iter().find(is_other);
         known.extend(other.map(|charge| format!("The arguments of {} differ from those of its task.", charge.id)));
         known
     }
 
-    /// A sentence for each fault of the finished run's plan, and each crash of a harness, that changes nothing since what
-    /// it would strike never happens.
+    /// One sentence for each planned fault or agent crash that never happened.
     pub fn unused_faults(&self) -> Vec<String> {
         let plan = &self.scenario().fault.plan;
         let calls = plan.calls.iter().filter_map(|fault| self.unused_call(fault));
-        // Where a service was only watched, a look-up is a read like any other.
-        let lookups = plan.lookups.iter().filter(|_| self.knows_promise());
-        let lookups = lookups.filter_map(|fault| self.unused_lookup(fault));
+        // In traffic to a real service, lookups cannot be distinguished from other reads.
+        let lookups = if self.knows_promise() { plan.lookups.as_slice() } else { &[] };
+        let lookups = lookups.iter().filter_map(|fault| self.unused_lookup(fault));
         let outages = plan.outages.iter().filter_map(|outage| self.unused_outage(outage));
         let crashes = self.agents().filter_map(|agent| self.unused_crash(agent));
         let pauses = plan.pauses.iter().filter_map(|pause| self.unused_pause(pause));
@@ -39,7 +41,7 @@ impl Trace {
             let [before, event] = pair else { return false };
             let strategy = self.strategy_of(event.agent);
             let backoff = match event.what {
-                // What is left of a pause after a crash is not drawn anew.
+                // A backoff that continues after a crash is not drawn again.
                 What::Paused { .. } if matches!(before.what, What::HarnessResumed { .. }) => return false,
                 What::Paused { .. } => Some(&strategy.backoff),
                 What::Resending { .. } => strategy.transport.as_ref().map(|transport| &transport.backoff),
@@ -61,16 +63,16 @@ impl Trace {
         let on_its_way = fault.request != RequestDelivery::default();
         let at_work = fault.service != ServiceOutcome::Works;
         let answer = fault.response != MessageDelivery::Delivered;
-        // The client is told of that, and the service says nothing.
+        // The client gets a connection error, so the service sends no response.
         let breaks = matches!(fault.request, RequestDelivery::Refused | RequestDelivery::Once(MessageDelivery::Reset));
         let why = if *fault == CallFault::none(fault.call) {
             None
         } else if !self.messages().any(is) {
-            // A copy is no call of its own.
+            // Copies do not count as calls.
             let sent = |message: &&Message| matches!(message.payload, Payload::Request { copy_of: None, .. });
             Some((WHOLE, format!("the run makes {}", counted(self.messages().filter(sent).count(), "call"))))
         } else if at_work && self.knows_ledger() && !self.goes_wrong(is) {
-            // What nobody saw of a service may have happened.
+            // This needs the ledger: an unobserved service may have failed unnoticed.
             let why = if self.reaches(is) {
                 "the service never processes it"
             } else {
@@ -78,7 +80,7 @@ impl Trace {
             };
             Some((told(on_its_way || answer && self.is_answered(is)), why.to_owned()))
         } else if answer && self.observed().is_none() && (breaks || !self.is_answered(is)) {
-            // An answer that nobody saw may have been lost.
+            // Only for simulated runs: an unobserved response may have been lost.
             Some((told(on_its_way || at_work), "there is no response to it".to_owned()))
         } else if matches!(fault.request, RequestDelivery::Leased { .. })
             && *fault == (CallFault { request: fault.request, ..CallFault::none(fault.call) })
@@ -117,7 +119,7 @@ impl Trace {
         let from = outage.from;
         let until = outage.until;
         let within = |event: &&Event| (Time::ZERO + from..Time::ZERO + until).contains(&event.at);
-        // What the service made wait and looks at again then, is struck as well.
+        // Check the service's events rather than arrivals, because held requests are affected too.
         let struck = self.events().iter().filter(within).any(|event| {
             let refused = matches!(event.what, What::Refused { refusal: Refusal::Unavailable, .. });
             refused || matches!(event.what, What::Unheard { .. } | What::ReadFailed { .. })
@@ -141,7 +143,7 @@ impl Trace {
         Some(format!("The crash{whose} at {} never happens: the agent is done after {over}.", crash.at.human()))
     }
 
-    /// Whether such a message arrives at the service while that is up.
+    /// Whether a matching message arrives outside an outage.
     fn reaches(&self, is: impl Fn(&Message) -> bool) -> bool {
         let up = |at| self.scenario.fault.plan.outage(at).is_none();
         self.events()
@@ -149,7 +151,7 @@ impl Trace {
             .any(|event| matches!(event.what, What::Arrived(id) if is(self.message(id)) && up(event.at)))
     }
 
-    /// Whether the service fails on such a request, or refuses it for now, while it is up.
+    /// Whether a service fault other than an outage hits a matching request.
     fn goes_wrong(&self, is: impl Fn(&Message) -> bool) -> bool {
         let up = |at| self.scenario.fault.plan.outage(at).is_none();
         self.events().iter().any(|event| match event.what {
@@ -170,7 +172,7 @@ impl Trace {
 
 const WHOLE: &str = "The fault";
 
-/// What of a fault never strikes, where another part of it has `struck` or has not.
+/// The subject of the warning, depending on whether another part of the fault was injected.
 const fn told(struck: bool) -> &'static str {
     if struck { "Part of the fault" } else { WHOLE }
 }

@@ -1,9 +1,9 @@
-//! The stretches of a run in which nothing happens, as far as a picture of it may fold them.
+//! Periods without events, which a timeline can collapse.
 
 use super::event::Event;
 use crate::model::Time;
 
-/// The longest idle stretches of one run, or of several at the same clock.
+/// The longest idle periods of one run, or of several runs on a shared clock.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Idle {
     /// In time order.
@@ -11,18 +11,18 @@ pub struct Idle {
     last: Time,
 }
 
-/// How many stretches are surely kept: more than any screen has room to fold.
+/// At least this many of the longest periods are kept, which is more than any screen can show.
 const KEPT: usize = 256;
 
 impl Idle {
-    /// Those between instants, which are in order.
+    /// The periods between sorted instants.
     pub fn between(instants: impl IntoIterator<Item = Time>) -> Self {
         let mut idle = Self::default();
         instants.into_iter().for_each(|at| idle.until(at));
         idle
     }
 
-    /// Those of several runs at the same clock.
+    /// The periods in which all runs are idle.
     pub fn of_all<'a>(runs: impl IntoIterator<Item = &'a [Event]>) -> Self {
         let mut instants: Vec<Time> = Vec::new();
         for event in runs.into_iter().flatten() {
@@ -30,12 +30,12 @@ impl Idle {
                 instants.push(event.at);
             }
         }
-        // The stable sort sees that each run's instants are in order, and only merges.
+        // The stable sort detects the presorted runs and merges them.
         instants.sort();
         Self::between(instants)
     }
 
-    /// Something happens, at an instant that is not before the last one.
+    /// Records activity at `at`. Ignored unless it is later than [`Idle::last`].
     pub fn until(&mut self, at: Time) {
         if at <= self.last {
             return;
@@ -50,11 +50,12 @@ impl Idle {
         }
     }
 
+    /// The time of the latest activity.
     pub const fn last(&self) -> Time {
         self.last
     }
 
-    /// The stretches, the longest first; of two that are alike, the later one.
+    /// The periods as `(start, end)`, longest first. Among equals, the latest comes first.
     pub fn longest_first(&self) -> Vec<(Time, Time)> {
         let mut longest = self.stretches.clone();
         longest.sort_unstable_by_key(|stretch| std::cmp::Reverse(rank(stretch)));

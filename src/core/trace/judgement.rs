@@ -1,38 +1,44 @@
-//! What a run came to for each agent and each task, and whether that is what was asked for.
+//! Results per agent and per task, and their comparison with the scenario's expectations.
 
 use super::{Kind, Report, Snapshot, Trace, Verdict};
 use crate::model::task::Name;
 use crate::model::text::shown;
 use crate::model::{AgentId, Time};
 
+/// The result for one agent.
 #[derive(Clone, Debug)]
 pub struct OfAgent<'a> {
-    /// Which, counted from 1.
+    /// The agent's number, from 1.
     pub number: usize,
+    /// The id of its task.
     pub task: &'a Name,
-    /// What the ledger and its report come to together; none where one of them is not known.
+    /// Its outcome, if both the ledger and the report are known.
     pub kind: Option<Kind>,
+    /// The time and status of its report.
     pub report: Option<(Time, Report)>,
 }
 
+/// The result for one task.
 #[derive(Clone, Copy, Debug)]
 pub struct OfTask<'a> {
+    /// The task's id.
     pub id: &'a Name,
+    /// How many times it took effect.
     pub charges: u32,
 }
 
 impl OfAgent<'_> {
-    /// Which agent on which task: `agent 2 on task-43`.
+    /// The agent and its task: `agent 2 on task-43`.
     pub fn whose(&self) -> String {
         format!("agent {} on {}", self.number, shown(self.task))
     }
 
-    /// What it said: `completed`; `nothing` where it said nothing.
+    /// The reported status, or `nothing`.
     pub fn said(&self) -> String {
         self.report.map_or_else(|| "nothing".to_owned(), |(_, report)| report.to_string())
     }
 
-    /// What it said, and that this is wrong, where it is.
+    /// The reported status, marked `WRONG` if the ledger contradicts it.
     pub fn flagged(&self) -> String {
         let said = self.said();
         match self.kind {
@@ -43,6 +49,7 @@ impl OfAgent<'_> {
 }
 
 impl OfTask<'_> {
+    /// The verdict for this number of charges.
     pub const fn verdict(&self) -> Verdict {
         Verdict::of(self.charges)
     }
@@ -54,12 +61,12 @@ impl OfTask<'_> {
 }
 
 impl Trace {
-    /// `Naive retry under lost-ack`, or where it was seen.
+    /// A title such as `naive retry under lost-ack`.
     pub fn title(&self) -> String {
         format!("{} under {}", self.whose(), self.scenario().fault.name)
     }
 
-    /// The worst that the ledger says of any task.
+    /// The worst verdict of any task. For an observed run, check [`Trace::unseen_ledger`] first.
     pub fn verdict(&self) -> Verdict {
         let of_task = |agent| self.tally().verdict_of(self.task_id_of(agent));
         self.agents().map(of_task).max().unwrap_or(Verdict::Missing)
@@ -70,7 +77,7 @@ impl Trace {
         self.kinds().contains(&Kind::QuietDuplicate)
     }
 
-    /// What it came to for each agent, in the order of the scenario.
+    /// Each agent's result, in scenario order.
     pub fn of_agents(&self) -> Vec<OfAgent<'_>> {
         let end = Snapshot::at(self, self.end());
         let is_known = self.half_known().is_none();
@@ -83,7 +90,7 @@ impl Trace {
         self.agents().map(of).collect()
     }
 
-    /// What it came to for each task, in the order in which agents name them.
+    /// Each task's result, in order of first appearance.
     pub fn of_tasks(&self) -> Vec<OfTask<'_>> {
         let charges = self.tally().by_task.map(u32::from);
         self.scenario()
@@ -94,17 +101,17 @@ impl Trace {
             .collect()
     }
 
-    /// The charges of each task in turn: `2`, or `1/0` where there are two tasks.
+    /// The charges per task: `2`, or `1/0` for two tasks.
     pub fn charged(&self) -> String {
         self.of_tasks().iter().map(|task| task.charges.to_string()).collect::<Vec<_>>().join("/")
     }
 
-    /// What each agent said in turn: `completed`, or `completed / nothing` where there are two agents.
+    /// The status per agent: `completed`, or `completed / nothing` for two agents.
     pub fn said(&self) -> String {
         self.of_agents().iter().map(OfAgent::said).collect::<Vec<_>>().join(" / ")
     }
 
-    /// Whose charges and whose words stand in which place; nothing where there is one of each.
+    /// A legend for [`Trace::charged`] and [`Trace::said`]. `None` for a single agent.
     pub fn order(&self) -> Option<String> {
         let agents = self.of_agents();
         let tasks = self.of_tasks();
@@ -114,8 +121,7 @@ impl Trace {
         (agents.len() > 1).then(|| format!("{charges}Reports are listed for {whose}."))
     }
 
-    /// Why it is not what the scenario expects or, where that expects nothing, not exactly-once for each task: a clause
-    /// each, which says whose. Empty where all is as it must be.
+    /// One clause for each unmet expectation. Without `expect`, every task must take effect exactly once.
     pub fn amiss(&self) -> Vec<String> {
         let agents = self.of_agents();
         let tasks = self.of_tasks();
@@ -144,7 +150,7 @@ impl Trace {
         amiss
     }
 
-    /// What an engineer should know of the run: what a real system would do all the same, and what only its end shows.
+    /// The scenario's warnings, followed by those that need the finished run.
     pub fn all_warnings(&self) -> Vec<String> {
         let mut warnings = self.warnings();
         warnings.extend(self.hindsight());

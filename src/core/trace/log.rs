@@ -1,21 +1,20 @@
-//! What was recorded: events in time order, and where among them each message was sent.
+//! The event log, with an index of its messages.
 
 use std::cell::Cell;
 
 use super::event::{Event, Message, MessageId, What};
 use crate::model::Time;
 
-/// The events of a run so far. Each message stands in it once, in the event in which it was sent.
+/// The events so far. Each message is stored once, in its `Sent` event.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(super) struct Log {
     pub(super) events: Vec<Event>,
-    /// The place of the event in which each message was sent, in sending order.
+    /// The index of each message's `Sent` event.
     sent: Vec<u32>,
 }
 
 impl Log {
-    /// With room for what most runs of so many attempts have: to move a long one to a larger place costs more than to
-    /// simulate it.
+    /// Preallocates for a typical run, because growing a long log costs more than simulating it.
     pub(super) fn of_attempts(attempts: usize) -> Self {
         Self { events: Vec::with_capacity(attempts * 9), sent: Vec::with_capacity(attempts * 4) }
     }
@@ -40,7 +39,7 @@ impl Log {
         }
     }
 
-    /// The messages from a place on, in sending order.
+    /// The messages from index `first` on.
     pub(super) fn messages_from(&self, first: usize) -> impl ExactSizeIterator<Item = &Message> + DoubleEndedIterator {
         (first.min(self.sent.len())..self.sent.len()).map(|n| self.nth_message(n)).inspect(|_| count_work(1))
     }
@@ -59,8 +58,8 @@ thread_local! {
     static WORK: Cell<usize> = const { Cell::new(0) };
 }
 
-/// How many events and messages this thread has folded, or has been handed to go through, as long as debug assertions are
-/// on: so a test can tell that what is done for a frame does not grow with the run.
+/// The number of events and messages this thread has processed. Always 0 without debug assertions. Tests use it to
+/// check that the cost of a frame does not grow with the run.
 pub fn work() -> usize {
     WORK.get()
 }

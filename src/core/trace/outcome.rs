@@ -1,4 +1,4 @@
-//! What a run came to: what the ledger says, and what the agent said.
+//! Verdicts, and the counts they are based on.
 
 use serde::Serialize;
 use strum::IntoStaticStr;
@@ -7,36 +7,41 @@ use super::event::{Event, Recorder, Report, What, agent_event, any_event, servic
 pub use crate::model::kind::Kind;
 use crate::model::{AgentId, Participants, Scenario, TaskId, Time};
 
-/// What the ledger says in the end, the worst last.
+/// How often a task took effect, ordered from best to worst.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, IntoStaticStr, Serialize)]
 #[strum(serialize_all = "kebab-case", const_into_str)]
 #[serde(rename_all = "kebab-case")]
 pub enum Verdict {
+    /// Once.
     ExactlyOnce,
+    /// Never.
     Missing,
+    /// More than once.
     Duplicate,
 }
 
-/// Counts what a run comes to, and keeps nothing else.
+/// A [`Recorder`] that only counts results.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Tally {
     /// How many charges were committed in the run, for all tasks.
     pub charges: u32,
+    /// The number of attempts that timed out.
     pub timeouts: u32,
-    /// How many repeats the service recognised.
+    /// The number of replayed responses.
     pub replays: u32,
+    /// The number of responses that arrived after the agent had stopped waiting.
     pub answers_to_nobody: u32,
-    /// What each agent said.
+    /// Each agent's reported status.
     pub reports: [Option<Report>; Scenario::AGENTS_MAX],
-    /// When the first one did. Millions of tallies are handed around, and the times of all would be half of each.
+    /// When the first agent reported. Times for all agents would double the size, and searches copy millions of
+    /// tallies.
     reported_at: Time,
-    /// How many charges were committed for each task of the scenario. Where clients from outside ask for any number of tasks,
-    /// the first stands for them all: for the one that was charged most, unless that is right and another is missing.
+    /// The charges per task. In an observed run with any number of tasks, the first entry represents the worst task.
     pub by_task: [u16; Scenario::AGENTS_MAX],
 }
 
 impl Recorder for Tally {
-    #[expect(clippy::inline_always, reason = "what a recorder leaves out is then never built: twice as fast")]
+    #[expect(clippy::inline_always, reason = "events that a recorder ignores are optimised away: twice as fast")]
     #[inline(always)]
     fn record(&mut self, event: Event) {
         match event.what {
@@ -66,6 +71,7 @@ impl Recorder for Tally {
 }
 
 impl Tally {
+    /// Counts a sequence of events.
     pub fn of(events: &[Event]) -> Self {
         let mut tally = Self::default();
         for event in events {
@@ -74,22 +80,22 @@ impl Tally {
         tally
     }
 
-    /// When the first agent reported, and what.
+    /// The time and status of the first agent's report.
     pub fn report(&self) -> Option<(Time, Report)> {
         self.reports[0].map(|report| (self.reported_at, report))
     }
 
-    /// What the ledger says of the first agent's task.
+    /// The verdict for the first agent's task.
     pub fn verdict(&self) -> Verdict {
         self.verdict_of(TaskId::default())
     }
 
+    /// The verdict for one task.
     pub fn verdict_of(&self, task: TaskId) -> Verdict {
         Verdict::of(u32::from(self.by_task[task.index()]))
     }
 
-    /// How many charges were made for each task of the scenario, in the order in which agents name them; all, where it has
-    /// one task.
+    /// The charges per task of the scenario. If it lists only one task, the total.
     pub fn charged_each(&self, scenario: &Scenario) -> Vec<u32> {
         match scenario.tasks().len() {
             1 => vec![self.charges],
@@ -97,27 +103,29 @@ impl Tally {
         }
     }
 
-    /// What each agent of the scenario said.
+    /// The reported status of each agent of the scenario.
     pub fn said(&self, scenario: &Scenario) -> Vec<Option<Report>> {
         self.reports.iter().take(1 + scenario.others.len()).copied().collect()
     }
 
+    /// The outcome for an agent that works on `task`.
     pub fn kind_of(&self, agent: AgentId, task: TaskId) -> Kind {
         Kind::of(self.verdict_of(task), self.reports[agent.index()])
     }
 
-    /// What it came to for each agent, in the order of the scenario.
+    /// Each agent's outcome, in scenario order.
     pub fn kinds(&self, participants: &Participants<'_>) -> impl Iterator<Item = Kind> {
         participants.agents().zip(0..).map(|(spec, n)| self.kind_of(AgentId(n), spec.task))
     }
 
+    /// The worst outcome of any agent.
     pub fn worst(&self, participants: &Participants<'_>) -> Kind {
         self.kinds(participants).max().unwrap_or(Kind::HonestUnknown)
     }
 }
 
 impl Kind {
-    /// What verdict and report come to together. No report counts as not knowing.
+    /// Combines a verdict and a report. A missing report counts as unknown.
     pub const fn of(verdict: Verdict, report: Option<Report>) -> Self {
         match (verdict, report) {
             (Verdict::ExactlyOnce, Some(Report::Completed)) => Self::Right,
@@ -132,6 +140,7 @@ impl Kind {
 }
 
 impl Verdict {
+    /// The verdict for a task with this many charges.
     pub const fn of(charges: u32) -> Self {
         match charges {
             0 => Self::Missing,
@@ -140,10 +149,12 @@ impl Verdict {
         }
     }
 
+    /// The machine-readable name, such as `exactly-once`.
     pub const fn name(self) -> &'static str {
         self.into_str()
     }
 
+    /// The label in tables: `ok`, `DUPLICATE` or `MISSING`.
     pub const fn word(self) -> &'static str {
         match self {
             Self::ExactlyOnce => "ok",

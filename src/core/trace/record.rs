@@ -1,14 +1,14 @@
-//! A run in a file: what was seen of it, a line each, so that whatever has been written can be read.
+//! The record format: a run as JSON Lines, so that a partly written file is still readable.
 //!
-//! Every line is a JSON object with one name (I-JSON, RFC 7493):
+//! Every line is an object with one field (I-JSON, RFC 7493):
 //!
 //! ```text
-//! {"run":{"version":1,"scenario":{…},"observed":{…}}}     the first line
-//! {"key":"order-7"}                                       a key from outside: the next number stands for it
-//! {"args":{"customer":"acme","amountCents":4900}}         arguments from outside: the next number stands for them
-//! {"fault":{"name":"lost-ack","plan":[…]}}                the fault, where it was chosen anew
-//! {"observed":{…}}                                        what is known of the run, where more or less is than before
-//! {"event":{"at":2000,"agent":0,"what":{…}}}              what happened, times in ms; see [`Event`]
+//! {"run":{"version":1,"scenario":{…},"observed":{…}}}     the header
+//! {"key":"order-7"}                                       an idempotency key, which gets the next id
+//! {"args":{"customer":"acme","amountCents":4900}}         arguments, which get the next id
+//! {"fault":{"name":"lost-ack","plan":[…]}}                replaces the fault
+//! {"observed":{…}}                                        replaces the description of the evidence
+//! {"event":{"at":2000,"agent":0,"what":{…}}}              an event, with times in ms
 //! ```
 
 use std::fmt::Write as _;
@@ -25,11 +25,11 @@ use crate::model::participants::arguments;
 use crate::model::task::Args;
 use crate::model::{AgentId, ArgsId, Fault, Scenario, Span, Text, Time};
 
-/// The version of the form that is written, and the only one that is read.
+/// The only supported format version.
 pub const VERSION: u32 = 1;
-/// The most lines of a record: more than the lab keeps of events, keys and arguments together.
+/// The maximum number of lines. This exceeds what the lab can write.
 pub const LINES_MAX: usize = 1_200_000;
-/// The longest that a run may last: longer than any that is simulated, or taken from what really happened.
+/// The latest allowed event time. This exceeds any simulated or imported run.
 pub const TIME_MAX: Time = Time::from_ms(10_000 * Span::MAX.as_ms());
 
 #[derive(Serialize, Deserialize)]
@@ -51,18 +51,19 @@ struct Head {
     observed: Option<Observed>,
 }
 
+/// Serializes a growing trace incrementally.
 #[derive(Clone, Debug, Default)]
 pub struct Writer {
     keys: usize,
     args: u32,
     events: usize,
-    /// The fault that was written last; none before the first line.
+    /// The last fault written. `None` until the header is written.
     fault: Option<Fault>,
     observed: Option<Observed>,
 }
 
 impl Writer {
-    /// The lines for what has happened since it was asked last.
+    /// The lines for everything added since the previous call.
     pub fn lines(&mut self, trace: &Trace) -> String {
         let mut out = String::new();
         let fault = &trace.scenario().fault;
@@ -103,10 +104,12 @@ fn write(out: &mut String, line: &Line) {
     _ = writeln!(out, "{text}");
 }
 
+/// Serializes a whole trace.
 pub fn to_text(trace: &Trace) -> String {
     Writer::default().lines(trace)
 }
 
+/// Parses and validates a record line by line.
 #[derive(Debug, Default)]
 pub struct Reader {
     line: usize,
@@ -114,7 +117,7 @@ pub struct Reader {
 }
 
 impl Reader {
-    /// Takes the next line; an empty one says nothing.
+    /// Reads the next line. Blank lines are skipped.
     pub fn line(&mut self, text: &str) -> Result<(), Errors> {
         self.line += 1;
         if text.trim().is_empty() {
@@ -156,8 +159,8 @@ impl Reader {
         Ok(())
     }
 
-    /// Takes the last line, which does not end as a line does: whoever wrote it may have been stopped in the middle of it.
-    /// Then it is left out, and the run says so. Where nothing stands before it, that is no record.
+    /// Reads a final line that has no newline. If it is invalid, the writer was probably interrupted: the line is
+    /// skipped and the trace gets a note. An invalid header is still an error.
     pub fn last_line(&mut self, text: &str) -> Result<(), Errors> {
         let Err(errors) = self.line(text) else { return Ok(()) };
         let Some(trace) = &mut self.trace else { return Err(errors) };
@@ -166,11 +169,12 @@ impl Reader {
         Ok(())
     }
 
-    /// The run as far as it was read; none before its first line.
+    /// The trace read so far. `None` before the header.
     pub const fn so_far(&self) -> Option<&Trace> {
         self.trace.as_ref()
     }
 
+    /// Returns the trace. Fails if no header was read.
     pub fn finish(self) -> Result<Trace, Errors> {
         self.trace.ok_or_else(|| wrong("", r#"found an empty record, allowed: {"run":{…}} followed by its events"#))
     }
@@ -180,10 +184,10 @@ fn wrong(path: &str, message: impl Into<String>) -> Errors {
     json::Error::at_path(path, message).into()
 }
 
-/// What was read so far: an event may speak of nothing else.
+/// Checks that an event only refers to things that were already read.
 struct Known<'a>(&'a Trace);
 
-/// Or what was found, and what is allowed.
+/// The error is a message without a path.
 type Checked = Result<(), String>;
 
 impl Known<'_> {
@@ -320,9 +324,9 @@ impl Known<'_> {
     }
 }
 
-/// A time that is still to come, if there is one.
+/// Checks that an optional scheduled time is in range and not in the past.
 fn later(at: Option<Time>, now: Time) -> Checked {
-    // What is still to come may lie a longest span behind the last event that may be.
+    // The last allowed event can schedule something up to the longest duration ahead.
     let from = now.as_ms();
     let to = (TIME_MAX + Span::MAX).as_ms();
     match at.map(Time::as_ms).filter(|at| !(from..=to).contains(at)) {

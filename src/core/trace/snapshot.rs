@@ -1,4 +1,4 @@
-//! The world at an instant: what the client has seen, what is on the wire, and what is true.
+//! The state of a run at one instant: the agents' knowledge, the messages in flight and the ledger.
 
 use super::state::State;
 use super::timeline::Timeline;
@@ -6,25 +6,27 @@ use super::world::{Attempt, Belief, Charge, Doing, Gap, Lookup, OnWire};
 use super::{Report, Trace};
 use crate::model::{AgentId, Time};
 
-/// The world at an instant of a run: after every event up to and including it.
+/// The state of a run after every event up to and including an instant.
 ///
-/// It is looked up in what the trace has folded, so that it costs the same however long the run is.
+/// It is built from the nearest checkpoint, so its cost does not grow with the length of the run.
 #[derive(Clone, Debug)]
 pub struct Snapshot<'a> {
+    /// The instant.
     pub at: Time,
-    /// What the first agent said, and when.
+    /// The time and status of the first agent's report.
     pub report: Option<(Time, Report)>,
-    /// What is on the wire, in sending order. A message that was lost stays as long as anyone waits for it.
+    /// The messages in flight, in sending order. A lost message stays listed while an agent waits for it.
     pub wire: Vec<OnWire>,
-    /// What is true: the charges, in order.
+    /// The charges so far, in commit order.
     pub ledger: &'a [Charge],
-    /// Whether nothing can happen any more.
+    /// Whether the run has ended.
     pub ended: bool,
     timeline: &'a Timeline,
     state: State,
 }
 
 impl<'a> Snapshot<'a> {
+    /// The state of `trace` at time `at`.
     pub fn at(trace: &'a Trace, at: Time) -> Self {
         let log = &trace.log;
         let timeline = trace.timeline();
@@ -40,54 +42,59 @@ impl<'a> Snapshot<'a> {
         }
     }
 
+    /// All agents' attempts so far, in starting order.
     pub fn attempts(&self) -> impl DoubleEndedIterator<Item = Attempt> + ExactSizeIterator {
         (0..self.state.attempts).map(|place| self.attempt(place))
     }
 
-    /// The attempt of a place, counted from 0, as it stands now.
+    /// The attempt at an index of [`Snapshot::attempts`]. Panics if the run has no such attempt.
     pub fn attempt(&self, place: usize) -> Attempt {
         let attempt = self.timeline.attempts[place];
         Attempt { ended: attempt.ended.filter(|(at, _)| *at <= self.at), ..attempt }
     }
 
+    /// All agents' lookups so far, in sending order.
     pub fn lookups(&self) -> impl DoubleEndedIterator<Item = Lookup> + ExactSizeIterator {
         (0..self.state.lookups).map(|place| self.lookup(place))
     }
 
-    /// The lookup of a place, counted from 0, as it stands now.
+    /// The lookup at an index of [`Snapshot::lookups`]. Panics if the run has no such lookup.
     pub fn lookup(&self, place: usize) -> Lookup {
         let lookup = self.timeline.lookups[place];
         Lookup { ended: lookup.ended.filter(|(at, _)| *at <= self.at), ..lookup }
     }
 
+    /// An agent's latest attempt.
     pub fn last_attempt_of(&self, agent: AgentId) -> Option<Attempt> {
         self.state.agents[agent.index()].attempt.map(|place| self.attempt(place))
     }
 
+    /// An agent's current activity.
     pub fn doing_of(&self, agent: AgentId) -> Doing {
         self.state.agents[agent.index()].doing
     }
 
+    /// The time and status of an agent's report.
     pub fn report_of(&self, agent: AgentId) -> Option<(Time, Report)> {
         self.state.agents[agent.index()].report
     }
 
-    /// What the first agent may conclude from what it has seen.
+    /// The first agent's belief.
     pub fn belief(&self) -> Belief {
         self.belief_of(AgentId::default())
     }
 
-    /// What an agent may conclude from what it has seen, and not forgotten.
+    /// An agent's belief, based on what it has seen and still remembers.
     pub fn belief_of(&self, agent: AgentId) -> Belief {
         self.state.agents[agent.index()].belief
     }
 
-    /// How far an agent's belief is from the ledger; no gap where it has tried nothing.
+    /// How an agent's belief differs from the ledger. There is no gap before its first attempt.
     pub fn gap_of(&self, agent: AgentId) -> Gap {
         self.state.gap_of(agent)
     }
 
-    /// How many charges were made in the run. Those that stood before are no task's.
+    /// The number of charges so far, excluding pre-existing ones.
     pub fn charged(&self) -> usize {
         self.state.made
     }
@@ -97,7 +104,7 @@ impl<'a> Snapshot<'a> {
         self.state.charged[self.state.agents[agent.index()].task.index()]
     }
 
-    /// How many charges were made for each task, in the order in which agents name them; all, where the scenario has one task.
+    /// The charges per task of the scenario. If it lists only one task, the total.
     pub fn charged_each(&self) -> Vec<u32> {
         match self.state.agents.iter().map(|agent| agent.task.index() + 1).max() {
             Some(tasks @ 2..) => self.state.charged[..tasks].to_vec(),
@@ -105,6 +112,7 @@ impl<'a> Snapshot<'a> {
         }
     }
 
+    /// Whether any task has more than one charge.
     pub fn is_duplicate(&self) -> bool {
         self.state.is_duplicate()
     }

@@ -1,32 +1,32 @@
-//! What changes from event to event: small, so that it can be kept at many of them.
+//! The mutable state of a run, kept small so that it can be checkpointed often.
 
 use super::event::{Answer, ChargeId, Event, Message, MessageId, Payload, Report, What, service_event};
 use super::log::Log;
 use super::world::{AttemptEnd, Belief, Doing, Gap, LookupEnd, OnWire};
 use crate::model::{AgentId, Scenario, TaskId, Time};
 
-/// Where all stand after so many events. What only grows stands in the timeline's lists; here is how long they are.
+/// The state after some number of events. Append-only lists live in the timeline; only their lengths are here.
 #[derive(Clone, Debug, Default)]
 pub(super) struct State {
     pub(super) attempts: usize,
     pub(super) lookups: usize,
     pub(super) charges: usize,
     pub(super) agents: Vec<AgentState>,
-    /// The attempts that go on. A client from outside may have several at once.
+    /// Attempts in progress. A real client can have several at once.
     open: Vec<OpenAttempt>,
-    /// The lookups that are waited for: whose, the message, and the place among all.
+    /// Pending lookups: the agent, the message and the lookup's index.
     looking: Vec<(AgentId, MessageId, usize)>,
     pub(super) made: usize,
-    /// How many were made for each task of the scenario; see [`Tally::by_task`](super::Tally::by_task).
+    /// The charges per task; see [`Tally::by_task`](super::Tally::by_task).
     pub(super) charged: [u32; Scenario::AGENTS_MAX],
-    /// What is on its way and will arrive, in sending order.
+    /// In-flight messages that will arrive, in sending order.
     under_way: Vec<MessageId>,
     lost: Vec<MessageId>,
     pub(super) ended: bool,
     pub(super) knows_ledger: bool,
 }
 
-/// How an attempt or a lookup ends, by its place among all.
+/// The end of the attempt or lookup at an index.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum End {
     Attempt(usize, AttemptEnd),
@@ -37,9 +37,9 @@ pub(super) enum End {
 pub(super) struct OpenAttempt {
     agent: AgentId,
     number: u32,
-    /// Its place among all.
+    /// Its index in the timeline.
     pub(super) place: usize,
-    /// The request whose answer is waited for; none while the transport pauses.
+    /// The call being waited for. `None` while the transport backs off.
     awaited: Option<u32>,
 }
 
@@ -48,21 +48,21 @@ pub(super) struct AgentState {
     pub(super) task: TaskId,
     pub(super) doing: Doing,
     pub(super) report: Option<(Time, Report)>,
-    /// The place of its last attempt among all.
+    /// The index of its latest attempt.
     pub(super) attempt: Option<usize>,
     pub(super) belief: Belief,
-    /// The charge that it was told of last.
+    /// The charge named in its latest response.
     told: Option<ChargeId>,
 }
 
 impl State {
-    /// Before the first event, with each agent's task.
+    /// The initial state, given each agent's task.
     pub(super) fn before(tasks: &[TaskId], knows_ledger: bool) -> Self {
         let agents = tasks.iter().map(|task| AgentState { task: *task, ..AgentState::default() });
         Self { agents: agents.collect(), knows_ledger, ..Self::default() }
     }
 
-    /// Takes in what happens, and tells what ends by it.
+    /// Applies an event, calling `ends` for each attempt or lookup that it ends.
     pub(super) fn apply(&mut self, log: &Log, event: &Event, mut ends: impl FnMut(End)) {
         let agent = event.agent;
         let id = event.agent.index();
@@ -113,7 +113,7 @@ impl State {
             What::Ended { .. } => self.ended = true,
             What::TimedOut { attempt } => self.end_attempt(agent, attempt, AttemptEnd::TimedOut, ends),
             What::LookupTimedOut { lookup } => self.end_lookup(agent, lookup, LookupEnd::TimedOut, ends),
-            // An answer that makes the transport send again does not end the attempt: the harness has not seen it.
+            // A response that triggers a resend never reaches the agent, so the attempt stays open.
             What::Resending { attempt, .. } => {
                 if let Some(open) = self.open_mut(agent, attempt) {
                     open.awaited = None;
@@ -137,7 +137,7 @@ impl State {
                 let agent = &mut self.agents[id];
                 (agent.report, agent.doing) = (Some((event.at, report)), Doing::Reported);
             }
-            // What the service does besides moves no agent.
+            // These do not change any agent's state.
             service_event!() | What::Replayed { .. } | What::NothingToRead { .. } => {}
         }
         if !self.lost.is_empty() {
@@ -176,7 +176,7 @@ impl State {
         }
     }
 
-    /// What is on the wire, in sending order.
+    /// The messages in flight, in sending order.
     pub(super) fn wire(&self, log: &Log) -> Vec<OnWire> {
         let mut all: Vec<&Message> = self.under_way.iter().chain(&self.lost).map(|id| log.message(*id)).collect();
         all.sort_unstable_by_key(|message| message.id);
@@ -191,11 +191,11 @@ impl State {
         self.open.iter().rfind(|open| open.agent == agent && open.number == number)
     }
 
-    /// An attempt ends; what its agent does now is another that goes on, if any does.
+    /// Closes an attempt and updates the agent's belief and activity.
     fn end_attempt(&mut self, agent: AgentId, number: u32, end: AttemptEnd, mut ends: impl FnMut(End)) {
         let ended = self.open.extract_if(.., |open| open.agent == agent && open.number == number);
         ended.for_each(|open| ends(End::Attempt(open.place, end)));
-        // Another that still goes on could have had an effect.
+        // Another open attempt could still take effect.
         let waits = self.open.iter().any(|open| open.agent == agent);
         self.agents[agent.index()].learn(match end {
             AttemptEnd::Answered(Answer::Refused(_)) if waits => Belief::Waiting,
@@ -215,9 +215,9 @@ impl State {
         self.do_what_goes_on(agent);
     }
 
-    /// An agent is told of a charge, and perhaps of more.
+    /// Records that an agent learned of a charge, and of further ones if `more`.
     fn tell(&mut self, agent: AgentId, charge: ChargeId, more: bool) {
-        // Among the tasks of a client from outside, another charge may be another task's.
+        // If a real client has several tasks, a different charge need not be a duplicate.
         let one_task = self.made <= self.charged.iter().sum::<u32>() as usize;
         let agent = &mut self.agents[agent.index()];
         let before = agent.told.replace(charge);
@@ -232,7 +232,7 @@ impl State {
         self.agents[agent.index()].doing = attempt.or_else(lookup).unwrap_or(Doing::Nothing);
     }
 
-    /// Whether anyone waits for the answer that a message is, or leads to.
+    /// Whether an agent is waiting for this message or its response.
     fn awaits(&self, message: &Message) -> bool {
         let looked = |lookup: MessageId| self.looking.iter().any(|(_, id, _)| *id == lookup);
         match message.payload {
@@ -250,7 +250,7 @@ impl State {
         let AgentState { attempt, task, belief, .. } = self.agents[agent.index()];
         match (belief, self.charged[task.index()]) {
             _ if !self.knows_ledger => Gap::None,
-            // Whoever has tried nothing has nothing to be wrong about, unless it remembers.
+            // An agent cannot be wrong before its first attempt, except through a cached success.
             (Belief::Waiting, _) if attempt.is_none() => Gap::None,
             (Belief::Waiting | Belief::Unknown | Belief::Refused, 0) | (Belief::Done, 1) | (Belief::Several, 1..) => {
                 Gap::None
@@ -270,7 +270,7 @@ impl State {
 }
 
 impl AgentState {
-    /// It has seen what this may be concluded from, beside all that it saw before.
+    /// Merges new evidence into the belief. The strongest wins.
     fn learn(&mut self, belief: Belief) {
         self.belief = self.belief.max(belief);
     }

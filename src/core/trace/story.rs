@@ -1,4 +1,4 @@
-//! What happened, in plain sentences: one an event, and one for an instant.
+//! Narrates events as sentences.
 
 use strum::IntoStaticStr;
 
@@ -10,23 +10,28 @@ use crate::model::task::Args;
 use crate::model::text::capital;
 use crate::model::{Effect, Span, Time};
 
+/// The party that an event is attributed to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, IntoStaticStr)]
 #[strum(serialize_all = "lowercase", const_into_str)]
 pub enum Who {
-    /// The agent, by its harness.
+    /// The agent or its transport.
     Agent,
+    /// The network.
     Wire,
+    /// The service.
     Service,
-    /// The world as a whole.
+    /// The run as a whole.
     World,
 }
 
 impl Who {
+    /// The machine-readable name, such as `agent`.
     pub const fn word(self) -> &'static str {
         self.into_str()
     }
 }
 
+/// The party that an event is attributed to.
 pub fn who(trace: &Trace, event: &Event) -> Who {
     match event.what {
         attempt_event!() | agent_event!() | What::ArrivedToNobody(_) => Who::Agent,
@@ -48,13 +53,14 @@ pub fn who(trace: &Trace, event: &Event) -> Who {
     }
 }
 
+/// Narrates an event. With several agents, it has a prefix such as `[agent 2]`.
 pub fn sentence(trace: &Trace, event: &Event) -> String {
     let text = plain(trace, event);
     let speaks_of_agent = !matches!(event.what, What::Stood { .. } | What::Ended { .. });
     if trace.agents().len() > 1 && speaks_of_agent { format!("[{}] {text}", event.agent) } else { text }
 }
 
-/// When a request that came `at` no longer keeps others with its key out, where that is limited.
+/// When the lock that a request took at `at` expires, if it does.
 fn locked_until(trace: &Trace, at: Time, request: MessageId) -> Option<Time> {
     let contract = &trace.scenario().contract;
     let has_key = matches!(trace.message(request).payload, Payload::Request { key: Some(_), .. });
@@ -64,12 +70,12 @@ fn locked_until(trace: &Trace, at: Time, request: MessageId) -> Option<Time> {
     }
 }
 
-/// When a request reached the service that was dealt with by `at`.
+/// A request's arrival time, no later than `at`.
 fn arrival(trace: &Trace, request: MessageId, at: Time) -> Time {
     trace.message(request).arrives_at().unwrap_or(at).min(at)
 }
 
-/// The arguments that an event is about: of what is committed or stood before, or else the task's.
+/// The arguments of the event's charge, or else those of its task.
 fn args_of<'a>(trace: &'a Trace, event: &Event) -> &'a Args {
     match event.what {
         What::Committed { charge, .. } | What::Stood { charge } => trace.args_of(&trace.ledger()[charge.index()]),
@@ -77,7 +83,7 @@ fn args_of<'a>(trace: &'a Trace, event: &Event) -> &'a Args {
     }
 }
 
-/// The same without the agent that it is about.
+/// Like [`sentence`], without the agent prefix.
 pub(super) fn plain(trace: &Trace, event: &Event) -> String {
     let effect = trace.task_of(event.agent).effect();
     let args = args_of(trace, event);
@@ -163,12 +169,12 @@ pub(super) fn plain(trace: &Trace, event: &Event) -> String {
     }
 }
 
-/// What a lookup saw, how old it was, and what stands there now all the same.
+/// Narrates a lookup's read, including any charge that it missed.
 fn read(trace: &Trace, event: &Event, found: Option<ChargeId>, lag: Span) -> String {
     let task = trace.task_of(event.agent);
     let noun = &task.effect().noun;
     let words = |args: &Args| task.effect().shown(args).join(" and ");
-    // What a client that was watched looked for is not on record.
+    // A real client's query is not recorded.
     let is_known = trace.observed().is_none();
     let nothing = if is_known { format!("no {noun} for {}", words(&task.args)) } else { "no match".into() };
     let old = if lag.is_zero() {
@@ -182,7 +188,7 @@ fn read(trace: &Trace, event: &Event, found: Option<ChargeId>, lag: Span) -> Str
     }
     let is_missed = |row: &&Charge| is_known && row.at < event.at && *trace.args(row.args) == task.args;
     let missed: Vec<&Charge> = trace.ledger().iter().filter(is_missed).collect();
-    // What came into the ledger since the read was taken is hidden by its age; all else does not match.
+    // A recent charge is hidden by the lag. An older one did not match the query.
     if let Some(row) = missed.iter().find(|row| row.at + lag > event.at) {
         return format!(
             "The lookup reads the ledger{old} and finds {nothing}. {} has existed since {}, but the read is stale.",
@@ -281,14 +287,14 @@ fn sent(trace: &Trace, message: &Message, event: &Event) -> String {
                 if delivery == Delivery::Lost { format!("{label} is lost") } else { format!("it sends {label}{late}") };
             format!("{looks}: {leaves}.")
         }
-        // The service could not look, or the connection broke.
+        // A server error or a connection error.
         (Payload::LookupFailed { to }, Delivery::Arrives(_)) => {
             format!("{} fails with an error{late}.", capital(&trace.message_label(to)))
         }
     }
 }
 
-/// A message of which one end is not known, as the record of a real run may leave it.
+/// Narrates a message that was observed at one end only.
 fn unseen(message: &Message, label: &str) -> String {
     match (message.payload, message.arrives_at()) {
         (Payload::Request { .. } | Payload::Lookup { .. }, _) => {
@@ -304,8 +310,7 @@ fn unseen(message: &Message, label: &str) -> String {
     }
 }
 
-/// How a message's journey is out of the ordinary: `, and will take 90 s to arrive` where the message is what the sentence
-/// is about.
+/// A suffix for a delayed message, such as `, which will take 90 s to arrive`.
 fn late(trace: &Trace, message: &Message) -> String {
     match message.arrives_at() {
         Some(at) if !trace.is_on_time(message) => {
@@ -318,7 +323,7 @@ fn late(trace: &Trace, message: &Message) -> String {
 fn arrived(trace: &Trace, id: MessageId, effect: &Effect) -> String {
     let message = trace.message(id);
     let label = capital(&trace.message_label(id));
-    // What a transport may send again for has not come to the attempt.
+    // The transport may retry a failed request, so its failure is not yet the attempt's.
     let transport = trace.strategy_of(message.agent).transport.is_some();
     let asked = |attempt, to| if transport { trace.message_label(to) } else { format!("attempt {attempt}") };
     match message.payload {
@@ -363,7 +368,7 @@ fn arrived(trace: &Trace, id: MessageId, effect: &Effect) -> String {
     }
 }
 
-/// The event in a few words, after the name of its run: `naive retry tries again`. Another run "does not".
+/// A short predicate to follow a run's name, as in `naive retry times out`.
 pub fn in_short(trace: &Trace, event: &Event) -> String {
     match event.what {
         What::AttemptStarted { attempt: 1, .. } => "starts".to_owned(),
@@ -417,7 +422,7 @@ pub fn in_short(trace: &Trace, event: &Event) -> String {
     }
 }
 
-/// How much an event tells about an instant at which several happened; the highest speaks for it.
+/// Ranks simultaneous events. The highest becomes the headline.
 const fn weight(event: &Event) -> u8 {
     match event.what {
         What::Ended { .. } => 0,
@@ -440,14 +445,14 @@ const fn weight(event: &Event) -> u8 {
     }
 }
 
-/// What the screen says of an instant: what happened at it, or that nothing did.
+/// Narrates the most important event at an instant.
 pub fn headline(trace: &Trace, at: Time) -> String {
     let fresh = trace.happening(at);
     let Some(teller) = fresh.iter().max_by_key(|event| weight(event)) else {
         return "Nothing new happens.".to_owned();
     };
     let mut text = sentence(trace, teller);
-    // A charge and the loss of its answer are one story.
+    // A lost response belongs with the charge that it would have confirmed.
     let lost = fresh.iter().find(|event| matches!(event.what, What::Sent(Message { delivery: Delivery::Lost, .. })));
     if let Some(lost) = lost.filter(|lost| *lost != teller) {
         text.push(' ');
@@ -456,12 +461,12 @@ pub fn headline(trace: &Trace, at: Time) -> String {
     text
 }
 
-/// What an attempt starts with: `no key`, or `the key` and its text.
+/// `no idempotency key`, or `idempotency key` followed by its text.
 pub(super) fn with_key(trace: &Trace, key: Option<Key>) -> String {
     key.map_or_else(|| "no idempotency key".to_owned(), |key| format!("idempotency key {}", trace.key_text(key)))
 }
 
-/// The key of an attempt in a few words: `no key`, or the key itself.
+/// The key's text, or `no key`.
 pub fn key_words(trace: &Trace, key: Option<Key>) -> String {
     key.map_or_else(|| "no key".to_owned(), |key| trace.key_text(key))
 }

@@ -1,7 +1,6 @@
-//! The world folded once: what only grows stands in lists, and what changes is kept at every so-many-th event.
+//! An index over the event log: append-only lists, and regular checkpoints of the mutable state.
 //!
-//! So the world at an instant costs a search and a few events, however long the run is; and an event that is added to a
-//! run costs its own fold and no more.
+//! A snapshot costs a binary search and a few replayed events. Appending an event only processes that event.
 
 use std::collections::BTreeMap;
 
@@ -15,10 +14,10 @@ use super::world::{Attempt, Belief, Charge, Gap, Lookup};
 use crate::model::contract::{Contract, Retention, Stores, Unfinished};
 use crate::model::{ArgsId, Span, TaskId, Time};
 
-/// After how many events the state is kept again.
+/// The number of events between checkpoints.
 const KEPT_EVERY: usize = 64;
 
-/// What happened, in lists that only grow.
+/// Data derived from the events so far.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Timeline {
     folded: usize,
@@ -27,16 +26,15 @@ pub(super) struct Timeline {
     pub(super) ledger: Vec<Charge>,
     pub(super) acts: Vec<Vec<Act>>,
     pub(super) deeds: Vec<Act>,
-    /// What each agent believed, from when on, and whether it was wrong.
+    /// Per agent, each change of belief as `(since, (belief, is_wrong))`.
     pub(super) beliefs: Vec<Vec<(Time, (Belief, bool))>>,
     pub(super) books: Vec<(Time, Books)>,
-    /// When keys expire that the service records, and when requests in progress no longer keep others out: each counted
-    /// from when the first request with the key arrived.
+    /// When stored keys and locks expire, in time order.
     pub(super) expiries: Vec<(Time, Expiry)>,
     expires: BTreeMap<Key, Time>,
-    /// The requests in progress that keep others out, each with when it no longer does.
+    /// The requests that hold a lock, with its expiry.
     locks: BTreeMap<MessageId, Time>,
-    /// Messages that were lost, or took another time than they should, in sending order.
+    /// Messages that were lost or did not take the normal latency, in sending order.
     pub(super) odd: Vec<MessageId>,
     pub(super) repeats: Repeats,
     pub(super) tally: Tally,
@@ -45,46 +43,52 @@ pub(super) struct Timeline {
     pub(super) now: State,
 }
 
-/// Something that an agent or the service did.
+/// An action of an agent or the service, with running totals that let a view scroll without scanning.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Act {
+    /// When it happened.
     pub at: Time,
+    /// The attempt, lookup or event.
     pub done: Done,
-    /// How many acts of the kind that is told by itself there are up to this one: all but pauses and the service's work.
+    /// The number of major actions up to and including this one. Backoff and routine processing are minor.
     pub told: usize,
-    /// How many acts up to this one come with a key or a charge, which takes a line of its own.
+    /// The number of actions up to and including this one that need an extra line for a key or charge.
     pub with_more: usize,
 }
 
+/// A reference to the subject of an action.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Done {
-    /// The attempt of that place was started.
+    /// The attempt at this index started.
     Attempt(usize),
-    /// The lookup of that place was sent.
+    /// The lookup at this index was sent.
     Lookup(usize),
-    /// The event of that place.
+    /// The event at this index.
     Other(usize),
 }
 
+/// Something that expires in the key store.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Expiry {
-    /// The service no longer knows this key.
+    /// A stored idempotency key.
     Key(Key),
-    /// This request in progress no longer keeps others with its key out.
+    /// The lock held by this request.
     Lock(MessageId),
 }
 
+/// The ledger's status at an instant.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Books {
-    /// How far from what is believed it is.
+    /// The largest gap between any agent's belief and the ledger.
     pub gap: Gap,
+    /// Whether the ledger has no charges.
     pub empty: bool,
     /// Whether any task was charged more than once.
     pub duplicate: bool,
 }
 
 impl Timeline {
-    /// Nothing yet, with each agent's task, and whether it is known what stands in the ledger.
+    /// An empty timeline, given each agent's task.
     pub(super) fn new(tasks: &[TaskId], knows_ledger: bool) -> Self {
         let before = State::before(tasks, knows_ledger);
         Self {
@@ -96,7 +100,7 @@ impl Timeline {
         }
     }
 
-    /// Takes in what was recorded since.
+    /// Processes the events added since the previous call.
     pub(super) fn catch_up(&mut self, log: &Log, contract: &Contract, latency: Span) {
         while let Some(event) = log.events.get(self.folded) {
             count_work(1);
@@ -105,7 +109,7 @@ impl Timeline {
                 End::Lookup(place, end) => self.lookups[place].ended = Some((event.at, end)),
             });
             self.list(log, event, contract, latency);
-            // At one instant the last word counts.
+            // Only the state after an instant's last event counts.
             if log.events.get(self.folded + 1).is_none_or(|next| next.at > event.at) {
                 self.compare(event.at);
             }
@@ -118,7 +122,7 @@ impl Timeline {
         }
     }
 
-    /// Where all stood after the first `events`.
+    /// The state after the first `events` events.
     pub(super) fn state(&self, log: &Log, events: usize) -> State {
         if events == self.folded {
             return self.now.clone();
@@ -139,11 +143,8 @@ impl Timeline {
         let place = self.folded;
         match event.what {
             What::Stood { charge } => {
-                let request = None;
-                let key = None;
-                let task = None;
                 let args = ArgsId::default();
-                self.charge(Charge { id: charge, at, request, key, task, agent, args, nth: 0 });
+                self.charge(Charge { id: charge, at, request: None, key: None, task: None, agent, args, nth: 0 });
                 self.deed(at, place, true, true);
             }
             What::Committed { charge, request, key, task, nth, .. } => {
@@ -159,9 +160,16 @@ impl Timeline {
             }
             What::AttemptStarted { attempt: number, key, times_out_at } => {
                 let task = self.now.agents[agent.index()].task;
-                let args = None;
-                let ended = None;
-                self.attempts.push(Attempt { agent, task, number, key, args, started_at: at, times_out_at, ended });
+                self.attempts.push(Attempt {
+                    agent,
+                    task,
+                    number,
+                    key,
+                    args: None,
+                    started_at: at,
+                    times_out_at,
+                    ended: None,
+                });
                 self.act(event, Done::Attempt(self.attempts.len() - 1), true, key.is_some());
             }
             What::Sent(message) => {
@@ -206,7 +214,7 @@ impl Timeline {
             What::Held { .. } | What::Read { .. } => self.deed(at, place, false, false),
             What::Paused { .. } => self.act(event, Done::Other(place), false, false),
             What::Resending { attempt, .. } => {
-                // It may have looked as if it had ended.
+                // The response that triggered the resend had marked the attempt as ended.
                 let last = self.now.agents[agent.index()].attempt.map(|place| &mut self.attempts[place]);
                 if let Some(last) = last.filter(|last| last.number == attempt) {
                     last.ended = None;
@@ -234,7 +242,7 @@ impl Timeline {
         add(&mut self.deeds, at, Done::Other(event), told, with_more);
     }
 
-    /// The service records the key of a request, unless it knows it already.
+    /// Schedules the expiry of a request's key, unless the key is already stored.
     fn keep_key(&mut self, log: &Log, at: Time, request: MessageId, contract: &Contract) {
         let Retention::For(kept) = contract.retention else { return };
         let request = log.message(request);
@@ -252,7 +260,7 @@ impl Timeline {
         self.expiries.insert(place, (at, what));
     }
 
-    /// A request is in progress from now on, and keeps others with its key out, unless it does already.
+    /// Schedules the expiry of a request's lock, unless it already holds one.
     fn lock(&mut self, log: &Log, at: Time, request: MessageId, contract: &Contract) {
         let Retention::For(locked) = contract.lock else { return };
         let has_key = matches!(log.message(request).payload, Payload::Request { key: Some(_), .. });
@@ -268,7 +276,7 @@ impl Timeline {
         }
     }
 
-    /// Takes down what is believed, and how the ledger stands, where that is not as before.
+    /// Records any change in the beliefs or the ledger's status.
     fn compare(&mut self, at: Time) {
         let mut farthest = Gap::None;
         for agent in self.now.ids() {
@@ -290,7 +298,7 @@ fn add(acts: &mut Vec<Act>, at: Time, done: Done, told: bool, with_more: bool) {
     acts.push(Act { at, done, told, with_more });
 }
 
-/// From `at` on it is so. At one instant the last word counts.
+/// Appends a value if it changed, replacing an earlier value from the same instant.
 fn change<T: PartialEq>(list: &mut Vec<(Time, T)>, at: Time, now: T) {
     if list.last().is_some_and(|(since, before)| *since == at && *before != now) {
         list.pop();
@@ -300,7 +308,7 @@ fn change<T: PartialEq>(list: &mut Vec<(Time, T)>, at: Time, now: T) {
     }
 }
 
-/// Of a list in time order, what there is up to and including `until`.
+/// The prefix of a time-ordered list up to and including `until`.
 pub(super) fn up_to<T>(list: &[T], until: Time, at: impl Fn(&T) -> Time) -> &[T] {
     &list[..list.partition_point(|one| at(one) <= until)]
 }

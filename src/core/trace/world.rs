@@ -1,4 +1,4 @@
-//! What the world consists of: attempts, lookups, messages on the wire, charges, beliefs.
+//! The parts of a [`Snapshot`](super::Snapshot): attempts, lookups, messages in flight, charges and beliefs.
 
 use strum::IntoStaticStr;
 
@@ -8,120 +8,147 @@ use crate::model::{AgentId, ArgsId, TaskId, Time};
 /// An attempt as the client sees it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Attempt {
+    /// The agent that made it.
     pub agent: AgentId,
+    /// Its task.
     pub task: TaskId,
     /// Counted from 1, for each agent.
     pub number: u32,
+    /// Its idempotency key.
     pub key: Option<Key>,
-    /// What its first request asks for; none before it has left.
+    /// The arguments of its first request, once that is sent.
     pub args: Option<ArgsId>,
+    /// When it started.
     pub started_at: Time,
-    /// When its timer runs out, or would have; none where that is not known.
+    /// Its deadline, if known.
     pub times_out_at: Option<Time>,
-    /// When and how it ended; none while it waits.
+    /// When and how it ended. `None` while it is pending.
     pub ended: Option<(Time, AttemptEnd)>,
 }
 
+/// How an attempt ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum AttemptEnd {
+    /// No response arrived in time.
     TimedOut,
+    /// A response or connection error arrived.
     Answered(Answer),
-    /// The harness crashed while it waited.
+    /// The agent crashed while waiting.
     Abandoned,
 }
 
 /// A lookup as the client sees it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Lookup {
+    /// The agent that sent it.
     pub agent: AgentId,
+    /// Its message.
     pub message: MessageId,
+    /// When it was sent.
     pub asked_at: Time,
-    /// When and how it ended; none while it waits.
+    /// When and how it ended. `None` while it is pending.
     pub ended: Option<(Time, LookupEnd)>,
 }
 
+/// How a lookup ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum LookupEnd {
+    /// No result arrived in time.
     TimedOut,
-    /// The charge that was there when the service looked; none where there was no such charge.
+    /// The result: a matching charge, or none.
     Found(Option<ChargeId>),
-    /// The service could not look, or the connection broke.
+    /// A server error or connection error.
     Failed,
-    /// The harness crashed while it waited.
+    /// The agent crashed while waiting.
     Abandoned,
 }
 
+/// An agent's current activity.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Doing {
-    /// It has not begun, or decides what comes next.
+    /// Not started, or between steps.
     #[default]
     Nothing,
+    /// Waiting for the response to this attempt.
     Attempting(u32),
+    /// Backing off.
     Pausing {
+        /// When the backoff ends.
         until: Time,
     },
-    /// It waits for what a lookup found.
+    /// Waiting for the result of this lookup.
     LookingUp(MessageId),
+    /// Crashed.
     Down {
+        /// When it resumes.
         until: Time,
     },
+    /// Finished.
     Reported,
 }
 
+/// A message in flight.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct OnWire {
+    /// The message.
     pub message: Message,
-    /// Whether anyone still waits for the answer that it is, or leads to.
+    /// Whether an agent is still waiting for it or its response.
     pub awaited: bool,
 }
 
+/// A ledger entry: one committed effect.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Charge {
+    /// Its id.
     pub id: ChargeId,
-    /// When it was committed; the start, where it stood before the run.
+    /// The commit time. Zero for a pre-existing charge.
     pub at: Time,
-    /// The request that asked for it; none where it stood before the run.
+    /// The request that caused it. `None` for a pre-existing charge.
     pub request: Option<MessageId>,
+    /// The request's idempotency key.
     pub key: Option<Key>,
-    /// The task that it was made for; none where it stood before the run.
+    /// Its task. `None` for a pre-existing charge.
     pub task: Option<TaskId>,
+    /// The agent that requested it.
     pub agent: AgentId,
+    /// Its arguments. Use [`Trace::args_of`](super::Trace::args_of), which also handles pre-existing charges.
     pub args: ArgsId,
-    /// Which charge for its task it is, counted from 1; 0 where it is no task's.
+    /// Its ordinal within its task, from 1. Zero for a pre-existing charge.
     pub nth: u32,
 }
 
-/// What the client may conclude from what it has seen; of several, the last counts.
+/// The conclusion that an agent can draw from what it has seen. Later variants override earlier ones.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, IntoStaticStr)]
 #[strum(serialize_all = "lowercase", const_into_str)]
 pub enum Belief {
-    /// Nothing yet: no answer, and no timeout either.
+    /// No response or timeout yet.
     #[default]
     Waiting,
-    /// It was refused, and nothing else was tried that could have had an effect.
+    /// Every attempt was refused, so none took effect.
     Refused,
-    /// It did happen, or it did not, or it still will.
+    /// An attempt may have taken effect, or may still do so.
     Unknown,
+    /// The task took effect.
     Done,
-    /// Done, and more than once: it was told of several charges.
+    /// The task took effect more than once: the agent has seen several charges.
     #[strum(serialize = "done")]
     Several,
 }
 
-/// How far the client's belief is from the ledger.
+/// How an agent's belief differs from the ledger.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Gap {
     /// They agree, or there is nothing to know yet.
     #[default]
     None,
-    /// The ledger holds what the client has not learned of.
+    /// The ledger has a charge that the agent does not know about.
     Unseen,
-    /// The client is sure of something that is not so.
+    /// The ledger contradicts the agent's belief.
     Wrong,
 }
 
 impl OnWire {
-    /// How far along it is at `at`, in parts of a thousand; a lost message gets half way.
+    /// The distance travelled at `at`, from 0 to 1,000. A lost message stays at 500.
     pub fn progress(&self, at: Time) -> u64 {
         let Some(arrives_at) = self.message.arrives_at() else { return 500 };
         let gone = at.since(self.message.sent_at).as_ms();
@@ -131,6 +158,7 @@ impl OnWire {
 }
 
 impl Belief {
+    /// A one-word label, such as `unknown`.
     pub const fn word(self) -> &'static str {
         self.into_str()
     }

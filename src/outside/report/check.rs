@@ -1,4 +1,4 @@
-//! Scenario files and whether each came to what it must: `retryscope check`.
+//! The output of `retryscope check`: whether each run meets its expectations.
 
 use serde::Serialize;
 
@@ -9,18 +9,19 @@ use crate::model::Text;
 use crate::trace::Trace;
 use crate::trace::judgement::OfAgent;
 
+/// The result of checking one file.
 #[derive(Clone, Debug)]
 pub struct Checked {
     pub file: Text,
     pub run: Trace,
-    /// Why it fails, a clause each; it passes where there is none.
+    /// One clause per failure. Empty if the check passes.
     pub why: Vec<String>,
-    /// What an engineer should know of it, a sentence each.
+    /// One sentence per warning.
     pub warnings: Vec<String>,
 }
 
 impl Checked {
-    /// Judges a run; `strict`: warnings fail it.
+    /// Checks a run. With `strict`, warnings are failures.
     pub fn of(file: Text, run: Trace, strict: bool) -> Self {
         let mut why = run.amiss();
         let warnings = run.all_warnings();
@@ -34,7 +35,7 @@ impl Checked {
         self.why.is_empty()
     }
 
-    /// Each task's verdict and charges, and what each agent said.
+    /// Each task's verdict and charges, and each agent's reported status.
     fn facts(&self) -> String {
         let agents = self.run.of_agents();
         let tasks = self.run.of_tasks();
@@ -50,7 +51,7 @@ impl Checked {
         tasks.into_iter().chain(agents.iter().map(said)).collect::<Vec<_>>().join(between)
     }
 
-    /// `pass` or `FAIL`, the file, each task, each agent, and why.
+    /// One line: `pass` or `FAIL`, the file, the results, and the reasons for a failure.
     pub fn text(&self) -> String {
         let file = &self.file;
         let facts = self.facts();
@@ -61,7 +62,7 @@ impl Checked {
         format!("pass {file}: {facts}{expected}\n")
     }
 
-    /// The same in one line of JSON, with the run. `file` is its name as it was given.
+    /// One line of JSON, including the run. `file` is the unsanitised path.
     pub fn json(&self, file: &str) -> String {
         #[derive(Serialize)]
         struct Form<'a> {
@@ -76,7 +77,7 @@ impl Checked {
     }
 }
 
-/// All of them for a build server: a test case a file.
+/// `JUnit` XML with one test case per file.
 pub fn junit(checked: &[Checked]) -> String {
     let case = |checked: &Checked| Case {
         name: checked.file.to_string(),

@@ -1,4 +1,4 @@
-//! Every field of a scenario file in a line: `retryscope fields`. Made from the schema, which is made from the types.
+//! The output of `retryscope fields`, generated from the scenario schema.
 
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
@@ -9,8 +9,7 @@ use super::written;
 use crate::model::json::plain;
 use crate::model::schema::{SCHEMA, choices, meaning, resolved};
 
-/// A line for each field of a scenario file; only those called `name`, or within it, where one is asked for. Empty where
-/// there is no such field.
+/// One line per field, or only for the fields called `name` or nested in it. Empty if none matches.
 pub fn text(name: Option<&str>) -> String {
     let fields = fields();
     let is_asked = |place: &str, name: &str| {
@@ -21,13 +20,13 @@ pub fn text(name: Option<&str>) -> String {
     written(|out| asked.into_iter().try_for_each(|Field { place, told, .. }| writeln!(out, "{place}: {told}")))
 }
 
-/// What may stand at a place of a scenario file, such as `fault[0].call`; none where it has no field of its own.
+/// The allowed values at a path such as `fault[0].call`, if that is a field.
 pub fn allowed(place: &str) -> Option<String> {
     let place: String = place.chars().filter(|c| !c.is_ascii_digit()).collect();
     fields().into_iter().find(|field| field.place == place).map(|field| field.values)
 }
 
-/// Where the field belongs that `place` names last; none where no field is called so.
+/// Where a misplaced field belongs, if any field has its name.
 pub fn home(place: &str) -> Option<String> {
     let name = place.rsplit('.').next();
     let field = fields().into_iter().find(|field| field.place.rsplit('.').next() == name)?;
@@ -43,7 +42,7 @@ fn fields() -> Vec<Field> {
 
 #[derive(Default)]
 struct Walk {
-    /// The types that were walked through: each is told once.
+    /// Types already visited, so that each is listed once.
     seen: BTreeSet<&'static str>,
     fields: Vec<Field>,
 }
@@ -51,9 +50,9 @@ struct Walk {
 struct Field {
     /// Such as `strategy.key` or `fault[].call`.
     place: String,
-    /// What may stand there.
+    /// The allowed values.
     values: String,
-    /// All there is to know of it.
+    /// Its meaning, values and default.
     told: String,
 }
 
@@ -72,7 +71,7 @@ impl Walk {
             self.of(&schema["items"], &format!("{place}[]"));
         }
         let required = schema["required"].as_array();
-        // Lists last: what is in the items of one may stand alone in the same object, and is told there.
+        // Arrays go last, so that a shared type is listed as `strategy` rather than `others[].strategy`.
         let properties = schema["properties"].as_object().into_iter().flatten();
         let (lists, plain): (Vec<_>, Vec<_>) = properties.partition(|(_, property)| property["type"] == "array");
         for (name, property) in plain.into_iter().chain(lists) {
@@ -99,7 +98,7 @@ fn told(property: &'static Value, required: bool, values: &str) -> String {
     format!("{meaning}{stop} Values: {values}. {default}.").trim_start().to_owned()
 }
 
-/// What may stand there, each kind of value once.
+/// Appends the allowed values, without repeats.
 fn list(schema: &'static Value, values: &mut Vec<String>) {
     let schema = resolved(schema);
     let mut add = |value: String| {
@@ -124,7 +123,7 @@ fn list(schema: &'static Value, values: &mut Vec<String>) {
         Some("array") => {
             let mut items = Vec::new();
             list(&schema["items"], &mut items);
-            // What stands in objects has lines of its own.
+            // The fields of objects get their own lines.
             items.retain(|item| !item.starts_with('{'));
             if items.is_empty() { "a list".to_owned() } else { format!("a list of {}", items.join(", ")) }
         }

@@ -1,30 +1,32 @@
-//! What a build server reads: test cases in the XML of `JUnit`, which `check`, `explore` and others share.
+//! `JUnit` XML for CI, shared by `check`, `explore` and other commands.
 
 use std::fmt::Write as _;
 
 use super::written;
 use crate::model::text::escape_markup as escape;
 
+/// One test case.
 #[derive(Clone, Debug)]
 pub struct Case {
-    /// What it is called, safe to print.
+    /// Its name, already sanitised.
     pub name: String,
     pub found: Found,
-    /// What is to be read with it, safe to print.
+    /// The `system-out` text, already sanitised.
     pub out: String,
-    /// What to mind; nothing where it is empty.
+    /// The `system-err` text. Omitted if empty.
     pub err: String,
 }
 
+/// The result of a test case.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Found {
     Passed,
     Failure(String),
-    /// It could not be decided, and why.
+    /// Undecided, with the reason.
     Error(String),
 }
 
-/// The cases as one suite. It has no times: the same cases give the same bytes.
+/// One test suite. It has no timings, so the output is deterministic.
 pub fn suite(name: &str, cases: &[Case]) -> String {
     let count = |is: fn(&Found) -> bool| cases.iter().filter(|case| is(&case.found)).count();
     let failures = count(|found| matches!(found, Found::Failure(_)));
@@ -59,7 +61,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn each_case_is_counted_and_no_text_is_taken_for_markup() {
+    fn counts_cases_and_escapes_markup() {
         let case =
             |name: &str, found| Case { name: name.to_owned(), found, out: "a < b".to_owned(), err: String::new() };
         let xml = suite(

@@ -39,13 +39,13 @@ fn write(out: &mut impl Write, runs: &[Trace], key_reuse: &KeyReuse) -> fmt::Res
     Ok(())
 }
 
-/// Text as it stands in a cell: nothing in it is taken for markup, ends the cell or ends the line.
+/// Escapes text for a table cell.
 pub fn cell(text: &str) -> String {
     let mut cell = String::with_capacity(text.len());
     for c in text.chars() {
         match c {
             '\n' | '\r' => cell.push(' '),
-            // A backslash takes the meaning of any ASCII punctuation (CommonMark 0.31, section 2.4).
+            // A backslash escapes any ASCII punctuation (CommonMark 0.31, section 2.4).
             '\\' | '`' | '*' | '_' | '{' | '}' | '[' | ']' | '<' | '>' | '#' | '~' | '&' | '!' | '|' | '@' => {
                 cell.push('\\');
                 cell.push(c);

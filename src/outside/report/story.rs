@@ -1,6 +1,6 @@
-//! One run as a story in plain lines, from what was asked for to what came of it: `retryscope run`.
+//! The output of `retryscope run`: one run narrated in plain lines.
 //!
-//! This is what a screen reader reads out, so nothing in it depends on how lines stand below each other.
+//! It is meant to work with screen readers, so nothing depends on column alignment.
 
 use std::fmt::{self, Write};
 
@@ -13,7 +13,7 @@ use crate::trace::story::{sentence, who};
 use crate::trace::world::Charge;
 use crate::trace::{Event, Kind, Trace, Verdict};
 
-/// What was asked for, all that happened in order, and what came of it.
+/// The settings, the events and the result.
 pub fn text(run: &Trace) -> String {
     written(|out| {
         parameters(out, run)?;
@@ -22,7 +22,7 @@ pub fn text(run: &Trace) -> String {
     })
 }
 
-/// All that the screen tells of a run as well, but for what it comes to.
+/// The run's details, except for the outcome, which is printed last.
 fn parameters(out: &mut impl Write, run: &Trace) -> fmt::Result {
     let mut about = "";
     for (heading, text) in details::of(run, true).into_iter().filter(|(heading, _)| *heading != "Outcome") {
@@ -37,7 +37,7 @@ fn events(out: &mut impl Write, run: &Trace) -> fmt::Result {
     writeln!(out)
 }
 
-/// An event in a line: when it was, who did it, and what.
+/// One event: its time, actor and narration.
 pub fn line(trace: &Trace, event: &Event) -> String {
     format!("{} {}: {}", event.at, who(trace, event).word(), sentence(trace, event))
 }
@@ -100,7 +100,7 @@ fn ending(out: &mut impl Write, run: &Trace) -> fmt::Result {
     Ok(())
 }
 
-/// Which task something is of, which goes without saying where there is one.
+/// A suffix that names the task. Empty if there is only one.
 fn whose(run: &Trace, of: &str, task: &Name) -> String {
     if run.scenario().tasks().len() == 1 { String::new() } else { format!(" {of} {}", shown(task)) }
 }

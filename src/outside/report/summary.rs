@@ -8,10 +8,10 @@ use crate::model::text::width;
 use crate::sim::KeyReuse;
 use crate::trace::{Answer, Trace};
 
-/// The columns of a strategy's name; more where one is longer.
+/// The minimum width of the strategy column.
 const TITLE_MIN: usize = 20;
 
-/// The runs, a heading a fault; then how many are duplicates; then what becomes of a key that is used for two amounts.
+/// The runs grouped by fault, the totals, and the result of reusing an idempotency key for two amounts.
 pub fn text(runs: &[Trace], key_reuse: &KeyReuse) -> String {
     written(|out| write(out, runs, key_reuse))
 }
@@ -45,7 +45,7 @@ fn write(out: &mut impl Write, runs: &[Trace], key_reuse: &KeyReuse) -> fmt::Res
     writeln!(out, "  {:<20} {}", "charges in the end", key_reuse.charges)
 }
 
-/// What the service answered, in a few words.
+/// A short description of a response.
 pub fn answered(answer: Answer) -> String {
     match answer {
         Answer::Success { charge: Some(charge), replayed: false } => format!("charged: {charge}"),
