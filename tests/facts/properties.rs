@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use proptest::prelude::*;
 use proptest::sample::select;
+use proptest::strategy::Strategy as _;
 use retryscope::challenge::Challenge;
 use retryscope::model::by_name::Preset;
 use retryscope::model::contract::{Contract, InProgress, Keys, Recorded, Retention};
