@@ -20,6 +20,7 @@ pub mod maps;
 pub mod notes_view;
 pub mod picture;
 pub mod presenter;
+mod pseudocode;
 pub mod runtime;
 mod terminal;
 pub mod theme;

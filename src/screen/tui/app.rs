@@ -9,6 +9,7 @@ mod evidence;
 mod lesson;
 mod observed;
 mod refusal;
+mod run;
 
 use std::time::Duration;
 
@@ -18,7 +19,7 @@ use ratatui::layout::Size;
 use super::ControlFlow;
 use super::advising::Advising;
 use super::ballot;
-use super::choice::{Way, turned};
+use super::choice::Way;
 use super::clock::{self, Player};
 use super::grid::{Cell, Grid};
 use super::keys::{self, Action, Place};
@@ -33,6 +34,8 @@ use crate::sim::{TooManyEvents, simulate};
 use crate::trace::Trace;
 
 pub use analysis::Analysis;
+pub(super) use run::Click;
+use run::RunState;
 
 #[derive(Debug)]
 pub struct App {
@@ -48,6 +51,7 @@ pub struct App {
     pub future: bool,
     lesson: LessonState,
     mode: Mode,
+    run: RunState,
     pub notes: bool,
     /// Whether few words and large figures are shown, once that was chosen; until then the size decides.
     pub big: Option<bool>,
@@ -164,6 +168,7 @@ impl App {
             future: true,
             lesson,
             mode: Mode::Free,
+            run: RunState::default(),
             notes: false,
             big: None,
             kiosk: None,
@@ -285,7 +290,7 @@ impl App {
         let Analysis { why, what_if, compare, .. } = &self.analysis;
         let listed = match self.place() {
             Place::Ask => Some(self.lesson.poll().hands.len()),
-            Place::Run | Place::Summary => Some(self.grid.strategies.len()),
+            Place::Run | Place::Summary | Place::Lesson => Some(self.grid.strategies.len()),
             Place::Search | Place::Map | Place::Policies | Place::Odds => Some(Tab::ALL.len()),
             Place::Why => why.as_ref().map(|why| why.links.len()),
             Place::WhatIf => what_if.as_ref().map(WhatIf::listed),
@@ -400,20 +405,6 @@ impl App {
         }
     }
 
-    fn act_on_run(&mut self, action: Action) -> bool {
-        let Cell { strategy, fault } = self.grid.chosen;
-        let strategies = self.grid.strategies.len();
-        let faults = self.grid.faults.len();
-        match action {
-            Action::Nth(strategy) => self.choose(Cell { strategy, fault }),
-            Action::Tab(way) => self.choose(Cell { strategy: turned(strategy, strategies, way), fault }),
-            Action::Fault(way) => self.choose(Cell { strategy, fault: turned(fault, faults, way) }),
-            Action::Close => return self.go_back(),
-            _ => return false,
-        }
-        true
-    }
-
     fn tell(&mut self, news: &str) {
         self.told = Some(Told::News(news.to_owned()));
     }
@@ -448,6 +439,10 @@ impl App {
         if self.mode == Mode::Lesson {
             self.leave();
             self.mode = Mode::Left;
+            // The title page shows the end of a run, where there is nothing left to step through.
+            if self.lesson.is_title_page() {
+                self.step(Time::ZERO);
+            }
         } else if self.screen != Screen::Edit && self.opened_from.last().is_some_and(|before| before.over_page) {
             self.resume();
         } else {
@@ -491,6 +486,9 @@ impl App {
             self.told = Some(Told::Problem(format!("This run cannot be shown: {TooManyEvents}.")));
             return;
         }
+        if cell.strategy != self.grid.chosen.strategy {
+            self.run.previous_strategy = Some(self.grid.strategies[self.grid.chosen.strategy].clone());
+        }
         self.at = self.grid.choose(cell, self.at);
     }
 
@@ -507,6 +505,7 @@ impl App {
             before.grid = self.grid.clone();
         }
         self.opened_from.push(before);
+        self.run.is_from_summary = false;
         self.step(Time::ZERO);
         self.screen = Screen::Run;
     }
@@ -531,6 +530,7 @@ impl App {
     }
 
     fn open_anew(&mut self, scenario: &Scenario) {
+        self.run = RunState::default();
         match self.replace_run(Grid::new(scenario.clone())) {
             Ok(()) => self.at = Time::ZERO,
             Err(error) => self.told = Some(Told::Problem(format!("This run cannot be shown: {error}."))),
@@ -557,6 +557,12 @@ impl App {
         }
         let place = self.place();
         let asleep = self.overlay.is_some() || self.is_kiosk();
+        if !asleep && self.has_code() && keys::is_code_key(place, &key) {
+            let shows_code = !self.run.shows_code;
+            let flow = self.update(None);
+            self.run.shows_code = shows_code;
+            return flow;
+        }
         let turns_back = self.turns_back() && !asleep && matches!(key.code, KeyCode::PageDown | KeyCode::PageUp);
         let action = if turns_back { Some(Action::Lesson) } else { keys::action(place, &key) };
         let flow = self.update(action);

@@ -8,6 +8,7 @@ use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 use super::ControlFlow;
 use super::choice::{Way, stepped};
 pub(in crate::tui) use layouts::latin;
+pub(super) use table::{CODE_HELP, CODE_KEYS};
 pub use table::{RULES, TABLE};
 
 /// How many lines of a list a page has.
@@ -208,6 +209,7 @@ impl Action {
         matches!(
             self,
             Self::PageForward
+                | Self::Tick(_)
                 | Self::PageBack
                 | Self::Chapter(_)
                 | Self::Nth(_)
@@ -222,6 +224,17 @@ impl Action {
                 | Self::Lock
                 | Self::Interrupt
         )
+    }
+
+    /// Whether it is one of the basic controls, which the footer and the help list first.
+    pub(super) const fn is_core_at(self, place: Place) -> bool {
+        match place {
+            Place::Run => matches!(self, Self::Tick(_) | Self::Play | Self::Nth(_) | Self::Fault(_) | Self::Summary),
+            Place::Observed => matches!(self, Self::Tick(_) | Self::Play),
+            Place::Lesson => matches!(self, Self::PageForward | Self::PageBack | Self::Tick(_)),
+            Place::Ask => matches!(self, Self::PageForward | Self::PageBack | Self::Nth(_)),
+            _ => false,
+        }
     }
 
     /// Moves the choice on a list of `all` lines. Whether it is for that.
@@ -255,11 +268,10 @@ pub fn action(place: Place, event: &KeyEvent) -> Option<Action> {
 
 fn binding(place: Place, event: &KeyEvent) -> Option<&'static Binding> {
     let name = name(event)?;
-    let find = |name: &str| at(place).find(|binding| binding.keys.split(' ').any(|key| key == name));
     let is_digit = matches!(name.as_bytes(), [b'1'..=b'9']);
     // The case of a letter matters only where both cases are keys.
     let alike = if is_digit { "1-9".to_owned() } else { name.to_lowercase() };
-    find(&name).or_else(|| find(&alike))
+    named(place, &name).or_else(|| named(place, &alike))
 }
 
 /// What the table calls a key; none where it has no such key.
@@ -317,6 +329,35 @@ pub fn elsewhere(place: Place, event: &KeyEvent) -> Option<String> {
         None => "? lists the keys that do something".to_owned(),
     };
     Some(format!("{} does nothing here; {does}", name(event)?))
+}
+
+/// The binding of a key, given by its name in the table.
+pub(super) fn named(place: Place, name: &str) -> Option<&'static Binding> {
+    at(place).find(|binding| binding.keys.split(' ').any(|key| key == name))
+}
+
+/// Whether the key toggles the Code pane. The lowercase letter does too, if it is otherwise unbound.
+pub(super) fn is_code_key(place: Place, event: &KeyEvent) -> bool {
+    let Some(name) = name(event) else { return false };
+    named(place, &name).is_none() && CODE_KEYS.split(' ').any(|key| key.eq_ignore_ascii_case(&name))
+}
+
+/// Like [`label`], but names both directions of the tick keys.
+pub(super) fn footer_label(key: &'static str, action: Action, ascii: bool) -> &'static str {
+    match (key, action) {
+        ("→", Action::Tick(_)) if !ascii => "←→",
+        (">", Action::Tick(_)) => "<>",
+        _ => label(key, ascii),
+    }
+}
+
+/// A shorter footer label for narrow terminals.
+pub(super) fn abbreviated(label: &str) -> &str {
+    match label {
+        "←→" => "→",
+        "space" => "spc",
+        _ => label,
+    }
 }
 
 #[cfg(test)]

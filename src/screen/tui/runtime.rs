@@ -6,7 +6,7 @@ use std::time::{Duration, SystemTime};
 
 use crossterm::event::KeyEvent;
 use ratatui::Frame;
-use ratatui::layout::Size;
+use ratatui::layout::{Position, Rect, Size};
 
 use super::app::{App, Save};
 use super::presenter::Presenter;
@@ -80,6 +80,20 @@ impl Program for Runtime {
         self.save();
         self.tell();
         flow
+    }
+
+    fn click(&mut self, at: Position) -> ControlFlow {
+        let screen = Rect::from((Position::ORIGIN, self.app.evidence.size.unwrap_or_default()));
+        if let Some(click) = view::click_at(screen, &self.app, at) {
+            self.app.click(click);
+            self.save();
+            self.tell();
+        }
+        ControlFlow::Continue
+    }
+
+    fn wants_mouse(&self) -> bool {
+        view::is_clickable(&self.app)
     }
 
     fn paste(&mut self, text: &str) {

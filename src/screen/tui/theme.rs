@@ -2,6 +2,7 @@
 //! names a colour or a glyph.
 
 pub mod rgb;
+pub(super) mod symbols;
 
 use clap::ValueEnum;
 use ratatui::style::{Color, Modifier, Style};
@@ -224,6 +225,16 @@ impl Look {
     pub fn stroke(self, dots: u8) -> char {
         let quarter = |of: u8, bit: u8| if dots & of == 0 { 0 } else { bit };
         self.quarters(quarter(0x03, 1) | quarter(0x18, 2) | quarter(0x44, 4) | quarter(0xa0, 8))
+    }
+
+    /// Bold text on a solid background in the role's colour.
+    pub(super) fn filled(self, role: StyleRole) -> Style {
+        self.style(role).remove_modifier(Modifier::UNDERLINED).add_modifier(Modifier::REVERSED | Modifier::BOLD)
+    }
+
+    /// Idempotency keys and inline code.
+    pub(super) fn code(self) -> Style {
+        self.style(StyleRole::Unseen).add_modifier(Modifier::BOLD)
     }
 
     pub fn style(self, role: StyleRole) -> Style {

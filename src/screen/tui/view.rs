@@ -3,42 +3,50 @@
 mod advising;
 mod agent;
 mod beside;
-mod big;
 mod calls;
 mod caption;
 mod cases;
 mod challenges;
 pub(super) mod chrome;
+mod code;
 mod compare;
 mod details;
 mod edit;
+mod footer;
 mod help;
+mod in_flight;
 mod join;
+mod key_store;
 pub mod ladder;
+mod layout;
 mod ledger;
 mod lesson;
 mod letters;
 pub(super) mod lines;
 mod list;
 mod maps;
-mod numbers;
+mod narration;
 mod outcome;
+mod pane;
+mod parameters;
 mod run;
 mod scene;
+mod selectors;
+mod status;
 mod summary;
+mod text_block;
 mod what_if;
 mod whole;
 mod why;
-mod wire;
 
 pub(super) use lines::write;
 use ratatui::Frame;
-use ratatui::layout::Rect;
+use ratatui::layout::{Position, Rect};
 use ratatui::style::Style;
 use ratatui::text::Line;
 pub(super) use scene::Scene;
 
-use super::app::{App, Overlay, Screen};
+use super::app::{App, Click, Overlay, Screen};
 use super::picture::Picture;
 use super::theme::{Glyph, Look, StyleRole};
 
@@ -58,7 +66,6 @@ pub fn draw(frame: &mut Frame<'_>, app: &App) {
         (Some(Overlay::Help(page)), _) => help::draw(frame, area, app, page),
         (Some(Overlay::Details(first)), _) => details::draw(frame, area, app, first),
         (Some(Overlay::Join), _) => join::draw(frame, area, app),
-        (None, Screen::Run) if app.is_large_on(area.as_size()) => big::draw(frame, area, app),
         (None, Screen::Run) => run::draw(frame, area, app),
         (None, Screen::Summary) => summary::draw(frame, area, app),
         (None, Screen::Cases) => cases::draw(frame, area, app),
@@ -78,6 +85,23 @@ pub(super) fn spell(frame: &mut Frame<'_>, look: Look) {
     for (sign, glyph) in [("\u{d7}", Glyph::Times), ("\u{2026}", Glyph::Ellipsis)].into_iter().filter(|_| look.ascii) {
         let cells = frame.buffer_mut().content.iter_mut().filter(|cell| cell.symbol() == sign);
         cells.for_each(|cell| _ = cell.set_symbol(look.glyph(glyph)));
+    }
+}
+
+/// Whether the screen has clickable parts. Elsewhere the mouse is left to the terminal, for selecting text.
+pub(super) fn is_clickable(app: &App) -> bool {
+    app.overlay.is_none() && (app.screen == Screen::Summary || app.has_code())
+}
+
+/// The target of a click at `position` on a screen that fills `area`.
+pub(super) fn click_at(area: Rect, app: &App, position: Position) -> Option<Click> {
+    if !is_clickable(app) || area.width < SIZE_MIN.0 || area.height < SIZE_MIN.1 {
+        return None;
+    }
+    if app.screen == Screen::Summary {
+        summary::click_at(area, app, position)
+    } else {
+        run::click_at(area, app, position)
     }
 }
 

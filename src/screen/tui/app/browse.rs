@@ -1,7 +1,7 @@
 //! The state of what lies around the one run: contracts, the whole matrix, the shipped cases, the page of details.
 
 use super::{App, Overlay, Screen, Told};
-use crate::model::{Contract, Time};
+use crate::model::Contract;
 use crate::sim::details::{self, Paragraph};
 use crate::trace::Trace;
 use crate::tui::choice::{Way, stepped, turned};
@@ -23,15 +23,7 @@ impl App {
             }
             Action::EveryStrategy => self.show_sets(Sets { every_strategy: !sets.every_strategy, ..sets }),
             Action::EveryFault => self.show_sets(Sets { every_fault: !sets.every_fault, ..sets }),
-            Action::Open => {
-                self.screen = Screen::Run;
-                let before = self.grid.chosen;
-                self.choose(self.grid.choice);
-                // Another run is opened to be stepped through.
-                if self.grid.chosen != before {
-                    self.step(Time::ZERO);
-                }
-            }
+            Action::Open => self.open_selected_run(),
             _ => return false,
         }
         true

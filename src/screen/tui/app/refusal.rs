@@ -76,7 +76,7 @@ fn refused_in_lesson(lesson: &LessonState, action: Action) -> Option<&'static st
         Chapter(Way::Forward) if lesson.beat().chapter + 1 == lesson.lesson.chapters.len() => {
             Some("This is the last chapter.")
         }
-        PageBack | Chapter(Way::Back) if lesson.progress().0 == 1 => Some("This is the first page."),
+        PageBack | Chapter(Way::Back) if lesson.is_first_page() => Some("This is the first page."),
         Count | Hand(_) if !lesson.room => Some("No hands are counted yet: v begins."),
         Nth(_) | Move(_) if lesson.is_answered() => Some("The answer has been seen. Home twice starts anew."),
         // Run, service and fault would tell.

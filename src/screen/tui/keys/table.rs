@@ -28,6 +28,10 @@ pub const RULES: &[(&str, &str)] = &[
     ("Esc", "close what is open"),
 ];
 
+/// Toggles the Code pane. It has no row in [`TABLE`], because a new [`Action`] variant would break the public API.
+pub(in crate::tui) const CODE_KEYS: &str = "C {";
+pub(in crate::tui) const CODE_HELP: &str = "show code or timeline";
+
 const LISTS: &[Place] = &[Cases, Challenges];
 const NUMBERED: &[Place] = &[Compare, Summary, Cases, Challenges];
 /// Screens on which a run is chosen.
@@ -141,7 +145,11 @@ pub const TABLE: &[Binding] = &[
     row(&[Lesson], "[", Action::Chapter(Back), "the chapter before", None),
     row(&[Lesson], "Home", Action::FirstPage, "first page; again: clear all", None),
     row(&[Lesson], "a @", Action::Kiosk, "play by itself, in a loop", None),
-    row(&[Ask], "1-9", Action::Nth(0), "the n-th answer", Some("answer")),
+    row(&[Lesson], ">", Action::Tick(Forward), "one tick (1 s) forward", Some("tick")),
+    row(&[Lesson], "<", Action::Tick(Back), "one tick back", None),
+    row(&[Lesson], "1-9", Action::Nth(0), "select answer or strategy", Some("strategy")),
+    row(&[Lesson], "f F3", Action::Fault(Forward), "explore the next fault", Some("fault")),
+    row(&[Lesson], "F F2", Action::Fault(Back), "explore the previous fault", None),
     row(&[Ask], "v #", Action::Room, "count hands or show votes", Some("hands")),
     row(&[Lesson], "k |", Action::Join, "how a room joins by phone", None),
     row(&[Ask], "+ =", Action::Hand(Forward), "one hand more", None),

@@ -1,5 +1,7 @@
 //! The sentence that says what just happened.
 
+use ratatui::text::Line;
+
 use super::Scene;
 use super::lines::{self, left, sentences, wrap};
 use super::outcome::looks;
@@ -137,19 +139,17 @@ fn hidden(scene: &Scene<'_>) -> Option<String> {
     Some(format!("The ledger already holds {}{of}, which {} cannot see.", effect.one(), name(trace, agent)))
 }
 
-/// What is still on its way though nobody waits for it.
-fn late(world: &Snapshot<'_>) -> Option<String> {
-    let on_wire = world.wire.iter().find(|on_wire| !on_wire.awaited)?;
-    let what = capital(on_wire.message.word());
-    let id = on_wire.message.id;
-    Some(format!("{what} {id} is still on its way, and nobody waits for it."))
+/// Describes a message that is in flight although the agent no longer waits for it.
+fn late(scene: &Scene<'_>) -> Option<String> {
+    let on_wire = scene.world.wire.iter().find(|on_wire| !on_wire.awaited)?;
+    Some(format!("{} is still in flight.", capital(&scene.trace.message_label(on_wire.message.id))))
 }
 
 /// The caption in lines of at most `columns`. Where `rows` are too few, whole sentences are left out: first
 /// what is late, then what else happened, then what is wrong beside the worst of it.
 pub(super) fn lines(scene: &Scene<'_>, columns: usize, rows: usize) -> (StyleRole, Vec<String>) {
     let (role, text, more) = of(scene);
-    let late = late(&scene.world).unwrap_or_default();
+    let late = late(scene).unwrap_or_default();
     let first = text.split_inclusive(". ").next().unwrap_or_default();
     let worst = more.split_once(", and ").map(|(worst, _)| format!("{worst}."));
     let tries = [format!("{text} {more} {late}"), format!("{text} {more}"), format!("{first} {more}"), more.clone()];
@@ -160,4 +160,9 @@ pub(super) fn lines(scene: &Scene<'_>, columns: usize, rows: usize) -> (StyleRol
         lines::first(scene.look, if whole.is_empty() { text } else { whole }, columns, rows)
     });
     (role, lines)
+}
+
+pub(super) fn styled_lines(scene: &Scene<'_>, columns: usize, rows: usize) -> Vec<Line<'static>> {
+    let (role, text) = lines(scene, columns, rows);
+    lines::styled(scene.look, role, text).collect()
 }

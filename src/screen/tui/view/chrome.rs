@@ -4,11 +4,11 @@ use ratatui::Frame;
 use ratatui::layout::{Constraint, Layout, Rect};
 use ratatui::text::Line;
 
-use super::lines::{Words, alone, cells, columns_in, cut, diff_option, extent, first, paragraph, styled};
-use super::write;
+use super::lines::{columns_in, cut, extent, first, paragraph, styled};
+use super::{footer, pane, write};
 use crate::model::text::width;
 use crate::tui::app::{App, Screen, Told};
-use crate::tui::keys::{self, Action, Binding, Place};
+
 use crate::tui::theme::{Glyph, Look, StyleRole};
 
 /// What stands between the parts of a title, and between two entries of the footer.
@@ -47,8 +47,11 @@ pub(in crate::tui) fn page(frame: &mut Frame<'_>, area: Rect, app: &App, title: 
     let mark = if is_stale { format!("saved file not shown{GAP}") } else { String::new() };
     bar(frame, top, app.look, &(mark + title), says);
     match told(app, area) {
-        told if told.is_empty() => footer(frame, keys, app),
-        told => _ = paragraph(frame, keys, &told),
+        told if told.is_empty() => footer::draw(frame, keys, app),
+        told => {
+            pane::fill(frame, keys, " ", app.look.ground());
+            paragraph(frame, keys, &told);
+        }
     }
     body
 }
@@ -112,15 +115,8 @@ pub(in crate::tui) fn rule(frame: &mut Frame<'_>, row: Rect, look: Look, titles:
     }
 }
 
-/// Fills an area with a sign of the lines between panes.
 fn fill(frame: &mut Frame<'_>, area: Rect, look: Look, glyph: Glyph) {
-    let style = alone(look.style(StyleRole::Dim));
-    let diff_option = diff_option(look.ascii);
-    for row in area.intersection(frame.area()).rows() {
-        for cell in cells(frame.buffer_mut(), row) {
-            cell.set_symbol(look.glyph(glyph)).set_style(style).set_diff_option(diff_option);
-        }
-    }
+    pane::fill(frame, area, look.glyph(glyph), look.style(StyleRole::Dim));
 }
 
 /// Areas side by side, with a line between each two.
@@ -148,66 +144,4 @@ pub(super) fn list_and_words(frame: &mut Frame<'_>, area: Rect, look: Look) -> [
     let [list, line, words] = Layout::vertical(rows).areas(area);
     rule(frame, line, look, &[], Glyph::TeeUp);
     [list, words]
-}
-
-/// The footer: the keys that the table marks for it, as many as have room; help, how to go back and
-/// how to quit always. While the lesson is locked, only the keys that hold then, and which one unlocks.
-fn footer(frame: &mut Frame<'_>, row: Rect, app: &App) {
-    let look = app.look;
-    let place = app.place();
-    let locked = app.is_locked();
-    // A screen does not name the key that opens it, and the lesson says at its end where else one can go.
-    let leads_away = |binding: &&Binding| {
-        use Place::{Ask, Cases, Lesson, Map, Odds, Policies, Search, Summary};
-        matches!(
-            (binding.action, place),
-            (Action::Lesson | Action::Evidence | Action::Cases, Lesson | Ask)
-                | (Action::Evidence, Search | Map | Policies | Odds)
-                | (Action::Summary, Summary)
-                | (Action::Cases, Cases)
-        )
-    };
-    // What stands for a character now does nothing else.
-    let is_typed = |binding: &&Binding| place == Place::Typing && !binding.places.contains(&place);
-    let entries = keys::at(place)
-        .filter(|binding| !is_typed(binding) && app.refusal(binding.action).is_none())
-        .filter(|binding| !leads_away(binding) && (!locked || binding.action.holds_in_a_talk()));
-    let entries = entries.zip(0..).filter_map(|(binding, n)| {
-        let word = if locked && binding.action == Action::Lock { "unlock" } else { binding.footer? };
-        let key = match binding.keys.split(' ').next()? {
-            "1-9" => format!("1-{}", app.listed().min(9)),
-            key => keys::label(key, look.ascii).to_owned(),
-        };
-        let words = Words::new(look).say(StyleRole::Key, key).say(StyleRole::Dim, format!(" {word}"));
-        Some((rank(binding), n, words.say(StyleRole::Text, GAP)))
-    });
-    let mut entries: Vec<(u8, u16, Words)> = entries.collect();
-    // There is a margin before the first entry, and no gap after the last.
-    let mut room = (usize::from(row.width) + GAP.len()).saturating_sub(1);
-    entries.sort_by_key(|(rank, ..)| *rank);
-    entries.retain(|(rank, _, entry)| {
-        let is_shown = *rank == ALWAYS || entry.width() <= room;
-        room = room.saturating_sub(if is_shown { entry.width() } else { 0 });
-        is_shown
-    });
-    entries.sort_by_key(|(_, n, _)| *n);
-    let margin = Words::new(look).say(StyleRole::Text, " ");
-    let words = entries.into_iter().fold(margin, |words, (.., entry)| words.and(entry));
-    write(frame, row, &words.line());
-}
-
-/// The rank of how to be helped, to go back and to quit.
-const ALWAYS: u8 = 0;
-
-/// Who gets the room in the footer, the lowest first.
-const fn rank(binding: &Binding) -> u8 {
-    match (binding.places, binding.action) {
-        (_, Action::Help | Action::Quit | Action::Close) => ALWAYS,
-        // The keys of the clock, which the first screen tells as well.
-        ([Place::Clock], _) | ([Place::Run], Action::Fault(_)) => 2,
-        // Those that open another screen, which the help tells as well.
-        ([Place::Anywhere], _) | ([Place::Run], Action::Compare | Action::Edit) => 3,
-        // The screen's own.
-        _ => 1,
-    }
 }

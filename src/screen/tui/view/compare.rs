@@ -17,7 +17,7 @@ use ratatui::layout::{Constraint, Layout, Rect};
 use super::ladder::Plan;
 use super::ladder::axis::Axis;
 use super::lines::{Words, extent};
-use super::{Scene, beside, big, chrome, ladder, lesson, list, run, write};
+use super::{Scene, beside, chrome, ladder, lesson, list, run, write};
 use crate::sim::TooManyEvents;
 use crate::trace::Trace;
 use crate::tui::app::{App, Screen};
@@ -36,7 +36,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
     let title = if app.lesson().is_some() { run::title(app, area.width) } else { title(app, compare) };
     let body = chrome::page(frame, area, app, &title, &chrome::clock(app));
     let (body, caption_min) = app.lesson().map_or((body, 1), |_| {
-        let body = big::above(frame, body, app);
+        let body = lesson::draw_above(frame, body, app);
         let spare = usize::from(body.height.saturating_sub(1 + extent(compare.runs.rows.len()) * ROW_MIN));
         (lesson::notes_below(frame, body, app, spare.clamp(1, lesson::NOTE_ROWS)), 0)
     });
@@ -63,7 +63,7 @@ pub(super) fn draw_runs(frame: &mut Frame<'_>, area: Rect, app: &App, runs: &Run
     let axis = Axis::new(&runs.idle, ladder::columns(area.width));
     // A page of the lesson speaks of something else than where runs part.
     let divergence = runs.parts.map(|(_, parts)| parts.at).filter(|_| app.lesson().is_none());
-    let plan = Plan { axis: &axis, is_whole: false, divergence };
+    let plan = Plan { axis: &axis, has_scale: false, divergence };
     for (top, n) in body.rows().step_by(high.into()).zip(list::window(runs.row, runs.rows.len(), shown)) {
         let row = Rect { height: high, ..top }.intersection(body);
         draw_row(frame, row, app, runs, n, &plan);

@@ -4,13 +4,13 @@ use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::text::Line;
 
-use super::chrome;
 use super::lines::{Words, extent, write_all};
 use super::outcome::looks;
+use super::{chrome, layout};
 use crate::model::text::width;
 use crate::trace::Kind;
 use crate::tui::app::App;
-use crate::tui::keys::{self, Binding, Place};
+use crate::tui::keys::{self, Action, Binding, Place};
 use crate::tui::theme::{Glyph, Look, StyleRole};
 
 /// The columns that the keys and signs take.
@@ -22,18 +22,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, page: usize) {
     let look = app.look;
     let inner = Rect { x: area.x + 1, y: area.y + 1, width: area.width - 2, height: area.height.saturating_sub(1) };
     let rows = usize::from(inner.height).max(1);
-    let (here, anywhere): (Vec<&Binding>, Vec<&Binding>) = keys::at(app.place())
-        .filter(|binding| !binding.help.is_empty() && app.refusal(binding.action).is_none())
-        .partition(|binding| !binding.places.contains(&Place::Anywhere));
-    let heading = |means| Entry { role: StyleRole::Title, label: String::new(), means };
-    let keys = |title, bindings: Vec<&Binding>| -> Vec<Entry> {
-        let entries = bindings.into_iter().map(|binding| key(look, binding.keys, binding.help));
-        std::iter::once(heading(title)).chain(entries).collect()
-    };
-    let rules = keys::RULES.iter().map(|(keys, meaning)| key(look, keys, meaning));
-    let alike = std::iter::once(heading("Alike on all screens")).chain(rules).chain([heading("")]);
-    let alike = alike.chain(keys("Everywhere", anywhere)).collect();
-    let parts = [keys("On this screen", here), alike, signs(look)];
+    let parts = sections(app, area);
     // As many columns beside each other as cut no text.
     let halves = (inner.width / COLUMN).clamp(1, 3);
     let columns = if halves == 3 && parts.iter().all(|part| part.len() <= rows) {
@@ -47,13 +36,47 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, page: usize) {
         0 | 1 => "Esc closes".to_owned(),
         all => format!("page {} of {all}, arrows turn, Esc closes", page + 1),
     };
-    chrome::bar(frame, Rect { height: 1, ..area }, look, "retryscope: keys", &closes);
+    chrome::bar(frame, Rect { height: 1, ..area }, look, "Help", &closes);
     let wide = inner.width / halves;
     for (n, column) in pages.get(page).copied().unwrap_or_default().iter().enumerate() {
         let x = inner.x + wide * extent(n);
         let lines = column.iter().map(|entry| entry.line(look, wide.into()));
         write_all(frame, Rect { x, width: wide, ..inner }, lines);
     }
+}
+
+/// The keys of this screen with the basic ones first, the global keys, and the symbols.
+fn sections(app: &App, screen: Rect) -> [Vec<Entry>; 3] {
+    let look = app.look;
+    let place = app.place();
+    let available = keys::at(place).filter(|binding| !binding.help.is_empty() && app.refusal(binding.action).is_none());
+    let has_basics = keys::at(place).any(|binding| binding.action.is_core_at(place));
+    let mut basic = vec![heading("Basics")];
+    let mut local = vec![heading("On this screen")];
+    let mut global = vec![heading("Everywhere")];
+    if app.has_code() && !layout::has_code(screen, app) {
+        local.push(key(look, keys::CODE_KEYS, keys::CODE_HELP));
+    }
+    for Binding { places, keys, action, help, .. } in available {
+        let section = match action {
+            Action::Help | Action::Quit if has_basics => &mut basic,
+            _ if action.is_core_at(place) => &mut basic,
+            _ if places.contains(&Place::Anywhere) => &mut global,
+            _ => &mut local,
+        };
+        section.push(key(look, keys, help));
+    }
+    if has_basics {
+        basic.push(heading(""));
+        local.splice(..0, basic);
+    }
+    global.extend([heading(""), heading("Conventions")]);
+    global.extend(keys::RULES.iter().map(|(keys, meaning)| key(look, keys, meaning)));
+    [local, global, signs(look)]
+}
+
+const fn heading(means: &'static str) -> Entry {
+    Entry { role: StyleRole::Title, label: String::new(), means }
 }
 
 /// The entries in columns of so many rows. No heading stands last, and no column begins with a blank.
@@ -112,13 +135,9 @@ fn signs(look: Look) -> Vec<Entry> {
         glyph(StyleRole::Lost, Glyph::Lost, "a message is lost"),
         glyph(StyleRole::Unknown, Glyph::Unsure, "unknown, or not seen"),
         glyph(StyleRole::Lookup, Glyph::Lookup, "a lookup"),
-        glyph(StyleRole::Lookup, Glyph::LookingUp, "waits for a lookup"),
-        glyph(StyleRole::Request, Glyph::OnItsWay, "a message on its way"),
         sign(StyleRole::Good, "ch_1", "first entry of the ledger"),
         glyph(StyleRole::Good, Glyph::Holding, "done, and the agent knows"),
         sign(StyleRole::Response, "=ch_1", "a repeat, nothing new done"),
-        glyph(StyleRole::Unseen, Glyph::Unseen, "done, not seen by the agent"),
-        glyph(StyleRole::Bad, Glyph::Wrong, "the agent believes wrongly"),
         glyph(StyleRole::Response, Glyph::Working, "the service is at work"),
         glyph(StyleRole::Lost, Glyph::Down, "the service or agent is down"),
         glyph(StyleRole::Bad, Glyph::Trouble, "refused, or an error"),

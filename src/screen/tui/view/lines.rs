@@ -367,6 +367,18 @@ pub(in crate::tui) fn cells(buffer: &mut Buffer, row: Rect) -> &mut [Cell] {
     &mut buffer.content[start..start + usize::from(row.width)]
 }
 
+/// The first of `texts` that fits in `columns`, or else the last one, truncated.
+pub(super) fn best_fit(look: Look, texts: &[impl AsRef<str>], columns: usize) -> String {
+    let best = texts.iter().find(|text| width(text.as_ref()) <= columns).or(texts.last());
+    best.map_or_else(String::new, |text| cut(look, text.as_ref(), columns))
+}
+
+/// Writes text in the middle of the first row of an area.
+pub(super) fn centered(frame: &mut Frame<'_>, area: Rect, text: &str, style: Style) {
+    let margin = area.width.saturating_sub(extent(width(text))) / 2;
+    write(frame, Rect { x: area.x + margin, width: area.width - margin, ..area }, &Line::styled(text, style));
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

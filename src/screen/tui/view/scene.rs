@@ -4,11 +4,11 @@ use ratatui::text::Line;
 
 use crate::model::{AgentId, Time};
 use crate::trace::world::Gap;
-use crate::trace::{MessageId, Snapshot, Trace, Verdict};
+use crate::trace::{Key, MessageId, Snapshot, Trace, Verdict};
 use crate::tui::app::App;
 use crate::tui::lesson::PageKind;
 use crate::tui::theme::{Glyph, Look, StyleRole};
-use crate::tui::view::lines::Words;
+use crate::tui::view::lines::{Words, best_fit, cut_key};
 use crate::tui::view::outcome::believed;
 
 /// What the panes of a run are painted from.
@@ -72,6 +72,19 @@ impl<'a> Scene<'a> {
         let counted = self.trace.scenario().task.effect().counted_each(&self.world.charged_each());
         let tasks = self.world.ledger.iter().filter(|charge| charge.nth == 1).count();
         if tasks > 1 && self.trace.has_more_tasks() { format!("{counted} for {tasks} tasks") } else { counted }
+    }
+
+    /// Appends a request's idempotency key, as the full header if it fits in `columns`.
+    pub(super) fn with_key(&self, words: Words, key: Option<Key>, columns: usize) -> Words {
+        const HEADER: &str = "Idempotency-Key: ";
+        let room = columns.saturating_sub(words.width());
+        let Some(key) = key else {
+            return words.swatch(best_fit(self.look, &["no idempotency key", "no key"], room), self.look.code());
+        };
+        let key = self.trace.key_text(key);
+        let label = if HEADER.len() + key.len() <= room { HEADER } else { "key " };
+        let key = cut_key(self.look, &key, room.saturating_sub(label.len()));
+        words.say(StyleRole::Text, label).swatch(key, self.look.code())
     }
 
     /// The margin of a line in a pane, with a sign where it is new at this instant.

@@ -18,8 +18,6 @@ use crate::tui::theme::{Look, StyleRole};
 
 /// The least columns and rows that a run is pictured in.
 pub(super) const LEAST: (u16, u16) = (40, 8);
-/// The least rows of the ladder, where the story stands below it.
-const LADDER_MIN: u16 = 18;
 const STORY_MIN: u16 = 3;
 
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, look: Look, trace: &Trace) {
@@ -28,13 +26,11 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, look: Look, trace: &Trace)
     }
     // One row more than there is: then it goes on.
     let story = story(look, trace, columns_in(area), usize::from(area.height) + 1);
-    // The ladder has what the story leaves, and the story what the ladder cannot use.
-    let high = area.height.saturating_sub(extent(story.len() + 1)).max(LADDER_MIN);
     let high = match area.height {
         // Where no ladder fits, the story has all the room.
         rows if rows < LEAST.1 => 0,
-        rows if rows < high + 1 + STORY_MIN => rows,
-        _ => high,
+        rows if rows < ladder::ROWS_MAX => rows,
+        rows => rows.saturating_sub(extent(story.len() + 1)).clamp(LEAST.1, ladder::ROWS_MAX),
     };
     let below = lower(area, usize::from(high + high.min(1)));
     if high > 0 {

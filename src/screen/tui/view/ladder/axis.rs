@@ -33,23 +33,25 @@ struct Piece {
     folded: bool,
 }
 
-const FOLD_COLUMNS: u64 = 5;
-/// A stretch is folded only if that saves at least this many columns.
-const SAVING_MIN: u64 = 5;
-/// Idle stretches are folded once a column stands for more than this part of the least time.
-const COLUMN_SHARE: u64 = 5;
-/// The share of the columns, one in so many, that is kept after the last event.
-const TAIL_SHARE: u64 = 5;
+/// The narrowest fold.
+const FOLD_COLUMNS: u64 = 6;
+/// A gap is folded only if it is this many times longer than the typical gap.
+const FOLD_RATIO: u64 = 5;
+/// The width that lets a typical message carry its label.
+const MESSAGE_COLUMNS: u64 = 12;
+/// The room after the last event: at least for a marker, and ideally for the reported status.
+const TAIL_MIN: u64 = 3;
+const TAIL_MAX: u64 = 12;
 /// How many things at one place are drawn, where there are too many to draw all.
 const AT_ONE_PLACE: usize = 4;
 /// The least time that the whole line stands for.
 pub const WHOLE_MIN: Span = Span::secs(10);
 
 impl Axis {
-    /// A line `columns` wide for what has these idle stretches. Some room is kept after the last instant, so that what
-    /// then holds for ever can be seen.
+    /// An axis of the given width for a run with these idle gaps.
     pub fn new(idle: &Idle, columns: u16) -> Self {
-        Self::at_least(idle, WHOLE_MIN, columns)
+        let least = if idle.last() == Time::ZERO { WHOLE_MIN } else { Span::ZERO };
+        Self::at_least(idle, least, columns)
     }
 
     /// The same, for so much time at least.
@@ -60,13 +62,38 @@ impl Axis {
             gaps.push((idle.last(), end));
             gaps.sort_by_key(|gap| std::cmp::Reverse((gap.1 - gap.0, gap.0)));
         }
-        let room = u64::from(columns) - u64::from(columns) / TAIL_SHARE;
-        let folds = choose_folds(&gaps, end, room, least.as_ms() / COLUMN_SHARE);
-        let mut folded = gaps[..folds].to_vec();
-        folded.sort_unstable();
-        let open = end.as_ms() - folded.iter().map(|gap| (gap.1 - gap.0).as_ms()).sum::<u64>();
-        let scale = Scale::fitting(Span::ms(open), room.saturating_sub(folds as u64 * FOLD_COLUMNS));
-        Self { pieces: lay_out(&folded, end, scale), scale, columns }
+        let room = u64::from(columns).saturating_sub(TAIL_MIN);
+        // Slightly below the median, which in most runs is the network latency.
+        let typical = gaps.get(gaps.len() * 11 / 20).map_or(1, length_ms).max(1);
+        gaps.truncate(count_folds(&gaps, end, room, typical));
+        gaps.sort_unstable();
+        let folds = gaps.len() as u64;
+        let unfolded = end.as_ms() - gaps.iter().map(length_ms).sum::<u64>();
+
+        // Messages get their width first, then the tail. The folds share a third of the rest.
+        let available = room.saturating_sub(folds * FOLD_COLUMNS);
+        let spare = available.saturating_sub(unfolded * MESSAGE_COLUMNS / typical);
+        let tail = spare.min(TAIL_MAX - TAIL_MIN);
+        let for_folds = if folds == 0 { 0 } else { (spare - tail) / 3 };
+        let scale = Scale::fitting(Span::ms(unfolded), available - tail - for_folds);
+        let left_over = (room - tail).saturating_sub(scale.dots(Span::ms(unfolded)) / 2);
+        let fold_columns = left_over.checked_div(folds).unwrap_or(0);
+        Self { pieces: lay_out(&gaps, end, scale, fold_columns), scale, columns }
+    }
+
+    /// Adds an empty margin on the left.
+    pub(super) fn indented(mut self, columns: u16) -> Self {
+        for piece in &mut self.pieces {
+            piece.first_dot += 2 * u64::from(columns);
+            piece.end_dot += 2 * u64::from(columns);
+        }
+        self.columns += columns;
+        self
+    }
+
+    /// The instants at which time is to scale again after a fold.
+    pub(super) fn fold_ends(&self) -> impl Iterator<Item = Time> {
+        self.pieces.iter().filter(|piece| piece.folded).map(|piece| piece.until)
     }
 
     pub fn dot(&self, at: Time) -> u64 {
@@ -156,24 +183,28 @@ const fn apart_min(step: Span, until: Time) -> u64 {
     if step.as_ms() < 1_000 { clock + 4 } else { clock }
 }
 
-/// How many gaps are folded, the longest ones: until a column stands for so few milliseconds, or folding saves nothing.
-fn choose_folds(longest_first: &[(Time, Time)], end: Time, columns: u64, column_ms_max: u64) -> usize {
-    let mut open = end.as_ms();
-    for (folds, gap) in longest_first.iter().enumerate() {
-        let left = columns.saturating_sub(folds as u64 * FOLD_COLUMNS).max(1);
-        let per_column = open.div_ceil(left).max(1);
-        let length = (gap.1 - gap.0).as_ms();
-        let saves = length / per_column >= FOLD_COLUMNS + SAVING_MIN;
-        if per_column <= column_ms_max || !saves || left <= 2 * FOLD_COLUMNS {
+fn length_ms((from, until): &(Time, Time)) -> u64 {
+    (*until - *from).as_ms()
+}
+
+/// Counts the gaps to fold: the longest ones, until a typical message is wide enough or folding no longer helps.
+fn count_folds(longest_first: &[(Time, Time)], end: Time, columns: u64, typical_ms: u64) -> usize {
+    let mut unfolded = end.as_ms();
+    let mut room = columns;
+    for (folds, length) in longest_first.iter().map(length_ms).enumerate() {
+        let is_legible = typical_ms * room >= MESSAGE_COLUMNS * unfolded;
+        let saves_room = length * room > (FOLD_COLUMNS + 2) * unfolded;
+        if is_legible || !saves_room || length < FOLD_RATIO * typical_ms || room <= 3 * FOLD_COLUMNS {
             return folds;
         }
-        open -= length;
+        unfolded -= length;
+        room -= FOLD_COLUMNS;
     }
     longest_first.len()
 }
 
 /// The stretches that are folded and those between them, each from where the one before it ends.
-fn lay_out(folded: &[(Time, Time)], end: Time, scale: Scale) -> Vec<Piece> {
+fn lay_out(folded: &[(Time, Time)], end: Time, scale: Scale, fold_columns: u64) -> Vec<Piece> {
     let mut pieces: Vec<Piece> = Vec::new();
     let mut passed = Span::ZERO;
     let mut folds = 0;
@@ -184,8 +215,8 @@ fn lay_out(folded: &[(Time, Time)], end: Time, scale: Scale) -> Vec<Piece> {
             let length = until - from;
             folds += u64::from(folded);
             passed = passed + if folded { Span::ZERO } else { length };
-            let end_dot = scale.dots(passed) + folds * FOLD_COLUMNS * 2;
-            let scale = if folded { Scale { step: length, columns: FOLD_COLUMNS } } else { scale };
+            let end_dot = scale.dots(passed) + folds * fold_columns * 2;
+            let scale = if folded { Scale { step: length, columns: fold_columns } } else { scale };
             pieces.push(Piece { from, until, first_dot, end_dot, scale, folded });
         }
     }

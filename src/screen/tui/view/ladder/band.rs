@@ -1,8 +1,10 @@
 //! The wire of the ladder: which dot of which cell each message passes through, and when.
 
 use super::axis::Axis;
+pub use super::route::role;
+use super::route::visible_messages;
 use crate::model::{Span, Time};
-use crate::trace::{Message, MessageId, Notice, Payload, Trace};
+use crate::trace::{Message, MessageId, Payload, Trace};
 use crate::tui::theme::{Glyph, StyleRole};
 
 /// The wire as cells of Braille dots, agent above and service below.
@@ -27,33 +29,14 @@ pub struct Cell {
     pub end: Option<Glyph>,
 }
 
-/// What a message is drawn as: late ones stand out whatever they carry.
-pub fn role(trace: &Trace, message: &Message) -> StyleRole {
-    let on_time = trace.scenario().network.latency;
-    match message.payload {
-        _ if trace.is_unseen(message.id) => StyleRole::Dim,
-        _ if message.arrives_at().is_none() => StyleRole::Lost,
-        Payload::Request { copy_of: None, .. } | Payload::Response { .. }
-            if message.arrives_at().is_some_and(|at| at - message.sent_at > on_time) && !trace.is_on_time(message) =>
-        {
-            StyleRole::Late
-        }
-        Payload::Request { .. } if message.agent.index() > 0 => StyleRole::Other,
-        Payload::Request { .. } => StyleRole::Request,
-        Payload::Response { .. } => StyleRole::Response,
-        Payload::Notice { notice: Notice::Progress, .. } => StyleRole::Dim,
-        Payload::Notice { notice: Notice::Cancel, .. } => StyleRole::Lost,
-        Payload::Lookup { .. } | Payload::Finding { .. } | Payload::LookupFailed { .. } => StyleRole::Lookup,
-    }
-}
-
 impl Band {
     /// The wire of a run, or of it one message alone, `rows` high, as far as it is known at `until`.
     pub fn new(trace: &Trace, axis: &Axis, rows: u16, until: Time, only: Option<MessageId>) -> Self {
         let columns = usize::from(axis.columns);
         let mut band = Self { columns, cells: vec![Cell::default(); columns * usize::from(rows)] };
         let mut before = [None; 2];
-        for message in shown(trace, axis, until).filter(|message| only.is_none_or(|only| only == message.id)) {
+        for message in visible_messages(trace, axis, until).filter(|message| only.is_none_or(|only| only == message.id))
+        {
             let line = Line::of(message, trace, axis, rows);
             // Of lines that leave at one dot, are as wide to a column, and look alike, the first is drawn.
             let looks = Some((line.dot, line.wide / 2, line.role, message.is_outbound()));
@@ -124,22 +107,6 @@ pub fn place(message: &Message, trace: &Trace, axis: &Axis, rows: u16, at: Time)
     let line = Line::of(message, trace, axis, rows);
     let row = u16::try_from(line.y(at) / 4).ok()?;
     (line.start <= at && at < line.end).then(|| (axis.column(at), row))
-}
-
-/// The messages sent by `until`, in sending order; of very many those that a picture so wide can show. What was lost or
-/// late is not left out for the sake of what was not.
-fn shown<'a>(trace: &'a Trace, axis: &Axis, until: Time) -> impl Iterator<Item = &'a Message> {
-    let message = |n: usize| trace.message(MessageId::from_index(u32::try_from(n).unwrap_or(u32::MAX)));
-    let sent = trace.sent_until(until);
-    let mut places = axis.thinned(sent, 1, |at| trace.sent_until(at));
-    if places.len() < sent {
-        let odd = trace.odd_messages();
-        let odd_until = |at| odd.partition_point(|id| trace.message(*id).sent_at <= at);
-        places.extend(axis.thinned(odd_until(until), 1, odd_until).into_iter().map(|n| odd[n].index()));
-        places.sort_unstable();
-        places.dedup();
-    }
-    places.into_iter().map(message)
 }
 
 /// The bits of Braille dots, by column and row.

@@ -3,7 +3,7 @@
 use super::axis::Axis;
 use crate::model::{AgentId, Time};
 use crate::trace::event::{agent_event, attempt_event, ledger_event, service_event, wire_event};
-use crate::trace::world::{AttemptEnd, Gap, LookupEnd};
+use crate::trace::world::{AttemptEnd, LookupEnd};
 use crate::trace::{Act, Answer, Belief, Done, Report, Snapshot, Trace, What};
 use crate::tui::theme::{Glyph, StyleRole};
 use crate::tui::view::lines::extent;
@@ -123,7 +123,7 @@ pub fn agent(trace: &Trace, agent: AgentId, axis: &Axis, until: Time) -> Lane {
         let Done::Attempt(place) = act.done else { continue };
         let attempt = world.attempt(place);
         let end = attempt.ended.map(|(at, _)| at).or(attempt.times_out_at).unwrap_or(until);
-        lane.stretch(attempt.started_at, end, Glyph::Horizontal, role);
+        lane.stretch(attempt.started_at, end, Glyph::Holding, role);
         marks.push(Mark::word(attempt.started_at, attempt.number.to_string(), StyleRole::Title));
         let Some((at, how)) = attempt.ended else { continue };
         marks.extend(match how {
@@ -139,7 +139,7 @@ pub fn agent(trace: &Trace, agent: AgentId, axis: &Axis, until: Time) -> Lane {
         let Done::Lookup(place) = act.done else { continue };
         let lookup = world.lookup(place);
         let end = lookup.ended.map_or(until, |(at, _)| at);
-        lane.stretch(lookup.asked_at, end, Glyph::LookingUp, StyleRole::Lookup);
+        lane.stretch(lookup.asked_at, end, Glyph::Holding, StyleRole::Lookup);
         marks.push(Mark::sign(lookup.asked_at, Glyph::Lookup, StyleRole::Lookup));
         marks.extend(match lookup.ended {
             Some((at, LookupEnd::TimedOut)) => Some(Mark::sign(at, Glyph::TimedOut, StyleRole::Unknown)),
@@ -167,13 +167,11 @@ pub fn ledger(trace: &Trace, axis: &Axis, until: Time) -> Lane {
     let books = trace.books(until);
     for place in axis.thinned(books.len(), 2, |at| trace.books(at).len()) {
         let (from, books_now) = books[place];
-        let (glyph, role) = match books_now.gap {
-            Gap::None if books_now.empty => continue,
-            Gap::None => (Glyph::Holding, StyleRole::Good),
-            Gap::Unseen if books_now.duplicate => (Glyph::Unseen, StyleRole::Bad),
-            Gap::Unseen => (Glyph::Unseen, StyleRole::Unseen),
-            Gap::Wrong => (Glyph::Wrong, StyleRole::Bad),
-        };
+        if books_now.empty {
+            continue;
+        }
+        let glyph = Glyph::Holding;
+        let role = if books_now.duplicate { StyleRole::Lost } else { StyleRole::Response };
         let over = books.get(place + 1).map_or_else(|| held(trace, until), |next| Some(next.0));
         lane.stretches.push(Stretch { from, until: over, glyph, role });
     }

@@ -1,0 +1,232 @@
+//! A strategy as pseudocode, generated from its data, and the line that is executing at a given time.
+
+use crate::model::strategy::{KeyPolicy, Memo, OnExhausted, Reaction, Verify};
+use crate::model::{AgentId, Span, Strategy, Task};
+use crate::trace::world::{AttemptEnd, Doing, LookupEnd};
+use crate::trace::{Answer, Done, Refusal, Snapshot, Trace, What};
+
+/// The role of a line. A listing has at most one line per step, in this order.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Step {
+    KeyBeforeLoop,
+    Loop,
+    Drift,
+    Cache,
+    KeyInLoop,
+    Call,
+    Complete,
+    Fail,
+    Escalate,
+    Backoff,
+    Verify,
+    Unverified,
+    Exhausted,
+}
+
+/// How a line compares with the previously shown strategy.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Change {
+    Same,
+    Added,
+    Removed,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct CodeLine {
+    pub(super) step: Step,
+    pub(super) text: String,
+    pub(super) change: Change,
+}
+
+/// The listing of `strategy`, as a diff against `previous` if there is one. A modified line appears once, as added.
+pub(super) fn diff(strategy: &Strategy, previous: Option<&Strategy>, task: &Task) -> Vec<CodeLine> {
+    let mut lines = listing(strategy, task);
+    let Some(previous) = previous else { return lines };
+    let mut old = listing(previous, task);
+    for line in lines.iter_mut().filter(|line| !old.contains(line)) {
+        line.change = Change::Added;
+    }
+    old.retain(|old| lines.iter().all(|line| line.step != old.step));
+    lines.extend(old.into_iter().map(|line| CodeLine { change: Change::Removed, ..line }));
+    lines.sort_by_key(|line| line.step);
+    lines
+}
+
+fn listing(strategy: &Strategy, task: &Task) -> Vec<CodeLine> {
+    let mut lines = Vec::new();
+    let mut add = |step, text: &str| {
+        let indent = if Step::Loop < step && step < Step::Exhausted { "  " } else { "" };
+        lines.push(CodeLine { step, text: format!("{indent}{text}"), change: Change::Same });
+    };
+    let key_drifts = strategy.drift.as_ref().is_some_and(|drift| drift.key_follows);
+    match strategy.key {
+        KeyPolicy::None => {}
+        KeyPolicy::PerAttempt => add(Step::KeyInLoop, "key = new_key()"),
+        KeyPolicy::PerRun => add(Step::KeyBeforeLoop, "key = new_key()"),
+        KeyPolicy::PerIntent if key_drifts => add(Step::KeyInLoop, "key = intent_key(task, tool, args)"),
+        KeyPolicy::PerIntent => add(Step::KeyBeforeLoop, "key = intent_key(task, tool, args)"),
+        KeyPolicy::AfterFirst => add(Step::KeyInLoop, "if attempt > 1: key = intent_key(...)"),
+    }
+    add(Step::Loop, &format!("for attempt in 1 to {}:", strategy.max_attempts));
+    if let Some(drift) = &strategy.drift {
+        add(Step::Drift, &format!("if attempt >= {}: args = rebuild_args()", drift.from_attempt));
+    }
+    match strategy.memo {
+        Memo::None => {}
+        Memo::ByTask => add(Step::Cache, "if task in succeeded: return \"completed\""),
+        Memo::ByArguments => add(Step::Cache, "if args in succeeded: return \"completed\""),
+    }
+    add(Step::Call, &call(strategy, task));
+    for reaction in [Reaction::Completed, Reaction::Fail, Reaction::Escalate] {
+        let conditions = conditions(strategy, reaction);
+        if !conditions.is_empty() {
+            add(step_of(reaction), &format!("if {}: {}", conditions.join(" or "), statement(reaction)));
+        }
+    }
+    add(Step::Backoff, &sleep(strategy));
+    if let Some(query) = lookup_query(strategy.verify) {
+        add(Step::Verify, &format!("if lookup({query}): return \"completed\""));
+        if strategy.on_unverified != Reaction::Retry {
+            add(Step::Unverified, &format!("if lookup failed: {}", statement(strategy.on_unverified)));
+        }
+    }
+    let exhausted = match strategy.on_exhausted {
+        OnExhausted::Failed => Reaction::Fail,
+        OnExhausted::Escalate => Reaction::Escalate,
+        OnExhausted::Completed => Reaction::Completed,
+    };
+    add(Step::Exhausted, statement(exhausted));
+    lines.sort_by_key(|line| line.step);
+    lines
+}
+
+fn call(strategy: &Strategy, task: &Task) -> String {
+    let key = if strategy.key == KeyPolicy::None { "" } else { ", key" };
+    let retries = strategy.transport.as_ref().map(|transport| format!(", retries={}", transport.retries));
+    let timeout = strategy.timeout.human().replace(' ', "");
+    format!("{}(args{key}{}, timeout={timeout})", task.tool, retries.unwrap_or_default())
+}
+
+fn sleep(strategy: &Strategy) -> String {
+    let mut arguments = vec![strategy.backoff.human()];
+    if strategy.verify != Verify::None && strategy.verify_after > Span::ZERO {
+        arguments.push(format!("until {} after the call", strategy.verify_after.human()));
+    }
+    if strategy.verify != Verify::None && strategy.verify_knows_lag {
+        arguments.push("plus read lag".to_owned());
+    }
+    format!("sleep({})", arguments.join(", "))
+}
+
+const fn lookup_query(verify: Verify) -> Option<&'static str> {
+    match verify {
+        Verify::None => None,
+        Verify::LookAlike => Some("args"),
+        Verify::LookAlikeSince => Some("args, since"),
+        Verify::ByKey => Some("key"),
+    }
+}
+
+/// The results of a call that lead to `reaction`.
+fn conditions(strategy: &Strategy, reaction: Reaction) -> Vec<&'static str> {
+    let rules = [
+        ("success", Reaction::Completed),
+        ("refused", strategy.on_refused),
+        ("timeout", strategy.on_timeout),
+        ("500", strategy.on_server_error),
+        ("reset", strategy.on_reset),
+        ("409", strategy.on_conflict),
+        ("429/503", strategy.on_unavailable),
+    ];
+    rules.into_iter().filter(|(_, rule)| *rule == reaction).map(|(condition, _)| condition).collect()
+}
+
+const fn statement(reaction: Reaction) -> &'static str {
+    match reaction {
+        Reaction::Retry => "continue",
+        Reaction::Fail => "return \"failed\"",
+        Reaction::Escalate => "return \"unknown: escalate\"",
+        Reaction::Completed => "return \"completed\"",
+    }
+}
+
+/// The line that returns if the last attempt ends with `reaction`.
+const fn step_of(reaction: Reaction) -> Step {
+    match reaction {
+        Reaction::Retry => Step::Exhausted,
+        Reaction::Fail => Step::Fail,
+        Reaction::Escalate => Step::Escalate,
+        Reaction::Completed => Step::Complete,
+    }
+}
+
+/// The line that the first agent is executing, or returned from. `None` while it is not running.
+pub(super) fn current_step(trace: &Trace, world: &Snapshot<'_>) -> Option<Step> {
+    match world.doing_of(AgentId::default()) {
+        Doing::Nothing | Doing::Down { .. } => None,
+        Doing::Attempting(_) => Some(Step::Call),
+        Doing::Pausing { .. } => Some(Step::Backoff),
+        Doing::LookingUp(_) => Some(Step::Verify),
+        Doing::Reported => return_step(trace, world),
+    }
+}
+
+fn return_step(trace: &Trace, world: &Snapshot<'_>) -> Option<Step> {
+    let strategy = &trace.scenario().strategy;
+    let unverified = if strategy.on_unverified == Reaction::Retry { Step::Exhausted } else { Step::Unverified };
+    trace.acts(AgentId::default(), world.at).iter().rev().find_map(|act| match act.done {
+        Done::Attempt(index) => Some(step_of(reaction_to(strategy, world.attempt(index).ended?.1))),
+        Done::Lookup(index) => Some(match world.lookup(index).ended?.1 {
+            LookupEnd::Found(Some(_)) => Step::Verify,
+            LookupEnd::Found(None) | LookupEnd::Abandoned => Step::Exhausted,
+            LookupEnd::TimedOut | LookupEnd::Failed => unverified,
+        }),
+        Done::Other(index) => match trace.event(index)?.what {
+            What::Remembered => Some(Step::Cache),
+            What::NothingToRead { .. } => Some(unverified),
+            _ => None,
+        },
+    })
+}
+
+const fn reaction_to(strategy: &Strategy, end: AttemptEnd) -> Reaction {
+    match end {
+        AttemptEnd::TimedOut => strategy.on_timeout,
+        AttemptEnd::Abandoned => Reaction::Retry,
+        AttemptEnd::Answered(answer) => match answer {
+            Answer::Success { .. } => Reaction::Completed,
+            Answer::Error { .. } => strategy.on_server_error,
+            Answer::Broken { .. } => strategy.on_reset,
+            Answer::Refused(Refusal::InProgress | Refusal::AlreadyUsed) => strategy.on_conflict,
+            Answer::Refused(Refusal::Unavailable | Refusal::RateLimited { .. }) => strategy.on_unavailable,
+            Answer::Refused(_) => strategy.on_refused,
+        },
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::model::by_name::Preset as _;
+    use crate::model::{Fault, Scenario};
+    use crate::sim::simulate;
+    use crate::trace::Report;
+
+    #[test]
+    fn the_last_highlighted_line_returns_the_status_that_the_simulator_reports() {
+        for strategy in Strategy::all() {
+            for fault in Fault::all() {
+                let trace = simulate(&Scenario::new(strategy.clone(), fault.clone())).unwrap();
+                let lines = listing(&strategy, &trace.scenario().task);
+                assert!((5..=10).contains(&lines.len()), "{}", strategy.name);
+                let world = Snapshot::at(&trace, trace.end());
+                let line = lines.iter().find(|line| Some(line.step) == current_step(&trace, &world)).unwrap();
+                let report = match world.report.unwrap().1 {
+                    Report::FailedBecause(_) => Report::Failed,
+                    report => report,
+                };
+                assert!(line.text.ends_with(&format!("return \"{report}\"")), "{} {}", strategy.name, fault.name);
+            }
+        }
+    }
+}

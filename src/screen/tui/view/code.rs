@@ -1,0 +1,63 @@
+//! The Code pane: the strategy as pseudocode, with the current line highlighted and changed lines marked.
+
+use ratatui::Frame;
+use ratatui::layout::Rect;
+use ratatui::style::Modifier;
+
+use super::lines::{Words, write};
+use super::{Scene, list, pane};
+use crate::tui::app::App;
+use crate::tui::pseudocode::{self, Change, CodeLine};
+use crate::tui::theme::{Look, StyleRole};
+
+pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, scene: &Scene<'_>) {
+    let look = scene.look;
+    let scenario = scene.trace.scenario();
+    let previous = app.previous_strategy();
+    let mut lines = pseudocode::diff(&scenario.strategy, previous, &scenario.task);
+    if lines.len() >= area.height.into() {
+        lines.retain(|line| line.change != Change::Removed);
+    }
+    let title = match previous {
+        Some(previous) if lines.iter().any(|line| line.change != Change::Same) => {
+            format!("Code: changes from {}", previous.title())
+        }
+        _ => "Code".to_owned(),
+    };
+    // A line of code is worth more than the bottom border.
+    let border = pane::Border { is_open: lines.len() + 2 > area.height.into(), ..pane::Border::new(look, &title) };
+    let inner = pane::padded(border.draw(frame, area), lines.len());
+    let step = pseudocode::current_step(scene.trace, &scene.world);
+    let current = lines.iter().position(|line| Some(line.step) == step);
+    for (index, row) in list::window(current.unwrap_or(0), lines.len(), inner.height).zip(inner.rows()) {
+        let is_current = current == Some(index);
+        write(frame, row, &Words::of_choice(look, is_current).and(highlight(look, &lines[index])).line());
+        if is_current {
+            frame.buffer_mut().set_style(row, look.chosen());
+        }
+    }
+}
+
+/// The diff marker and the line, with the key and the keywords highlighted.
+fn highlight(look: Look, line: &CodeLine) -> Words {
+    let words = Words::new(look);
+    let (marker, role) = match line.change {
+        Change::Same => ("  ", StyleRole::Text),
+        Change::Added => ("+ ", StyleRole::Good),
+        Change::Removed => {
+            let style = look.style(StyleRole::Lost).add_modifier(Modifier::CROSSED_OUT);
+            let code = line.text.trim_start();
+            return words
+                .say(StyleRole::Bad, "-")
+                .upto(2 + line.text.len() - code.len())
+                .swatch(code.to_owned(), style);
+        }
+    };
+    line.text.split_inclusive(' ').fold(words.say(role, marker), |words, token| match token {
+        "key " | "key, " => words.swatch(token.to_owned(), look.code()),
+        "for " | "in " | "to " | "if " | "or " | "return " if line.change == Change::Same => {
+            words.say(StyleRole::Request, token.to_owned())
+        }
+        _ => words.say(role, token.to_owned()),
+    })
+}

@@ -1,0 +1,84 @@
+//! The In flight pane: each message on the network, with its progress and its key or result.
+
+use ratatui::Frame;
+use ratatui::layout::Rect;
+use ratatui::text::Line;
+
+use super::ladder::{message_labels, message_role};
+use super::lines::{Words, best_fit, newest};
+use super::outcome::refusal_label;
+use super::{Scene, write};
+use crate::trace::world::OnWire;
+use crate::trace::{Answer, Message, Payload};
+use crate::tui::theme::symbols::{LEFT, RIGHT};
+use crate::tui::theme::{Glyph, StyleRole};
+
+pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, scene: &Scene<'_>) {
+    let messages = &scene.world.wire;
+    if messages.is_empty() {
+        return write(frame, area, &Line::styled(" nothing", scene.look.style(StyleRole::Dim)));
+    }
+    let columns = usize::from(area.width);
+    let has_details = 2 * messages.len() <= area.height.into();
+    let entries = messages.iter().rev().map(|on_wire| {
+        [has_details.then(|| details(scene, on_wire, columns)), Some(progress(scene, on_wire, columns))]
+    });
+    newest(frame, area, scene.look, messages.len() * (1 + usize::from(has_details)), entries);
+}
+
+/// `request 1  ────▶·····`. Requests move right, towards the ledger, and responses left.
+fn progress(scene: &Scene<'_>, on_wire: &OnWire, columns: usize) -> Line<'static> {
+    let look = scene.look;
+    let message = &on_wire.message;
+    let role = message_role(scene.trace, message);
+    let label = best_fit(look, &message_labels(scene.trace, message), columns.saturating_sub(8));
+    let head = scene.margin(message.sent_at == scene.world.at).say(StyleRole::Title, label + " ");
+    let head = head.upto(" response 1 ".len().min(columns.saturating_sub(6)));
+    if scene.trace.is_unseen(message.id) {
+        return head.glyph(StyleRole::Dim, Glyph::Unsure).say(StyleRole::Dim, " not seen").line();
+    }
+    if message.arrives_at().is_none() {
+        return head.glyph(StyleRole::Bad, Glyph::Lost).say(StyleRole::Bad, " lost").line();
+    }
+    let length = columns.saturating_sub(head.width() + 2);
+    let covered = usize::try_from(on_wire.progress(scene.world.at)).unwrap_or(0) * length / 1_000;
+    let behind = look.glyph(Glyph::Horizontal).repeat(covered);
+    let ahead = look.glyph(Glyph::Dot).repeat(length - covered);
+    if message.is_outbound() {
+        head.say(role, behind).say(role, look.arrowhead(RIGHT)).say(StyleRole::Dim, ahead).line()
+    } else {
+        head.say(StyleRole::Dim, ahead).say(role, look.arrowhead(LEFT)).say(role, behind).line()
+    }
+}
+
+fn details(scene: &Scene<'_>, on_wire: &OnWire, columns: usize) -> Line<'static> {
+    let message = &on_wire.message;
+    let mut words = Words::new(scene.look).say(StyleRole::Text, "   ");
+    if scene.trace.agents().len() > 1 {
+        words = words.say(StyleRole::Dim, format!("{} ", message.agent));
+    }
+    let words = match message.payload {
+        Payload::Request { key, .. } => scene.with_key(words, key, columns),
+        _ => words.cut(StyleRole::Text, &contents(message), columns),
+    };
+    if on_wire.awaited { words } else { words.fitting(StyleRole::Dim, ", not awaited".to_owned(), columns) }.line()
+}
+
+fn contents(message: &Message) -> String {
+    match message.payload {
+        Payload::Response { answer, .. } => match answer {
+            Answer::Success { charge: Some(charge), replayed: false } => format!("created {charge}"),
+            Answer::Success { charge: Some(charge), replayed: true } => format!("replayed {charge}"),
+            Answer::Success { charge: None, .. } => "success".to_owned(),
+            Answer::Refused(refusal) => refusal_label(refusal).to_owned(),
+            Answer::Error { .. } => "server error".to_owned(),
+            Answer::Broken { .. } => "no response".to_owned(),
+        },
+        Payload::Finding { found: Some(charge), .. } => format!("found {charge}"),
+        Payload::Finding { found: None, .. } => "no match".to_owned(),
+        Payload::LookupFailed { .. } => "lookup failed".to_owned(),
+        Payload::Request { .. } | Payload::Lookup { .. } | Payload::Notice { .. } => {
+            format!("sent {}", message.sent_at)
+        }
+    }
+}

@@ -1,0 +1,99 @@
+//! The service's key store, reconstructed from the trace for the Ledger pane.
+
+use ratatui::text::Line;
+
+use super::Scene;
+use super::lines::{Words, best_fit, cut_key};
+use crate::model::Time;
+use crate::model::contract::Stores;
+use crate::model::text::width;
+use crate::trace::{ChargeId, Key, MessageId, Payload, What};
+use crate::tui::theme::StyleRole;
+
+/// How many of the service's latest actions are read, which keeps the cost of a frame independent of the run's length.
+const HISTORY: usize = 48;
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Stored {
+    Running,
+    Charge(ChargeId),
+    Error,
+    /// The service crashed between recording the key and committing.
+    Stuck,
+}
+
+struct Entry {
+    key: Key,
+    request: MessageId,
+    since: Time,
+    stored: Stored,
+}
+
+/// A heading and the newest keys, in at most `rows`. Empty if the service's contract is unknown.
+pub(super) fn lines(scene: &Scene<'_>, columns: usize, rows: usize) -> Vec<Line<'static>> {
+    if rows == 0 || !scene.trace.knows_promise() {
+        return Vec::new();
+    }
+    let look = scene.look;
+    let contract = &scene.trace.scenario().contract;
+    let heading = |state: &str| {
+        let text = best_fit(look, &[format!(" Key store{state}"), format!(" Keys{state}")], columns);
+        Line::styled(text, look.style(StyleRole::Dim))
+    };
+    if !contract.stores_keys() {
+        return vec![heading(": none")];
+    }
+    let entries = entries(scene);
+    let shown = &entries[entries.len().saturating_sub(rows - 1)..];
+    let is_partial = shown.len() < entries.len() || scene.trace.deeds(scene.world.at).len() > HISTORY;
+    let state = match (shown.is_empty(), is_partial) {
+        (true, true) => return Vec::new(),
+        (true, false) => ": empty",
+        (false, true) => " (latest)",
+        (false, false) => "",
+    };
+    let line = |entry: &Entry| {
+        let value = match entry.stored {
+            _ if !contract.retention.holds(scene.world.at.since(entry.since)) => "expired".to_owned(),
+            Stored::Running => "running".to_owned(),
+            Stored::Charge(charge) => charge.to_string(),
+            Stored::Error => "error".to_owned(),
+            Stored::Stuck => "stuck".to_owned(),
+        };
+        let value = format!(" {} {value}", look.right_arrow());
+        let key = cut_key(look, &scene.trace.key_text(entry.key), columns.saturating_sub(1 + width(&value)));
+        Words::new(look).swatch(format!(" {key}"), look.code()).say(StyleRole::Text, value).line()
+    };
+    std::iter::once(heading(state)).chain(shown.iter().map(line)).collect()
+}
+
+/// Replays the service's recent actions. Oldest entry first.
+fn entries(scene: &Scene<'_>) -> Vec<Entry> {
+    let contract = &scene.trace.scenario().contract;
+    let actions = scene.trace.deeds(scene.world.at);
+    let mut entries: Vec<Entry> = Vec::new();
+    for event in actions[actions.len().saturating_sub(HISTORY)..].iter().filter_map(|act| act.event(scene.trace)) {
+        let Some(request) = event.what.message() else { continue };
+        let Payload::Request { key: Some(key), .. } = scene.trace.message(request).payload else { continue };
+        let own = entries.iter().position(|entry| entry.request == request);
+        let stored = match event.what {
+            What::Began { .. } => Some(Stored::Running),
+            What::Committed { charge, .. } => Some(Stored::Charge(charge)),
+            What::Failed { replayed: false, .. } if contract.stores == Stores::Everything => Some(Stored::Error),
+            // An error after the commit leaves the charge stored. An error before it releases the key.
+            What::Failed { replayed: false, .. } => {
+                own.map(|index| entries[index].stored).filter(|stored| *stored != Stored::Running)
+            }
+            What::ServiceCrashed { key_recorded, .. } => key_recorded.then_some(Stored::Stuck),
+            _ => continue,
+        };
+        let since = own.map_or(event.at, |index| entries.remove(index).since);
+        if let Some(stored) = stored {
+            let is_live =
+                |old: &Entry| old.stored != Stored::Stuck && contract.retention.holds(event.at.since(old.since));
+            entries.retain(|old| old.key != key || is_live(old));
+            entries.push(Entry { key, request, since, stored });
+        }
+    }
+    entries
+}

@@ -1,0 +1,64 @@
+//! Spells out the marks on a lane ("timeout", "attempt 2") as far as the space between them allows.
+
+use super::lanes::Mark;
+use crate::model::text::width;
+use crate::tui::theme::{Glyph, Look, StyleRole};
+use crate::tui::view::lines::extent;
+
+pub(super) struct Label<'a> {
+    pub(super) mark: &'a Mark,
+    pub(super) column: u16,
+    pub(super) text: String,
+}
+
+impl Label<'_> {
+    fn end(&self) -> u16 {
+        self.column + extent(width(&self.text))
+    }
+}
+
+/// A label for each mark. A spelled-out label always covers the column of its mark.
+pub(super) fn of(look: Look, marks: &[Mark], columns: u16) -> Vec<Label<'_>> {
+    let short = |mark: &Mark| format!("{}{}", mark.glyph.map_or("", |glyph| look.glyph(glyph)), mark.word);
+    let mut labels: Vec<_> = marks.iter().map(|mark| Label { mark, column: mark.column, text: short(mark) }).collect();
+    // Symbols get the space first, because a number is understood without its noun.
+    let mut order: Vec<usize> = (0..marks.len()).collect();
+    order.sort_by_key(|index| marks[*index].glyph.is_none());
+    for index in order {
+        let mark = &marks[index];
+        let free_from = index.checked_sub(1).map_or(0, |previous| labels[previous].end() + 1);
+        let free_until = labels.get(index + 1).map_or(columns, |next| next.column.saturating_sub(1));
+        if free_until < free_from + extent("error".len()) {
+            continue;
+        }
+        let Some(text) = long_form(mark) else { continue };
+        let length = extent(text.len());
+        let first = free_from.max((mark.column + 1).saturating_sub(length));
+        let Some(last) = free_until.checked_sub(length).map(|last| last.min(mark.column)) else { continue };
+        if first <= last {
+            // A timeout ends at its instant. Everything else starts there.
+            let column = if mark.glyph == Some(Glyph::TimedOut) { first } else { last };
+            labels[index] = Label { mark, column, text };
+        }
+    }
+    labels
+}
+
+fn long_form(mark: &Mark) -> Option<String> {
+    let text = match mark.glyph {
+        None if mark.word.starts_with(|c: char| c.is_ascii_digit()) => &format!("attempt {}", mark.word),
+        None if mark.word.starts_with('=') => "replayed",
+        Some(Glyph::TimedOut) => "timeout",
+        Some(Glyph::Lookup) => "lookup",
+        Some(Glyph::Crashed) => "crash",
+        Some(Glyph::Resumed) => "restart",
+        Some(Glyph::More) => "SDK retry",
+        Some(Glyph::Expired) => "expired",
+        Some(Glyph::Fresh) => "cached",
+        Some(Glyph::Lost) => "dropped",
+        Some(Glyph::Trouble) if mark.role == StyleRole::Bad => "refused",
+        Some(Glyph::Trouble) => "error",
+        _ => return None,
+    };
+    Some(text.to_owned())
+}

@@ -1,0 +1,143 @@
+//! A question with its options and votes, and the page that reveals the answer.
+//!
+//! ```text
+//! How many charges will the ledger hold?
+//!   1 None
+//! ▸ 2 One      ████████  12  ███·····   4
+//!   3 Two      ████····   6  ████████  14
+//! ```
+
+use ratatui::text::Line;
+
+use crate::lesson::ResolvedQuestion;
+use crate::model::text::width;
+use crate::tui::app::App;
+use crate::tui::keys::Action;
+use crate::tui::lesson::{LessonState, PageKind};
+use crate::tui::theme::{Glyph, Look, StyleRole};
+use crate::tui::view::lines::{self, Words, best_fit};
+use crate::tui::view::text_block::{Priority, TextBlock, prose};
+use crate::tui::view::{Scene, caption};
+
+/// The speaker is warned from this many votes from one IP address.
+const SAME_ADDRESS_WARNING: usize = 10;
+const VOTE_BAR_MAX: usize = 16;
+
+pub(super) fn ask(text: &mut TextBlock, app: &App, question: &ResolvedQuestion, columns: usize) {
+    let look = app.look;
+    let lesson = app.lesson_state();
+    let selected = if lesson.room { lesson.poll().choice } else { lesson.poll().picked };
+    text.add_space();
+    text.add(Priority::Required, prose(look, StyleRole::Title, &question.ask, columns));
+    for (index, option) in question.options.iter().enumerate() {
+        let is_selected = selected == Some(index);
+        let words = Words::of_choice(look, is_selected);
+        // In a room, the selection only says whose hands are being counted.
+        let words = if is_selected && !lesson.room {
+            words.swatch(format!(" {} {} ", index + 1, option.text), look.filled(StyleRole::Key))
+        } else {
+            words.say(StyleRole::Key, format!(" {} ", index + 1)).say(StyleRole::Text, option.text.to_string())
+        };
+        text.add_button(with_votes(words, lesson, index, columns), Action::Nth(index));
+    }
+    text.add_space();
+    let priority = if lesson.room { Priority::Required } else { Priority::High };
+    text.add(priority, [hint(look, &instructions(app, question.options.len()), columns)]);
+}
+
+/// The question and the current event, while the clock runs towards the answer.
+pub(super) fn playback(text: &mut TextBlock, scene: &Scene<'_>, question: &ResolvedQuestion, columns: usize) {
+    let mut event = caption::styled_lines(scene, columns, 3);
+    event.resize(3, Line::default());
+    text.add(Priority::Low, prose(scene.look, StyleRole::Text, &question.ask, columns));
+    text.add_space();
+    text.add(Priority::Required, event);
+    text.add(Priority::High, [hint(scene.look, "Now playing. Any key skips to the answer.", columns)]);
+}
+
+/// The right option, the one that was chosen, and the explanation. The others appear only if they have votes to show.
+pub(super) fn reveal(text: &mut TextBlock, app: &App, question: &ResolvedQuestion, columns: usize) {
+    let look = app.look;
+    let lesson = app.lesson_state();
+    text.add(Priority::High, prose(look, StyleRole::Text, &question.ask, columns));
+    for (index, option) in question.options.iter().enumerate() {
+        let is_picked = lesson.poll().picked == Some(index) && !lesson.room;
+        let label = |glyph| format!("{} {} {} ", look.glyph(glyph), index + 1, option.text);
+        let mut words = if option.right {
+            Words::new(look).swatch(label(Glyph::Done), look.filled(StyleRole::Good))
+        } else if is_picked || visible_votes(lesson).is_some() {
+            Words::new(look).say(StyleRole::Dim, label(Glyph::Failed))
+        } else {
+            continue;
+        };
+        if is_picked {
+            let room = columns.saturating_sub(words.width());
+            words = words.say(StyleRole::Text, best_fit(look, &[" (your answer)", "(yours)", "you"], room));
+        }
+        text.add(Priority::Required, [with_votes(words, lesson, index, columns)]);
+    }
+    if let Some(reply) = lesson.reply(question) {
+        text.add(Priority::Required, prose(look, StyleRole::Text, &reply.why, columns));
+    }
+    text.add_space();
+}
+
+fn instructions(app: &App, options: usize) -> String {
+    let lesson = app.lesson_state();
+    let poll = lesson.poll();
+    let is_first_round = poll.count == 0;
+    if lesson.phones {
+        let round = if is_first_round { "Tab: second vote" } else { "This is the second vote" };
+        let toggle = if poll.is_shown { "v hides them" } else { "v shows them" };
+        // Only the speaker can tell a room behind one router from one person voting repeatedly.
+        let most = app.analysis.phones.as_ref().map_or(0, |phones| phones.most_of_one_address);
+        let warning = if most >= SAME_ADDRESS_WARNING { format!(", {most} from one address") } else { String::new() };
+        return format!("{} voted{warning}; {toggle}. {round}. k: how to join.", poll.voted());
+    }
+    match (poll.picked, lesson.is_quiz()) {
+        _ if lesson.room && is_first_round => {
+            format!("First count: 1-{options} adds a hand. Tab: discuss and count again.")
+        }
+        _ if lesson.room => format!("Second count: 1-{options} adds a hand. Enter plays the answer."),
+        _ if poll.is_closed => "Already revealed. Press Home twice to start over.".to_owned(),
+        (Some(_), true) => "Enter continues. You can change answers until the end.".to_owned(),
+        (None, true) => format!("Press 1-{options} to answer. Results come at the end."),
+        (Some(_), false) => "Press Enter to see what happens.".to_owned(),
+        (None, false) => format!("Press 1-{options} to predict, then Enter to watch. v counts hands."),
+    }
+}
+
+/// Each option's votes in both rounds, unless they are still secret or nobody votes.
+fn visible_votes(lesson: &LessonState) -> Option<Vec<[u16; 2]>> {
+    let poll = lesson.poll();
+    let votes: Vec<[u16; 2]> = poll.counted().collect();
+    let is_secret = lesson.phones && lesson.page().kind == PageKind::Question && !poll.is_shown;
+    let is_unused = votes.iter().flatten().all(|count| *count == 0) && (!lesson.room || lesson.phones);
+    (!is_secret && !is_unused).then_some(votes)
+}
+
+/// Appends a bar and a count for each round of voting. All bars share one scale.
+fn with_votes(words: Words, lesson: &LessonState, option: usize, columns: usize) -> Line<'static> {
+    let Some(votes) = visible_votes(lesson) else { return words.line() };
+    let most = votes.iter().flatten().copied().max().unwrap_or(0);
+    let options = lesson.beat().question.iter().flat_map(|question| &question.options);
+    let start = options.map(|option| width(&option.text) + 5).max().unwrap_or(0).max(words.width());
+    let rounds = 1 + usize::from(lesson.poll().count == 1 || votes.iter().any(|counts| counts[1] > 0));
+    let digits = most.to_string().len();
+    let length = (columns.saturating_sub(start) / rounds).saturating_sub(digits + 2).min(VOTE_BAR_MAX);
+    let mut words = words.upto(start);
+    for count in votes[option].into_iter().take(rounds) {
+        let permille = (u64::from(count) * 1_000).checked_div(u64::from(most)).unwrap_or(0);
+        if length > 0 {
+            words = words.say(StyleRole::Text, " ").bar(StyleRole::Request, length, permille, Glyph::Bar, Glyph::Dot);
+        }
+        words = words.say(StyleRole::Text, format!(" {count:>digits$}"));
+    }
+    words.line()
+}
+
+/// As many whole sentences as fit on a line.
+fn hint(look: Look, text: &str, columns: usize) -> Line<'static> {
+    let fitting = lines::sentences(text, |part| width(part) <= columns);
+    Words::new(look).cut(StyleRole::Dim, if fitting.is_empty() { text } else { fitting }, columns).line()
+}

@@ -1,0 +1,126 @@
+//! The text above the panes: a lesson page, or the current event with hints and the run's parameters.
+
+use ratatui::text::Line;
+
+use super::lines::{self, styled, wrapped};
+use super::text_block::{Priority, TextBlock};
+use super::{Scene, caption, lesson, parameters};
+use crate::model::Time;
+use crate::tui::app::{App, Medium, Told};
+use crate::tui::lesson::PageKind;
+use crate::tui::theme::{Glyph, StyleRole};
+
+/// The title of the text pane.
+pub(super) fn heading(app: &App) -> &'static str {
+    match app.lesson().map(|lesson| lesson.page().kind) {
+        _ if app.medium == Medium::Page => "Parameters",
+        None => "Now",
+        Some(PageKind::Text) => "Walkthrough",
+        Some(PageKind::Question) => "Question",
+        Some(PageKind::Answer) => "Answer",
+        Some(PageKind::Results) => "Results",
+    }
+}
+
+pub(super) fn text(app: &App, scene: &Scene<'_>, columns: usize, screen_rows: u16) -> TextBlock {
+    let mut text = TextBlock::default();
+    let rows = match screen_rows {
+        ..22 => 2,
+        22..40 => 3,
+        _ => 4,
+    };
+    text.add_space();
+    // An exported page has the text in its HTML.
+    if app.medium == Medium::Page {
+        text.add(Priority::Low, parameter_lines(scene, columns, 2, ""));
+        return text;
+    }
+    let notice = notice(app, columns, rows);
+    if app.lesson().is_some() && notice.is_none() {
+        lesson::page(&mut text, app, scene, columns);
+        return text;
+    }
+    let mut lines = notice.unwrap_or_else(|| caption::styled_lines(scene, columns, rows));
+    if app.live.is_some() {
+        text.add(Priority::Required, lines);
+        text.add(Priority::Required, lab_instructions(app, columns));
+    } else {
+        // A constant height keeps the lines below from jumping as the clock steps.
+        lines.extend(hint(app).map(|hint| line(app, StyleRole::Key, &hint, columns)));
+        lines.resize(rows + usize::from(screen_rows >= 40), Line::default());
+        text.add(Priority::Required, lines);
+    }
+    text.add_space();
+    let warning = warning(app, columns);
+    let rows = rows - 1 - usize::from(warning.is_some() && rows > 2);
+    text.add(Priority::High, warning);
+    text.add(Priority::Low, parameter_lines(scene, columns, rows, " d: details"));
+    text
+}
+
+fn line(app: &App, role: StyleRole, text: &str, columns: usize) -> Line<'static> {
+    Line::styled(lines::cut(app.look, text, columns), app.look.style(role))
+}
+
+/// A status message, which replaces the caption.
+fn notice(app: &App, columns: usize, rows: usize) -> Option<Vec<Line<'static>>> {
+    let (role, text) = match &app.told {
+        Some(Told::Problem(problem)) => (StyleRole::Bad, problem.as_str()),
+        Some(Told::News(news)) => (StyleRole::Title, news.as_str()),
+        _ => (StyleRole::Title, app.live_awaits()?),
+    };
+    Some(styled(app.look, role, lines::first(app.look, text, columns, rows)).collect())
+}
+
+/// The lab's address and, until the first request arrives, a sample command.
+fn lab_instructions(app: &App, columns: usize) -> Vec<Line<'static>> {
+    let Some(live) = &app.live else { return Vec::new() };
+    let instructions = live.feed.says();
+    let mut parts = instructions.lines();
+    let mut lines: Vec<_> = live.feed.trouble().iter().map(|error| line(app, StyleRole::Bad, error, columns)).collect();
+    let address = lines::first(app.look, parts.next().unwrap_or_default(), columns, 2);
+    lines.extend(styled(app.look, StyleRole::Key, address));
+    if app.trace().recorded() == 0 {
+        for command in parts {
+            // Line continuations keep a wrapped command valid when it is pasted into a shell.
+            let command = lines::wrap(command, columns.saturating_sub(2)).join(" \\\n");
+            lines.extend(command.lines().flat_map(|part| wrapped(app.look, StyleRole::Text, part, columns)));
+        }
+    }
+    lines
+}
+
+/// The most useful next key.
+fn hint(app: &App) -> Option<String> {
+    let right = app.look.right_arrow();
+    Some(match app.at() {
+        _ if app.is_observed() || app.lesson().is_some() => return None,
+        _ if app.turns_back() => format!("{right} steps the clock. PgDn or F5 returns to the lesson."),
+        at if at >= app.end_of_run() => format!("End of the run: {right} opens the summary, Home rewinds."),
+        _ if app.returns_to_summary() => format!("{right} steps the clock. Esc returns to the summary."),
+        Time::ZERO => format!("{right} steps the clock, ] jumps to the next event."),
+        _ if app.lesson_state().begun => "] jumps to the next event. F5 or l returns to the lesson.".to_owned(),
+        _ => return None,
+    })
+}
+
+/// The first warning about the scenario.
+fn warning(app: &App, columns: usize) -> Option<Line<'static>> {
+    let warnings = app.trace().warnings();
+    let (first, others) = warnings.split_first()?;
+    let more = if others.is_empty() { String::new() } else { format!(" (d: {} more)", others.len()) };
+    let text = lines::cut(app.look, &format!("Warning: {first}"), columns.saturating_sub(more.len())) + &more;
+    Some(line(app, StyleRole::Late, &text, columns))
+}
+
+/// The run's parameters in at most `rows`, ending with `more` if some are left out.
+fn parameter_lines(scene: &Scene<'_>, columns: usize, rows: usize, more: &str) -> Vec<Line<'static>> {
+    let look = scene.look;
+    let mut lines = parameters::lines(look, scene.trace, columns);
+    if lines.len() > rows {
+        let last = format!("{} {}", lines[rows - 1], look.glyph(Glyph::Ellipsis));
+        lines.truncate(rows - 1);
+        lines.push(lines::cut(look, &last, columns.saturating_sub(more.len())) + more);
+    }
+    styled(look, StyleRole::Dim, lines).collect()
+}

@@ -1,0 +1,79 @@
+//! Pane borders and padding.
+
+use ratatui::Frame;
+use ratatui::layout::{Margin, Rect};
+use ratatui::style::Style;
+
+use super::lines::{alone, cells, cut, diff_option, lower, put};
+use crate::tui::theme::symbols::{DOWN, LEFT, RIGHT, UP};
+use crate::tui::theme::{Glyph, Look, StyleRole};
+
+/// A rounded border with a title.
+#[derive(Clone, Copy)]
+pub(super) struct Border<'a> {
+    pub(super) look: Look,
+    pub(super) title: &'a str,
+    pub(super) is_highlighted: bool,
+    /// Omits the bottom edge, which saves a row.
+    pub(super) is_open: bool,
+}
+
+impl<'a> Border<'a> {
+    pub(super) const fn new(look: Look, title: &'a str) -> Self {
+        Self { look, title, is_highlighted: false, is_open: false }
+    }
+
+    /// Draws the border and returns the area inside it.
+    pub(super) fn draw(self, frame: &mut Frame<'_>, area: Rect) -> Rect {
+        if area.height < 2 || area.width < 6 {
+            return Rect { height: 0, ..area };
+        }
+        let look = self.look;
+        let style = look.style(if self.is_highlighted { StyleRole::Key } else { StyleRole::Dim });
+        let height = area.height - 1 - u16::from(!self.is_open);
+        let inner = Rect::new(area.x + 1, area.y + 1, area.width - 2, height);
+        edge(frame, area, look, DOWN, style);
+        for x in [area.x, inner.right()] {
+            fill(frame, Rect { x, width: 1, ..inner }, look.junction(UP | DOWN), style);
+        }
+        if !self.is_open {
+            edge(frame, Rect { y: inner.bottom(), ..area }, look, UP, style);
+        }
+        if !self.title.is_empty() {
+            let title = cut(look, self.title, usize::from(inner.width) - 2);
+            let (title, style) = if self.is_highlighted {
+                (format!(" {} {title} ", look.glyph(Glyph::Chosen)), look.filled(StyleRole::Key))
+            } else {
+                (format!(" {title} "), look.style(StyleRole::Title))
+            };
+            put(frame, (inner.x, area.y), &title, inner.width.into(), style);
+        }
+        inner
+    }
+}
+
+/// Draws a horizontal edge in the first row of `area`, with corners that turn to the `vertical` sides.
+pub(super) fn edge(frame: &mut Frame<'_>, area: Rect, look: Look, vertical: u8, style: Style) {
+    let row = Rect { height: 1, ..area };
+    fill(frame, row, look.junction(LEFT | RIGHT), style);
+    fill(frame, Rect { width: 1, ..row }, look.junction(vertical | RIGHT), style);
+    fill(frame, Rect { x: row.right().saturating_sub(1), width: 1, ..row }, look.junction(vertical | LEFT), style);
+}
+
+/// Fills an area with a one-column symbol.
+pub(super) fn fill(frame: &mut Frame<'_>, area: Rect, symbol: &str, style: Style) {
+    let style = alone(style);
+    let diff_option = diff_option(symbol.is_ascii());
+    for row in area.intersection(frame.area()).rows() {
+        for cell in cells(frame.buffer_mut(), row) {
+            cell.set_symbol(symbol).set_style(style).set_diff_option(diff_option);
+        }
+    }
+}
+
+/// Adds padding to the inside of a pane if it is wide, or taller than its `rows` of content.
+pub(super) fn padded(inner: Rect, rows: usize) -> Rect {
+    const WIDE: u16 = 54;
+    let inner = inner.inner(Margin::new(u16::from(inner.width >= WIDE), 0));
+    lower(inner, usize::from(rows + 2 <= inner.height.into()))
+}

@@ -1,0 +1,114 @@
+//! The strategy and fault selectors.
+//!
+//! ```text
+//!  Strategy  1 naive retry [2 verify then retry] 3 new key per attempt  4 pinned intent key
+//!  Fault  f  none  lost-ack [late-commit] redelivery
+//! ```
+
+use ratatui::Frame;
+use ratatui::layout::{Position, Rect};
+
+use super::lines::{Words, cut, extent, write};
+use super::{layout, list};
+use crate::model::text::width;
+use crate::tui::app::App;
+use crate::tui::grid::Cell;
+use crate::tui::keys::Place;
+use crate::tui::theme::{Glyph, Look, StyleRole};
+
+const LABEL_COLUMNS: u16 = 10;
+const NAME_MAX: usize = 28;
+/// The shortest length to which unselected names are cut before the list scrolls.
+const NAME_MIN: usize = 6;
+
+/// A label or an option, at its position.
+struct Item {
+    area: Rect,
+    words: Words,
+    opens: Option<Cell>,
+}
+
+struct Choice {
+    /// The key that selects it, with a trailing space; may be empty.
+    shortcut: String,
+    name: String,
+    opens: Cell,
+}
+
+pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
+    for item in items(area, app) {
+        write(frame, item.area, &item.words.line());
+    }
+}
+
+/// The run that a click selects.
+pub(super) fn cell_at(area: Rect, app: &App, position: Position) -> Option<Cell> {
+    items(area, app).into_iter().find(|item| item.area.contains(position))?.opens
+}
+
+fn items(area: Rect, app: &App) -> Vec<Item> {
+    let mut rows = area.rows();
+    let (Some(upper), Some(lower)) = (rows.next(), rows.next()) else { return Vec::new() };
+    let grid = app.grid();
+    // At a question, the digits select an answer.
+    let has_digits = app.place() != Place::Ask;
+    let strategies = grid.strategies.iter().enumerate().map(|(index, strategy)| Choice {
+        shortcut: if has_digits && index < 9 { format!("{} ", index + 1) } else { String::new() },
+        name: strategy.title(),
+        opens: Cell { strategy: index, ..grid.chosen },
+    });
+    let faults = grid.faults.iter().enumerate().map(|(index, fault)| Choice {
+        shortcut: String::new(),
+        name: fault.name.to_string(),
+        opens: Cell { fault: index, ..grid.chosen },
+    });
+    let label = |text| Words::new(app.look).say(StyleRole::Dim, text);
+    let mut items = row(upper, label(" Strategy"), &strategies.collect::<Vec<_>>(), grid.chosen.strategy);
+    let label = label(" Fault  ").say(StyleRole::Key, "f");
+    items.extend(row(lower, label, &faults.collect::<Vec<_>>(), grid.chosen.fault));
+    items
+}
+
+/// Lays out one selector. If it is too wide, it drops the label, or else shortens names, or else scrolls.
+fn row(area: Rect, label: Words, choices: &[Choice], selected: usize) -> Vec<Item> {
+    let look = label.look;
+    let limit_of = |index, limit| if index == selected { NAME_MAX } else { limit };
+    let columns = |shown: std::ops::Range<usize>, limit: usize| {
+        let of = |index: usize| choices[index].shortcut.len() + width(&choices[index].name).min(limit_of(index, limit));
+        extent(shown.map(|index| of(index) + 2).sum())
+    };
+    let all = 0..choices.len();
+    let full = columns(all.clone(), NAME_MAX);
+    let drops_label = full <= area.width && area.width < full + LABEL_COLUMNS;
+    let [label_area, mut rest] = layout::split(area, if drops_label { 0 } else { LABEL_COLUMNS });
+    let limit = (NAME_MIN..=NAME_MAX).rev().find(|limit| columns(all.clone(), *limit) <= rest.width);
+    let shown = if limit.is_some() {
+        all
+    } else {
+        let mut windows = (1..extent(choices.len())).rev().map(|count| list::window(selected, choices.len(), count));
+        windows.find(|window| columns(window.clone(), NAME_MAX) + 2 <= rest.width).unwrap_or(selected..selected + 1)
+    };
+    let mut items = vec![Item { area: label_area, words: label, opens: None }];
+    // The neighbours of the visible range appear as an ellipsis.
+    for (index, choice) in choices.iter().enumerate().take(shown.end + 1).skip(shown.start.saturating_sub(1)) {
+        let words = if shown.contains(&index) {
+            option(look, choice, index == selected, limit_of(index, limit.unwrap_or(NAME_MAX)))
+        } else {
+            Words::new(look).glyph(StyleRole::Dim, Glyph::Ellipsis)
+        };
+        let [area, remaining] = layout::split(rest, extent(words.width()));
+        items.push(Item { area, words, opens: Some(choice.opens) });
+        rest = remaining;
+    }
+    items
+}
+
+fn option(look: Look, choice: &Choice, is_selected: bool, limit: usize) -> Words {
+    let name = cut(look, &choice.name, limit);
+    let words = Words::new(look);
+    if is_selected {
+        words.swatch(format!("[{}{name}]", choice.shortcut), look.filled(StyleRole::Key))
+    } else {
+        words.say(StyleRole::Key, format!(" {}", choice.shortcut)).say(StyleRole::Text, name + " ")
+    }
+}

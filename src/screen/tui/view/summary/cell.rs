@@ -1,0 +1,55 @@
+//! One cell of the summary: the count in the ledger above the reported status.
+
+use ratatui::Frame;
+use ratatui::layout::Rect;
+
+use crate::trace::{Kind, Report};
+use crate::tui::app::App;
+use crate::tui::grid::Cell;
+use crate::tui::theme::StyleRole;
+use crate::tui::view::letters::{self, QUARTER};
+use crate::tui::view::lines::{best_fit, centered, extent, lower, of_each};
+use crate::tui::view::outcome::looks;
+use crate::tui::view::{layout, pane};
+
+/// The width that the text keeps next to a count in block letters.
+const TEXT_MIN: u16 = 12;
+
+pub(super) fn draw(frame: &mut Frame<'_>, mut area: Rect, app: &App, cell: Cell) {
+    let look = app.look;
+    let Some((tally, kind)) = app.grid().outcome(cell) else {
+        return centered(frame, area, "too long", look.style(StyleRole::Bad));
+    };
+    let scenario = &app.grid().base;
+    let outcome = looks(kind);
+    let counts = tally.charged_each(scenario);
+    let number = counts.iter().map(u32::to_string).collect::<Vec<_>>().join("/");
+    let is_alarm = outcome.role == StyleRole::Bad;
+    let style = |role| look.style(if is_alarm { StyleRole::Alarm } else { role });
+    if is_alarm {
+        pane::fill(frame, area, " ", style(outcome.role));
+    }
+    let [figure, rest] = layout::split(area, QUARTER.width * extent(number.len()) + 2);
+    if app.is_large_on(frame.area().as_size()) && area.height >= QUARTER.height && rest.width >= TEXT_MIN {
+        let figure = lower(figure, usize::from((area.height - QUARTER.height).div_ceil(2)));
+        letters::draw_centered(frame, figure, look, QUARTER, &number, outcome.role);
+        area = rest;
+    }
+
+    let columns = usize::from(area.width);
+    let glyph = look.glyph(outcome.glyph);
+    let counted = scenario.task.effect().counted_each(&counts);
+    let mut ledger = vec![format!("{glyph} {counted}"), format!("{glyph}{counted}"), format!("{glyph} {number}")];
+    if kind != Kind::Right {
+        ledger.splice(..0, [outcome.word, outcome.short].map(|word| format!("{glyph} {counted}: {word}")));
+    }
+    let describe = |report: &Option<Report>| report.map_or_else(|| "nothing".to_owned(), |report| report.to_string());
+    let reports: Vec<String> = tally.said(scenario).iter().map(describe).collect();
+    let short = of_each(reports.iter().map(|report| report.split(':').next().unwrap_or_default().to_owned()));
+    let full = of_each(reports.into_iter());
+    let report = [format!("reported: {full}"), full, short];
+
+    let area = lower(area, usize::from(area.height.saturating_sub(2) / 2));
+    centered(frame, area, &best_fit(look, &ledger, columns), style(outcome.role));
+    centered(frame, lower(area, 1), &best_fit(look, &report, columns), style(StyleRole::Text));
+}

@@ -1,0 +1,114 @@
+//! The text below the summary's table: totals, the selected run, the contract, and the lesson's links.
+
+use ratatui::text::Line;
+
+use crate::model::strategy::KeyPolicy;
+use crate::search::explore::Counts;
+use crate::sim::details::{key_reuse, sources};
+use crate::trace::Kind;
+use crate::tui::app::App;
+use crate::tui::grid::{Cell, Grid};
+use crate::tui::theme::{Look, StyleRole};
+use crate::tui::view::lesson;
+use crate::tui::view::lines::{Words, best_fit, cut, first, flow, styled, wrapped};
+use crate::tui::view::outcome::told;
+use crate::tui::view::text_block::{Priority, TextBlock};
+
+const CONTRACT_NAME_MAX: usize = 40;
+
+pub(super) fn text(app: &App, columns: usize, screen_rows: u16) -> TextBlock {
+    let look = app.look;
+    let grid = app.grid();
+    let mut text = TextBlock::default();
+    text.add_space();
+    text.add(Priority::Required, totals(app, columns));
+    if app.lesson().is_some() {
+        lesson::ending(&mut text, app, columns);
+    } else {
+        text.add(Priority::High, fix(app, columns));
+        text.add_space();
+        text.add(Priority::High, selection(app, columns));
+        text.add(Priority::High, lesson::score(look, &app.lesson_state().score(), columns));
+    }
+    if !grid.is_under_own() {
+        let rows = if screen_rows < 30 { 4 } else { 8 };
+        text.add(Priority::Required, contract(look, grid, columns, rows));
+    } else if app.lesson().is_none() {
+        text.add(Priority::Low, contract(look, grid, columns, 2));
+    }
+    if app.lesson().is_none() {
+        let reuse = grid.base.task.effect().say(&key_reuse(&grid.base.contract));
+        text.add(Priority::High, wrapped(look, StyleRole::Dim, &reuse, columns));
+    }
+    text.add(Priority::Required, lesson::notes(app, columns, lesson::NOTE_ROWS));
+    text
+}
+
+/// Names the intent key as the fix, if the table shows that it is one.
+fn fix(app: &App, columns: usize) -> Option<Line<'static>> {
+    let grid = app.grid();
+    let is_right = |cell| grid.outcome(cell).is_some_and(|(_, kind)| kind == Kind::Right);
+    if grid.cells().all(is_right) {
+        return None;
+    }
+    let (_, strategy) = grid.strategies.iter().enumerate().find(|(index, strategy)| {
+        strategy.key == KeyPolicy::PerIntent
+            && (0..grid.faults.len()).all(|fault| is_right(Cell { strategy: *index, fault }))
+    })?;
+    let short = "The fix: send the same idempotency key on every attempt";
+    let texts = [format!("{short} ({}).", strategy.title()), format!("{short}.")];
+    Some(Line::styled(best_fit(app.look, &texts, columns), app.look.style(StyleRole::Good)))
+}
+
+/// The contract's guarantees and, for a preset that the user switched to, their source.
+fn contract(look: Look, grid: &Grid, columns: usize, rows: usize) -> Vec<Line<'static>> {
+    let contract = &grid.base.contract;
+    let is_own = grid.is_under_own();
+    let text = format!(
+        "Contract {} of {}{}: {}. {}",
+        grid.contract_place() + 1,
+        grid.contracts().len(),
+        if is_own { "" } else { ", what if" },
+        cut(look, &contract.name, CONTRACT_NAME_MAX),
+        grid.base.task.effect().say(&contract.brief()),
+    );
+    let (source, assumptions) = if is_own { (None, None) } else { sources(contract) };
+    let mut sources: Vec<_> =
+        [source, assumptions].iter().flatten().flat_map(|text| wrapped(look, StyleRole::Dim, text, columns)).collect();
+    let guarantees = first(look, &text, columns, rows - sources.len().min(1));
+    if guarantees.len() + sources.len() > rows {
+        sources = wrapped(look, StyleRole::Dim, "d shows the source and the assumptions.", columns);
+    }
+    styled(look, if is_own { StyleRole::Dim } else { StyleRole::Text }, guarantees).chain(sources).collect()
+}
+
+/// The outcome of the selected run, in words.
+fn selection(app: &App, columns: usize) -> Option<Line<'static>> {
+    let grid = app.grid();
+    let (_, kind) = grid.outcome(grid.choice)?;
+    let meaning = grid.base.task.effect().say(kind.meaning());
+    let words = Words::new(app.look).say(StyleRole::Text, "Selected: ").and(told(app.look, kind, format!("{kind}. ")));
+    let texts = [format!("{meaning} Enter opens it."), "Enter opens it.".to_owned()];
+    let room = columns.saturating_sub(words.width());
+    Some(words.say(StyleRole::Text, best_fit(app.look, &texts, room)).line())
+}
+
+/// The number of duplicates, and a line with any other outcomes that are not correct.
+fn totals(app: &App, columns: usize) -> Vec<Line<'static>> {
+    let look = app.look;
+    let mut counts = Counts::default();
+    let mut duplicates = 0;
+    for (tally, kind) in app.grid().cells().filter_map(|cell| app.grid().outcome(cell)) {
+        counts.add(kind);
+        duplicates += usize::from(tally.by_task.iter().any(|charges| *charges > 1));
+    }
+    let role = if duplicates > 0 { StyleRole::Bad } else { StyleRole::Title };
+    let quiet = counts.of(Kind::QuietDuplicate);
+    let totals = format!("Duplicates: {duplicates} of {} runs. Reported as completed: {quiet}", counts.all());
+    let others = [Kind::FalseSuccess, Kind::FalseFailure, Kind::HonestFailure, Kind::HonestUnknown];
+    let others = others.into_iter().filter(|kind| counts.of(*kind) > 0).map(|kind| {
+        let plural = if kind == Kind::FalseSuccess { "es" } else { "s" };
+        told(look, kind, format!("{kind}{plural} {}", counts.of(kind)))
+    });
+    [wrapped(look, role, &totals, columns), flow(look, others.collect(), columns)].concat()
+}

@@ -1,0 +1,188 @@
+//! The summary's table: a column per strategy and a row per fault. It scrolls with the selection if it does not fit.
+
+use std::ops::Range;
+
+use ratatui::Frame;
+use ratatui::layout::Rect;
+
+use super::cell;
+use crate::model::text::width;
+use crate::tui::app::App;
+use crate::tui::grid::{Cell, Grid};
+use crate::tui::theme::symbols::{DOWN, LEFT, RIGHT, UP};
+use crate::tui::theme::{Look, StyleRole};
+use crate::tui::view::lines::{Words, centered, cut, extent, first, lower, write};
+use crate::tui::view::list;
+use crate::tui::view::pane::{Border, fill};
+
+/// Limits on the width of the fault names, with their margin.
+const NAMES_MIN: u16 = 11;
+const NAMES_MAX: u16 = 24;
+/// Limits on the width of a column, with its left border.
+const COLUMN_MIN: u16 = 11;
+const COLUMN_MAX: u16 = 32;
+const CELL_ROWS_MAX: u16 = 6;
+
+pub(super) struct Table {
+    area: Rect,
+    strategies: Range<usize>,
+    faults: Range<usize>,
+    name_columns: u16,
+    header_rows: u16,
+    /// The distance from one cell to the next, including a border.
+    column_pitch: u16,
+    row_pitch: u16,
+    /// Whether there are lines between the rows.
+    has_rules: bool,
+}
+
+fn header_rows(grid: &Grid) -> u16 {
+    if grid.strategies.len() > 4 { 3 } else { 2 }
+}
+
+/// The height with two rows per cell and lines between them.
+pub(super) fn preferred_rows(grid: &Grid) -> u16 {
+    header_rows(grid) + 3 * extent(grid.faults.len()) + 1
+}
+
+pub(super) fn width_max(grid: &Grid) -> u16 {
+    COLUMN_MAX.saturating_mul(extent(grid.strategies.len().max(4))).saturating_add(NAMES_MIN)
+}
+
+impl Table {
+    pub(super) fn new(area: Rect, grid: &Grid) -> Self {
+        let longest = grid.faults.iter().map(|fault| width(&fault.name)).max().unwrap_or(0);
+        let name_columns = extent(longest + 2).clamp(NAMES_MIN, (area.width / 5).clamp(NAMES_MIN + 1, NAMES_MAX));
+        let across = area.width.saturating_sub(name_columns + 1);
+        let strategies = list::window(grid.choice.strategy, grid.strategies.len(), across / COLUMN_MIN);
+        let has_rules = area.height >= preferred_rows(grid);
+        let header_rows = header_rows(grid);
+        let down = area.height.saturating_sub(header_rows + u16::from(has_rules));
+        let faults = list::window(grid.choice.fault, grid.faults.len(), down);
+        let column_pitch = (across / extent(strategies.len())).clamp(1, COLUMN_MAX);
+        let row_pitch = (down / extent(faults.len())).clamp(1, if has_rules { CELL_ROWS_MAX + 1 } else { 2 });
+        Self { area, strategies, faults, name_columns, header_rows, column_pitch, row_pitch, has_rules }
+    }
+
+    pub(super) fn height(&self) -> u16 {
+        self.header_rows + self.row_pitch * extent(self.faults.len()) + u16::from(self.has_rules)
+    }
+
+    pub(super) fn cells(&self) -> impl Iterator<Item = Cell> {
+        self.faults.clone().flat_map(|fault| self.strategies.clone().map(move |strategy| Cell { strategy, fault }))
+    }
+
+    fn left_of(&self, strategy: usize) -> u16 {
+        self.area.x + self.name_columns + self.column_pitch * extent(strategy - self.strategies.start)
+    }
+
+    fn top_of(&self, fault: usize) -> u16 {
+        self.area.y + self.header_rows + self.row_pitch * extent(fault - self.faults.start)
+    }
+
+    /// The inside of a visible cell.
+    pub(super) fn area_of(&self, cell: Cell) -> Rect {
+        let rule = u16::from(self.has_rules);
+        let x = self.left_of(cell.strategy) + 1;
+        Rect::new(x, self.top_of(cell.fault) + rule, self.column_pitch - 1, self.row_pitch - rule)
+            .intersection(self.area)
+    }
+
+    /// For example `strategies 1-5 of 12`. Empty if the whole table is visible.
+    pub(super) fn visible_range(&self, grid: &Grid) -> String {
+        let range = |noun: &str, shown: &Range<usize>, all: usize| {
+            (shown.len() < all).then(|| format!("{noun} {}-{} of {all}", shown.start + 1, shown.end))
+        };
+        let strategies = range("strategies", &self.strategies, grid.strategies.len());
+        strategies.into_iter().chain(range("faults", &self.faults, grid.faults.len())).collect::<Vec<_>>().join(", ")
+    }
+
+    pub(super) fn draw(&self, frame: &mut Frame<'_>, app: &App) {
+        // A lesson page has no cursor.
+        let selected = app.lesson().is_none().then_some(app.grid().choice);
+        self.draw_lines(frame, app.look);
+        self.draw_names(frame, app, selected);
+        for cell in self.cells() {
+            cell::draw(frame, self.area_of(cell), app, cell);
+            if selected == Some(cell) || is_marked(app, cell) {
+                self.highlight(frame, app.look, cell);
+            }
+        }
+    }
+
+    fn draw_lines(&self, frame: &mut Frame<'_>, look: Look) {
+        let mut line = |area: Rect, sides| {
+            fill(frame, area.intersection(self.area), look.junction(sides), look.style(StyleRole::Dim))
+        };
+        let [left, right] = [self.strategies.start, self.strategies.end].map(|strategy| self.left_of(strategy));
+        let [top, bottom] = [self.faults.start, self.faults.end].map(|fault| self.top_of(fault));
+        let columns = (left..=right).step_by(self.column_pitch.into());
+        for x in columns.clone() {
+            line(Rect::new(x, top, 1, bottom - top), UP | DOWN);
+        }
+        if !self.has_rules {
+            return;
+        }
+        for y in (top..=bottom).step_by(self.row_pitch.into()) {
+            line(Rect::new(left, y, right - left, 1), LEFT | RIGHT);
+            for x in columns.clone() {
+                let sides = [(UP, y > top), (DOWN, y < bottom), (LEFT, x > left), (RIGHT, x < right)];
+                line(
+                    Rect::new(x, y, 1, 1),
+                    sides.iter().filter(|(_, continues)| *continues).map(|(side, _)| side).sum(),
+                );
+            }
+        }
+    }
+
+    fn draw_names(&self, frame: &mut Frame<'_>, app: &App, selected: Option<Cell>) {
+        let look = app.look;
+        let grid = app.grid();
+        let style = |is_selected| if is_selected { look.filled(StyleRole::Key) } else { look.style(StyleRole::Title) };
+        for strategy in self.strategies.clone() {
+            let header = Rect::new(self.left_of(strategy) + 1, self.area.y, self.column_pitch - 1, self.header_rows);
+            let lines = first(look, &grid.strategies[strategy].title(), header.width.into(), header.height.into());
+            for (line, row) in lines.iter().rev().zip(header.intersection(self.area).rows().rev()) {
+                centered(frame, row, line, style(selected.is_some_and(|cell| cell.strategy == strategy)));
+            }
+        }
+        for fault in self.faults.clone() {
+            let cell = self.area_of(Cell { strategy: self.strategies.start, fault });
+            let middle = lower(cell, usize::from(cell.height.saturating_sub(1) / 2));
+            let row = Rect { x: self.area.x + 1, width: self.name_columns - 1, ..middle };
+            let name = cut(look, &grid.faults[fault].name, row.width.into());
+            write(
+                frame,
+                row,
+                &Words::new(look).swatch(name, style(selected.is_some_and(|cell| cell.fault == fault))).line(),
+            );
+        }
+    }
+
+    fn highlight(&self, frame: &mut Frame<'_>, look: Look, cell: Cell) {
+        let area = self.area_of(cell);
+        if area.is_empty() {
+            return;
+        }
+        if self.has_rules {
+            let outline = Rect::new(area.x - 1, area.y - 1, area.width + 2, area.height + 2);
+            Border { is_highlighted: true, ..Border::new(look, "") }.draw(frame, outline);
+        }
+        for (x, side) in [(area.x - 1, RIGHT), (area.right(), LEFT)] {
+            fill(
+                frame,
+                Rect::new(x, area.y + (area.height - 1) / 2, 1, 1),
+                look.arrowhead(side),
+                look.style(StyleRole::Key),
+            );
+        }
+    }
+}
+
+/// Whether the lesson page points to this cell.
+fn is_marked(app: &App, cell: Cell) -> bool {
+    let strategy = &app.grid().strategies[cell.strategy].name;
+    let fault = &app.grid().faults[cell.fault].name;
+    app.lesson()
+        .is_some_and(|lesson| lesson.beat().mark.iter().any(|run| run.strategy == *strategy && run.fault == *fault))
+}

@@ -1,0 +1,114 @@
+//! Text made of sections, of which the optional ones are dropped if rows are short.
+
+use ratatui::text::Line;
+
+use super::lines::{Words, extent, wrap};
+use crate::tui::keys::Action;
+use crate::tui::theme::{Look, StyleRole};
+
+/// Sections get their rows in this order.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Priority {
+    Required,
+    High,
+    Low,
+    Spacing,
+}
+
+struct Section {
+    priority: Priority,
+    lines: Vec<Line<'static>>,
+    /// A taller form of the same text, used if it fits.
+    expanded: Option<Vec<Line<'static>>>,
+    on_click: Option<Action>,
+}
+
+#[derive(Default)]
+pub(super) struct TextBlock {
+    sections: Vec<Section>,
+}
+
+impl TextBlock {
+    pub(super) fn add(&mut self, priority: Priority, lines: impl IntoIterator<Item = Line<'static>>) {
+        self.sections.push(Section { priority, lines: lines.into_iter().collect(), expanded: None, on_click: None });
+    }
+
+    /// Adds text in a compact form and a preferred, taller one.
+    pub(super) fn add_expandable(
+        &mut self,
+        priority: Priority,
+        lines: Vec<Line<'static>>,
+        expanded: Vec<Line<'static>>,
+    ) {
+        self.sections.push(Section { priority, lines, expanded: Some(expanded), on_click: None });
+    }
+
+    pub(super) fn add_button(&mut self, line: Line<'static>, action: Action) {
+        let lines = vec![line];
+        self.sections.push(Section { priority: Priority::Required, lines, expanded: None, on_click: Some(action) });
+    }
+
+    pub(super) fn add_space(&mut self) {
+        self.add(Priority::Spacing, [Line::default()]);
+    }
+
+    pub(super) fn required_rows(&self) -> usize {
+        let required = self.sections.iter().filter(|section| section.priority == Priority::Required);
+        required.map(|section| section.lines.len()).sum()
+    }
+
+    /// Drops the optional sections that do not fit in `rows`, and expands those that can grow.
+    pub(super) fn fit(&mut self, rows: u16) {
+        let mut spare = usize::from(rows).saturating_sub(self.required_rows());
+        self.keep_fitting(Priority::High, &mut spare);
+        for section in self.sections.iter_mut().rev().filter(|section| !section.lines.is_empty()) {
+            if let Some(expanded) = section.expanded.take()
+                && let Some(remaining) = (spare + section.lines.len()).checked_sub(expanded.len())
+            {
+                spare = remaining;
+                section.lines = expanded;
+            }
+        }
+        self.keep_fitting(Priority::Low, &mut spare);
+        self.keep_fitting(Priority::Spacing, &mut spare);
+    }
+
+    /// Works from the bottom, so that padding above the text is the last to get a row.
+    fn keep_fitting(&mut self, priority: Priority, spare: &mut usize) {
+        for section in self.sections.iter_mut().rev().filter(|section| section.priority == priority) {
+            match spare.checked_sub(section.lines.len()) {
+                Some(remaining) => *spare = remaining,
+                None => section.lines.clear(),
+            }
+        }
+    }
+
+    pub(super) fn rows(&self) -> u16 {
+        extent(self.lines().count())
+    }
+
+    pub(super) fn lines(&self) -> impl Iterator<Item = &Line<'static>> {
+        self.sections.iter().flat_map(|section| &section.lines)
+    }
+
+    /// The action of the button in a row, counted from 0.
+    pub(super) fn action_at(&self, row: u16) -> Option<Action> {
+        let mut rows = self.sections.iter().flat_map(|section| section.lines.iter().map(|_| section.on_click));
+        rows.nth(row.into()).flatten()
+    }
+}
+
+/// Wraps text and highlights the parts between backticks as code. Unpaired backticks stay as they are.
+pub(super) fn prose(look: Look, role: StyleRole, text: &str, columns: usize) -> Vec<Line<'static>> {
+    let is_paired = text.matches('`').count().is_multiple_of(2);
+    let mut is_code = false;
+    let highlight = |line: String| {
+        let mut words = Words::new(look);
+        for (index, part) in line.split(|c| is_paired && c == '`').enumerate() {
+            is_code ^= index > 0;
+            words = words.swatch(part.to_owned(), if is_code { look.code() } else { look.style(role) });
+        }
+        words.line()
+    };
+    wrap(text, columns).into_iter().map(highlight).collect()
+}
