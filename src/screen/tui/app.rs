@@ -249,7 +249,7 @@ impl App {
         self.step(at.min(self.trace().end()));
         match (screen, by) {
             (Screen::Edit, _) if self.file_is_wrong => {}
-            (Screen::Edit, _) => self.tell("The file was saved, and stands here now: u takes that back."),
+            (Screen::Edit, _) => self.tell("Reloaded the saved file. Press u to undo."),
             (Screen::Why, _) => self.open_why(),
             (Screen::WhatIf, _) => self.open_what_if(),
             (Screen::Compare, Some(by)) => self.compare(self.grid.chosen, by),
@@ -338,8 +338,9 @@ impl App {
         if let Action::Nth(n) = action
             && n >= listed
         {
-            let last = format!("There is no {} here: the last is {listed}.", n + 1);
-            return self.told = Some(last).filter(|_| listed > 0).map(Told::Elsewhere);
+            self.told =
+                (listed > 0).then(|| Told::Elsewhere(format!("There is no {} here: the last is {listed}.", n + 1)));
+            return;
         }
         if self.act_on_observed(action) || self.refuses(action) || self.act_on_screen(action) {
             return;
@@ -356,7 +357,7 @@ impl App {
             Action::Speed(way) => {
                 self.player.turn_speed(way);
                 if !self.player.playing {
-                    self.tell(&format!("Space plays {} ticks a second.", self.player.speed()));
+                    self.tell(&format!("Playback speed: {} ticks per second.", self.player.speed()));
                 }
             }
             Action::Future => self.future = !self.future,
@@ -496,9 +497,9 @@ impl App {
     fn open_from_here(&mut self, scenario: &Scenario) {
         let mut before = self.before(self.screen);
         let cell = self.grid.cells().find(|cell| self.grid.scenario(*cell) == *scenario);
-        match cell.filter(|_| self.grid.is_under_own()) {
-            Some(cell) => self.choose(cell),
-            None => self.open_anew(scenario),
+        match cell {
+            Some(cell) if self.grid.is_under_own() => self.choose(cell),
+            _ => self.open_anew(scenario),
         }
         if self.screen == Screen::Advice {
             // The questions are about the run that is played for them.
@@ -523,7 +524,9 @@ impl App {
             return true;
         }
         let Some(Before { screen, what_if, grid, at, future, .. }) = self.opened_from.pop() else { return false };
-        (self.grid, self.screen, self.future) = (grid, screen, future);
+        self.grid = grid;
+        self.screen = screen;
+        self.future = future;
         self.analysis.what_if = what_if;
         self.step(at.min(self.end_on_screen()));
         true
@@ -611,7 +614,7 @@ impl App {
         let live = self.live.as_ref().map(|_| live::LOOK_EVERY);
         let votes = self.place() == Place::Ask || self.overlay == Some(Overlay::Join);
         let votes = (votes && self.analysis.phones.is_some()).then_some(ballot::LOOK_EVERY);
-        let step = self.player.wait().filter(|_| self.overlay.is_none());
+        let step = if self.overlay.is_none() { self.player.wait() } else { None };
         [step, page, look, live, votes].into_iter().flatten().min()
     }
 

@@ -80,8 +80,7 @@ impl Compare {
             By::Faults => (0..grid.faults.len()).map(|fault| Cell { fault, ..base }).collect(),
         };
         let row = if grid.shows_seen { 0 } else { cells.iter().position(|cell| *cell == base).unwrap_or(0) };
-        let seen = grid.seen.iter().filter(|_| grid.shows_seen);
-        let seen = seen.map(|run| Row::of("as it was seen", "the run that was seen", run));
+        let recorded = grid.shows_seen.then(|| Row::of("as recorded", "the recorded run", grid.open()));
         // To simulate and fold a long run takes a while, and several may be new.
         let simulated = cells.into_par_iter().map(|cell| {
             let strategy = &grid.strategies[cell.strategy];
@@ -97,7 +96,7 @@ impl Compare {
             let trace = grid.run(cell).cloned().inspect(|trace| _ = trace.idle());
             Row { name, subject, note, cell: Some(cell), trace }
         });
-        Self { by, base, runs: Runs::new(seen.chain(simulated.collect::<Vec<Row>>()).collect(), row) }
+        Self { by, base, runs: Runs::new(recorded.into_iter().chain(simulated.collect::<Vec<Row>>()).collect(), row) }
     }
 
     /// The cell of the chosen row; where that is the run that was seen, the one that they were chosen around.

@@ -135,7 +135,7 @@ impl Edit {
     pub fn remove(&mut self) {
         let row = self.row().clone();
         if row.value.is_none() || !matches!(row.kind, RowKind::Item | RowKind::Optional) {
-            return self.refused = Some("There is nothing here that can be left out.".to_owned());
+            return self.refused = Some("This field cannot be removed.".to_owned());
         }
         let found = self.without(&row.pointer);
         self.take_found(found);
@@ -152,7 +152,7 @@ impl Edit {
 
     fn go_to(&mut self, place: Option<usize>) -> bool {
         let Some(place) = place.filter(|place| *place < self.history.len()) else {
-            self.refused = Some("There is no other change this way.".to_owned());
+            self.refused = Some("Nothing more to undo or redo.".to_owned());
             return false;
         };
         self.now = place;
@@ -218,7 +218,8 @@ impl Edit {
 
     /// Reads a document as a file would be read, and names anew what is not any more what its name says.
     fn read(&self, mut document: Value) -> Result<Scenario, String> {
-        for part in NAMED.into_iter().filter(|_| self.part.is_empty()) {
+        let renamable: &[&str] = if self.part.is_empty() { &NAMED } else { &[] };
+        for &part in renamable {
             let now = &mut document[part];
             let called = now["name"].as_str().unwrap_or_default();
             let called = called.strip_suffix(EDITED).unwrap_or(called).to_owned();
@@ -248,7 +249,8 @@ impl Edit {
 
     /// Takes a scenario from elsewhere as one more change.
     pub fn replace(&mut self, scenario: Scenario) {
-        (self.typed, self.refused) = (None, None);
+        self.typed = None;
+        self.refused = None;
         self.take(scenario);
     }
 
@@ -309,7 +311,7 @@ fn preset(part: &str, name: &str) -> Value {
 
 /// The first that makes sense; where none does, why not the first of all, which is what was asked for.
 fn first_that_makes_sense(mut tried: impl Iterator<Item = Result<Scenario, String>>) -> Result<Scenario, String> {
-    let first = tried.next().unwrap_or_else(|| Err("There is no other value this way.".to_owned()));
+    let first = tried.next().unwrap_or_else(|| Err("No more values in this direction.".to_owned()));
     first.or_else(|refused| tried.find_map(Result::ok).ok_or(refused))
 }
 

@@ -77,7 +77,8 @@ impl Grid {
     pub fn around(run: Trace) -> Self {
         let mut grid = Self::new(run.scenario().clone());
         if run.observed().is_some() {
-            (grid.seen, grid.shows_seen) = (Some(Arc::new(run)), true);
+            grid.seen = Some(Arc::new(run));
+            grid.shows_seen = true;
         } else {
             let place = grid.index(grid.chosen);
             grid.runs[place] = Some(Arc::new(run)).into();
@@ -89,11 +90,15 @@ impl Grid {
     fn of(base: Scenario, sets: Sets, own: [Scenario; 2]) -> Self {
         let mut strategies = sets.strategies.clone();
         let mut faults = sets.faults.clone();
-        for strategy in Strategy::all().iter().filter(|_| sets.every_strategy) {
-            place(&mut strategies, strategy);
+        if sets.every_strategy {
+            for strategy in &Strategy::all() {
+                place(&mut strategies, strategy);
+            }
         }
-        for fault in Fault::all().iter().filter(|_| sets.every_fault) {
-            place(&mut faults, fault);
+        if sets.every_fault {
+            for fault in &Fault::all() {
+                place(&mut faults, fault);
+            }
         }
         for own in &own {
             place(&mut strategies, &own.strategy);
@@ -136,7 +141,7 @@ impl Grid {
         if brought.is_empty() || sets.every_strategy || sets.every_fault {
             return format!("the {all} runs");
         }
-        format!("the {few} runs, and {} of {}", all - few, brought.join(" and "))
+        format!("the {few} runs, plus {} with {}", all - few, brought.join(" and "))
     }
 
     /// The same around the open run under another contract, or made of other sets. What is chosen stays so, where it is there.
@@ -169,13 +174,16 @@ impl Grid {
     }
 
     pub fn open(&self) -> &Arc<Trace> {
-        let seen = self.seen.as_ref().filter(|_| self.shows_seen);
-        seen.unwrap_or_else(|| self.run(self.chosen).expect("only a run that can be shown is opened"))
+        match &self.seen {
+            Some(recorded) if self.shows_seen => recorded,
+            _ => self.run(self.chosen).expect("a run with too many events is never opened"),
+        }
     }
 
     /// Opens the run of a cell, while the clock stands at `at`. Gives the last stop of that run up to the same instant.
     pub fn choose(&mut self, cell: Cell, at: Time) -> Time {
-        (self.chosen, self.shows_seen) = (cell, false);
+        self.chosen = cell;
+        self.shows_seen = false;
         let set = if at == self.clock[1] { self.clock[0] } else { at };
         let stands = clock::stop_before(&[self.open()], set.min(self.open().end()) + Span::ms(1));
         self.clock = [set, stands];

@@ -120,11 +120,11 @@ pub enum Place {
     Lesson,
     #[strum(serialize = "at a question")]
     Ask,
-    #[strum(serialize = "on any clock but the lab's")]
+    #[strum(serialize = "on screens with a clock")]
     Clock,
     #[strum(serialize = "on the run screen")]
     Run,
-    #[strum(serialize = "on a run that was seen, not simulated")]
+    #[strum(serialize = "on a recorded run")]
     Observed,
     #[strum(serialize = "in the lab")]
     Live,
@@ -132,35 +132,35 @@ pub enum Place {
     Why,
     #[strum(serialize = "what if?")]
     WhatIf,
-    #[strum(serialize = "comparing")]
+    #[strum(serialize = "in the comparison")]
     Compare,
     #[strum(serialize = "in the summary")]
     Summary,
     #[strum(serialize = "in the cases")]
     Cases,
-    #[strum(serialize = "all of a run")]
+    #[strum(serialize = "in the run details")]
     Details,
-    #[strum(serialize = "on any tab of the evidence")]
+    #[strum(serialize = "on all evidence tabs")]
     Evidence,
-    #[strum(serialize = "on the tab that searches")]
+    #[strum(serialize = "on the search tab")]
     Search,
     #[strum(serialize = "on the map")]
     Map,
-    #[strum(serialize = "on the map of policies")]
+    #[strum(serialize = "on the policy map")]
     Policies,
-    #[strum(serialize = "on the tab of the odds")]
+    #[strum(serialize = "on the odds tab")]
     Odds,
-    #[strum(serialize = "on the editor of the open run")]
+    #[strum(serialize = "in the editor")]
     Edit,
-    #[strum(serialize = "while a value is typed there")]
+    #[strum(serialize = "while typing a value")]
     Typing,
-    #[strum(serialize = "on the list of the challenges")]
+    #[strum(serialize = "in the challenge list")]
     Challenges,
-    #[strum(serialize = "on the ladder of a challenge")]
+    #[strum(serialize = "on a challenge's timeline")]
     Ladder,
-    #[strum(serialize = "on the questions about one's own service")]
+    #[strum(serialize = "in the advice questionnaire")]
     Advice,
-    #[strum(serialize = "everywhere, unless it says why not")]
+    #[strum(serialize = "everywhere")]
     Anywhere,
 }
 
@@ -326,7 +326,7 @@ pub fn elsewhere(place: Place, event: &KeyEvent) -> Option<String> {
     let at_hand = [Place::Ask, Place::Run, Place::Lesson, Place::Summary, Place::Cases, Place::Compare, Place::Edit];
     let does = match at_hand.iter().filter(|there| **there != place).find_map(known) {
         Some(found) => format!("{}: {}", found.places[0].into_str(), found.help),
-        None => "? lists the keys that do something".to_owned(),
+        None => "press ? for help".to_owned(),
     };
     Some(format!("{} does nothing here; {does}", name(event)?))
 }
@@ -382,7 +382,7 @@ mod tests {
         for place in Place::VARIANTS {
             let keys: Vec<&str> = at(*place).flat_map(|binding| binding.keys.split(' ')).collect();
             for (n, key) in keys.iter().enumerate() {
-                assert!(!keys[..n].contains(key), "{key:?} stands twice on {place:?}");
+                assert!(!keys[..n].contains(key), "{key:?} is bound twice on {place:?}");
             }
         }
     }

@@ -128,8 +128,8 @@ fn written<'a>(cells: impl Iterator<Item = (u16, u16, &'a Cell)>) -> String {
     // for the theme to say.
     crossterm::style::force_color_output(true);
     let mut bytes = Vec::new();
-    CrosstermBackend::new(&mut bytes).draw(cells).expect("memory takes all that is written to it");
-    String::from_utf8(bytes).expect("a screen is text")
+    CrosstermBackend::new(&mut bytes).draw(cells).expect("writing to a Vec cannot fail");
+    String::from_utf8(bytes).expect("the backend writes UTF-8")
 }
 
 fn ink(cell: &Cell) -> Ink {

@@ -131,7 +131,7 @@ impl Program for Runtime {
 
     fn wake(&self) -> Option<Duration> {
         let file = self.file.as_ref().map(|_| LOOK_EVERY);
-        let talk = self.presenter.as_ref().filter(|_| self.app.talks()).map(|_| TELL_EVERY);
+        let talk = (self.presenter.is_some() && self.app.talks()).then_some(TELL_EVERY);
         [self.app.wake(), file, talk].into_iter().flatten().min()
     }
 }

@@ -82,7 +82,10 @@ pub fn draw(frame: &mut Frame<'_>, app: &App) {
 
 /// Writes the signs anew that sentences hold which are told elsewhere as well, where the screen may know only ASCII.
 pub(super) fn spell(frame: &mut Frame<'_>, look: Look) {
-    for (sign, glyph) in [("\u{d7}", Glyph::Times), ("\u{2026}", Glyph::Ellipsis)].into_iter().filter(|_| look.ascii) {
+    if !look.ascii {
+        return;
+    }
+    for (sign, glyph) in [("\u{d7}", Glyph::Times), ("\u{2026}", Glyph::Ellipsis)] {
         let cells = frame.buffer_mut().content.iter_mut().filter(|cell| cell.symbol() == sign);
         cells.for_each(|cell| _ = cell.set_symbol(look.glyph(glyph)));
     }

@@ -84,10 +84,10 @@ impl WhatIf {
     /// Puts the run of the chosen alternative beside the present one.
     pub fn show(&mut self, present: &Arc<Trace>) {
         let changed = self.chosen().and_then(|chosen| chosen.run.as_ref());
-        let changed = changed.map(|run| Row::of("instead", "the changed one", run));
+        let changed = changed.map(|run| Row::of("what if", "the changed run", run));
         let row = usize::from(changed.is_some());
         self.runs =
-            Some(Runs::new([Row::of("as it is", "this run", present)].into_iter().chain(changed).collect(), row));
+            Some(Runs::new([Row::of("original", "this run", present)].into_iter().chain(changed).collect(), row));
     }
 
     /// Chooses another message, or what could become of it. Whether the action asks for that.

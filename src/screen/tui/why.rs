@@ -90,7 +90,8 @@ impl Why {
     }
 
     fn choose(&mut self, trace: &Trace, charge: usize) {
-        (self.charge, self.link) = (charge, 0);
+        self.charge = charge;
+        self.link = 0;
         let chosen = self.charges.get(charge);
         self.links = chosen.map_or_else(Vec::new, |charge| cause::chain(trace, charge.id, self.opened_at));
     }
@@ -114,23 +115,20 @@ fn of_seen(trace: &Trace) -> String {
         .collect();
     let (all, each) = if trace.has_more_tasks() { ("each task", " each") } else { ("all of them", "") };
     let sent = match (keys.len(), keys.contains(&None)) {
-        (0 | 1, true) => "The calls carried no key.".to_owned(),
+        (0 | 1, true) => "The requests had no idempotency key.".to_owned(),
         (0 | 1, false) => {
-            return "The calls carried one key, so what the service does with it is the cause: see the chain."
-                .to_owned();
+            return "The requests had the same key, so the cause is in how the service handles it.".to_owned();
         }
-        (n, true) => format!("The calls carried {} different keys, or none.", n - 1),
-        (n, false) => format!("The calls carried {n} different keys."),
+        (n, true) => format!("The requests had {} different keys, or none.", n - 1),
+        (n, false) => format!("The requests had {n} different keys."),
     };
     let strategy = Strategy { key: KeyPolicy::PerIntent, ..scenario.strategy.clone() };
     let effect = scenario.task.effect();
     let then = match simulate(&Scenario { strategy, ..scenario.clone() }) {
         Ok(run) if !run.kinds().into_iter().any(is_unsafe) => {
-            format!("With one key for {all}, the same faults end in {}{each}: simulated.", effect.counted(1))
+            format!("With one key for {all}, a simulation of the same faults ends with {}{each}.", effect.counted(1))
         }
-        _ => format!(
-            "One key for {all} is not known to prevent it with this service: look before each retry, or ask a person."
-        ),
+        _ => format!("One key for {all} may not be enough with this service: verify before each retry, or escalate."),
     };
     format!("{sent} {then}")
 }

@@ -38,7 +38,8 @@ impl App {
     /// Lets a room vote on the lesson's questions, and shows how to join.
     pub fn open_room(&mut self, phones: Phones) {
         self.analysis.phones = Some(phones);
-        (self.lesson.room, self.lesson.phones) = (true, true);
+        self.lesson.room = true;
+        self.lesson.phones = true;
         self.overlay = Some(Overlay::Join);
         self.sync_phones();
     }
@@ -73,8 +74,10 @@ impl App {
         self.player.pause();
         if matches!(self.screen, Screen::Why | Screen::WhatIf | Screen::Compare) {
             // Who has not moved the clock since has it where it was.
-            let asked = self.analysis.what_if.as_ref().filter(|what_if| what_if.opened_at == self.at);
-            let at = asked.filter(|_| self.screen == Screen::WhatIf).map_or(self.at, |what_if| what_if.asked_at);
+            let at = match &self.analysis.what_if {
+                Some(what_if) if self.screen == Screen::WhatIf && what_if.opened_at == self.at => what_if.asked_at,
+                _ => self.at,
+            };
             self.screen = Screen::Run;
             self.at = clock::stop_before(&[self.trace()], at.min(self.end_of_run()) + Span::ms(1));
         }
@@ -92,7 +95,7 @@ impl App {
     pub(super) fn open_what_if(&mut self) {
         self.close_analysis();
         let Some(what_if) = WhatIf::new(self.grid.open(), self.at) else {
-            return self.tell("Nothing was in flight yet: choose an instant with something on the wire.");
+            return self.tell("Nothing has been sent yet. Step forward until a message is in flight.");
         };
         self.set_clock(what_if.opened_at);
         self.analysis.what_if = Some(what_if);

@@ -31,7 +31,7 @@ impl App {
 
     /// The editor, where it is on the screen and nothing lies over it.
     fn open_editor(&mut self) -> Option<&mut Edit> {
-        self.analysis.edit.as_mut().filter(|_| self.screen == Screen::Edit && self.overlay.is_none())
+        if self.screen == Screen::Edit && self.overlay.is_none() { self.analysis.edit.as_mut() } else { None }
     }
 
     /// Takes a key as a part of what is typed. Whether it is one.

@@ -25,9 +25,9 @@ impl App {
             // It ends what is played out.
             Some(_) if action == PageForward && self.plays_out() => None,
             Some(lesson) => refused_in_lesson(lesson, action),
-            None if action == Grain && self.look.is_plain() => Some("Only a screen with colours can halve its cells."),
+            None if action == Grain && self.look.is_plain() => Some("The finer map needs colours and Unicode."),
             None if matches!(action, Notes | Big) && !matches!(self.screen, Screen::Run | Screen::Summary) => {
-                Some("Notes and large letters are for the lesson, a run and the summary: Esc goes there.")
+                Some("Notes and the large view work in the lesson, a run and the summary. Esc goes back.")
             }
             None if matches!(action, Move(_) | Open) => self.lists_too_few(action),
             None if self.is_observed() => self.refused_of_seen(action),
@@ -48,8 +48,8 @@ impl App {
             _ => return None,
         };
         match (listed, action) {
-            (0, _) => Some("There is nothing here to choose or open. Esc goes back to the run."),
-            (1, Move(Direction::Left | Direction::Right)) => Some("There is no other."),
+            (0, _) => Some("There is nothing to select here. Esc goes back to the run."),
+            (1, Move(Direction::Left | Direction::Right)) => Some("This is the only one."),
             _ => None,
         }
     }
@@ -59,11 +59,11 @@ impl App {
         match action {
             // Another run in place of the one that grows would have no more to follow.
             Summary | Cases | Lesson | Notes | Compare | Evidence | Challenges | Advise if self.live.is_some() => {
-                Some("The lab is open. Without it, retryscope shows this too.")
+                Some("Not available in the lab. Run retryscope without arguments to see it.")
             }
             WhatIf | Evidence => Some(
-                "This run was seen, not simulated, so it cannot be run again with anything changed. c compares it with \
-                 simulated runs, w says why each charge is there.",
+                "This run was recorded, so it cannot be rerun with changes. c compares it with \
+                 simulated runs, w explains each ledger entry.",
             ),
             _ => None,
         }
@@ -77,8 +77,8 @@ fn refused_in_lesson(lesson: &LessonState, action: Action) -> Option<&'static st
             Some("This is the last chapter.")
         }
         PageBack | Chapter(Way::Back) if lesson.is_first_page() => Some("This is the first page."),
-        Count | Hand(_) if !lesson.room => Some("No hands are counted yet: v begins."),
-        Nth(_) | Move(_) if lesson.is_answered() => Some("The answer has been seen. Home twice starts anew."),
+        Count | Hand(_) if !lesson.room => Some("Press v to start counting hands."),
+        Nth(_) | Move(_) if lesson.is_answered() => Some("Already revealed. Press Home twice to start over."),
         // Run, service and fault would tell.
         Close | Details | Summary | Cases | Evidence | Challenges | Advise | Kiosk
             if lesson.is_quiz() && lesson.page().kind == PageKind::Question =>

@@ -32,11 +32,11 @@ pub(super) fn state(scene: &Scene<'_>, columns: usize) -> Words {
     };
     let reports: Vec<Option<Report>> =
         scene.trace.agents().map(|agent| world.report_of(agent).map(|(_, report)| report)).collect();
-    let unsaid = if scene.misses_report() { "report not known" } else { "no report yet" };
+    let unsaid = if scene.misses_report() { "report unknown" } else { "no report yet" };
     let told = |loud: bool, labels: bool, columns| {
         let label = if all.len() == 1 { "belief " } else { "beliefs " };
         let held = || counted(scene.counted(), wrong.filter(|wrong| loud && *wrong == Verdict::Duplicate));
-        let held = if knows_ledger { held() } else { "ledger not known".to_owned() };
+        let held = if knows_ledger { held() } else { "ledger unknown".to_owned() };
         let pieces = [
             piece(look, "", ledger_role, ledger_glyph, held),
             piece(look, if labels { label } else { "" }, role, glyph, beliefs.clone()),
@@ -142,7 +142,7 @@ fn divergence_words(
 ) -> (String, String) {
     let is_shown = |divergence: &Divergence| scene.future || divergence.at <= scene.world.at;
     let Some((place, divergence)) = parts.filter(|(_, divergence)| is_shown(divergence)) else {
-        let alike = if scene.future { "Alike, step by step, to the end" } else { "Alike so far" };
+        let alike = if scene.future { "Identical to the end" } else { "Identical so far" };
         return (alike.to_owned(), String::new());
     };
     let parted = runs.first().zip(runs.get(place)).map(|((first_name, first), (name, other))| {
@@ -158,5 +158,5 @@ fn divergence_words(
         // What happens is told before what does not.
         if divergence.one.is_some() { format!(": {one}, {two}") } else { format!(": {two}, {one}") }
     });
-    (format!("Alike until {}", divergence.at), parted.unwrap_or_default())
+    (format!("Identical until {}", divergence.at), parted.unwrap_or_default())
 }

@@ -15,7 +15,8 @@ use crate::tui::theme::StyleRole;
 /// to.
 pub(super) fn of(scene: &Scene<'_>) -> (StyleRole, String, String) {
     let (role, text, more) = of_instant(scene);
-    let why = cause::why_again(scene.trace, &scene.world).filter(|_| role == StyleRole::Bad && was_seen(scene));
+    let why =
+        if role == StyleRole::Bad && was_seen(scene) { cause::why_again(scene.trace, &scene.world) } else { None };
     (role, text, more.into_iter().chain(why).collect::<Vec<_>>().join(" "))
 }
 
@@ -36,7 +37,10 @@ fn of_instant(scene: &Scene<'_>) -> (StyleRole, String, Option<String>) {
         _ if fresh => story::headline(trace, world.at),
         _ => meanwhile(scene),
     };
-    if let Some(said) = trace.half_known().filter(|_| world.ended && fresh) {
+    if world.ended
+        && fresh
+        && let Some(said) = trace.half_known()
+    {
         let role = if world.is_duplicate() { StyleRole::Bad } else { StyleRole::Unknown };
         (role, text, Some(format!("Outcome: {said}.")))
     } else if world.ended && fresh {
@@ -52,8 +56,8 @@ fn of_instant(scene: &Scene<'_>) -> (StyleRole, String, Option<String>) {
 
 fn outcome(trace: &Trace) -> String {
     match trace.kinds().as_slice() {
-        [Kind::Right] if trace.has_more_tasks() => "Each of its tasks: right.".to_owned(),
-        [kind] if trace.has_more_tasks() => format!("The worst of its tasks: {kind}."),
+        [Kind::Right] if trace.has_more_tasks() => "Every task took effect exactly once.".to_owned(),
+        [kind] if trace.has_more_tasks() => format!("Worst outcome of any task: {kind}."),
         [kind] => {
             format!("{}: {}", capital(kind.words()), uncapital(&trace.scenario().task.effect().say(kind.meaning())))
         }
@@ -97,7 +101,7 @@ fn wrong(scene: &Scene<'_>, agent: AgentId) -> String {
         Belief::Several => "more than one",
         Belief::Waiting | Belief::Unknown | Belief::Refused => "no",
     };
-    format!("{name} believes in {believed} {}; {truth}.", effect.noun)
+    format!("{name} believes there is {believed} {}, but {truth}.", effect.noun)
 }
 
 /// What goes on at an instant at which nothing happens: of the first agent that still does something.
@@ -110,16 +114,16 @@ fn meanwhile(scene: &Scene<'_>) -> String {
     match world.doing_of(agent) {
         Doing::Attempting(number) => {
             let until = world.last_attempt_of(agent).and_then(|attempt| attempt.times_out_at);
-            let more = until.map(|until| format!(", for {} more", left(until.since(world.at))));
-            format!("{name} waits for the answer to attempt {number}{}.", more.unwrap_or_default())
+            let more = until.map(|until| format!("; it times out in {}", left(until.since(world.at))));
+            format!("{name} is waiting for the response to request {number}{}.", more.unwrap_or_default())
         }
-        Doing::Pausing { until } => format!("{name} pauses until {until}."),
-        Doing::LookingUp(_) => format!("{name} waits to learn what is in the ledger."),
+        Doing::Pausing { until } => format!("{name} backs off until {until}."),
+        Doing::LookingUp(_) => format!("{name} is waiting for the result of its lookup."),
         Doing::Reported => match world.report_of(agent) {
             Some((at, report)) => format!("{name} reported at {at}: {report}."),
             None => String::new(),
         },
-        Doing::Down { until } => format!("{name} has crashed, and resumes at {until}."),
+        Doing::Down { until } => format!("{name} has crashed and restarts at {until}."),
         Doing::Nothing if was_seen(scene) => {
             trace.event_before(world.at).map_or_else(String::new, |last| story::headline(trace, last))
         }

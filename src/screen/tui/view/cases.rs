@@ -1,7 +1,7 @@
 //! The shipped cases: what was reported, where, what it comes to.
 //!
 //! ```text
-//! │ 25 cases that were reported                                        kind: all │ bar
+//! │ 25 reported incidents                                        kind: all │ bar
 //! │▸✗ Plain retry                     │ Plain retry                              │
 //! │ ✗ Pressed again                   │ ✗ quiet duplicate, 2 charges             │
 //! │ …                                 │ The paragraph …                          │
@@ -29,8 +29,8 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
     let cases = &app.analysis.cases;
     let listed: Vec<&Trace> = cases.listed().collect();
     let title = match cases.kind() {
-        None => format!("{} cases that were reported", cases.all.len()),
-        Some(_) => format!("{} of {} cases that were reported", listed.len(), cases.all.len()),
+        None => format!("{} reported incidents", cases.all.len()),
+        Some(_) => format!("{} of {} reported incidents", listed.len(), cases.all.len()),
     };
     let kind = cases.kind().map_or("all", |kind| &**kind);
     let body = chrome::page(frame, area, app, &title, &format!("kind: {kind}"));

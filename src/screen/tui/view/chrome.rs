@@ -90,7 +90,7 @@ pub(in crate::tui) fn clock(app: &App) -> String {
     let plays = app.look.glyph(Glyph::Playing);
     let state = match app.live.as_ref().map(|live| live.follows) {
         Some(true) => format!("{plays}live"),
-        Some(false) => format!("{} held", app.look.glyph(Glyph::Paused)),
+        Some(false) => format!("{} frozen", app.look.glyph(Glyph::Paused)),
         None if app.player.playing => format!("{plays}{}/s", app.player.speed()),
         None if app.at() >= app.end_on_screen() => format!("{}end", app.look.glyph(Glyph::AtEnd)),
         None => format!("{} paused", app.look.glyph(Glyph::Paused)),

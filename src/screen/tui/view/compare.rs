@@ -62,7 +62,7 @@ pub(super) fn draw_runs(frame: &mut Frame<'_>, area: Rect, app: &App, runs: &Run
 
     let axis = Axis::new(&runs.idle, ladder::columns(area.width));
     // A page of the lesson speaks of something else than where runs part.
-    let divergence = runs.parts.map(|(_, parts)| parts.at).filter(|_| app.lesson().is_none());
+    let divergence = if app.lesson().is_none() { runs.parts.map(|(_, parts)| parts.at) } else { None };
     let plan = Plan { axis: &axis, has_scale: false, divergence };
     for (top, n) in body.rows().step_by(high.into()).zip(list::window(runs.row, runs.rows.len(), shown)) {
         let row = Rect { height: high, ..top }.intersection(body);

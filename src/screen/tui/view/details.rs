@@ -14,10 +14,10 @@ const HEADINGS: usize = 11;
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, first: usize) {
     let look = app.look;
     let trace = app.told_of();
-    let body = chrome::page(frame, area, app, &format!("all of this run  {}", run::name(look, trace)), "");
+    let body = chrome::page(frame, area, app, &format!("Details  {}", run::name(look, trace)), "");
     let columns = columns_in(body);
     let lines = app.details().into_iter().map(|(heading, text)| {
-        let role = if heading == "Mind" { StyleRole::Late } else { StyleRole::Text };
+        let role = if heading == "Warning" { StyleRole::Late } else { StyleRole::Text };
         beside(Words::new(look).say(StyleRole::Title, heading), HEADINGS, role, &text, columns)
     });
     let lines: Vec<Vec<Line<'static>>> = lines.collect();
@@ -29,5 +29,5 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, first: usize) {
         rest.truncate(usize::from(body.height) - 1);
         rest.push(Line::styled(format!("{} more lines", hidden + 1), look.style(StyleRole::Key)));
     }
-    whole::below(frame, body, look, &rest, Some(trace).filter(|_| hidden == 0 && app.tells_end()));
+    whole::below(frame, body, look, &rest, (hidden == 0 && app.tells_end()).then_some(trace));
 }

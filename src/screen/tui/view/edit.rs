@@ -60,7 +60,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
         };
         let [list, rule, ladder] =
             Layout::vertical([Constraint::Fill(1), Constraint::Length(1), Constraint::Percentage(share)]).areas(middle);
-        chrome::rule(frame, rule, app.look, &[(0, "Space and time")], Glyph::TeeUp);
+        chrome::rule(frame, rule, app.look, &[(0, "Timeline")], Glyph::TeeUp);
         [list, ladder]
     };
     // The words stand close to what they are about.
@@ -73,7 +73,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
     let [fields, foot] = Layout::vertical([Constraint::Length(high), Constraint::Fill(1)]).areas(list);
     let foot = lower(foot, usize::from(foot.height > CHALLENGE_FOOT));
     match placing {
-        Some(placing) => what_if::draw_placing(frame, fields, app.look, placing),
+        Some(placing) => what_if::draw_placing(frame, fields, app, placing),
         None => list::draw(frame, fields, app.look, (edit.cursor, edit.rows().len()), |n, room| {
             field(app.look, edit, &edit.rows()[n], n == edit.cursor, room)
         }),
@@ -92,7 +92,7 @@ fn field(look: Look, edit: &Edit, row: &Row, chosen: bool, columns: usize) -> Wo
         _ => StyleRole::Text,
     };
     let words = Words::new(look).cut(role, &label, LABEL).upto(LABEL + 1);
-    if let Some(typed) = edit.typed.as_ref().filter(|_| chosen) {
+    if chosen && let Some(typed) = &edit.typed {
         let typed = tail(typed, columns.saturating_sub(words.width() + 1));
         return words.say(StyleRole::Title, format!("{typed}_"));
     }

@@ -239,7 +239,9 @@ pub(super) fn newest(
     while lines.len() < shown
         && let Some([more, line]) = newest_first.next()
     {
-        lines.extend(more.filter(|_| lines.len() + 1 < shown));
+        if lines.len() + 1 < shown {
+            lines.extend(more);
+        }
         lines.extend(line);
     }
     if has_note {
@@ -308,7 +310,10 @@ pub(in crate::tui) fn lower(area: Rect, rows: usize) -> Rect {
 pub(in crate::tui) fn write(frame: &mut Frame<'_>, row: Rect, line: &Line<'_>) {
     let row = row.intersection(frame.area());
     let mut x = row.x;
-    for span in line.iter().filter(|_| !row.is_empty()) {
+    if row.is_empty() {
+        return;
+    }
+    for span in line {
         let room = row.right() - x;
         let style = line.style.patch(span.style);
         x += put(frame, (x, row.y), &span.content, room.into(), style);

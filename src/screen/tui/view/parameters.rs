@@ -23,9 +23,9 @@ pub(super) fn lines(look: Look, trace: &Trace, columns: usize) -> Vec<String> {
         format!("latency {}{each_way}", scenario.network.latency.human()),
     ];
     let knows = trace.knows_promise();
-    let name = if knows { &*contract.name } else { "not known" };
+    let name = if knows { &*contract.name } else { "unknown" };
     let service = [format!("contract {name}"), scenario.fault.plan.describe()];
-    let promises = of_contract(contract, scenario.task.effect()).filter(|_| knows);
+    let promises = knows.then(|| of_contract(contract, scenario.task.effect())).into_iter().flatten();
     let of_client = |parts: Vec<String>| if seen { Vec::new() } else { parts };
     let parts = of_client(usual.into()).into_iter().chain(service).chain(promises);
     let parts = parts.chain(of_client(of_strategy(strategy))).chain(of_world(scenario));
@@ -57,10 +57,10 @@ fn of_contract(contract: &Contract, effect: &Effect) -> impl Iterator<Item = Str
         (ReadPath::Works, Span::ZERO) => None,
         (ReadPath::Works, lag) => Some(format!("reads lag {}", lag.human())),
         (ReadPath::Fails, _) => Some("reads fail".to_owned()),
-        (ReadPath::None, _) => Some("nothing to read".to_owned()),
+        (ReadPath::None, _) => Some("no read API".to_owned()),
     };
     let before = contract.ledger.len();
-    let before = (before > 0).then(|| format!("{} from before", effect.counted(before)));
+    let before = (before > 0).then(|| format!("{} pre-existing", effect.counted(before)));
     [keys, kept, takes, reads, before].into_iter().flatten()
 }
 
@@ -75,10 +75,10 @@ fn of_strategy(strategy: &Strategy) -> Vec<String> {
     };
     let parts = [
         (after > Span::ZERO).then(|| format!("verify after {}", after.human())),
-        strategy.verify_knows_lag.then(|| "waits out the lag".to_owned()),
-        (strategy.memo != Memo::None).then(|| "remembers successes".to_owned()),
+        strategy.verify_knows_lag.then(|| "waits for read lag".to_owned()),
+        (strategy.memo != Memo::None).then(|| "caches successes".to_owned()),
         strategy.transport.as_ref().map(transport),
-        strategy.drift.as_ref().map(|drift| format!("other arguments from attempt {}", drift.from_attempt)),
+        strategy.drift.as_ref().map(|drift| format!("arguments change from attempt {}", drift.from_attempt)),
         strategy
             .crash
             .as_ref()

@@ -37,8 +37,8 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
     let rows =
         [Constraint::Length(several), Constraint::Length(1 + extent(what_if.listed().max(2))), Constraint::Fill(1)];
     let [tabs, list, both] = Layout::vertical(rows).areas(body);
-    write(frame, tabs, &messages(app.look, what_if, usize::from(tabs.width)));
-    draw_list(frame, list, app.look, what_if);
+    write(frame, tabs, &messages(app, what_if, usize::from(tabs.width)));
+    draw_list(frame, list, app, what_if);
     if let Some(runs) = &what_if.runs {
         // Where nothing is changed, nothing parts.
         compare::draw_runs(frame, both, app, runs, extent(runs.row));
@@ -46,7 +46,8 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
 }
 
 /// The alternatives, with what each comes to; or why there are none.
-fn draw_list(frame: &mut Frame<'_>, area: Rect, look: Look, what_if: &WhatIf) {
+fn draw_list(frame: &mut Frame<'_>, area: Rect, app: &App, what_if: &WhatIf) {
+    let look = app.look;
     let columns = usize::from(area.width);
     let message = &what_if.messages[what_if.message];
     let all = match &what_if.alternatives {
@@ -56,7 +57,11 @@ fn draw_list(frame: &mut Frame<'_>, area: Rect, look: Look, what_if: &WhatIf) {
             return;
         }
     };
-    let asked = Words::new(look).say(StyleRole::Title, format!("What if {} {}", message.word(), message.id));
+    let asked = Words::new(look).cut(
+        StyleRole::Title,
+        &format!("What if {}", app.trace().message_label(message.id)),
+        WORDS - 2,
+    );
     let asked = asked.glyph(StyleRole::Title, Glyph::Ellipsis);
     // Several tasks have a count each. The word for what is wrong with it stands there where all else has room.
     let counts = |loud, least: usize| {
@@ -76,12 +81,12 @@ fn draw_list(frame: &mut Frame<'_>, area: Rect, look: Look, what_if: &WhatIf) {
 }
 
 /// The messages, as many as have room; the chosen one marked.
-fn messages(look: Look, what_if: &WhatIf, columns: usize) -> Line<'static> {
+fn messages(app: &App, what_if: &WhatIf, columns: usize) -> Line<'static> {
     let name = |(n, message): (usize, &Message)| {
         let role = if n == what_if.message { StyleRole::Cursor } else { StyleRole::Request };
-        (role, format!(" {} {} of {} ", message.word(), message.id, message.sent_at))
+        (role, format!(" {} at {} ", app.trace().message_label(message.id), message.sent_at))
     };
-    tabs(look, what_if.message, columns, what_if.messages.iter().enumerate().map(name))
+    tabs(app.look, what_if.message, columns, what_if.messages.iter().enumerate().map(name))
 }
 
 /// A row of the alternatives: what becomes of the message, what that comes to, and from when on it is another run; as much of it
@@ -109,7 +114,7 @@ fn row(
 fn alternative(look: Look, widths: (usize, usize), is_loud: bool, one: &Alternative) -> Words {
     let head = Words::new(look).cut(StyleRole::Text, &one.words, WORDS - 1);
     let parts = match one.diverges_at {
-        _ if one.is_present() => (StyleRole::Dim, "as it is".to_owned()),
+        _ if one.is_present() => (StyleRole::Dim, "original".to_owned()),
         Some(at) => (StyleRole::Divergence, at.to_string()),
         None => (StyleRole::Dim, "never".to_owned()),
     };
@@ -124,12 +129,13 @@ fn alternative(look: Look, widths: (usize, usize), is_loud: bool, one: &Alternat
 /// │▸✓ arrives on time                    is reset                           │
 /// │   is lost                            arrives late, after 90 s           │
 /// ```
-pub(super) fn draw_placing(frame: &mut Frame<'_>, area: Rect, look: Look, placing: &WhatIf) {
+pub(super) fn draw_placing(frame: &mut Frame<'_>, area: Rect, app: &App, placing: &WhatIf) {
+    let look = app.look;
     if area.is_empty() {
         return;
     }
     let columns = usize::from(area.width);
-    write(frame, area, &messages(look, placing, columns));
+    write(frame, area, &messages(app, placing, columns));
     let rest = lower(area, 1);
     let room = usize::from(area.height).saturating_sub(1).max(1);
     let list = match &placing.alternatives {

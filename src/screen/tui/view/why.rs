@@ -8,7 +8,7 @@
 //! │  00:33 ◂ Looked too early The service looked in the ledger at 00:33 …    │ chain
 //! │  …                                                                       │
 //! │ The smallest safe change that prevents the duplicate: …                  │ advice
-//! ├─ Space and time ─────────────────────────────────────────────────────────┤
+//! ├─ Timeline ─────────────────────────────────────────────────────────┤
 //! │                                                                          │ ladder
 //! │ ↓ link   Enter go there   …                                              │ footer
 //! ```
@@ -57,14 +57,14 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
     let body = chrome::page(frame, area, app, &title, &chrome::clock(app));
     let heights = [Constraint::Length(words), Constraint::Length(1), Constraint::Fill(1)];
     let [panel, rule, ladder] = Layout::vertical(heights).areas(body);
-    let mut titles = vec![(0, "Space and time")];
+    let mut titles = vec![(0, "Timeline")];
     if why.charges.is_empty() {
         let none = scenario.task.effect().counted(0);
         let text = if app.trace().knows_ledger() {
             let yet = if why.opened_at < app.trace().end() { " yet" } else { "" };
             format!("The ledger is empty at {}: there is {none} to explain{yet}.", why.opened_at)
         } else {
-            format!("Nobody saw the ledger. What stands in it is not known, so there is {none} to explain.")
+            format!("The ledger was not observed, so there is {none} to explain.")
         };
         let text = text + " Esc goes back to the run.";
         let said = lines::wrapped(look, StyleRole::Title, &text, columns_in(panel));
@@ -126,7 +126,7 @@ fn charges(look: Look, why: &Why, columns: usize) -> Line<'static> {
             1 => StyleRole::Good,
             _ => StyleRole::Bad,
         };
-        (role, format!(" {} of {} ", one.id, one.at))
+        (role, format!(" {} at {} ", one.id, one.at))
     };
     tabs(look, why.charge, columns, why.charges.iter().enumerate().map(name))
 }
@@ -183,7 +183,7 @@ fn advice(look: Look, why: &Why, columns: usize, rows: usize) -> Vec<Line<'stati
         // The answer has its room already.
         None => {
             let mut looking: Vec<_> =
-                say(StyleRole::Dim, &format!("Looking for what prevents the {wrong}{}", task.dots()));
+                say(StyleRole::Dim, &format!("Searching for a fix for the {wrong}{}", task.dots()));
             looking.resize(rows, Line::default());
             return looking;
         }
@@ -191,7 +191,7 @@ fn advice(look: Look, why: &Why, columns: usize, rows: usize) -> Vec<Line<'stati
     let lead = if found.is_safe() {
         format!("The smallest safe change that prevents the {wrong}:")
     } else {
-        format!("What prevents the {wrong} in this run:")
+        format!("A change that prevents the {wrong} in this run:")
     };
     let mut lines: Vec<_> = say(StyleRole::Title, &lead);
     let changes = lines::first(look, &found.changes.join("; "), columns - 2, rows - lines.len());
