@@ -1,4 +1,4 @@
-//! What one frame costs: the state in, what the terminal is sent out, at three sizes. A frame has to take less than 1 ms.
+//! The cost of rendering and encoding one frame, at three sizes. The budget is 1 ms.
 
 use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 use divan::Bencher;
@@ -22,7 +22,7 @@ fn main() {
     divan::main();
 }
 
-/// The run that the program opens on, at 00:37.
+/// Verify then retry under a late commit, at 00:37.
 fn app() -> App {
     let strategy = Strategy::preset("verify-then-retry").expect("a preset");
     let fault = Fault::preset("late-commit").expect("a preset");
@@ -43,7 +43,7 @@ fn run(bencher: Bencher, size: (u16, u16)) {
     draw(bencher, &app(), size);
 }
 
-/// A run as long as a file can ask for: 1000 attempts that all time out, and all charge. Half way through.
+/// The longest run a file allows, half way through: 1,000 attempts that all time out and all commit.
 fn longest_app() -> App {
     let mut strategy = Strategy::preset("naive-retry").expect("a preset");
     strategy.max_attempts = Attempts::new(1_000);
@@ -71,13 +71,13 @@ fn press(app: &mut App, keys: &str) {
     }
 }
 
-/// Its run screen.
+/// The run screen of the longest run.
 #[divan::bench(args = SIZES)]
 fn longest(bencher: Bencher, size: (u16, u16)) {
     draw(bencher, &longest_app(), size);
 }
 
-/// One key and the frame after it, on each screen of the longest run: the keys that lead to the screen, and the key.
+/// One key press and the next frame in the longest run. Each argument is the key, then the keys that open the screen.
 #[divan::bench(args = [
     (">", ""), (">", "u"), (">", "b"), (">", "w"), ("v", "w"), (">", "x"), ("v", "x"), ("\n", "x"), (">", "c"),
     ("w", ""), ("x", ""), ("c", ""), ("\t", "c"), ("s", ""), ("d", ""), ("f", ""),
@@ -103,7 +103,7 @@ fn summary(bencher: Bencher, size: (u16, u16)) {
     draw(bencher, &app, size);
 }
 
-/// The tabs of the evidence, worked out.
+/// The evidence tabs, after their computation has finished.
 #[divan::bench(args = SIZES, consts = [0, 1, 2, 3])]
 fn evidence<const SHEET: usize>(bencher: Bencher, size: (u16, u16)) {
     let mut app = app();
@@ -114,7 +114,7 @@ fn evidence<const SHEET: usize>(bencher: Bencher, size: (u16, u16)) {
     draw(bencher, &app, size);
 }
 
-/// The run screen with the risk below the ladder.
+/// The run screen with the risk strip.
 #[divan::bench(args = SIZES)]
 fn risk(bencher: Bencher, size: (u16, u16)) {
     let mut app = app();
@@ -123,14 +123,14 @@ fn risk(bencher: Bencher, size: (u16, u16)) {
     draw(bencher, &app, size);
 }
 
-/// An empty frame: what the buffers cost by themselves.
+/// An empty frame, as the baseline.
 #[divan::bench(args = SIZES)]
 fn nothing(bencher: Bencher, size: (u16, u16)) {
     let mut canvas = Canvas::new(size);
     bencher.bench_local(|| canvas.update(|_| {}));
 }
 
-/// The world at the end of the run, looked up in what was folded.
+/// Looking up the state at the end of the run.
 #[divan::bench]
 fn snapshot(bencher: Bencher) {
     let app = app();

@@ -1,4 +1,4 @@
-//! The state of the terminal program, and how an action changes it. Nothing here paints.
+//! The TUI's state and the actions that change it. Rendering is in `view`.
 
 mod advising;
 mod analysis;
@@ -47,35 +47,35 @@ pub struct App {
     pub analysis: Analysis,
     pub evidence: Evidence,
     pub look: Look,
-    /// Whether what is still to come is shown, dimmed, where no lesson decides.
+    /// Whether future events are shown, dimmed. A lesson page overrides this.
     pub future: bool,
     lesson: LessonState,
     mode: Mode,
     run: RunState,
     pub notes: bool,
-    /// Whether few words and large figures are shown, once that was chosen; until then the size decides.
+    /// Whether the large view is on. `None` means off.
     pub big: Option<bool>,
-    /// While the lesson plays by itself: how long the page has been open.
+    /// In loop mode, how long the current page has been open.
     kiosk: Option<Duration>,
-    /// How long ago the lesson's first page was left.
+    /// The talk timer: time since the lesson's first page was left.
     talked: Duration,
-    /// What takes something away for good, and is done once its key is pressed again at once.
+    /// A destructive action that waits for a second key press as confirmation.
     asks: Option<Action>,
     pub medium: Medium,
     pub told: Option<Told>,
-    /// Whether the scenario file, as it was saved last, cannot be shown.
+    /// Whether the last saved version of the scenario file is invalid.
     pub file_is_wrong: bool,
-    /// Where the open run was opened, and before it each run that was left for another: what Esc goes back to, the last first.
+    /// The navigation history that Esc unwinds, newest last.
     opened_from: Vec<Before>,
     save: Option<Save>,
-    /// What feeds the open run, while it goes on.
+    /// The source of new events, if the run is live.
     pub(super) live: Option<Live>,
 }
 
-/// A list, and the run that was open beside it.
+/// A screen and its run, saved so that Esc can return to them.
 #[derive(Clone, Debug)]
 struct Before {
-    /// Whether it was opened over a page of the lesson, which goes on when it is closed.
+    /// Whether the screen was opened from a lesson page, which resumes when it closes.
     over_page: bool,
     screen: Screen,
     what_if: Option<WhatIf>,
@@ -84,7 +84,7 @@ struct Before {
     future: bool,
 }
 
-/// What only the program's surroundings can do, since nothing here writes a file.
+/// A request to write a file. The runtime performs it, because the state does no I/O.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Save {
     Page,
@@ -96,18 +96,18 @@ pub enum Save {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Medium {
-    /// A terminal: the screen names keys, and says whether it plays.
+    /// An interactive terminal.
     Terminal,
-    /// A page, which has controls of its own, and tells in its own type what happens and what is asked.
+    /// An exported HTML page, which has its own controls, captions and questions.
     Page,
 }
 
-/// Who decides what is shown.
+/// Whether the lesson or the user controls the screen.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Mode {
     Lesson,
     Free,
-    /// Nobody yet: the lesson was left, and no key was pressed since that a clicker lacks.
+    /// The lesson was just left, and a clicker's page keys still resume it.
     Left,
 }
 
@@ -127,33 +127,32 @@ pub enum Screen {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Overlay {
-    /// The help, and which page of it, counted from 0; after the last comes the first.
+    /// The help, with its page index. The index wraps around.
     Help(usize),
-    /// All of a run, from so many paragraphs on.
+    /// The run details, with the index of the first visible paragraph.
     Details(usize),
     Join,
     Blank,
 }
 
-/// Something that is told once, until the next key.
+/// A message that is shown until the next key press.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Told {
-    /// Why something is not done, in place of what happened.
+    /// An error. It replaces the caption.
     Problem(String),
-    /// How something went, or what is chosen now, in place of what happened.
+    /// A confirmation. It replaces the caption.
     News(String),
-    /// Why the key that was just pressed does nothing, or what it does elsewhere or once more, in place of the keys that do
-    /// something here.
+    /// A hint about the key that was just pressed. It replaces the footer.
     Elsewhere(String),
 }
 
 impl App {
-    /// Opens on a scenario, at its start, paused; the lesson waits for its key.
+    /// Simulates a scenario and opens it paused at the start, without starting the lesson.
     pub fn new(scenario: &Scenario, lesson: LessonState, look: Look) -> Result<Self, TooManyEvents> {
         Ok(Self::showing(simulate(scenario)?, lesson, look))
     }
 
-    /// Opens on a run, at its start, paused.
+    /// Opens a run paused at the start.
     pub fn showing(trace: Trace, lesson: LessonState, look: Look) -> Self {
         let grid = Grid::around(trace);
         Self {
@@ -204,7 +203,7 @@ impl App {
 
     pub fn shows_future(&self) -> bool {
         match self.lesson() {
-            // A question hides what is to come of its own run, and not of one that is edited.
+            // The editor shows the whole run, even if a question had hidden the future.
             None => self.future || (self.screen == Screen::Edit && !self.is_challenged()),
             Some(lesson) => match lesson.page().kind {
                 PageKind::Question | PageKind::Results => false,
@@ -213,13 +212,13 @@ impl App {
         }
     }
 
-    /// Whether a file that is saved is shown at once. A lesson and a challenge have runs of their own.
+    /// Whether saving the scenario file reloads it. Lessons and challenges have their own runs.
     pub fn follows_file(&self) -> bool {
         matches!(self.mode, Mode::Free | Mode::Left) && !self.is_challenged()
     }
 
-    /// Opens a scenario in place of the open one, which stays where the new one is wrong. The clock stays, and so does what was
-    /// asked about the run. What was edited can be had back in the editor.
+    /// Replaces the scenario, keeping the clock and the open screen. An invalid scenario leaves the run unchanged. The
+    /// editor can undo the reload.
     pub fn reload(&mut self, scenario: Result<Scenario, String>) {
         let scenario = match scenario {
             Ok(scenario) => scenario,
@@ -239,7 +238,7 @@ impl App {
             edit.replace(scenario.clone());
             self.grid.own[0] = scenario;
             self.show_edited();
-            // What is refused is told where the editor is not open, too.
+            // Report the error even if the editor is closed.
             let refused = self.edit().and_then(|edit| edit.refused.clone());
             self.told = refused.map(|why| Told::Problem(format!("Not shown: {why}")));
         } else {
@@ -258,7 +257,7 @@ impl App {
         self.update_evidence();
     }
 
-    /// Sets the clock, at the end of the run at the latest.
+    /// Sets the clock, clamped to the end of the run.
     pub fn set_clock(&mut self, at: Time) {
         self.at = at.min(self.end_of_run());
     }
@@ -285,7 +284,7 @@ impl App {
         }
     }
 
-    /// How many things a digit can choose from, where keys count now.
+    /// The number of items that the digit keys select from.
     pub fn listed(&self) -> usize {
         let Analysis { why, what_if, compare, .. } = &self.analysis;
         let listed = match self.place() {
@@ -304,7 +303,7 @@ impl App {
         listed.unwrap_or(0)
     }
 
-    /// Does what a key asks for; `None` is a key that means nothing. Gives what is left to the loop.
+    /// Applies an action, or `None` for an unbound key, and tells the event loop how to continue.
     pub fn update(&mut self, action: Option<Action>) -> ControlFlow {
         self.told = None;
         self.analysis.edit.iter_mut().for_each(|edit| edit.refused = None);
@@ -316,7 +315,7 @@ impl App {
         }
         let flow = action.map_or(ControlFlow::Continue, Action::control_flow);
         match (self.overlay, action) {
-            // Whatever stops a lesson that plays by itself, or wakes a blank screen, does nothing else.
+            // A key that stops autoplay or restores a blank screen does nothing else.
             _ if kiosk || flow != ControlFlow::Continue => {}
             _ if self.skip_animation(action) => {}
             (Some(Overlay::Blank | Overlay::Join), _) => self.overlay = None,
@@ -388,10 +387,10 @@ impl App {
         }
     }
 
-    /// Does what a key asks for on the open screen alone. Whether there is no more to it.
+    /// Applies a screen-specific action. Returns whether it was handled.
     fn act_on_screen(&mut self, action: Action) -> bool {
         match self.screen {
-            // A page of the lesson can show any of them.
+            // The lesson can be on any screen.
             _ if self.lesson().is_some() => self.act_in_lesson(action),
             Screen::Run => self.act_on_run(action),
             Screen::Summary => self.act_in_summary(action),
@@ -428,14 +427,14 @@ impl App {
     // ── What is open ─────────────────────────────────────────────────────────────────────────────
 
     fn open_overlay(&mut self, overlay: Overlay) {
-        // An answer that is played out waits beneath: cut short, its words would stand over the wrong instant.
+        // An answer's playback is only suspended. Stopping it would show the explanation at the wrong time.
         if !self.plays_out() {
             self.player.pause();
         }
         self.overlay = Some(overlay);
     }
 
-    /// Closes what is open: the lesson, or what was opened over its page or the run.
+    /// Leaves the lesson or closes the current screen.
     fn close(&mut self) {
         if self.mode == Mode::Lesson {
             self.leave();
@@ -451,13 +450,13 @@ impl App {
         }
     }
 
-    /// What lies behind a screen that is open: the run, or the challenge that it is changed in.
+    /// The screen that closing returns to: the run, or the challenge that edits it.
     fn home(&self) -> Screen {
         let is_its_run = self.edit().is_some_and(|edit| edit.scenario() == self.trace().scenario());
         if is_its_run && self.is_challenged() { Screen::Edit } else { Screen::Run }
     }
 
-    /// Opens a screen, or closes it. Where the open run was opened there, the one from before is beside it.
+    /// Opens or closes a screen. If it is in the history, this also restores the run that was open then.
     fn toggle(&mut self, screen: Screen) {
         let over_page = self.lesson().is_some();
         self.leave();
@@ -480,7 +479,7 @@ impl App {
         self.grid.choice = self.grid.chosen;
     }
 
-    /// Opens the run of a cell at the same instant.
+    /// Switches to a cell's run, keeping the clock.
     fn choose(&mut self, cell: Cell) {
         self.player.pause();
         if self.grid.run(cell).is_none() {
@@ -493,7 +492,7 @@ impl App {
         self.at = self.grid.choose(cell, self.at);
     }
 
-    /// Opens a run at its start from what lists it; Esc goes back there, and to the run that was open.
+    /// Opens a run from a list. Esc returns to the list and the previous run.
     fn open_from_here(&mut self, scenario: &Scenario) {
         let mut before = self.before(self.screen);
         let cell = self.grid.cells().find(|cell| self.grid.scenario(*cell) == *scenario);
@@ -502,7 +501,7 @@ impl App {
             _ => self.open_anew(scenario),
         }
         if self.screen == Screen::Advice {
-            // The questions are about the run that is played for them.
+            // The questionnaire keeps its counterexample as the current run.
             before.grid = self.grid.clone();
         }
         self.opened_from.push(before);
@@ -517,7 +516,7 @@ impl App {
         Before { over_page: false, screen, what_if, grid, at: self.at, future: self.future }
     }
 
-    /// Back to what the open run was left for, or opened from. Whether there is any.
+    /// Restores the last history entry. Returns whether there was one.
     fn go_back(&mut self) -> bool {
         if self.opened_from.last().is_some_and(|before| before.over_page) {
             self.resume();
@@ -540,7 +539,7 @@ impl App {
         }
     }
 
-    /// Another grid, and its run where none that was seen is open. The clock stays; where it was left in other runs is forgotten.
+    /// Replaces the grid, keeping the clock and any recorded run.
     fn replace_run(&mut self, mut grid: Grid) -> Result<(), TooManyEvents> {
         if !grid.shows_seen {
             grid.run(grid.chosen).ok_or(TooManyEvents)?;
@@ -575,7 +574,7 @@ impl App {
         flow
     }
 
-    /// The terminal has this size: the maps are worked out as finely as it shows them.
+    /// Records the terminal size, which sets the resolution of the maps.
     pub fn resized(&mut self, size: Size) {
         self.evidence.size = Some(size);
         self.update_evidence();
@@ -618,12 +617,12 @@ impl App {
         [step, page, look, live, votes].into_iter().flatten().min()
     }
 
-    /// What is to be done outside, told once.
+    /// Takes the pending request to write a file.
     pub fn take_save(&mut self) -> Option<Save> {
         self.save.take()
     }
 
-    /// Says in place of what happened how it went to save something.
+    /// Shows the result of writing a file.
     pub fn saved(&mut self, went: Result<String, String>) {
         match went {
             Ok(message) if message.is_empty() => {}

@@ -1,4 +1,4 @@
-//! The shipped cases, to browse: which are listed, and which one is chosen.
+//! The state of the browser for the built-in cases.
 
 use super::choice::{Way, turned};
 use crate::model::{Text, gallery};
@@ -7,11 +7,11 @@ use crate::trace::Trace;
 
 #[derive(Clone, Debug)]
 pub struct Cases {
-    /// Listed or not.
+    /// Every case, regardless of the filter.
     pub all: Vec<Trace>,
-    /// The kinds of fault that any of them shows, in the order in which they first come.
+    /// The kinds of fault, in order of first appearance.
     kinds: Vec<Text>,
-    /// Which kind is listed; none where all are.
+    /// The filter, as an index into `kinds`.
     kind: Option<usize>,
     pub choice: usize,
 }
@@ -47,8 +47,7 @@ impl Cases {
         self.listed().nth(self.choice)
     }
 
-    /// Lists the next kind, or the one before: all, then each kind in turn. The choice stays on its case where that is
-    /// listed still.
+    /// Cycles the filter. The selected case stays selected if it is still listed.
     pub fn turn_kind(&mut self, way: Way) {
         let chosen = self.chosen().map(|case| case.scenario().name.clone());
         let place = self.kind.map_or(0, |kind| kind + 1);

@@ -1,4 +1,4 @@
-//! One of several, chosen step by step: as far as a list goes, or round and round.
+//! Moving a selection through a list.
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Way {
@@ -6,13 +6,13 @@ pub enum Way {
     Back,
 }
 
-/// The place after one of `all`, or the one before it, round and round.
+/// The next or previous index in a list of length `all`, wrapping around.
 pub fn turned(place: usize, all: usize, way: Way) -> usize {
     let by = if way == Way::Forward { 1 } else { all.saturating_sub(1) };
     (place + by).checked_rem(all).unwrap_or(0)
 }
 
-/// The same on a list that has a first and a last.
+/// The next or previous index in a list of length `all`, stopping at the ends.
 pub fn stepped(place: usize, all: usize, way: Way) -> usize {
     match way {
         Way::Forward => (place + 1).min(all.saturating_sub(1)),

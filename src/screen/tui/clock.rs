@@ -1,6 +1,6 @@
-//! Where the clock can stand: the whole ticks, and every instant at which something happens.
+//! The clock's stops: every whole tick and the time of every event.
 //!
-//! Forward and back go through the same stops, so a step back lands exactly where one was.
+//! Both directions use the same stops, so a step back exactly undoes a step forward.
 
 use std::time::Duration;
 
@@ -8,7 +8,7 @@ use super::choice::{Way, stepped};
 use crate::model::{TICK, Time};
 use crate::trace::Trace;
 
-/// Round lengths of time, in milliseconds: what people count in.
+/// Round durations for axis labels, in milliseconds.
 pub const ROUND: [u64; 20] = [
     100, 200, 500, 1_000, 2_000, 5_000, 10_000, 15_000, 30_000, 60_000, 120_000, 300_000, 600_000, 900_000, 1_800_000,
     3_600_000, 7_200_000, 14_400_000, 43_200_000, 86_400_000,
@@ -39,7 +39,7 @@ pub fn stop_before(runs: &[&Trace], at: Time) -> Time {
     event_before(runs, at).unwrap_or(Time::ZERO).max(tick)
 }
 
-/// Plays a run: so many ticks a second of wall time.
+/// Converts wall time into clock steps during playback.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Player {
     pub playing: bool,
@@ -48,45 +48,45 @@ pub struct Player {
     stretch: Option<Stretch>,
 }
 
-/// A part that is played by itself.
+/// Automatic playback up to a given time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Stretch {
     until: Time,
-    /// In ticks a second.
+    /// In ticks per second.
     speed: u32,
-    /// How long the clock stands where something happens, and how much of that is left.
+    /// The pause at each event.
     dwells: Duration,
     left: Duration,
 }
 
 impl Default for Player {
-    /// Paused, at 4 ticks a second.
+    /// Paused, at 4 ticks per second.
     fn default() -> Self {
         Self { playing: false, speed: 2, owed: Duration::ZERO, stretch: None }
     }
 }
 
 impl Player {
-    /// The speeds, in ticks a second.
+    /// The speeds, in ticks per second.
     pub const SPEEDS: [u32; 6] = [1, 2, 4, 8, 16, 32];
 
     pub fn speed(&self) -> u32 {
         self.stretch.map_or(Self::SPEEDS[self.speed], |stretch| stretch.speed)
     }
 
-    /// Where it stops by itself, if before the end.
+    /// The time at which automatic playback stops.
     pub fn until(&self) -> Option<Time> {
         self.stretch.map(|stretch| stretch.until)
     }
 
-    /// Plays up to an instant, as many ticks a second as asked for but at least 4.
+    /// Plays up to `until` at the given speed, but at least 4 ticks per second, pausing for `dwells` at each event.
     pub fn play_until(&mut self, until: Time, ticks_a_second: u64, dwells: Duration) {
         let speed = u32::try_from(ticks_a_second).unwrap_or(u32::MAX).max(4);
         let stretch = Some(Stretch { until, speed, dwells, left: Duration::ZERO });
         *self = Self { playing: true, owed: Duration::ZERO, stretch, ..*self };
     }
 
-    /// Something happens where the clock stands: whether it stays there for a while.
+    /// Starts the pause at an event. Returns false in normal playback, which does not pause.
     pub fn dwell(&mut self) -> bool {
         self.stretch.iter_mut().for_each(|stretch| stretch.left = stretch.dwells);
         self.stretch.is_some()
@@ -109,7 +109,7 @@ impl Player {
         self.playing.then(|| left + self.step().saturating_sub(self.owed))
     }
 
-    /// Wall time has passed: how many steps are due.
+    /// Adds elapsed wall time and returns the number of steps due.
     pub fn pass(&mut self, elapsed: Duration) -> u32 {
         if !self.playing {
             return 0;

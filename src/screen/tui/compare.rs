@@ -1,4 +1,4 @@
-//! Several runs at the same clock, and the state of the screen that compares those of the grid.
+//! The state of the Compare screen.
 
 use std::sync::Arc;
 
@@ -8,13 +8,13 @@ use super::choice::{Way, turned};
 use super::grid::{Cell, Grid};
 use crate::trace::{Divergence, Idle, Trace, first_divergence};
 
-/// Runs beside each other.
+/// Runs that share one clock and one time axis.
 #[derive(Clone, Debug)]
 pub struct Runs {
     pub rows: Vec<Row>,
-    /// The chosen one.
+    /// The index of the selected row.
     pub row: usize,
-    /// Where any two of them part first: the first that can be shown, and the one of that place among those.
+    /// The earliest divergence from the first run, with the other run's index in [`Self::traces`].
     pub parts: Option<(usize, Divergence)>,
     pub idle: Idle,
 }
@@ -22,13 +22,13 @@ pub struct Runs {
 #[derive(Clone, Debug)]
 pub struct Row {
     pub name: String,
-    /// The same in a sentence.
+    /// The name as the subject of a sentence.
     pub subject: String,
-    /// What tells it from the others, besides its name.
+    /// The settings that distinguish it from the other rows.
     pub note: String,
-    /// Which cell of the grid; none where it is no run of that.
+    /// `None` if the run is not part of the grid.
     pub cell: Option<Cell>,
-    /// None where it has too many events.
+    /// `None` if the run exceeds the event limit.
     pub trace: Option<Arc<Trace>>,
 }
 
@@ -39,14 +39,14 @@ impl Runs {
         Self { rows, row, parts, idle }
     }
 
-    /// Those that can be shown.
+    /// The runs within the event limit.
     pub fn traces(&self) -> impl Iterator<Item = &Trace> {
         self.rows.iter().filter_map(|row| row.trace.as_deref())
     }
 }
 
 impl Row {
-    /// A run that is none of the grid.
+    /// A row for a run outside the grid.
     pub fn of(name: &str, subject: &str, run: &Arc<Trace>) -> Self {
         let name = name.to_owned();
         let subject = subject.to_owned();
@@ -54,7 +54,7 @@ impl Row {
     }
 }
 
-/// What the rows differ in.
+/// The dimension that varies between the rows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum By {
     /// The strategies, under one fault.
@@ -66,14 +66,13 @@ pub enum By {
 #[derive(Clone, Debug)]
 pub struct Compare {
     pub by: By,
-    /// The cell that they were chosen around.
+    /// The cell from which the comparison was opened.
     base: Cell,
     pub runs: Runs,
 }
 
 impl Compare {
-    /// The runs that have one thing in common with a cell; that cell's is chosen. First the run that was seen, where that is
-    /// open.
+    /// Compares the runs in the row or column of `base`. An open recorded run comes first.
     pub fn new(grid: &Grid, base: Cell, by: By) -> Self {
         let cells: Vec<Cell> = match by {
             By::Strategies => (0..grid.strategies.len()).map(|strategy| Cell { strategy, ..base }).collect(),
@@ -81,7 +80,7 @@ impl Compare {
         };
         let row = if grid.shows_seen { 0 } else { cells.iter().position(|cell| *cell == base).unwrap_or(0) };
         let recorded = grid.shows_seen.then(|| Row::of("as recorded", "the recorded run", grid.open()));
-        // To simulate and fold a long run takes a while, and several may be new.
+        // Simulating and indexing long runs is slow enough to do in parallel.
         let simulated = cells.into_par_iter().map(|cell| {
             let strategy = &grid.strategies[cell.strategy];
             let fault = &grid.faults[cell.fault];
@@ -89,22 +88,22 @@ impl Compare {
                 By::Strategies => (strategy.title(), strategy.brief()),
                 By::Faults => (fault.name.to_string(), String::new()),
             };
-            // A plain none would make another sentence.
+            // Unquoted, "none" would negate the sentence.
             let is_none = by == By::Faults && fault.plan.is_empty();
             let subject = if is_none { format!("\"{name}\"") } else { name.clone() };
-            // Whatever is asked first folds the run.
+            // Build the trace's lazy index on this thread.
             let trace = grid.run(cell).cloned().inspect(|trace| _ = trace.idle());
             Row { name, subject, note, cell: Some(cell), trace }
         });
         Self { by, base, runs: Runs::new(recorded.into_iter().chain(simulated.collect::<Vec<Row>>()).collect(), row) }
     }
 
-    /// The cell of the chosen row; where that is the run that was seen, the one that they were chosen around.
+    /// The cell of the selected row, or the original cell if that row is a recorded run.
     pub fn base(&self) -> Cell {
         self.runs.rows[self.runs.row].cell.unwrap_or(self.base)
     }
 
-    /// The cell that differs from the chosen one in what all rows have in common.
+    /// The neighbouring cell along the dimension that all rows share.
     pub fn turned(&self, grid: &Grid, way: Way) -> Cell {
         let cell = self.base();
         match self.by {

@@ -1,4 +1,4 @@
-//! The state of the screen on which the open run is edited: every field of its scenario, each change tried at once.
+//! The state of the scenario editor. Every change is validated and simulated immediately.
 
 mod form;
 mod steps;
@@ -14,21 +14,21 @@ use crate::model::{Contract, Fault, FaultPlan, Scenario, Strategy};
 use form::NUMBERED;
 pub use form::{Row, RowKind, ValueKind, rows, shown};
 
-/// What becomes of the name of a strategy, a fault or a contract that is not what it was.
+/// The suffix for the name of a modified strategy, fault or contract.
 const EDITED: &str = "-edited";
 /// The parts of a scenario that have names of their own.
 const NAMED: [&str; 3] = ["strategy", "fault", "contract"];
 
 #[derive(Debug)]
 pub struct Edit {
-    /// Which part alone is edited; empty where all is.
+    /// A JSON pointer to the editable part. Empty for the whole scenario.
     part: &'static str,
-    /// The document as it was when it was opened.
+    /// The original document.
     first: Value,
-    /// What it has been since then, in order: what was taken back stays behind the present one until the next change.
+    /// The undo history. Entries after `now` can be redone.
     history: Vec<Scenario>,
     now: usize,
-    /// What stood at a pointer and is no preset: it stays one of the values that one goes through there.
+    /// Custom values by JSON pointer, kept so that cycling through the presets returns to them.
     own: Vec<(String, Value)>,
     rows: Vec<Row>,
     pub cursor: usize,
@@ -41,7 +41,7 @@ impl Edit {
         Self::within(scenario, "")
     }
 
-    /// The fields of a part alone, as a JSON pointer; what it is called, and which preset it is, are then left out.
+    /// Edits only the fields below the JSON pointer `part`, excluding its name.
     pub fn within(scenario: &Scenario, part: &'static str) -> Self {
         let first = scenario.written_out();
         let rows = rows_of(&first, part);
@@ -61,14 +61,14 @@ impl Edit {
         &self.rows[self.cursor.min(self.rows.len() - 1)]
     }
 
-    /// In how many places it differs from what it was.
+    /// The number of changed values.
     pub fn changes(&self) -> usize {
         let now = self.scenario().written_out();
         let [first, now] = [&self.first, &now].map(|document| document.pointer(self.part).unwrap_or(&Value::Null));
         differences(first, now)
     }
 
-    /// What a field was before any change, where it was something else; `null` where it was left out.
+    /// The original value of a changed field; `null` if it was absent.
     pub fn former(&self, row: &Row) -> Option<Value> {
         let has_parts = matches!(row.value, Some(Value::Object(_) | Value::Array(_)));
         if has_parts || matches!(row.kind, RowKind::Addition | RowKind::Member(_)) {
@@ -82,7 +82,7 @@ impl Edit {
         self.cursor = row.min(self.rows.len() - 1);
     }
 
-    /// To the next part of the scenario, or the one before, round and round.
+    /// Moves to the next or previous top-level section, wrapping around.
     pub fn move_to_part(&mut self, way: Way) {
         let cursor = self.cursor;
         let mut parts = (0..self.rows.len()).filter(|row| self.rows[*row].depth == 0);
@@ -93,7 +93,7 @@ impl Edit {
         self.move_to(part.unwrap_or(0));
     }
 
-    /// One value further, or back: the nearest that makes sense.
+    /// Changes the field to its next or previous valid value.
     pub fn step(&mut self, way: Way) {
         let mut row = self.row().clone();
         match &row.kind {
@@ -101,7 +101,7 @@ impl Edit {
             RowKind::Member(word) => return self.toggle(&row, word),
             _ => {}
         }
-        // A file has a preset by its name, and all else written out.
+        // The serialised form names presets, which is how they appear among the accepted values.
         row.value = json!(self.scenario()).pointer(&row.pointer).cloned().or(row.value);
         steps::keep(&mut self.own, &mut row);
         let tried = steps::ahead(&row, way).into_iter().map(|value| match value {
@@ -112,14 +112,14 @@ impl Edit {
         self.take_found(found);
     }
 
-    /// Begins with the present value, where that is no object.
+    /// Starts text input with the current value, unless that is an object.
     pub fn begin_to_type(&mut self) {
         let row = self.row();
         let now = row.value.as_ref().or(row.default.as_ref());
         self.typed = Some(now.filter(|now| !now.is_object()).map(shown).unwrap_or_default());
     }
 
-    /// Takes what was typed for the chosen row. Whether it makes sense; the text stays where it does not.
+    /// Applies the typed text and returns whether it is valid. Invalid text stays for correction.
     pub fn enter(&mut self) -> bool {
         let Some(text) = self.typed.clone() else { return false };
         let row = self.row().clone();
@@ -131,7 +131,7 @@ impl Edit {
         self.typed.is_none()
     }
 
-    /// Takes an item out of its list, or leaves a field out, where there is anything to take.
+    /// Removes a list item or an optional field.
     pub fn remove(&mut self) {
         let row = self.row().clone();
         if row.value.is_none() || !matches!(row.kind, RowKind::Item | RowKind::Optional) {
@@ -141,7 +141,7 @@ impl Edit {
         self.take_found(found);
     }
 
-    /// Takes the last change back. Whether there was one.
+    /// Returns whether there was a change to undo.
     pub fn undo(&mut self) -> bool {
         self.go_to(self.now.checked_sub(1))
     }
@@ -162,7 +162,7 @@ impl Edit {
 
     fn add(&mut self, row: &Row) {
         let Some(ValueKind::Composite(sample)) = row.accepts.first() else { return };
-        // Of what is counted, the first that is not there yet.
+        // Use the lowest number that is not taken.
         let tried = (1..=100_u64).map(|n| {
             self.with(&row.pointer, |list| match list {
                 Value::Array(list) => list.push(numbered(sample, n)),
@@ -173,7 +173,7 @@ impl Edit {
         self.take_found(found);
     }
 
-    /// Takes what makes sense, or tells why nothing does.
+    /// Applies a valid scenario or records the error.
     fn take_found(&mut self, found: Result<Scenario, String>) {
         match found {
             Ok(scenario) => self.take(scenario),
@@ -196,7 +196,7 @@ impl Edit {
         self.take_found(found);
     }
 
-    /// The scenario with something else at a place.
+    /// The scenario with the value at `pointer` changed.
     fn with(&self, pointer: &str, change: impl FnOnce(&mut Value)) -> Result<Scenario, String> {
         let mut document = self.scenario().written_out();
         if let Some(place) = place_of(&mut document, pointer) {
@@ -216,7 +216,7 @@ impl Edit {
         self.read(document)
     }
 
-    /// Reads a document as a file would be read, and names anew what is not any more what its name says.
+    /// Validates a document like a scenario file, after renaming its modified parts.
     fn read(&self, mut document: Value) -> Result<Scenario, String> {
         let renamable: &[&str] = if self.part.is_empty() { &NAMED } else { &[] };
         for &part in renamable {
@@ -235,7 +235,7 @@ impl Edit {
         Scenario::from_json(&document.to_string()).map_err(|errors| errors.without_lines().to_string())
     }
 
-    /// Shows the scenario under another fault plan, which is no change of it.
+    /// Replaces the fault plan without adding an undo step.
     pub fn show_under(&mut self, plan: FaultPlan) {
         self.history[self.now].fault.plan = plan;
         self.show();
@@ -247,7 +247,7 @@ impl Edit {
         self.take(scenario);
     }
 
-    /// Takes a scenario from elsewhere as one more change.
+    /// Replaces the whole scenario as one undo step.
     pub fn replace(&mut self, scenario: Scenario) {
         self.typed = None;
         self.refused = None;
@@ -270,7 +270,7 @@ impl Edit {
     }
 }
 
-/// In how many places two values differ; an item of a list is one.
+/// Counts the differences between two values. A list item counts once.
 fn differences(first: &Value, now: &Value) -> usize {
     match (first, now) {
         (Value::Object(one), Value::Object(other)) => {
@@ -281,7 +281,7 @@ fn differences(first: &Value, now: &Value) -> usize {
             let only = |one: &[Value], other: &[Value]| one.iter().filter(|item| !other.contains(item)).count();
             only(one, other).max(only(other, one))
         }
-        // A name that says no more than that.
+        // The automatic suffix is not a change of its own.
         (Value::String(first), Value::String(now)) if *now == format!("{first}{EDITED}") => 0,
         _ => usize::from(first != now),
     }
@@ -300,7 +300,7 @@ fn rows_of(document: &Value, part: &str) -> Vec<Row> {
     rows
 }
 
-/// A part of a scenario that comes along, written out; `null` where none has that name.
+/// A preset as JSON, or `null` if none has that name.
 fn preset(part: &str, name: &str) -> Value {
     match part {
         "strategy" => json!(Strategy::named(name)),
@@ -309,13 +309,13 @@ fn preset(part: &str, name: &str) -> Value {
     }
 }
 
-/// The first that makes sense; where none does, why not the first of all, which is what was asked for.
+/// The first valid candidate, or else the first candidate's error.
 fn first_that_makes_sense(mut tried: impl Iterator<Item = Result<Scenario, String>>) -> Result<Scenario, String> {
     let first = tried.next().unwrap_or_else(|| Err("No more values in this direction.".to_owned()));
     first.or_else(|refused| tried.find_map(Result::ok).ok_or(refused))
 }
 
-/// An item about the n-th call, lookup, pause or outage.
+/// A fault plan entry for the n-th call, lookup, pause or outage.
 fn numbered(sample: &Value, n: u64) -> Value {
     let mut item = sample.clone();
     for counted in NUMBERED {
@@ -330,7 +330,7 @@ fn numbered(sample: &Value, n: u64) -> Value {
     item
 }
 
-/// Where a value stands; what leads there is made where it is missing.
+/// The value at `pointer`, creating missing objects on the way.
 fn place_of<'a>(document: &'a mut Value, pointer: &str) -> Option<&'a mut Value> {
     let mut place = document;
     for step in pointer.split('/').skip(1) {

@@ -1,4 +1,4 @@
-//! The runs that one can choose from.
+//! The grid of runs: every strategy under every fault.
 
 use std::sync::{Arc, OnceLock};
 
@@ -15,7 +15,7 @@ pub struct Cell {
     pub fault: usize,
 }
 
-/// Which strategies and faults the grid is made of, besides those of the scenario.
+/// The grid's strategies and faults, in addition to the scenario's own.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Sets {
     pub strategies: Vec<Strategy>,
@@ -25,7 +25,7 @@ pub struct Sets {
 }
 
 impl Default for Sets {
-    /// Four by four.
+    /// The four standard strategies and faults.
     fn default() -> Self {
         let strategies = Strategy::presets().to_vec();
         let faults = Fault::presets().to_vec();
@@ -33,47 +33,45 @@ impl Default for Sets {
     }
 }
 
-/// The runs that one can choose from: strategies by faults, all else as in one scenario; and one that was seen and not
-/// simulated, where there is one.
+/// Variations of one scenario by strategy and fault, and optionally a recorded run.
 #[derive(Clone, Debug)]
 pub struct Grid {
-    /// What all its runs have in common, besides strategy and fault.
+    /// The settings that all runs share.
     pub base: Scenario,
     pub sets: Sets,
-    /// The scenario that was opened, and what a run of this grid became in the editor, whatever is looked at since: their
-    /// strategies and faults stay in the grid, and one can go back to their contracts.
+    /// The scenario as opened and as last edited. Their strategies, faults and contracts always stay selectable.
     pub own: [Scenario; 2],
-    /// Those of the sets, and those of its own that are none of them.
+    /// The columns: those of `sets`, then those of `own`.
     pub strategies: Vec<Strategy>,
-    /// Those of the sets, and those of its own that are none of them.
+    /// The rows: those of `sets`, then those of `own`.
     pub faults: Vec<Fault>,
-    /// The cell of the open run, or of the one that was seen.
+    /// The cell of the current run.
     pub chosen: Cell,
-    /// The cell that is chosen in the summary.
+    /// The cursor of the summary.
     pub choice: Cell,
     pub seen: Option<Arc<Trace>>,
-    /// Whether that is the open one.
+    /// Whether the current run is the recorded one, `seen`.
     pub shows_seen: bool,
     outcomes: Vec<Option<(Tally, Kind)>>,
-    /// The whole runs, each made when it is first looked at.
+    /// Full traces, simulated on first use.
     runs: Vec<OnceLock<Option<Arc<Trace>>>>,
-    /// Where the clock was set to, and where it stands for that in a run that is shorter, so that a wrong key loses nothing.
+    /// The requested time and the actual one. They differ in a shorter run, so that switching back restores the clock.
     pub clock: [Time; 2],
 }
 
 impl Grid {
-    /// The presets with all else as in `own`, which is chosen.
+    /// The standard grid around `own`, which is selected.
     pub fn new(own: Scenario) -> Self {
         Self::of(own.clone(), Sets::default(), [own.clone(), own])
     }
 
-    /// The same around what became of one of its runs in the editor.
+    /// The standard grid around an edited scenario.
     pub fn edited(&self, edited: Scenario) -> Self {
         let [opened, _] = &self.own;
         Self::of(edited.clone(), Sets::default(), [opened.clone(), edited])
     }
 
-    /// The same around a run, which is open.
+    /// The standard grid around an existing run.
     pub fn around(run: Trace) -> Self {
         let mut grid = Self::new(run.scenario().clone());
         if run.observed().is_some() {
@@ -86,7 +84,7 @@ impl Grid {
         grid
     }
 
-    /// Those sets, and what else `own` brings, with all else as in `base`, which is chosen.
+    /// Builds the grid with `base` selected, and computes every cell's outcome.
     fn of(base: Scenario, sets: Sets, own: [Scenario; 2]) -> Self {
         let mut strategies = sets.strategies.clone();
         let mut faults = sets.faults.clone();
@@ -130,7 +128,7 @@ impl Grid {
         grid
     }
 
-    /// How many runs it has, and which it has besides those of its sets.
+    /// The number of runs, naming any custom strategy or fault.
     pub fn title(&self) -> String {
         let sets = &self.sets;
         let all = self.outcomes.len();
@@ -144,7 +142,7 @@ impl Grid {
         format!("the {few} runs, plus {} with {}", all - few, brought.join(" and "))
     }
 
-    /// The same around the open run under another contract, or made of other sets. What is chosen stays so, where it is there.
+    /// This grid with another contract or other sets. The selection is kept if possible.
     pub fn with(&self, contract: Contract, sets: Sets) -> Self {
         let grid = Self::of(Scenario { contract, ..self.scenario(self.chosen) }, sets, self.own.clone());
         let Scenario { strategy, fault, .. } = self.scenario(self.choice);
@@ -155,19 +153,19 @@ impl Grid {
         Self { choice, shows_seen: self.shows_seen, ..grid }
     }
 
-    /// Every cell: each fault in turn, and under it each strategy.
+    /// Every cell, row by row.
     pub fn cells(&self) -> impl Iterator<Item = Cell> + use<> {
         let strategies = self.strategies.len();
         let faults = self.faults.len();
         (0..faults).flat_map(move |fault| (0..strategies).map(move |strategy| Cell { strategy, fault }))
     }
 
-    /// What the run of a cell comes to, and the worst of that for any agent; none where it has too many events.
+    /// A cell's counts and its worst outcome for any agent. `None` if it exceeds the event limit.
     pub fn outcome(&self, cell: Cell) -> Option<(Tally, Kind)> {
         self.outcomes[self.index(cell)]
     }
 
-    /// The whole run of a cell; none where it has too many events.
+    /// A cell's trace. `None` if it exceeds the event limit.
     pub fn run(&self, cell: Cell) -> Option<&Arc<Trace>> {
         let simulated = || simulate(&self.scenario(cell)).ok().map(Arc::new);
         self.runs[self.index(cell)].get_or_init(simulated).as_ref()
@@ -180,7 +178,7 @@ impl Grid {
         }
     }
 
-    /// Opens the run of a cell, while the clock stands at `at`. Gives the last stop of that run up to the same instant.
+    /// Selects a cell and returns the last clock stop of its run at or before `at`.
     pub fn choose(&mut self, cell: Cell, at: Time) -> Time {
         self.chosen = cell;
         self.shows_seen = false;
@@ -206,32 +204,31 @@ impl Grid {
         self.own.iter().any(|own| own.contract == self.base.contract)
     }
 
-    /// The contracts to go through: the scenario's own, what it became in the editor, then those that have a name.
+    /// The selectable contracts: the original, the edited one, then the presets.
     pub fn contracts(&self) -> Vec<Contract> {
         let [opened, edited] = &self.own;
         own_first(&opened.contract, own_first(&edited.contract, named_contracts(&edited.contract)))
     }
 
-    /// Which of the contracts its runs are under, counted from 0.
+    /// The index of the current contract in [`Self::contracts`].
     pub fn contract_place(&self) -> usize {
         self.contracts().iter().position(|contract| *contract == self.base.contract).unwrap_or(0)
     }
 }
 
-/// The contracts that have a name, for a scenario with this one. Charges that stood in the ledger are the world's and no
-/// promise, so they stand there under each.
+/// The preset contracts, each with the pre-existing ledger entries of `own`.
 pub fn named_contracts(own: &Contract) -> Vec<Contract> {
     Contract::all().into_iter().map(|named| Contract { ledger: own.ledger.clone(), ..named }).collect()
 }
 
-/// What a scenario brings, then all others.
+/// Moves or inserts `own` at the front.
 pub fn own_first<T: Clone + PartialEq>(own: &T, mut all: Vec<T>) -> Vec<T> {
     all.retain(|one| one != own);
     all.insert(0, own.clone());
     all
 }
 
-/// Where `own` stands in `presets`, at their end if it is none of them.
+/// The index of `own` in `presets`, appending it if it is missing.
 fn place<T: Clone + PartialEq>(presets: &mut Vec<T>, own: &T) -> usize {
     number::place(presets, |preset| preset == own, || own.clone())
 }

@@ -1,4 +1,4 @@
-//! The keys: one table from which the dispatch, the footer and the help screen are made.
+//! Key bindings. One table drives the dispatch, the footer and the help.
 
 mod layouts;
 mod table;
@@ -11,10 +11,10 @@ pub(in crate::tui) use layouts::latin;
 pub(super) use table::{CODE_HELP, CODE_KEYS};
 pub use table::{RULES, TABLE};
 
-/// How many lines of a list a page has.
+/// The number of list rows that a page key moves.
 const PAGE: usize = 5;
 
-/// What a key does; the table of keys says what that is on each screen.
+/// The meaning of a key. [`TABLE`] describes its effect on each screen.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Action {
     Tick(Way),
@@ -23,10 +23,10 @@ pub enum Action {
     End,
     Play,
     Speed(Way),
-    /// The n-th of what is listed, counted from 0: a strategy, an answer, a row, a tab.
+    /// Selects a strategy, answer, row or tab by its index.
     Nth(usize),
     Fault(Way),
-    /// Shows or hides what is still to come.
+    /// Shows or hides future events.
     Future,
     Summary,
     Theme,
@@ -48,7 +48,7 @@ pub enum Action {
     Lock,
     PageForward,
     PageBack,
-    /// To the next chapter of the lesson or part of a scenario, or to the one before.
+    /// Moves between lesson chapters or editor sections.
     Chapter(Way),
     FirstPage,
     Hand(Way),
@@ -60,16 +60,16 @@ pub enum Action {
     Kiosk,
     Evidence,
     Tab(Way),
-    /// How many calls a search goes through at most.
+    /// Changes the search's limit on calls.
     Calls(Way),
-    /// How many faults strike at most in a search.
+    /// Changes the search's limit on faults.
     Faults(Way),
-    /// The number along the width of the map.
+    /// Changes the map's x-axis parameter.
     Across(Way),
-    /// The number along the height of the map.
+    /// Changes the map's y-axis parameter.
     Upward(Way),
     Grain,
-    /// Shows or hides, along the ladder, the share of what may still happen that ends in a duplicate.
+    /// Shows or hides the duplicate risk below the timeline.
     Odds,
     Export,
     Edit,
@@ -95,7 +95,7 @@ pub enum Direction {
 }
 
 impl Direction {
-    /// On is to the right and down.
+    /// Right and down are forward.
     pub const fn way(self) -> Way {
         match self {
             Self::Right | Self::Down => Way::Forward,
@@ -103,7 +103,7 @@ impl Direction {
         }
     }
 
-    /// The cell beside that at a column and a row, in a table of so many columns and rows.
+    /// The neighbouring cell in a table, stopping at the edges.
     pub fn step(self, (column, row): (usize, usize), (columns, rows): (usize, usize)) -> (usize, usize) {
         match self {
             Self::Left | Self::Right => (stepped(column, columns, self.way()), row),
@@ -112,7 +112,7 @@ impl Direction {
     }
 }
 
-/// Where a key press counts, in the words that tell of it and the order of `docs/keys.md`.
+/// The context of a key press. The names and their order are the headings of `docs/keys.md`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, strum::IntoStaticStr, strum::VariantArray)]
 #[strum(const_into_str)]
 pub enum Place {
@@ -165,7 +165,7 @@ pub enum Place {
 }
 
 impl Place {
-    /// The places whose keys hold here, in the order in which footer and help tell them.
+    /// The contexts whose bindings apply here, in display order.
     fn places(self) -> impl Iterator<Item = Self> {
         let (before, after) = match self {
             Self::Run | Self::Observed | Self::WhatIf | Self::Compare => (Some(Self::Clock), None),
@@ -180,15 +180,15 @@ impl Place {
 
 #[derive(Clone, Copy, Debug)]
 pub struct Binding {
-    /// Where it holds; the first is the one that is named elsewhere.
+    /// The contexts in which it applies. Hints name the first.
     pub places: &'static [Place],
-    /// The names of the keys, as a Latin keyboard has them, a blank apart; the first is the one that the footer names. `1-9` is
-    /// any digit, which means [`Action::Nth`].
+    /// Space-separated key names on a Latin layout. The footer shows the first. `1-9` is any digit, for
+    /// [`Action::Nth`].
     pub keys: &'static str,
     pub action: Action,
-    /// What the help screen says; nothing where a row before says it.
+    /// The help text. Empty for an alias of an earlier row.
     pub help: &'static str,
-    /// The word in the footer, where it stands there.
+    /// The label, if the key appears in the footer.
     pub footer: Option<&'static str>,
 }
 
@@ -196,15 +196,14 @@ impl Action {
     pub const fn control_flow(self) -> ControlFlow {
         match self {
             Self::Quit => ControlFlow::Quit(0),
-            // As of a program that Ctrl-C ended.
+            // The shell's convention: 128 + SIGINT.
             Self::Interrupt => ControlFlow::Quit(130),
             Self::Suspend => ControlFlow::Suspend,
             _ => ControlFlow::Continue,
         }
     }
 
-    /// Whether it still does something while the lesson is locked, so that neither a clicker nor a sleeve on the keyboard ends
-    /// a talk.
+    /// Whether it works while the lesson is locked against accidental key presses.
     pub const fn holds_in_a_talk(self) -> bool {
         matches!(
             self,
@@ -237,7 +236,7 @@ impl Action {
         }
     }
 
-    /// Moves the choice on a list of `all` lines. Whether it is for that.
+    /// Moves the selection in a list of length `all`. Returns whether the action is a movement.
     pub fn moves(self, place: &mut usize, all: usize) -> bool {
         let last = all.saturating_sub(1);
         *place = match self {
@@ -253,7 +252,7 @@ impl Action {
     }
 }
 
-/// The rows that hold on a screen, in the order of its places.
+/// The bindings that apply in a context, in display order.
 pub fn at(place: Place) -> impl Iterator<Item = &'static Binding> {
     place.places().flat_map(|place| TABLE.iter().filter(move |binding| binding.places.contains(&place)))
 }
@@ -269,12 +268,12 @@ pub fn action(place: Place, event: &KeyEvent) -> Option<Action> {
 fn binding(place: Place, event: &KeyEvent) -> Option<&'static Binding> {
     let name = name(event)?;
     let is_digit = matches!(name.as_bytes(), [b'1'..=b'9']);
-    // The case of a letter matters only where both cases are keys.
+    // Case matters only if both cases are bound.
     let alike = if is_digit { "1-9".to_owned() } else { name.to_lowercase() };
     named(place, &name).or_else(|| named(place, &alike))
 }
 
-/// What the table calls a key; none where it has no such key.
+/// A key's name in the table, if it can have one.
 fn name(event: &KeyEvent) -> Option<String> {
     let is_held = |with| event.modifiers.intersects(with);
     let name = match event.code {
@@ -305,7 +304,7 @@ fn name(event: &KeyEvent) -> Option<String> {
     Some(name.to_owned())
 }
 
-/// The name of a key on a screen that may know only ASCII.
+/// A key's display name.
 pub fn label(key: &'static str, ascii: bool) -> &'static str {
     match key {
         "←" if ascii => "<-",
@@ -316,7 +315,7 @@ pub fn label(key: &'static str, ascii: bool) -> &'static str {
     }
 }
 
-/// What a key that means nothing here does elsewhere, if anything, told for whoever has pressed it.
+/// A hint for an unbound key, naming the screen on which it does work.
 pub fn elsewhere(place: Place, event: &KeyEvent) -> Option<String> {
     let KeyCode::Char(_) = event.code else { return None };
     let known = |there: &Place| {
@@ -387,7 +386,7 @@ mod tests {
         }
     }
 
-    /// What [`RULES`] says holds on every screen.
+    /// Checks the conventions in [`RULES`].
     #[test]
     fn a_key_means_one_thing_on_every_screen() {
         use Direction::{Down, Right};

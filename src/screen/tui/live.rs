@@ -1,4 +1,4 @@
-//! What a live run is fed from: something outside that real clients talk to.
+//! The state of the connection to a running lab.
 
 use std::time::Duration;
 
@@ -10,11 +10,11 @@ pub const LOOK_EVERY: Duration = Duration::from_millis(50);
 #[derive(Debug)]
 pub struct Live {
     pub(super) feed: Box<dyn Feed>,
-    /// The number of the run that is followed.
+    /// The number of the lab's current run.
     pub(super) run: u32,
     pub(super) now: Time,
-    /// Whether the clock goes with it.
+    /// Whether the clock follows live traffic.
     pub(super) follows: bool,
-    /// Which fault was armed last, among all that have a name, and when: that is told for a while.
+    /// The index of the last armed fault preset, and when it was armed.
     pub(super) armed: Option<(usize, Time)>,
 }

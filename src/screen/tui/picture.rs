@@ -1,5 +1,4 @@
-//! A screen as a picture: what the program's own views paint, and what a terminal is sent to show it. Outputs that show
-//! the screen elsewhere read it cell by cell and know nothing of ratatui.
+//! Off-screen rendering. Exporters read the result cell by cell, without depending on ratatui.
 
 use ratatui::backend::{Backend, CrosstermBackend, TestBackend};
 use ratatui::buffer::{Buffer, Cell};
@@ -13,7 +12,7 @@ use crate::model::text::width;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Picture(Buffer);
 
-/// How a cell looks, with everything worked out: what is dim is mixed, what is reversed is turned.
+/// A cell's final style, with dim and reverse applied to the colours.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Ink {
     pub text: Rgb,
@@ -22,11 +21,11 @@ pub struct Ink {
     pub underlined: bool,
 }
 
-/// How much of a dim colour is seen, in percent.
+/// The opacity of dim text, in percent.
 const DIM: u16 = 60;
 
 impl Picture {
-    /// What is painted on so many columns by so many rows.
+    /// Renders at a size in columns and rows.
     pub(super) fn painted(size: (u16, u16), paint: impl FnOnce(&mut Frame<'_>)) -> Self {
         let mut canvas = Canvas::new(size);
         canvas.paint(paint);
@@ -37,9 +36,9 @@ impl Picture {
         (self.0.area.width, self.0.area.height)
     }
 
-    /// The cells of a row, from left to right: each sign, how many columns it takes, and how it looks.
+    /// The symbol, width and style of each cell in a row.
     pub fn row(&self, y: u16) -> impl Iterator<Item = (&str, u16, Ink)> {
-        // Most cells look as the one before them does.
+        // Most cells have the same style as their neighbour.
         let mut last: Option<(&Cell, Ink)> = None;
         self.cells(y).map(move |(columns, cell)| {
             let same =
@@ -50,7 +49,7 @@ impl Picture {
         })
     }
 
-    /// The cells of a row without those that a wide sign before them covers.
+    /// The cells of a row, skipping those covered by a wide character.
     fn cells(&self, y: u16) -> impl Iterator<Item = (u16, &Cell)> {
         let wide = usize::from(self.0.area.width);
         let row = &self.0.content[usize::from(y) * wide..][..wide];
@@ -63,32 +62,32 @@ impl Picture {
         })
     }
 
-    /// As plain text, without the blanks at the ends of rows.
+    /// Plain text without trailing spaces.
     pub fn text(&self) -> String {
         let row = |y| self.row(y).map(|(sign, ..)| sign).collect::<String>();
         (0..self.0.area.height).map(|y| row(y).trim_end().to_owned() + "\n").collect()
     }
 
-    /// As a terminal prints it, row below row, with its colours.
+    /// Text with ANSI colours.
     pub fn ansi(&self) -> String {
-        // Cells are counted and not placed, so that the cursor is told to jump but once, which is cut off.
+        // Consecutive positions make the backend emit only one cursor move, which is then stripped.
         let row = |y| written((0..).zip(self.cells(y)).map(|(x, (_, cell))| (x, 0, cell)));
         let rows = (0..self.0.area.height).map(row);
         rows.map(|row| row.strip_prefix(HOME).unwrap_or(&row).to_owned() + "\n").collect()
     }
 }
 
-/// What frame after frame is painted on: fresh memory for each would cost more than to paint it.
+/// A reusable render target. Allocating a buffer would cost more than rendering a frame.
 pub struct Canvas {
     terminal: Terminal<TestBackend>,
-    /// What was painted last.
+    /// The last frame.
     shown: Picture,
     is_new: bool,
 }
 
 impl Canvas {
     pub fn new((columns, rows): (u16, u16)) -> Self {
-        // The frame is what is looked at: it is not sent to any terminal.
+        // Only the frame's buffer is used, so the backend can be empty.
         let area = Rect::new(0, 0, columns, rows);
         let options = TerminalOptions { viewport: Viewport::Fixed(area) };
         let terminal = Terminal::with_options(TestBackend::new(0, 0), options).expect("a buffer");
@@ -104,7 +103,7 @@ impl Canvas {
         std::mem::swap(&mut self.shown.0, self.terminal.current_buffer_mut());
     }
 
-    /// Paints the next frame. Gives what a terminal is sent to show it: all of it at first, then what has changed.
+    /// Renders a frame and returns the escape sequences that update the previous one.
     pub fn update(&mut self, paint: impl FnOnce(&mut Frame<'_>)) -> String {
         self.paint(paint);
         let before = self.terminal.current_buffer_mut();
@@ -119,13 +118,12 @@ impl Canvas {
 }
 
 const CLEAR: &str = "\u{1b}[2J";
-/// To the first column of the first row.
+/// Moves the cursor to the top left.
 const HOME: &str = "\u{1b}[1;1H";
 
-/// The cells as they are written to a terminal, by the very code that writes to one.
+/// Encodes cells with the backend that the real terminal uses.
 fn written<'a>(cells: impl Iterator<Item = (u16, u16, &'a Cell)>) -> String {
-    // Where `NO_COLOR` is set, crossterm leaves colours out, and drops reverse and bold with them. Which colours there are is
-    // for the theme to say.
+    // Under `NO_COLOR`, crossterm would drop reverse and bold along with the colours. The theme handles that variable.
     crossterm::style::force_color_output(true);
     let mut bytes = Vec::new();
     CrosstermBackend::new(&mut bytes).draw(cells).expect("writing to a Vec cannot fail");

@@ -1,5 +1,4 @@
-//! The terminal program with what it does to the world outside: it tells a second terminal where it is,
-//! and watches the scenario file that it was opened with.
+//! Connects the [`App`] to the outside: saving files, updating the presenter's notes and watching the scenario file.
 
 use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};
@@ -15,16 +14,16 @@ use super::{ControlFlow, Program, view};
 use crate::model::Scenario;
 
 const LOOK_EVERY: Duration = Duration::from_millis(250);
-/// How often notes are told how long the talk has gone on.
+/// How often the presenter's talk timer is updated.
 const TELL_EVERY: Duration = Duration::from_secs(1);
 
 struct Watched {
     path: PathBuf,
-    /// What tells its versions from each other: of the one that was read last.
+    /// The modification time and size of the version last read.
     seen: Option<(SystemTime, u64)>,
-    /// Whether it was saved while a run of another kind was open, and nobody has been told.
+    /// Whether it changed during a lesson or challenge, and the user has yet to be notified.
     is_missed: bool,
-    /// Reads it anew: the scenario, or what is wrong with it in a sentence.
+    /// Reads the scenario, or returns an error message.
     reload: fn(&Path) -> Result<Scenario, String>,
 }
 
@@ -32,7 +31,7 @@ pub struct Runtime {
     app: App,
     presenter: Option<Presenter>,
     file: Option<Watched>,
-    /// Writes to a file what is to be saved: where it is, or why it is nowhere, in a sentence.
+    /// Writes a file and returns a success or error message.
     export: fn(&App, Save) -> Result<String, String>,
 }
 
@@ -47,7 +46,7 @@ impl Runtime {
         self
     }
 
-    /// Opens the file again whenever it is saved.
+    /// Reloads the file whenever it is saved.
     pub fn watching(mut self, file: &Path, reload: fn(&Path) -> Result<Scenario, String>) -> Self {
         self.file = Some(Watched { path: file.to_owned(), seen: stamp(file), is_missed: false, reload });
         self
@@ -60,7 +59,7 @@ impl Runtime {
         }
     }
 
-    /// Notes are a help, not a condition: where they cannot be told, the talk goes on.
+    /// Updates the presenter's notes. A failure disables them rather than ending the talk.
     fn tell(&mut self) {
         if let Some(presenter) = &mut self.presenter
             && presenter.tell(self.app.prompt()).is_err()
@@ -114,7 +113,7 @@ impl Program for Runtime {
         if let Some(file) = &mut self.file {
             let now = stamp(&file.path);
             let follows = self.app.follows_file();
-            // A file that is gone for a moment is being saved.
+            // Editors may remove the file briefly while saving.
             if now.is_some() && now != file.seen {
                 file.seen = now;
                 file.is_missed = !follows;

@@ -1,5 +1,4 @@
-//! What things look like: roles and their styles, glyphs and their ASCII twins. The only place that
-//! names a colour or a glyph.
+//! Themes, style roles and glyphs. No other module names a colour or a non-ASCII symbol.
 
 pub mod rgb;
 pub(super) mod symbols;
@@ -9,12 +8,12 @@ use ratatui::style::{Color, Modifier, Style};
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
 pub enum Theme {
-    /// The terminal's own background and, where that is dark, its own 16 colours.
+    /// The terminal's own background and palette.
     #[default]
     Default,
-    /// Dark on a painted light background, for a projector in a bright room.
+    /// Dark text on white, for a projector in a bright room.
     Light,
-    /// Light on a painted dark background.
+    /// Light text on a dark background.
     Dark,
     /// The strongest colours on black.
     HighContrast,
@@ -22,43 +21,43 @@ pub enum Theme {
     Mono,
 }
 
-/// What a piece of the screen means. Every state also differs by glyph or word.
+/// The meaning of a piece of text. Every state also differs by glyph or word, not only by colour.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum StyleRole {
     Text,
     Dim,
     Title,
-    /// The agent, and what it sends.
+    /// The agent and its requests.
     Request,
-    /// What the service answers.
+    /// The service's responses.
     Response,
     /// A message that takes longer than the network's latency.
     Late,
     Lookup,
-    /// A message that was lost, a call that failed.
+    /// A lost message or a failed call.
     Lost,
     Good,
     Bad,
-    /// A charge too many, or none where the agent says that there is one: the strongest ink on a screen.
+    /// A duplicate or a false success: the strongest style.
     Alarm,
-    /// Nobody can know.
+    /// An unknown outcome.
     Unknown,
-    /// An agent that does not know and says so: a right answer, though not a done task.
+    /// An agent that correctly reports an unknown outcome.
     Honest,
-    /// What an agent beside the first sends.
+    /// The requests of additional agents.
     Other,
-    /// What the client has not learned of.
+    /// The accent for idempotency keys and for state that the client cannot see.
     Unseen,
-    /// The instant at which two runs part.
+    /// The instant at which two runs diverge.
     Divergence,
-    /// The present instant, what is chosen.
+    /// The current time or the selection.
     Cursor,
     Key,
 }
 
 macro_rules! glyphs {
     ($($name:ident $sign:literal $ascii:literal,)*) => {
-        /// A sign, with a twin for terminals that know only ASCII.
+        /// A symbol with an ASCII fallback.
         #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
         pub enum Glyph {
             $($name,)*
@@ -74,7 +73,7 @@ macro_rules! glyphs {
     };
 }
 
-// What it stands for, the sign, and its ASCII twin, each as many columns wide as the other.
+// Name, symbol and ASCII fallback. Both forms have the same width.
 glyphs! {
     Horizontal "─" "-",
     Vertical "│" "|",
@@ -116,7 +115,7 @@ glyphs! {
     Divergence "┊" ";",
     Because "◂" "<",
     Chosen "▸" ">",
-    // Outcomes that are neither done, nor wrong in silence, nor unknown; and what else stands on a map.
+    // The remaining outcomes, and map symbols.
     HonestFailure "-" "-",
     FalseFailure "!" "!",
     LoudDuplicate "+" "+",
@@ -138,18 +137,17 @@ glyphs! {
 const BLACK: Color = Color::Indexed(16);
 const WHITE: Color = Color::Indexed(231);
 
-/// The theme and whether signs are ASCII: all that painting needs to know about looks.
+/// Appearance settings.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Look {
     pub theme: Theme,
     pub ascii: bool,
-    /// Whether the terminal's own background is light, on which its own yellow and cyan can hardly be read.
+    /// Whether the terminal's background is light, which makes its own yellow and cyan hard to read.
     pub on_light: bool,
 }
 
 impl StyleRole {
-    /// Its colour in each theme that has colours, in the order of the themes: of the terminal's own 16, then of the 256 that
-    /// xterm numbers.
+    /// The colour in each theme, in the order of [`Theme`]: one ANSI colour, then three xterm-256 indices.
     const fn colours(self) -> [Color; 4] {
         let (own, light, dark, high_contrast) = match self {
             Self::Text | Self::Title | Self::Cursor => (Color::Reset, 234, 253, 231),
@@ -168,7 +166,7 @@ impl StyleRole {
 }
 
 impl Theme {
-    /// As the command line has it.
+    /// The value for `--theme`.
     pub fn name(self) -> String {
         self.to_possible_value().map_or_else(String::new, |value| value.get_name().to_owned())
     }
@@ -180,7 +178,7 @@ impl Theme {
 }
 
 impl Look {
-    /// Whether there are signs alone to tell things by: no colours, or nothing but ASCII.
+    /// Whether colours or Unicode are unavailable.
     pub fn is_plain(self) -> bool {
         self.ascii || self.theme == Theme::Mono
     }
@@ -190,7 +188,7 @@ impl Look {
         if self.ascii { twin } else { sign }
     }
 
-    /// What the whole screen is painted with before anything else.
+    /// The background style of the whole screen.
     pub fn ground(self) -> Style {
         let ground = match self.theme {
             Theme::Default | Theme::Mono => return Style::new(),
@@ -201,27 +199,26 @@ impl Look {
         self.style(StyleRole::Text).bg(Color::Indexed(ground))
     }
 
-    /// What is chosen, whatever colours it has: text and ground change places.
+    /// The selection style: reverse video that overrides any colours.
     pub fn chosen(self) -> Style {
         let Style { fg, bg, .. } = self.ground();
         Style { fg: fg.or(Some(Color::Reset)), bg: bg.or(Some(Color::Reset)), ..self.style(StyleRole::Cursor) }
             .remove_modifier(Modifier::DIM | Modifier::UNDERLINED)
     }
 
-    /// What a code that cameras read is painted with: black on white, whatever the theme. Where no colours are allowed at all it
-    /// is the terminal's own two, reversed: right where they are light on dark, as most are.
+    /// The style of a QR code: black on white in every theme. Without colours it is reverse video, which assumes a dark
+    /// terminal.
     pub const fn paper(has_colours: bool) -> Style {
         if has_colours { Style::new().fg(BLACK).bg(WHITE) } else { Style::new().add_modifier(Modifier::REVERSED) }
     }
 
-    /// A cell of large letters, by which of its quarters are set: upper left 1, upper right 2, lower left 4, lower right 8.
+    /// The block character with these quadrants set: upper left 1, upper right 2, lower left 4, lower right 8.
     pub const fn quarters(self, set: u8) -> char {
         const CELLS: [char; 16] = [' ', '▘', '▝', '▀', '▖', '▌', '▞', '▛', '▗', '▚', '▐', '▜', '▄', '▙', '▟', '█'];
         if self.ascii && set > 0 { '#' } else { CELLS[(set & 15) as usize] }
     }
 
-    /// A strong line through a cell, given as its Braille dots: each quarter that it passes through is filled. With ASCII alone
-    /// it has no sign of its own.
+    /// The block character that covers these Braille dots.
     pub fn stroke(self, dots: u8) -> char {
         let quarter = |of: u8, bit: u8| if dots & of == 0 { 0 } else { bit };
         self.quarters(quarter(0x03, 1) | quarter(0x18, 2) | quarter(0x44, 4) | quarter(0xa0, 8))

@@ -1,4 +1,4 @@
-//! Painting: the state in, the screen out. Nothing here changes state.
+//! Rendering, as a pure function of the state.
 
 mod advising;
 mod agent;
@@ -50,13 +50,13 @@ use super::app::{App, Click, Overlay, Screen};
 use super::picture::Picture;
 use super::theme::{Glyph, Look, StyleRole};
 
-/// The smallest screen that a run is drawn on.
+/// The smallest supported terminal, in columns and rows.
 pub const SIZE_MIN: (u16, u16) = (44, 16);
 
 pub fn draw(frame: &mut Frame<'_>, app: &App) {
     let area = frame.area();
     let look = app.look;
-    // Where the terminal keeps its own ground, there is nothing to paint.
+    // Some themes keep the terminal's background.
     if look.ground() != Style::new() {
         frame.buffer_mut().set_style(area, look.ground());
     }
@@ -80,7 +80,7 @@ pub fn draw(frame: &mut Frame<'_>, app: &App) {
     spell(frame, look);
 }
 
-/// Writes the signs anew that sentences hold which are told elsewhere as well, where the screen may know only ASCII.
+/// In ASCII mode, replaces the symbols in text that does not come from the theme.
 pub(super) fn spell(frame: &mut Frame<'_>, look: Look) {
     if !look.ascii {
         return;
@@ -109,13 +109,13 @@ pub(super) fn click_at(area: Rect, app: &App, position: Position) -> Option<Clic
 }
 
 impl Picture {
-    /// The screen of the program, so many columns by so many rows.
+    /// Renders the app at a size in columns and rows.
     pub fn of(app: &App, size: (u16, u16)) -> Self {
         Self::painted(size, |frame| draw(frame, app))
     }
 }
 
-/// What just happened, and the role that it is written in: for a page, which tells it in its own type.
+/// The caption and its style, for an exported page that displays it as HTML.
 pub fn caption_text(app: &App) -> (StyleRole, String) {
     let (role, lines) = caption::lines(&Scene::of(app, app.trace()), usize::MAX, 1);
     (role, lines.join(" "))

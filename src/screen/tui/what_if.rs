@@ -1,5 +1,4 @@
-//! The state of the screens "What if?" and of a challenge's ladder: some messages, and what could become of one of them
-//! instead.
+//! The state of the What if screen and of a challenge's timeline: messages and the faults that could affect them.
 
 use std::sync::Arc;
 
@@ -10,25 +9,25 @@ use crate::model::Time;
 use crate::sim::alternatives::{Alternative, Fixed, alternatives};
 use crate::trace::{Message, MessageId, Payload, Snapshot, Trace};
 
-/// Messages, and what is chosen of them.
+/// Messages, with the selected message and alternative.
 #[derive(Clone, Debug)]
 pub struct WhatIf {
-    /// Where the clock stood when it was asked.
+    /// The clock before the screen was opened.
     pub asked_at: Time,
-    /// The instant at which it is in flight.
+    /// The time at which the messages are in flight.
     pub opened_at: Time,
     pub messages: Vec<Message>,
     pub message: usize,
-    /// What could become of the chosen message, or why nothing else can.
+    /// The selected message's alternatives, or the reason why it has none.
     pub alternatives: Result<Vec<Alternative>, Fixed>,
     pub alternative: usize,
-    /// The present run and beside it the changed one; none on the ladder of a challenge.
+    /// The original run and the changed one. `None` in a challenge.
     pub runs: Option<Runs>,
 }
 
 impl WhatIf {
-    /// What is in flight in a run at an instant; where nothing is any more, at the last at which something was. None where nothing
-    /// was yet.
+    /// Lists the messages in flight at `asked_at`, or at the latest earlier time with any. `None` if nothing was sent
+    /// yet.
     pub fn new(trace: &Arc<Trace>, asked_at: Time) -> Option<Self> {
         let instants = std::iter::successors(Some(asked_at), |at| trace.event_before(*at));
         let mut wires = instants.map(|at| (at, Snapshot::at(trace, at).wire));
@@ -53,7 +52,7 @@ impl WhatIf {
         what_if
     }
 
-    /// All of a run, with this one chosen, or else the last before it; and of what could become of it what does.
+    /// Lists all messages except copies, and selects `chosen` or the last one before it.
     pub fn of_all(trace: &Trace, chosen: MessageId) -> Self {
         let is_copy = |message: &&Message| matches!(message.payload, Payload::Request { copy_of: Some(_), .. });
         let messages: Vec<Message> = trace.messages().filter(|message| !is_copy(message)).copied().collect();
@@ -63,7 +62,7 @@ impl WhatIf {
         what_if
     }
 
-    /// Chooses what does become of the message, or the first thing that does not.
+    /// Selects the message's actual delivery, or else the first different one.
     pub fn choose_first(&mut self, is_present: bool) {
         let found = self.alternatives.iter().flatten().position(|one| one.is_present() == is_present);
         self.alternative = found.unwrap_or(0);
@@ -81,7 +80,7 @@ impl WhatIf {
         self.alternatives.as_ref().map_or(0, Vec::len)
     }
 
-    /// Puts the run of the chosen alternative beside the present one.
+    /// Compares the selected alternative with the original run.
     pub fn show(&mut self, present: &Arc<Trace>) {
         let changed = self.chosen().and_then(|chosen| chosen.run.as_ref());
         let changed = changed.map(|run| Row::of("what if", "the changed run", run));
@@ -90,7 +89,7 @@ impl WhatIf {
             Some(Runs::new([Row::of("original", "this run", present)].into_iter().chain(changed).collect(), row));
     }
 
-    /// Chooses another message, or what could become of it. Whether the action asks for that.
+    /// Moves the selection. Returns whether the action was handled.
     pub fn choose(&mut self, trace: &Trace, action: Action) -> bool {
         match action {
             Action::Move(direction @ (Direction::Left | Direction::Right)) => {
@@ -103,7 +102,7 @@ impl WhatIf {
         true
     }
 
-    /// What becomes of the message as it is is the least interesting alternative.
+    /// Selects a message and its first alternative that differs from the original.
     fn choose_message(&mut self, trace: &Trace, message: usize) {
         self.message = message;
         self.alternatives = self.in_flight().map_or(Ok(Vec::new()), |message| alternatives(trace, message.id));

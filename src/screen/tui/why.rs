@@ -1,5 +1,4 @@
-//! The state of the screen "Why?": the chain that led to a charge in the ledger, and the smallest change that would
-//! have prevented what went wrong.
+//! The state of the Why screen: the causes of a charge, and the smallest change that prevents the failure.
 
 use std::collections::BTreeSet;
 
@@ -16,26 +15,25 @@ use crate::trace::{Key, Kind, Link, Payload, Snapshot, Trace, cause};
 
 #[derive(Debug)]
 pub struct Why {
-    /// The instant that the ledger is read at. The clock may be moved from it, the explanation stays.
+    /// The time of the explanation. It stays fixed when the clock moves.
     pub opened_at: Time,
-    /// The charges that stood in the ledger then.
+    /// The ledger at that time.
     pub charges: Vec<Charge>,
     pub charge: usize,
-    /// What led to the chosen charge, from it back to its first cause.
+    /// The causes of the selected charge, from the charge back to the root cause.
     pub links: Vec<Link>,
     pub link: usize,
-    /// What went wrong by then, in a word or two.
+    /// The name of the failure so far, if any.
     pub wrong: Option<&'static str>,
-    /// What would have prevented it, if anything would.
+    /// The background search for a fix.
     pub advice: Option<Task<Option<Prevention>>>,
-    /// The same in a sentence, for a run that was seen: nobody knows the client's own numbers, which could be changed. Of one that
-    /// is over, honest and not right, its outcome.
+    /// A sentence shown instead of a search: advice for a recorded run, whose settings are unknown, or the outcome of a
+    /// run that correctly reported a failure or an unknown result.
     pub said: Option<String>,
 }
 
 impl Why {
-    /// Reads the ledger of a run at an instant; the last charge too many is chosen, or else the last, since that asks for a
-    /// reason.
+    /// Explains the ledger at a time. Selects the last duplicate, or else the last charge.
     pub fn new(trace: &Trace, at: Time) -> Self {
         let world = Snapshot::at(trace, at);
         let outcome = Some(trace.worst()).filter(|worst| at >= trace.end() && *worst != Kind::Right);
@@ -58,7 +56,7 @@ impl Why {
                     trace.half_known().map(|known| format!("{}.", capital(&known)))
                 }
                 None if wrong.is_some() => None,
-                // No key is the cause of that.
+                // Advice about keys does not apply.
                 _ => outcome.map(|outcome| format!("Outcome: {outcome}.")),
             },
         };
@@ -71,7 +69,7 @@ impl Why {
         self.links.get(self.link)
     }
 
-    /// To the next link, after the last of a charge to the first of the next charge; or back.
+    /// Moves through the causes, continuing with the neighbouring charge at either end.
     pub fn step(&mut self, trace: &Trace, way: Way) {
         match way {
             Way::Forward if self.link + 1 < self.links.len() => self.link += 1,
@@ -97,13 +95,13 @@ impl Why {
     }
 }
 
-/// What would have kept a run from its duplicate that was seen: what is known of its client are its keys.
+/// Advice for a duplicate in a recorded run, based on the keys that the client sent.
 fn of_seen(trace: &Trace) -> String {
     let scenario = trace.scenario();
     let made = || trace.ledger().iter().filter(|charge| charge.nth > 0);
     let twice = made().rfind(|charge| charge.nth > 1).map(|charge| charge.task);
     let of = |own| made().filter(move |charge| twice.is_none_or(|task| charge.task == task) == own);
-    // What only the charges for other tasks carried is no part of it.
+    // Ignore keys that only other tasks used.
     let [own, others] = [true, false].map(|own| of(own).map(|charge| charge.key).collect::<BTreeSet<_>>());
     let keys: BTreeSet<Option<Key>> = trace
         .messages()

@@ -1,4 +1,4 @@
-//! The screens beside the run: why, what if, and compare. What each of their keys does.
+//! Actions on the Why, What if and Compare screens.
 
 use std::cell::LazyCell;
 use std::path::PathBuf;
@@ -19,7 +19,7 @@ use crate::tui::keys::{Action, Direction};
 use crate::tui::what_if::WhatIf;
 use crate::tui::why::Why;
 
-/// What the screens besides the run show. It is worked out when one is opened, so that no frame has to.
+/// The state of the secondary screens, computed when they open rather than for each frame.
 #[derive(Debug, Default)]
 pub struct Analysis {
     pub cases: LazyCell<Cases>,
@@ -27,7 +27,7 @@ pub struct Analysis {
     pub what_if: Option<WhatIf>,
     pub compare: Option<Compare>,
     pub edit: Option<Edit>,
-    /// Where it is kept what a test came to, if it is.
+    /// The file for the quiz results, if any.
     pub quiz_out: Option<PathBuf>,
     pub phones: Option<Phones>,
     pub challenges: LazyCell<Challenges>,
@@ -44,22 +44,22 @@ impl App {
         self.sync_phones();
     }
 
-    /// Puts the open question to the room, and takes its votes over.
+    /// Publishes the current question to the room and collects its votes.
     pub(super) fn sync_phones(&mut self) {
         let in_lesson = self.lesson().is_some();
         let is_covered = self.overlay == Some(Overlay::Join);
         if let Some(phones) = &mut self.analysis.phones {
-            // A question waits until the screen has shown it; what is laid over it then does not close it.
+            // Voting opens once the question has been on screen. A later overlay does not close it.
             phones.attend(&mut self.lesson, in_lesson && (!is_covered || phones.asked.is_some()));
         }
     }
 
-    /// The runs on the screen, all at the same clock; the run that is open comes first where it is one of them.
+    /// The runs on screen, which share one clock.
     pub fn on_screen(&self) -> Vec<&Trace> {
         self.beside().map_or_else(|| vec![self.trace()], |runs| runs.traces().collect())
     }
 
-    /// The runs that stand beside each other on the screen.
+    /// The runs being compared, if any.
     pub(super) fn beside(&self) -> Option<&Runs> {
         match self.screen {
             Screen::WhatIf => self.analysis.what_if.as_ref()?.runs.as_ref(),
@@ -68,12 +68,11 @@ impl App {
         }
     }
 
-    /// Back from a screen beside the run to the run, at its last stop up to the clock: what happened just then may have
-    /// happened in another run.
+    /// Returns to the run screen. The clock snaps back to a stop of this run, as it may be at another run's event.
     pub(super) fn close_analysis(&mut self) {
         self.player.pause();
         if matches!(self.screen, Screen::Why | Screen::WhatIf | Screen::Compare) {
-            // Who has not moved the clock since has it where it was.
+            // What if may have rewound the clock. Undo that, unless the user has moved it since.
             let at = match &self.analysis.what_if {
                 Some(what_if) if self.screen == Screen::WhatIf && what_if.opened_at == self.at => what_if.asked_at,
                 _ => self.at,
@@ -85,7 +84,7 @@ impl App {
 
     pub(super) fn open_why(&mut self) {
         self.close_analysis();
-        // Before the first charge it is asked why those come that are shown already.
+        // Before the first charge, explain the future charges that the timeline already shows.
         let none_yet = self.shows_future() && Snapshot::at(self.trace(), self.at).ledger.is_empty();
         let at = if none_yet { self.end_of_run() } else { self.at };
         self.analysis.why = Some(Why::new(self.trace(), at));
@@ -107,11 +106,11 @@ impl App {
         self.compare(self.grid.chosen, By::Strategies);
     }
 
-    /// The runs that have one thing in common with a cell, beside each other.
+    /// Compares the runs in a cell's row or column.
     pub(super) fn compare(&mut self, cell: Cell, by: By) {
         self.analysis.compare = Some(Compare::new(&self.grid, cell, by));
         self.screen = Screen::Compare;
-        // The other runs may all be over sooner.
+        // The compared runs may all end earlier.
         self.at = self.at.min(self.end_on_screen());
     }
 
@@ -146,7 +145,7 @@ impl App {
                     return false;
                 }
                 what_if.show(self.grid.open());
-                // Another alternative may be over sooner.
+                // The new alternative may end earlier.
                 self.at = self.at.min(self.end_on_screen());
             }
         }

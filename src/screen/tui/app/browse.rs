@@ -1,4 +1,4 @@
-//! The state of what lies around the one run: contracts, the whole matrix, the shipped cases, the page of details.
+//! Actions on the summary, the contracts, the cases, the details and the help.
 
 use super::{App, Overlay, Screen, Told};
 use crate::model::Contract;
@@ -34,14 +34,14 @@ impl App {
         self.show_under(contracts[turned(self.grid.contract_place(), contracts.len(), way)].clone());
     }
 
-    /// Opens the grid on the summary, made of these strategies and faults.
+    /// Opens the summary of these strategies and faults.
     pub fn show_matrix(&mut self, sets: Sets) {
         self.leave();
         self.show_sets(sets);
         self.screen = Screen::Summary;
     }
 
-    /// All runs under another contract; the clock stays.
+    /// Switches every run to another contract, keeping the clock.
     pub(super) fn show_under(&mut self, contract: Contract) {
         if let Err(error) = self.replace_run(self.grid.with(contract, self.grid.sets.clone())) {
             self.told = Some(Told::Problem(format!("This contract cannot be shown: {error}.")));
@@ -51,7 +51,7 @@ impl App {
         let place = self.grid.contract_place() + 1;
         let all = self.grid.contracts().len();
         let contract = &self.grid.base.contract;
-        // The summary tells of it below its grid.
+        // The summary describes the contract itself.
         if self.screen != Screen::Summary {
             let promise = self.trace().scenario().task.effect().say(&contract.brief());
             self.tell(&format!("Contract {place} of {all}, {}: {promise}", contract.name));
@@ -59,7 +59,7 @@ impl App {
     }
 
     pub(super) fn show_sets(&mut self, sets: Sets) {
-        // The open run is in each, so it can be shown.
+        // This cannot fail: every set includes the current run.
         _ = self.replace_run(self.grid.with(self.grid.base.contract.clone(), sets));
     }
 
@@ -82,7 +82,7 @@ impl App {
 
     // ── Details and help ─────────────────────────────────────────────────────────────────────────
 
-    /// A key on the page of details. What means nothing there closes it and counts as usual.
+    /// Scrolls the details. Other actions close them and then apply as usual.
     pub(super) fn act_in_details(&mut self, mut first: usize, action: Action) {
         if action.moves(&mut first, self.details().len()) {
             self.overlay = Some(Overlay::Details(first));
@@ -96,12 +96,12 @@ impl App {
         }
     }
 
-    /// All there is to know of a run. Where the future is hidden, so is what it comes to.
+    /// The paragraphs of the details page. The outcome is omitted while the future is hidden.
     pub fn details(&self) -> Vec<Paragraph> {
         details::of(self.told_of(), self.tells_end())
     }
 
-    /// The run of which all is told: the open one or, where runs are listed, the chosen one.
+    /// The run that the details describe: the selected one in a list, or else the current one.
     pub fn told_of(&self) -> &Trace {
         let chosen = match self.screen {
             Screen::Cases => self.analysis.cases.chosen(),
@@ -111,12 +111,12 @@ impl App {
         chosen.unwrap_or_else(|| self.trace())
     }
 
-    /// Whether it is told what that run comes to: two of the lists tell it of each anyway.
+    /// Whether the details include the outcome. The cases and the summary show it anyway.
     pub fn tells_end(&self) -> bool {
         self.shows_future() || (self.lesson().is_none() && matches!(self.screen, Screen::Cases | Screen::Summary))
     }
 
-    /// A key on the help: whatever goes on elsewhere turns its pages.
+    /// Any forward or backward key turns the pages of the help.
     pub(super) fn act_in_help(&mut self, page: usize, action: Action) {
         let way = match action {
             Action::Tick(way) | Action::Event(way) | Action::Tab(way) => way,

@@ -1,4 +1,4 @@
-//! The screen on which the open run is edited: what its keys do.
+//! Actions in the scenario editor.
 
 use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 
@@ -8,7 +8,7 @@ use crate::tui::choice::Way;
 use crate::tui::edit::{Edit, Row, RowKind, ValueKind};
 use crate::tui::keys::{Action, Direction, latin};
 
-/// The longest text that can be typed, as long as a name may be.
+/// The limit on typed text, equal to the longest allowed name.
 const TYPED_MAX: usize = 200;
 
 impl App {
@@ -16,9 +16,9 @@ impl App {
         self.analysis.edit.as_ref()
     }
 
-    /// Opens the editor on the run, as it was left where it is still the same run.
+    /// Opens the editor, keeping its state if the run has not changed.
     pub(super) fn open_edit(&mut self) {
-        // A challenge that was left for another screen is not what this run is edited for.
+        // A challenge that was left open must not judge these edits.
         self.close_challenge();
         self.close_analysis();
         let scenario = self.grid.open().scenario();
@@ -29,12 +29,12 @@ impl App {
         self.screen = Screen::Edit;
     }
 
-    /// The editor, where it is on the screen and nothing lies over it.
+    /// The editor, if it has the keyboard focus.
     fn open_editor(&mut self) -> Option<&mut Edit> {
         if self.screen == Screen::Edit && self.overlay.is_none() { self.analysis.edit.as_mut() } else { None }
     }
 
-    /// Takes a key as a part of what is typed. Whether it is one.
+    /// Handles a key as text input. Returns whether it was consumed.
     pub(super) fn types(&mut self, key: &KeyEvent) -> bool {
         let Some(edit) = self.open_editor() else { return false };
         let plain = !key.modifiers.intersects(KeyModifiers::CONTROL | KeyModifiers::ALT | KeyModifiers::SUPER);
@@ -63,7 +63,7 @@ impl App {
         true
     }
 
-    /// Takes text into what is typed, as far as there is room; elsewhere it is nothing.
+    /// Appends to the value being typed, up to the limit. Does nothing if no value is being typed.
     pub fn paste(&mut self, text: &str) {
         let Some(edit) = self.open_editor() else { return };
         let takes_any = edit.row().accepts.contains(&ValueKind::Text);
@@ -97,7 +97,7 @@ impl App {
         true
     }
 
-    /// The edited scenario becomes the open run; the clock stays. A run that is too long is taken back.
+    /// Runs the edited scenario, keeping the clock. An edit that exceeds the event limit is undone.
     pub(super) fn show_edited(&mut self) {
         let Some(scenario) = self.edit().map(|edit| edit.scenario().clone()) else { return };
         if let (Err(error), Some(edit)) = (self.replace_run(self.grid.edited(scenario)), &mut self.analysis.edit) {
@@ -106,7 +106,7 @@ impl App {
         } else if self.is_challenged() {
             self.judge_run();
         } else {
-            // What was changed is not given up for a list.
+            // Going back to a list would discard the edits.
             self.opened_from.clear();
         }
     }

@@ -1,4 +1,4 @@
-//! The keys of the evidence: what they do to its tabs.
+//! Actions on the evidence tabs.
 
 use super::{Analysis, App, Screen};
 use crate::model::Scenario;
@@ -41,7 +41,7 @@ impl App {
                     self.open_from_here(&scenario);
                 }
             }
-            // What is under way is stopped first, and the screen stays.
+            // The first Esc only cancels a running computation.
             (Action::Close, _) => return evidence.stop(),
             (_, Tab::Search) => return evidence.search.act(action),
             _ => return false,
@@ -49,7 +49,7 @@ impl App {
         true
     }
 
-    /// After anything that may have changed what is open: the work that belongs to it goes on, all other stops.
+    /// Starts the background tasks that the current screen needs and cancels the others.
     pub(super) fn update_evidence(&mut self) {
         let free = self.lesson().is_none();
         if self.screen != Screen::Why {
@@ -70,12 +70,12 @@ impl App {
         }
     }
 
-    /// Waits until all that the screen shows is worked out. For those who have no screen to keep alive.
+    /// Blocks until all background tasks have finished. For exports and tests.
     pub fn settle(&mut self) {
         self.tasks().for_each(AnyTask::finish);
     }
 
-    /// All work that may go on beside the screen.
+    /// All background tasks.
     pub(super) fn tasks(&mut self) -> impl Iterator<Item = &mut dyn AnyTask> {
         let Analysis { why, advising, .. } = &mut self.analysis;
         let why = why.iter_mut().flat_map(|why| &mut why.advice).map(|task| task as &mut dyn AnyTask);
@@ -90,7 +90,7 @@ impl App {
         }
     }
 
-    /// The run that the open tab has chosen; none where nothing is, or where it has too many events.
+    /// The run selected on the current tab. `None` if there is none or it exceeds the event limit.
     pub fn evidence_run(&self) -> Option<Trace> {
         simulate(&self.evidence_opens()?).ok()
     }

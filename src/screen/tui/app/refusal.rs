@@ -1,4 +1,4 @@
-//! Why a key does nothing, where it would do something elsewhere. The footer and the help leave it out there.
+//! Reasons why a bound key is currently unavailable. The footer and the help omit such keys.
 
 use super::{Analysis, App, Screen, Told};
 use crate::tui::choice::Way;
@@ -10,7 +10,7 @@ use crate::tui::keys::{Direction, Place};
 use crate::tui::lesson::{LessonState, PageKind};
 
 impl App {
-    /// Says why a key does nothing: beside the lesson's words, which stay. Whether it does nothing.
+    /// Shows the reason if the action is unavailable, and returns whether it is.
     pub(super) fn refuses(&mut self, action: Action) -> bool {
         let told = if self.lesson().is_some() { Told::Elsewhere } else { Told::News };
         let Some(why) = self.refusal(action) else { return false };
@@ -20,9 +20,9 @@ impl App {
 
     pub(in crate::tui) fn refusal(&self, action: Action) -> Option<&'static str> {
         match self.lesson() {
-            // There they go through the paragraphs.
+            // The arrows scroll the details.
             _ if matches!(action, Move(_)) && self.place() == Place::Details => None,
-            // It ends what is played out.
+            // The key skips the playback.
             Some(_) if action == PageForward && self.plays_out() => None,
             Some(lesson) => refused_in_lesson(lesson, action),
             None if action == Grain && self.look.is_plain() => Some("The finer map needs colours and Unicode."),
@@ -35,8 +35,7 @@ impl App {
         }
     }
 
-    /// Says so where there is none of what is asked about, or no other: charges to explain, messages that could fare otherwise,
-    /// runs to open.
+    /// The reason if a list is empty, or has no other item to move to.
     fn lists_too_few(&self, action: Action) -> Option<&'static str> {
         let Analysis { why, what_if, .. } = &self.analysis;
         let listed = match self.place() {
@@ -54,10 +53,10 @@ impl App {
         }
     }
 
-    /// The open run was seen and not simulated, or still goes on.
+    /// The reason if the action needs a simulated run.
     fn refused_of_seen(&self, action: Action) -> Option<&'static str> {
         match action {
-            // Another run in place of the one that grows would have no more to follow.
+            // Opening another run would disconnect the view from the lab.
             Summary | Cases | Lesson | Notes | Compare | Evidence | Challenges | Advise if self.live.is_some() => {
                 Some("Not available in the lab. Run retryscope without arguments to see it.")
             }
@@ -79,7 +78,7 @@ fn refused_in_lesson(lesson: &LessonState, action: Action) -> Option<&'static st
         PageBack | Chapter(Way::Back) if lesson.is_first_page() => Some("This is the first page."),
         Count | Hand(_) if !lesson.room => Some("Press v to start counting hands."),
         Nth(_) | Move(_) if lesson.is_answered() => Some("Already revealed. Press Home twice to start over."),
-        // Run, service and fault would tell.
+        // These screens would give the answer away.
         Close | Details | Summary | Cases | Evidence | Challenges | Advise | Kiosk
             if lesson.is_quiz() && lesson.page().kind == PageKind::Question =>
         {

@@ -1,61 +1,59 @@
-//! The fields of a scenario as rows, made from the schema of the file form: a new field of the model is a new row.
+//! The editor's rows, generated from the scenario's JSON Schema so that new fields appear automatically.
 
 use serde_json::{Map, Value, json};
 
 use crate::model::schema::{SCHEMA, choices, meaning, resolved};
 
-/// A field, a list, or something that can be added to one.
+/// A field, a list item, or an "add" button.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Row {
-    /// Where its value stands in the file, as a JSON pointer (RFC 6901); of a member, where its list stands.
+    /// A JSON pointer (RFC 6901) to the value, or to the list for a set member.
     pub pointer: String,
     pub label: String,
     pub depth: usize,
-    /// Its value; none where it is left out.
+    /// `None` if the field is absent.
     pub value: Option<Value>,
-    /// What holds where it is left out; none where nothing does.
+    /// The schema's default, if it has one.
     pub default: Option<Value>,
     pub accepts: Vec<ValueKind>,
     pub help: String,
-    /// What it is to the list or object around it.
     pub kind: RowKind,
 }
 
-/// One kind of value that may stand at a place.
+/// A kind of value that a field accepts.
 #[derive(Clone, Debug, PartialEq)]
 pub enum ValueKind {
     Constant(Value),
-    /// A whole number, ends included.
+    /// An integer in this inclusive range.
     Number(u64, u64),
     Span,
     Text,
-    /// An object or a list, as one begins with it.
+    /// An object or a list, with its initial value.
     Composite(Value),
 }
 
-/// What a row is to what it stands in.
+/// A row's relation to its parent.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub enum RowKind {
     Required,
     Optional,
     #[default]
     Item,
-    /// A word that may be in a set.
+    /// A possible member of a set, shown as yes or no.
     Member(String),
     Addition,
 }
 
-/// Fields that change nothing in a run, and have a text editor: what a scenario is about, what it must come to, and where
-/// a promise was read.
+/// Metadata that does not affect the run, and so is not listed.
 const LEFT_TO_AN_EDITOR: [&str; 4] = ["/about", "/expect", "/name", "/contract/source"];
 
-/// The order in which fields are told; the rest follows by name.
+/// These fields come first. The rest follow alphabetically.
 const FIRST: &str = "strategy fault contract network horizon seed others key verify maxAttempts timeout backoff";
 
-/// What a fault plan numbers: by this an entry is told apart.
+/// The fields that identify a fault plan entry.
 pub(super) const NUMBERED: [&str; 3] = ["call", "lookup", "pause"];
 
-/// The most that a number without a bound of its own goes to.
+/// The maximum of an integer for which the schema gives none.
 const MOST: u64 = 1_000_000_000;
 
 pub fn rows(document: &Value) -> Vec<Row> {
@@ -134,7 +132,7 @@ fn yes_or_no() -> Vec<ValueKind> {
     [false, true].map(|value| ValueKind::Constant(value.into())).into()
 }
 
-/// The forms that a value may have, each resolved.
+/// A schema's alternatives, with references resolved.
 fn forms(schema: &'static Value) -> Vec<&'static Value> {
     let schema = resolved(schema);
     let forms: Vec<&Value> = choices(schema).flat_map(forms).collect();
@@ -165,7 +163,7 @@ fn accepts(form: &'static Value) -> Vec<ValueKind> {
     }
 }
 
-/// What one may begin with: all that must be there, each with a value that is usual or small.
+/// An initial value: the default, or a small value with only the required fields.
 fn sample(schema: &'static Value) -> Value {
     if let Some(default) = schema.get("default") {
         return default.clone();
@@ -179,12 +177,12 @@ fn sample(schema: &'static Value) -> Value {
     }
 }
 
-/// Whether a form is that of spans: of all texts that have a pattern, the one with units of time.
+/// Recognises a duration by the time units in its pattern.
 fn is_span(form: &Value) -> bool {
     form["pattern"].as_str().is_some_and(|pattern| pattern.contains(")ms|"))
 }
 
-/// Whether an object has this form: nothing that it does not know, and all that it needs.
+/// Whether an object has all the required fields of a schema and no unknown ones.
 fn fits(form: &Value, object: &Map<String, Value>) -> bool {
     let Some(properties) = form["properties"].as_object() else { return false };
     let known = |name: &String| properties.contains_key(name) || form["additionalProperties"] != false;
@@ -192,7 +190,7 @@ fn fits(form: &Value, object: &Map<String, Value>) -> bool {
     object.keys().all(known) && needed.all(|name| object.contains_key(name))
 }
 
-/// How an object among others is told apart: by its name, or by what stands in it first.
+/// The label of a list item: its name, its number, or its first field.
 fn name_of(item: &Value) -> String {
     let Value::Object(object) = item else { return shown(item) };
     let number = || NUMBERED.iter().find_map(|what| Some(format!("{what} {}", shown(object.get(*what)?))));

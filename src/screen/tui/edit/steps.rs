@@ -1,4 +1,4 @@
-//! From one value of a field to the next: words in their order, then spans or numbers, then what has parts.
+//! Stepping through a field's values: constants, then durations or numbers, then objects.
 
 use serde_json::Value;
 
@@ -6,7 +6,7 @@ use super::form::{Row, RowKind, ValueKind};
 use crate::model::Span;
 use crate::tui::choice::Way;
 
-/// Spans that people think in, in milliseconds, and then in days.
+/// Round durations, in milliseconds.
 const SPANS: [u64; 36] = [
     0, 1, 10, 50, 100, 200, 250, 500, 1_000, 2_000, 3_000, 5_000, 8_000, 10_000, 15_000, 20_000, 30_000, 40_000,
     45_000, 60_000, 90_000, 120_000, 180_000, 300_000, 600_000, 900_000, 1_200_000, 1_800_000, 2_700_000, 3_600_000,
@@ -14,13 +14,12 @@ const SPANS: [u64; 36] = [
 ];
 const DAYS: [u64; 5] = [2, 7, 14, 30, 365];
 
-/// Where the spans of a field begin that had none.
+/// The initial value of a duration field.
 const FIRST_SPAN: &str = "30s";
-/// The most values that are looked at in one direction.
+/// How many candidates are tried in one direction.
 const FAR: usize = 12;
 
-/// Keeps what was written out by somebody, the last of each name, and puts it among the values of its field, in the place
-/// of what one would begin with.
+/// Remembers the row's custom value, and offers the remembered values instead of the schema's initial one.
 pub(super) fn keep(own: &mut Vec<(String, Value)>, row: &mut Row) {
     let kind_of = |value: &Value| row.accepts.iter().position(|kind| holds(kind, value));
     if let Some(now) = row.value.clone().filter(|now| now.is_object() || now.is_array()) {
@@ -38,8 +37,7 @@ pub(super) fn keep(own: &mut Vec<(String, Value)>, row: &mut Row) {
     row.accepts = offered.collect();
 }
 
-/// The values that follow the present one, the nearest first; those before it where it goes back. `null` stands for a
-/// field that is left out.
+/// The candidates in one direction, nearest first. `null` removes the field.
 pub(super) fn ahead(row: &Row, way: Way) -> Vec<Value> {
     let now = row.value.as_ref().or(row.default.as_ref()).cloned().unwrap_or_default();
     std::iter::successors(next(row, &now, way), |now| next(row, now, way)).take(FAR).collect()
@@ -95,7 +93,7 @@ fn moved(kind: &ValueKind, value: &Value, way: Way) -> Option<Value> {
     }
 }
 
-/// Where one comes into a kind of value.
+/// The initial value of a kind.
 fn entered(kind: &ValueKind) -> Value {
     match kind {
         ValueKind::Constant(word) => word.clone(),
@@ -106,7 +104,7 @@ fn entered(kind: &ValueKind) -> Value {
     }
 }
 
-/// What was typed, as a value of the field: a word of its, a number, a span or a text.
+/// Parses typed text as one of the field's constants, a number, or a string.
 pub(super) fn typed(row: &Row, text: &str) -> Value {
     let text = text.trim();
     let word = row.accepts.iter().find_map(|kind| match kind {

@@ -1,16 +1,16 @@
-//! Other keyboards: which letter of a Latin one stands on the same key.
+//! Maps non-Latin keyboard layouts to the Latin letters on the same keys.
 
 /// The letter keys of a Latin keyboard, row by row.
 const LATIN: &str = "qwertyuiop[]asdfghjkl;'zxcvbnm,.";
 
-/// The same keys on other keyboards. A sign that Latin keyboards know as well stands for itself, wherever it is.
+/// The same keys in other layouts. ASCII characters are never remapped.
 const OTHERS: [&str; 3] = [
     "йцукенгшщзхъфывапролджэячсмитьбю", // Russian
     "йцукенгшщзхїфівапролджєячсмитьбю", // Ukrainian
     ";ςερτυθιοπ[]ασδφγηξκλ΄'ζχψωβνμ,.", // Greek
 ];
 
-/// The letter on the same key of a Latin keyboard, in the same case; the character itself where it has none.
+/// The Latin letter on the same key, in the same case, or else the character itself.
 pub(in crate::tui) fn latin(typed: char) -> char {
     let mut small = typed.to_lowercase();
     let (Some(key), None) = (small.next(), small.next()) else { return typed };
@@ -35,7 +35,7 @@ mod tests {
         assert_eq!(read("йцу ЙЦУ"), "qwe QWE");
         assert_eq!(read("φ Φ ς"), "f F w");
         assert_eq!(read("іїІ"), "s]S");
-        // What stands on a Latin keyboard, and what stands on none of these.
+        // ASCII and unmapped characters are unchanged.
         assert_eq!(read("aZ;,.1ß日"), "aZ;,.1ß日");
     }
 }

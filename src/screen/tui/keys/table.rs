@@ -1,4 +1,4 @@
-//! The table itself: every key, what it does, and what the help says of it.
+//! The key table: every binding with its action and help text.
 
 use super::Direction::{Down, Left, Right, Up};
 use super::Place::{
@@ -18,7 +18,7 @@ const fn row(
     Binding { places, keys, action, help, footer }
 }
 
-/// What a key means wherever it does something. The rows of a screen say what that is there.
+/// Conventions that hold on every screen.
 pub const RULES: &[(&str, &str)] = &[
     ("→ ←", "next, previous"),
     ("PgDn PgUp", "the same, with a clicker"),
@@ -34,15 +34,15 @@ pub(in crate::tui) const CODE_HELP: &str = "show code or timeline";
 
 const LISTS: &[Place] = &[Cases, Challenges];
 const NUMBERED: &[Place] = &[Compare, Summary, Cases, Challenges];
-/// Screens on which a run is chosen.
+/// Screens on which Enter opens the selected run.
 const OPENING: &[Place] = &[Summary, Cases, WhatIf, Search, Map, Policies, Odds];
-/// Screens that one comes to from a run, and goes back from to it.
+/// Screens on which Esc returns to the run.
 const BESIDE_THE_RUN: &[Place] = &[Cases, Summary, Challenges, Why, WhatIf, Compare];
 const PAGED: &[Place] = &[Policies, Odds];
-/// Screens from which one goes on to one's own service.
+/// Screens that link to the advice questionnaire.
 const BEFORE_ADVICE: &[Place] = &[Run, Summary, Cases, Challenges, Lesson];
 
-/// Every key. On one screen none stands twice.
+/// Every binding. No key is bound twice on one screen.
 pub const TABLE: &[Binding] = &[
     row(&[Clock], "→", Action::Tick(Forward), "one tick (1 s) forward", Some("tick")),
     row(&[Clock], "←", Action::Tick(Back), "one tick back", None),
@@ -71,7 +71,7 @@ pub const TABLE: &[Binding] = &[
     row(&[Run, Observed, Live], "w F12", Action::Why, "explain a ledger entry", Some("why")),
     row(&[Live], "r $", Action::Fresh, "reset the ledger", Some("reset")),
     row(&[Observed], "c F8", Action::Compare, "compare with simulated runs", Some("compare")),
-    // What could only be run again says where it can be.
+    // These keys need a simulation. They share an action that explains why it is unavailable.
     row(&[Observed], "x / f p r 1-9 Tab i !", Action::WhatIf, "", None),
     row(&[Run], "x /", Action::WhatIf, "what if a message is lost?", Some("what if")),
     row(&[Run], "c F8", Action::Compare, "compare strategies or faults", Some("compare")),

@@ -1,15 +1,15 @@
-//! The colours of a terminal as numbers, for pictures that are drawn without one.
+//! Terminal colours as RGB, for exports.
 
 use ratatui::style::Color;
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Rgb(pub [u8; 3]);
 
-/// What a picture shows where a theme leaves text and background to the terminal.
+/// The colours that exports use for the terminal's defaults.
 pub(in crate::tui) const TEXT: Rgb = Rgb([0xd3, 0xd7, 0xcf]);
 pub(in crate::tui) const GROUND: Rgb = Rgb([0x1c, 0x1c, 0x1c]);
 
-/// The 16 colours that every terminal sets as it likes: here as many terminals have them on a dark background.
+/// Typical values of the 16 ANSI colours on a dark background.
 const SIXTEEN: [(Color, [u8; 3]); 16] = [
     (Color::Black, [0x1c, 0x1c, 0x1c]),
     (Color::Red, [0xe0, 0x5a, 0x52]),
@@ -30,7 +30,7 @@ const SIXTEEN: [(Color, [u8; 3]); 16] = [
 ];
 
 impl Rgb {
-    /// This colour on another, so many percent of it.
+    /// Blends this colour over a background, with the given opacity.
     pub(in crate::tui) fn over(self, ground: Self, percent: u16) -> Self {
         let mix = |n: usize| {
             let sum = u16::from(self.0[n]) * percent + u16::from(ground.0[n]) * (100 - percent);
@@ -41,14 +41,14 @@ impl Rgb {
 }
 
 impl std::fmt::Display for Rgb {
-    /// As CSS and SVG write it: `#1c1c1c`.
+    /// CSS notation: `#1c1c1c`.
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         let [r, g, b] = self.0;
         write!(f, "#{r:02x}{g:02x}{b:02x}")
     }
 }
 
-/// The colour as a number; none where it is the terminal's own text or background.
+/// `None` for the terminal's default colour.
 pub fn rgb(color: Color) -> Option<Rgb> {
     match color {
         Color::Rgb(r, g, b) => Some(Rgb([r, g, b])),
@@ -57,7 +57,7 @@ pub fn rgb(color: Color) -> Option<Rgb> {
     }
 }
 
-/// The palette of 256 that xterm set: 16, a cube of 6 by 6 by 6, and 24 greys.
+/// The xterm palette: 16 ANSI colours, a 6 by 6 by 6 cube, and 24 greys.
 fn indexed(n: u8) -> Rgb {
     const STEPS: [u8; 6] = [0, 95, 135, 175, 215, 255];
     match n {

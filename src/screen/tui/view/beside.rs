@@ -1,4 +1,4 @@
-//! What the screens with several runs share: a run's state in a line, its outcome in words, and where runs part.
+//! Text shared by the screens that compare runs: status lines and the divergence caption.
 
 use ratatui::Frame;
 use ratatui::layout::Rect;
@@ -10,13 +10,12 @@ use crate::model::{Participants, Scenario};
 use crate::trace::{Divergence, Report, Tally, Trace, Verdict, story};
 use crate::tui::theme::{Glyph, Look, StyleRole};
 
-/// The ledger's count for each task, the belief and the report of each agent at the clock, as many of them as `columns`
-/// have room for. What is told of several stands in their order: `1 / 0 charges  beliefs done / wrong`.
+/// A run's counts, beliefs and reports, as far as they fit. Several values read `1 / 0 charges`.
 pub(super) fn state(scene: &Scene<'_>, columns: usize) -> Words {
     let world = &scene.world;
     let look = scene.look;
     let all: Vec<_> = scene.trace.agents().map(|agent| scene.believed(agent)).collect();
-    // The sign and the colour are those of whoever is wrong, else of whoever is not sure.
+    // The style follows an agent that is wrong, or else one that is unsure.
     let of = |role| all.iter().find(|(one, ..)| *one == role);
     let gravest = of(StyleRole::Bad).or_else(|| of(StyleRole::Unknown)).or(all.last());
     let (role, glyph) = gravest.map_or((StyleRole::Dim, None), |(role, glyph, _)| (*role, *glyph));
@@ -44,12 +43,12 @@ pub(super) fn state(scene: &Scene<'_>, columns: usize) -> Words {
         ];
         join(look, pieces, columns)
     };
-    // Where it is narrow, first the word for a duplicate goes, and the labels of several; then what comes last.
+    // To save room, drop the verdict and the plural labels, then trailing parts.
     let whole = told(true, true, usize::MAX);
     if whole.width() <= columns { whole } else { told(false, all.len() == 1, columns) }
 }
 
-/// How many charges a run of a scenario has in the end for each task, with the sign of its outcome; `loud` with the word for it.
+/// The final count per task, with the outcome's glyph and optionally the verdict.
 pub(super) fn charges(look: Look, tally: &Tally, scenario: &Scenario, loud: bool) -> Words {
     let marks = looks(tally.worst(&Participants::new(scenario)));
     let verdicts = tally.by_task.iter().take(scenario.tasks().len()).map(|charges| Verdict::of((*charges).into()));
@@ -58,12 +57,12 @@ pub(super) fn charges(look: Look, tally: &Tally, scenario: &Scenario, loud: bool
     piece(look, "", marks.role, Some(marks.glyph), counted)
 }
 
-/// How many charges there are for each task, with the word for what is wrong with that.
+/// Appends the verdict, if any, to a count.
 fn counted(charges: String, wrong: Option<Verdict>) -> String {
     charges + &wrong.map_or_else(String::new, |verdict| format!(" {}", verdict.word()))
 }
 
-/// The report of each agent, in the role of the gravest.
+/// Each agent's report, in the style of the worst one.
 pub(super) fn reports(reports: &[Option<Report>]) -> (StyleRole, String) {
     if reports.iter().all(Option::is_none) {
         return (StyleRole::Dim, "none".to_owned());
@@ -78,7 +77,7 @@ pub(super) fn reports(reports: &[Option<Report>]) -> (StyleRole, String) {
     (gravest.unwrap_or(StyleRole::Good), of_each(reports.iter().map(said)))
 }
 
-/// What all report; `unsaid` where none does.
+/// The agents' reports, or the placeholder if none has reported.
 fn report(look: Look, all: &[Option<Report>], has_label: bool, unsaid: &'static str) -> Words {
     if all.iter().all(Option::is_none) {
         return Words::new(look).say(StyleRole::Dim, unsaid);
@@ -88,7 +87,7 @@ fn report(look: Look, all: &[Option<Report>], has_label: bool, unsaid: &'static 
     piece(look, if has_label { label } else { "" }, role, None, text)
 }
 
-/// A piece of a line: a dim label, and what it is with its sign.
+/// A dim label, an optional glyph and a value.
 fn piece(look: Look, label: &'static str, role: StyleRole, glyph: Option<Glyph>, text: String) -> Words {
     let words = Words::new(look).say(StyleRole::Dim, label);
     match glyph {
@@ -97,7 +96,7 @@ fn piece(look: Look, label: &'static str, role: StyleRole, glyph: Option<Glyph>,
     }
 }
 
-/// Pieces two blanks apart, as many as have room.
+/// Joins as many parts as fit.
 fn join(look: Look, pieces: impl IntoIterator<Item = Words>, columns: usize) -> Words {
     let mut words = Words::new(look);
     for piece in pieces {
@@ -110,7 +109,7 @@ fn join(look: Look, pieces: impl IntoIterator<Item = Words>, columns: usize) -> 
     words
 }
 
-/// Where runs part, in a sentence; and where there is room, what just happened in one of them.
+/// Describes the divergence and, if there is room, the current event of the selected run.
 pub(super) fn draw_caption(
     frame: &mut Frame<'_>,
     area: Rect,
@@ -134,7 +133,7 @@ pub(super) fn draw_caption(
     paragraph(frame, area, &lines);
 }
 
-/// Until when runs are alike, and what each of them does then. What is still to come is told only where it is shown.
+/// When the runs diverge, and how. A divergence in the hidden future is not mentioned.
 fn divergence_words(
     runs: &[(&str, &Trace)],
     parts: Option<(usize, Divergence)>,
@@ -155,7 +154,7 @@ fn divergence_words(
         };
         let one = said(first_name, first, divergence.one);
         let two = said(name, other, divergence.other);
-        // What happens is told before what does not.
+        // The run that "does not" must come second.
         if divergence.one.is_some() { format!(": {one}, {two}") } else { format!(": {two}, {one}") }
     });
     (format!("Identical until {}", divergence.at), parted.unwrap_or_default())

@@ -1,4 +1,4 @@
-//! The sentence that says what just happened.
+//! The caption, which describes the current event.
 
 use ratatui::text::Line;
 
@@ -11,8 +11,7 @@ use crate::trace::world::{Doing, Gap};
 use crate::trace::{Belief, Kind, Snapshot, Trace, What, cause, story};
 use crate::tui::theme::StyleRole;
 
-/// The caption of an instant: the role that it is written in, what happened, and what is wrong with it or what it came
-/// to.
+/// The caption at the current time.
 pub(super) fn of(scene: &Scene<'_>) -> (StyleRole, String, String) {
     let (role, text, more) = of_instant(scene);
     let why =
@@ -20,7 +19,7 @@ pub(super) fn of(scene: &Scene<'_>) -> (StyleRole, String, String) {
     (role, text, more.into_iter().chain(why).collect::<Vec<_>>().join(" "))
 }
 
-/// Whether the run is one of real clients. It goes by itself, so what is wrong stays in the caption, with the reason.
+/// A live clock moves on by itself, so for real clients a problem stays in the caption.
 fn was_seen(scene: &Scene<'_>) -> bool {
     scene.trace.observed().is_some()
 }
@@ -30,7 +29,7 @@ fn of_instant(scene: &Scene<'_>) -> (StyleRole, String, Option<String>) {
     let world = &scene.world;
     let happening = trace.happening(world.at);
     let fresh = !happening.is_empty();
-    // That the run is over is no news beside what the client said last.
+    // The client's last action is more informative than the end of the recording.
     let ended = was_seen(scene) && happening.iter().all(|event| matches!(event.what, What::Ended { .. }));
     let text = match trace.event_before(world.at) {
         Some(last) if fresh && ended => story::headline(trace, last),
@@ -73,7 +72,7 @@ fn uncapital(text: &str) -> String {
     chars.next().map_or_else(String::new, |first| first.to_lowercase().chain(chars).collect())
 }
 
-/// The agent whose belief and the ledger part at this very instant, or are apart when the run ends.
+/// An agent whose belief has just become wrong, or is still wrong at the end.
 fn turned_wrong(scene: &Scene<'_>) -> Option<AgentId> {
     let world = &scene.world;
     let before = world.at.as_ms().checked_sub(1).map(|ms| Snapshot::at(scene.trace, Time::from_ms(ms)));
@@ -104,7 +103,7 @@ fn wrong(scene: &Scene<'_>, agent: AgentId) -> String {
     format!("{name} believes there is {believed} {}, but {truth}.", effect.noun)
 }
 
-/// What goes on at an instant at which nothing happens: of the first agent that still does something.
+/// Between events, describes the first agent that is still active.
 fn meanwhile(scene: &Scene<'_>) -> String {
     let trace = scene.trace;
     let world = &scene.world;
@@ -131,7 +130,7 @@ fn meanwhile(scene: &Scene<'_>) -> String {
     }
 }
 
-/// What the ledger holds and an agent has not learned of.
+/// Describes a charge that the agent does not know about.
 fn hidden(scene: &Scene<'_>) -> Option<String> {
     let trace = scene.trace;
     let unseen = |agent: &AgentId| scene.world.gap_of(*agent) == Gap::Unseen && scene.world.charged_for(*agent) == 1;
@@ -149,8 +148,7 @@ fn late(scene: &Scene<'_>) -> Option<String> {
     Some(format!("{} is still in flight.", capital(&scene.trace.message_label(on_wire.message.id))))
 }
 
-/// The caption in lines of at most `columns`. Where `rows` are too few, whole sentences are left out: first
-/// what is late, then what else happened, then what is wrong beside the worst of it.
+/// Wraps the caption. To fit `rows`, it drops the late message, then secondary events, then secondary problems.
 pub(super) fn lines(scene: &Scene<'_>, columns: usize, rows: usize) -> (StyleRole, Vec<String>) {
     let (role, text, more) = of(scene);
     let late = late(scene).unwrap_or_default();

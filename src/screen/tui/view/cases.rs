@@ -1,4 +1,4 @@
-//! The shipped cases: what was reported, where, what it comes to.
+//! The browser for the built-in cases: each incident with its source and outcome.
 //!
 //! ```text
 //! │ 25 reported incidents                                        kind: all │ bar
@@ -10,7 +10,7 @@
 //! │ ↓ choose  Enter open  Tab kind  Esc back                                     │ footer
 //! ```
 //!
-//! A narrow screen has the list above the words.
+//! In a narrow terminal, the list is above the description.
 
 use ratatui::Frame;
 use ratatui::layout::Rect;
@@ -46,7 +46,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
     }
 }
 
-/// All that is told of a case. Where there is little room, blank lines go first.
+/// The description of a case, with blank lines if there is room.
 fn words(look: Look, case: &Trace, columns: usize, rows: usize) -> Vec<Line<'static>> {
     let said = |role, text: &str| wrapped(look, role, text, columns);
     let scenario = case.scenario();

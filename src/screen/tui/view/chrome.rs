@@ -1,4 +1,4 @@
-//! The bar at the top, the rules between panes, and the footer made from the table of keys.
+//! The frame of every screen: title bar, rules and footer.
 
 use ratatui::Frame;
 use ratatui::layout::{Constraint, Layout, Rect};
@@ -11,20 +11,20 @@ use crate::tui::app::{App, Screen, Told};
 
 use crate::tui::theme::{Glyph, Look, StyleRole};
 
-/// What stands between the parts of a title, and between two entries of the footer.
+/// The separator between the parts of a title.
 const GAP: &str = "  ";
-/// The least columns in which a list and the words about its choice stand side by side.
+/// The width from which a list and its description are side by side.
 const SIDE_BY_SIDE: u16 = 76;
-/// The most columns of the list beside the words.
+/// The maximum width of that list.
 const LIST_MAX: u16 = 48;
 const LIST_ROWS: u16 = 6;
-/// The most rows of what is told in place of the keys.
+/// The maximum height of a status message.
 const TOLD_ROWS: usize = 4;
 
-/// The bar: what is shown on the left, in parts that are two blanks apart, the clock on the right, on a rule like those between panes.
+/// Draws the title bar.
 pub(in crate::tui) fn bar(frame: &mut Frame<'_>, row: Rect, look: Look, mut left: &str, right: &str) {
     let room = usize::from(row.width).saturating_sub(width(right) + 6);
-    // Where not all has room, the parts at the end go first.
+    // Drop trailing parts of the title until it fits.
     while width(left) > room
         && let Some((head, _)) = left.rsplit_once(GAP)
     {
@@ -39,10 +39,10 @@ pub(in crate::tui) fn bar(frame: &mut Frame<'_>, row: Rect, look: Look, mut left
     }
 }
 
-/// What every screen has: the bar with what it shows, below the keys, and between them the area that is left.
+/// Draws the title bar and the footer, and returns the area between them.
 pub(in crate::tui) fn page(frame: &mut Frame<'_>, area: Rect, app: &App, title: &str, says: &str) -> Rect {
     let [top, body, keys] = parts(area, app);
-    // As long as it is so: what is wrong with it was told once, and gave way to the next key.
+    // The error message disappears at the next key, so the title keeps a reminder.
     let is_stale = app.file_is_wrong && app.lesson().is_none();
     let mark = if is_stale { format!("saved file not shown{GAP}") } else { String::new() };
     bar(frame, top, app.look, &(mark + title), says);
@@ -56,13 +56,13 @@ pub(in crate::tui) fn page(frame: &mut Frame<'_>, area: Rect, app: &App, title: 
     body
 }
 
-/// The bar, what is left between, and the keys or what is told in their place.
+/// The areas of the title bar, the body and the footer.
 pub(super) fn parts(area: Rect, app: &App) -> [Rect; 3] {
     let below = extent(told(app, area).len().max(1));
     Layout::vertical([Constraint::Length(1), Constraint::Fill(1), Constraint::Length(below)]).areas(area)
 }
 
-/// What is told once, in place of the keys and in as many rows as it needs; nothing on a run, whose caption tells it.
+/// The status message that replaces the footer, unless the caption shows it.
 fn told(app: &App, area: Rect) -> Vec<Line<'static>> {
     let (role, text) = match &app.told {
         Some(Told::Elsewhere(text)) => (StyleRole::Late, text),
@@ -77,9 +77,9 @@ fn has_caption(app: &App) -> bool {
     app.screen == Screen::Run && app.overlay.is_none()
 }
 
-/// The clock and how the run plays: `00:37 ▮▮`.
+/// The clock and the playback state: `00:37 ▮▮ paused`.
 pub(in crate::tui) fn clock(app: &App) -> String {
-    // A lesson is turned and not played.
+    // A lesson page has no playback state.
     if app.lesson().is_some() && !app.player.playing && !app.is_kiosk() {
         return app.at().to_string();
     }
@@ -98,7 +98,7 @@ pub(in crate::tui) fn clock(app: &App) -> String {
     format!("{}  {state}", app.at())
 }
 
-/// A horizontal rule with titles at given columns; where a title begins after the first, a joint.
+/// Draws a horizontal rule with titles at given columns, and a joint before each but the first.
 pub(in crate::tui) fn rule(frame: &mut Frame<'_>, row: Rect, look: Look, titles: &[(u16, &str)], joint: Glyph) {
     fill(frame, row, look, Glyph::Horizontal);
     for (n, (x, title)) in titles.iter().enumerate().filter(|(_, (x, _))| *x < row.width) {
@@ -119,7 +119,7 @@ fn fill(frame: &mut Frame<'_>, area: Rect, look: Look, glyph: Glyph) {
     pane::fill(frame, area, look.glyph(glyph), look.style(StyleRole::Dim));
 }
 
-/// Areas side by side, with a line between each two.
+/// Splits an area into columns and draws the lines between them.
 pub(super) fn side_by_side<const N: usize>(
     frame: &mut Frame<'_>,
     area: Rect,
@@ -133,8 +133,7 @@ pub(super) fn side_by_side<const N: usize>(
     layout.areas(area)
 }
 
-/// A list and the words about what is chosen of it: side by side, or below each other where that is too narrow, with a line
-/// between them.
+/// Splits an area for a list and its description: side by side, or stacked if it is narrow.
 pub(super) fn list_and_words(frame: &mut Frame<'_>, area: Rect, look: Look) -> [Rect; 2] {
     if area.width >= SIDE_BY_SIDE {
         let list = Constraint::Length((area.width * 9 / 20).min(LIST_MAX));

@@ -1,4 +1,4 @@
-//! Several runs at the same clock, one ladder a row, on one axis.
+//! The Compare screen: one timeline per run, on a shared axis.
 //!
 //! ```text
 //! │ compare: 4 strategies under late-commit                  00:37  ▮▮ paused │ bar
@@ -24,11 +24,11 @@ use crate::tui::app::{App, Screen};
 use crate::tui::compare::{By, Compare, Runs};
 use crate::tui::theme::StyleRole;
 
-/// The fewest rows in which a run is readable: its name, the wire and the ledger.
+/// The minimum height of a run: name, messages and service.
 const ROW_MIN: u16 = 3;
-/// The columns of a row's name.
+/// The width of a run's name.
 const NAME: usize = 24;
-/// The columns of what the ledger holds and the agent believes, with the gap before them.
+/// The width of the count and the belief, with the gap before them.
 const STATE: usize = 24;
 
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
@@ -43,10 +43,10 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
     draw_runs(frame, body, app, &compare.runs, caption_min);
 }
 
-/// Where runs part, a ladder for each of them, and the scale of all.
+/// Draws the caption, each run's timeline and the shared scale.
 pub(super) fn draw_runs(frame: &mut Frame<'_>, area: Rect, app: &App, runs: &Runs, caption_min: u16) {
     let count = extent(runs.rows.len()).max(1);
-    // The scale takes a row, the caption one at least; what the runs cannot share is the caption's.
+    // Rows that do not divide evenly among the runs go to the caption.
     let room = area.height.saturating_sub(1 + caption_min);
     let (high, shown) = match room / count {
         high if high >= ROW_MIN => (high, count),
@@ -61,7 +61,7 @@ pub(super) fn draw_runs(frame: &mut Frame<'_>, area: Rect, app: &App, runs: &Run
     }
 
     let axis = Axis::new(&runs.idle, ladder::columns(area.width));
-    // A page of the lesson speaks of something else than where runs part.
+    // The divergence marker would distract from a lesson page.
     let divergence = if app.lesson().is_none() { runs.parts.map(|(_, parts)| parts.at) } else { None };
     let plan = Plan { axis: &axis, has_scale: false, divergence };
     for (top, n) in body.rows().step_by(high.into()).zip(list::window(runs.row, runs.rows.len(), shown)) {
@@ -73,7 +73,7 @@ pub(super) fn draw_runs(frame: &mut Frame<'_>, area: Rect, app: &App, runs: &Run
     }
     let hidden = runs.rows.len().saturating_sub(shown.into());
     if hidden > 0 {
-        // Beside the scale, where the lanes have their names.
+        // The scale's row is empty below the lane names.
         write(frame, scale, &Words::new(app.look).say(StyleRole::Dim, format!(" {hidden} more")).line());
     }
 }
@@ -87,7 +87,7 @@ fn title(app: &App, compare: &Compare) -> String {
     }
 }
 
-/// What tells a row from the others, in one width for all; in short where the whole has no room.
+/// A row's settings, padded to a common width and shortened if necessary.
 fn note(runs: &Runs, n: usize, room: usize) -> String {
     let widest = |lead| runs.rows.iter().map(|row| short(&row.note, lead).len()).max().unwrap_or(0);
     let lead = if widest("") > room { "key " } else { "" };
@@ -108,9 +108,9 @@ fn draw_caption(frame: &mut Frame<'_>, area: Rect, app: &App, runs: &Runs) {
 }
 
 fn draw_row(frame: &mut Frame<'_>, area: Rect, app: &App, runs: &Runs, n: usize, plan: &Plan<'_>) {
-    // What could become of a message is chosen above.
+    // The What if screen has its own list.
     let is_list = app.screen == Screen::Compare;
-    // A page of the lesson has no cursor: nobody has moved one.
+    // A lesson page has no cursor.
     let chosen = n == runs.row && is_list && app.lesson().is_none();
     let [head, chart] = Layout::vertical([Constraint::Length(1), Constraint::Fill(1)]).areas(area);
     let columns = usize::from(head.width);

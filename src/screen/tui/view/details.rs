@@ -1,4 +1,4 @@
-//! The page of all there is to know of a run, a paragraph each.
+//! The details page: a run's settings and outcome, in paragraphs.
 
 use ratatui::Frame;
 use ratatui::layout::Rect;
@@ -21,7 +21,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, first: usize) {
         beside(Words::new(look).say(StyleRole::Title, heading), HEADINGS, role, &text, columns)
     });
     let lines: Vec<Vec<Line<'static>>> = lines.collect();
-    // Down to the last paragraph alone.
+    // Scrolling stops at the last paragraph.
     let first = first.min(lines.len().saturating_sub(1));
     let mut rest: Vec<Line<'static>> = lines.into_iter().skip(first).flatten().collect();
     let hidden = rest.len().saturating_sub(body.height.into());

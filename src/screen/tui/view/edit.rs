@@ -1,4 +1,4 @@
-//! Every field of the open run, each with its value, and the ladder that each change draws anew.
+//! The scenario editor: its fields, and a timeline that updates with each change.
 //!
 //! ```text
 //! │ edit  naive retry-edited × lost-ack      2 changes     00:10  ▮▮ paused │ bar
@@ -24,17 +24,17 @@ use crate::tui::challenges::Open;
 use crate::tui::edit::{Edit, Row, RowKind, shown};
 use crate::tui::theme::{Glyph, Look, StyleRole};
 
-/// From so many columns on, fields and ladder stand side by side.
+/// The width from which the fields and the timeline are side by side.
 const WIDE: u16 = 110;
-/// The columns of the fields, where they do.
+/// The width of the fields in that layout.
 const FIELDS: u16 = 56;
-/// The columns of a label, its indent included.
+/// The width of a label, including its indent.
 const LABEL: usize = 22;
-/// The rows below the fields: what the run comes to, and what the chosen field means; or what a challenge asks.
+/// The height of the outcome and the field's help text.
 const FOOT: u16 = 3;
-/// The same while a challenge is open.
+/// The height of that area in a challenge.
 const CHALLENGE_FOOT: u16 = 5;
-/// The least columns of what can become of a message.
+/// The minimum width of a fault option.
 const CHOICE_MIN: u16 = 20;
 
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
@@ -63,10 +63,10 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
         chrome::rule(frame, rule, app.look, &[(0, "Timeline")], Glyph::TeeUp);
         [list, ladder]
     };
-    // The words stand close to what they are about.
+    // The text follows directly below the list.
     let rows = placing.map_or(edit.rows().len(), |placing| 1 + placing.alternatives.as_ref().map_or(3, Vec::len));
     let foot = if open.is_some() { CHALLENGE_FOOT } else { FOOT };
-    // Side by side, what can become of a message has the columns to be told from the others.
+    // Options may use several columns, but must stay wide enough to distinguish.
     let across = usize::from(list.width / CHOICE_MIN).max(1);
     let least = placing.map_or(0, |placing| 1 + extent(placing.listed().div_ceil(across)));
     let high = extent(rows).min(list.height.saturating_sub(foot).max(least));
@@ -98,7 +98,7 @@ fn field(look: Look, edit: &Edit, row: &Row, chosen: bool, columns: usize) -> Wo
     }
     let (role, value) = match (&row.value, &row.default) {
         _ if row.kind == RowKind::Addition => (StyleRole::Dim, String::new()),
-        // What its own rows say below is not said here as well.
+        // An object's fields have their own rows.
         (Some(value), _) if value.is_object() && row.accepts.len() == 1 => (StyleRole::Text, String::new()),
         (Some(value), _) => {
             let value = shown(value);
@@ -107,7 +107,7 @@ fn field(look: Look, edit: &Edit, row: &Row, chosen: bool, columns: usize) -> Wo
         (None, Some(usual)) => (StyleRole::Dim, shown(usual)),
         (None, None) => (StyleRole::Dim, "none".to_owned()),
     };
-    // A file may hold what a terminal would act upon.
+    // Values from a file may contain control characters.
     let words = words.cut(role, &Text::new(&value), columns.saturating_sub(1));
     match edit.former(row) {
         None => words,
@@ -118,7 +118,7 @@ fn field(look: Look, edit: &Edit, row: &Row, chosen: bool, columns: usize) -> Wo
     }
 }
 
-/// What the run comes to; and what the open challenge asks, what the chosen field means, or why a change was not taken.
+/// Draws the outcome, followed by an error, the challenge's task or the field's help.
 fn draw_foot(frame: &mut Frame<'_>, area: Rect, app: &App, edit: &Edit, open: Option<(&Challenge, &Open)>) {
     let look = app.look;
     let columns = columns_in(area);
@@ -131,7 +131,7 @@ fn draw_foot(frame: &mut Frame<'_>, area: Rect, app: &App, edit: &Edit, open: Op
             if let Some(given) = super::challenges::given(challenge) {
                 let facts: Vec<String> = facts(app.trace()).iter().map(ToString::to_string).collect();
                 let yours = format!("Yours:       {}.", facts.join(", "));
-                // What is to be matched is whole, and what it is matched with has the room that the others leave.
+                // The target facts get their rows first.
                 lines = styled(look, StyleRole::Title, first(look, &given, columns, FOOT.into())).collect();
                 let taken = lines.len() + wrap(&task.1, columns).len();
                 let left = usize::from(area.height).saturating_sub(taken).max(1);

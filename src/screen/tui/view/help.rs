@@ -1,4 +1,4 @@
-//! The help: the table of keys, and what the signs mean.
+//! The help screen: keys and symbols.
 
 use ratatui::Frame;
 use ratatui::layout::Rect;
@@ -13,9 +13,9 @@ use crate::tui::app::App;
 use crate::tui::keys::{self, Action, Binding, Place};
 use crate::tui::theme::{Glyph, Look, StyleRole};
 
-/// The columns that the keys and signs take.
+/// The width of the key names.
 const LABELS: usize = 9;
-/// The columns of an entry: a label, a gap, the longest help of the table of keys, a blank.
+/// The width of an entry with the longest help text.
 const COLUMN: u16 = 39;
 
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, page: usize) {
@@ -23,7 +23,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, page: usize) {
     let inner = Rect { x: area.x + 1, y: area.y + 1, width: area.width - 2, height: area.height.saturating_sub(1) };
     let rows = usize::from(inner.height).max(1);
     let parts = sections(app, area);
-    // As many columns beside each other as cut no text.
+    // Use as many columns as fit without truncation.
     let halves = (inner.width / COLUMN).clamp(1, 3);
     let columns = if halves == 3 && parts.iter().all(|part| part.len() <= rows) {
         parts.into()
@@ -79,7 +79,7 @@ const fn heading(means: &'static str) -> Entry {
     Entry { role: StyleRole::Title, label: String::new(), means }
 }
 
-/// The entries in columns of so many rows. No heading stands last, and no column begins with a blank.
+/// Splits entries into columns. No column ends with a heading or starts with a blank line.
 fn columns(entries: impl Iterator<Item = Entry>, rows: usize) -> Vec<Vec<Entry>> {
     let mut columns: Vec<Vec<Entry>> = vec![Vec::new()];
     for entry in entries {
@@ -96,7 +96,7 @@ fn columns(entries: impl Iterator<Item = Entry>, rows: usize) -> Vec<Vec<Entry>>
     columns
 }
 
-/// A key or a sign, and what it means. Without a label it is a heading.
+/// A key or symbol with its description, or a heading if the label is empty.
 struct Entry {
     role: StyleRole,
     label: String,
@@ -109,14 +109,14 @@ impl Entry {
         if self.label.is_empty() {
             return words.say(self.role, self.means).line();
         }
-        // One blank is kept before the column beside this one.
+        // Keep a space before the next column.
         let words = words.say(self.role, format!("{:>LABELS$}", self.label));
         words.cut(StyleRole::Text, &format!(" {}", self.means), columns.saturating_sub(1)).line()
     }
 }
 
 fn key(look: Look, keys: &'static str, means: &'static str) -> Entry {
-    // As many keys as have room, and one in any case.
+    // The first key, and as many aliases as fit.
     let label = keys
         .split(' ')
         .map(|key| keys::label(key, look.ascii).to_owned())
@@ -124,7 +124,7 @@ fn key(look: Look, keys: &'static str, means: &'static str) -> Entry {
     Entry { role: StyleRole::Key, label: label.unwrap_or_default(), means }
 }
 
-/// What the signs of the ladder mean, and how outcomes are called.
+/// The symbols of the timeline and of the outcomes.
 fn signs(look: Look) -> Vec<Entry> {
     let sign = |role, label: &str, means| Entry { role, label: label.to_owned(), means };
     let glyph = |role, glyph, means| sign(role, look.glyph(glyph), means);

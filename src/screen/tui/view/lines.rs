@@ -1,4 +1,4 @@
-//! Small pieces that the panes share: words on a line, bars, lists that show how much they leave out.
+//! Text helpers: building, truncating, wrapping and writing lines.
 
 use std::borrow::{Borrow, Cow};
 use std::num::NonZeroU16;
@@ -14,7 +14,7 @@ use crate::model::text::{fit, plain_width, width};
 use crate::model::{Span, Time};
 use crate::tui::theme::{Glyph, Look, StyleRole};
 
-/// Builds a line word by word.
+/// A builder for a line of styled spans.
 pub(in crate::tui) struct Words {
     pub(in crate::tui) look: Look,
     spans: Vec<Styled<'static>>,
@@ -35,7 +35,7 @@ impl Words {
         self.say(role, sign)
     }
 
-    /// Signs in a style of their own.
+    /// Appends text in an explicit style.
     pub(in crate::tui) fn swatch(mut self, sign: impl Into<Cow<'static, str>>, style: Style) -> Self {
         self.spans.push(Styled::styled(sign, style));
         self
@@ -55,23 +55,23 @@ impl Words {
         self.spans.iter().map(|span| width(&span.content)).sum()
     }
 
-    /// More words, where they have room in so many columns.
+    /// Appends text if the line then fits in `columns`.
     pub(super) fn fitting(self, role: StyleRole, text: String, columns: usize) -> Self {
         if self.width() + width(&text) <= columns { self.say(role, text) } else { self }
     }
 
-    /// More words, cut where they would go beyond so many columns.
+    /// Appends text, truncated so that the line fits in `columns`.
     pub(super) fn cut(self, role: StyleRole, text: &str, columns: usize) -> Self {
         let text = cut(self.look, text, columns.saturating_sub(self.width()));
         self.say(role, text)
     }
 
-    /// An instant, dimmed, where it has room in so many columns.
+    /// Appends a dim timestamp if it fits.
     pub(super) fn at(self, at: Time, columns: usize) -> Self {
         self.fitting(StyleRole::Dim, format!(" {at}"), columns)
     }
 
-    /// A bar of so many cells, `part` thousandths of it full.
+    /// Appends a progress bar that is `part` thousandths full.
     pub(super) fn bar(self, role: StyleRole, columns: usize, part: u64, full: Glyph, rest: Glyph) -> Self {
         let filled = usize::try_from(part.min(1_000) * columns as u64 / 1_000).unwrap_or(columns);
         let full = self.look.glyph(full).repeat(filled);
@@ -79,7 +79,7 @@ impl Words {
         self.say(role, full).say(StyleRole::Dim, rest)
     }
 
-    /// The margin of a thing on a list, with a sign where it is the chosen one.
+    /// Starts a list row, with a marker if it is selected.
     pub(super) fn of_choice(look: Look, is_chosen: bool) -> Self {
         Self::new(look).say(StyleRole::Key, if is_chosen { look.glyph(Glyph::Chosen) } else { " " })
     }
@@ -89,30 +89,30 @@ impl Words {
     }
 }
 
-/// A span that is left, as a number of seconds where it is short and as a clock where it is not.
+/// Formats a remaining time, in clock notation from ten minutes up.
 pub(in crate::tui) fn left(span: Span) -> String {
     if span < Span::secs(600) { span.human() } else { (Time::ZERO + span).to_string() }
 }
 
-/// A text cut to `columns`, with an ellipsis where something is missing: between words, where that leaves the most of it.
+/// Truncates text with an ellipsis, at a word boundary if that keeps most of it.
 pub(in crate::tui) fn cut(look: Look, text: &str, columns: usize) -> String {
     let ellipsis = look.glyph(Glyph::Ellipsis);
     let cut = fit(text, columns, ellipsis);
     let kept = cut.strip_suffix(ellipsis).filter(|kept| text[kept.len()..].starts_with(char::is_alphanumeric));
-    // Half a key names another.
+    // A partial key could be mistaken for another key.
     match kept.and_then(|kept| kept.rsplit_once(' ').or_else(|| kept.rsplit_once('-'))) {
         Some((words, part)) if words.len() > part.len() => format!("{words}{ellipsis}"),
         _ => cut,
     }
 }
 
-/// A key cut to `columns` in its middle: what tells one key from another stands at the end.
+/// Truncates a key in the middle, because keys usually differ at the end.
 pub(in crate::tui) fn cut_key(look: Look, key: &str, columns: usize) -> String {
     const TAIL: usize = 12;
     if width(key) <= columns {
         return key.to_owned();
     }
-    // Where there is little room, its end alone.
+    // If room is very short, keep only the end.
     let tail = tail(key, if columns < TAIL { columns.saturating_sub(1) } else { TAIL.min(columns * 2 / 3) });
     let ellipsis = look.glyph(Glyph::Ellipsis);
     let head = fit(key, columns.saturating_sub(width(tail)), ellipsis);
@@ -124,8 +124,7 @@ pub(super) fn tail(text: &str, chars: usize) -> &str {
     start.map_or("", |(at, _)| &text[at..])
 }
 
-/// A text wrapped to `columns`, at most `rows` high; what is missing is told by an ellipsis. Each line of it has a row of its
-/// own before one has several.
+/// Wraps text to at most `rows`, with an ellipsis if it is cut. Every input line gets a row before any gets two.
 pub(in crate::tui) fn first(look: Look, text: &str, columns: usize, rows: usize) -> Vec<String> {
     let mut lines = Vec::new();
     let parts: Vec<&str> = text.splitn(rows, '\n').collect();
@@ -141,7 +140,7 @@ pub(in crate::tui) fn first(look: Look, text: &str, columns: usize, rows: usize)
     lines
 }
 
-/// What is said of each of several; once where it is the same of all.
+/// Joins values with slashes, or gives a single one if all are equal.
 pub(super) fn of_each(said: impl Iterator<Item = String>) -> String {
     let mut said: Vec<String> = said.collect();
     if said.iter().all(|one| *one == said[0]) {
@@ -150,13 +149,13 @@ pub(super) fn of_each(said: impl Iterator<Item = String>) -> String {
     said.join(" / ")
 }
 
-/// As many whole sentences from the start of a text as fit; maybe none.
+/// The longest prefix of whole sentences that fits. May be empty.
 pub(in crate::tui) fn sentences(text: &str, fits: impl Fn(&str) -> bool) -> &str {
     let ends = text.match_indices(". ").map(|(at, _)| at + 1).chain([text.len()]);
     ends.map(|end| &text[..end]).take_while(|part| fits(part)).last().unwrap_or("")
 }
 
-/// A text wrapped to `columns` in which an address that is longer than that is broken, and not cut.
+/// Wraps text, breaking long URLs after a slash.
 pub(in crate::tui) fn wrap_address(text: &str, columns: usize) -> Vec<String> {
     let mut broken = String::with_capacity(text.len());
     for word in text.split(' ') {
@@ -174,8 +173,7 @@ pub(in crate::tui) fn wrap_address(text: &str, columns: usize) -> Vec<String> {
     wrap(broken.trim_end(), columns)
 }
 
-/// Names beside each other, as many as have room and the start of one more. Where not all have, the chosen one is the first
-/// that is shown.
+/// A row of tabs. If they do not all fit, it starts at the selected one.
 pub(super) fn tabs(
     look: Look,
     chosen: usize,
@@ -198,7 +196,7 @@ pub(super) fn tabs(
     words.line()
 }
 
-/// Puts pieces on as few lines as they need.
+/// Packs pieces into as few lines as possible, in order.
 pub(super) fn flow(look: Look, pieces: Vec<Words>, columns: usize) -> Vec<Line<'static>> {
     let mut lines: Vec<Words> = Vec::new();
     for piece in pieces {
@@ -209,7 +207,7 @@ pub(super) fn flow(look: Look, pieces: Vec<Words>, columns: usize) -> Vec<Line<'
     lines.into_iter().map(Words::line).collect()
 }
 
-/// How many percent that is of the whole, with a digit after the point where it is few, or nearly all.
+/// Formats a percentage, with a decimal near 0 and 100.
 #[expect(clippy::cast_precision_loss, reason = "plans are far below 2^53")]
 pub(super) fn percent(part: u64, whole: u64) -> String {
     let share = part as f64 * 100.0 / whole.max(1) as f64;
@@ -221,9 +219,8 @@ pub(super) fn percent(part: u64, whole: u64) -> String {
     }
 }
 
-/// Writes the newest of so many lines from the top of an area, the oldest of them first. Where not all have room, the first row
-/// says how many are missing. Each thing has a line, and before it, as the newer, may have one that tells more of it, which
-/// does not stand without the other.
+/// Draws the end of a log of `all` lines, below a count of the omitted ones. Each entry is `[detail, line]`. The detail
+/// goes below its line and never appears without it.
 pub(super) fn newest(
     frame: &mut Frame<'_>,
     area: Rect,
@@ -232,7 +229,7 @@ pub(super) fn newest(
     mut newest_first: impl Iterator<Item = [Option<Line<'static>>; 2]>,
 ) {
     let room = usize::from(area.height);
-    // A note alone would tell nothing.
+    // A single row is better spent on an entry.
     let has_note = all > room && room > 1;
     let shown = room - usize::from(has_note);
     let mut lines: Vec<Line<'_>> = Vec::new();
@@ -260,7 +257,7 @@ pub(in crate::tui) fn wrapped(look: Look, role: StyleRole, text: &str, columns: 
     styled(look, role, wrap_address(text, columns)).collect()
 }
 
-/// Words, and beside them a text that is wrapped from a column of its own on.
+/// A heading followed by text with a hanging indent at `column`.
 pub(super) fn beside(head: Words, column: usize, role: StyleRole, text: &str, columns: usize) -> Vec<Line<'static>> {
     let look = head.look;
     let heads = std::iter::once(head).chain(std::iter::repeat_with(|| Words::new(look)));
@@ -268,7 +265,7 @@ pub(super) fn beside(head: Words, column: usize, role: StyleRole, text: &str, co
     lines.map(|(line, head)| head.upto(column).say(role, line).line()).collect()
 }
 
-/// Writes lines from the top of an area, as many as have room. Where not all have, a sign at the end says so.
+/// Writes lines from the top of an area, with an ellipsis if some do not fit.
 pub(super) fn write_all<'a>(frame: &mut Frame<'_>, area: Rect, lines: impl IntoIterator<Item: Borrow<Line<'a>>>) {
     let mut lines = lines.into_iter();
     for (row, line) in area.rows().zip(lines.by_ref()) {
@@ -279,13 +276,13 @@ pub(super) fn write_all<'a>(frame: &mut Frame<'_>, area: Rect, lines: impl IntoI
     }
 }
 
-/// The same, each line one column in; what they leave of the area is given back.
+/// Writes lines with a left margin and returns the area below them.
 pub(in crate::tui) fn paragraph(frame: &mut Frame<'_>, area: Rect, lines: &[Line<'_>]) -> Rect {
     write_all(frame, indented(area), lines);
     lower(area, lines.len())
 }
 
-/// How many columns words have in an area, with a margin on either side.
+/// The width of an area without its two margins.
 pub(in crate::tui) fn columns_in(area: Rect) -> usize {
     area.width.saturating_sub(2).into()
 }
@@ -294,19 +291,19 @@ pub(super) fn indented(area: Rect) -> Rect {
     Rect { x: area.x + 1, width: area.width.saturating_sub(1), ..area }
 }
 
-/// So many rows or columns, as areas count them: no screen has more, and some of these together are a number still.
+/// Converts a count of cells to `u16`, capped so that sums of several cannot overflow.
 pub(in crate::tui) fn extent(cells: usize) -> u16 {
     const MOST: u16 = 4_000;
     u16::try_from(cells).unwrap_or(MOST).min(MOST)
 }
 
-/// What is left of an area below so many rows.
+/// The area without its first `rows`.
 pub(in crate::tui) fn lower(area: Rect, rows: usize) -> Rect {
     let taken = extent(rows).min(area.height);
     Rect { y: area.y + taken, height: area.height - taken, ..area }
 }
 
-/// Writes a line of styled words into one row. Where they would go beyond its end, a sign says so.
+/// Writes a line into the first row of an area, with an ellipsis if it is too long.
 pub(in crate::tui) fn write(frame: &mut Frame<'_>, row: Rect, line: &Line<'_>) {
     let row = row.intersection(frame.area());
     let mut x = row.x;
@@ -324,23 +321,22 @@ pub(in crate::tui) fn write(frame: &mut Frame<'_>, row: Rect, line: &Line<'_>) {
     }
 }
 
-/// A style that keeps nothing of what was there before but the background.
+/// Makes a style replace a cell's modifiers instead of adding to them.
 pub(in crate::tui) const fn alone(style: Style) -> Style {
     let sub_modifier = Modifier::all().difference(style.add_modifier);
     Style { sub_modifier, ..style }
 }
 
-/// Puts a text into one row, at most so many columns of it, and says how many it took.
+/// Writes at most `room` columns of text and returns how many it used.
 ///
-/// To cut a text into what a terminal shows as one character takes most of a frame's time. Nearly all that is on a screen is
-/// a character a column anyway.
+/// Grapheme segmentation would dominate a frame's cost, so text with one column per character takes a fast path.
 pub(in crate::tui) fn put(frame: &mut Frame<'_>, (x, y): (u16, u16), text: &str, room: usize, style: Style) -> u16 {
     let buffer = frame.buffer_mut();
     let style = alone(style);
     let Some(columns) = plain_width(text) else {
         let taken = buffer.set_stringn(x, y, text, room, style).0.saturating_sub(x);
         for cell in cells(buffer, Rect::new(x, y, taken, 1)) {
-            // What a wide sign covers has its style, so that it is cleared when a narrow one takes its place.
+            // Style the cell under a wide character too, so that it is cleared when a narrow one replaces it.
             cell.set_style(style).set_diff_option(CellDiffOption::None);
         }
         return taken;
@@ -348,7 +344,7 @@ pub(in crate::tui) fn put(frame: &mut Frame<'_>, (x, y): (u16, u16), text: &str,
     let room = buffer.area.right().saturating_sub(x).min(u16::try_from(room).unwrap_or(u16::MAX));
     let taken = room.min(u16::try_from(columns).unwrap_or(u16::MAX));
     for (cell, char) in cells(buffer, Rect::new(x, y, taken, 1)).iter_mut().zip(text.chars()) {
-        // Most of what is written is blank, and so is most of what it is written on.
+        // Writing a space over a space is the most common case.
         if char != ' ' || cell.symbol() != " " {
             cell.set_char(char);
         }
@@ -357,13 +353,12 @@ pub(in crate::tui) fn put(frame: &mut Frame<'_>, (x, y): (u16, u16), text: &str,
     taken
 }
 
-/// What tells a terminal's cells apart has to know how wide each sign is. One that takes a column says so, or it is looked up
-/// anew for each cell of each frame; of ASCII that is known.
+/// Declares a symbol one column wide, which saves a width lookup per cell when frames are diffed.
 pub(in crate::tui) const fn diff_option(is_ascii: bool) -> CellDiffOption {
     if is_ascii { CellDiffOption::None } else { CellDiffOption::ForcedWidth(NonZeroU16::MIN) }
 }
 
-/// The cells of one row, found once and not for each column.
+/// The cells of one row, as a slice.
 pub(in crate::tui) fn cells(buffer: &mut Buffer, row: Rect) -> &mut [Cell] {
     if row.is_empty() {
         return &mut [];

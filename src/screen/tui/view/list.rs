@@ -1,4 +1,4 @@
-//! A list in which one thing is chosen, and which part of a list is in sight where there is more than fits.
+//! A scrolling list with a selection.
 
 use std::ops::Range;
 
@@ -9,8 +9,7 @@ use ratatui::text::Line;
 use super::lines::{Words, extent, indented, write};
 use crate::tui::theme::{Look, StyleRole};
 
-/// Writes a list, a row each, so that the choice is in sight; the last row says how many are beyond an edge. A row is told how
-/// many columns it has.
+/// Draws the rows around the selection and a count of the hidden ones. `row` receives an index and a width.
 pub(super) fn draw(
     frame: &mut Frame<'_>,
     area: Rect,
@@ -34,8 +33,7 @@ pub(super) fn draw(
     }
 }
 
-/// A list above words about its choice, and a row between them: it is as high as it needs, and has `least` rows where the words
-/// need the others.
+/// Splits an area into a list, a separator and a description. The list keeps at least `least` rows.
 pub(super) fn above(area: Rect, all: usize, words: usize, least: usize) -> [Rect; 3] {
     let room = usize::from(area.height).saturating_sub(1 + words).max(least);
     let high = extent(all.min(room));
@@ -50,8 +48,7 @@ pub(super) fn beyond(above: usize, below: usize) -> String {
     }
 }
 
-/// The stretch of a list that is shown: as many of `all` as have room, the choice among them, in the middle where it can be. At
-/// least one is shown.
+/// The visible range of a list, centred on the selection if possible. It has at least one item.
 pub(super) fn window(choice: usize, all: usize, room: u16) -> Range<usize> {
     let shown = usize::from(room.max(1)).min(all);
     let first = choice.saturating_sub((shown.max(1) - 1) / 2).min(all - shown);

@@ -1,4 +1,4 @@
-//! How what a run came to is shown: a sign, a word, a role for each kind.
+//! The glyph, label and style of each outcome.
 
 use std::fmt::Display;
 
@@ -12,13 +12,13 @@ use crate::tui::theme::{Glyph, Look, StyleRole, Theme};
 pub(super) struct Looks {
     pub(super) role: StyleRole,
     pub(super) glyph: Glyph,
-    /// The word in a cell of the grid.
+    /// The label in a summary cell.
     pub(super) word: &'static str,
-    /// The word where that has no room.
+    /// A shorter label.
     pub(super) short: &'static str,
 }
 
-/// One sign and one role an outcome, wherever it stands: in a cell of the grid, on a map, beside a run.
+/// An outcome looks the same on every screen.
 pub(super) const fn looks(kind: Kind) -> Looks {
     let (role, glyph, word, short) = match kind {
         Kind::Right => (StyleRole::Good, Glyph::Done, "ok", "ok"),
@@ -37,14 +37,13 @@ pub(super) fn told(look: Look, kind: Kind, text: impl Display) -> Words {
     Words::new(look).glyph(role, glyph).say(role, format!(" {text}"))
 }
 
-/// How many charges a run has in the end, for each task.
+/// The final count for each task.
 pub(super) fn charged(trace: &Trace) -> String {
     let scenario = trace.scenario();
     scenario.task.effect().counted_each(&trace.tally().charged_each(scenario))
 }
 
-/// The style of a cell that stands for an outcome. What is right stays plain, and so does without colours all that is as it
-/// should be: not everybody can tell red from green.
+/// The style of a map cell. Correct outcomes are not filled, so that they differ by more than red and green.
 pub(super) fn filled(look: Look, role: StyleRole) -> Style {
     let style = look.style(role);
     match role {
@@ -55,7 +54,7 @@ pub(super) fn filled(look: Look, role: StyleRole) -> Style {
     }
 }
 
-/// How a report looks before anyone knows whether it is true. To say that one does not know is no failure.
+/// The style of a report, regardless of whether it is true.
 pub(super) const fn reported(report: Report) -> (StyleRole, Glyph) {
     match report {
         Report::Completed => (StyleRole::Good, Glyph::Done),
@@ -64,7 +63,7 @@ pub(super) const fn reported(report: Report) -> (StyleRole, Glyph) {
     }
 }
 
-/// How it looks what an agent may conclude, and the word for it; `wrong` where the ledger holds something else.
+/// The style and label of a belief. `wrong` means that the ledger contradicts it.
 pub(super) const fn believed(belief: Belief, wrong: bool) -> (StyleRole, Option<Glyph>, &'static str) {
     let (role, glyph) = match belief {
         _ if wrong => return (StyleRole::Bad, Some(Glyph::Failed), "wrong"),

@@ -1,4 +1,4 @@
-//! All the numbers of a run in words: for the foot of the run screen.
+//! A compact list of a run's parameters.
 
 use super::lines::cut;
 use crate::model::contract::{Keys, ReadPath, Retention};
@@ -9,8 +9,7 @@ use crate::model::{Contract, Effect, Scenario, Span, Strategy};
 use crate::trace::Trace;
 use crate::tui::theme::{Glyph, Look};
 
-/// All the numbers of the run on as few lines as `columns` allow: the usual ones first, then the fault, then whatever
-/// differs from what it is by default. Of a run that was seen, the client's own numbers are not known.
+/// The basic parameters, the fault, then all non-default settings. A recorded client's own settings are unknown.
 pub(super) fn lines(look: Look, trace: &Trace, columns: usize) -> Vec<String> {
     let scenario = trace.scenario();
     let seen = trace.observed().is_some();

@@ -1,4 +1,4 @@
-//! A run at the clock, as the panes paint it.
+//! A run at the current time, prepared for rendering.
 
 use ratatui::text::Line;
 
@@ -11,21 +11,20 @@ use crate::tui::theme::{Glyph, Look, StyleRole};
 use crate::tui::view::lines::{Words, best_fit, cut_key};
 use crate::tui::view::outcome::believed;
 
-/// What the panes of a run are painted from.
+/// The input of every pane.
 pub(crate) struct Scene<'a> {
     pub(crate) trace: &'a Trace,
     pub(crate) world: Snapshot<'a>,
     pub(crate) look: Look,
     pub(crate) future: bool,
-    /// Until when the run is known: beyond its last event, where it goes on.
+    /// The end of the timeline. In a live run it is later than the last event.
     pub(crate) until: Time,
-    /// Whether it is said what the agents may conclude: not while a question is open, which may ask for it.
+    /// Whether beliefs are shown. They could give away the answer to a question.
     pub(crate) beliefs: bool,
     pub(crate) marked: Option<MessageId>,
 }
 
 impl<'a> Scene<'a> {
-    /// A run at the clock.
     pub(crate) fn of(app: &App, trace: &'a Trace) -> Self {
         let until = if app.live.is_some() { app.end_of_run() } else { trace.end() };
         let world = Snapshot::at(trace, app.at());
@@ -40,7 +39,7 @@ impl<'a> Scene<'a> {
         Self { trace, world, look, future: true, until, beliefs: true, marked: None }
     }
 
-    /// How it looks what an agent may conclude at the clock, and the word for it, unless that is hidden.
+    /// The style and label of an agent's belief, compared with the ledger.
     pub(super) fn believed(&self, agent: AgentId) -> (StyleRole, Option<Glyph>, &'static str) {
         if self.beliefs {
             believed(self.world.belief_of(agent), self.world.gap_of(agent) == Gap::Wrong)
@@ -49,14 +48,14 @@ impl<'a> Scene<'a> {
         }
     }
 
-    /// Whether it is not known what the agents report, and will not be.
+    /// Whether the reported status was not observed.
     pub(crate) fn misses_report(&self) -> bool {
         !self.trace.knows_report() || (self.world.ended && self.trace.misses_report())
     }
 
-    /// What is wrong with so many charges for a task, as far as that is certain at the clock.
+    /// The verdict on a task with this many charges, if it is already known to be a failure.
     pub(crate) fn wrong(&self, charges: u32) -> Option<Verdict> {
-        // Clients from outside may ask for several tasks, which are counted together.
+        // A real client's tasks share one count.
         let several = self.trace.has_more_tasks();
         let verdict = if several && self.world.ended { self.trace.verdict() } else { Verdict::of(charges) };
         let is_wrong = match verdict {
@@ -67,7 +66,7 @@ impl<'a> Scene<'a> {
         is_wrong.then_some(verdict)
     }
 
-    /// How many charges there are for each task of the scenario; where clients from outside asked for more, for how many.
+    /// The count for each task, or the total and the number of tasks for a real client.
     pub(crate) fn counted(&self) -> String {
         let counted = self.trace.scenario().task.effect().counted_each(&self.world.charged_each());
         let tasks = self.world.ledger.iter().filter(|charge| charge.nth == 1).count();
@@ -87,13 +86,13 @@ impl<'a> Scene<'a> {
         words.say(StyleRole::Text, label).swatch(key, self.look.code())
     }
 
-    /// The margin of a line in a pane, with a sign where it is new at this instant.
+    /// Starts a pane's line, with a marker if it has just changed.
     pub(crate) fn margin(&self, fresh: bool) -> Words {
         let words = Words::new(self.look);
         if fresh { words.glyph(StyleRole::Title, Glyph::Fresh) } else { words.say(StyleRole::Text, " ") }
     }
 
-    /// A line of a pane about an event: its sign, what it was, and when, where that has room.
+    /// A pane's line for an event, with its time if that fits.
     pub(crate) fn entry(&self, at: Time, glyph: Glyph, role: StyleRole, text: &str, columns: usize) -> Line<'static> {
         let words = self.margin(at == self.world.at).glyph(role, glyph).say(role, format!(" {text}"));
         words.at(at, columns).line()

@@ -110,14 +110,14 @@ fn ledger(scene: &Scene<'_>) -> Status {
     let mut role = if world.charged() > 0 { StyleRole::Good } else { StyleRole::Title };
     if let Some(verdict) = counts.iter().filter_map(|count| scene.wrong(*count)).max() {
         role = StyleRole::Bad;
-        let word = verdict.word();
-        let flag = format!("{} {word}", scene.look.glyph(Glyph::Failed));
+        let problem = verdict.word();
+        let flag = format!("{} {problem}", scene.look.glyph(Glyph::Failed));
         texts = texts.iter().map(|text| format!("{text} {flag}")).chain([flag.clone()]).collect();
         if counts.len() > 1 {
             let tasks = scene.trace.scenario().tasks();
             let affected = tasks.iter().zip(&counts).filter(|(_, count)| scene.wrong(**count) == Some(verdict));
             let names = affected.map(|(task, _)| task.id.to_string()).collect::<Vec<_>>().join(", ");
-            texts.splice(..0, [format!("Ledger: {counted}, {names}: {word}"), format!("{names}: {word}")]);
+            texts.splice(..0, [format!("Ledger: {counted}, {names}: {problem}"), format!("{names}: {problem}")]);
         }
     } else if let earlier @ 1.. = world.ledger.len() - world.charged() {
         texts.insert(0, format!("Ledger: {counted}, {earlier} pre-existing"));

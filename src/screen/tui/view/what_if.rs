@@ -1,4 +1,4 @@
-//! What could become of a message in flight instead: the list, with what each would come to.
+//! The What if screen: other deliveries of a message, each with its outcome.
 //!
 //! ```text
 //! │ what if?  verify then retry × late-commit              00:10  ▮▮ paused │ bar
@@ -23,7 +23,7 @@ use crate::tui::app::App;
 use crate::tui::theme::{Glyph, Look, StyleRole};
 use crate::tui::what_if::WhatIf;
 
-/// The columns of what becomes of a message, of what the agent reports then, and of when the run parts from this one.
+/// The widths of the table's columns.
 const WORDS: usize = 26;
 const REPORT: usize = 18;
 const PARTS: usize = 10;
@@ -32,7 +32,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
     let Some(what_if) = &app.analysis.what_if else { return };
     let title = format!("what if?  {}", run::name(app.look, app.trace()));
     let body = chrome::page(frame, area, app, &title, &chrome::clock(app));
-    // One message has its name in the list's head.
+    // A single message needs no tabs, as the heading names it.
     let several = u16::from(what_if.messages.len() > 1);
     let rows =
         [Constraint::Length(several), Constraint::Length(1 + extent(what_if.listed().max(2))), Constraint::Fill(1)];
@@ -40,12 +40,12 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
     write(frame, tabs, &messages(app, what_if, usize::from(tabs.width)));
     draw_list(frame, list, app, what_if);
     if let Some(runs) = &what_if.runs {
-        // Where nothing is changed, nothing parts.
+        // Without a changed run there is no divergence to describe.
         compare::draw_runs(frame, both, app, runs, extent(runs.row));
     }
 }
 
-/// The alternatives, with what each comes to; or why there are none.
+/// Draws the alternatives with their outcomes, or the reason why there are none.
 fn draw_list(frame: &mut Frame<'_>, area: Rect, app: &App, what_if: &WhatIf) {
     let look = app.look;
     let columns = usize::from(area.width);
@@ -63,7 +63,7 @@ fn draw_list(frame: &mut Frame<'_>, area: Rect, app: &App, what_if: &WhatIf) {
         WORDS - 2,
     );
     let asked = asked.glyph(StyleRole::Title, Glyph::Ellipsis);
-    // Several tasks have a count each. The word for what is wrong with it stands there where all else has room.
+    // The verdict is spelled out only if all other columns still fit.
     let counts = |loud, least: usize| {
         let charges = all.iter().map(|one| beside::charges(look, &one.tally, &one.scenario, loud));
         charges.map(|words| words.width() + 2).fold(least, usize::max)
@@ -80,7 +80,7 @@ fn draw_list(frame: &mut Frame<'_>, area: Rect, app: &App, what_if: &WhatIf) {
     list::draw(frame, rows, look, (what_if.alternative, all.len()), row);
 }
 
-/// The messages, as many as have room; the chosen one marked.
+/// A tab for each message.
 fn messages(app: &App, what_if: &WhatIf, columns: usize) -> Line<'static> {
     let name = |(n, message): (usize, &Message)| {
         let role = if n == what_if.message { StyleRole::Cursor } else { StyleRole::Request };
@@ -89,8 +89,7 @@ fn messages(app: &App, what_if: &WhatIf, columns: usize) -> Line<'static> {
     tabs(app.look, what_if.message, columns, what_if.messages.iter().enumerate().map(name))
 }
 
-/// A row of the alternatives: what becomes of the message, what that comes to, and from when on it is another run; as much of it
-/// as there is room for, in so many columns of which so many are the ledger's.
+/// A table row: delivery, ledger, report and time of divergence. Trailing columns are dropped if they do not fit.
 fn row(
     (columns, ledger): (usize, usize),
     head: Words,
@@ -122,7 +121,7 @@ fn alternative(look: Look, widths: (usize, usize), is_loud: bool, one: &Alternat
     row(widths, head, charges, &beside::reports(&one.tally.said(&one.scenario)), parts)
 }
 
-/// The messages of a run, and what can become of the chosen one.
+/// Draws a challenge's messages and the faults available for the selected one.
 ///
 /// ```text
 /// │ [request #1 of 00:00] answer #2 of 00:02                                │ messages
@@ -145,7 +144,7 @@ pub(super) fn draw_placing(frame: &mut Frame<'_>, area: Rect, app: &App, placing
             return;
         }
     };
-    // In several columns, where they do not fit below each other.
+    // Use several columns if there are too few rows.
     let across = list.len().div_ceil(room).max(1);
     let high = list.len().div_ceil(across);
     let wide = columns / across;

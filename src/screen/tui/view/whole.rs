@@ -1,4 +1,4 @@
-//! A whole run beside what it was chosen from: its ladder, and below it what happened, line by line.
+//! A preview of a whole run: its timeline above a list of its events.
 //!
 //! ```text
 //! │ agent   1────────◷◉╌2──✓ completed │
@@ -16,7 +16,7 @@ use super::{Scene, ladder};
 use crate::trace::{Event, Trace, What, story};
 use crate::tui::theme::{Look, StyleRole};
 
-/// The least columns and rows that a run is pictured in.
+/// The minimum width and height of the timeline.
 pub(super) const LEAST: (u16, u16) = (40, 8);
 const STORY_MIN: u16 = 3;
 
@@ -24,10 +24,10 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, look: Look, trace: &Trace)
     if area.height < STORY_MIN || area.width < LEAST.0 {
         return;
     }
-    // One row more than there is: then it goes on.
+    // An extra line triggers the ellipsis.
     let story = story(look, trace, columns_in(area), usize::from(area.height) + 1);
     let high = match area.height {
-        // Where no ladder fits, the story has all the room.
+        // Without room for a timeline, only the events are listed.
         rows if rows < LEAST.1 => 0,
         rows if rows < ladder::ROWS_MAX => rows,
         rows => rows.saturating_sub(extent(story.len() + 1)).clamp(LEAST.1, ladder::ROWS_MAX),
@@ -39,7 +39,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, look: Look, trace: &Trace)
     paragraph(frame, below, &story);
 }
 
-/// Words from the top of an area, and a run in what they leave.
+/// Draws text, and the preview below it.
 pub(super) fn below(frame: &mut Frame<'_>, area: Rect, look: Look, words: &[Line<'_>], trace: Option<&Trace>) {
     let rest = paragraph(frame, area, words);
     if let Some(trace) = trace {
@@ -47,7 +47,7 @@ pub(super) fn below(frame: &mut Frame<'_>, area: Rect, look: Look, words: &[Line
     }
 }
 
-/// What happened, `rows` at most; that a message crosses is seen on the ladder.
+/// The events in at most `rows`. Sends and arrivals are left to the timeline.
 fn story(look: Look, trace: &Trace, columns: usize, rows: usize) -> Vec<Line<'static>> {
     let events = (0..).map_while(|place| trace.event(place));
     let sentences = events.filter(|event| !matches!(event.what, What::Sent(_) | What::Arrived(_)));

@@ -1,5 +1,4 @@
-//! Why a charge is there: its chain of causes, the smallest change that would have prevented a duplicate, and the
-//! ladder that the clock moves on.
+//! The Why screen: the causes of a charge, the smallest fix, and the timeline.
 //!
 //! ```text
 //! │ why?  verify then retry × late-commit                       01:32  ■ end │ bar
@@ -27,9 +26,9 @@ use crate::tui::app::App;
 use crate::tui::theme::{Glyph, Look, StyleRole};
 use crate::tui::why::Why;
 
-/// The columns of the longest title of a link.
+/// The width of the longest title of a cause.
 const TITLES: usize = 17;
-/// From this width on the advice stands beside the chain.
+/// The width from which the advice is next to the causes.
 const WIDE: u16 = 110;
 
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
@@ -38,11 +37,11 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
     let scenario = app.trace().scenario();
     let wide = area.width >= WIDE;
     let shares = [Constraint::Percentage(62), Constraint::Fill(1)];
-    // The words take what they need, and the ladder the rest; where there is little room, the ladder is low.
+    // The text takes the rows it needs and the timeline the rest.
     let third = area.height / 3;
     let ladder_min = (third - u16::from(third > 7)).max(6);
     let words_max = area.height.saturating_sub(3 + ladder_min);
-    // An empty ledger may be what is wrong.
+    // An empty ledger may itself be the failure.
     let ends_otherwise = why.wrong.is_some() || (why.said.is_some() && app.trace().knows_ledger());
     let words = if why.charges.is_empty() {
         if ends_otherwise { 8 } else { 4 }
@@ -88,14 +87,14 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
     ladder::draw(frame, ladder, &Scene::of(app, app.trace()));
 }
 
-/// The chain; `beside` with each sentence beside its title, else below it.
+/// Draws the causes, with each sentence `beside` its title or below it.
 fn draw_chain(frame: &mut Frame<'_>, area: Rect, look: Look, why: &Why, beside: bool) {
     let [tabs, body] = Layout::vertical([Constraint::Length(1), Constraint::Fill(1)]).areas(area);
     let columns = usize::from(area.width);
     let rows = usize::from(body.height);
     let charges = charges(look, why, columns);
     write(frame, tabs, &charges);
-    // All in full where there is room, else only the chosen one.
+    // Expand all causes if they fit, or else only the selected one.
     let mut blocks = links(look, why, columns, beside, |_| true);
     if blocks.iter().map(Vec::len).sum::<usize>() > rows {
         blocks = links(look, why, columns, beside, |n| n == why.link);
@@ -104,7 +103,7 @@ fn draw_chain(frame: &mut Frame<'_>, area: Rect, look: Look, why: &Why, beside: 
     let before = rows_of(why.link);
     let chosen_end = rows_of(why.link + 1);
     let lines: Vec<Line<'static>> = blocks.into_iter().flatten().collect();
-    // The chosen link stays in sight, and so does the first row of what lies below it, where that is possible.
+    // Keep the selected cause visible, and if possible the row after it.
     let skip = (chosen_end + 1).min(lines.len()).saturating_sub(rows).min(before);
     let more = lines.len().saturating_sub(skip + rows);
     write_all(frame, body, &lines[skip..]);
@@ -116,10 +115,10 @@ fn draw_chain(frame: &mut Frame<'_>, area: Rect, look: Look, why: &Why, beside: 
     }
 }
 
-/// The charges, as many as have room; the chosen one marked.
+/// A tab for each charge.
 fn charges(look: Look, why: &Why, columns: usize) -> Line<'static> {
     let name = |(n, one): (usize, &Charge)| {
-        // The first of a task is as it should be, whichever of the ledger it is; one from before is no task's.
+        // `nth` counts per task, and is 0 for a pre-existing charge.
         let role = match one.nth {
             _ if n == why.charge => StyleRole::Cursor,
             0 => StyleRole::Dim,
@@ -131,8 +130,7 @@ fn charges(look: Look, why: &Why, columns: usize) -> Line<'static> {
     tabs(look, why.charge, columns, why.charges.iter().enumerate().map(name))
 }
 
-/// Each link in lines: its instant and title, and its sentence. Of those that are `open` it is told in full, `beside` the title
-/// or below it; of the others as many whole sentences as the line holds, or the start of the first.
+/// The lines of each cause. Those that are not `open` are truncated to one line.
 fn links(look: Look, why: &Why, columns: usize, beside: bool, open: impl Fn(usize) -> bool) -> Vec<Vec<Line<'static>>> {
     let instants = why.links.iter().map(|link| link.at.to_string().len()).max().unwrap_or(0);
     let lines = |(n, link): (usize, &Link)| {
@@ -152,7 +150,6 @@ fn links(look: Look, why: &Why, columns: usize, beside: bool, open: impl Fn(usiz
             };
             return vec![words.upto(indent).say(text_role, said).line()];
         }
-        // The sentence goes on behind the title, or begins below it.
         let (mut lines, head) = if beside { (Vec::new(), words) } else { (vec![words.line()], Words::new(look)) };
         lines.extend(lines::beside(head, indent, text_role, &link.sentence, columns.saturating_sub(1)));
         lines
@@ -169,7 +166,7 @@ const fn role(kind: Kind) -> StyleRole {
     }
 }
 
-/// What would have prevented it, in at most so many rows.
+/// The suggested fix, in at most `rows`.
 fn advice(look: Look, why: &Why, columns: usize, rows: usize) -> Vec<Line<'static>> {
     let say = |role, text: &str| styled(look, role, lines::first(look, text, columns, rows)).collect();
     let (wrong, task) = match (&why.said, why.wrong, &why.advice) {
@@ -180,7 +177,7 @@ fn advice(look: Look, why: &Why, columns: usize, rows: usize) -> Vec<Line<'stati
     let found = match &task.latest {
         Some(Some(found)) => found,
         Some(None) => return say(StyleRole::Bad, &format!("No safe change was found that prevents the {wrong}.")),
-        // The answer has its room already.
+        // Reserve the rows, so that the layout does not jump when the search ends.
         None => {
             let mut looking: Vec<_> =
                 say(StyleRole::Dim, &format!("Searching for a fix for the {wrong}{}", task.dots()));

@@ -1,4 +1,4 @@
-//! Time to scale along the width of the ladder, with idle stretches folded where it would not fit.
+//! The time axis. It is to scale, except for long idle gaps, which are folded.
 
 use std::ops::Range;
 
@@ -6,8 +6,7 @@ use crate::model::{Span, Time};
 use crate::trace::Idle;
 use crate::tui::clock::ROUND;
 
-/// Where an instant stands on a line that is so many columns wide. Positions are counted in dots, two
-/// to a column, as Braille cells have them.
+/// Maps times to horizontal positions. A dot is half a column.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Axis {
     pieces: Vec<Piece>,
@@ -15,14 +14,14 @@ pub struct Axis {
     pub columns: u16,
 }
 
-/// How many columns a round length of time takes: a whole number, so that marks stand evenly.
+/// The width of a round duration. It is a whole number of columns, so labels are evenly spaced.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Scale {
     step: Span,
     columns: u64,
 }
 
-/// A part of the line in which time runs evenly.
+/// A segment of the axis with a constant scale.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Piece {
     from: Time,
@@ -42,9 +41,9 @@ const MESSAGE_COLUMNS: u64 = 12;
 /// The room after the last event: at least for a marker, and ideally for the reported status.
 const TAIL_MIN: u64 = 3;
 const TAIL_MAX: u64 = 12;
-/// How many things at one place are drawn, where there are too many to draw all.
+/// How many items per position a sample keeps.
 const AT_ONE_PLACE: usize = 4;
-/// The least time that the whole line stands for.
+/// The duration of the axis for a run that takes no time.
 pub const WHOLE_MIN: Span = Span::secs(10);
 
 impl Axis {
@@ -54,7 +53,7 @@ impl Axis {
         Self::at_least(idle, least, columns)
     }
 
-    /// The same, for so much time at least.
+    /// Like [`Self::new`], covering at least the duration `least`.
     pub fn at_least(idle: &Idle, least: Span, columns: u16) -> Self {
         let end = (Time::ZERO + least).max(idle.last());
         let mut gaps = idle.longest_first();
@@ -106,7 +105,7 @@ impl Axis {
         u16::try_from(self.dot(at) / 2).unwrap_or(u16::MAX)
     }
 
-    /// The first instant that stands at a dot.
+    /// The earliest time at a dot.
     pub fn time(&self, dot: u64) -> Time {
         let Some(piece) = self.pieces.iter().find(|piece| dot < piece.end_dot).or(self.pieces.last()) else {
             return Time::ZERO;
@@ -115,9 +114,8 @@ impl Axis {
         piece.from + inside.min(piece.until - piece.from)
     }
 
-    /// Of `len` things in time order, the places of those that are worth drawing: all where they are few, else the first, and
-    /// the last few that stand at each `dots` dots. So the work for a picture grows with its width and not with the run.
-    /// `until` says how many there are up to and including an instant.
+    /// Samples the indices of `len` items in time order, so that rendering cost depends on the width and not on the
+    /// run. It keeps the first item and the last few in every `dots` dots. `until` counts the items up to a time.
     pub fn thinned(&self, len: usize, dots: usize, until: impl Fn(Time) -> usize) -> Vec<usize> {
         let width = 2 * usize::from(self.columns);
         if len <= width {
@@ -133,14 +131,14 @@ impl Axis {
         places
     }
 
-    /// The columns in which time is folded, and how much of it.
+    /// The columns and the duration of each fold.
     pub fn folds(&self) -> impl Iterator<Item = (Range<u16>, Span)> {
         let column = |dot: u64| u16::try_from(dot / 2).unwrap_or(u16::MAX);
         let folded = self.pieces.iter().filter(|piece| piece.folded);
         folded.map(move |piece| (column(piece.first_dot)..column(piece.end_dot), piece.until - piece.from))
     }
 
-    /// Round instants to write below the line, with their columns; a fold starts the count anew.
+    /// Round times to label, with their columns.
     pub fn marks(&self) -> Vec<(u16, Time)> {
         let step = self.scale.step.as_ms().max(1);
         let mut marks: Vec<(u16, Time)> = Vec::new();
@@ -159,12 +157,12 @@ impl Axis {
 }
 
 impl Scale {
-    /// The shortest steps whose marks have room, as wide as so many columns allow for so much time.
+    /// The scale with the shortest round step whose labels fit.
     fn fitting(open: Span, columns: u64) -> Self {
         let wide = |step: u64| (columns * step).checked_div(open.as_ms()).unwrap_or(columns);
         let mut steps = ROUND.into_iter().map(|step| Self { step: Span::ms(step), columns: wide(step) });
         let fitting = steps.find(|scale| scale.columns >= apart_min(scale.step, Time::ZERO + open));
-        // Where no two marks have room, there is one, and time takes all the columns.
+        // If two labels do not fit, use the full width for one step.
         fitting.unwrap_or(Self { step: open, columns })
     }
 
@@ -177,7 +175,7 @@ impl Scale {
     }
 }
 
-/// The least columns from one mark to the next: an instant as it is written, its tick and a gap.
+/// The minimum distance between labels: a tick, a time and a gap.
 const fn apart_min(step: Span, until: Time) -> u64 {
     let clock = if until.as_ms() < 3_600_000 { 8 } else { 10 };
     if step.as_ms() < 1_000 { clock + 4 } else { clock }
@@ -203,7 +201,7 @@ fn count_folds(longest_first: &[(Time, Time)], end: Time, columns: u64, typical_
     longest_first.len()
 }
 
-/// The stretches that are folded and those between them, each from where the one before it ends.
+/// Lays out the folds and the segments between them.
 fn lay_out(folded: &[(Time, Time)], end: Time, scale: Scale, fold_columns: u64) -> Vec<Piece> {
     let mut pieces: Vec<Piece> = Vec::new();
     let mut passed = Span::ZERO;

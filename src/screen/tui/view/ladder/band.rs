@@ -1,4 +1,4 @@
-//! The wire of the ladder: which dot of which cell each message passes through, and when.
+//! Rasterises messages as Braille lines. The timeline uses `arrows` instead; this module remains for API compatibility.
 
 use super::axis::Axis;
 pub use super::route::role;
@@ -7,30 +7,30 @@ use crate::model::{Span, Time};
 use crate::trace::{Message, MessageId, Payload, Trace};
 use crate::tui::theme::{Glyph, StyleRole};
 
-/// The wire as cells of Braille dots, agent above and service below.
+/// A grid of Braille cells, with the agent above and the service below.
 pub struct Band {
     columns: usize,
     cells: Vec<Cell>,
 }
 
-/// What stands in a cell of the wire. Of messages that cross in one cell, a request gives the colour, else the later one.
+/// If messages cross in a cell, a request sets the colour, or else the later message.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Cell {
     /// The Braille dots, as in U+2800.
     pub dots: u8,
-    /// Those of them that a request of the agent's own passes through: it is a stronger line.
+    /// The dots that belong to an original request.
     pub strong: u8,
-    /// The line's slope, for those who cannot see Braille; falling lines go to the service.
+    /// The ASCII fallback.
     pub slope: &'static str,
     pub role: Option<StyleRole>,
-    /// When it passes here first.
+    /// The earliest time at which a message passes.
     pub at: Time,
-    /// How a message ends here that does not arrive.
+    /// The marker at the end of a lost message.
     pub end: Option<Glyph>,
 }
 
 impl Band {
-    /// The wire of a run, or of it one message alone, `rows` high, as far as it is known at `until`.
+    /// Rasterises all messages, or `only` one, up to `until`.
     pub fn new(trace: &Trace, axis: &Axis, rows: u16, until: Time, only: Option<MessageId>) -> Self {
         let columns = usize::from(axis.columns);
         let mut band = Self { columns, cells: vec![Cell::default(); columns * usize::from(rows)] };
@@ -38,7 +38,7 @@ impl Band {
         for message in visible_messages(trace, axis, until).filter(|message| only.is_none_or(|only| only == message.id))
         {
             let line = Line::of(message, trace, axis, rows);
-            // Of lines that leave at one dot, are as wide to a column, and look alike, the first is drawn.
+            // Skip a line that would look the same as the previous one.
             let looks = Some((line.dot, line.wide / 2, line.role, message.is_outbound()));
             if std::mem::replace(&mut before[usize::from(line.is_strong())], looks) == looks {
                 continue;
@@ -47,7 +47,7 @@ impl Band {
             let copy = matches!(message.payload, Payload::Request { copy_of: Some(_), .. });
             for offset in if copy { 0..2 } else { 0..1 } {
                 line.draw(axis, until, |x, y, all, at| {
-                    // What was not seen is a broken line.
+                    // An unobserved message is dashed.
                     if !line.unseen || (x + y) % 4 < 2 {
                         band.set(&line, x + offset * 3, y, all, at);
                     }
@@ -64,19 +64,19 @@ impl Band {
         self.cells.chunks(self.columns)
     }
 
-    /// The cell in which a dot stands.
+    /// The cell that contains a dot.
     fn cell(&mut self, x: u64, y: u64) -> Option<&mut Cell> {
         let column = usize::try_from(x / 2).ok().filter(|column| *column < self.columns)?;
         self.cells.get_mut(usize::try_from(y / 4).ok()? * self.columns + column)
     }
 
-    /// A line passes a dot; or, from there on, all that stand above each other in its cell.
+    /// Sets one dot, or `all` the dots in its column of the cell.
     fn set(&mut self, line: &Line, x: u64, y: u64, all: bool, at: Time) {
         let Some(cell) = self.cell(x, y) else { return };
         let upright = BRAILLE[usize::from(x % 2 == 1)];
         let bit = upright[usize::try_from(y % 4).unwrap_or(0)];
         let bits = if all { upright[0] | upright[1] | upright[2] | upright[3] } else { bit };
-        // The first of its strength here says when.
+        // The first line of each weight sets the time.
         let before = if line.is_strong() { cell.strong } else { cell.dots };
         let is_first = (before | bit).is_power_of_two();
         cell.dots |= bits;
@@ -102,7 +102,7 @@ impl Band {
     }
 }
 
-/// The column and the row in which a message is at an instant; none where it is not on its way then.
+/// The column and row of a message, if it is in flight.
 pub fn place(message: &Message, trace: &Trace, axis: &Axis, rows: u16, at: Time) -> Option<(u16, u16)> {
     let line = Line::of(message, trace, axis, rows);
     let row = u16::try_from(line.y(at) / 4).ok()?;
@@ -115,17 +115,17 @@ const BRAILLE: [[u8; 4]; 2] = [[0x01, 0x02, 0x04, 0x40], [0x08, 0x10, 0x20, 0x80
 struct Line {
     message: Message,
     start: Time,
-    /// Where the line ends: at its arrival, or half way where it is lost.
+    /// The arrival time, or the halfway point of a lost message.
     end: Time,
-    /// When it would be across.
+    /// The actual or expected arrival time.
     across: Time,
-    /// The dot at which it starts, and how many it would need across.
+    /// The starting position, in dots.
     dot: u64,
     wide: u64,
     last_dot: u64,
     steep: bool,
     role: StyleRole,
-    /// What became of it, or where it came from, was not seen.
+    /// Whether only one end was observed.
     unseen: bool,
 }
 
@@ -143,7 +143,7 @@ impl Line {
         Self { message: *message, start, end, across, dot, wide, last_dot, steep: wide < last_dot, role, unseen }
     }
 
-    /// Whether it is a request of the agent's own. A copy is fine and doubled, so that close behind it is told from it.
+    /// Whether it is an original request, which is drawn bold.
     const fn is_strong(&self) -> bool {
         matches!(self.message.payload, Payload::Request { copy_of: None, .. })
     }
@@ -156,9 +156,8 @@ impl Line {
         if self.message.is_outbound() { down } else { self.last_dot - down }
     }
 
-    /// Goes along the line dot by dot: down its height where it is steep, else across its width, so that
-    /// it has no holes and is one dot thick. Where it is upright in a cell, it passes all the dots there at once: of the many
-    /// lines of a long run, nearly all are.
+    /// Visits the dots along the line's longer dimension, so that it has no holes. Vertical parts take one step per
+    /// cell.
     fn draw(&self, axis: &Axis, until: Time, mut dot: impl FnMut(u64, u64, bool, Time)) {
         let end = self.end.min(until);
         if !self.steep {
@@ -220,7 +219,7 @@ mod tests {
                         rows_seen.extend(if all { y / 4 * 4..=y / 4 * 4 + 3 } else { y..=y });
                         steps += 1;
                     });
-                    // A long run has many lines, and nearly all are upright: each costs a step a row.
+                    // Most lines of a long run are vertical, and must cost one step per row.
                     let is_upright = axis.dot(line.start) == axis.dot(line.end);
                     assert!(!is_upright || steps <= u64::from(rows).max(2), "{steps} steps in {rows} rows");
                     assert!(rows_seen.contains(&0) && rows_seen.contains(&line.last_dot));

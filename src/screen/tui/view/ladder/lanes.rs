@@ -1,4 +1,4 @@
-//! The lanes of the ladder beside the wire: what the agent did, what the ledger held, what was believed.
+//! The contents of the timeline's lanes: intervals and marks for the agent and the service.
 
 use super::axis::Axis;
 use crate::model::{AgentId, Time};
@@ -12,17 +12,17 @@ use crate::tui::view::outcome::{believed, reported};
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Stretch {
     pub from: Time,
-    /// Until when; none where it holds for ever.
+    /// `None` extends to the end of the axis.
     pub until: Option<Time>,
     pub glyph: Glyph,
     pub role: StyleRole,
 }
 
-/// A sign, a word or both at an instant of a lane.
+/// A glyph, a word or both at a point on a lane.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Mark {
     pub at: Time,
-    /// Which column: that of the instant, or the next free one.
+    /// The column of its time, or the next free one.
     pub column: u16,
     pub glyph: Option<Glyph>,
     pub word: String,
@@ -45,13 +45,13 @@ impl Mark {
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Lane {
-    /// How far the run is known.
+    /// The end of the visible part of the run.
     until: Time,
     pub stretches: Vec<Stretch>,
     pub marks: Vec<Mark>,
 }
 
-/// The most columns that a mark stands after its instant: the name of a charge.
+/// How far a mark may move right: the width of a charge's id.
 const SHIFT_MAX: u16 = 4;
 
 impl Lane {
@@ -61,19 +61,18 @@ impl Lane {
         }
     }
 
-    /// Puts marks at their instants, or behind the last one where that stands there. What a later one would cut short keeps its
-    /// sign, or is left out: whatever can be read is whole.
+    /// Places marks, shifting them to avoid overlaps. A word that would be cut is dropped whole.
     fn mark(&mut self, axis: &Axis, mut marks: Vec<Mark>) {
         marks.sort_by_key(|mark| mark.at);
         let mut free = 0;
         for mark in &mut marks {
-            // What would run over the edge stands before it.
+            // Keep the mark inside the right edge.
             let last = axis.columns.saturating_sub(mark.columns());
             let column = axis.column(mark.at).min(last);
             mark.column = if column < free && free <= last.min(column + SHIFT_MAX) { free } else { column };
             free = mark.column + mark.columns();
         }
-        // Where something is left out, the words that are not stand apart, and the first of all is one of them.
+        // In a crowded lane, keep the first mark and leave a gap between the remaining words.
         let first = marks.first().cloned();
         let mut next = u16::MAX;
         let mut apart = 0;
@@ -95,7 +94,7 @@ impl Lane {
     }
 }
 
-/// What an agent did: attempts and how long it waited, pauses, lookups, crashes, the report.
+/// An agent's attempts, backoffs, lookups, crashes and report.
 pub fn agent(trace: &Trace, agent: AgentId, axis: &Axis, until: Time) -> Lane {
     let world = Snapshot::at(trace, until);
     let mut lane = Lane { until, ..Lane::default() };
@@ -156,9 +155,7 @@ pub fn agent(trace: &Trace, agent: AgentId, axis: &Axis, until: Time) -> Lane {
     lane
 }
 
-/// What the ledger held: each charge when it was committed, repeats that were recognised, refusals, errors, reads;
-/// shaded by how far it was from what the clients believed. Over it, when the service worked on a request, and when it
-/// was down.
+/// The service's commits, replays, refusals, errors, reads, processing times and outages.
 pub fn ledger(trace: &Trace, axis: &Axis, until: Time) -> Lane {
     let mut lane = Lane { until, ..Lane::default() };
     let mut marks = Vec::new();
@@ -229,7 +226,7 @@ pub fn belief(trace: &Trace, agent: AgentId, axis: &Axis, until: Time) -> Lane {
         let next = beliefs.get(place + 1).map(|next| next.0);
         let until = next.or_else(|| held(trace, until));
         lane.stretches.push(Stretch { from, until, glyph: Glyph::Dot, role });
-        // A word is whole and ends before the next one, or else its sign stands for it.
+        // Fall back to the glyph if the word does not fit before the next one.
         let column = axis.column(from);
         let room = next.map_or(axis.columns + 1, |next| axis.column(next)).saturating_sub(column);
         let words = [format!("{word}{more}"), word.to_owned()];
@@ -241,7 +238,7 @@ pub fn belief(trace: &Trace, agent: AgentId, axis: &Axis, until: Time) -> Lane {
     lane
 }
 
-/// Until when what holds at `until` holds: once the run is over, for ever.
+/// The end of the last interval, which is open-ended once the run is over.
 fn held(trace: &Trace, until: Time) -> Option<Time> {
     Some(until).filter(|until| *until < trace.end() || !trace.has_ended())
 }
@@ -253,7 +250,6 @@ mod tests {
     use crate::model::{Fault, Scenario, Span, Strategy};
     use crate::sim::simulate;
 
-    /// However much happens in however few columns.
     #[test]
     fn every_word_is_whole() {
         let few = Scenario::presets().map(|scenario| simulate(&scenario).unwrap());

@@ -52,9 +52,9 @@ pub(super) fn routes<'a>(trace: &'a Trace, axis: &Axis, rows: u16, until: Time) 
             // Adjacent vertical arrows would read as one bar.
             is_taken[usize::from(end) + 1] = true;
         }
-        let track = choose_track(&free_from, start, message, role);
-        free_from[usize::from(track)] = free_from[usize::from(track)].max(end + 1);
-        routes.push(Route { message, role, start, end, track });
+        let row = choose_track(&free_from, start, message, role);
+        free_from[usize::from(row)] = free_from[usize::from(row)].max(end + 1);
+        routes.push(Route { message, role, start, end, track: row });
     }
     routes
 }
