@@ -1,4 +1,4 @@
-//! How many runs a second, counting and with full traces, over the 16 presets; and what a frame costs.
+//! Simulation throughput over the 16 preset runs, and the cost of the analysis screens.
 
 use std::sync::Arc;
 
@@ -22,7 +22,7 @@ fn main() {
     divan::main();
 }
 
-/// One item is one run; a run here allocates nothing.
+/// Counts outcomes without recording events. This does not allocate.
 #[divan::bench]
 fn counting(bencher: Bencher) {
     let scenarios: Vec<Scenario> = Scenario::presets().collect();
@@ -56,7 +56,7 @@ fn smallest_change(bencher: Bencher) {
     });
 }
 
-/// One item is one run of which all is kept, by one simulator.
+/// Records full traces, reusing one simulator.
 #[divan::bench]
 fn full_traces(bencher: Bencher) {
     let scenarios: Vec<Arc<Scenario>> = Scenario::presets().map(Arc::new).collect();
@@ -68,7 +68,7 @@ fn full_traces(bencher: Bencher) {
     });
 }
 
-/// The same where each run has a simulator and a scenario of its own.
+/// Records full traces with a new simulator for each run.
 #[divan::bench]
 fn full_traces_alone(bencher: Bencher) {
     let scenarios: Vec<Scenario> = Scenario::presets().collect();

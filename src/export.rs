@@ -1,20 +1,20 @@
-//! A run outside of the terminal: pages, pictures, recordings, diagrams, traces and tables: `retryscope export`.
+//! The formats of `retryscope export`.
 //!
-//! Each output is a function of a finished run, or of the screens that the terminal program's own views paint of it; the
-//! same run gives the same bytes on every machine. Nothing here writes a file: the command line does.
+//! Each is a pure function of a finished run or of its TUI screens, so the output is the same on every machine.
 //!
-//! | output | file | what it is |
+//! | format | module | content |
 //! |---|---|---|
-//! | `html` | [`page`] | one page that plays a run, all 16, or the lesson, and needs no network |
-//! | `svg` | [`svg`] | a screen as a picture |
-//! | `cast` | [`cast`] | the run as a terminal recording, asciinema v2 |
-//! | `txt`, `ansi` | [`Picture`](crate::tui::picture::Picture) | a screen as text, without and with colours |
+//! | `html` | [`page`] | a self-contained page that plays a run, all 16 runs or a lesson |
+//! | `svg` | [`svg`] | an image of a screen |
+//! | `cast` | [`cast`] | an asciinema v2 recording |
+//! | `txt`, `ansi` | [`Picture`](crate::tui::picture::Picture) | a screen as plain or coloured text |
 //! | `mermaid` | [`mermaid`] | a sequence diagram |
-//! | `perfetto` | [`perfetto`] | Chrome trace events, which Perfetto opens |
-//! | `otlp` | [`otlp`] | OpenTelemetry spans in the JSON form of OTLP |
+//! | `perfetto` | [`perfetto`] | Chrome trace events |
+//! | `otlp` | [`otlp`] | OpenTelemetry spans in OTLP/JSON |
 //! | `csv`, `jsonl` | [`table`] | the events |
 //!
-//! `docs/export.md` says what is written by hand, and why.
+//! HTML and SVG need few elements, so they use templates and one escape function instead of a library. The page's script
+//! is smaller than a framework would be.
 
 pub mod cast;
 pub mod film;
@@ -32,21 +32,20 @@ pub mod table;
 use crate::model::Scenario;
 use crate::model::text::width;
 
-/// A file name for what is made of a run, without its ending: `retryscope-naive-retry-lost-ack`. Letters, digits and
-/// hyphens only, whatever the run is called.
+/// A file name without extension, such as `retryscope-naive-retry-lost-ack`. It has only letters, digits and hyphens.
 pub fn file_stem(scenario: &Scenario) -> String {
     let name = match scenario.name.as_str() {
         "" => format!("{} {}", scenario.strategy.name, scenario.fault.name),
         name => name.to_owned(),
     };
     let mut stem = String::from("retryscope");
-    // What no terminal shows stands in it as an escape: `\u{200d}`.
+    // Drop the escapes that replace invisible characters, such as `\u{200d}`.
     let plain = name
         .split("\\u{")
         .enumerate()
         .map(|(n, part)| if n == 0 { part } else { part.split_once('}').map_or(part, |(_, rest)| rest) });
     let name: String = plain.collect();
-    // An accent of its own is part of its letter.
+    // A combining accent belongs to its letter.
     let is_gap = |c: char| !c.is_alphanumeric() && width(c.encode_utf8(&mut [0; 4])) > 0;
     let words = name.split(is_gap).filter(|word| !word.is_empty());
     for word in words {
@@ -59,7 +58,7 @@ pub fn file_stem(scenario: &Scenario) -> String {
     stem
 }
 
-/// The longest name of a file, without its ending.
+/// The maximum length of a file stem, in bytes.
 const STEM_MAX: usize = 80;
 
 #[cfg(test)]

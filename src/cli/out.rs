@@ -1,4 +1,5 @@
-//! Files that commands write: opened before the work, so that none is in vain, and gone again where nothing came of it.
+//! Output files. They are opened before the work starts, so that a bad path fails early, and removed if nothing is
+//! written.
 
 use std::fs::{self, File, OpenOptions, remove_file};
 use std::io::{self, ErrorKind, Write as _};
@@ -6,12 +7,12 @@ use std::path::{Path, PathBuf};
 
 use crate::lab::save::{new_file, problem};
 
-/// Writes a file whole or not at all: beside its place, and then into it. A link stays, and so does who may read the file.
+/// Replaces a file atomically through a temporary file beside it. Symlinks and permissions are preserved.
 pub(super) fn write_beside(place: &Path, text: &str) -> io::Result<()> {
     let place = fs::canonicalize(place).unwrap_or_else(|_| place.to_owned());
     let beside = place.with_extension(format!("{}.new", std::process::id()));
     let whole = File::create(&beside).and_then(|mut file| {
-        // Before there is anything to read in it.
+        // Set the permissions before writing any content.
         fs::metadata(&place).map_or(Ok(()), |found| file.set_permissions(found.permissions()))?;
         file.write_all(text.as_bytes())
     });
@@ -26,17 +27,17 @@ pub(super) fn write_beside(place: &Path, text: &str) -> io::Result<()> {
 pub(super) struct Out {
     path: PathBuf,
     file: File,
-    /// Whether nothing has come of it yet, and nothing is left of what it was before.
-    is_vain: bool,
+    /// Whether the file has neither its new content nor any earlier content.
+    remove_on_drop: bool,
 }
 
 impl Out {
-    /// Opens a file that is not there yet.
+    /// Creates a file, which must not exist.
     pub(super) fn create(path: &Path) -> Result<Self, String> {
         Self::at(path, new_file(path, ""), true).map_err(|error| problem(path, &error))
     }
 
-    /// The same for a command that can be forced to write over one.
+    /// Creates a file, or with `force` opens an existing one for replacement.
     pub(super) fn open(path: &Path, force: bool) -> Result<Self, String> {
         let opened = match new_file(path, "") {
             Err(error) if force && error.kind() == ErrorKind::AlreadyExists => {
@@ -46,35 +47,35 @@ impl Out {
         };
         opened.map_err(|error| match error.kind() {
             ErrorKind::AlreadyExists => {
-                format!("{}: it is there already; --force writes over it", super::input::shown(path))
+                format!("{}: the file already exists; pass --force to overwrite it", super::input::shown(path))
             }
             _ => problem(path, &error),
         })
     }
 
-    fn at(path: &Path, file: io::Result<File>, is_vain: bool) -> io::Result<Self> {
-        Ok(Self { path: path.to_owned(), file: file?, is_vain })
+    fn at(path: &Path, file: io::Result<File>, remove_on_drop: bool) -> io::Result<Self> {
+        Ok(Self { path: path.to_owned(), file: file?, remove_on_drop })
     }
 
     pub(super) fn write(mut self, text: &str) -> Result<(), String> {
         let is_file = self.file.metadata().is_ok_and(|found| found.is_file());
         let written = match if is_file { write_beside(&self.path, text) } else { Err(ErrorKind::ResourceBusy.into()) } {
-            // No file, such as a pipe, or one beside which nothing can be put or in whose place: one that a container was lent.
+            // Write in place if renaming is impossible: a pipe, a read-only directory or a bind-mounted file.
             Err(error) if matches!(error.kind(), ErrorKind::PermissionDenied | ErrorKind::ResourceBusy) => {
-                self.is_vain |= self.file.set_len(0).is_ok();
+                self.remove_on_drop |= self.file.set_len(0).is_ok();
                 self.file.write_all(text.as_bytes())
             }
             written => written,
         };
-        self.is_vain &= written.is_err();
+        self.remove_on_drop &= written.is_err();
         written.map_err(|error| problem(&self.path, &error))
     }
 }
 
 impl Drop for Out {
     fn drop(&mut self) {
-        // A link to it, such as `/dev/stdout`, is not ours.
-        if self.is_vain && self.path.symlink_metadata().is_ok_and(|found| found.is_file()) {
+        // Never remove a symlink, such as `/dev/stdout`.
+        if self.remove_on_drop && self.path.symlink_metadata().is_ok_and(|found| found.is_file()) {
             remove_file(&self.path).ok();
         }
     }

@@ -1,18 +1,18 @@
-//! What is printed, and how the program ends.
+//! Standard output, error messages and exit statuses.
 
 use std::io::{self, ErrorKind, Write};
 
 use crate::lab::save;
 
-/// Why the program ends before it has done what it was asked for.
+/// The reason that a command did not finish.
 #[derive(Debug)]
 pub enum Failure {
     /// The arguments are wrong, or ask for help.
     Usage(clap::Error),
-    /// Input is wrong: a line a problem.
+    /// Invalid input, with one problem per line.
     Input(String),
     Output(io::Error),
-    /// The terminal program cannot run: a sentence.
+    /// The TUI cannot run.
     Screen(String),
 }
 
@@ -23,26 +23,26 @@ impl From<String> for Failure {
 }
 
 impl Failure {
-    /// Says what is wrong, and gives the exit status.
+    /// Prints the error and returns the exit status.
     pub fn tell(self) -> u8 {
         match self {
             Self::Usage(error) if error.use_stderr() => {
-                // As with `complain`, there is nobody else to tell.
+                // A failure to write to standard error cannot be reported.
                 let _ = error.print();
                 2
             }
             // Help and version come this way too, and go to standard output.
             Self::Usage(help) => written(help.print()).map_or_else(Self::tell, |()| 0),
             Self::Input(problems) => {
-                problems.lines().for_each(complain);
+                problems.lines().for_each(print_error);
                 2
             }
             Self::Output(error) => {
-                complain(&format!("the output cannot be written: {}", save::reason(&error)));
+                print_error(&format!("the output cannot be written: {}", save::reason(&error)));
                 1
             }
             Self::Screen(problem) => {
-                complain(&problem);
+                print_error(&problem);
                 1
             }
         }
@@ -55,7 +55,7 @@ pub fn print(text: &str) -> Result<(), Failure> {
     written(out.write_all(text.as_bytes()).and_then(|()| out.flush()))
 }
 
-/// What came of writing, where a reader who went away is no failure.
+/// Converts the result of a write. A closed pipe, as with `| head`, is not an error.
 pub fn written(result: io::Result<()>) -> Result<(), Failure> {
     match result {
         Err(error) if error.kind() != ErrorKind::BrokenPipe => Err(Failure::Output(error)),
@@ -63,12 +63,12 @@ pub fn written(result: io::Result<()>) -> Result<(), Failure> {
     }
 }
 
-/// Says what an engineer should know on standard error; it is no failure.
+/// Prints a warning to standard error.
 pub fn warn(warning: &str) {
     let _ = writeln!(io::stderr(), "warning: {warning}");
 }
 
-/// Says something on standard error; when that cannot be done either, there is nobody to tell.
-fn complain(problem: &str) {
+/// Prints an error to standard error.
+fn print_error(problem: &str) {
     let _ = writeln!(io::stderr(), "error: {problem}");
 }

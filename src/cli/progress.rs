@@ -1,4 +1,4 @@
-//! That long work lives: a line on standard error, where that is a terminal, and gone when the work is done.
+//! A progress bar on standard error, shown only on a terminal and erased afterwards.
 
 use std::io::{IsTerminal, Write, stderr};
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -10,7 +10,7 @@ use rayon::{ThreadBuilder, ThreadPoolBuilder};
 
 use crate::model::text::cause;
 
-const EVERY: Duration = Duration::from_millis(200);
+const REFRESH_INTERVAL: Duration = Duration::from_millis(200);
 
 const COLUMNS: usize = 30;
 
@@ -21,24 +21,23 @@ pub struct Progress {
 }
 
 impl Progress {
-    /// So many pieces are done, and of how many.
+    /// Sets the number of finished items and the total.
     pub fn say(&self, (done, of): (usize, usize)) {
         self.done.store(done, Ordering::Relaxed);
         self.of.store(of, Ordering::Relaxed);
     }
 
-    /// `explore [######------] 20 %, 3 s`; without a bar where it is not known how much there is.
-    fn line(&self, what: &str, secs: u64) -> String {
+    /// `explore [######------] 20 %, 3 s`. The bar is omitted if the total is unknown.
+    fn line(&self, label: &str, secs: u64) -> String {
         let done = self.done.load(Ordering::Relaxed);
         let of = self.of.load(Ordering::Relaxed);
-        let Some(percent) = (done * 100).checked_div(of) else { return format!("{what}, {secs} s") };
+        let Some(percent) = (done * 100).checked_div(of) else { return format!("{label}, {secs} s") };
         let full = (done * COLUMNS / of).min(COLUMNS);
-        format!("{what} [{}{}] {percent} %, {secs} s", "#".repeat(full), "-".repeat(COLUMNS - full))
+        format!("{label} [{}{}] {percent} %, {secs} s", "#".repeat(full), "-".repeat(COLUMNS - full))
     }
 }
 
-/// Starts the threads that share long work: `jobs`, or as many as there are cores. The first is needed; the others take work
-/// off it, where the system gives them.
+/// Starts the global thread pool with `jobs` threads (default: one per core). Only the first must start successfully.
 pub fn share(jobs: Option<u16>) -> Result<(), String> {
     let start = |thread: ThreadBuilder| {
         let is_first = thread.index() == 0;
@@ -49,8 +48,8 @@ pub fn share(jobs: Option<u16>) -> Result<(), String> {
     pool.build_global().map_err(|error| format!("the threads cannot be started: {}", cause(&error)))
 }
 
-/// Does work that may take long, and shows meanwhile that it goes on. `what`: its name.
-pub fn shown<T>(what: &str, work: impl FnOnce(&Progress) -> T) -> T {
+/// Runs `work` while showing its progress under `label`.
+pub fn shown<T>(label: &str, work: impl FnOnce(&Progress) -> T) -> T {
     let progress = Progress::default();
     if !stderr().is_terminal() {
         return work(&progress);
@@ -58,17 +57,17 @@ pub fn shown<T>(what: &str, work: impl FnOnce(&Progress) -> T) -> T {
     thread::scope(|scope| {
         let (working, over) = mpsc::channel::<()>();
         let progress = &progress;
-        // Who cannot be shown it is not stopped by it.
+        // If the thread cannot start, the work runs without a progress bar.
         _ = thread::Builder::new().spawn_scoped(scope, move || {
             let started = Instant::now();
-            let mut wide = 0;
-            while over.recv_timeout(EVERY) == Err(RecvTimeoutError::Timeout) {
-                let line = progress.line(what, started.elapsed().as_secs());
-                write!(stderr(), "\r{line:<wide$}").and_then(|()| stderr().flush()).ok();
-                wide = line.len();
+            let mut width = 0;
+            while over.recv_timeout(REFRESH_INTERVAL) == Err(RecvTimeoutError::Timeout) {
+                let line = progress.line(label, started.elapsed().as_secs());
+                write!(stderr(), "\r{line:<width$}").and_then(|()| stderr().flush()).ok();
+                width = line.len();
             }
-            if wide > 0 {
-                write!(stderr(), "\r{:<wide$}\r", "").and_then(|()| stderr().flush()).ok();
+            if width > 0 {
+                write!(stderr(), "\r{:<width$}\r", "").and_then(|()| stderr().flush()).ok();
             }
         });
         let result = work(progress);
@@ -82,7 +81,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_line_says_how_far_it_is_as_far_as_that_is_known() {
+    fn the_bar_appears_once_the_total_is_known() {
         let progress = Progress::default();
         assert_eq!(progress.line("study", 2), "study, 2 s");
         progress.say((8, 12));

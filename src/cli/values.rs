@@ -1,4 +1,4 @@
-//! What several commands ask for alike: which run, which sets, in which format.
+//! Options shared by several commands.
 
 use std::path::{Path, PathBuf};
 
@@ -26,7 +26,7 @@ pub enum CiFormat {
     Text,
     /// JSON
     Json,
-    /// XML that build servers read
+    #[value(help = "JUnit XML for CI")]
     Junit,
 }
 
@@ -43,7 +43,7 @@ pub enum SummaryFormat {
 #[derive(Clone, Debug, Default, Args)]
 pub struct LookOptions {
     /// Colours.
-    #[arg(long, value_name = "THEME", help = "Colours [default: default, or mono where NO_COLOR is set]")]
+    #[arg(long, value_name = "THEME", help = "Colour theme (mono if NO_COLOR is set)")]
     pub theme: Option<Theme>,
     /// Draw with ASCII characters only
     #[arg(long)]
@@ -52,45 +52,47 @@ pub struct LookOptions {
 
 #[derive(Clone, Debug, Default, Args)]
 pub struct SetOptions {
-    /// These strategies, in this order; all is every one that has a name [default: the four]
+    /// Strategies to compare, or all [default: the main four]
     #[arg(long, value_name = "STRATEGY,...", value_delimiter = ',', value_parser = name_or_all::<Strategy>())]
     pub strategies: Vec<String>,
-    /// These faults, in this order; all is every one that has a name [default: the four]
+    /// Faults to compare, or all [default: the main four]
     #[arg(long, value_name = "FAULT,...", value_delimiter = ',', value_parser = name_or_all::<Fault>())]
     pub faults: Vec<String>,
 }
 
 #[derive(Debug, Args)]
 pub struct Which {
-    /// A scenario, or the record of a run, such as the lab saves; without a command also a trace, a lesson or a challenge
+    /// Scenario or recorded run
+    ///
+    /// Without a subcommand, this can also be a log, a lesson or a challenge.
     #[arg(value_name = "FILE", conflicts_with_all = ["strategy", "fault", "contract", "scenario", "open"])]
     pub file: Option<PathBuf>,
-    /// How the agent retries [default: verify-then-retry]
+    /// Retry strategy [default: verify-then-retry]
     #[arg(long, value_name = "STRATEGY", value_parser = named::<Strategy>())]
     pub strategy: Option<Strategy>,
-    /// What goes wrong on the wire [default: late-commit]
+    /// Fault to inject [default: late-commit]
     #[arg(long, value_name = "FAULT", value_parser = named::<Fault>())]
     pub fault: Option<Fault>,
-    /// What the service promises [default: keyed]
+    /// The service's idempotency contract [default: keyed]
     #[arg(long, value_name = "CONTRACT", value_parser = named::<Contract>())]
     pub contract: Option<Contract>,
-    /// Read strategy, fault and all the rest from a file
+    /// Read a scenario file
     #[arg(long, value_name = "FILE", conflicts_with_all = ["strategy", "fault", "contract"])]
     pub scenario: Option<PathBuf>,
-    /// Open the record of a run that was seen, such as the lab saves
+    /// Read a recorded run, such as from `lab --out`
     #[arg(long, value_name = "FILE", conflicts_with_all = ["strategy", "fault", "contract", "scenario"])]
     pub open: Option<PathBuf>,
 }
 
 impl Which {
-    /// The file that is asked for, and what it is.
+    /// The selected file and its kind.
     pub fn file(&self) -> Option<(&Path, Kind)> {
         let known = [(&self.scenario, Kind::Scenario), (&self.open, Kind::Record)];
         let known = known.into_iter().find_map(|(file, kind)| Some((file.as_deref()?, kind)));
         known.or_else(|| self.file.as_deref().map(|file| (file, input::kind(file))))
     }
 
-    /// The run that is asked for, simulated or as it was recorded.
+    /// Simulates or loads the selected run.
     pub fn run(&self) -> Result<Trace, String> {
         match self.file() {
             Some((file, Kind::Record)) => input::record(file),
@@ -103,7 +105,7 @@ impl Which {
     }
 }
 
-/// A scenario of what has a name; verify-then-retry and late-commit where nothing else is asked for.
+/// Builds a scenario from presets. The defaults are verify-then-retry and late-commit.
 pub(super) fn policy(
     strategy: Option<Strategy>,
     fault: Option<Fault>,
@@ -117,12 +119,12 @@ pub(super) fn policy(
 }
 
 impl SetOptions {
-    /// The strategies that are asked for, each once; the four where none is.
+    /// The selected strategies without duplicates, or the main four.
     pub fn strategies(&self) -> Vec<Strategy> {
         if self.strategies.is_empty() { Strategy::presets().to_vec() } else { each_once(&self.strategies) }
     }
 
-    /// What a summary is made around: a file's scenario, or one of these under a contract.
+    /// The base scenario of a summary: the file's, or a preset under `contract`.
     pub fn around(&self, contract: Option<Contract>, file: Option<&Path>) -> Result<Scenario, String> {
         if let Some(file) = file {
             return input::scenario(file);
@@ -132,7 +134,7 @@ impl SetOptions {
         Ok(Scenario { contract: contract.unwrap_or_default(), ..Scenario::new(strategy, fault) })
     }
 
-    /// The faults that are asked for, each once; the four where none is.
+    /// The selected faults without duplicates, or the main four.
     pub fn faults(&self) -> Vec<Fault> {
         if self.faults.is_empty() { Fault::presets().to_vec() } else { each_once(&self.faults) }
     }
@@ -144,7 +146,7 @@ pub(super) fn name_or_all<T: Preset>() -> PossibleValuesParser {
     PossibleValuesParser::new(T::names().into_iter().chain([ALL]))
 }
 
-/// Those of the names, each once, in their order.
+/// Resolves preset names in order, without duplicates.
 pub(super) fn each_once<T: Preset>(names: &[String]) -> Vec<T> {
     let mut found = Vec::new();
     for one in names.iter().flat_map(|name| T::known().iter().filter(move |one| name == ALL || one.name() == name)) {
@@ -155,7 +157,7 @@ pub(super) fn each_once<T: Preset>(names: &[String]) -> Vec<T> {
     found
 }
 
-/// One that has a name.
+/// A parser for preset names.
 pub(super) fn named<T: Preset + Clone + Send + Sync>() -> impl TypedValueParser<Value = T> {
     PossibleValuesParser::new(T::names()).map(|name| T::named(&name).expect("only names get here"))
 }

@@ -1,5 +1,5 @@
-//! The run as a terminal recording: `--format cast`, asciinema's version 2
-//! (<https://docs.asciinema.org/manual/asciicast/v2/>): a header, then a line an update.
+//! `--format cast`: an [asciicast v2](https://docs.asciinema.org/manual/asciicast/v2/) recording, with a header and one
+//! line per screen update.
 
 use serde_json::json;
 
@@ -8,15 +8,15 @@ use crate::tui::app::App;
 use crate::tui::picture::Canvas;
 use crate::tui::view;
 
-/// How long a stop of the clock is shown, in milliseconds: 4 ticks a second, as the program plays.
+/// Display time of a tick, matching playback in the TUI.
 const TICK_MS: u64 = 250;
-/// How long an instant is shown at which something happens, so that it can be read.
+/// Display time of a tick with an event, long enough to read the caption.
 const EVENT_MS: u64 = 1_500;
 
 const HIDE_CURSOR: &str = "\u{1b}[?25l";
 const SHOW_CURSOR: &str = "\u{1b}[?25h";
 
-/// The run that is open, from its start to its end, so many columns by so many rows.
+/// Records the open run from start to end at the given terminal size.
 pub fn cast(app: &mut App, (columns, rows): (u16, u16), title: &str) -> Result<String, String> {
     let stops = stops(app.trace())?;
     let header = json!({ "version": 2, "width": columns, "height": rows, "title": title });
@@ -33,8 +33,7 @@ pub fn cast(app: &mut App, (columns, rows): (u16, u16), title: &str) -> Result<S
         let happens = !app.trace().happening(at).is_empty();
         at_ms += if happens { EVENT_MS } else { TICK_MS };
     }
-    // Players stop at the last update: the end stays as long as any other instant. A player in a terminal leaves it as the last
-    // update does.
+    // A final update holds the last frame on screen and restores the cursor.
     lines.push(event(at_ms, &format!("{SHOW_CURSOR}\u{1b}[{rows};{columns}H")));
     Ok(lines.join("\n") + "\n")
 }

@@ -1,7 +1,7 @@
-//! The run as a sequence diagram: `--format mermaid` (<https://mermaid.js.org/syntax/sequenceDiagram.html>).
+//! `--format mermaid`: a [sequence diagram](https://mermaid.js.org/syntax/sequenceDiagram.html).
 //!
-//! A message that crosses in the usual time is one arrow, drawn where it arrives. One that is lost, late or a copy goes
-//! by way of the wire, so that what happens meanwhile stands between its two ends.
+//! A message with normal latency is one arrow, drawn at its arrival. A lost, late or duplicated message passes through
+//! the network participant, so that other events can appear between its departure and arrival.
 
 use crate::model::Time;
 use crate::trace::story::key_words;
@@ -10,16 +10,16 @@ use crate::trace::{Delivery, Event, Kind, Message, Notice, Payload, Trace, What}
 pub fn diagram(run: &Trace) -> String {
     let mut lines = vec![
         "sequenceDiagram".to_owned(),
-        format!("    title {}", text(&run.title())),
+        format!("    title {}", escape(&run.title())),
         "    participant A as Agent".to_owned(),
         "    participant W as Wire".to_owned(),
         "    participant S as Service".to_owned(),
         "    participant L as Ledger".to_owned(),
     ];
     for event in run.events() {
-        lines.extend(drawn(run, event).map(|(arrow, said)| format!("    {arrow}: {}", text(&said))));
+        lines.extend(statement(run, event).map(|(arrow, said)| format!("    {arrow}: {}", escape(&said))));
     }
-    let ends = |said: &str| format!("    Note over A,L: {}", text(said));
+    let ends = |said: &str| format!("    Note over A,L: {}", escape(said));
     if let Some(said) = run.half_known() {
         lines.push(ends(&said));
         return lines.join("\n") + "\n";
@@ -38,8 +38,8 @@ pub fn diagram(run: &Trace) -> String {
     lines.join("\n") + "\n"
 }
 
-/// How an event is drawn, and what is said of it.
-fn drawn(trace: &Trace, event: &Event) -> Option<(String, String)> {
+/// The arrow or note for an event, and its label.
+fn statement(trace: &Trace, event: &Event) -> Option<(String, String)> {
     let at = event.at;
     let agent = match trace.agents().len() {
         1 => String::new(),
@@ -80,7 +80,7 @@ fn drawn(trace: &Trace, event: &Event) -> Option<(String, String)> {
         What::TimedOut { attempt } => note("A", format!("attempt {attempt} times out")),
         What::LookupTimedOut { lookup } => note("A", format!("lookup {lookup} times out")),
         What::Reported(report) => note("A", format!("reports: {report}")),
-        // That nothing is there to read, a pause and the service's work show in the times.
+        // These events are evident from the timestamps.
         What::Began { .. } | What::Paused { .. } | What::NothingToRead { .. } | What::Ended { .. } => None,
     }
 }
@@ -102,7 +102,7 @@ fn leaves(trace: &Trace, message: &Message) -> Option<(String, String)> {
             Some((format!("{from}-)W"), format!("{named}, then not seen")))
         }
         Delivery::Lost => Some((format!("{from}-xW"), format!("{named} is lost"))),
-        // Where an answer was seen only when it came, that is all there is to draw.
+        // If only the arrival was observed, there is no departure to draw.
         Delivery::Arrives(_) if is_direct(trace, message) || trace.is_unseen(message.id) => None,
         Delivery::Arrives(at) => {
             Some((format!("{from}-)W"), format!("{named}, takes {}", (at - message.sent_at).human())))
@@ -134,9 +134,9 @@ fn named(message: &Message) -> String {
     }
 }
 
-/// Text as Mermaid takes it: letters, digits and a few marks as they are, all else by its number, as in `#35;`.
-fn text(raw: &str) -> String {
-    let as_it_is = |c: char| c.is_alphanumeric() || " .,:()$_-".contains(c);
-    let safe = raw.chars().map(|c| if as_it_is(c) { c.to_string() } else { format!("#{};", u32::from(c)) });
+/// Escapes text for Mermaid: special characters become entity codes such as `#35;`.
+fn escape(raw: &str) -> String {
+    let is_plain = |c: char| c.is_alphanumeric() || " .,:()$_-".contains(c);
+    let safe = raw.chars().map(|c| if is_plain(c) { c.to_string() } else { format!("#{};", u32::from(c)) });
     safe.collect::<Vec<_>>().concat()
 }

@@ -1,8 +1,8 @@
-//! The run as OpenTelemetry spans, in the JSON form of OTLP: `--format otlp`
-//! (<https://opentelemetry.io/docs/specs/otlp/#json-protobuf-encoding>).
+//! `--format otlp`: OpenTelemetry spans in
+//! [OTLP/JSON](https://opentelemetry.io/docs/specs/otlp/#json-protobuf-encoding).
 //!
-//! An attempt is a client span, what the service does for a request a server span; the key stands where HTTP's
-//! conventions have a header. Ids come from the scenario and the clock starts at a fixed day: the same run, the same trace.
+//! An attempt is a client span, and its handling is a server span. The idempotency key is an HTTP header attribute. IDs
+//! are derived from the scenario and the start time is fixed, so the output is deterministic.
 
 use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
@@ -38,21 +38,21 @@ impl Ids {
 
 fn resource(spans: &[Span], actor: Actor, ids: &Ids) -> Value {
     let own = spans.iter().enumerate().filter(|(_, span)| span.actor == actor);
-    let own: Vec<Value> = own.map(|(n, span)| span_form(n, span, ids)).collect();
+    let own: Vec<Value> = own.map(|(n, span)| span_json(n, span, ids)).collect();
     json!({
         "resource": { "attributes": [attribute("service.name", actor.into_str())] },
         "scopeSpans": [{ "scope": { "name": "retryscope" }, "spans": own }],
     })
 }
 
-fn span_form(n: usize, span: &Span, ids: &Ids) -> Value {
+fn span_json(n: usize, span: &Span, ids: &Ids) -> Value {
     // The numbers of SpanKind and StatusCode in opentelemetry/proto/trace/v1/trace.proto.
     let kind = match span.actor {
         Actor::Agent if span.parent.is_some() => 3,
         Actor::Service => 2,
         _ => 1,
     };
-    let mut attributes: Vec<Value> = span.facts.iter().map(|(key, value)| fact(key, value)).collect();
+    let mut attributes: Vec<Value> = span.facts.iter().map(|(key, value)| span_attribute(key, value)).collect();
     attributes.push(attribute("retryscope.actor", span.actor.into_str()));
     if let Some((method, path)) = &span.asks {
         attributes.push(attribute("http.request.method", method));
@@ -71,7 +71,7 @@ fn span_form(n: usize, span: &Span, ids: &Ids) -> Value {
         "traceId": ids.trace(),
         "spanId": ids.span(n),
         "parentSpanId": span.parent.map_or_else(String::new, |parent| ids.span(parent)),
-        // Spans of one thing have one name; which attempt it is stands beside it.
+        // All attempts share a span name; the attempt number is an attribute.
         "name": span.asks.as_ref().map_or_else(|| span.name.clone(), |(method, path)| format!("{method} {path}")),
         "kind": kind,
         "startTimeUnixNano": nanos(span.from.as_ms()),
@@ -82,7 +82,7 @@ fn span_form(n: usize, span: &Span, ids: &Ids) -> Value {
     })
 }
 
-/// 64-bit integers are strings in the JSON form of Protocol Buffers. They end in the year 2554, and a run may last longer.
+/// Protobuf JSON writes 64-bit integers as strings. Timestamps saturate in the year 2554.
 fn nanos(ms: u64) -> String {
     START_NS.saturating_add(ms.saturating_mul(1_000_000)).to_string()
 }
@@ -91,7 +91,7 @@ fn attribute(key: &str, value: &str) -> Value {
     json!({ "key": key, "value": { "stringValue": value } })
 }
 
-fn fact(key: &str, value: &str) -> Value {
+fn span_attribute(key: &str, value: &str) -> Value {
     let header = match key {
         "idempotency.key" => "http.request.header.idempotency-key",
         "replayed" => "http.response.header.idempotent-replayed",

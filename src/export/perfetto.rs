@@ -1,7 +1,7 @@
-//! The run as Chrome trace events, which Perfetto and `chrome://tracing` open: `--format perfetto`.
+//! `--format perfetto`: Chrome trace events, for Perfetto and `chrome://tracing`.
 //!
-//! Agent, transport, service and store are processes. What overlaps on one of them is on threads beside each other; arrows
-//! go from a span to its parts on another process.
+//! Agent, transport, service and store are processes. Overlapping spans get separate threads, and flow arrows link a
+//! span to its children in other processes.
 
 use serde_json::{Map, Value, json};
 use strum::VariantArray as _;
@@ -42,10 +42,10 @@ const fn micros(at: Time) -> u64 {
     at.as_ms() * 1_000
 }
 
-/// A thread for each span, counted from 1: its parent's where both are of one actor, else the first that is free.
+/// Assigns each span a thread ID from 1: its parent's if they share an actor, otherwise the first free one.
 fn lanes(spans: &[Span]) -> Vec<usize> {
     let mut lanes: Vec<usize> = Vec::new();
-    // Until when each thread of each actor is taken.
+    // The time until which each actor's threads are busy.
     let mut taken = [const { Vec::<Time>::new() }; Actor::VARIANTS.len()];
     for span in spans {
         if let Some(parent) = span.parent.filter(|parent| spans[*parent].actor == span.actor) {

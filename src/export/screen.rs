@@ -1,4 +1,4 @@
-//! Which screen a still picture shows.
+//! The screens that can be exported as an image.
 
 use crate::model::Time;
 use crate::trace::Trace;
@@ -9,31 +9,31 @@ use crate::tui::theme::Look;
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, clap::ValueEnum)]
 pub enum Screen {
-    /// One run, stepped through
+    /// The run screen
     #[default]
     Run,
-    /// The same in few words and large figures
+    /// The large view
     Big,
-    /// All runs of the grid
+    /// The summary table
     Summary,
-    /// The chain that led to each charge
+    /// The cause of each charge
     Why,
-    /// What could become of the messages in flight
+    /// Alternative faults for the messages in flight
     WhatIf,
-    /// The strategies beside each other
+    /// The strategies side by side
     Compare,
-    /// All there is to know of the run
+    /// All settings of the run
     Details,
-    /// The shipped cases
+    /// The list of real-world incidents
     Cases,
-    /// The search of every fault plan
+    /// The search over fault plans
     Search,
-    /// The map of two numbers
+    /// Outcomes over two parameters
     Map,
 }
 
 impl Screen {
-    /// What leads to it from the run.
+    /// The actions that open this screen from the run screen.
     const fn actions(self) -> &'static [Action] {
         match self {
             Self::Run => &[],
@@ -49,7 +49,7 @@ impl Screen {
         }
     }
 
-    /// The program with this screen open on a run; its clock stands at `at`, at the end where nothing is said.
+    /// Opens this screen with the clock at `at` (default: the end of the run).
     pub fn open(self, trace: Trace, at: Option<Time>, look: Look) -> App {
         let mut app = App::showing(trace, LessonState::built_in(), look);
         let end = app.trace().end();

@@ -1,4 +1,4 @@
-//! A run as spans, which traces are made of: agent, attempts, transport, service and store.
+//! Converts a run to tracing spans, for the OTLP and Perfetto exports.
 
 use std::collections::BTreeMap;
 
@@ -10,7 +10,7 @@ use crate::trace::story::key_words;
 use crate::trace::world::{Attempt, AttemptEnd, Lookup, LookupEnd};
 use crate::trace::{Answer, Delivery, Event, Key, Message, MessageId, Notice, Payload, Snapshot, Trace, What};
 
-/// Who does it, in the order in which a request passes them.
+/// The components that a request passes through, in order.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, IntoStaticStr, VariantArray)]
 #[strum(serialize_all = "lowercase", const_into_str)]
 pub enum Actor {
@@ -21,26 +21,26 @@ pub enum Actor {
     Store,
 }
 
-/// Something that takes time, or happens at an instant.
+/// A tracing span. It may have zero duration.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Span {
     pub actor: Actor,
     pub name: String,
-    /// The HTTP method and path of a call or of what serves it.
+    /// The HTTP method and path of a client or server span.
     pub asks: Option<(&'static str, String)>,
     pub status: Option<u16>,
     pub from: Time,
     pub to: Time,
-    /// The span that it is a part of, by its place in the list.
+    /// The index of the parent span.
     pub parent: Option<usize>,
-    /// The spans that it is about besides: the attempt before, the message copied, the commit answered with again.
+    /// Indices of related spans: the previous attempt, the original of a copy, or the replayed commit.
     pub links: Vec<usize>,
-    /// What there is to know of it, in the order in which it is told.
+    /// Attributes, in output order.
     pub facts: Vec<(&'static str, String)>,
     pub error: Option<String>,
 }
 
-/// All spans of a run. A parent stands before its parts; the first are the agents' tasks.
+/// All spans of a run, parents before children. The agents' task spans come first.
 pub fn spans(trace: &Trace) -> Vec<Span> {
     let tasks = trace.agents().zip(trace.of_agents()).map(|(id, agent)| {
         let is_unheard = agent.report.is_none() && trace.misses_report();
@@ -57,23 +57,23 @@ pub fn spans(trace: &Trace) -> Vec<Span> {
     let end = Snapshot::at(trace, trace.end());
     let attempts = Box::new(end.attempts());
     let lookups = Box::new(end.lookups());
-    let mut reader = Reader { trace, attempts, lookups, spans: tasks.collect(), known: Known::default() };
-    trace.events().iter().for_each(|event| reader.read(event));
-    reader.spans
+    let mut builder = SpanBuilder { trace, attempts, lookups, spans: tasks.collect(), index: SpanIndex::default() };
+    trace.events().iter().for_each(|event| builder.read(event));
+    builder.spans
 }
 
-struct Reader<'a> {
+struct SpanBuilder<'a> {
     trace: &'a Trace,
-    /// Those that are still to begin, each with how it will end.
+    /// The attempts not yet read, with their results.
     attempts: Box<dyn Iterator<Item = Attempt> + 'a>,
     lookups: Box<dyn Iterator<Item = Lookup> + 'a>,
     spans: Vec<Span>,
-    known: Known,
+    index: SpanIndex,
 }
 
-/// Which span is which, as far as the run has been read.
+/// Indices of the spans created so far.
 #[derive(Default)]
-struct Known {
+struct SpanIndex {
     attempts: BTreeMap<AgentId, usize>,
     /// The transport of each message.
     messages: Vec<usize>,
@@ -83,7 +83,7 @@ struct Known {
 
 const CRASHED: &str = "the agent crashed";
 
-/// What is wrong with an answer.
+/// The error message of a response, if it is an error.
 fn error(answer: Answer) -> Option<String> {
     match answer {
         Answer::Success { .. } => None,
@@ -93,8 +93,8 @@ fn error(answer: Answer) -> Option<String> {
     }
 }
 
-impl Reader<'_> {
-    /// A part may begin after the whole has ended: some clients that were seen call again once they have reported.
+impl SpanBuilder<'_> {
+    /// Adds a span. It may start after its parent ends, since real clients can call again after reporting.
     fn add(&mut self, actor: Actor, name: String, (from, to): (Time, Time), parent: Option<usize>) -> usize {
         self.spans.push(Span { actor, name, from, to: to.max(from), parent, ..Span::default() });
         self.spans.len() - 1
@@ -115,23 +115,23 @@ impl Reader<'_> {
                 };
                 let span = self.add(Actor::Agent, format!("attempt {attempt}"), (at, to), Some(agent.index()));
                 (self.spans[span].status, self.spans[span].error) = (status, error);
-                self.know_attempt(span, agent, attempt, key);
-                self.spans[span].links.extend(self.known.attempts.insert(agent, span));
+                self.describe_attempt(span, agent, attempt, key);
+                self.spans[span].links.extend(self.index.attempts.insert(agent, span));
             }
             What::Sent(message) => self.sent(agent, &message),
             What::Arrived(id) => self.arrived(agent, id, at),
             What::ArrivedToNobody(id) => {
-                self.spans[self.known.messages[id.index()]].facts.push(("waited_for", "false".to_owned()));
+                self.spans[self.index.messages[id.index()]].facts.push(("waited_for", "false".to_owned()));
             }
             What::Committed { charge, request, key, .. } => {
                 let span = self.store(format!("commit {charge}"), at, request);
                 self.spans[span].facts = vec![("charge", charge.to_string())];
-                self.know_key(span, key);
-                self.known.commits.push(span);
+                self.describe_key(span, key);
+                self.index.commits.push(span);
             }
             What::Stood { charge } => {
                 let span = self.add(Actor::Store, format!("{charge} stood before"), (at, at), None);
-                self.known.commits.push(span);
+                self.index.commits.push(span);
             }
             What::Replayed { charge, request } => {
                 let what = charge.map_or_else(|| "without effect".to_owned(), |charge| charge.to_string());
@@ -139,7 +139,7 @@ impl Reader<'_> {
                     self.spans[service].facts.push(("replayed", "true".to_owned()));
                 }
                 let span = self.store(format!("replay {what}"), at, request);
-                self.spans[span].links.extend(charge.map(|charge| self.known.commits[charge.index()]));
+                self.spans[span].links.extend(charge.map(|charge| self.index.commits[charge.index()]));
             }
             What::Read { lookup, found, lag } => {
                 let span = self.store("read".to_owned(), at, lookup);
@@ -158,7 +158,7 @@ impl Reader<'_> {
         }
     }
 
-    /// How a call of an agent, or its look-up, would stand in HTTP.
+    /// The HTTP method and path that represent an agent's call or lookup.
     fn path(&self, method: &'static str, agent: AgentId) -> (&'static str, String) {
         (method, format!("/{}", self.trace.task_of(agent).tool))
     }
@@ -202,7 +202,7 @@ impl Reader<'_> {
         let to = message.arrives_at().unwrap_or(at).min(end);
         let span = self.add(Actor::Transport, name, (at, to), parent);
         if let Payload::Request { copy_of: Some(original), .. } = message.payload {
-            self.spans[span].links.push(self.known.messages[original.index()]);
+            self.spans[span].links.push(self.index.messages[original.index()]);
         }
         self.spans[span].facts = vec![("message", id.number().to_string())];
         self.spans[span].error = match message.delivery {
@@ -210,20 +210,20 @@ impl Reader<'_> {
             Delivery::Arrives(arrives) if arrives > end => Some("never landed".to_owned()),
             Delivery::Lost | Delivery::Arrives(_) => None,
         };
-        self.known.messages.push(span);
+        self.index.messages.push(span);
     }
 
     fn arrived(&mut self, agent: AgentId, id: MessageId, at: Time) {
         match self.trace.message(id).payload {
             Payload::Request { key, attempt, .. } => {
                 let span = self.serve(&self.trace.task_of(agent).effect().noun, id, at);
-                self.know_attempt(span, agent, attempt, key);
+                self.describe_attempt(span, agent, attempt, key);
             }
             Payload::Lookup { .. } => {
                 let span = self.serve("find", id, at);
                 self.spans[span].asks = Some(self.path("GET", agent));
             }
-            // How it ends for the agent stands with the attempt or the lookup.
+            // The result is already on the attempt's or lookup's span.
             Payload::Response { .. }
             | Payload::Finding { .. }
             | Payload::LookupFailed { .. }
@@ -231,11 +231,11 @@ impl Reader<'_> {
         }
     }
 
-    /// The service sets to work on a message; how long, its answer tells.
+    /// Starts a server span. Its end is set when the response is sent.
     fn serve(&mut self, name: &str, id: MessageId, at: Time) -> usize {
-        let parent = self.known.messages[id.index()];
+        let parent = self.index.messages[id.index()];
         let span = self.add(Actor::Service, format!("{name} for {id}"), (at, at), Some(parent));
-        self.known.service.insert(id, span);
+        self.index.service.insert(id, span);
         span
     }
 
@@ -249,24 +249,24 @@ impl Reader<'_> {
     }
 
     fn attempt(&self, agent: AgentId) -> Option<usize> {
-        self.known.attempts.get(&agent).copied()
+        self.index.attempts.get(&agent).copied()
     }
 
     fn serving(&self, id: MessageId) -> Option<usize> {
-        self.known.service.get(&id).copied()
+        self.index.service.get(&id).copied()
     }
 
-    /// What an attempt asks for, and of which task it is, where there are several: whoever reads the spans may want one of them.
-    fn know_attempt(&mut self, span: usize, agent: AgentId, attempt: u32, key: Option<Key>) {
+    /// Adds an attempt's attributes. With several agents they include the task, so that readers can filter by it.
+    fn describe_attempt(&mut self, span: usize, agent: AgentId, attempt: u32, key: Option<Key>) {
         self.spans[span].asks = Some(self.path("POST", agent));
         self.spans[span].facts = vec![("attempt", attempt.to_string())];
         if self.trace.agents().len() > 1 {
             self.spans[span].facts.push(("task", self.trace.task_of(agent).id.to_string()));
         }
-        self.know_key(span, key);
+        self.describe_key(span, key);
     }
 
-    fn know_key(&mut self, span: usize, key: Option<Key>) {
+    fn describe_key(&mut self, span: usize, key: Option<Key>) {
         if key.is_some() {
             self.spans[span].facts.push(("idempotency.key", key_words(self.trace, key)));
         }

@@ -1,10 +1,10 @@
-//! Where the clock stands in a picture that moves: at the stops of the terminal program, as far as there is room.
+//! Chooses the clock times that become frames of an animated export.
 
 use crate::model::{TICK, Time};
 use crate::trace::Trace;
 
 pub const STOPS_MAX: usize = 2_000;
-/// The most stops between one event and the next. A longer wait is passed in even steps.
+/// The most frames between two events. A longer wait is sampled evenly.
 const BETWEEN_MAX: usize = 60;
 
 /// The start, every instant at which something happens, and the ticks between, in order.
@@ -13,7 +13,7 @@ pub fn stops(trace: &Trace) -> Result<Vec<Time>, String> {
     instants.dedup();
     if instants.len() > STOPS_MAX {
         let found = instants.len();
-        return Err(format!("found a run of {found} instants, allowed: at most {STOPS_MAX} in a picture that moves"));
+        return Err(format!("the run has events at {found} instants; an animated export allows at most {STOPS_MAX}"));
     }
     let most = ((STOPS_MAX - instants.len()) / instants.len()).min(BETWEEN_MAX);
     let mut stops = vec![Time::ZERO];
@@ -24,13 +24,13 @@ pub fn stops(trace: &Trace) -> Result<Vec<Time>, String> {
     Ok(stops)
 }
 
-/// The ticks between two instants; of more than `most` every second, third and so on.
+/// The ticks between two instants, sampled evenly down to `most`.
 fn ticks(from: Time, to: Time, most: usize) -> Vec<Time> {
     let tick = TICK.as_ms();
     let first = from.as_ms() / tick + 1;
     let end = to.as_ms().div_ceil(tick).max(first);
     let stride = usize::try_from((end - first).div_ceil(most.max(1) as u64)).unwrap_or(usize::MAX).max(1);
-    // The last step is as long as the others: what is left over stands at the start.
+    // Sample backwards, so that any shorter step comes first.
     let backwards = (first..end).rev().step_by(stride).take(most).map(|n| Time::from_ms(n * tick));
     let mut ticks: Vec<Time> = backwards.collect();
     ticks.reverse();

@@ -5,7 +5,7 @@ use serde_json::Value;
 use crate::report::json;
 use crate::trace::Trace;
 
-/// The columns, in their order; an event has those that its kind has.
+/// The CSV columns. Those that do not apply to an event stay empty.
 const COLUMNS: &str = "atMs who agent kind message messageKind ofMessage arrivesAtMs attempt charge key untilMs lagMs \
                        report refusal neverLanded text";
 
@@ -26,7 +26,7 @@ pub fn jsonl(run: &Trace) -> String {
 fn cell(value: &Value) -> String {
     match value {
         Value::Null => String::new(),
-        // What a spreadsheet would take for a formula is marked as text, as it does itself.
+        // A leading apostrophe stops spreadsheets from evaluating the text as a formula.
         Value::String(text) if text.starts_with(['=', '+', '-', '@', '\t', '\r']) => format!("'{text}"),
         Value::String(text) => text.clone(),
         value => value.to_string(),
