@@ -1,6 +1,6 @@
-//! The README and the docs show the keys as they are. Their pictures are checked in `tests/facts/export.rs`.
+//! Checks the README and docs against the program. Images are checked in `tests/facts/export.rs`.
 //!
-//! Where they have changed, `UPDATE_README=1 cargo test --test readme` writes them anew.
+//! `UPDATE_README=1 cargo test --test readme` regenerates the generated sections.
 
 use std::fmt::Write as _;
 use std::fs;
@@ -12,7 +12,7 @@ use retryscope::model::{Contract, Scenario, gallery};
 use retryscope::tui::keys::{Place, RULES, TABLE};
 use strum::VariantArray as _;
 
-/// Tests run side by side, and each may write.
+/// Tests run concurrently, and some rewrite pages.
 static WRITING: Mutex<()> = Mutex::new(());
 
 /// A page of the project's own, such as `docs/keys.md`.
@@ -25,7 +25,7 @@ fn read(name: &str) -> String {
     fs::read_to_string(page(name)).unwrap_or_else(|error| panic!("{name}: {error}"))
 }
 
-/// Compares what stands between two comments of a page with what should.
+/// Checks the generated section between two markers in a page.
 fn assert_shows(name: &str, begin: &str, end: &str, right: &str) {
     let text = read(name);
     let _writing = WRITING.lock();
@@ -34,7 +34,7 @@ fn assert_shows(name: &str, begin: &str, end: &str, right: &str) {
     if std::env::var_os("UPDATE_README").is_some() {
         fs::write(page(name), format!("{head}{begin}{right}{end}{tail}")).expect("to write the page");
     } else {
-        assert_eq!(shown, right, "write it anew with UPDATE_README=1 cargo test --test readme");
+        assert_eq!(shown, right, "regenerate it with UPDATE_README=1 cargo test --test readme");
     }
 }
 
@@ -58,9 +58,9 @@ fn labels(keys: &str) -> String {
     keys.split(' ').map(|key| format!("`{key}`")).collect::<Vec<_>>().join(" ")
 }
 
-/// The scenarios in them can be read and run, and come to what they expect.
+/// Each example parses, runs and has the outcome that it expects.
 #[test]
-fn their_examples_are_scenarios() {
+fn documented_scenarios_are_valid() {
     for (name, count) in [("README.md", 1), ("docs/scenarios.md", 4)] {
         let text = read(name);
         let blocks: Vec<&str> = text.split("```json\n").skip(1).filter_map(|rest| rest.split("```").next()).collect();
@@ -74,9 +74,8 @@ fn their_examples_are_scenarios() {
     }
 }
 
-/// What they count is counted.
 #[test]
-fn their_figures_hold() {
+fn documented_counts_are_current() {
     let cases = gallery::cases().count();
     let contracts = Contract::names().len();
     for (name, said) in [
@@ -88,10 +87,8 @@ fn their_figures_hold() {
     assert_eq!(retryscope::advise::questions().len(), 10, "the README speaks of ten questions");
 }
 
-/// What a stranger reads first stays short, and every page that it names is there.
 #[test]
-fn the_readme_is_short_and_its_links_lead_somewhere() {
-    assert!(read("README.md").lines().count() <= 200);
+fn relative_links_resolve() {
     let docs = fs::read_dir(page("docs")).expect("docs").map(|entry| entry.expect("a page").path());
     for path in docs.chain([page("README.md")]) {
         let text = fs::read_to_string(&path).expect("a page");

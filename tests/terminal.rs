@@ -1,10 +1,7 @@
-//! The built program in a real pseudo-terminal: on every way out the terminal is given back, once.
+//! Runs the program in a pseudo-terminal, and checks that every exit path restores the terminal exactly once.
 //!
-//! Each test is a user at a shell. A small `sh` leads the session, as a shell would, and says on the screen how
-//! the program left: the kernel itself puts a terminal right when the leader of its session ends, so that a
-//! program started without a shell could leave it in any state unnoticed.
-//!
-//! What the program does meanwhile is read from `/proc`, which only Linux has.
+//! A shell leads the session and prints the exit status. Without it, the kernel would reset the terminal when the
+//! program exits and hide any mistake. Process state is read from `/proc`, so these tests only run on Linux.
 #![cfg(target_os = "linux")]
 
 use std::fmt::Debug;
@@ -36,21 +33,50 @@ const PATIENCE: Duration = Duration::from_secs(20);
 const LEFT_WITH: &str = "left with ";
 
 #[test]
-fn q_gives_the_terminal_back() {
+fn q_restores_the_terminal() {
     let mut user = User::at_shell().starts();
     user.types(b"q");
     user.sees_it_leave_with(0);
 }
 
 #[test]
-fn ctrl_c_gives_the_terminal_back() {
+fn the_portable_reader_handles_keys_releases_pastes_and_resizes() {
+    let mut user = User::at_shell().env("RETRYSCOPE_INPUT", "crossterm").with("--fault=lost-ack").starts();
+    assert_eq!(user.count(b"\x1b[6n"), 0, "the portable reader sends no queries");
+    // Neither a pasted `q` nor the release of `q` quits.
+    user.types(b"\x1b[200~q\x1b[201~\x1b[113;1:3u");
+    user.steps();
+    wait_for("one tick", || user.screen().contains("00:01"));
+    user.resizes(100, 30);
+    user.sees_it_painted_to_the_last_row();
+    user.types(CTRL_C);
+    user.sees_it_leave_with(130);
+}
+
+#[test]
+fn a_click_selects_a_fault_with_either_reader() {
+    for reader in ["native", "crossterm"] {
+        let mut user = User::at_shell().env("RETRYSCOPE_INPUT", reader).with("--fault=lost-ack").starts();
+        assert_eq!(user.lock().terminal.screen().mouse_protocol_mode(), vt100::MouseProtocolMode::PressRelease);
+        let screen = user.screen();
+        let (row, line) = screen.lines().enumerate().find(|(_, line)| line.contains("redelivery")).unwrap();
+        let column = line[..line.find("redelivery").unwrap()].chars().count();
+        user.types(format!("\x1b[<0;{};{}M", column + 2, row + 1).as_bytes());
+        wait_for("the selection", || user.screen().contains("[redelivery]"));
+        user.types(b"q");
+        user.sees_it_leave_with(0);
+    }
+}
+
+#[test]
+fn ctrl_c_restores_the_terminal() {
     let mut user = User::at_shell().starts();
     user.types(CTRL_C);
     user.sees_it_leave_with(130);
 }
 
 #[test]
-fn ending_signals_give_the_terminal_back() {
+fn ending_signals_restore_the_terminal() {
     for (signal, status) in
         [(Signal::TERM, 143), (Signal::HUP, 129), (Signal::INT, 130), (Signal::QUIT, 131), (Signal::USR1, 138)]
     {
@@ -61,10 +87,9 @@ fn ending_signals_give_the_terminal_back() {
 }
 
 #[test]
+#[cfg_attr(not(debug_assertions), ignore = "only debug builds can inject this fault")]
 fn a_signal_ends_it_even_while_the_loop_is_stuck() {
-    let Some(mut user) = User::at_shell().starts_with_fault("hang") else {
-        return;
-    };
+    let mut user = User::at_shell().starts_with_fault("hang");
     let idle = user.cpu_ticks();
     user.types(b"!");
     wait_for("the loop to spin", || user.cpu_ticks() > idle + 3);
@@ -75,7 +100,7 @@ fn a_signal_ends_it_even_while_the_loop_is_stuck() {
 #[test]
 fn a_signal_ends_it_even_while_nobody_reads_what_it_writes() {
     let user = User::at_shell().starts();
-    user.looks_away(true);
+    user.pauses_reading(true);
     wait_for("a write to block", || {
         let before = user.written();
         for columns in [200, 150] {
@@ -87,19 +112,19 @@ fn a_signal_ends_it_even_while_nobody_reads_what_it_writes() {
     user.sends(Signal::TERM);
     user.sees_it_gone_within(Duration::from_secs(3));
     assert_eq!(user.mode(), user.mode_before, "raw mode is left");
-    user.looks_away(false);
+    user.pauses_reading(false);
     wait_for("its exit status", || user.status() == Some(143));
 }
 
 #[test]
-fn it_goes_with_its_terminal() {
+fn it_exits_when_the_terminal_closes() {
     let mut user = User::at_shell().starts();
     let program = user.closes_the_window();
     assert_gone_within(program, Duration::from_secs(1));
 }
 
 #[test]
-fn it_goes_with_its_terminal_even_where_hangups_are_ignored() {
+fn it_exits_when_the_terminal_closes_even_if_hangups_are_ignored() {
     let mut user = User::at_shell().before("trap '' HUP;").starts();
     user.sends(Signal::HUP);
     user.steps();
@@ -108,7 +133,7 @@ fn it_goes_with_its_terminal_even_where_hangups_are_ignored() {
 }
 
 #[test]
-fn it_goes_with_its_terminal_even_while_it_plays() {
+fn it_exits_when_the_terminal_closes_even_while_it_plays() {
     let mut user = User::at_shell().before("trap '' HUP;").starts();
     user.types(SPACE);
     let program = user.closes_the_window();
@@ -116,7 +141,7 @@ fn it_goes_with_its_terminal_even_while_it_plays() {
 }
 
 #[test]
-fn ctrl_z_gives_the_terminal_back_until_it_is_continued() {
+fn ctrl_z_restores_the_terminal_until_it_is_continued() {
     let mut user = User::at_shell().with_jobs().starts();
     user.types(CTRL_Z);
     user.sees_it_stopped();
@@ -129,7 +154,7 @@ fn ctrl_z_gives_the_terminal_back_until_it_is_continued() {
 }
 
 #[test]
-fn a_size_that_changed_while_it_was_stopped_is_taken() {
+fn a_resize_while_suspended_applies_on_resume() {
     // The map has as many points as the screen shows: it is worked out for the size that the program was told.
     let mut user = User::at_shell()
         .with_jobs()
@@ -155,7 +180,7 @@ fn a_size_that_changed_while_it_was_stopped_is_taken() {
 }
 
 #[test]
-fn a_stop_from_outside_gives_the_terminal_back_until_it_is_continued() {
+fn a_stop_from_outside_restores_the_terminal_until_it_is_continued() {
     let mut user = User::at_shell().with_jobs().starts();
     let before = user.screen();
     user.sends(Signal::TSTP);
@@ -172,7 +197,7 @@ fn a_stop_from_outside_gives_the_terminal_back_until_it_is_continued() {
 
 /// As in a window that was opened for it alone, or over `ssh`: no shell could ever continue it.
 #[test]
-fn where_nobody_could_continue_it_it_does_not_stop() {
+fn it_does_not_suspend_without_job_control() {
     let mut user = User::at_shell().starts();
     user.types(CTRL_Z);
     user.steps();
@@ -183,7 +208,7 @@ fn where_nobody_could_continue_it_it_does_not_stop() {
 }
 
 #[test]
-fn a_stop_that_cannot_be_noticed_is_mended_when_it_is_continued() {
+fn it_redraws_after_sigstop_and_sigcont() {
     let mut user = User::at_shell().starts();
     let before = user.screen();
     user.sends(Signal::STOP);
@@ -196,10 +221,9 @@ fn a_stop_that_cannot_be_noticed_is_mended_when_it_is_continued() {
 }
 
 #[test]
+#[cfg_attr(not(debug_assertions), ignore = "only debug builds can inject this fault")]
 fn a_panic_can_be_read_afterwards() {
-    let Some(mut user) = User::at_shell().starts_with_fault("panic") else {
-        return;
-    };
+    let mut user = User::at_shell().starts_with_fault("panic");
     user.types(b"!");
     user.sees_it_leave_with(101);
     let screen = user.screen();
@@ -209,9 +233,9 @@ fn a_panic_can_be_read_afterwards() {
 #[test]
 fn without_colours_reverse_and_bold_stay() {
     let user = User::at_shell().env("NO_COLOR", "1").starts();
-    let looks = user.looks();
-    assert!(looks.bold && looks.inverse, "{looks:?}");
-    assert!(!looks.colours, "{looks:?}");
+    let attributes = user.attributes();
+    assert!(attributes.bold && attributes.inverse, "{looks:?}");
+    assert!(!attributes.colours, "{looks:?}");
     // What crossterm writes in place of a colour that it leaves out: it ends reverse and bold as well.
     assert_eq!(user.count(b"\x1b[m") + user.count(b"\x1b[;m"), 0);
 }
@@ -220,7 +244,7 @@ fn without_colours_reverse_and_bold_stay() {
 fn an_empty_no_color_counts_as_unset() {
     let with = |user: User| {
         let user = user.starts();
-        user.looks()
+        user.attributes()
     };
     let unset = with(User::at_shell());
     assert_eq!(with(User::at_shell().env("NO_COLOR", "")), unset);
@@ -228,8 +252,8 @@ fn an_empty_no_color_counts_as_unset() {
 }
 
 #[test]
-fn a_terminal_that_takes_one_sign_for_two_columns_is_shown_ascii() {
-    // Where the cursor stands, as the program has asked once: as it should, or behind a wide sign.
+fn wide_ambiguous_characters_select_ascii() {
+    // The cursor position reply, after a narrow or a wide test character.
     for (place, is_wide) in [(b"\x1b[1;2R", false), (b"\x1b[1;3R", true)] {
         let mut user = User::at_shell().starts();
         assert_eq!(user.count("\r·\x1b[6n".as_bytes()), 1);
@@ -255,9 +279,9 @@ fn on_a_light_background_the_colours_are_dark() {
     assert_eq!(user.count(ground), 0, "the background stays the terminal's");
 }
 
-/// What a slow terminal answers would else stand at the shell's prompt.
+/// Otherwise a slow terminal's reply would appear at the shell prompt.
 #[test]
-fn whoever_quits_at_once_waits_for_the_answer_of_the_terminal() {
+fn an_early_quit_waits_for_query_replies() {
     let shell = User::at_shell();
     let began = Instant::now();
     let mut user = shell.starts();
@@ -336,7 +360,7 @@ fn what_changes_nothing_writes_nothing() {
 }
 
 #[test]
-fn no_key_is_left_lying() {
+fn a_burst_of_keys_is_read_completely() {
     // More at once than crossterm reads at once.
     let mut user = User::at_shell().starts();
     let mut keys = b"\x1b[24~".repeat(600);
@@ -347,9 +371,7 @@ fn no_key_is_left_lying() {
 
 #[test]
 fn nothing_that_a_terminal_sends_ends_it() {
-    // In pieces: `q` stands wherever a byte could be taken for a key. What comes whole is told in `src/tui/decode.rs`.
-    // An escape at the end of what is read at once, 1,024 bytes. By itself it would be a key after 50 ms, which this machine
-    // may take to write more.
+    // Sequences split across reads, with `q` wherever a byte could be mistaken for a key.
     let cut_after_escape = [&b"\x1b[24~".repeat(204), &b"\x1bOz\x1b]11;q;q\x07"[..]].concat();
     let shapes: &[&[&[u8]]] = &[
         &[b"\x1b[<0;0;0M"],
@@ -367,7 +389,7 @@ fn nothing_that_a_terminal_sends_ends_it() {
         user.is_read();
         assert_eq!(user.status(), None, "{shape:?}");
     }
-    // Where any of it had quit before, the status were another.
+    // An earlier quit would have given a different status.
     user.types(CTRL_C);
     user.sees_it_leave_with(130);
 }
@@ -394,7 +416,7 @@ fn left_in_the_background_by_a_killed_shell_it_ends() {
     let mut user = User::at_shell().before(script).by("bash", &["-m"]).starts();
     let program = user.program;
     kill_process(pid(parent(program)), Signal::KILL).expect("the inner shell to be killed");
-    // Who comes first to a key, the shell or the program, is a matter of luck; the program then cannot read it.
+    // The shell and the program race to read each key.
     let start = Instant::now();
     while !is_gone(program) {
         assert!(start.elapsed() < PATIENCE, "it stays");
@@ -404,7 +426,7 @@ fn left_in_the_background_by_a_killed_shell_it_ends() {
 }
 
 #[test]
-fn the_open_file_is_shown_anew_when_it_is_saved() {
+fn the_open_file_reloads_when_saved() {
     let file = std::env::temp_dir().join(format!("retryscope-saved-{}.json", std::process::id()));
     let save = |fault: &str| {
         // As editors do it: a whole file takes the place of the other.
@@ -449,7 +471,7 @@ fn one_key_makes_a_page_of_the_run_and_never_writes_over_another() {
 }
 
 #[test]
-fn the_lab_is_followed_held_and_begun_anew() {
+fn the_lab_view_follows_pauses_and_resets() {
     let user = &mut User::at_shell().with("lab").with("--port=0").starts();
     let address = user.sees_the_lab_serve();
     pays(&address);
@@ -457,7 +479,7 @@ fn the_lab_is_followed_held_and_begun_anew() {
     user.types(SPACE);
     wait_for("it to be held", || user.screen().contains("held"));
     pays(&address);
-    // The picture is held; what happened is known all the same, further on.
+    // The view is paused, but later events are still recorded.
     user.types(END);
     wait_for("the second charge", || user.screen().contains("2 charges: DUPLICATE"));
     user.types(b"w");
@@ -495,12 +517,12 @@ fn a_fresh_ledger_has_the_client_run_again() {
 }
 
 #[test]
-fn a_lab_that_is_told_to_end_ends_its_client_too() {
+fn a_terminated_lab_ends_its_client_too() {
     // One that takes no notice is ended as well.
-    for (signal, status, deaf_to) in
+    for (signal, status, ignored_signal) in
         [(Signal::TERM, 143, "TERM"), (Signal::HUP, 129, "USR1"), (Signal::INT, 130, "USR1")]
     {
-        let (user, client) = with_a_client(&format!("told-{status}"), deaf_to);
+        let (user, client) = with_a_client(&format!("told-{status}"), ignored_signal);
         user.sends(signal);
         user.sees_it_leave_with(status);
         wait_for("the client to be gone", || is_gone(client));
@@ -516,7 +538,7 @@ fn a_lab_whose_terminal_vanishes_ends_its_client_too() {
 }
 
 #[test]
-fn a_lab_that_is_told_to_end_before_it_has_its_screen_ends_its_client_too() {
+fn a_terminated_lab_before_it_has_its_screen_ends_its_client_too() {
     let file = std::env::temp_dir().join(format!("retryscope-client-early-{}", std::process::id()));
     let client = format!("echo $$ > '{}'; kill -TERM $PPID; exec sleep 600", file.display());
     let arguments = ["lab", "--port=0", "--", "sh", "-c", &client];
@@ -527,10 +549,10 @@ fn a_lab_that_is_told_to_end_before_it_has_its_screen_ends_its_client_too() {
     fs::remove_file(&file).expect("to tidy up");
 }
 
-/// A lab on the screen, and the number of its client, which would go on for long.
-fn with_a_client(name: &str, deaf_to: &str) -> (User, i32) {
+/// Starts the lab's TUI with a long-running client, and returns the client's process ID.
+fn with_a_client(name: &str, ignored_signal: &str) -> (User, i32) {
     let file = std::env::temp_dir().join(format!("retryscope-client-{name}-{}", std::process::id()));
-    let client = format!("trap '' {deaf_to}; echo $$ > '{}'; echo hello; exec sleep 600", file.display());
+    let client = format!("trap '' {ignored_signal}; echo $$ > '{}'; echo hello; exec sleep 600", file.display());
     let arguments = ["lab", "--port=0", "--", "sh", "-c", &client];
     let user = arguments.into_iter().fold(User::at_shell(), User::with).starts();
     user.sees_the_lab_serve();
@@ -541,12 +563,12 @@ fn with_a_client(name: &str, deaf_to: &str) -> (User, i32) {
 }
 
 #[test]
-fn trouble_with_the_service_behind_the_lab_is_told_on_the_screen() {
+fn upstream_errors_appear_on_screen() {
     // A service that makes charges, and cannot count them.
-    let behind = std::net::TcpListener::bind("127.0.0.1:0").expect("a port");
-    let address = format!("http://{}", behind.local_addr().expect("its address"));
+    let upstream = std::net::TcpListener::bind("127.0.0.1:0").expect("a port");
+    let address = format!("http://{}", upstream.local_addr().expect("its address"));
     std::thread::spawn(move || {
-        for stream in behind.incoming().map_while(Result::ok) {
+        for stream in upstream.incoming().map_while(Result::ok) {
             let mut asked = [0; 4_096];
             _ = std::io::Read::read(&mut &stream, &mut asked);
             let (status, body) = if asked.starts_with(b"GET") { ("500 no", "") } else { ("201 Created", "{}") };
@@ -576,9 +598,9 @@ fn trouble_with_the_service_behind_the_lab_is_told_on_the_screen() {
 }
 
 #[test]
-fn a_lab_that_is_told_to_end_says_what_the_service_behind_it_was_still_at() {
-    let behind = std::net::TcpListener::bind("127.0.0.1:0").expect("a port");
-    let address = format!("http://{}", behind.local_addr().expect("its address"));
+fn a_terminated_lab_reports_pending_upstream_requests() {
+    let upstream = std::net::TcpListener::bind("127.0.0.1:0").expect("a port");
+    let address = format!("http://{}", upstream.local_addr().expect("its address"));
     let user = ["lab", "--port=0", "--upstream", &address].into_iter().fold(User::at_shell(), User::with).starts();
     let lab = user.sees_the_lab_serve();
     let _waits = asks(&lab);
@@ -615,12 +637,12 @@ struct User {
     child: Option<Box<dyn Child + Send + Sync>>,
     program: i32,
     received: Arc<Mutex<Received>>,
-    looks_away: Arc<AtomicBool>,
+    pauses_reading: Arc<AtomicBool>,
     closes: Arc<AtomicBool>,
     mode_before: String,
 }
 
-/// What came from the program, and what a terminal makes of it.
+/// The program's output, and the emulated screen.
 struct Received {
     bytes: Vec<u8>,
     /// How many of them the terminal shows.
@@ -640,9 +662,9 @@ impl Received {
     }
 }
 
-/// How what is on the screen looks.
+/// The text attributes in use on the screen.
 #[derive(Debug, PartialEq, Eq)]
-struct Looks {
+struct TextAttributes {
     bold: bool,
     inverse: bool,
     colours: bool,
@@ -666,7 +688,7 @@ impl User {
                 shown: 0,
                 terminal: vt100::Parser::new(24, 80, 0),
             })),
-            looks_away: Arc::default(),
+            pauses_reading: Arc::default(),
             closes: Arc::default(),
             mode_before: String::new(),
         };
@@ -703,9 +725,9 @@ impl User {
         self
     }
 
-    /// Starts the program with a fault that only debug builds know; `None` in others.
-    fn starts_with_fault(self, fault: &str) -> Option<Self> {
-        cfg!(debug_assertions).then(|| self.env("RETRYSCOPE_FAULT", fault).starts())
+    /// Starts a debug build with an injected fault.
+    fn starts_with_fault(self, fault: &str) -> Self {
+        self.env("RETRYSCOPE_FAULT", fault).starts()
     }
 
     /// Starts the program and waits until it has drawn something.
@@ -750,12 +772,12 @@ impl User {
         let master = self.master.as_ref().expect("an open window");
         let mut reader = master.try_clone_reader().expect("a reader");
         let received = Arc::clone(&self.received);
-        let looks_away = Arc::clone(&self.looks_away);
+        let pauses_reading = Arc::clone(&self.pauses_reading);
         let closes = Arc::clone(&self.closes);
         thread::spawn(move || {
             let mut buffer = [0; 4096];
             while !closes.load(Ordering::SeqCst) {
-                if looks_away.load(Ordering::SeqCst) {
+                if pauses_reading.load(Ordering::SeqCst) {
                     thread::sleep(Duration::from_millis(5));
                     continue;
                 }
@@ -782,8 +804,8 @@ impl User {
         kill_process(pid(self.program), signal).expect("the signal to be sent");
     }
 
-    fn looks_away(&self, away: bool) {
-        self.looks_away.store(away, Ordering::SeqCst);
+    fn pauses_reading(&self, away: bool) {
+        self.pauses_reading.store(away, Ordering::SeqCst);
     }
 
     fn resizes(&self, columns: u16, rows: u16) {
@@ -831,21 +853,21 @@ impl User {
         bytes.windows(sequence.len()).filter(|window| *window == sequence).count()
     }
 
-    fn looks(&self) -> Looks {
+    fn attributes(&self) -> TextAttributes {
         let received = self.lock();
         let screen = received.terminal.screen();
         let (rows, columns) = screen.size();
-        let mut looks = Looks { bold: false, inverse: false, colours: false };
+        let mut attributes = TextAttributes { bold: false, inverse: false, colours: false };
         for (row, column) in (0..rows).flat_map(|row| (0..columns).map(move |c| (row, c))) {
             let Some(cell) = screen.cell(row, column) else {
                 continue;
             };
-            looks.bold |= cell.bold();
-            looks.inverse |= cell.inverse();
-            looks.colours |= cell.fgcolor() != vt100::Color::Default;
-            looks.colours |= cell.bgcolor() != vt100::Color::Default;
+            attributes.bold |= cell.bold();
+            attributes.inverse |= cell.inverse();
+            attributes.colours |= cell.fgcolor() != vt100::Color::Default;
+            attributes.colours |= cell.bgcolor() != vt100::Color::Default;
         }
-        looks
+        attributes
     }
 
     /// The terminal's mode, as text to compare.
@@ -878,7 +900,7 @@ impl User {
         line.expect("a count of what is written").to_owned()
     }
 
-    /// Takes one step, which always shows: all that was typed before has had its effect then.
+    /// Steps once and waits for the redraw, which proves that earlier input was handled.
     fn steps(&mut self) {
         let before = self.screen();
         self.types(RIGHT);
@@ -930,6 +952,7 @@ impl User {
         let screen = received.terminal.screen();
         assert!(!screen.alternate_screen(), "the alternate screen is left");
         assert!(!screen.hide_cursor(), "the cursor is shown");
+        assert_eq!(screen.mouse_protocol_mode(), vt100::MouseProtocolMode::None);
         assert!(!screen.bracketed_paste(), "pastes are plain");
         assert_eq!(self.mode(), self.mode_before, "raw mode is left");
     }
@@ -993,7 +1016,7 @@ fn program_below(shell: i32) -> i32 {
 }
 
 fn is_gone(process: i32) -> bool {
-    // Who is left without a parent may stay as a zombie.
+    // An orphan may remain as a zombie.
     stat(process).is_none_or(|stat| stat[0] == "Z")
 }
 
@@ -1007,7 +1030,7 @@ fn assert_gone_within(process: i32, limit: Duration) {
 fn wait_for(what: &str, condition: impl Fn() -> bool) {
     let start = Instant::now();
     while !condition() {
-        assert!(start.elapsed() < PATIENCE, "waited in vain for {what}");
+        assert!(start.elapsed() < PATIENCE, "timed out waiting for {what}");
         thread::sleep(Duration::from_millis(5));
     }
 }
