@@ -7,7 +7,7 @@ use std::thread;
 use std::time::Duration;
 
 use retryscope::lab::Lab;
-use retryscope::lab::engine::{Engine, Lost, OnTheWay, Setup};
+use retryscope::lab::engine::{Engine, LossMode, OnTheWay, Setup};
 use retryscope::lab::scale::scaled;
 use retryscope::model::by_name::Preset;
 use retryscope::model::contract::Keys;
@@ -15,7 +15,7 @@ use retryscope::model::scenario::Network;
 use retryscope::model::task::Args;
 use retryscope::model::{Contract, Fault, Scenario, Span, Strategy};
 use retryscope::room::Room;
-use retryscope::sim::live::{ARGS_BYTES_MAX, KEYS_MAX, When};
+use retryscope::sim::live::{ARGS_BYTES_MAX, FaultSchedule, KEYS_MAX};
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 
 /// Far longer than anything here takes: a test that waits so long has failed.
@@ -25,7 +25,7 @@ const ACME: &str = r#"{"customer":"acme","amountCents":4900}"#;
 fn setup(fault: &str, contract: Contract) -> Setup {
     let scenario = Scenario::new(Strategy::presets()[0].clone(), Fault::preset(fault).expect("a preset"));
     let scenario = Scenario { network: Network { latency: Span::ZERO }, contract, ..scenario };
-    Setup { lost: Lost::Reset, ..Setup::new(scenario) }
+    Setup { lost: LossMode::Reset, ..Setup::new(scenario) }
 }
 
 fn open(setup: Setup) -> Lab {
@@ -56,14 +56,14 @@ fn status(stream: TcpStream) -> Option<u16> {
 }
 
 fn charges(lab: &Lab) -> usize {
-    lab.engine.see(|live, _| live.charges().len())
+    lab.engine.inspect(|live, _| live.charges().len())
 }
 
 #[test]
 fn clients_with_an_intent_each_are_charged_once_each_however_answers_are_lost() {
     const CLIENTS: usize = 100;
     for contract in Contract::all() {
-        let lost = Setup { when: When::Every(3), ..setup("lost-ack", contract.clone()) };
+        let lost = Setup { when: FaultSchedule::Every(3), ..setup("lost-ack", contract.clone()) };
         let lost = Setup { scenario: scaled(lost.scenario.clone(), 0.001), ..lost };
         let lab = open(lost);
         let sent = AtomicUsize::new(0);
@@ -86,7 +86,7 @@ fn clients_with_an_intent_each_are_charged_once_each_however_answers_are_lost() 
             Keys::Ignored => sent,
         };
         assert!(sent > CLIENTS, "answers were lost");
-        assert_eq!((charges(&lab), lab.engine.see(|live, _| live.calls())), (promised, sent), "{}", contract.name);
+        assert_eq!((charges(&lab), lab.engine.inspect(|live, _| live.calls())), (promised, sent), "{}", contract.name);
     }
 }
 
@@ -111,7 +111,7 @@ fn a_thousand_at_once_are_all_served() {
 fn whoever_says_nothing_keeps_nobody_out() {
     let files = getrlimit(Resource::Nofile);
     setrlimit(Resource::Nofile, Rlimit { current: files.maximum, ..files }).expect("both ends of each are here");
-    let lab = open(Setup { lost: Lost::Hold, ..setup("lost-ack", Contract::default()) });
+    let lab = open(Setup { lost: LossMode::Hold, ..setup("lost-ack", Contract::default()) });
     let room = Room::open(SocketAddr::from((Ipv4Addr::LOCALHOST, 0))).expect("a free port");
     let mut waits = connect(lab.address);
     write!(waits, "POST /charges HTTP/1.1\r\nhost: lab\r\ncontent-length: {}\r\n\r\n{ACME}", ACME.len())
@@ -170,10 +170,10 @@ fn keys_and_arguments_without_end_are_taken_up_to_a_bound() {
     assert!(KEYS_MAX >= 100_000 && (0..KEYS_MAX).all(|n| asked(n, acme())), "so many are taken");
     assert!(!asked(KEYS_MAX, acme()), "one more is refused");
     assert!(asked(0, acme()), "a repeat is none");
-    assert_eq!(engine.see(|live, _| live.charges().len()), KEYS_MAX);
+    assert_eq!(engine.inspect(|live, _| live.charges().len()), KEYS_MAX);
     let grown = held_mb().zip(before).map_or(0, |(now, before)| now.saturating_sub(before));
     assert!(grown < 500, "{grown} MB");
-    engine.begin_anew(None);
+    engine.reset(None);
     let long = "x".repeat(60_000);
     let taken = (0..1_000).take_while(|n| asked(*n, Args::of(&format!("{long}{n}"), 1))).count();
     let most = ARGS_BYTES_MAX / 60_000;

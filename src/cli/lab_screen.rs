@@ -1,4 +1,4 @@
-//! The lab on the run screen: what clients do, as they do it.
+//! Shows a running lab on the TUI's run screen.
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -9,13 +9,16 @@ use super::values::LookOptions;
 use crate::lab::Lab;
 use crate::lab::child::Output;
 use crate::lab::engine::Setup;
-use crate::lab::save::Save;
-use crate::lab::session::{Session, Signals, Terms};
+use crate::lab::save::RecordFile;
+use crate::lab::session::{Session, SessionOptions, Signals};
+use crate::lab::summary::RunSummary;
 use crate::model::{Fault, Time};
 use crate::trace::Trace;
 use crate::tui::app::App;
 use crate::tui::lesson::LessonState;
 use crate::tui::live::Feed;
+
+const SAMPLE_BODY: &str = r#"{"customer":"acme","amountCents":4900}"#;
 
 #[derive(Debug)]
 struct LabFeed {
@@ -26,10 +29,10 @@ struct LabFeed {
 impl Feed for LabFeed {
     fn catch_up(&mut self, trace: &mut Trace, run: &mut u32) -> Time {
         let mut session = self.session.borrow_mut();
-        let is_over = session.looks_over();
-        self.signals.come_again();
+        let is_over = session.poll_ended();
+        self.signals.reraise();
         let now = session.engine.catch_up(trace, run);
-        // Once the client has ended, the picture stands still.
+        // Stop the clock when the run has ended.
         if is_over { trace.end() } else { now }
     }
 
@@ -38,7 +41,7 @@ impl Feed for LabFeed {
     }
 
     fn begin_anew(&mut self) {
-        self.session.borrow_mut().again();
+        self.session.borrow_mut().restart();
     }
 
     fn runs_client(&self) -> bool {
@@ -48,49 +51,57 @@ impl Feed for LabFeed {
     fn says(&self) -> String {
         let session = self.session.borrow();
         let address = format!("The lab serves on {}", session.url);
-        match session.client_says() {
+        if let Some(left) = session.engine.countdown() {
+            return format!("{address}   delayed request arrives in {} s", left.as_ms().div_ceil(1000));
+        }
+        let is_mock = session.engine.inspect(|live, _| live.trace().knows_promise());
+        match session.last_client_line() {
             Some(line) => format!("{address}   client: {line}"),
-            None => address,
+            None if session.runs_client() => address,
+            None if is_mock => format!("{address}\ncurl {}/charges -m 3 --retry 1 -d '{SAMPLE_BODY}'", session.url),
+            None => format!("{address}\nPoint your client at this URL instead of your service."),
         }
     }
 
     fn trouble(&self) -> Option<String> {
         let session = self.session.borrow();
         let engine = &session.engine;
-        let trouble = session.trouble.clone().or_else(|| engine.trouble());
-        trouble.or_else(|| engine.refused().told()).or_else(|| engine.passed_by())
+        let trouble = session.trouble.clone().or_else(|| engine.error());
+        trouble.or_else(|| engine.refused().message()).or_else(|| engine.unmatched_warning())
     }
 }
 
-/// Serves and shows it, until somebody quits; gives the exit status.
+/// Runs the TUI until the user quits, and returns the exit status.
 pub(super) fn open(
     lab: &Lab,
     setup: &Setup,
-    terms: Terms,
-    save: Option<Save>,
-    asked: &LookOptions,
+    options: SessionOptions,
+    save: Option<RecordFile>,
+    appearance: &LookOptions,
 ) -> Result<u8, Failure> {
-    // Before there is a client that a signal would leave behind.
-    let signals = Signals::take_down();
-    let mut session = Session::start(lab, terms, Output::Kept)?;
+    // Capture signals first, so that one cannot orphan the client.
+    let signals = Signals::capture();
+    let mut session = Session::start(lab, options, Output::Kept)?;
     session.save = save;
     let session = Rc::new(RefCell::new(session));
     let feed = LabFeed { session: Rc::clone(&session), signals };
-    let trace = lab.engine.see(|live, _| live.trace().clone());
-    let mut app = App::showing(trace, LessonState::built_in(), look(asked));
+    let trace = lab.engine.inspect(|live, _| live.trace().clone());
+    let mut app = App::showing(trace, LessonState::built_in(), look(appearance));
     app.go_live(Box::new(feed));
     let status = run(exporting(app))?;
     let mut session = session.borrow_mut();
-    session.looks_over();
-    let was_over = session.ends_in_order();
+    session.poll_ended();
+    let was_over = session.is_ending();
     session.engine.hurry();
-    let result = session.end();
-    print(&result.line())?;
-    if let Some(trouble) = session.trouble.take().or_else(|| result.trouble.clone()).filter(|_| status == 0) {
-        return Err(Failure::from(trouble));
+    let summary = RunSummary::new(&lab.engine, session.end());
+    let expected = setup.scenario.expect.as_ref();
+    print(&summary.text(expected))?;
+    if status != 0 {
+        return Ok(status);
     }
-    Ok(match status {
-        0 if session.runs_client() && was_over => u8::from(result.amiss(setup.scenario.expect.as_ref()).is_some()),
-        status => status,
-    })
+    if let Some(error) = session.trouble.take().or_else(|| summary.result.trouble.clone()) {
+        return Err(Failure::from(error));
+    }
+    let is_judged = (session.runs_client() && was_over) || lab.engine.options().strict;
+    Ok(u8::from(is_judged && summary.failure(expected).is_some()))
 }

@@ -1,16 +1,26 @@
-//! The lab: a payment service on this machine, for real clients, that keeps the promise of a contract and is struck by
-//! the faults of the simulator.
+//! The lab: a mock payment API or a reverse proxy that injects the simulator's faults into real clients' requests.
 //!
-//! What is decided is decided by [`sim::live`](crate::sim::live), which is the simulator without its harness. Here is what surrounds it:
-//! the clock, the connections, the client as a child, the record.
+//! [`sim::live`](crate::sim::live) schedules the faults and [`evidence`](crate::evidence) decides the verdict. This
+//! module adds the clock, the connections, the client process and the record.
 
 pub mod ask;
+mod call;
 pub mod child;
-mod dial;
+#[doc(hidden)]
+pub mod client;
+#[doc(hidden)]
+pub mod counter;
+mod deprecated;
 pub(crate) mod dialect;
+#[doc(hidden)]
+pub mod encoding;
 pub mod engine;
+pub mod event_log;
+pub mod faults;
 mod form;
 pub mod mcp;
+mod meter;
+pub mod options;
 pub mod piped;
 mod plain;
 pub(crate) mod proxy;
@@ -20,7 +30,9 @@ pub mod scale;
 pub mod server;
 pub mod session;
 mod stripe;
-pub mod tell;
+pub mod summary;
+pub mod table;
+mod tls;
 pub mod upstream;
 pub(crate) mod watch;
 pub mod watched;
@@ -33,57 +45,72 @@ use std::thread::{self, JoinHandle};
 use tokio::runtime::Builder;
 use tokio::sync::oneshot;
 
+pub use deprecated::tell;
 use engine::{Engine, Setup};
+use options::Options;
 use proxy::Proxy;
 use upstream::Upstream;
 
-/// A lab that serves. Dropped, it serves no more.
+/// A running lab. Dropping it stops the server.
 #[derive(Debug)]
 pub struct Lab {
-    /// The run behind it.
+    /// The current run.
     pub engine: Engine,
-    /// Where it serves.
+    /// The address that it listens on.
     pub address: SocketAddr,
     _serving: Serving,
 }
 
 impl Lab {
-    /// Opens the port and serves, on a thread of its own: as a service, or in front of one.
+    /// Starts serving on a new thread: as a reverse proxy if there is an upstream, otherwise as the mock service.
     pub fn open(address: SocketAddr, setup: Setup, upstream: Option<Upstream>) -> io::Result<Self> {
+        Self::open_with(address, setup, upstream, Options::default())
+    }
+
+    /// Like [`Lab::open`], with options. An unusable CA file is an error of kind `InvalidData`.
+    pub fn open_with(
+        address: SocketAddr,
+        setup: Setup,
+        upstream: Option<Upstream>,
+        mut options: Options,
+    ) -> io::Result<Self> {
+        options.key = options.key.or_else(|| upstream.as_ref()?.key.clone());
+        let engine = Engine::with_options(setup, options);
+        let proxy = upstream.map(|upstream| Proxy::new(upstream, engine.clone())).transpose();
+        let proxy = proxy.map_err(|error| io::Error::new(io::ErrorKind::InvalidData, error))?.map(Arc::new);
         let listener = server::listen(address)?;
         let address = listener.local_addr()?;
-        let engine = Engine::new(setup);
-        let proxy = upstream.map(|upstream| Arc::new(Proxy::new(upstream, engine.clone())));
-        let counts = proxy.clone().map(Proxy::count_in_the_end);
         let serving = start(engine.clone(), move |engine| {
-            counts.map(tokio::spawn);
+            if let Some(proxy) = proxy.clone() {
+                tokio::spawn(async move { while proxy.meter.count_at_end().await {} });
+            }
             tokio::spawn(server::serve(listener, engine.clone(), proxy));
         })?;
         Ok(Self { engine, address, _serving: serving })
     }
 
-    /// Its address, as clients write it.
+    /// The base URL for clients.
     pub fn url(&self) -> String {
         format!("http://{}", self.address)
     }
 }
 
-/// Dropped, the lab serves no more, and what it started has ended.
+/// The server thread. Dropping it stops the thread and its child processes.
 #[derive(Debug)]
 struct Serving {
     stop: Option<oneshot::Sender<()>>,
     thread: Option<JoinHandle<()>>,
 }
 
-/// Starts a thread on which time passes for a run, and what `begin` spawns is served.
+/// Starts a thread that runs the engine's clock and the tasks that `begin` spawns.
 fn start(engine: Engine, begin: impl FnOnce(&Engine) + Send + 'static) -> io::Result<Serving> {
     let runtime = Builder::new_current_thread().enable_all().build()?;
     let (stop, stopped) = oneshot::channel();
     let thread = thread::Builder::new().name("lab".to_owned()).spawn(move || {
         runtime.block_on(async move {
             begin(&engine);
-            tokio::spawn(async move { engine.keep_time().await });
-            // Nothing ever comes: whoever could stop it is gone.
+            tokio::spawn(async move { engine.run_clock().await });
+            // Resolves when the sender is dropped.
             _ = stopped.await;
         });
         runtime.shutdown_background();
@@ -92,7 +119,7 @@ fn start(engine: Engine, begin: impl FnOnce(&Engine) + Send + 'static) -> io::Re
 }
 
 impl Drop for Serving {
-    /// Waits for the thread: a server that it started is ended by it.
+    /// Joins the thread, so that an MCP server that it started has exited.
     fn drop(&mut self) {
         drop(self.stop.take());
         self.thread.take().map(JoinHandle::join);

@@ -11,8 +11,8 @@ use std::thread;
 use std::time::Instant;
 
 use retryscope::lab::child;
-use retryscope::lab::save::Save;
-use retryscope::lab::session::{Session, Terms};
+use retryscope::lab::save::RecordFile;
+use retryscope::lab::session::{Session, SessionOptions};
 use retryscope::model::Span;
 use rustix::process::{Pid, Signal, kill_process, test_kill_process};
 use serde_json::Value;
@@ -200,13 +200,13 @@ fn a_client_that_is_being_ended_does_not_reach_the_fresh_ledger() {
     // It does not hear that it is to end, and so has its two seconds.
     let script = format!("trap '' TERM; {MANNER}=busy exec \"$0\" --ignored --exact command::client");
     let client = ["sh".into(), "-c".into(), script.into(), env::current_exe().expect("this program").into()].to_vec();
-    let terms = Terms { within: Some(Span::ms(1)), client, until_report: false };
+    let terms = SessionOptions { within: Some(Span::ms(1)), client, until_report: false };
     let mut session = Session::start(&lab, terms, child::Output::Kept).expect("a client");
     until(&lab, |lab| charges(lab) > 0);
-    assert!(!session.looks_over() && session.ends_in_order());
-    session.again();
+    assert!(!session.poll_ended() && session.is_ending());
+    session.restart();
     until(&lab, |lab| charges(lab) > 20);
-    let whose = lab.engine.see(|live, _| {
+    let whose = lab.engine.inspect(|live, _| {
         let args = live.charges().iter().filter_map(|entry| live.charge(entry.charge)).map(|charge| charge.args);
         args.map(|args| args.customer().map(|customer| customer.to_string())).collect::<BTreeSet<_>>()
     });
@@ -220,9 +220,9 @@ fn the_time_of_a_run_begins_with_its_first_request() {
     let script = format!("sleep 1; {MANNER}=pinned exec \"$0\" --ignored --exact command::client");
     let client = ["sh".into(), "-c".into(), script.into(), env::current_exe().expect("this program").into()].to_vec();
     let began = Instant::now();
-    let terms = Terms { client, ..Terms::default() };
+    let terms = SessionOptions { client, ..SessionOptions::default() };
     let mut session = Session::start(&lab, terms, child::Output::Kept).expect("a client");
-    while !session.looks_over() {
+    while !session.poll_ended() {
         thread::yield_now();
     }
     let result = session.end();
@@ -236,17 +236,17 @@ fn the_record_of_each_run_is_whole() {
     let lab = open(setup("late-commit"));
     let name = format!("retryscope-whole-{}", std::process::id());
     let records = ["", "-2"].map(|number| env::temp_dir().join(format!("{name}{number}.json")));
-    let mut session = Session::start(&lab, Terms::default(), child::Output::Kept).expect("no client");
-    session.save = Some(Save::begin(&records[0], &lab.engine).expect("a file"));
+    let mut session = Session::start(&lab, SessionOptions::default(), child::Output::Kept).expect("no client");
+    session.save = Some(RecordFile::begin(&records[0], &lab.engine).expect("a file"));
     let pay = || {
         let mut stream = connect(&lab);
         let body = r#"{"customer":"acme","amountCents":4900}"#;
         stream.write_all(&request("POST", "/charges", "", body)).expect("it takes the request");
-        until(&lab, |lab| lab.engine.see(|live, _| live.waiting()) == 1);
+        until(&lab, |lab| lab.engine.inspect(|live, _| live.waiting()) == 1);
         stream
     };
     let _first = pay();
-    session.again();
+    session.restart();
     let _second = pay();
     assert_eq!(session.end().charges, 1);
     for (path, last) in records.iter().zip(["sent", "ended"]) {

@@ -14,12 +14,12 @@ use retryscope::cli::input::record_from;
 use retryscope::export::mermaid;
 use retryscope::lab::Lab;
 use retryscope::lab::child::Output;
-use retryscope::lab::engine::{Lost, Setup};
+use retryscope::lab::engine::{LossMode, Setup};
 use retryscope::lab::scale::scaled;
-use retryscope::lab::session::{Session, Terms};
+use retryscope::lab::session::{Session, SessionOptions};
 use retryscope::lab::upstream::{Count, Pattern, Upstream, address, effect, header};
 use retryscope::report::story;
-use retryscope::sim::live::When;
+use retryscope::sim::live::FaultSchedule;
 use retryscope::trace::{Snapshot, Verdict, record};
 use serde_json::{Value, json};
 
@@ -71,43 +71,15 @@ impl Shop {
             None => {}
         }
         let mut stream = stream;
-        if String::from_utf8_lossy(&body).contains("\"asks\"") {
-            // Before it does what it is asked for, it asks something itself, and waits until it hears more.
-            let asks = json!({ "jsonrpc": "2.0", "id": 1, "method": "elicitation/create" });
-            write!(stream, "HTTP/1.1 200 X\r\ncontent-type: text/event-stream\r\n\r\ndata: {asks}\r\n\r\n")?;
-            while !self.is_closed.load(Ordering::Relaxed) {
-                thread::yield_now();
-            }
-            return stream.write_all(self.hear(&serde_json::from_slice(&body)?).as_bytes());
-        }
         let (status, more, answer) = self.answer(&line, &headers, &body);
         let length = answer.len();
         write!(stream, "HTTP/1.1 {status} X\r\ncontent-length: {length}\r\nkeep-alive: timeout=5\r\n{more}\r\n")?;
         stream.write_all(answer.as_bytes())
     }
 
-    /// The answer to a message of an agent's, as an event; each call of a tool that is not told to fail is an order.
-    fn hear(&self, message: &Value) -> String {
-        let fails = message["params"]["arguments"]["fails"] == true;
-        if message["method"] == "tools/call" && message["params"]["name"] == "create_order" && !fails {
-            self.orders.lock().expect("no panic").push(json!({}));
-        }
-        let tools = json!([{ "name": "list_orders", "annotations": { "readOnlyHint": true } }]);
-        let result = json!({ "content": [], "isError": fails, "tools": tools });
-        let answer = json!({ "jsonrpc": "2.0", "id": message["id"], "result": result });
-        format!("event: message\ndata: {answer}\n\n")
-    }
-
     fn answer(&self, line: &str, headers: &BTreeMap<String, String>, body: &[u8]) -> (u16, &'static str, String) {
         let request = line.rsplit_once(' ').map_or(line, |(request, _)| request);
         let request = if request.starts_with("PUT /api/orders/") { "POST /api/orders" } else { request };
-        if request == "POST /api/mcp" {
-            return (
-                200,
-                "content-type: text/event-stream\r\n",
-                self.hear(&serde_json::from_slice(body).expect("JSON")),
-            );
-        }
         let says_nothing = request == "POST /api/slow-and-silent";
         if request == "POST /api/slow" || says_nothing {
             thread::sleep(Duration::from_millis(300));
@@ -232,7 +204,7 @@ fn chunks(reader: &mut impl BufRead) -> std::io::Result<Vec<u8>> {
 
 /// So slow a fault that the end of the run comes first, however slow the machine.
 fn setup(fault: &str) -> Setup {
-    Setup { lost: Lost::Reset, ..Setup::new(scaled(wire::setup(fault).scenario, 30.0)) }
+    Setup { lost: LossMode::Reset, ..Setup::new(scaled(wire::setup(fault).scenario, 30.0)) }
 }
 
 fn in_front_of(shop: SocketAddr, struck: &str, count: Option<Count>, setup: Setup) -> Lab {
@@ -260,12 +232,13 @@ fn what_is_said_of_the_service_is_read_strictly() {
         assert!(address(wrong).is_err(), "{wrong}");
     }
     let takes = |pattern: &str, method: &str, path: &str| {
-        pattern.parse::<Pattern>().expect("a pattern").takes(&method.parse().expect("a method"), path)
+        pattern.parse::<Pattern>().expect("a pattern").matches_route(&method.parse().expect("a method"), path)
     };
     assert!(takes("POST /orders", "POST", "/orders") && takes("* /v1/*", "PUT", "/v1/a/b"));
     assert!(takes("POST /orders/*/pay", "POST", "/orders/7/pay") && !takes("POST /orders/*/pay", "POST", "/orders/7"));
     assert!(!takes("POST /orders", "POST", "/orders/1") && !takes("POST /orders", "GET", "/orders"));
-    let is_in = |pattern: &str, body: &str| pattern.parse::<Pattern>().expect("a pattern").is_in(body.as_bytes());
+    let is_in =
+        |pattern: &str, body: &str| pattern.parse::<Pattern>().expect("a pattern").matches_body(body.as_bytes());
     assert!(is_in("POST /rpc", "") && is_in("POST /rpc  a b*d", "a b c d e") && !is_in("POST /rpc a b*d", "a b"));
     for wrong in ["", "POST", "/orders", "post /orders", "POST orders", "POST /a?b", "P\u{e4} /a"] {
         assert!(wrong.parse::<Pattern>().is_err(), "{wrong}");
@@ -306,7 +279,7 @@ fn each_fault_strikes_what_the_service_does() {
         }
         lab.engine.finish(lab.engine.run());
         assert_eq!((shop.orders(), charges(&lab)), (in_the_end, in_the_end), "{fault}: in the end");
-        assert_eq!(lab.engine.trouble(), None, "{fault}");
+        assert_eq!(lab.engine.error(), None, "{fault}");
     }
 }
 
@@ -316,9 +289,9 @@ fn a_late_request_reaches_the_service_though_its_client_has_gone() {
     let lab = in_front_of(shop.address, "POST /orders", None, setup("late-commit"));
     let mut stream = connect(&lab);
     stream.write_all(&request("POST", "/orders", "", ORDER)).expect("it takes the request");
-    until(&lab, |lab| lab.engine.see(|live, _| live.waiting()) == 1);
+    until(&lab, |lab| lab.engine.inspect(|live, _| live.waiting()) == 1);
     drop(stream);
-    until(&lab, |lab| lab.engine.see(|live, _| live.waiting()) == 0);
+    until(&lab, |lab| lab.engine.inspect(|live, _| live.waiting()) == 0);
     assert_eq!(order(&lab, None).expect("an answer").status, 201);
     assert_eq!(shop.orders(), 1);
     lab.engine.finish(lab.engine.run());
@@ -331,12 +304,12 @@ fn whoever_ends_the_lab_does_not_wait_for_a_service_that_hangs() {
     let lab = in_front_of(hangs.local_addr().expect("an address"), "POST /orders", None, setup("none"));
     let mut stream = connect(&lab);
     stream.write_all(&request("POST", "/orders", "", ORDER)).expect("it takes the request");
-    until(&lab, |lab| lab.engine.see(|live, _| live.at_work()) == 1);
+    until(&lab, |lab| lab.engine.inspect(|live, _| live.upstream_in_flight()) == 1);
     let began = Instant::now();
     lab.engine.hurry();
     lab.engine.finish(lab.engine.run());
     assert!(began.elapsed() < Duration::from_secs(20), "it waits for half a minute else");
-    assert_eq!(lab.engine.trouble().as_deref(), Some("upstream still worked on 1 request 5 s after the end"));
+    assert_eq!(lab.engine.error().as_deref(), Some("upstream still worked on 1 request 5 s after the end"));
 }
 
 #[test]
@@ -348,11 +321,11 @@ fn a_key_that_the_service_knows_makes_no_second_charge() {
     assert_eq!((again.status, again.head.contains("idempotent-replayed: true")), (201, true));
     lab.engine.finish(lab.engine.run());
     assert_eq!((shop.orders(), charges(&lab)), (1, 1));
-    assert_eq!(lab.engine.see(|live, _| (live.calls(), live.keys(), live.replays())), (2, 1, 1));
+    assert_eq!(lab.engine.inspect(|live, _| (live.calls(), live.keys(), live.replays())), (2, 1, 1));
 }
 
 fn told(lab: &Lab) -> String {
-    story::text(&lab.engine.see(|live, _| live.trace().clone()))
+    story::text(&lab.engine.inspect(|live, _| live.trace().clone()))
 }
 
 /// A fresh ledger is the lab's: a real service remembers the runs before.
@@ -361,21 +334,21 @@ fn what_was_made_before_the_run_counts_as_made() {
     let shop = Shop::open();
     let lab = in_front_of(shop.address, "POST /orders", None, setup("lost-ack"));
     assert!(order(&lab, Some("order-7")).is_err());
-    lab.engine.begin_anew(None);
+    lab.engine.reset(None);
     assert!(order(&lab, Some("order-7")).is_err());
     assert_eq!(order(&lab, Some("order-7")).expect("an answer").status, 201);
-    assert_eq!((shop.orders(), lab.engine.see(|live, _| live.charged_each().to_vec())), (1, vec![1]));
+    assert_eq!((shop.orders(), lab.engine.inspect(|live, _| live.charged_each().to_vec())), (1, vec![1]));
     let story = told(&lab);
     assert!(story.contains("The service knows request #1 from before: ch_1 had been made already."), "{story}");
     assert!(story.contains("Mind: The service knew a request from before, maybe from another run"), "{story}");
     assert!(story.contains("Service: What it promises is not known."), "{story}");
     // With another key the same order is made again, whenever the first was made.
     assert_eq!(order(&lab, Some("order-8")).expect("an answer").status, 201);
-    assert_eq!((shop.orders(), lab.engine.see(|live, _| live.charged_each().to_vec())), (2, vec![2]));
-    lab.engine.begin_anew(None);
+    assert_eq!((shop.orders(), lab.engine.inspect(|live, _| live.charged_each().to_vec())), (2, vec![2]));
+    lab.engine.reset(None);
     assert!(order(&lab, Some("order-7")).is_err());
     assert_eq!(order(&lab, Some("order-8")).expect("an answer").status, 201);
-    assert_eq!((shop.orders(), lab.engine.see(|live, _| live.charged_each().to_vec())), (2, vec![2]));
+    assert_eq!((shop.orders(), lab.engine.inspect(|live, _| live.charged_each().to_vec())), (2, vec![2]));
 }
 
 #[test]
@@ -386,9 +359,9 @@ fn what_the_service_still_did_for_the_run_before_is_no_charge_of_this_one() {
     let slow = request("POST", "/slow", "", ORDER);
     let mut stream = connect(&lab);
     stream.write_all(&slow).expect("it takes the request");
-    until(&lab, |lab| lab.engine.see(|live, _| live.at_work()) == 1);
+    until(&lab, |lab| lab.engine.inspect(|live, _| live.upstream_in_flight()) == 1);
     drop(stream);
-    lab.engine.begin_anew(None);
+    lab.engine.reset(None);
     assert_eq!(exchange(&lab, &slow).expect("an answer").status, 201);
     lab.engine.finish(lab.engine.run());
     assert_eq!((shop.orders(), charges(&lab)), (2, 1), "{}", told(&lab));
@@ -426,62 +399,13 @@ fn a_redirect_is_no_effect_of_its_own() {
     let done = ask("/done").expect("an answer");
     assert!(done.status == 303 && done.head.contains("\r\nlocation: /orders?all\r\n"), "{}", done.head);
     assert_eq!(ask("/moved-beside").expect("an answer").status, 201);
-    assert_eq!((charges(&lab), lab.engine.trouble()), (4, None));
+    assert_eq!((charges(&lab), lab.engine.error()), (4, None));
     // What stands before every path leads there no more.
     let up = ask("/moved-up").expect("an answer");
     assert!(up.head.contains(&format!("\r\nlocation: http://{}/orders\r\n", shop.address)), "{}", up.head);
-    assert!(lab.engine.trouble().is_some_and(|trouble| trouble.contains("on to 127.0.0.1, past the lab")));
+    assert!(lab.engine.error().is_some_and(|trouble| trouble.contains("on to 127.0.0.1, past the lab")));
     assert_eq!(ask("/moved-away").expect("an answer").status, 308);
-    assert!(lab.engine.trouble().is_some_and(|trouble| trouble.contains("on to shop.example, past the lab")));
-}
-
-#[test]
-fn of_what_an_agent_says_only_its_calls_of_tools_are_struck() {
-    let shop = Shop::open();
-    let lab = in_front_of(shop.address, "POST /*", None, setup("lost-ack"));
-    let say = |id: u32, method: &str, arguments: Value| {
-        let name = if arguments == json!({}) { "list_orders" } else { "create_order" };
-        let params = json!({ "name": name, "arguments": arguments, "_meta": { "progressToken": id } });
-        let message = json!({ "jsonrpc": "2.0", "id": id, "method": method, "params": params });
-        let accepts = "accept: application/json, text/event-stream\r\n";
-        exchange(&lab, &request("POST", "/mcp", accepts, &message.to_string()))
-    };
-    for method in ["initialize", "tools/list", "tools/call"] {
-        let answer = say(0, method, json!({})).expect("an answer");
-        assert!(answer.status == 200 && answer.text.contains("list_orders"), "{method}: {}", answer.text);
-    }
-    assert!(say(1, "tools/call", json!({ "item": "book" })).is_err(), "its answer is lost");
-    let again = say(2, "tools/call", json!({ "item": "book" })).expect("an answer");
-    assert!(again.text.starts_with("event: message\ndata: {"), "{}", again.text);
-    let charged = || lab.engine.see(|live, _| (live.calls(), live.charged_each().to_vec()));
-    assert_eq!((shop.orders(), charged()), (2, (2, vec![2])), "it is one task, whatever number its messages have");
-    // A key among the arguments is one, and what ends in an error was not done.
-    say(3, "tools/call", json!({ "item": "pen", "idempotencyKey": "a", "fails": true })).expect("an answer");
-    assert_eq!(charged(), (3, vec![2]));
-    assert_eq!(lab.engine.see(|live, _| live.keys()), 1);
-    lab.engine.arm(&setup("error-before").scenario.fault);
-    let failed = say(4, "tools/call", json!({ "item": "book" })).expect("an answer");
-    let said = (failed.status, &failed.body["id"], &failed.body["result"]["isError"]);
-    assert_eq!(said, (200, &4.into(), &true.into()), "what a fault says, it says as a tool does");
-}
-
-#[test]
-fn what_a_server_asks_its_agent_meanwhile_comes_at_once() {
-    for (fault, is_error) in [("none", false), ("error-after", true)] {
-        let shop = Shop::open();
-        let lab = in_front_of(shop.address, "POST /*", None, setup(fault));
-        let call = json!({ "jsonrpc": "2.0", "id": 7, "method": "tools/call",
-            "params": { "name": "create_order", "arguments": { "asks": true } } });
-        let mut stream = connect(&lab);
-        let accepts = "accept: application/json, text/event-stream\r\n";
-        stream.write_all(&request("POST", "/mcp", accepts, &call.to_string())).expect("it takes the request");
-        let mut lines = BufReader::new(stream).lines().map(|line| line.expect("a line"));
-        assert!(lines.any(|line| line.contains("elicitation/create")));
-        assert_eq!(shop.orders(), 0, "it waits");
-        shop.is_closed.store(true, Ordering::Relaxed);
-        assert!(lines.any(|line| line.contains("\"result\"") && line.contains(&format!("\"isError\":{is_error}"))));
-        assert_eq!((shop.orders(), charges(&lab)), (1, 1), "{fault}");
-    }
+    assert!(lab.engine.error().is_some_and(|trouble| trouble.contains("on to shop.example, past the lab")));
 }
 
 /// The same request is the same task, and so is the same key: the lab's end, the record and the screen say so alike.
@@ -493,7 +417,7 @@ fn what_is_asked_for_tells_tasks_apart() {
         let key = if key.is_empty() { String::new() } else { format!("idempotency-key: {key}\r\n") };
         let answer = exchange(&lab, &request("POST", path, &key, body)).expect("an answer");
         assert_eq!(answer.status, 200);
-        lab.engine.see(|live, _| {
+        lab.engine.inspect(|live, _| {
             let trace = record_from("-".as_ref(), record::to_text(live.trace()).as_bytes()).expect("it is read again");
             assert_eq!(&trace, live.trace());
             let most = live.charged_each().iter().max().copied();
@@ -513,7 +437,7 @@ fn what_is_asked_for_tells_tasks_apart() {
     assert_eq!(ask("/length", "", &"y".repeat(5_000)), (23, Some(1)));
     assert_eq!(ask("/length", "order-7", r#"{"memo":"one"}"#), (24, Some(1)));
     let told = || {
-        let run = lab.engine.see(|live, _| live.trace().clone());
+        let run = lab.engine.inspect(|live, _| live.trace().clone());
         (story::text(&run), mermaid::diagram(&run))
     };
     let (text, diagram) = told();
@@ -531,7 +455,7 @@ fn what_is_asked_for_tells_tasks_apart() {
     for memo in ["one", "two"] {
         exchange(&lab, &request("POST", "/fails-after", "idempotency-key: a\r\n", memo)).expect("an answer");
     }
-    assert_eq!(lab.engine.see(|live, _| live.charged_each().to_vec()), [2], "and so is the same key");
+    assert_eq!(lab.engine.inspect(|live, _| live.charged_each().to_vec()), [2], "and so is the same key");
     // The second answer to the same form is the same again, or another.
     for (path, charged) in [("/known", [1, 1]), ("/orders", [2, 1])] {
         let lab = in_front_of(shop.address, "POST /*", None, setup("none"));
@@ -540,7 +464,7 @@ fn what_is_asked_for_tells_tasks_apart() {
             let body = format!("--{0}\r\n\r\n{part}\r\n--{0}--", boundary.trim_matches('"'));
             exchange(&lab, &request("POST", path, &kind, &body)).expect("an answer");
         }
-        let each = lab.engine.see(|live, _| live.charged_each().to_vec());
+        let each = lab.engine.inspect(|live, _| live.charged_each().to_vec());
         assert_eq!(each, charged, "{path}: what parts a form is no part of it");
     }
 }
@@ -571,7 +495,7 @@ fn of_what_goes_to_one_address_the_body_tells() {
         for said in [order(2, once), list.clone()] {
             assert_eq!(say(said).expect("an answer").status, 200);
         }
-        let result = Session::start(&lab, Terms::default(), Output::Kept).expect("no client").end().clone();
+        let result = Session::start(&lab, SessionOptions::default(), Output::Kept).expect("no client").end().clone();
         assert_eq!((result.attempts, result.tasks), (2, 1), "{}", result.line());
         assert_eq!((result.charges, result.verdict), (charges, verdict), "{}", result.line());
     }
@@ -599,7 +523,7 @@ fn a_task_is_told_by_what_is_said_to_name_it() {
         for (headers, body) in asked {
             assert_eq!(exchange(&lab, &request("POST", "/orders", headers, body)).expect("an answer").status, 201);
         }
-        assert_eq!(lab.engine.see(|live, _| live.charged_each().to_vec()), [2, 1], "{asked:?}");
+        assert_eq!(lab.engine.inspect(|live, _| live.charged_each().to_vec()), [2, 1], "{asked:?}");
     }
 }
 
@@ -617,7 +541,7 @@ fn a_charge_is_told_by_its_request() {
     ] {
         let lab = in_front_of(shop.address, "POST /*", None, own.clone());
         assert_eq!(exchange(&lab, &request("POST", "/length", "", body)).expect("an answer").status, 200);
-        let text = story::text(&lab.engine.see(|live, _| live.trace().clone()));
+        let text = story::text(&lab.engine.inspect(|live, _| live.trace().clone()));
         assert!(text.contains(&format!("The service makes a charge ({told}) for request #1: ch_1.")), "{text}");
         assert!(
             text.contains(&format!("Task: a charge ({told}), exactly once (task-42, tool POST /length).")),
@@ -648,10 +572,11 @@ fn what_the_service_made_is_told_by_its_answers_or_counted() {
                     thread::sleep(Duration::from_millis(300));
                     shop.orders.lock().expect("no panic").push(json!({}));
                 });
-                let result = Session::start(&lab, Terms::default(), Output::Kept).expect("no client").end().clone();
+                let result =
+                    Session::start(&lab, SessionOptions::default(), Output::Kept).expect("no client").end().clone();
                 assert_eq!((result.charges, result.verdict), (in_the_end, verdict), "{}", result.line());
-                assert_eq!(result.amiss(None).is_none(), verdict == Some(Verdict::ExactlyOnce));
-                assert_eq!(lab.engine.trouble(), None);
+                assert_eq!(result.failure(None).is_none(), verdict == Some(Verdict::ExactlyOnce));
+                assert_eq!(lab.engine.error(), None);
                 later.join().expect("no panic");
             });
         }
@@ -661,10 +586,10 @@ fn what_the_service_made_is_told_by_its_answers_or_counted() {
     let lab = in_front_of(shop.address, "POST /orders", lost, setup("none"));
     assert_eq!(order(&lab, None).expect("an answer").status, 201);
     lab.engine.finish(lab.engine.run());
-    let trouble = lab.engine.trouble().expect("it says so");
+    let trouble = lab.engine.error().expect("it says so");
     assert!(trouble.contains("found nothing at \"/nowhere\", allowed: a list"), "{trouble}");
     // Whoever opens the record learns it as well.
-    let saved = lab.engine.see(|live, _| record::to_text(live.trace()));
+    let saved = lab.engine.inspect(|live, _| record::to_text(live.trace()));
     let saved = record_from("-".as_ref(), saved.as_bytes()).expect("a record");
     let story = story::text(&saved);
     assert!(story.contains(&format!("Mind: {trouble}")) && story.contains("Verdict: not known."), "{story}");
@@ -677,7 +602,7 @@ fn what_the_service_made_is_told_by_its_answers_or_counted() {
         let lab = in_front_of(shop.address, "POST /orders", Some(mine), setup("none"));
         assert_eq!(order(&lab, None).expect("an answer").status, 201);
         lab.engine.finish(lab.engine.run());
-        assert_eq!(lab.engine.trouble().is_some(), trouble);
+        assert_eq!(lab.engine.error().is_some(), trouble);
     }
 }
 
@@ -705,7 +630,8 @@ fn what_an_answer_does_not_tell_is_not_known() {
             for body in &asked {
                 assert!(exchange(&lab, &request("POST", path, headers, body)).expect("an answer").status < 400);
             }
-            let result = Session::start(&lab, Terms::default(), Output::Kept).expect("no client").end().clone();
+            let result =
+                Session::start(&lab, SessionOptions::default(), Output::Kept).expect("no client").end().clone();
             let made = (shop.orders(), Some(Verdict::of(u32::try_from(shop.orders()).expect("a few"))));
             let known = if is_counted { made } else { (charges, verdict) };
             assert_eq!((result.charges, result.verdict), known, "{path}: {}", result.line());
@@ -726,7 +652,8 @@ fn what_is_made_after_its_answer_is_no_repeat() {
                     _ = exchange(&lab, &request("POST", "/soon", "idempotency-key: order-7\r\n", ORDER));
                     until(&lab, |_| shop.orders() > 0);
                 }
-                let result = Session::start(&lab, Terms::default(), Output::Kept).expect("no client").end().clone();
+                let result =
+                    Session::start(&lab, SessionOptions::default(), Output::Kept).expect("no client").end().clone();
                 assert_eq!(
                     (result.charges, result.verdict),
                     (2, Some(Verdict::Duplicate)),
@@ -762,7 +689,8 @@ fn what_the_count_does_not_see_is_not_known() {
                 for _ in 0..2 {
                     assert!(exchange(&lab, &request("POST", path, headers, ORDER)).expect("an answer").status < 300);
                 }
-                let result = Session::start(&lab, Terms::default(), Output::Kept).expect("no client").end().clone();
+                let result =
+                    Session::start(&lab, SessionOptions::default(), Output::Kept).expect("no client").end().clone();
                 assert_eq!(result.verdict, verdict, "{before}, {path}, {headers}: {}", result.line());
                 assert_eq!(result.notes.is_empty(), verdict.is_some(), "{}", result.line());
             });
@@ -791,7 +719,8 @@ fn what_follows_a_failure_may_be_a_second_attempt() {
                 let method = if count.is_some() { "PUT" } else { "POST" };
                 _ = exchange(&lab, &request(method, &path, &key, &body));
             }
-            let result = Session::start(&lab, Terms::default(), Output::Kept).expect("no client").end().clone();
+            let result =
+                Session::start(&lab, SessionOptions::default(), Output::Kept).expect("no client").end().clone();
             assert_eq!(result.verdict, verdict, "{fault}, {key:?}, {asked:?}: {}", result.line());
         }
     }
@@ -821,8 +750,9 @@ fn a_second_charge_is_put_down_to_nobody_who_may_not_have_it() {
                         shop.orders.lock().expect("no panic").extend(vec![json!({}); late]);
                     }
                 }
-                let result = Session::start(&lab, Terms::default(), Output::Kept).expect("no client").end().clone();
-                let known = (result.verdict, lab.engine.trouble());
+                let result =
+                    Session::start(&lab, SessionOptions::default(), Output::Kept).expect("no client").end().clone();
+                let known = (result.verdict, lab.engine.error());
                 assert_eq!(known, (verdict, None), "{asked:?}, {late}: {}", result.line());
                 let others = result.notes.iter().any(|note| note.contains("if anybody else orders"));
                 assert_eq!(others, asked == ["/orders", "/length"], "{}", result.line());
@@ -851,9 +781,9 @@ fn what_is_made_late_is_put_down_to_those_who_may_have_asked_for_it() {
         }
         shop.is_closed.store(false, Ordering::Relaxed);
         shop.orders.lock().expect("no panic").extend(vec![json!({}); made]);
-        let result = Session::start(&lab, Terms::default(), Output::Kept).expect("no client").end().clone();
-        assert_eq!(lab.engine.see(|live, _| live.charged_each().to_vec()), charged, "{asked:?}");
-        assert_eq!((result.verdict, lab.engine.trouble()), (verdict, None), "{}", result.line());
+        let result = Session::start(&lab, SessionOptions::default(), Output::Kept).expect("no client").end().clone();
+        assert_eq!(lab.engine.inspect(|live, _| live.charged_each().to_vec()), charged, "{asked:?}");
+        assert_eq!((result.verdict, lab.engine.error()), (verdict, None), "{}", result.line());
     }
 }
 
@@ -880,10 +810,10 @@ fn what_is_not_struck_passes_as_it_comes() {
     (0..100).for_each(|_| chunked.extend(format!("3E8\r\n{}\r\n", "x".repeat(1_000)).bytes()));
     chunked.extend(b"0\r\n\r\n");
     assert_eq!(exchange(&lab, &chunked).expect("an answer").text, "100000");
-    assert_eq!(lab.engine.see(|live, _| live.calls()), 0);
+    assert_eq!(lab.engine.inspect(|live, _| live.calls()), 0);
     assert_eq!(order(&lab, None).expect("an answer").status, 503, "what is struck is struck");
     let reported = exchange(&lab, &request("POST", "/retryscope/report", "", "failed")).expect("an answer");
-    assert_eq!((reported.status, lab.engine.see(|live, _| live.report_so_far().is_some())), (200, true));
+    assert_eq!((reported.status, lab.engine.inspect(|live, _| live.report_so_far().is_some())), (200, true));
 }
 
 #[test]
@@ -896,13 +826,13 @@ fn what_is_too_much_is_refused_and_what_is_not_there_is_said() {
     assert_eq!(lab.engine.refused().requests, 1);
     let tunnel = exchange(&lab, b"CONNECT other:443 HTTP/1.1\r\nhost: other\r\nconnection: close\r\n\r\n");
     assert_eq!(tunnel.expect("an answer").status, 501);
-    assert_eq!((shop.orders(), lab.engine.see(|live, _| live.calls())), (0, 0));
+    assert_eq!((shop.orders(), lab.engine.inspect(|live, _| live.calls())), (0, 0));
     let closed = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).expect("a port").local_addr().expect("its address");
     let lab = in_front_of(closed, "POST /orders", None, setup("none"));
     let answer = order(&lab, None).expect("an answer");
     assert_eq!(answer.status, 502);
     assert!(answer.text.contains("the service behind the lab cannot be reached"), "{}", answer.text);
-    let trouble = lab.engine.trouble();
+    let trouble = lab.engine.error();
     assert_eq!(trouble.as_deref(), Some("the service behind the lab cannot be reached"), "no client is to blame");
     // Others may be meant to find out whether it is there.
     assert_eq!(exchange(&lab, &request("GET", "/orders", "", "")).expect("an answer").status, 502);
@@ -915,7 +845,7 @@ fn however_many_ask_at_once_the_ledger_is_what_the_service_did() {
     const CLIENTS: usize = 60;
     for count in [None, Some(Count::new("GET /orders", "/data").expect("a count"))] {
         let shop = Shop::open();
-        let every_third = Setup { when: When::Every(3), ..setup("redelivery") };
+        let every_third = Setup { when: FaultSchedule::Every(3), ..setup("redelivery") };
         let lab = in_front_of(shop.address, "POST /orders", count, every_third);
         thread::scope(|scope| {
             for _ in 0..CLIENTS {
@@ -934,7 +864,7 @@ fn what_is_made_at_once_is_no_second_charge_of_a_repeat() {
     let shop = Shop::open();
     let count = Some(Count::new("GET /orders", "/data").expect("a count"));
     let soon = Setup::new(scaled(wire::setup("redelivery").scenario, 0.0001));
-    let lab = in_front_of(shop.address, "POST /*", count, Setup { when: When::Every(1), ..soon });
+    let lab = in_front_of(shop.address, "POST /*", count, Setup { when: FaultSchedule::Every(1), ..soon });
     thread::scope(|scope| {
         for n in 0..CLIENTS {
             let lab = &lab;
@@ -945,7 +875,7 @@ fn what_is_made_at_once_is_no_second_charge_of_a_repeat() {
             });
         }
     });
-    let result = Session::start(&lab, Terms::default(), Output::Kept).expect("no client").end().clone();
+    let result = Session::start(&lab, SessionOptions::default(), Output::Kept).expect("no client").end().clone();
     assert_eq!((shop.orders(), result.charges), (CLIENTS, CLIENTS));
     assert_eq!((result.tasks, result.verdict), (CLIENTS, Some(Verdict::ExactlyOnce)), "{}", result.line());
 }

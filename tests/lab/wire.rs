@@ -24,12 +24,12 @@ pub(crate) fn open(setup: Setup) -> Lab {
 }
 
 pub(crate) fn charges(lab: &Lab) -> usize {
-    lab.engine.see(|live, _| live.charges().len())
+    lab.engine.inspect(|live, _| live.charges().len())
 }
 
 /// How many charges each task has.
 pub(crate) fn charged_each(lab: &Lab) -> Vec<u32> {
-    lab.engine.see(|live, _| live.charged_each().to_vec())
+    lab.engine.inspect(|live, _| live.charged_each().to_vec())
 }
 
 /// Waits until something is so.

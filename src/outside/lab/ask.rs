@@ -82,7 +82,7 @@ impl Unusable {
         Self { allow: Some(allow), ..Self::other(StatusCode::METHOD_NOT_ALLOWED, format!("allowed here: {allow}")) }
     }
 
-    fn answered(answer: Answer) -> Self {
+    pub(super) fn answered(answer: Answer) -> Self {
         let status = answer.status().and_then(|status| StatusCode::from_u16(status).ok());
         let message = match answer {
             Answer::Refused(refusal) => refusal.to_string(),

@@ -1,4 +1,4 @@
-//! The client as a child: started with the lab's address in its environment, ended with the lab.
+//! Runs the client as a child process, with the lab's URL in its environment.
 
 use std::ffi::OsString;
 use std::io::{self, BufRead, BufReader, Read, Write};
@@ -18,25 +18,28 @@ use crate::trace::Report;
 
 pub(crate) const ADDRESS_VARIABLES: [&str; 2] = ["RETRYSCOPE_URL", "STRIPE_API_BASE"];
 pub(crate) const MCP_VARIABLE: &str = "RETRYSCOPE_MCP_URL";
-/// Another value in each run: a real service knows the keys of the runs before.
+/// A unique value per run, because a real service remembers the keys of earlier runs.
 const RUN_VARIABLE: &str = "RETRYSCOPE_RUN";
-/// What names the hosts that are reached without a proxy: programs read the one or the other.
+/// Programs differ in which of these they read.
 const PROXY_VARIABLES: [&str; 2] = ["no_proxy", "NO_PROXY"];
-/// How long a client has to end by itself once it is told to.
+/// How long a client has to exit before it is killed.
 const GRACE: Duration = Duration::from_secs(2);
-/// How long the last lines of a client that has ended may take: what it left behind may hold its output open.
-const SAID_WITHIN: Duration = Duration::from_millis(500);
+/// How long to wait for an exited client's output, which its children may hold open.
+const OUTPUT_TIMEOUT: Duration = Duration::from_millis(500);
 const LINE_BYTES_MAX: u64 = 64 * 1024;
 
-/// A process in a group of its own: what it starts ends with it.
+/// A child process. Dropping it kills its descendants too.
 #[derive(Debug)]
 pub(crate) struct Process(ProcessTree);
 
 impl Process {
-    pub(crate) fn start(command: &[OsString], set: impl FnOnce(&mut Command) -> &mut Command) -> Result<Self, String> {
+    pub(crate) fn start(
+        command: &[OsString],
+        configure: impl FnOnce(&mut Command) -> &mut Command,
+    ) -> Result<Self, String> {
         let [program, args @ ..] = command else { return Err("there is no command".to_owned()) };
         let mut command = process::command(program);
-        set(command.args(args).stdout(Stdio::piped()));
+        configure(command.args(args).stdout(Stdio::piped()));
         let started = ProcessTree::spawn(command);
         let name = Text::new(&program.to_string_lossy());
         started.map(Self).map_err(|error| format!("{name} cannot be started: {}", reason(&error, "program", "run it")))
@@ -50,10 +53,10 @@ impl Process {
         self.0.exit_status()
     }
 
-    /// Waits for its end and that of all it started, and no longer than this, nor once `hurry` is raised.
+    /// Waits for the process tree to exit, for at most `grace` or until `hurry` is set.
     pub(crate) fn wait_within(&mut self, grace: Duration, hurry: &AtomicBool) {
-        let asked = Instant::now();
-        while self.0.is_running() && asked.elapsed() < grace && !hurry.load(Ordering::Relaxed) {
+        let started = Instant::now();
+        while self.0.is_running() && started.elapsed() < grace && !hurry.load(Ordering::Relaxed) {
             thread::sleep(Duration::from_millis(10));
         }
     }
@@ -62,17 +65,17 @@ impl Process {
 #[derive(Debug)]
 pub(crate) struct Child {
     pub(crate) process: Process,
-    /// The last line so far that says anything.
+    /// The last non-blank line of standard output.
     last_line: Arc<Mutex<String>>,
-    /// Nothing ever comes: it is closed once the output has ended.
+    /// Disconnects when the output ends.
     output_ends: Receiver<()>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Output {
-    /// To standard error, line by line.
+    /// Copy the client's output to standard error.
     Passed,
-    /// Nowhere: a screen is in its place, which shows the last line.
+    /// Keep only the last line, for the TUI.
     Kept,
 }
 
@@ -83,7 +86,7 @@ impl Child {
             process.env(RUN_VARIABLE, format!("{:x}-{:x}", began.as_millis(), std::process::id()));
             process.envs(ADDRESS_VARIABLES.map(|name| (name, url)));
             process.env(MCP_VARIABLE, format!("{url}{}", super::mcp::http::PATH));
-            process.envs(PROXY_VARIABLES.map(|name| (name, past_proxies(url))));
+            process.envs(PROXY_VARIABLES.map(|name| (name, no_proxy_hosts(url))));
             if output == Output::Kept {
                 process.stderr(Stdio::null());
             }
@@ -93,18 +96,18 @@ impl Child {
         let last_line = Arc::<Mutex<String>>::default();
         if let (_, Some(out)) = process.take_pipes() {
             let last_line = Arc::clone(&last_line);
-            let follows = thread::Builder::new().spawn(move || {
-                follow(out, output, &last_line);
+            let reader = thread::Builder::new().spawn(move || {
+                read_output(out, output, &last_line);
                 drop(open);
             });
-            follows.map_err(|error| format!("what the client says cannot be followed: {}", cause(&error)))?;
+            reader.map_err(|error| format!("cannot read the client's output: {}", cause(&error)))?;
         }
         Ok(Self { process, last_line, output_ends })
     }
 
-    /// What it says it came to: by its last line, or else by how it ended.
+    /// The status on its last line, or else the one that its exit status implies.
     pub(crate) fn report(&mut self, status: ExitStatus) -> Report {
-        _ = self.output_ends.recv_timeout(SAID_WITHIN);
+        _ = self.output_ends.recv_timeout(OUTPUT_TIMEOUT);
         Report::named(&self.last_line.lock()).unwrap_or(if status.success() {
             Report::Completed
         } else {
@@ -113,27 +116,29 @@ impl Child {
     }
 
     /// The last line that it has written so far, safe to show.
-    pub(crate) fn says(&self) -> Text {
+    pub(crate) fn last_line(&self) -> Text {
         Text::new(&self.last_line.lock())
     }
 
-    /// Tells it to end, and ends it where it does not, or at once where `hurry` is raised. What it has said is passed on then.
+    /// Asks the client to exit, kills it after the grace period or once `hurry` is set, and drains its output.
     pub(crate) fn end(self, hurry: &AtomicBool) {
         let Self { mut process, output_ends, .. } = self;
         process.0.terminate();
         process.wait_within(GRACE, hurry);
         drop(process);
-        _ = output_ends.recv_timeout(SAID_WITHIN);
+        _ = output_ends.recv_timeout(OUTPUT_TIMEOUT);
     }
 }
 
-/// The hosts that no proxy stands before: those that the environment names, and the lab's. What reaches the rest of the world
-/// through a proxy would look for the lab there.
-fn past_proxies(url: &str) -> String {
+/// Adds the lab's host to the environment's `no_proxy` list.
+fn no_proxy_hosts(url: &str) -> String {
     let host = url.trim_start_matches("http://").rsplit_once(':').map_or(url, |(host, _)| host);
-    let named = PROXY_VARIABLES.into_iter().filter_map(|name| std::env::var(name).ok()).find(|named| !named.is_empty());
+    let configured = PROXY_VARIABLES
+        .into_iter()
+        .filter_map(|name| std::env::var(name).ok())
+        .find(|configured| !configured.is_empty());
     let host = host.trim_matches(['[', ']']);
-    match named {
+    match configured {
         // `*` only disables the proxy if it is the whole value.
         Some(hosts) if hosts.trim() == "*" => hosts,
         Some(hosts) => format!("{hosts},{host}"),
@@ -141,8 +146,8 @@ fn past_proxies(url: &str) -> String {
     }
 }
 
-/// Passes the output on, line by line, and keeps the last line that says anything.
-fn follow(out: impl Read, output: Output, last_line: &Mutex<String>) {
+/// Forwards the output and keeps its last non-blank line.
+fn read_output(out: impl Read, output: Output, last_line: &Mutex<String>) {
     let mut out = BufReader::new(out);
     let mut line = Vec::new();
     while out.by_ref().take(LINE_BYTES_MAX).read_until(b'\n', &mut line).is_ok_and(|n| n > 0) {

@@ -1,16 +1,17 @@
-//! The record of a run, saved as it goes: whatever was shown is in the file, even if the lab is killed.
+//! Saves a run's record incrementally, so that killing the lab loses nothing that was shown.
 
 use std::fs::{File, OpenOptions, remove_file};
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
+pub use super::deprecated::save::*;
 use super::engine::Engine;
 use crate::model::{Text, Time, text};
 use crate::trace::record::Writer;
 
 const RUNS_MAX: u32 = 10_000;
 
-/// Follows a lab, and gives its runs as records.
+/// Turns a lab's runs into record lines.
 #[derive(Debug, Default)]
 pub(super) struct Follower {
     writer: Writer,
@@ -18,9 +19,9 @@ pub(super) struct Follower {
 }
 
 impl Follower {
-    /// The lines for what has happened since, whether they begin a fresh run, and the run's time.
+    /// Returns the new lines, whether they start a new run, and the run's time.
     pub(super) fn catch_up(&mut self, engine: &Engine) -> (String, bool, Time) {
-        engine.see_run(|run, live, now| {
+        engine.inspect_run(|run, live, now| {
             let is_fresh = self.run.replace(run) != Some(run);
             if is_fresh {
                 self.writer = Writer::default();
@@ -30,17 +31,17 @@ impl Follower {
     }
 }
 
-/// Saves each run of a lab: the first in the file that was asked for, the next beside it with a number.
+/// Saves the first run at the given path, and later runs in numbered files next to it.
 #[derive(Debug)]
-pub struct Save {
+pub struct RecordFile {
     path: PathBuf,
-    /// None where it could not be written any more.
+    /// `None` after a write has failed.
     file: Option<File>,
     follower: Follower,
 }
 
-impl Save {
-    /// Begins a file that must not be there yet.
+impl RecordFile {
+    /// Creates the file, which must not exist.
     pub fn begin(path: &Path, engine: &Engine) -> Result<Self, String> {
         let mut follower = Follower::default();
         let (lines, ..) = follower.catch_up(engine);
@@ -48,7 +49,7 @@ impl Save {
         Ok(Self { path: path.to_owned(), file: Some(file), follower })
     }
 
-    /// Writes what has happened since. Where that fails, the run goes on without, and this says so once.
+    /// Appends the new events. A failure is returned once, and the run continues unsaved.
     pub fn catch_up(&mut self, engine: &Engine) -> Option<String> {
         let file = self.file.as_mut()?;
         let (lines, is_fresh, _) = self.follower.catch_up(engine);
@@ -57,20 +58,19 @@ impl Save {
         } else {
             file.write_all(lines.as_bytes())
         };
-        let trouble = format!("the record is not saved any more: {}", problem(&self.path, &written.err()?));
+        let error = format!("the record is no longer being saved: {}", problem(&self.path, &written.err()?));
         self.file = None;
-        // That is no doubt of the run itself.
-        engine.note_trouble(trouble.clone(), false);
-        Some(trouble)
+        engine.record_error(error.clone());
+        Some(error)
     }
 }
 
-/// A new file under the first name that is free: `run.json` is number 1, then come `run-2.json` and `run-3.json`.
+/// Creates the first free name among `run.json` (number 1), `run-2.json`, `run-3.json` and so on.
 pub fn numbered(path: &Path, numbers: impl IntoIterator<Item = u32>, text: &str) -> io::Result<(PathBuf, File)> {
-    let ending = path.extension().map_or_else(String::new, |ending| format!(".{}", ending.to_string_lossy()));
+    let extension = path.extension().map_or_else(String::new, |extension| format!(".{}", extension.to_string_lossy()));
     let stem = path.file_stem().unwrap_or_default().to_string_lossy();
     for n in numbers {
-        let path = if n == 1 { path.to_owned() } else { path.with_file_name(format!("{stem}-{n}{ending}")) };
+        let path = if n == 1 { path.to_owned() } else { path.with_file_name(format!("{stem}-{n}{extension}")) };
         match new_file(&path, text) {
             Err(error) if error.kind() == io::ErrorKind::AlreadyExists => {}
             done => return done.map(|file| (path, file)),
@@ -79,9 +79,9 @@ pub fn numbered(path: &Path, numbers: impl IntoIterator<Item = u32>, text: &str)
     Err(io::ErrorKind::AlreadyExists.into())
 }
 
-/// A new file that begins with this text. Where that cannot be written, there is none.
+/// Creates a file with this text, and removes it again if the write fails.
 pub fn new_file(path: &Path, text: &str) -> io::Result<File> {
-    // Where files are read, this is standard input; nobody means a file of that name.
+    // `-` means standard input elsewhere, so it is unlikely to be meant as a file name.
     if path.as_os_str() == "-" {
         return Err(io::ErrorKind::InvalidInput.into());
     }
@@ -90,7 +90,7 @@ pub fn new_file(path: &Path, text: &str) -> io::Result<File> {
     Ok(file)
 }
 
-/// Why a new file cannot be written, in a sentence.
+/// The message for a failure to create a file.
 pub fn problem(path: &Path, error: &io::Error) -> String {
     let reason = match error.kind() {
         io::ErrorKind::AlreadyExists => "it is there already; allowed: a file that is not".to_owned(),
@@ -100,7 +100,7 @@ pub fn problem(path: &Path, error: &io::Error) -> String {
     format!("{}: {reason}", Text::new(&path.to_string_lossy()))
 }
 
-/// Why something cannot be written, in plain words.
+/// The cause of a write error, without the OS error number.
 pub fn reason(error: &io::Error) -> String {
     text::reason(error, "folder", "write there")
 }

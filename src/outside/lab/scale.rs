@@ -1,13 +1,13 @@
-//! The service's own delays, made shorter or longer.
+//! Applies `--time-scale` to a scenario's delays.
 
 use crate::model::contract::{Reads, Retention};
 use crate::model::fault::{LookupOutcome, MessageDelivery, RequestDelivery, ServiceOutcome};
 use crate::model::{Contract, Fault, Scenario, Span};
 
-/// The same scenario with every delay of its service, network and fault so many times as long. For how long it keeps keys
-/// is no delay: the client whose repeats it is to know lives by its own clock.
+/// Multiplies the service, network and fault delays. Key retention is not scaled, because the client's retries run in
+/// real time.
 pub fn scaled(mut scenario: Scenario, factor: f64) -> Scenario {
-    // By name, so that a new field has to say whether it is a delay.
+    // Every field is listed, so that adding one forces a decision about scaling it.
     let Contract {
         processing,
         lock,
@@ -34,14 +34,14 @@ pub fn scaled(mut scenario: Scenario, factor: f64) -> Scenario {
     scenario
 }
 
-/// The same fault with every span so many times as long.
+/// Multiplies every delay of a fault.
 pub fn fault(mut fault: Fault, factor: f64) -> Fault {
     let span = |by: &mut Span| *by = times(*by, factor);
-    // At least a millisecond, where nothing shorter is allowed.
-    let some = |by: &mut Span| *by = times(*by, factor).max(Span::ms(1));
+    // For durations that must not be zero.
+    let nonzero = |by: &mut Span| *by = times(*by, factor).max(Span::ms(1));
     let message = |delivery: &mut MessageDelivery| match delivery {
         MessageDelivery::Delayed(by) => span(by),
-        MessageDelivery::Drawn { from, to } => [from, to].into_iter().for_each(some),
+        MessageDelivery::Drawn { from, to } => [from, to].into_iter().for_each(nonzero),
         MessageDelivery::Delivered | MessageDelivery::Lost | MessageDelivery::Reset => {}
     };
     let plan = &mut fault.plan;
@@ -49,7 +49,7 @@ pub fn fault(mut fault: Fault, factor: f64) -> Fault {
         match &mut call.request {
             RequestDelivery::Once(one) => message(one),
             RequestDelivery::Copied { apart, .. } => span(apart),
-            RequestDelivery::Leased { lease, .. } => some(lease),
+            RequestDelivery::Leased { lease, .. } => nonzero(lease),
             RequestDelivery::Refused => {}
         }
         message(&mut call.response);
@@ -68,7 +68,7 @@ pub fn fault(mut fault: Fault, factor: f64) -> Fault {
     fault
 }
 
-/// Rounded to a millisecond, and never beyond the longest span.
+/// Rounds to a millisecond and saturates at the maximum duration.
 #[expect(
     clippy::cast_precision_loss,
     clippy::cast_possible_truncation,

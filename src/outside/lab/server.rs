@@ -1,4 +1,4 @@
-//! Connections, and limits on all that a peer may send or leave out.
+//! Accepts HTTP connections, with limits on their number, head size and idle time.
 
 use std::convert::Infallible;
 use std::future::poll_fn;
@@ -23,25 +23,27 @@ use tokio::runtime::Builder;
 use tokio::task::JoinHandle;
 
 use super::ask::{self, BODY_BYTES_MAX, Reply, Unusable, body_of, closing, reset, whole};
+pub use super::deprecated::server::*;
 use super::dialect::Dialect;
 use super::engine::{Engine, OnTheWay};
 use super::mcp::{self, door::Mcp};
 use super::plain;
 use super::proxy::Proxy;
+use super::proxy::tunnel::Tunnel;
 
-/// The most connections at once. One more is told so, and closed.
+/// The maximum number of concurrent connections.
 pub(crate) const CONNECTIONS_MAX: usize = 2_048;
 /// How long a peer may take to send the head of a request, or leave a connection idle.
-pub const HEAD_WITHIN: Duration = Duration::from_secs(20);
-/// For who comes with a browser.
+pub const HEAD_TIMEOUT: Duration = Duration::from_secs(20);
+/// The payment page for browsers.
 const PAGE: &str = include_str!("../assets/lab/pay.html");
 const HEAD_BYTES_MAX: usize = 64 * 1024;
-const TOO_LONG: &str = "the head of a request is at most 64 kB long";
+const TOO_LONG: &str = "the request head exceeds 64 KiB";
 
-const TOO_MANY: &[u8] = b"HTTP/1.1 503 Service Unavailable\r\ncontent-type: text/plain\r\ncontent-length: 46\r\n\
-connection: close\r\n\r\nthere are as many connections as there may be\n";
+const TOO_MANY: &[u8] = b"HTTP/1.1 503 Service Unavailable\r\ncontent-type: text/plain\r\ncontent-length: 21\r\n\
+connection: close\r\n\r\ntoo many connections\n";
 
-/// Opens the port. As many may come at one moment as may be connected: the standard library's own queue holds 128.
+/// Listens with a backlog as large as the connection limit. The standard library's is only 128.
 pub fn listen(address: SocketAddr) -> io::Result<StdListener> {
     // Each connection may need a second one to the upstream.
     net::raise_open_file_limit(2 * CONNECTIONS_MAX as u64 + 256);
@@ -51,11 +53,11 @@ pub fn listen(address: SocketAddr) -> io::Result<StdListener> {
         socket.bind(address)?;
         socket.listen(u32::try_from(CONNECTIONS_MAX).unwrap_or(u32::MAX))?.into_std()
     };
-    // Such a socket is made within a runtime, and served in the one that whoever serves it has.
+    // `TcpSocket` needs a runtime; the caller moves the listener into its own.
     Builder::new_current_thread().enable_io().build()?.block_on(listen)
 }
 
-/// Serves connections for as long as anyone awaits this; with a proxy in front of a service, by that one.
+/// Serves the proxy if there is one, otherwise the mock service.
 pub(crate) async fn serve(listener: StdListener, engine: Engine, proxy: Option<Arc<Proxy>>) -> io::Result<Infallible> {
     let mcp = Mcp::new(engine.clone());
     accept(listener, |stream, _, asked| {
@@ -67,9 +69,8 @@ pub(crate) async fn serve(listener: StdListener, engine: Engine, proxy: Option<A
     .await
 }
 
-/// Takes connections for as long as anyone awaits this, each served by a task of its own; at most `CONNECTIONS_MAX`. Where
-/// there is no room for one more, that which is open for longest and has not `asked` for anything is closed: nobody shuts
-/// the door by saying nothing.
+/// Spawns a task per connection. `serve` sets its flag on the first request. At the limit, the oldest connection
+/// without a request is closed, so that idle peers cannot lock others out.
 pub async fn accept<S: Future<Output = ()> + Send + 'static>(
     listener: StdListener,
     serve: impl Fn(TcpStream, SocketAddr, Arc<AtomicBool>) -> S,
@@ -90,27 +91,26 @@ pub async fn accept<S: Future<Output = ()> + Send + 'static>(
                 let asked = Arc::<AtomicBool>::default();
                 open.push((tokio::spawn(serve(stream, from, Arc::clone(&asked))), asked));
             }
-            // No file descriptor is left: one that is closed meanwhile makes room.
+            // Out of file descriptors: wait for a connection to close.
             Err(_) => tokio::time::sleep(Duration::from_millis(10)).await,
         }
     }
 }
 
-/// A connection on which whoever goes is heard first.
-pub fn heard(stream: TcpStream) -> TokioIo<Join<Heard, OwnedWriteHalf>> {
+/// Wraps a connection's reading half in [`DeferredEof`].
+pub fn defer_eof(stream: TcpStream) -> TokioIo<Join<DeferredEof, OwnedWriteHalf>> {
     let (stream, to) = stream.into_split();
-    TokioIo::new(join(Heard { stream, has_ended: false }, to))
+    TokioIo::new(join(DeferredEof { stream, has_ended: false }, to))
 }
 
-/// What comes on a connection. Its end is told a turn late: hyper would let go of a request that is read together with it,
-/// as on a busy machine.
+/// Delays EOF by one poll, so that hyper handles a request sent just before the client closed.
 #[derive(Debug)]
-pub struct Heard {
+pub struct DeferredEof {
     stream: OwnedReadHalf,
     has_ended: bool,
 }
 
-impl AsyncRead for Heard {
+impl AsyncRead for DeferredEof {
     fn poll_read(mut self: Pin<&mut Self>, context: &mut Context<'_>, to: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
         let before = to.filled().len();
         let read = Pin::new(&mut self.stream).poll_read(context, to);
@@ -125,6 +125,7 @@ impl AsyncRead for Heard {
 
 async fn connection(stream: TcpStream, asked: &AtomicBool, engine: &Engine, mcp: &Mcp, proxy: Option<&Arc<Proxy>>) {
     _ = stream.set_nodelay(true);
+    let tunnel = &Tunnel::default();
     let service = service_fn(|request| {
         asked.store(true, Ordering::Relaxed);
         Box::pin(async move {
@@ -134,31 +135,38 @@ async fn connection(stream: TcpStream, asked: &AtomicBool, engine: &Engine, mcp:
                 return Ok(whole(closing(Dialect::of(request.uri().path()).error(&too_long))));
             }
             match proxy {
-                Some(proxy) if request.uri().path() != plain::REPORT_IN_FRONT => proxy.handle(request).await,
+                Some(proxy) if request.uri().path() != plain::REPORT_IN_FRONT => {
+                    proxy.handle(request).await.map(|reply| tunnel.prepare(reply))
+                }
                 _ => handle(request, engine, mcp).await,
             }
         })
     });
     let mut settings = http1::Builder::new();
-    settings.timer(TokioTimer::new()).header_read_timeout(HEAD_WITHIN).max_buf_size(HEAD_BYTES_MAX);
-    let mut connection = settings.serve_connection(heard(stream), service);
+    settings.timer(TokioTimer::new()).header_read_timeout(HEAD_TIMEOUT).max_buf_size(HEAD_BYTES_MAX);
+    settings.preserve_header_case(proxy.is_some());
+    let mut connection = settings.serve_connection(defer_eof(stream), service);
     let ended = poll_fn(|context| connection.poll_without_shutdown(context)).await;
-    let (Heard { stream, .. }, to) = connection.into_parts().io.into_inner().into_inner();
+    let parts = connection.into_parts();
+    let (DeferredEof { stream, .. }, to) = parts.io.into_inner().into_inner();
     let Ok(mut stream) = stream.reunite(to) else { return };
     match ended {
-        // What breaks an answer off by itself is a reset.
+        // A handler's error asks for a TCP reset.
         Err(error) if error.is_user() => _ = stream.set_zero_linger(),
-        // What is no request, hyper refuses by itself.
+        // hyper has already responded to malformed requests.
         Err(error) if error.is_parse_too_large() => engine.note_refused(TOO_LONG),
         Err(error) if error.is_parse() => {
-            engine.note_refused(&format!("found what is no request ({error}), allowed: HTTP/1.1, without TLS"));
+            engine.note_refused(&format!("invalid request ({error}); expected HTTP/1.1 without TLS"));
         }
         Err(_) => {}
-        Ok(()) => _ = tokio::io::AsyncWriteExt::shutdown(&mut stream).await,
+        Ok(()) => {
+            tunnel.run(&mut stream, &parts.read_buf).await;
+            _ = tokio::io::AsyncWriteExt::shutdown(&mut stream).await;
+        }
     }
 }
 
-/// How long the head of a request is. What reads it stops reading at some larger size, as its buffer grows.
+/// The size of a request head. hyper's own limit is approximate, because its buffer grows in steps.
 fn head_bytes(request: &Request<Body>) -> usize {
     let of_target = request.uri().path_and_query().map_or(0, |target| target.as_str().len());
     // A colon, a space and the end of the line.

@@ -1,5 +1,4 @@
-//! A service of one's own that the lab stands in front of: where it is, which of its requests are struck, and how its
-//! charges are counted.
+//! The service behind the reverse proxy: its address, its write requests, and how to count its effects.
 
 use std::str::FromStr;
 
@@ -8,13 +7,13 @@ pub use hyper::Uri as Address;
 use hyper::header::{HeaderName, HeaderValue};
 use serde_json::Value;
 
-use crate::model::json::described;
-use crate::model::key::names_key;
+use super::client::parse_url;
+use super::counter::parse_count;
+use crate::evidence::fields;
 use crate::model::text::fits;
 use crate::model::{Effect, Text};
 
-/// Which requests are meant, such as `POST /orders`, or `POST /rpc create_order` where that has to stand in the body. `*`
-/// stands for any text in path and body, and for any method.
+/// Selects requests by method, path and optionally body text, as in `POST /rpc create_order`. `*` is a wildcard.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Pattern {
     method: Option<Method>,
@@ -22,17 +21,17 @@ pub struct Pattern {
     body: String,
 }
 
-/// How its charges are counted: by what a request answers.
+/// A request whose response lists or counts the service's effects.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Count {
     pub method: Method,
-    /// Where to ask: path and query.
+    /// The path and query.
     pub path: String,
     /// The JSON that is posted; empty with GET.
     pub body: String,
-    /// Where in its JSON the list or the number stands (RFC 6901); empty is the whole.
+    /// The JSON pointer (RFC 6901) to the list or number. Empty selects the whole body.
     pub pointer: String,
-    /// What it is asked with besides, such as who asks.
+    /// Additional headers, such as credentials.
     pub headers: Vec<Header>,
 }
 
@@ -40,47 +39,41 @@ pub type Header = (HeaderName, HeaderValue);
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Upstream {
-    /// Where it is: [`address`].
+    /// The base URL; see [`address`].
     pub address: Address,
-    /// Which requests are struck. All others pass.
+    /// The write requests, which are subject to faults. All others pass through.
     pub struck: Vec<Pattern>,
-    /// How charges are counted; by its answers of 2xx where nothing is said.
+    /// Without a count, effects are inferred from responses.
     pub count: Option<Count>,
-    /// The header or field that names what is asked for; the idempotency key's where nothing is said.
+    /// The header or body field that identifies a task.
     pub key: Option<String>,
 }
 
 impl Upstream {
     pub fn names_key(&self, name: &str) -> bool {
-        self.key.as_ref().map_or_else(|| names_key(name), |own| own.eq_ignore_ascii_case(name))
+        self.key.as_ref().map_or_else(|| fields::is_key(name), |own| own.eq_ignore_ascii_case(name))
     }
 }
 
-/// What the requests to a service elsewhere bring about, in words: charges, or what they are called.
+/// The wording for an upstream's effects, such as "charge" or "execution".
 pub fn effect(noun: &str) -> Effect {
     let [noun, plural, verb, done] = [noun, &format!("{noun}s"), "makes", "made"].map(Text::new);
     Effect { noun, plural, verb, done, alike: Vec::new(), shows: ["tool", "body", "arguments"].map(Text::new).into() }
 }
 
-/// The address of a service, over HTTP. What stands in it after the port stands before every path.
+/// Parses a base URL. Its path is prepended to every request's path.
 pub fn address(text: &str) -> Result<Address, String> {
-    let allowed = "allowed: http://HOST:PORT, with or without a path";
-    let uri: Address = text.parse().map_err(|_| format!("this is no address; {allowed}"))?;
-    let names_host = uri.authority().is_some_and(|it| !it.host().is_empty() && !it.as_str().contains('@'));
-    match uri.scheme_str() {
-        Some("http") if names_host && uri.query().is_none() => Ok(uri),
-        Some("https") => Err(format!("the lab speaks no TLS to a service behind it; {allowed}")),
-        _ => Err(allowed.to_owned()),
-    }
+    let url = parse_url(text)?;
+    if url.query().is_some() { Err("expected a base URL without a query".to_owned()) } else { Ok(url) }
 }
 
-/// A header as it is sent.
+/// Parses `Name: value`.
 pub fn header(text: &str) -> Result<Header, &'static str> {
     let read = |(name, value): (&str, &str)| Some((name.parse().ok()?, value.trim().parse().ok()?));
-    text.split_once(':').and_then(read).ok_or("allowed: a name and a value, such as 'Authorization: Bearer TOKEN'")
+    text.split_once(':').and_then(read).ok_or("expected a name and a value, such as 'Authorization: Bearer TOKEN'")
 }
 
-/// Method, path and what is said of the body.
+/// Splits a request description into method, path and body.
 fn parts(text: &str) -> Option<(&str, &str, &str)> {
     let (method, rest) = text.trim().split_once(' ')?;
     let (path, body) = rest.trim_start().split_once(' ').unwrap_or((rest.trim_start(), ""));
@@ -92,40 +85,39 @@ impl FromStr for Pattern {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Self, String> {
-        let allowed =
-            "allowed: a method and a path, such as 'POST /orders' or 'POST /v1/*', and what stands in the body";
-        let (method, path, body) = parts(text).filter(|(_, path, _)| !path.contains('?')).ok_or(allowed)?;
+        let expected = "expected a method and a path, such as 'POST /orders' or 'POST /v1/*', optionally followed by text that the body contains";
+        let (method, path, body) = parts(text).filter(|(_, path, _)| !path.contains('?')).ok_or(expected)?;
         let method = match method {
             "*" => None,
-            name if name.bytes().all(|byte| byte.is_ascii_uppercase()) => Some(name.parse().map_err(|_| allowed)?),
-            _ => return Err(allowed.to_owned()),
+            name if name.bytes().all(|byte| byte.is_ascii_uppercase()) => Some(name.parse().map_err(|_| expected)?),
+            _ => return Err(expected.to_owned()),
         };
         Ok(Self { method, path: path.to_owned(), body: format!("*{body}*") })
     }
 }
 
 impl Pattern {
-    pub fn takes(&self, method: &Method, path: &str) -> bool {
+    pub fn matches_route(&self, method: &Method, path: &str) -> bool {
         fits(&self.path, path) && self.method.as_ref().is_none_or(|own| own == method)
     }
 
-    pub fn is_in(&self, body: &[u8]) -> bool {
+    pub fn matches_body(&self, body: &[u8]) -> bool {
         fits(&self.body, &String::from_utf8_lossy(body))
     }
 }
 
 impl Count {
-    /// By a request such as `GET /orders`, and where in its answer the list or the number stands.
+    /// Parses a request such as `GET /orders` and a JSON pointer into its response.
     pub fn new(request: &str, pointer: &str) -> Result<Self, String> {
-        let allowed = "--count: allowed: GET and a path, such as 'GET /orders', or POST, a path and JSON";
-        let (method, path, body) = parts(request).ok_or(allowed)?;
+        let expected = "--count: expected GET and a path, such as 'GET /orders', or POST, a path and JSON";
+        let (method, path, body) = parts(request).ok_or(expected)?;
         let method = match (method, serde_json::from_str::<Value>(body)) {
             ("GET", _) if body.is_empty() => Method::GET,
             ("POST", Ok(_)) => Method::POST,
-            _ => return Err(allowed.to_owned()),
+            _ => return Err(expected.to_owned()),
         };
         if !(pointer.is_empty() || pointer.starts_with('/')) {
-            return Err("--pointer: allowed: a JSON pointer, such as /data".to_owned());
+            return Err("--pointer: expected a JSON pointer, such as /data".to_owned());
         }
         let [path, body, pointer] = [path, body, pointer].map(str::to_owned);
         Ok(Self { method, path, body, pointer, headers: Vec::new() })
@@ -133,15 +125,6 @@ impl Count {
 
     pub fn read(&self, body: &[u8]) -> Result<u64, String> {
         let Self { method, path, pointer, .. } = self;
-        let all: Value = serde_json::from_slice(body).map_err(|_| format!("{method} {path}: the answer is no JSON"))?;
-        let found = match all.pointer(pointer) {
-            Some(Value::Array(list)) => return Ok(list.len() as u64),
-            Some(found) => match found.as_u64() {
-                Some(number) => return Ok(number),
-                None => described(found),
-            },
-            None => "nothing".to_owned(),
-        };
-        Err(format!("{method} {path}: found {found} at {pointer:?}, allowed: a list, or a whole number from 0"))
+        parse_count(body, pointer).map_err(|problem| format!("{method} {path}: {problem}"))
     }
 }

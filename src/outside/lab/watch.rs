@@ -1,8 +1,7 @@
-//! A lab that has no screen, looked at from another terminal: through a socket that only this user can open.
+//! The server side of `lab --watch`: a local socket that only the current user can open.
 //!
-//! What goes through it is the record of the run, line by line as it grows, and the run's time in between:
-//! `{"now":1250}`. A fresh run begins with another first line. What comes back is what a screen's keys do:
-//! `{"arm":"lost-ack"}` and `{"fresh":true}`.
+//! The lab streams the run's record, interleaved with its time as `{"now":1250}`. A new header line starts a new run. A
+//! watcher may send `{"arm":"lost-ack"}` and `{"fresh":true}`.
 
 use std::fmt::Write as _;
 use std::fs;
@@ -20,27 +19,27 @@ use tokio::sync::Semaphore;
 use super::engine::Engine;
 use super::mcp::door::unless;
 use super::save::Follower;
+use crate::model::Text;
 use crate::model::text::cause;
-use crate::model::{Fault, Text};
 
-/// How often what has happened is passed on: soon enough for the eye.
+/// How often new events are sent.
 pub(crate) const LOOK_EVERY: Duration = Duration::from_millis(30);
 const WATCHERS_MAX: usize = 8;
-/// The most that a watcher may say: far more keys than anybody presses.
-const SAID_BYTES_MAX: u64 = 1024 * 1024;
-const ENDING: &str = "sock";
+/// The maximum total size of a watcher's commands.
+const COMMAND_BYTES_MAX: u64 = 1024 * 1024;
+const EXTENSION: &str = "sock";
 
-/// A socket on which a lab can be watched. Dropped, it is gone.
+/// The socket file, which is removed on drop.
 #[derive(Debug)]
 pub(crate) struct Socket(PathBuf);
 
 impl Socket {
-    /// Opens one, named after this process; to be [served](serve) where the lab serves.
+    /// Opens a socket named after this process. Pass the listener to [`serve`].
     pub(crate) fn open() -> Result<(Self, Listener), String> {
         let folder = files::runtime_dir().map_err(|error| error.to_string())?;
-        let path = folder.join(format!("lab-{}.{ENDING}", std::process::id()));
-        let problem = |error: io::Error| format!("{}: no socket can be opened there ({})", shown(&path), cause(&error));
-        // One of the same name is left from a process that ended hard.
+        let path = folder.join(format!("lab-{}.{EXTENSION}", std::process::id()));
+        let problem = |error: io::Error| format!("{}: cannot open a socket ({})", shown(&path), cause(&error));
+        // A file of this name can only be left over from a killed process.
         _ = fs::remove_file(&path);
         let listener = Listener::bind(&path).map_err(problem)?;
         Ok((Self(path), listener))
@@ -57,22 +56,22 @@ pub(super) fn shown(path: &Path) -> Text {
     Text::new(&path.to_string_lossy())
 }
 
-/// The sockets of all labs of this user that can be watched, the newest first.
+/// The sockets of this user's labs, newest first.
 pub(crate) fn sockets() -> Result<Vec<PathBuf>, String> {
     let folder = files::runtime_dir().map_err(|error| error.to_string())?;
     let listed = fs::read_dir(&folder).map_err(|error| format!("{}: {}", shown(&folder), cause(&error)))?;
     let mut all: Vec<_> = listed
         .filter_map(|entry| {
             let path = entry.ok()?.path();
-            let made = fs::symlink_metadata(&path).ok()?.modified().ok()?;
-            (path.extension()? == ENDING).then_some((made, path))
+            let modified = fs::symlink_metadata(&path).ok()?.modified().ok()?;
+            (path.extension()? == EXTENSION).then_some((modified, path))
         })
         .collect();
     all.sort();
     Ok(all.into_iter().rev().map(|(_, path)| path).collect())
 }
 
-/// Serves those who look, for as long as anyone awaits this.
+/// Accepts watchers.
 pub(crate) async fn serve(listener: Listener, engine: Engine) -> io::Result<()> {
     let slots = Arc::new(Semaphore::new(WATCHERS_MAX));
     loop {
@@ -84,20 +83,20 @@ pub(crate) async fn serve(listener: Listener, engine: Engine) -> io::Result<()> 
         let engine = engine.clone();
         tokio::spawn(async move {
             let (from, to) = tokio::io::split(stream);
-            // Who has gone says no more. Writing alone tells that late: nothing is told while the clock stands still.
-            _ = unless(listen(from, engine.clone()), tell(to, &engine)).await;
+            // Reading detects a closed connection even while there is nothing to write.
+            _ = unless(read_commands(from, engine.clone()), stream_record(to, &engine)).await;
             drop(slot);
         });
     }
 }
 
-async fn tell(mut to: WriteHalf<ServerStream>, engine: &Engine) -> io::Result<()> {
+async fn stream_record(mut to: WriteHalf<ServerStream>, engine: &Engine) -> io::Result<()> {
     let mut follower = Follower::default();
-    let mut told = None;
+    let mut sent_time = None;
     loop {
         let (mut lines, _, now) = follower.catch_up(engine);
-        if !lines.is_empty() || told != Some(now) {
-            told = Some(now);
+        if !lines.is_empty() || sent_time != Some(now) {
+            sent_time = Some(now);
             _ = writeln!(lines, "{}", json!({ "now": now.as_ms() }));
             to.write_all(lines.as_bytes()).await?;
         }
@@ -105,15 +104,15 @@ async fn tell(mut to: WriteHalf<ServerStream>, engine: &Engine) -> io::Result<()
     }
 }
 
-/// Does what the keys of a watcher's screen say.
-async fn listen(from: ReadHalf<ServerStream>, engine: Engine) {
-    let mut lines = BufReader::new(from.take(SAID_BYTES_MAX)).lines();
+/// Executes a watcher's commands.
+async fn read_commands(from: ReadHalf<ServerStream>, engine: Engine) {
+    let mut lines = BufReader::new(from.take(COMMAND_BYTES_MAX)).lines();
     while let Ok(Some(line)) = lines.next_line().await {
-        let said: Value = serde_json::from_str(&line).unwrap_or_default();
-        if said["fresh"] == true {
-            engine.begin_anew(None);
+        let message: Value = serde_json::from_str(&line).unwrap_or_default();
+        if message["fresh"] == true {
+            engine.reset(None);
         }
-        if let Some(fault) = said["arm"].as_str().and_then(Fault::preset) {
+        if let Some(fault) = message["arm"].as_str().and_then(super::faults::named) {
             engine.arm(&fault);
         }
     }

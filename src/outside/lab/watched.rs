@@ -1,4 +1,4 @@
-//! A lab in another process, as it is seen through its socket.
+//! The client side of `lab --watch`.
 
 use std::io::{BufRead as _, BufReader, ErrorKind, Write as _};
 use std::thread;
@@ -7,7 +7,8 @@ use std::time::{Duration, Instant};
 use retryscope_platform::ipc::{self, ClientStream};
 use serde_json::{Value, json};
 
-use super::engine::take_up;
+pub use super::deprecated::watched::*;
+use super::engine::sync_trace;
 use super::watch;
 use crate::model::text::cause;
 use crate::model::{Fault, Time};
@@ -15,13 +16,13 @@ use crate::trace::Trace;
 use crate::trace::feed::Feed;
 use crate::trace::record::Reader;
 
-/// How long a lab that is joined may take to say what it is.
-const PATIENCE: Duration = Duration::from_secs(5);
+/// How long to wait for a lab's first line.
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 
 #[derive(Debug)]
-pub struct Watched {
+pub struct RemoteLab {
     lab: BufReader<ClientStream>,
-    /// What has come of the present line.
+    /// The part of the current line that has arrived.
     line: Vec<u8>,
     reader: Reader,
     runs: u32,
@@ -29,13 +30,13 @@ pub struct Watched {
     ended: Option<String>,
 }
 
-impl Watched {
-    /// Joins the lab that was begun last; with its present run.
+impl RemoteLab {
+    /// Connects to the most recently started lab and returns its current run.
     pub fn join() -> Result<(Self, Trace), String> {
         for path in watch::sockets()? {
             match ipc::connect(&path).and_then(|lab| lab.set_nonblocking(true).map(|()| lab)) {
-                Ok(lab) => return Self::over(lab),
-                // Whoever opened it is gone.
+                Ok(lab) => return Self::handshake(lab),
+                // The socket is stale.
                 Err(error) if matches!(error.kind(), ErrorKind::ConnectionRefused | ErrorKind::NotFound) => {
                     _ = std::fs::remove_file(&path);
                 }
@@ -45,14 +46,14 @@ impl Watched {
         Err("no lab of this user can be watched; start one with retryscope lab --mcp-stdio".to_owned())
     }
 
-    /// Waits until the lab has said what it is.
-    fn over(lab: ClientStream) -> Result<(Self, Trace), String> {
+    /// Waits for the record's header.
+    fn handshake(lab: ClientStream) -> Result<(Self, Trace), String> {
         let lab = BufReader::new(lab);
         let reader = Reader::default();
         let began = Instant::now();
         let mut watched = Self { lab, line: Vec::new(), reader, runs: 0, now: Time::ZERO, ended: None };
-        while began.elapsed() < PATIENCE {
-            watched.take_all();
+        while began.elapsed() < CONNECT_TIMEOUT {
+            watched.read_available();
             if let Some(trace) = watched.reader.so_far().cloned() {
                 return Ok((watched, trace));
             }
@@ -61,63 +62,64 @@ impl Watched {
             }
             thread::sleep(watch::LOOK_EVERY);
         }
-        Err("the lab says nothing".to_owned())
+        Err("the lab did not respond".to_owned())
     }
 
-    /// Why nothing more comes; none while it goes on.
+    /// The reason why the stream ended, if it has.
     pub fn ended(&self) -> Option<&str> {
         self.ended.as_deref()
     }
 
-    fn take_all(&mut self) {
+    fn read_available(&mut self) {
         while self.ended.is_none() {
             match self.lab.read_until(b'\n', &mut self.line) {
                 Err(error) if error.kind() == ErrorKind::WouldBlock => break,
                 Ok(_) if self.line.ends_with(b"\n") => {
                     let line = std::mem::take(&mut self.line);
-                    self.take(String::from_utf8_lossy(&line).trim_end());
+                    self.handle_line(String::from_utf8_lossy(&line).trim_end());
                 }
                 _ => self.ended = Some("The lab has ended.".to_owned()),
             }
         }
     }
 
-    fn take(&mut self, line: &str) {
+    fn handle_line(&mut self, line: &str) {
         if line.starts_with(r#"{"now""#) {
-            let said: Value = serde_json::from_str(line).unwrap_or_default();
-            self.now = said["now"].as_u64().map_or(self.now, Time::from_ms);
+            let message: Value = serde_json::from_str(line).unwrap_or_default();
+            self.now = message["now"].as_u64().map_or(self.now, Time::from_ms);
             return;
         }
         if line.starts_with(r#"{"run""#) {
-            (self.reader, self.now) = (Reader::default(), Time::ZERO);
+            self.reader = Reader::default();
+            self.now = Time::ZERO;
             self.runs += 1;
         }
         if let Err(errors) = self.reader.line(line) {
-            self.ended = Some(format!("What the lab says cannot be read: {errors}"));
+            self.ended = Some(format!("Cannot read the lab's events: {errors}"));
         }
     }
 
-    fn say(&mut self, what: &Value) {
-        // Where the lab has gone, reading says so.
-        _ = writeln!(self.lab.get_mut(), "{what}");
+    fn send(&mut self, command: &Value) {
+        // The next read reports a closed connection.
+        _ = writeln!(self.lab.get_mut(), "{command}");
     }
 }
 
-impl Feed for Watched {
+impl Feed for RemoteLab {
     fn catch_up(&mut self, trace: &mut Trace, run: &mut u32) -> Time {
-        self.take_all();
+        self.read_available();
         if let Some(seen) = self.reader.so_far() {
-            take_up(trace, run, self.runs, seen);
+            sync_trace(trace, run, self.runs, seen);
         }
         self.now
     }
 
     fn arm(&mut self, fault: &Fault) {
-        self.say(&json!({ "arm": fault.name.as_str() }));
+        self.send(&json!({ "arm": fault.name.as_str() }));
     }
 
     fn begin_anew(&mut self) {
-        self.say(&json!({ "fresh": true }));
+        self.send(&json!({ "fresh": true }));
     }
 
     fn says(&self) -> String {

@@ -1,92 +1,95 @@
-//! Which calls a fault strikes in a live run.
+//! Decides which calls of a live run get a fault.
 
 use crate::model::draw::{self, Stream};
 use crate::model::fault::{Call, CallFault};
 use crate::model::number::place;
 use crate::model::{Fault, FaultPlan, Scenario, Text};
 
+/// Selects the calls that get a fault.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
-pub enum When {
+pub enum FaultSchedule {
     /// The calls that the plan names.
     #[default]
     AsPlanned,
-    /// Every so-manieth call, with what the plan does to its first.
+    /// Every n-th call gets the plan's first entry.
     Every(u32),
-    /// Each call with this probability from 0 to 1, drawn from the scenario's seed, with what the plan does to its first.
+    /// Each call gets the plan's first entry with this probability (0 to 1), drawn from the scenario's seed.
     Chance(f64),
 }
 
-/// The plan that the engine reads: first its own entries, then what strikes others.
+/// The scenario's fault plan, followed by the entries that were armed during the run.
 #[derive(Debug)]
 pub(super) struct Faults {
     plan: FaultPlan,
-    /// How many entries are the plan's own.
-    own: usize,
-    when: When,
-    /// What strikes the next call with what it does to its first, whatever was planned.
+    /// The number of entries from the scenario.
+    planned: usize,
+    when: FaultSchedule,
+    /// A fault whose first entry overrides the plan for the next call.
     pub(super) armed: Option<Fault>,
-    /// The fault as it can be told: each call that was struck.
-    told: Fault,
+    /// The faults that were actually injected, for the trace.
+    injected: Fault,
     changed: bool,
 }
 
 impl Faults {
-    pub(super) fn new(scenario: &Scenario, when: When) -> Self {
+    pub(super) fn new(scenario: &Scenario, when: FaultSchedule) -> Self {
         let mut plan = scenario.fault.plan.clone();
-        let mut told = scenario.fault.clone();
-        if when != When::AsPlanned {
+        let mut injected = scenario.fault.clone();
+        if when != FaultSchedule::AsPlanned {
             plan.calls.truncate(1);
-            told.plan.calls.clear();
+            injected.plan.calls.clear();
         }
-        Self { own: plan.calls.len(), plan, when, armed: None, told, changed: when != When::AsPlanned }
+        Self { planned: plan.calls.len(), plan, when, armed: None, injected, changed: when != FaultSchedule::AsPlanned }
     }
 
     pub(super) const fn plan(&self) -> &FaultPlan {
         &self.plan
     }
 
-    /// The fault as it can be told, where it has changed.
-    pub(super) fn told(&mut self) -> Option<Fault> {
-        std::mem::take(&mut self.changed).then(|| self.told.clone())
+    /// The injected faults, if they have changed since the last call.
+    pub(super) fn take_change(&mut self) -> Option<Fault> {
+        std::mem::take(&mut self.changed).then(|| self.injected.clone())
     }
 
-    /// The place of the entry that strikes a call; beyond the end of the plan where none does.
-    pub(super) fn place_of(&mut self, call: u32, seed: u32) -> u32 {
+    /// The index of the plan entry for a call, or `u32::MAX` if it gets no fault.
+    pub(super) fn index_of(&mut self, call: u32, seed: u32) -> u32 {
         if let Some(fault) = self.armed.take() {
-            let strike = fault.plan.calls.first();
-            self.tell(call, strike);
-            if self.told.plan.len() == usize::from(strike.is_some()) {
-                self.told.name.clone_from(&fault.name);
-            } else if strike.is_some() {
-                self.told.name = Text::new("several faults");
+            let entry = fault.plan.calls.first();
+            self.record(call, entry);
+            if self.injected.plan.len() == usize::from(entry.is_some()) {
+                self.injected.name.clone_from(&fault.name);
+            } else if entry.is_some() {
+                self.injected.name = Text::new("several faults");
             }
-            return strike.map_or(u32::MAX, |strike| self.place_for(strike));
+            return entry.map_or(u32::MAX, |entry| self.index_for(entry));
         }
-        let strikes = |fault: &CallFault| match self.when {
-            When::AsPlanned => fault.call.get() == call,
-            When::Every(n) => call.is_multiple_of(n.max(1)),
-            When::Chance(p) => draw::share(draw::bits(u64::from(seed), Stream::CallFault, u64::from(call))) < p,
+        let applies = |fault: &CallFault| match self.when {
+            FaultSchedule::AsPlanned => fault.call.get() == call,
+            FaultSchedule::Every(n) => call.is_multiple_of(n.max(1)),
+            FaultSchedule::Chance(p) => {
+                draw::share(draw::bits(u64::from(seed), Stream::CallFault, u64::from(call))) < p
+            }
         };
-        let Some(place) = self.plan.calls[..self.own].iter().position(strikes) else { return u32::MAX };
-        if self.when != When::AsPlanned {
-            let strike = self.plan.calls[place];
-            self.tell(call, Some(&strike));
+        let Some(place) = self.plan.calls[..self.planned].iter().position(applies) else { return u32::MAX };
+        if self.when != FaultSchedule::AsPlanned {
+            let entry = self.plan.calls[place];
+            self.record(call, Some(&entry));
         }
         u32::try_from(place).unwrap_or(u32::MAX)
     }
 
-    /// The place of an entry that does the same, whichever call it names.
-    fn place_for(&mut self, strike: &CallFault) -> u32 {
-        let like = |other: &CallFault| CallFault { call: strike.call, ..*other } == *strike;
-        u32::try_from(place(&mut self.plan.calls, like, || *strike)).unwrap_or(u32::MAX)
+    /// The index of an equivalent entry, which is added if necessary.
+    fn index_for(&mut self, entry: &CallFault) -> u32 {
+        let like = |other: &CallFault| CallFault { call: entry.call, ..*other } == *entry;
+        u32::try_from(place(&mut self.plan.calls, like, || *entry)).unwrap_or(u32::MAX)
     }
 
-    /// Takes down how a call was struck, or that it was spared, as far as a plan can name it.
-    fn tell(&mut self, call: u32, strike: Option<&CallFault>) {
+    /// Records a call's fault, within the limits of a plan.
+    fn record(&mut self, call: u32, entry: Option<&CallFault>) {
         let Ok(call) = Call::try_from(u64::from(call)) else { return };
-        self.told.plan.calls.retain(|other| other.call != call);
-        if self.told.plan.len() < Fault::LONGEST_PLAN {
-            self.told.plan.calls.extend(strike.map(|strike| CallFault { call, ..*strike }));
+        self.injected.plan.calls.retain(|other| other.call != call);
+        if self.injected.plan.len() < Fault::LONGEST_PLAN {
+            self.injected.plan.calls.extend(entry.map(|entry| CallFault { call, ..*entry }));
         }
         self.changed = true;
     }

@@ -1,4 +1,4 @@
-//! Texts from outside, and the numbers under which a live run knows them.
+//! Interns the keys, arguments and customers that clients send.
 
 use std::collections::BTreeMap;
 
@@ -9,44 +9,51 @@ use crate::model::{ArgsId, Text, Time, key};
 use crate::sim::queue::LookupQuery;
 use crate::trace::{ChargeId, Key, KeyId, Trace};
 
-/// What a client asks to see of the ledger.
+/// A client's ledger query.
 #[derive(Clone, Debug)]
 pub enum Query {
+    /// Every charge.
     All,
+    /// A customer's charges.
     Customer(String),
-    /// What looks like these arguments, made at that instant or later.
+    /// Charges that resemble these arguments, committed at or after this time.
     Like(Args, Time),
+    /// One charge.
     Charge(ChargeId),
+    /// The charges with this idempotency key.
     Key(String),
+    /// A page of a list.
     Newest(Newest),
 }
 
-/// What there is, the newest first, as lists that come in pages have it.
+/// A page of charges, newest first.
 #[derive(Clone, Debug, Default)]
 pub struct Newest {
+    /// Only this customer's charges.
     pub customer: Option<String>,
-    /// What stands as `object` in the arguments.
+    /// Only charges whose `object` argument has this value.
     pub object: Option<&'static str>,
-    /// The last charge of the page before.
+    /// The last charge of the previous page.
     pub after: Option<ChargeId>,
 }
 
 #[derive(Debug)]
-pub(super) struct Names {
+pub(super) struct Interner {
     /// How the service tells the arguments apart.
     pub(super) classes: ArgsClasses,
     /// Says which arguments look alike.
     effect: Effect,
     args: BTreeMap<String, ArgsId>,
-    /// What look-alikes have in common, in canonical form.
+    latest_args: Option<ArgsId>,
+    /// Look-alike classes, by the canonical form of their shared fields.
     looks: BTreeMap<String, u32>,
     customers: BTreeMap<String, u32>,
     pub(super) keys: BTreeMap<String, KeyId>,
-    /// How many bytes of different arguments there are.
+    /// The total size of all distinct arguments.
     pub(super) args_bytes: usize,
 }
 
-impl Names {
+impl Interner {
     pub(super) fn new(effect: Effect) -> Self {
         Self {
             classes: ArgsClasses::default(),
@@ -56,6 +63,7 @@ impl Names {
             customers: BTreeMap::new(),
             keys: BTreeMap::new(),
             args_bytes: 0,
+            latest_args: None,
         }
     }
 
@@ -69,6 +77,15 @@ impl Names {
     }
 
     pub(super) fn number_args(&mut self, args: Args, trace: &mut Trace) -> ArgsId {
+        // Retries repeat the newest arguments, and comparing is far cheaper than canonicalising.
+        if let Some(id) = self.latest_args.filter(|id| *trace.args(*id) == args) {
+            return id;
+        }
+        let id = self.intern_args(args, trace);
+        *self.latest_args.insert(id)
+    }
+
+    fn intern_args(&mut self, args: Args, trace: &mut Trace) -> ArgsId {
         let canonical = key::canonical(&args.to_value());
         if let Some(id) = self.args.get(&canonical) {
             return *id;
@@ -79,7 +96,7 @@ impl Names {
         id
     }
 
-    /// Takes down how the service tells these arguments apart.
+    /// Registers the fingerprint and look-alike class of these arguments.
     pub(super) fn class_args(&mut self, args: &Args, id: ArgsId) {
         // The same arguments have the same fingerprint, whatever task they are for.
         let fingerprint = self.args.entry(key::canonical(&args.to_value())).or_insert(id).0;
@@ -96,7 +113,7 @@ impl Names {
         look_alike
     }
 
-    /// What look-alikes of these arguments have in common.
+    /// The canonical form of the fields that look-alikes share.
     fn looks_of(&self, args: &Args) -> String {
         let alike = self.effect.alike(args).into_iter();
         key::canonical(&alike.map(|(name, value)| (name, value.clone())).collect())
@@ -107,7 +124,7 @@ impl Names {
             Query::All | Query::Newest(Newest { customer: None, .. }) => LookupQuery::All,
             Query::Charge(charge) => LookupQuery::Charge(*charge),
             Query::Customer(name) | Query::Newest(Newest { customer: Some(name), .. }) => {
-                // Under the empty name stand charges without a customer.
+                // The empty name is reserved for charges without a customer.
                 let known = self.customers.get(name).filter(|_| !name.is_empty());
                 LookupQuery::Customer(known.copied().unwrap_or(u32::MAX))
             }
@@ -120,7 +137,7 @@ impl Names {
     }
 }
 
-/// The number of a text, counted from 0 in the order in which they came.
+/// Interns a string. Ids count from 0.
 fn number(known: &mut BTreeMap<String, u32>, text: String) -> u32 {
     let next = u32::try_from(known.len()).unwrap_or(u32::MAX);
     *known.entry(text).or_insert(next)

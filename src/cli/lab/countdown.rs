@@ -1,0 +1,32 @@
+//! Shows on standard error how long the lab still waits for a delayed request.
+
+use std::io::{IsTerminal as _, Write as _, stderr};
+
+use crate::lab::engine::Engine;
+
+/// In a log file, the seconds between lines.
+const LOG_INTERVAL_S: u64 = 10;
+
+#[derive(Debug, Default)]
+pub(crate) struct Countdown {
+    /// The seconds that were left at the last update.
+    shown_s: Option<u64>,
+}
+
+impl Countdown {
+    /// Rewrites one line on a terminal, and otherwise prints a line now and then.
+    pub(crate) fn update(&mut self, engine: &Engine) {
+        let left_s = engine.countdown().map(|left| left.as_ms().div_ceil(1000)).filter(|left| *left > 0);
+        let previous = std::mem::replace(&mut self.shown_s, left_s);
+        if previous == left_s {
+            return;
+        }
+        let line = left_s.map(|left| format!("Waiting {left} s for a delayed request (--time-scale shortens this)"));
+        let line = line.unwrap_or_default();
+        if stderr().is_terminal() {
+            _ = write!(stderr(), "{line:<66}\r");
+        } else if left_s.is_some_and(|left| previous.is_none() || left.is_multiple_of(LOG_INTERVAL_S)) {
+            _ = writeln!(stderr(), "{line}");
+        }
+    }
+}

@@ -1,0 +1,276 @@
+//! The options of `lab`, and their conversion into the lab's configuration.
+
+use std::net::IpAddr;
+use std::ops::RangeInclusive;
+use std::path::PathBuf;
+use std::time::Duration;
+
+use clap::builder::{PossibleValuesParser, TypedValueParser};
+use clap::{ArgGroup, Args, ValueEnum};
+
+use crate::cli::input;
+use crate::cli::values::{LookOptions, named};
+use crate::lab::engine::{LossMode, Setup};
+use crate::lab::mcp::{Annotations, Errors};
+use crate::lab::options::Options;
+use crate::lab::session::SessionOptions;
+use crate::lab::upstream::{self, Address, Count, Header, Pattern, Upstream, address, header};
+use crate::lab::{faults, scale};
+use crate::model::json::quote;
+use crate::model::{Contract, Fault, Scenario, Span, Strategy, Text};
+use crate::sim::live::FaultSchedule;
+
+const FAULTS: &str = "Faults";
+const PROXY: &str = "Reverse proxy";
+const VERDICT: &str = "Verdict";
+const MCP: &str = "MCP";
+const OUTPUT: &str = "Output";
+const ALL: &str = "all";
+
+#[derive(Debug, Args)]
+#[command(group = ArgGroup::new("counter"))]
+pub struct LabOptions {
+    /// Port to listen on; 0 picks a free one
+    #[arg(long, value_name = "PORT", default_value_t = 4242)]
+    pub(super) port: u16,
+    /// Address to listen on [default: 127.0.0.1]
+    ///
+    /// The lab has no authentication, so anyone who can reach the address can use it.
+    #[arg(long, value_name = "ADDRESS")]
+    pub(super) bind: Option<IpAddr>,
+    /// Idempotency contract of the mock [default: keyed]
+    #[arg(long, value_name = "CONTRACT", value_parser = named::<Contract>())]
+    contract: Option<Contract>,
+    #[command(flatten)]
+    pub(super) session: SessionOptions,
+
+    /// Fault to inject [default: none]
+    #[arg(long, value_name = "FAULT", value_parser = fault_parser(), help_heading = FAULTS)]
+    fault: Option<Fault>,
+    /// Run the client once per listed fault, or "all"
+    #[arg(long, value_name = "FAULT,...", value_delimiter = ',', conflicts_with = "fault", requires = "client")]
+    #[arg(value_parser = PossibleValuesParser::new(faults::names().chain([ALL])), hide_possible_values = true)]
+    #[arg(help_heading = FAULTS)]
+    faults: Vec<String>,
+    /// Read the fault plan from a scenario file
+    ///
+    /// The mock also takes its contract and network latency from the file.
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["fault", "contract"], help_heading = FAULTS)]
+    scenario: Option<PathBuf>,
+    /// Inject the fault into every Nth request
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..), help_heading = FAULTS)]
+    every: Option<u32>,
+    /// Inject the fault with probability P per request
+    #[arg(long, value_name = "P", value_parser = number_in(0.0..=1.0), conflicts_with = "every", help_heading = FAULTS)]
+    probability: Option<f64>,
+    /// Random seed
+    #[arg(long, value_name = "SEED", help_heading = FAULTS)]
+    seed: Option<u32>,
+    /// How a lost response appears to the client
+    #[arg(long, value_name = "HOW", default_value = "hold", help_heading = FAULTS)]
+    lost: LossMode,
+    /// Multiply the lab's delays by FACTOR
+    ///
+    /// Scales service, network and fault delays. The client's timeouts and the expiry of keys are not scaled.
+    #[arg(long, value_name = "FACTOR", value_parser = number_in(0.000_1..=1_000.0), default_value_t = 1.0)]
+    #[arg(help_heading = FAULTS)]
+    time_scale: f64,
+
+    /// Forward to this HTTP or HTTPS service
+    #[arg(long, value_name = "URL", value_parser = address, conflicts_with = "contract", help_heading = PROXY)]
+    upstream: Option<Address>,
+    /// Requests that write [default: every POST]
+    ///
+    /// A method, a path and optionally text in the body: 'POST /orders', 'PUT /v1/*', 'POST /graphql mutation'. May be
+    /// repeated. Other requests pass through. With --mcp-stdio, a tool name; the default is every tool that is not read-only.
+    #[arg(long = "match", value_name = "REQUEST", help_heading = PROXY)]
+    pub(super) patterns: Vec<String>,
+    /// Also trust the certificates in this PEM file
+    #[arg(long, value_name = "FILE", requires = "upstream", help_heading = PROXY)]
+    ca_cert: Option<PathBuf>,
+
+    /// Header or field that identifies a task
+    ///
+    /// Its value must be the same in every attempt at a task, and differ between tasks: webhook-id, order, metadata.order.
+    #[arg(long, value_name = "NAME", value_parser = clap::builder::NonEmptyStringValueParser::new())]
+    #[arg(help_heading = VERDICT)]
+    key: Option<String>,
+    /// Count effects with a request: 'GET /orders'
+    ///
+    /// The response must hold a complete list or a total. A POST takes a JSON body: 'POST /graphql {"query":
+    /// "{orders{id}}"}'. Without a count, effects are inferred from responses.
+    #[arg(long, value_name = "REQUEST", group = "counter", requires = "upstream", help_heading = VERDICT)]
+    count: Option<String>,
+    /// Count effects with a shell command
+    ///
+    /// It must print a number or JSON: 'sqlite3 app.db "select count(*) from orders"'.
+    #[arg(long, value_name = "COMMAND", group = "counter", help_heading = VERDICT)]
+    count_command: Option<String>,
+    /// Header for the --count request; may be repeated
+    #[arg(long, value_name = "HEADER", requires = "count", value_parser = header, help_heading = VERDICT)]
+    count_header: Vec<Header>,
+    /// JSON pointer to the counted list or number
+    #[arg(long, value_name = "POINTER", requires = "counter", help_heading = VERDICT)]
+    pointer: Option<String>,
+    /// Wait until the count is unchanged for TIME
+    ///
+    /// For services that write after responding. By default the lab waits 2 to 10 s, and only if a response leaves the
+    /// effect open.
+    #[arg(long, value_name = "TIME", requires = "counter", help_heading = VERDICT)]
+    settle: Option<Span>,
+    /// Also fail on untested tasks and false failures
+    ///
+    /// Exit 1 if no fault touched a task, or if the client reported a failure although the task took effect. The verdict
+    /// then also sets the exit status without a client command, and with --mcp-stdio.
+    #[arg(long, help_heading = VERDICT)]
+    strict: bool,
+
+    /// Serve MCP on stdio; COMMAND is a server to proxy
+    #[arg(long, conflicts_with_all = ["bind", "faults", "format", "upstream", "count", "ca_cert"], help_heading = MCP)]
+    pub(super) mcp_stdio: bool,
+    /// Watch the latest --mcp-stdio lab
+    #[arg(long, help_heading = MCP, conflicts_with_all = [
+        "mcp_stdio", "upstream", "patterns", "ca_cert", "counter", "settle", "key", "strict", "bind", "fault", "contract",
+        "scenario", "faults", "every", "probability", "seed", "within", "until_report", "out", "client",
+    ])]
+    pub(super) watch: bool,
+    /// Tool annotations that the mock advertises
+    #[arg(long, value_name = "HOW", default_value = "true", help_heading = MCP)]
+    annotations: Annotations,
+    /// How injected tool errors are returned
+    #[arg(long, value_name = "HOW", default_value = "result", help_heading = MCP)]
+    errors: Errors,
+
+    /// Print events and the result instead of the TUI
+    #[arg(long, value_name = "FORMAT", help_heading = OUTPUT)]
+    pub(super) format: Option<LabFormat>,
+    /// Save a record of each run
+    #[arg(long, value_name = "FILE", conflicts_with = "faults", help_heading = OUTPUT)]
+    pub(super) out: Option<PathBuf>,
+    #[command(flatten, next_help_heading = OUTPUT)]
+    pub(super) look: LookOptions,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+pub enum LabFormat {
+    /// Plain text
+    Text,
+    /// JSON, one event per line
+    Json,
+    /// A Markdown table (with --faults)
+    Markdown,
+    /// XML test report for CI (with --faults)
+    Junit,
+}
+
+fn fault_parser() -> impl TypedValueParser<Value = Fault> {
+    PossibleValuesParser::new(faults::names()).map(|name| faults::named(&name).expect("clap has checked the name"))
+}
+
+fn number_in(range: RangeInclusive<f64>) -> impl Fn(&str) -> Result<f64, String> + Clone {
+    move |text| {
+        let number = text.parse().ok().filter(|number| range.contains(number));
+        number.ok_or_else(|| format!("allowed: a number from {} to {}", range.start(), range.end()))
+    }
+}
+
+impl LabOptions {
+    /// Whether the lab forwards to a real service instead of mocking one.
+    pub(super) const fn is_proxy(&self) -> bool {
+        self.upstream.is_some() || (self.mcp_stdio && !self.session.client.is_empty())
+    }
+
+    /// Checks the combinations that clap cannot express.
+    pub(super) fn validate(&self) -> Result<(), String> {
+        if self.faults.is_empty() && matches!(self.format, Some(LabFormat::Markdown | LabFormat::Junit)) {
+            return Err("--format: markdown and junit need --faults; allowed without it: text, json".to_owned());
+        }
+        for (option, is_set) in
+            [("--match", !self.patterns.is_empty()), ("--count-command", self.count_command.is_some())]
+        {
+            if is_set && !self.is_proxy() {
+                return Err(format!("{option}: allowed with --upstream, or with --mcp-stdio and a server"));
+            }
+        }
+        if self.pointer.as_ref().is_some_and(|pointer| !pointer.is_empty() && !pointer.starts_with('/')) {
+            return Err("--pointer: expected a JSON pointer, such as /data".to_owned());
+        }
+        Ok(())
+    }
+
+    /// The faults of `--faults`, each once.
+    pub(super) fn table_faults(&self) -> Vec<Fault> {
+        let mut selected = Vec::new();
+        for name in &self.faults {
+            for fault in faults::all() {
+                if (name == ALL || name == fault.name.as_str()) && !selected.contains(fault) {
+                    selected.push(fault.clone());
+                }
+            }
+        }
+        selected
+    }
+
+    pub(super) fn setup(&self) -> Result<Setup, String> {
+        let when = match (self.every, self.probability) {
+            (Some(n), _) => FaultSchedule::Every(n),
+            (None, Some(probability)) => FaultSchedule::Chance(probability),
+            (None, None) => FaultSchedule::AsPlanned,
+        };
+        let Self { lost, annotations, errors, time_scale, .. } = *self;
+        Ok(Setup { scenario: scale::scaled(self.scenario()?, time_scale), when, lost, annotations, errors, time_scale })
+    }
+
+    fn scenario(&self) -> Result<Scenario, String> {
+        let mut scenario = if let Some(file) = &self.scenario {
+            input::scenario(file)?
+        } else {
+            let fault = self.fault.clone().unwrap_or_else(|| Fault::presets()[0].clone());
+            let contract = self.contract.clone().unwrap_or_default();
+            Scenario { contract, ..Scenario::new(Strategy::presets()[0].clone(), fault) }
+        };
+        // A real network has its own latency, and a real service its own contract.
+        if self.scenario.is_none() || self.upstream.is_some() {
+            scenario.network.latency = Span::ZERO;
+        }
+        if self.is_proxy() {
+            scenario.contract = Contract { name: Text::new("upstream"), ..Contract::default() };
+            scenario.task.effect = Some(upstream::effect(if self.mcp_stdio { "execution" } else { "charge" }));
+        }
+        scenario.others.clear();
+        scenario.seed = self.seed.unwrap_or(scenario.seed);
+        Ok(scenario)
+    }
+
+    pub(super) fn engine_options(&self) -> Options {
+        let mut options = Options::default();
+        options.key.clone_from(&self.key);
+        options.count_command.clone_from(&self.count_command);
+        options.pointer = self.pointer.clone().unwrap_or_default();
+        options.settle = self.settle.map(|settle| Duration::from_millis(settle.as_ms()));
+        options.ca_cert.clone_from(&self.ca_cert);
+        options.strict = self.strict;
+        options.real_time = true;
+        options
+    }
+
+    pub(super) fn upstream(&self) -> Result<Option<Upstream>, String> {
+        let Some(address) = self.upstream.clone() else { return Ok(None) };
+        let parse = |pattern: &String| {
+            pattern.parse::<Pattern>().map_err(|error| format!("--match: found {}, {error}", quote(pattern)))
+        };
+        let every_post = ["POST /*".to_owned()];
+        let patterns = if self.patterns.is_empty() { &every_post[..] } else { &self.patterns };
+        let patterns = patterns.iter().map(parse).collect::<Result<_, String>>()?;
+        let pointer = self.pointer.as_deref().unwrap_or_default();
+        let count = self.count.as_deref().map(|request| Count::new(request, pointer)).transpose()?;
+        let count = count.map(|count| Count { headers: self.count_header.clone(), ..count });
+        Ok(Some(Upstream { address, struck: patterns, count, key: self.key.clone() }))
+    }
+
+    /// The client's command line, safe to print.
+    pub(super) fn client_command(&self) -> String {
+        let words = self.session.client.iter().map(|word| Text::new(&word.to_string_lossy()).to_string());
+        words.collect::<Vec<_>>().join(" ")
+    }
+}

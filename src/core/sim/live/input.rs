@@ -1,0 +1,181 @@
+//! Input from the client: requests, lookups, disconnects and reports.
+
+use super::{Found, Full, KEYS_MAX, Live, NOTES_MAX, OpenCall, OpenLookup, Outgoing, Query};
+use crate::model::fault::CallFault;
+use crate::model::task::Args;
+use crate::model::{AgentId, Fault, Text};
+use crate::sim::queue::PendingCall;
+use crate::trace::{Answer, Delivery, Message, MessageId, Notice, Observed, Payload, Report, What};
+
+impl Live {
+    /// Whether the run has room for a request with this key.
+    pub fn accepts(&self, key: Option<&str>) -> bool {
+        !self.is_full() && (self.keys() < KEYS_MAX || key.is_none_or(|key| self.names.keys.contains_key(key)))
+    }
+
+    /// Assigns the next call to a task. Without this, each customer is one task.
+    pub fn assign_next_call(&mut self, task: usize) {
+        self.assigned_tasks.resize(self.calls(), None);
+        self.assigned_tasks.push(Some(task));
+    }
+
+    /// Sends a request and returns its call number, from 1. With `wants_progress`, the client gets a progress notification
+    /// when the request arrives.
+    pub fn request(
+        &mut self,
+        agent: AgentId,
+        key: Option<&str>,
+        args: Args,
+        wants_progress: bool,
+    ) -> Result<u32, Full> {
+        if !self.accepts(key) {
+            return Err(Full);
+        }
+        let key = key.map(|text| self.names.key(text, &mut self.journal.trace));
+        let args = self.names.number_args(args, &mut self.journal.trace);
+        let call = u32::try_from(self.state.calls.len() + 1).unwrap_or(u32::MAX);
+        let attempt = &mut self.attempts[agent.index()];
+        *attempt += 1;
+        let attempt = *attempt;
+        let fault = self.faults.index_of(call, self.scenario.seed);
+        if let Some(fault) = self.faults.take_change() {
+            self.journal.trace.set_fault(fault);
+        }
+        if self.faults.plan().at_place(fault).is_some_and(|entry| *entry != CallFault::none(entry.call)) {
+            self.faulted_calls.insert(call);
+        }
+        let pending = PendingCall { attempt, call, key, args, fault };
+        self.state.calls.push(pending);
+        let request = MessageId::from_index(self.messages);
+        self.open.insert(call, OpenCall { agent, attempt, request, wants_progress, lost: None });
+        self.record_event(agent, What::AttemptStarted { attempt, key, times_out_at: None });
+        self.step(call, |run| run.send_request(agent, pending));
+        self.land(self.now);
+        Ok(call)
+    }
+
+    /// Sends a lookup and returns its message id.
+    pub fn look(&mut self, agent: AgentId, query: &Query) -> Result<MessageId, Full> {
+        if self.is_full() {
+            return Err(Full);
+        }
+        let lookup_query = self.names.lookup_for(query);
+        let attempt = self.attempts[agent.index()];
+        let mut lookup = MessageId::from_index(self.messages);
+        self.step(0, |run| lookup = run.send_lookup(agent, attempt, lookup_query));
+        self.looking.insert(lookup, OpenLookup { agent, query: query.clone(), found: Found::default() });
+        self.emit_if_lookup_lost(lookup);
+        self.land(self.now);
+        Ok(lookup)
+    }
+
+    /// Records a cancellation, which undoes nothing. The disconnect is reported separately.
+    pub fn cancel(&mut self, call: u32) {
+        self.notify(call, Notice::Cancel);
+    }
+
+    /// Resends a lost response to a client that has resumed. Returns whether there was one.
+    pub fn resend_response(&mut self, call: u32) -> bool {
+        let Some(OpenCall { agent, lost: Some(payload), .. }) = self.open.get(&call).copied() else { return false };
+        let Payload::Response { answer, .. } = payload else { return false };
+        self.close(call, answer);
+        self.send_at_once(agent, payload);
+        self.outgoing.push_back(Outgoing::Answer { at: self.now, call, answer });
+        true
+    }
+
+    /// Sends a notification about an open call.
+    pub(super) fn notify(&mut self, call: u32, notice: Notice) {
+        if let Some(OpenCall { agent, attempt, .. }) = self.open.get(&call).copied() {
+            self.send_at_once(agent, Payload::Notice { attempt, call, notice });
+        }
+    }
+
+    /// Sends a message without latency.
+    fn send_at_once(&mut self, agent: AgentId, payload: Payload) {
+        let id = MessageId::from_index(self.messages);
+        self.messages += 1;
+        let message = Message { id, agent, sent_at: self.now, delivery: Delivery::Arrives(self.now), payload };
+        self.record_event(agent, What::Sent(message));
+        self.record_event(agent, What::Arrived(id));
+    }
+
+    /// Stops waiting for a call.
+    pub(super) fn close(&mut self, call: u32, answer: Answer) -> Option<OpenCall> {
+        let open = self.open.remove(&call)?;
+        self.remember_ending(call, answer);
+        Some(open)
+    }
+
+    /// Records a client disconnect, which the trace shows as a timeout.
+    pub fn hang_up(&mut self, call: u32) {
+        if let Some(OpenCall { agent, attempt, .. }) = self.close(call, Answer::Broken { refused: false }) {
+            self.record_event(agent, What::TimedOut { attempt });
+        }
+        self.emit_if_complete(call);
+    }
+
+    /// Resets a call's connection.
+    pub fn reset_connection(&mut self, call: u32) {
+        if let Some(OpenCall { attempt, request, lost, .. }) = self.open.get_mut(&call) {
+            let answer = Answer::Broken { refused: false };
+            *lost = Some(Payload::Response { to: *request, attempt: *attempt, call, answer });
+            self.resend_response(call);
+        }
+    }
+
+    /// Records a client disconnect during a lookup.
+    pub fn hang_up_lookup(&mut self, lookup: MessageId) {
+        if let Some(OpenLookup { agent, .. }) = self.looking.remove(&lookup) {
+            self.record_event(agent, What::LookupTimedOut { lookup });
+        }
+    }
+
+    /// Resets a lookup's connection.
+    pub fn reset_lookup_connection(&mut self, to: MessageId) {
+        if let Some(OpenLookup { agent, .. }) = self.looking.remove(&to) {
+            self.send_at_once(agent, Payload::LookupFailed { to });
+        }
+    }
+
+    /// Adds a warning to the trace, unless it is there already.
+    pub fn warn(&mut self, warning: &str) {
+        let warning = Text::new(warning);
+        let is_new = |observed: &Observed| observed.notes.len() < NOTES_MAX && !observed.notes.contains(&warning);
+        if self.trace().observed().is_none_or(is_new) {
+            self.journal.trace.amend(|observed| observed.notes.push(warning));
+        }
+    }
+
+    /// Marks the ledger as incomplete. The verdict is then unknown, unless a duplicate was seen.
+    pub fn mark_unknown(&mut self) {
+        self.journal.trace.amend(|observed| observed.ledger_known = false);
+    }
+
+    /// Records how many tasks never took effect. Call it once, after the last charge.
+    pub fn mark_missing(&mut self, missing: usize) {
+        let tasks = self.journal.charged.len() + missing;
+        if missing > 0 && tasks > 1 {
+            self.warn(&format!("{missing} of {tasks} tasks never took effect."));
+            self.journal.charged.resize(tasks, 0);
+            self.journal.trace.amend(|observed| observed.tasks_missing = missing);
+        }
+    }
+
+    /// Records the client's reported status.
+    pub fn report(&mut self, agent: AgentId, report: Report) {
+        self.record_event(agent, What::Reported(report));
+    }
+
+    /// Applies the first entry of `fault` to the next call.
+    pub fn arm(&mut self, fault: Fault) {
+        self.faults.armed = Some(fault);
+    }
+
+    /// Carries over the fault that is armed in `other`.
+    #[must_use]
+    pub fn armed_as(mut self, other: &Self) -> Self {
+        self.faults.armed.clone_from(&other.faults.armed);
+        self
+    }
+}

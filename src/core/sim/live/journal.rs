@@ -1,0 +1,132 @@
+//! Records a live run: a bounded trace, and a ledger that keeps counting after the trace is full.
+
+use crate::model::task::Args;
+use crate::model::{Span, TaskId, Time};
+use crate::trace::{ChargeId, Delivery, Event, Key, Payload, Recorder, Tally, Trace, What};
+
+/// A row of a live run's ledger.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Entry {
+    /// The charge's id.
+    pub charge: ChargeId,
+    /// The commit time.
+    pub at: Time,
+    /// The number of the call that caused it.
+    pub call: u32,
+    /// That call's idempotency key.
+    pub key: Option<Key>,
+    /// Its task, as an index into [`Live::charged_each`](super::Live::charged_each).
+    pub task: TaskId,
+}
+
+/// A charge as a client sees it.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Charge {
+    /// The charge's id.
+    pub id: ChargeId,
+    /// The request's arguments.
+    pub args: Args,
+    /// The request's idempotency key, safe to print.
+    pub key: Option<String>,
+    /// The commit time.
+    pub at: Time,
+}
+
+/// Extra room in a full trace for reports and the final event.
+const RESERVED_EVENTS: usize = 100;
+
+#[derive(Debug)]
+pub(super) struct Journal {
+    pub(super) trace: Trace,
+    pub(super) charges: Vec<Entry>,
+    /// The number of charges per task.
+    pub(super) charged: Vec<u32>,
+    /// The task of the current step.
+    pub(super) task: TaskId,
+    /// Whether the current step's charge happened earlier, unseen.
+    pub(super) earlier: bool,
+    /// Totals over all events, including dropped ones.
+    pub(super) tally: Tally,
+    /// The number of events dropped from the trace.
+    pub(super) dropped: u64,
+    /// The call of the current step.
+    pub(super) call: u32,
+    /// Whether the current step lost a message.
+    pub(super) lost: bool,
+    pub(super) lost_answer: Option<Payload>,
+    /// The latest lookup's first match, and whether it has more.
+    pub(super) lookup_result: Option<(Option<ChargeId>, bool)>,
+    pub(super) last_request_due: Time,
+    pub(super) longest_request_delay: Span,
+    kept: usize,
+}
+
+impl Journal {
+    pub(super) fn new(trace: Trace, kept: usize) -> Self {
+        Self {
+            trace,
+            charges: Vec::new(),
+            charged: Vec::new(),
+            task: TaskId::default(),
+            earlier: false,
+            tally: Tally::default(),
+            dropped: 0,
+            call: 0,
+            lost: false,
+            lost_answer: None,
+            lookup_result: None,
+            last_request_due: Time::ZERO,
+            longest_request_delay: Span::ZERO,
+            kept,
+        }
+    }
+}
+
+impl Recorder for Journal {
+    fn record(&mut self, mut event: Event) {
+        if self.trace.has_ended() {
+            // Disconnects after the end are not part of the run.
+            return;
+        }
+        let mut room = self.kept;
+        match &mut event.what {
+            What::Committed { charge, key, task, nth, earlier, .. } => {
+                *task = self.task;
+                *earlier = self.earlier;
+                self.charged.resize(self.charged.len().max(task.index() + 1), 0);
+                let charged = &mut self.charged[task.index()];
+                *charged += 1;
+                *nth = Some(*charged);
+                self.charges.push(Entry { charge: *charge, at: event.at, call: self.call, key: *key, task: *task });
+            }
+            What::Read { found, .. } => {
+                *found = self.lookup_result.map_or(*found, |(first, _)| first);
+            }
+            What::Sent(message) => {
+                if let (Payload::Finding { found, more, .. }, Some(result)) = (&mut message.payload, self.lookup_result)
+                {
+                    (*found, *more) = result;
+                }
+                if let (Payload::Request { .. }, Delivery::Arrives(at)) = (message.payload, message.delivery) {
+                    self.last_request_due = self.last_request_due.max(at);
+                    self.longest_request_delay = self.longest_request_delay.max(at.since(message.sent_at));
+                }
+                let is_original = !matches!(message.payload, Payload::Request { copy_of: Some(_), .. });
+                self.lost |= message.delivery == Delivery::Lost && is_original;
+                if let (Payload::Response { .. }, Delivery::Lost) = (message.payload, message.delivery) {
+                    self.lost_answer = Some(message.payload);
+                }
+            }
+            What::ServiceCrashed { .. } | What::Unheard { .. } | What::Held { until: None, .. } => self.lost = true,
+            What::Reported(_) | What::Ended { .. } => room += RESERVED_EVENTS,
+            _ => {}
+        }
+        self.tally.record(event);
+        // Drop everything after the first dropped event, so that no event refers to a missing one.
+        if self.trace.recorded() >= room {
+            self.dropped += 1;
+        } else {
+            self.trace.record(event);
+        }
+    }
+}

@@ -1,0 +1,24 @@
+//! The rules for verdicts about real systems, shared by the lab, the probe and the importer. No clock and no I/O.
+//!
+//! A verdict needs two facts: which requests are the same task, and how many effects each task had. Each is either
+//! observed or inferred ([`Source`]). If another plausible reading gives another verdict, the verdict is unknown and a
+//! [`Doubt`] names the option that settles it.
+//!
+//! - [`fields`] and [`payload`] read names and bodies.
+//! - [`Identity`] and [`Response`] reduce one request and one response to fingerprints.
+//! - [`estimate`] bounds the effects of one task from its responses.
+//! - [`Ledger`] follows a whole run: it groups calls into tasks, attributes counted effects, and gives an [`Assessment`].
+
+mod assessment;
+pub mod fields;
+mod identity;
+mod ledger;
+pub mod payload;
+mod response;
+mod tasks;
+
+pub use assessment::{Assessment, Doubt, Remark, Source};
+pub use identity::{Identity, caller};
+pub use ledger::{Counting, DeliveryId, Effect, Ledger};
+pub use payload::Fingerprint;
+pub use response::{EffectRange, Outcome, Response, estimate, has_error, object_id};

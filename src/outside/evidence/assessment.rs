@@ -1,0 +1,81 @@
+//! A verdict, its sources, and the reasons why it may be unknown.
+
+use std::collections::BTreeSet;
+
+use serde::Serialize;
+use strum::Display;
+
+use crate::trace::Verdict;
+
+/// The source of a fact, the stronger first.
+#[derive(Clone, Copy, Debug, Display, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[serde(rename_all = "kebab-case")]
+#[strum(serialize_all = "kebab-case")]
+pub enum Source {
+    /// Tasks: a field that the user named, or the same key, caller, route and payload. Effects: a ledger or a count.
+    Observed,
+    /// Tasks: similar payloads, or a failure just before. Effects: status codes and response bodies.
+    Inferred,
+}
+
+/// A reason why the evidence allows more than one verdict. Its message names the remedy.
+#[derive(Clone, Copy, Debug, Display, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum Doubt {
+    #[strum(to_string = "The responses do not show how many writes happened. Pass --count to ask the service.")]
+    Uncounted,
+    #[strum(to_string = "A request failed for the client and a different one followed, which may be a retry or a new \
+        task. Pass --key with a field that stays the same across retries, such as an order number.")]
+    PossibleRetry,
+    #[strum(to_string = "A repeated request changed its payload and had no effect of its own, so a different \
+        order may have been dropped. Pass --key with a field that identifies the order.")]
+    ChangedPayload,
+    #[strum(to_string = "The service accepted a request, but its effect has not been counted. Pass --settle with the \
+        longest time that its worker needs.")]
+    Unsettled,
+    #[strum(to_string = "The responses report more writes than were counted. Check that --count covers every row; if \
+        the service writes in the background, pass --settle.")]
+    CountIncomplete,
+    #[strum(to_string = "The count fell during the run. Pass a --count that only grows.")]
+    CountFell,
+    #[strum(to_string = "The service replayed a response from before this run, so nothing was tested. Include \
+        RETRYSCOPE_RUN in the client's idempotency keys.")]
+    StaleKey,
+    #[strum(to_string = "A counted effect may belong to either of two tasks. Narrow --match to the requests that \
+        write, or run one task at a time.")]
+    Attribution,
+}
+
+/// An assumption or explanation that leaves the verdict known.
+#[derive(Clone, Copy, Debug, Display, PartialEq, Eq, PartialOrd, Ord)]
+#[non_exhaustive]
+pub enum Remark {
+    #[strum(to_string = "The service replayed a response from before this run. The earlier effect is counted.")]
+    EarlierEffect,
+    #[strum(to_string = "The count grew while no request was pending. Writes by other clients are counted too.")]
+    UnexplainedEffect,
+    #[strum(to_string = "A task received the response to another task and never took effect.")]
+    ForeignReplay,
+    #[strum(to_string = "A request that followed a success was treated as a repeat of the same task. If it is a \
+        separate task, pass --key with a field that tells them apart.")]
+    RepeatAfterSuccess,
+}
+
+/// The evidence about a whole run.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Assessment {
+    /// The worst verdict of any task. `None` if it is unknown.
+    pub verdict: Option<Verdict>,
+    /// The number of tasks with at least one effect.
+    pub effective: usize,
+    /// The number of tasks known to have none.
+    pub missing: usize,
+    /// The index of the first call of each task that no fault touched.
+    pub untested: Vec<usize>,
+    pub identity: Source,
+    pub effects: Source,
+    pub doubts: BTreeSet<Doubt>,
+    pub remarks: BTreeSet<Remark>,
+}

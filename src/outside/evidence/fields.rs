@@ -1,0 +1,92 @@
+//! Classifies header, field and attribute names. Letter case, punctuation and an `X-` prefix are ignored.
+
+/// The lower-case letters and digits of a name.
+fn normalized(name: &str) -> String {
+    let name = name.strip_prefix("x-").or_else(|| name.strip_prefix("X-")).unwrap_or(name);
+    name.chars().filter(|letter| letter.is_alphanumeric()).map(|letter| letter.to_ascii_lowercase()).collect()
+}
+
+/// Whether a name holds an idempotency key, in the IETF draft's spelling or a vendor's.
+pub fn is_key(name: &str) -> bool {
+    role(name) == Role::Key
+}
+
+/// Whether a field usually changes with each attempt: a counter, a timestamp, a trace id or a single-use card token.
+pub fn is_volatile(name: &str) -> bool {
+    role(name) == Role::Volatile
+}
+
+/// Whether a field holds a remark that an agent may reword when it retries.
+pub fn is_free_text(name: &str) -> bool {
+    role(name) == Role::FreeText
+}
+
+/// The part that a field plays in a payload's identity.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Role {
+    Key,
+    Volatile,
+    FreeText,
+    Argument,
+}
+
+pub(super) fn role(name: &str) -> Role {
+    match normalized(name).as_str() {
+        "paypalrequestid" | "clienttoken" | "clientrequesttoken" | "repeatabilityrequestid" => Role::Key,
+        name if name.ends_with("idempotencykey") || name.ends_with("idempotencytoken") => Role::Key,
+        "attempt"
+        | "attempts"
+        | "attemptnumber"
+        | "attemptcount"
+        | "retry"
+        | "retries"
+        | "retrycount"
+        | "retryattempt"
+        | "resendcount"
+        | "at"
+        | "ts"
+        | "timestamp"
+        | "sentat"
+        | "requestedat"
+        | "servertime"
+        | "nonce"
+        | "signature"
+        | "requestid"
+        | "traceid"
+        | "spanid"
+        | "traceparent"
+        | "correlationid"
+        | "progresstoken"
+        | "cardtoken"
+        | "csrftoken"
+        | "csrfmiddlewaretoken"
+        | "authenticitytoken"
+        | "took"
+        | "elapsed"
+        | "elapsedms" => Role::Volatile,
+        "note" | "notes" | "memo" | "description" | "reason" | "comment" | "justification" => Role::FreeText,
+        _ => Role::Argument,
+    }
+}
+
+/// Whether a header holds a secret, which must stay out of reports and records.
+pub fn is_credential(name: &str) -> bool {
+    const PARTS: [&str; 8] = ["auth", "cookie", "apikey", "accesskey", "token", "secret", "password", "session"];
+    let letters = normalized(name);
+    PARTS.iter().any(|part| letters.contains(part)) && !is_key(name)
+}
+
+/// Whether a header other than `Cookie` says who is calling.
+pub(super) fn identifies_caller(name: &str) -> bool {
+    const ENDINGS: [&str; 9] =
+        ["apikey", "authtoken", "accesstoken", "user", "username", "tenant", "account", "customer", "organization"];
+    let letters = normalized(name);
+    let letters = letters.strip_suffix("id").unwrap_or(&letters);
+    // Browsers send `Sec-Fetch-User` with some requests only.
+    letters == "authorization" || (letters != "secfetchuser" && ENDINGS.iter().any(|ending| letters.ends_with(ending)))
+}
+
+/// Whether a header marks a replayed response, as `Idempotent-Replayed: true` does.
+pub fn marks_replay(name: &str, value: &str) -> bool {
+    crate::model::key::names_replay(name) && ["true", "1", "yes", "?1"].contains(&value.trim().to_lowercase().as_str())
+}

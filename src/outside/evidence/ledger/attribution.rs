@@ -1,0 +1,214 @@
+//! Attributes growth of the service's total to deliveries.
+//!
+//! A total does not say whose effect it counts. Growth during a single task's deliveries is that task's. Otherwise every
+//! task gets one effect before any gets two, so a duplicate is reported only if no other explanation is left. Such
+//! guesses are marked, and the assessment checks whether another guess would change the verdict.
+
+use std::collections::{HashMap, HashSet, VecDeque};
+
+use super::{Delivery, DeliveryId, Effect, Ledger, Relation};
+use crate::evidence::{Doubt, Fingerprint, Outcome, Remark, Response};
+
+/// The most effects taken from one count. A total that jumps further is no row count.
+const GROWTH_MAX: u64 = 10_000;
+
+#[derive(Debug, Default)]
+pub(super) struct Attribution {
+    total: Option<u64>,
+    /// Counted effects that no delivery has yet.
+    unassigned: u64,
+    /// The first delivery since the service was last idle and counted.
+    batch_start: DeliveryId,
+    /// Whether that batch has deliveries of several tasks.
+    is_mixed: bool,
+    /// Whether the service has been seen to write after responding.
+    is_asynchronous: bool,
+    /// Finished deliveries without an effect, one queue per [`Claim`]. An entry moves when its claim has weakened.
+    candidates: [VecDeque<DeliveryId>; Claim::None as usize],
+    /// Successes of operations not yet known to write. Their claim strengthens once that is known.
+    unproven: HashMap<Fingerprint, Vec<DeliveryId>>,
+    /// The operations that had an effect which no other task could have caused.
+    pub proven_writers: HashSet<Fingerprint>,
+}
+
+/// How well a delivery explains an effect, best first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum Claim {
+    /// Its task has no effect, and the service reported success or accepted it.
+    Promised,
+    /// Its task has no effect, and it ended ambiguously.
+    Possible,
+    /// Its response names a second object.
+    NewObject,
+    /// A repeat that ran while the total grew, or that is queued.
+    Repeat,
+    /// It ran while the total grew, although its response denies an effect.
+    Coincident,
+    /// It succeeded earlier without an effect, like a login.
+    Unproven,
+    /// A repeat that finished earlier.
+    OldRepeat,
+    None,
+}
+
+impl Ledger {
+    /// Records the service's total between deliveries. The first one is the baseline.
+    pub fn record_count(&mut self, total: u64) -> Vec<Effect> {
+        self.update_total(total);
+        if self.is_idle() {
+            self.attribution.is_asynchronous |= self.attribution.unassigned > 0;
+            self.distribute();
+        }
+        std::mem::take(&mut self.new_effects)
+    }
+
+    pub const fn has_baseline(&self) -> bool {
+        self.attribution.total.is_some()
+    }
+
+    /// Whether a delivery may still take effect, so that the final count should wait.
+    pub fn may_grow(&self) -> bool {
+        self.attribution.is_asynchronous || self.deliveries.iter().any(Delivery::may_hide_effect)
+    }
+
+    /// Whether a delivery was accepted and has not taken effect.
+    pub fn has_queued_work(&self) -> bool {
+        self.deliveries.iter().any(|delivery| !delivery.has_effect && delivery.response.outcome == Outcome::Accepted)
+    }
+
+    /// Whether a delivery got no response and has not taken effect, so that its handler may still be running.
+    pub fn has_unanswered_work(&self) -> bool {
+        let unanswered = Response::new(Outcome::Ambiguous);
+        self.deliveries.iter().any(|delivery| !delivery.has_effect && delivery.response == unanswered)
+    }
+
+    pub(super) fn join_batch(&mut self, id: DeliveryId) {
+        self.attribution.is_mixed |= self.deliveries[self.attribution.batch_start].task != self.deliveries[id].task;
+    }
+
+    pub(super) fn attribute_after(&mut self, id: DeliveryId, total: Option<u64>) {
+        let Delivery { task, response, .. } = self.deliveries[id];
+        self.attribution.is_asynchronous |= response.outcome == Outcome::Accepted;
+        if let Some(total) = total {
+            self.update_total(total);
+        }
+        let is_first_success = response.outcome == Outcome::Success && self.claim(id) == Claim::Promised;
+        if is_first_success && self.attribution.unassigned > 0 && !self.may_be_bystander(task) {
+            self.assign(id);
+        } else {
+            self.enqueue(id);
+            let operation = self.operation(task);
+            if !self.writers.contains(&operation) {
+                self.attribution.unproven.entry(operation).or_default().push(id);
+            }
+        }
+        if self.is_idle() && total.is_some() {
+            self.distribute();
+        }
+    }
+
+    /// Whether a task may have only overlapped with the one that wrote.
+    fn may_be_bystander(&self, task: usize) -> bool {
+        let Attribution { is_mixed, is_asynchronous, .. } = self.attribution;
+        (is_mixed || is_asynchronous) && !self.writers.contains(&self.operation(task))
+    }
+
+    fn update_total(&mut self, total: u64) {
+        let before = self.attribution.total.replace(total).unwrap_or(total);
+        if total < before {
+            self.doubts.insert(Doubt::CountFell);
+        }
+        if !self.deliveries.is_empty() {
+            self.attribution.unassigned += total.saturating_sub(before).min(GROWTH_MAX);
+        }
+    }
+
+    /// Assigns all remaining effects and closes the batch.
+    fn distribute(&mut self) {
+        while self.attribution.unassigned > 0 {
+            let candidate = self.best_candidate();
+            if candidate.is_none() && self.attribution.batch_start == self.deliveries.len() {
+                self.remarks.insert(Remark::UnexplainedEffect);
+            }
+            // Some request had several effects.
+            let last_effective = || self.deliveries.iter().rposition(|delivery| delivery.has_effect);
+            self.assign(candidate.or_else(last_effective).unwrap_or(self.deliveries.len() - 1));
+        }
+        self.attribution.batch_start = self.deliveries.len();
+        self.attribution.is_mixed = false;
+    }
+
+    fn best_candidate(&mut self) -> Option<DeliveryId> {
+        for queue in 0..self.attribution.candidates.len() {
+            while let Some(id) = self.attribution.candidates[queue].pop_front() {
+                if self.claim(id) as usize <= queue {
+                    return Some(id);
+                }
+                self.enqueue(id);
+            }
+        }
+        None
+    }
+
+    fn enqueue(&mut self, id: DeliveryId) {
+        let claim = self.claim(id);
+        if let Some(queue) = self.attribution.candidates.get_mut(claim as usize) {
+            queue.push_back(id);
+        }
+    }
+
+    fn claim(&self, id: DeliveryId) -> Claim {
+        let delivery = &self.deliveries[id];
+        let outcome = delivery.response.outcome;
+        let is_current = id >= self.attribution.batch_start;
+        if delivery.has_effect {
+            return Claim::None;
+        }
+        let is_misdirected = delivery.relation == Relation::Foreign && self.tasks.shares_key(delivery.task);
+        if !delivery.may_hide_effect() || is_misdirected {
+            return if is_current { Claim::Coincident } else { Claim::None };
+        }
+        if self.accounts[delivery.task].effects > 0 {
+            return match delivery.relation {
+                Relation::NewObject => Claim::NewObject,
+                _ if is_current || outcome == Outcome::Accepted => Claim::Repeat,
+                _ => Claim::OldRepeat,
+            };
+        }
+        match outcome {
+            Outcome::Ambiguous => Claim::Possible,
+            Outcome::Accepted => Claim::Promised,
+            _ if is_current || self.writers.contains(&self.operation(delivery.task)) => Claim::Promised,
+            _ => Claim::Unproven,
+        }
+    }
+
+    fn assign(&mut self, id: DeliveryId) {
+        let Delivery { task, response, .. } = self.deliveries[id];
+        let operation = self.operation(task);
+        let Attribution { batch_start, is_mixed, is_asynchronous, .. } = self.attribution;
+        if self.claim(id) == Claim::Unproven && !self.writers.is_empty() {
+            // A slow write by this request, or a second effect of an operation that is known to write.
+            self.doubts.insert(Doubt::Attribution);
+        }
+        if id >= batch_start && !is_mixed && !is_asynchronous {
+            self.attribution.proven_writers.insert(operation);
+        } else {
+            self.accounts[task].is_guessed = true;
+        }
+        let account = &mut self.accounts[task];
+        account.is_confirmed |= id >= batch_start && response.outcome == Outcome::Success;
+        self.attribution.unassigned -= 1;
+        self.commit(id, false);
+        for waiting in self.attribution.unproven.remove(&operation).unwrap_or_default() {
+            self.enqueue(waiting);
+        }
+    }
+}
+
+impl Delivery {
+    /// Whether it has no known effect, and its response does not rule one out.
+    pub(super) fn may_hide_effect(&self) -> bool {
+        !self.has_effect && !matches!(self.response.outcome, Outcome::Replay | Outcome::Rejected | Outcome::Interim)
+    }
+}

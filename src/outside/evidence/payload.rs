@@ -1,0 +1,160 @@
+//! Reads, fingerprints and compares request and response bodies.
+
+use std::hash::{DefaultHasher, Hash, Hasher};
+
+use serde_json::Value;
+
+use super::fields::{self, Role};
+use crate::model::json::plain;
+
+/// A 64-bit hash, comparable within one process. Keeping hashes bounds memory and retains no credentials.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub struct Fingerprint(u64);
+
+impl Fingerprint {
+    pub fn of(value: impl Hash) -> Self {
+        let mut hasher = DefaultHasher::new();
+        value.hash(&mut hasher);
+        Self(hasher.finish())
+    }
+}
+
+/// Parses JSON traffic, without the limits of scenario files. Drops a JSON-RPC `id`, which numbers the attempt.
+pub fn parse(body: &[u8]) -> Option<Value> {
+    let mut value = serde_json::from_slice(body.strip_prefix(b"\xEF\xBB\xBF").unwrap_or(body)).ok()?;
+    let messages = match &mut value {
+        Value::Array(batch) => batch.as_mut_slice(),
+        single => std::slice::from_mut(single),
+    };
+    for message in messages.iter_mut().filter_map(Value::as_object_mut) {
+        if message.contains_key("jsonrpc") {
+            message.remove("id");
+        }
+    }
+    Some(value)
+}
+
+/// A payload's fingerprints, from the strictest to the most tolerant. All ignore field order and idempotency keys.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Fingerprints {
+    pub exact: Fingerprint,
+    /// Also ignores volatile fields.
+    pub stable: Fingerprint,
+    /// Also ignores free text.
+    pub essential: Fingerprint,
+}
+
+pub fn fingerprints(payload: &Value) -> Fingerprints {
+    let mut hashers = [(); 3].map(|()| DefaultHasher::new());
+    hash_value(payload, &mut hashers);
+    let [exact, stable, essential] = hashers.map(|hasher| Fingerprint(hasher.finish()));
+    Fingerprints { exact, stable, essential }
+}
+
+fn hash_value(value: &Value, hashers: &mut [DefaultHasher]) {
+    fn feed(part: impl Hash, hashers: &mut [DefaultHasher]) {
+        for hasher in hashers {
+            part.hash(hasher);
+        }
+    }
+    feed(std::mem::discriminant(value), hashers);
+    match value {
+        // `serde_json` keeps fields sorted by name.
+        Value::Object(object) => {
+            for (name, field) in object {
+                let affected = match fields::role(name) {
+                    Role::Key => 0,
+                    Role::Volatile => 1,
+                    Role::FreeText if field.is_string() => 2,
+                    Role::FreeText | Role::Argument => 3,
+                };
+                let affected = affected.min(hashers.len());
+                feed(name, &mut hashers[..affected]);
+                hash_value(field, &mut hashers[..affected]);
+            }
+            feed(b'}', hashers);
+        }
+        Value::Array(items) => {
+            feed(items.len(), hashers);
+            for item in items {
+                hash_value(item, hashers);
+            }
+        }
+        Value::Number(number) => feed(number.to_string().trim_end_matches(".0"), hashers),
+        scalar => feed(scalar, hashers),
+    }
+}
+
+/// How two payloads relate, idempotency keys aside.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Similarity {
+    Same,
+    /// Only volatile fields or free text differ.
+    Similar,
+    Different,
+}
+
+pub fn compare(first: &Value, second: &Value) -> Similarity {
+    let [first, second] = [first, second].map(fingerprints);
+    if first.exact == second.exact {
+        Similarity::Same
+    } else if first.essential == second.essential {
+        Similarity::Similar
+    } else {
+        Similarity::Different
+    }
+}
+
+/// The dotted paths at which two payloads differ, sorted. The empty path is the whole payload.
+pub fn changed_paths(first: &Value, second: &Value) -> Vec<String> {
+    let (Value::Object(left), Value::Object(right)) = (first, second) else {
+        return if first == second { Vec::new() } else { vec![String::new()] };
+    };
+    let mut paths = Vec::new();
+    for name in left.keys().chain(right.keys().filter(|name| !left.contains_key(*name))) {
+        for inner in changed_paths(&first[name], &second[name]) {
+            paths.push(if inner.is_empty() { name.clone() } else { format!("{name}.{inner}") });
+        }
+    }
+    paths.sort();
+    paths
+}
+
+/// The idempotency key in a payload, at any depth.
+pub fn find_key(payload: &Value) -> Option<String> {
+    find_outermost(payload, |value| child(value, fields::is_key)).map(plain)
+}
+
+/// The value of the field that `--key` names, at any depth and in any letter case. `name` may be a path:
+/// `metadata[order]`, `metadata.order` or `/metadata/order`.
+pub fn find_field(payload: &Value, name: &str) -> Option<String> {
+    fn step<'a>(value: &'a Value, name: &str) -> Option<&'a Value> {
+        child(value, |field| field.eq_ignore_ascii_case(name)).or_else(|| value.get(name.parse::<usize>().ok()?))
+    }
+    let path: Vec<&str> = name.split(['[', ']', '.', '/']).filter(|part| !part.is_empty()).collect();
+    path.first()?;
+    find_outermost(payload, |value| step(value, name).or_else(|| path.iter().copied().try_fold(value, step))).map(plain)
+}
+
+/// The first non-empty field of an object whose name matches.
+fn child(value: &Value, matches: impl Fn(&str) -> bool) -> Option<&Value> {
+    let found = value.as_object()?.iter().find(|(name, field)| matches(name) && !field.is_null() && *field != "");
+    found.map(|(_, field)| field)
+}
+
+/// Breadth-first search through objects and arrays.
+pub(super) fn find_outermost<'a, T>(root: &'a Value, select: impl Fn(&'a Value) -> Option<T>) -> Option<T> {
+    let mut queue = std::collections::VecDeque::from([root]);
+    while let Some(value) = queue.pop_front() {
+        if let Some(found) = select(value) {
+            return Some(found);
+        }
+        match value {
+            Value::Object(object) => queue.extend(object.values()),
+            Value::Array(items) => queue.extend(items),
+            _ => {}
+        }
+    }
+    None
+}

@@ -1,0 +1,252 @@
+//! The evidence that a response gives about effects.
+
+use std::collections::HashSet;
+
+use serde_json::Value;
+
+use super::fields;
+use super::payload::{self, Fingerprint};
+use crate::model::json::plain;
+use crate::trace::Verdict;
+
+/// How a request ended at the service.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Outcome {
+    /// Succeeded, without a replay marker.
+    Success,
+    /// Succeeded, and marked as the replay of an earlier response.
+    Replay,
+    /// Queued for later, as with 202 or an MCP task handle.
+    Accepted,
+    /// Neither an effect nor a failure: the service needs more input first.
+    Interim,
+    /// Definitely had no effect.
+    Rejected,
+    /// May or may not have had an effect: 5xx, an error in the body, or no response.
+    Ambiguous,
+    /// The client may take it for a success, but it proves none: an undecodable body, 301 or 302.
+    Unreadable,
+}
+
+impl Outcome {
+    /// Whether a client that receives it has no reason to retry.
+    pub const fn looks_successful(self) -> bool {
+        matches!(self, Self::Success | Self::Replay | Self::Accepted | Self::Unreadable)
+    }
+}
+
+/// A response, reduced to its outcome and fingerprints of the object that it describes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Response {
+    pub outcome: Outcome,
+    /// The HTTP status, if there was one.
+    pub status: Option<u16>,
+    /// `Retry-After`, in seconds.
+    pub retry_after_s: Option<u16>,
+    id: Option<Fingerprint>,
+    location: Option<Fingerprint>,
+    body: Option<Body>,
+    /// Whether an identical unkeyed success counts as another effect.
+    pub(super) is_execution: bool,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+struct Body {
+    /// The words that contain a digit.
+    numbers: Fingerprint,
+    /// All other words.
+    wording: Fingerprint,
+}
+
+impl Response {
+    pub const fn new(outcome: Outcome) -> Self {
+        Self { outcome, status: None, retry_after_s: None, id: None, location: None, body: None, is_execution: false }
+    }
+
+    /// Adds the object id and fingerprint of a body. The outcome does not change.
+    pub fn with_body(self, body: &Value) -> Self {
+        Self { id: object_id(body).map(Fingerprint::of), body: Some(Body::of(body)), ..self }
+    }
+
+    /// Counts each unkeyed success as an effect even if the results are identical, for tools whose executions are counted.
+    pub const fn as_execution(self) -> Self {
+        Self { is_execution: true, ..self }
+    }
+
+    /// Classifies an HTTP response. `body` is decompressed, or `None` if it could not be read.
+    pub fn http<'a>(status: u16, headers: impl IntoIterator<Item = (&'a str, &'a str)>, body: Option<&[u8]>) -> Self {
+        let mut response = Self { status: Some(status), ..Self::new(Outcome::Rejected) };
+        let mut is_replay = false;
+        let mut is_json = false;
+        for (name, value) in headers {
+            match name.to_ascii_lowercase().as_str() {
+                "location" => response.location = Some(Fingerprint::of(value)),
+                "retry-after" => response.retry_after_s = value.trim().parse().ok(),
+                "content-type" => is_json = value.to_ascii_lowercase().contains("json"),
+                _ => is_replay |= fields::marks_replay(name, value),
+            }
+        }
+        let body = body.and_then(|body| read_body(body, is_json));
+        // After 303 the client only fetches the result (RFC 9110, section 15.4.4); 301 and 302 may lead to a login page.
+        response.outcome = match (status, &body) {
+            (0..=199 | 500.., _) => Outcome::Ambiguous,
+            (301 | 302, _) | (200..=299, None) => Outcome::Unreadable,
+            (200..=299, Some(body)) if is_invalid_rpc(body) => Outcome::Rejected,
+            (200..=299, Some(body)) if has_error(body) => Outcome::Ambiguous,
+            (200..=299 | 303, _) if is_replay => Outcome::Replay,
+            (202, _) => Outcome::Accepted,
+            (200..=299 | 303, _) => Outcome::Success,
+            _ => Outcome::Rejected,
+        };
+        body.map_or(response, |body| response.with_body(&body))
+    }
+
+    /// Whether two responses name the same object, by id or else by `Location`. `None` unless both name one in the same way.
+    pub fn same_object(&self, other: &Self) -> Option<bool> {
+        self.id.zip(other.id).or(self.location.zip(other.location)).map(|(own, other)| own == other)
+    }
+
+    /// Whether the bodies are equal apart from volatile fields and timestamps.
+    pub fn same_body(&self, other: &Self) -> bool {
+        self.body == other.body
+    }
+
+    /// Whether this describes another object than `other`: by its id, or like "order 2" after "order 1".
+    pub fn is_distinct_from(&self, other: &Self) -> bool {
+        let is_renumbered = |(own, other): (Body, Body)| own.wording == other.wording && own.numbers != other.numbers;
+        self.same_object(other).map_or_else(|| self.body.zip(other.body).is_some_and(is_renumbered), |same| !same)
+    }
+
+    /// The best available name of the object, for finding it among many responses.
+    pub(super) fn object(&self) -> Option<Fingerprint> {
+        self.id.or(self.location).or(self.body.map(|body| body.numbers))
+    }
+
+    /// Id and body together, if there is an id.
+    pub(super) fn identified_body(&self) -> Option<Fingerprint> {
+        self.id.zip(self.body).map(|(id, body)| Fingerprint::of((id, body.numbers, body.wording)))
+    }
+}
+
+/// JSON, or else text. `None` for broken JSON and for binary data, which may hide an error.
+fn read_body(body: &[u8], is_json: bool) -> Option<Value> {
+    if let Some(value) = payload::parse(body) {
+        return Some(value);
+    }
+    let text = String::from_utf8_lossy(body);
+    let text = text.trim();
+    let is_broken_json = text.starts_with('{') || (is_json && !text.is_empty());
+    let is_binary = text.contains(|letter: char| letter.is_control() && !letter.is_whitespace());
+    (!is_broken_json && !is_binary).then(|| text.into())
+}
+
+impl Body {
+    fn of(value: &Value) -> Self {
+        let mut body = Self { numbers: Fingerprint::of(()), wording: Fingerprint::of(()) };
+        body.add(value);
+        body
+    }
+
+    fn add(&mut self, value: &Value) {
+        match value {
+            Value::Object(object) => {
+                for (name, field) in object {
+                    let is_time = ["_at", "At", "time", "Time", "_ms", "Ms"].iter().any(|end| name.ends_with(end));
+                    if !is_time && !fields::is_volatile(name) {
+                        self.wording = Fingerprint::of((self.wording, name));
+                        self.add(field);
+                    }
+                }
+            }
+            Value::Array(items) => items.iter().for_each(|item| self.add(item)),
+            scalar => {
+                for word in plain(scalar).split(|letter: char| !letter.is_alphanumeric() && letter != '-') {
+                    let has_digit = word.bytes().any(|byte| byte.is_ascii_digit());
+                    let part = if has_digit { &mut self.numbers } else { &mut self.wording };
+                    *part = Fingerprint::of((*part, word));
+                }
+            }
+        }
+    }
+}
+
+/// The outermost `id`, `orderId` or similar in a body. Request and trace ids do not count.
+pub fn object_id(body: &Value) -> Option<String> {
+    payload::find_outermost(body, |value| {
+        let present = || value.as_object().into_iter().flatten().filter(|(_, field)| !field.is_null());
+        if let Some((_, id)) = present().find(|(name, _)| name.eq_ignore_ascii_case("id")) {
+            return Some(plain(id));
+        }
+        // The owner's id is the same for different objects, so it cannot tell them apart.
+        let is_object_id = |name: &str| {
+            let others = ["request", "trace", "correlation", "span", "user", "customer", "account", "tenant"];
+            ["Id", "ID", "_id", "uid"].iter().any(|ending| name.ends_with(ending))
+                && !others.iter().any(|prefix| name.to_lowercase().starts_with(prefix))
+        };
+        present().find(|(name, _)| is_object_id(name)).map(|(_, id)| plain(id))
+    })
+}
+
+/// Whether a body, or any item of a batch, reports an error, as GraphQL and JSON-RPC do under status 200.
+pub fn has_error(body: &Value) -> bool {
+    let is_set = |field: &Value| match field {
+        Value::Array(items) => !items.is_empty(),
+        Value::Object(object) => !object.is_empty(),
+        scalar => !(scalar.is_null() || *scalar == false || *scalar == 0 || *scalar == ""),
+    };
+    match body {
+        Value::Array(batch) => batch.iter().any(has_error),
+        Value::Object(object) => object.iter().any(|(name, field)| match name.to_ascii_lowercase().as_str() {
+            "error" | "errors" => is_set(field),
+            "ok" | "success" => *field == false,
+            "status" => ["error", "fail", "failed"].contains(&plain(field).to_lowercase().as_str()),
+            _ => false,
+        }),
+        _ => false,
+    }
+}
+
+/// Invalid request, unknown method or invalid parameters (JSON-RPC 2.0, section 5.1): the method did not run.
+fn is_invalid_rpc(body: &Value) -> bool {
+    matches!(body["error"]["code"].as_i64(), Some(-32_602..=-32_600))
+}
+
+/// Bounds on the number of effects of one task.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct EffectRange {
+    pub min: u32,
+    pub max: u32,
+}
+
+impl EffectRange {
+    /// The verdict that holds throughout the range, if there is one.
+    pub fn verdict(self) -> Option<Verdict> {
+        let verdict = Verdict::of(self.min);
+        (verdict == Verdict::of(self.max)).then_some(verdict)
+    }
+}
+
+/// Bounds the effects of one task from its responses alone.
+pub fn estimate<'a>(responses: impl IntoIterator<Item = &'a Response>) -> EffectRange {
+    let mut range = EffectRange::default();
+    let mut first_success = None;
+    let mut objects = HashSet::new();
+    let mut was_replayed = false;
+    for response in responses {
+        match response.outcome {
+            Outcome::Success => {
+                let is_distinct = first_success.is_none_or(|first| response.is_distinct_from(first));
+                first_success.get_or_insert(response);
+                range.min += u32::from(is_distinct && objects.insert(response.object()));
+                range.max += 1;
+            }
+            Outcome::Replay => was_replayed |= response.status != Some(202),
+            Outcome::Accepted | Outcome::Ambiguous | Outcome::Unreadable => range.max += 1,
+            Outcome::Interim | Outcome::Rejected => {}
+        }
+    }
+    // A replay shows that some earlier request took effect.
+    let floor = u32::from(was_replayed);
+    EffectRange { min: range.min.max(floor), max: range.max.max(floor) }
+}

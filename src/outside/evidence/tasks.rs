@@ -1,0 +1,125 @@
+//! Groups calls into tasks, with a constant number of hash lookups per call.
+//!
+//! A call joins an earlier task of the same caller and operation if:
+//!
+//! 1. both have the same task name (`--key`, or the mock's customer); or, without a name,
+//! 2. key, route and payload are the same, volatile fields aside; or
+//! 3. route and payload are exactly the same, whatever the key; or
+//! 4. the key is the same, and the earlier task has so far only failed for its client.
+//!
+//! Anything else starts a new task. The assessment decides whether that task may have been a retry after all.
+
+use std::collections::HashMap;
+
+use super::identity::Identity;
+use super::payload::Fingerprint;
+
+#[derive(Debug)]
+pub(super) struct Task {
+    /// The identity of its first call.
+    pub identity: Identity,
+    pub first_call: usize,
+    /// Whether the client has received a success.
+    pub is_acknowledged: bool,
+    /// Whether a fault touched any of its calls.
+    pub is_tested: bool,
+    /// Whether the client sent it again after a success, with no key or name to show that it is a repeat.
+    pub is_repeated_after_success: bool,
+    waiting_calls: u32,
+}
+
+#[derive(Debug)]
+pub(super) struct Call {
+    pub task: usize,
+    pub key: Option<Fingerprint>,
+    /// Whether its arguments differ so much from the first call's that it may be another order.
+    pub is_changed: bool,
+    /// `None` while the client waits.
+    pub succeeded: Option<bool>,
+}
+
+#[derive(Debug, Default)]
+pub(super) struct Tasks {
+    pub all: Vec<Task>,
+    pub calls: Vec<Call>,
+    /// Whether any call had neither a name nor a key, or joined a task by rule 3 or 4.
+    pub is_inferred: bool,
+    index: HashMap<Fingerprint, usize>,
+    /// The first task that used each key, and whether another has used it since.
+    keys: HashMap<Fingerprint, KeyUse>,
+}
+
+#[derive(Debug)]
+struct KeyUse {
+    first_task: usize,
+    is_shared: bool,
+}
+
+impl Tasks {
+    /// Adds a call and returns the index of its task.
+    pub(super) fn add_call(&mut self, identity: &Identity) -> usize {
+        let index = self.find_or_reserve(identity);
+        if index == self.all.len() {
+            self.all.push(Task {
+                identity: *identity,
+                first_call: self.calls.len(),
+                is_acknowledged: false,
+                is_tested: false,
+                is_repeated_after_success: false,
+                waiting_calls: 0,
+            });
+        }
+        let task = &mut self.all[index];
+        task.waiting_calls += 1;
+        let has_same_key = identity.key.is_some() && identity.key == task.identity.key;
+        let is_linked = has_same_key || identity.is_named_by_user();
+        task.is_repeated_after_success |= task.is_acknowledged && !is_linked;
+        let has_same_payload = identity.payload.stable == task.identity.payload.stable;
+        self.is_inferred |= !(identity.is_named_by_user() || (has_same_key && has_same_payload));
+
+        // A name vouches for a changed retry, but a client has no reason to retry after a success.
+        let is_vouched_for = identity.name.is_some() && !task.is_acknowledged;
+        let is_changed = identity.essence() != task.identity.essence() && !is_vouched_for;
+        let key = identity.deduplication_key();
+        if let Some(key) = key {
+            let usage = self.keys.entry(key).or_insert(KeyUse { first_task: index, is_shared: false });
+            usage.is_shared |= usage.first_task != index;
+        }
+        self.calls.push(Call { task: index, key, is_changed, succeeded: None });
+        index
+    }
+
+    fn find_or_reserve(&mut self, identity: &Identity) -> usize {
+        let next = self.all.len();
+        let Identity { caller, route, operation, key, name, payload } = identity;
+        if name.is_some() {
+            return *self.index.entry(Fingerprint::of(("name", caller, operation, name))).or_insert(next);
+        }
+        let by_request = key.map(|key| Fingerprint::of(("request", caller, route, key, payload.stable)));
+        let by_payload = Some(Fingerprint::of(("payload", caller, route, payload.exact)));
+        let by_key = key.map(|key| Fingerprint::of(("key", caller, operation, key)));
+        let find = |entry: Option<Fingerprint>| self.index.get(&entry?).copied();
+        let is_being_retried = |index: &usize| {
+            let task = &self.all[*index];
+            !task.is_acknowledged && (task.waiting_calls == 0 || task.identity.essence() == identity.essence())
+        };
+        let found = find(by_request).or_else(|| find(by_payload)).or_else(|| find(by_key).filter(is_being_retried));
+        let index = found.unwrap_or(next);
+        self.index.extend([by_request, by_payload, by_key].into_iter().flatten().map(|entry| (entry, index)));
+        index
+    }
+
+    /// Records how a call ended for its client. Only the first ending counts.
+    pub(super) fn end_call(&mut self, call: usize, succeeded: bool) {
+        let Some(call) = self.calls.get_mut(call).filter(|call| call.succeeded.is_none()) else { return };
+        call.succeeded = Some(succeeded);
+        let task = &mut self.all[call.task];
+        task.waiting_calls -= 1;
+        task.is_acknowledged |= succeeded;
+    }
+
+    /// Whether another task uses the same key, so that the service may confuse the two.
+    pub(super) fn shares_key(&self, task: usize) -> bool {
+        self.all[task].identity.deduplication_key().is_some_and(|key| self.keys[&key].is_shared)
+    }
+}

@@ -1,0 +1,127 @@
+//! Released names of the engine's API.
+
+use std::time::Duration;
+
+use tokio::sync::mpsc::{UnboundedReceiver, unbounded_channel};
+
+use super::upstream::UpstreamLink;
+use super::{CallResult, CountRequest, Dispatch, Engine, InvalidRequests, LookupResponse, Setup, Ticket};
+use crate::evidence::Counting;
+use crate::model::Time;
+use crate::sim::live::{Live, Query, UpstreamOutcome};
+
+pub(super) mod aliases {
+    #[deprecated]
+    pub use crate::lab::engine::{
+        CallHooks as OnTheWay, CallResult as Came, ChargeResponse as Answered, CountRequest as Ends, Dispatch as Order,
+        InvalidRequests as Refused, LookupResponse as Found, LossMode as Lost,
+    };
+}
+
+pub(super) fn with_heuristics(live: Live, is_counted: bool) -> Live {
+    live.served_elsewhere(is_counted)
+}
+
+impl InvalidRequests {
+    #[deprecated(note = "renamed to `message`")]
+    pub fn told(&self) -> Option<String> {
+        self.message()
+    }
+}
+
+impl Engine {
+    #[deprecated(note = "renamed to `inspect`")]
+    pub fn see<T>(&self, look: impl FnOnce(&Live, Time) -> T) -> T {
+        self.inspect(look)
+    }
+
+    #[deprecated(note = "renamed to `inspect_run`")]
+    pub fn see_run<T>(&self, look: impl FnOnce(u32, &Live, Time) -> T) -> T {
+        self.inspect_run(look)
+    }
+
+    #[deprecated(note = "renamed to `resend_response`")]
+    pub fn answer_again(&self, ticket: Ticket) {
+        self.resend_response(ticket);
+    }
+
+    #[deprecated(note = "renamed to `reset`")]
+    pub fn begin_anew(&self, setup: Option<Setup>) {
+        self.reset(setup);
+    }
+
+    #[deprecated(note = "renamed to `unmatched_warning`")]
+    pub fn passed_by(&self) -> Option<String> {
+        self.unmatched_warning()
+    }
+
+    #[deprecated(note = "renamed to `set_time`")]
+    pub fn tell_time(&self, at: Time) {
+        self.set_time(at);
+    }
+
+    #[deprecated(note = "renamed to `error`")]
+    pub fn trouble(&self) -> Option<String> {
+        self.error()
+    }
+
+    #[deprecated(note = "renamed to `count_upstream`")]
+    pub fn count_elsewhere(&self) {
+        self.count_upstream();
+    }
+
+    #[deprecated(note = "renamed to `lookup`")]
+    pub async fn look(&self, query: Query) -> CallResult<LookupResponse> {
+        self.lookup(query).await
+    }
+
+    #[deprecated(note = "renamed to `run_clock`")]
+    pub async fn keep_time(&self) {
+        self.run_clock().await;
+    }
+
+    #[deprecated(note = "use `warn` or `warn_unknown`")]
+    pub fn mind(&self, note: &str, doubts_ledger: bool) {
+        self.lock().live.mind(note, doubts_ledger);
+    }
+
+    #[deprecated(note = "use `record_error` or `record_fatal_error`")]
+    pub fn note_trouble(&self, trouble: String, doubts_ledger: bool) {
+        if doubts_ledger { self.record_fatal_error(trouble) } else { self.record_error(trouble) }
+    }
+
+    #[deprecated(note = "use `set_connection_error`")]
+    pub fn note_wrong_now(&self, wrong: Option<String>) {
+        let is_counted = self.lock().upstream.as_ref().is_some_and(|link| link.counting == Counting::Total);
+        if is_counted { self.set_count_error(wrong) } else { self.set_connection_error(wrong) }
+    }
+
+    #[deprecated(note = "use `Lab::open_with` with an upstream")]
+    pub fn work_elsewhere(&self, land_within: Duration, is_counted: bool) -> UnboundedReceiver<CountRequest> {
+        let (count_requests, receiver) = unbounded_channel();
+        let counting = if is_counted { Counting::Total } else { Counting::Responses };
+        let mut state = self.lock();
+        state.upstream = Some(UpstreamLink { count_requests, land_timeout: land_within, counting });
+        state.evidence = None;
+        state.reset(None);
+        receiver
+    }
+
+    #[deprecated(note = "use `Lab::open_with` with an upstream")]
+    pub fn served(&self, order: Dispatch, made: Option<u32>, served: UpstreamOutcome, keep: impl FnOnce()) {
+        self.update_run(order.run, |state| {
+            if state.live.served(order.request, made, served) {
+                keep();
+            }
+        });
+    }
+
+    #[deprecated(note = "use `Lab::open_with` with an upstream")]
+    pub fn made_late(&self, run: u32, made: u32) {
+        self.update_run(run, |state| state.live.made_late(made));
+    }
+
+    pub(crate) fn mind_new_words(&self) {
+        self.lock().live.mind_new_words();
+    }
+}

@@ -1,0 +1,143 @@
+//! Ends a run: waits for delayed requests, then for the upstream's responses, then for the final count.
+//!
+//! These methods block, so they must not be called on the thread that serves.
+
+use std::sync::mpsc::{TryRecvError, channel};
+use std::time::{Duration, Instant};
+
+use super::Engine;
+use super::state::State;
+use super::upstream::{LAND_TIMEOUT, LONG_QUIET};
+use crate::lab::counter::settle_limit;
+use crate::lab::result::LabResult;
+use crate::lab::summary::RunSummary;
+use crate::model::number::counted;
+use crate::model::{Span, Time};
+
+/// How long the upstream may take to respond and be counted after the user has asked to exit.
+const INTERRUPT_TIMEOUT: Duration = Duration::from_secs(5);
+const POLL_INTERVAL: Duration = Duration::from_millis(2);
+
+impl Engine {
+    /// Ends `run`, if it is the current run, once everything in flight has landed.
+    pub fn finish(&self, run: u32) {
+        self.update_run(run, |state| state.current.is_closed = true);
+        let Some(horizon) = self.drain(run) else { return };
+        self.update_run(run, |state| {
+            state.conclude(horizon, self.options());
+            state.current.forwarders.clear();
+        });
+    }
+
+    /// Waits until everything in flight has landed, and returns the result so far. The run continues.
+    pub fn settle(&self) -> RunSummary {
+        let elapsed = Duration::from_millis(self.lock().now().as_ms());
+        self.drain(self.run());
+        RunSummary::new(self, LabResult::of(self, elapsed, false))
+    }
+
+    /// Shortens all waiting because the program has been asked to exit.
+    pub fn hurry(&self) {
+        self.lock().is_interrupted = true;
+    }
+
+    /// The time left until a delayed request arrives, while the end of the run is waiting for one.
+    pub fn countdown(&self) -> Option<Span> {
+        let state = self.lock();
+        state.current.awaited_arrival.map(|at| at.since(state.now()))
+    }
+
+    /// Counts the upstream's effects until they have settled. Before the first request, this checks that counting works.
+    pub fn count_upstream(&self) {
+        let (done, finished) = channel();
+        let run = self.run();
+        self.lock().upstream.as_ref().map(|link| link.count_requests.send(done));
+        let limit = settle_limit(self.options().settle.unwrap_or(LONG_QUIET)) + LAND_TIMEOUT;
+        if !self.wait_until(limit, || finished.try_recv() != Err(TryRecvError::Empty)) {
+            self.update_run(run, |state| state.record_fatal_error("the final count did not finish".to_owned()));
+        }
+    }
+
+    /// Lands and counts what is in flight. Returns the time up to which remaining events may be fast-forwarded.
+    fn drain(&self, run: u32) -> Option<Time> {
+        let horizon = self.update_run(run, |state| state.live.now() + state.setup.scenario.horizon)?;
+        let is_real_time = self.options().real_time && self.lock().upstream.is_some();
+        loop {
+            if is_real_time {
+                while self.update_run(run, |state| state.awaits_request(horizon))? {
+                    std::thread::sleep(POLL_INTERVAL);
+                }
+            } else {
+                self.update_run(run, |state| state.fast_forward(horizon))?;
+            }
+            // A lease that expires meanwhile delivers another copy.
+            if !self.await_responses(run) || !self.update_run(run, |state| state.awaits_request(horizon))? {
+                break;
+            }
+        }
+        self.count_upstream();
+        self.update_run(run, |state| {
+            state.keep_pending_errors();
+            if !is_real_time {
+                return horizon.max(state.live.now());
+            }
+            if let Some(due) = state.live.last_request_due() {
+                let remedy = if due > horizon { "Raise the scenario's horizon" } else { "Let the lab wait" };
+                state.live.warn(&format!(
+                    "A delayed request was never delivered, so its effect is unknown. {remedy}, or pass --time-scale."
+                ));
+                state.live.mark_unknown();
+            }
+            state.live.now()
+        })
+    }
+
+    /// Returns whether the upstream responded to everything in time.
+    fn await_responses(&self, run: u32) -> bool {
+        let limit = self.lock().upstream.as_ref().map_or(Duration::ZERO, |link| link.land_timeout);
+        let in_flight =
+            || self.inspect_run(|current, live, _| if current == run { live.upstream_in_flight() } else { 0 });
+        let has_responded = self.wait_until(limit, || in_flight() == 0);
+        if !has_responded {
+            let error =
+                format!("the service had not responded to {} when the run ended", counted(in_flight(), "request"));
+            self.update_run(run, |state| state.record_fatal_error(error));
+        }
+        has_responded
+    }
+
+    /// Returns whether the condition became true in time.
+    fn wait_until(&self, limit: Duration, condition: impl Fn() -> bool) -> bool {
+        let started = Instant::now();
+        while !condition() {
+            let limit = if self.lock().is_interrupted { limit.min(INTERRUPT_TIMEOUT) } else { limit };
+            if started.elapsed() > limit {
+                return false;
+            }
+            std::thread::sleep(POLL_INTERVAL);
+        }
+        true
+    }
+}
+
+impl State {
+    /// Whether a request is due within the horizon and worth waiting for. Updates the countdown.
+    fn awaits_request(&mut self, horizon: Time) -> bool {
+        let may_wait = !self.is_interrupted && self.live.next_wake().is_some_and(|next| next <= horizon);
+        self.current.awaited_arrival = if may_wait { self.live.last_request_due() } else { None };
+        self.current.awaited_arrival.is_some()
+    }
+
+    /// The mock runs on this clock, so skipping ahead does not change its behaviour. A real service does not.
+    fn fast_forward(&mut self, horizon: Time) {
+        let now = self.live.now();
+        if let Some(due) = self.live.last_request_due().filter(|due| *due <= horizon) {
+            self.live.warn(&if self.upstream.is_some() {
+                format!("A request logged at {due} was really delivered at {now}, so the full delay was not tested.")
+            } else {
+                "The mock's clock skipped ahead to deliver a delayed request.".to_owned()
+            });
+        }
+        self.live.land(horizon);
+    }
+}

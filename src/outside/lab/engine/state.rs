@@ -1,0 +1,185 @@
+//! The engine's mutable state, and the delivery of responses to waiting clients.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::{Instant, SystemTime};
+
+use tokio::sync::oneshot;
+
+use super::diagnostics::Diagnostics;
+use super::upstream::UpstreamLink;
+use super::verdict::Evidence;
+use super::{CallHooks, ChargeResponse, Dispatch, EVENTS_KEPT, LookupResponse, LossMode, Setup, Ticket};
+use crate::evidence::Counting;
+use crate::lab::call::Call;
+use crate::model::{AgentId, Time};
+use crate::sim::live::{Full, Live, Outgoing};
+use crate::trace::{Answer, MessageId};
+
+pub(super) struct State {
+    pub setup: Arc<Setup>,
+    pub live: Live,
+    /// `None` only under the deprecated `Engine::work_elsewhere`, where `live` judges by itself.
+    pub evidence: Option<Evidence>,
+    pub current: RunState,
+    /// Replaces the wall clock if set.
+    pub manual_time: Option<Time>,
+    /// When the clock task wakes next.
+    pub alarm: Option<Time>,
+    pub run: u32,
+    pub requests: u64,
+    /// `None` for the mock service.
+    pub upstream: Option<UpstreamLink>,
+    /// Whether the user has asked the program to exit.
+    pub is_interrupted: bool,
+}
+
+/// The state that a reset discards.
+#[derive(Default)]
+pub(super) struct RunState {
+    started: Option<Instant>,
+    pub started_unix_s: u64,
+    calls: BTreeMap<u32, Waiter>,
+    pub lookups: BTreeMap<MessageId, oneshot::Sender<LookupResponse>>,
+    /// The forwarding hooks of calls that may still be delivered.
+    pub forwarders: BTreeMap<u32, Box<dyn Fn(Dispatch) + Send>>,
+    /// The forwarded requests, indexed by the ledger's delivery id.
+    pub deliveries: Vec<Dispatch>,
+    /// Whether the run is ending, and refuses new calls.
+    pub is_closed: bool,
+    /// The arrival time of the delayed request that the end of the run is waiting for.
+    pub awaited_arrival: Option<Time>,
+    pub diagnostics: Diagnostics,
+}
+
+/// A client that waits for a response.
+pub(super) struct Waiter {
+    pub respond: oneshot::Sender<ChargeResponse>,
+    pub hooks: CallHooks,
+}
+
+impl State {
+    pub(super) fn new(setup: Setup) -> Self {
+        Self {
+            live: Live::new(setup.scenario.clone(), setup.when, EVENTS_KEPT),
+            setup: Arc::new(setup),
+            evidence: Some(Evidence::default()),
+            current: RunState::default(),
+            manual_time: None,
+            alarm: None,
+            run: 0,
+            requests: 0,
+            upstream: None,
+            is_interrupted: false,
+        }
+    }
+
+    pub(super) fn reset(&mut self, setup: Option<Setup>) {
+        if let Some(setup) = setup {
+            self.setup = Arc::new(setup);
+        }
+        self.run += 1;
+        self.current = RunState::default();
+        self.evidence = self.evidence.take().map(|evidence| Evidence::new(evidence.ledger.next_run()));
+        let live = Live::new(self.setup.scenario.clone(), self.setup.when, EVENTS_KEPT).armed_as(&self.live);
+        self.live = match &self.upstream {
+            None => live,
+            Some(_) if self.evidence.is_some() => live.with_upstream(),
+            Some(link) => super::deprecated::with_heuristics(live, link.counting == Counting::Total),
+        };
+    }
+
+    pub(super) fn now(&self) -> Time {
+        let elapsed_ms = self.current.started.map_or(0, |started| started.elapsed().as_millis());
+        let wall_time = Time::from_ms(u64::try_from(elapsed_ms).unwrap_or(u64::MAX / 2));
+        self.manual_time.unwrap_or(wall_time).max(self.live.now())
+    }
+
+    pub(super) fn start_clock(&mut self) {
+        if self.current.started.is_none() {
+            self.current.started = Some(Instant::now());
+            self.current.started_unix_s = SystemTime::UNIX_EPOCH.elapsed().map_or(0, |since| since.as_secs());
+        }
+    }
+
+    pub(super) fn add_call(&mut self, call: Call, mut waiter: Waiter) -> Result<Ticket, Full> {
+        let key = call.key.as_deref();
+        if self.current.is_closed || !self.live.accepts(key) {
+            return Err(Full);
+        }
+        self.start_clock();
+        if let Some(evidence) = &mut self.evidence {
+            self.live.assign_next_call(evidence.ledger.add_call(&call.identity));
+        }
+        let call = self.live.request(AgentId::default(), key, call.args, waiter.hooks.in_hand.is_some())?;
+        let ticket = Ticket { run: self.run, call };
+        _ = waiter.hooks.ticket.set(ticket);
+        self.current.forwarders.extend(waiter.hooks.work.take().map(|forward| (call, forward)));
+        self.current.calls.insert(call, waiter);
+        Ok(ticket)
+    }
+
+    /// Records how a call ended for its client. Only the first ending counts.
+    pub(super) fn end_call(&mut self, call: u32, succeeded: bool) {
+        if let Some(evidence) = &mut self.evidence {
+            evidence.ledger.end_call(call as usize - 1, succeeded);
+        }
+    }
+
+    pub(super) fn disconnect(&mut self, call: u32) {
+        self.current.calls.remove(&call);
+        self.end_call(call, false);
+        self.live.hang_up(call);
+    }
+
+    /// Acts on everything that the run has emitted. Dropping a client's sender resets its connection.
+    pub(super) fn flush(&mut self) {
+        while let Some(outgoing) = self.live.take_outgoing() {
+            match outgoing {
+                Outgoing::Answer { call, answer, .. } => self.respond(call, answer),
+                Outgoing::Found { lookup, found, .. } => {
+                    let charges = |ids: Vec<_>| ids.into_iter().filter_map(|id| self.live.charge(id)).collect();
+                    if let Some(respond) = self.current.lookups.remove(&lookup) {
+                        _ = respond.send(found.map(|found| (found.count, charges(found.first))));
+                    }
+                }
+                Outgoing::InHand { call } => {
+                    if let Some(on_arrival) = self.hooks(call).and_then(|hooks| hooks.in_hand.take()) {
+                        on_arrival();
+                    }
+                }
+                Outgoing::Lost { .. } | Outgoing::LookupLost { .. } if self.setup.lost == LossMode::Hold => {}
+                Outgoing::Lost { call } => match self.hooks(call).and_then(|hooks| hooks.cut.take()) {
+                    Some(cut) => cut(),
+                    None => self.live.reset_connection(call),
+                },
+                Outgoing::LookupLost { lookup } => {
+                    self.live.reset_lookup_connection(lookup);
+                    self.current.lookups.remove(&lookup);
+                }
+                Outgoing::Work { call, request } => {
+                    if let Some(forward) = self.current.forwarders.get(&call) {
+                        forward(Dispatch { run: self.run, call, request });
+                    }
+                }
+                Outgoing::Over { call } => _ = self.current.forwarders.remove(&call),
+            }
+        }
+    }
+
+    fn hooks(&mut self, call: u32) -> Option<&mut CallHooks> {
+        self.current.calls.get_mut(&call).map(|waiter| &mut waiter.hooks)
+    }
+
+    fn respond(&mut self, call: u32, answer: Answer) {
+        // A response after the client has finished acknowledges nothing, even if the connection is still open.
+        self.end_call(call, matches!(answer, Answer::Success { .. }) && !self.current.is_closed);
+        let Some(waiter) = self.current.calls.remove(&call) else { return };
+        let charge = match answer {
+            Answer::Broken { .. } => return,
+            Answer::Success { charge: Some(charge), .. } => self.live.charge(charge),
+            _ => None,
+        };
+        _ = waiter.respond.send((answer, charge));
+    }
+}

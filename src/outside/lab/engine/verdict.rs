@@ -1,0 +1,148 @@
+//! Judges a run, and writes the judgement into its trace so that a record gives the same verdict.
+
+use super::state::State;
+use super::{Engine, Setup};
+use crate::evidence::{Assessment, Ledger};
+use crate::lab::options::Options;
+use crate::model::contract::Retention;
+use crate::model::fault::ServiceOutcome;
+use crate::model::number::counted;
+use crate::model::text::fit;
+use crate::model::{Text, Time};
+use crate::sim::live::Live;
+use crate::trace::Verdict;
+
+/// How many untested tasks a warning names.
+const UNTESTED_SHOWN: usize = 5;
+
+#[derive(Default)]
+pub(super) struct Evidence {
+    pub ledger: Ledger,
+    /// How many of the mock's charges the ledger has been given.
+    synced_charges: usize,
+    /// Set when the run ends.
+    conclusion: Option<Judgement>,
+}
+
+/// An assessment with its explanations.
+#[derive(Clone, Debug)]
+pub(crate) struct Judgement {
+    pub assessment: Assessment,
+    pub warnings: Vec<String>,
+    /// A description of each task that no fault touched. Empty if no fault was configured.
+    pub untested: Vec<String>,
+}
+
+impl Engine {
+    /// Judges the run so far.
+    pub(crate) fn judgement(&self) -> Option<Judgement> {
+        let State { evidence, live, setup, .. } = &mut *self.lock();
+        evidence.as_mut().map(|evidence| evidence.judge(live, setup, self.options()))
+    }
+}
+
+impl State {
+    pub(super) fn conclude(&mut self, horizon: Time, options: &Options) {
+        if self.live.trace().has_ended() {
+            return;
+        }
+        if let Some(warning) = self.unmatched_warning() {
+            self.live.warn(&warning);
+            self.live.mark_unknown();
+        }
+        let Some(evidence) = &mut self.evidence else { return self.live.finish(horizon) };
+        self.live.finish_with(horizon, |live| {
+            let judgement = evidence.judge(live, &self.setup, options);
+            for warning in &judgement.warnings {
+                live.warn(warning);
+            }
+            let Assessment { verdict, doubts, missing, .. } = &judgement.assessment;
+            live.mark_missing(*missing);
+            // A full trace may lack the duplicate, and must not read as a pass.
+            let hides_duplicate = live.dropped_events() > 0 && *verdict == Some(Verdict::Duplicate);
+            if !doubts.is_empty() || hides_duplicate {
+                live.mark_unknown();
+            }
+            evidence.conclusion = Some(judgement);
+        });
+    }
+}
+
+impl Evidence {
+    pub(super) fn new(ledger: Ledger) -> Self {
+        Self { ledger, ..Self::default() }
+    }
+
+    fn judge(&mut self, live: &Live, setup: &Setup, options: &Options) -> Judgement {
+        if let Some(conclusion) = &self.conclusion {
+            return conclusion.clone();
+        }
+        if is_mock(live) {
+            for entry in &live.charges()[self.synced_charges..] {
+                self.ledger.record_effect(entry.call as usize - 1);
+            }
+            self.synced_charges = live.charges().len();
+        }
+        for call in live.faulted_calls() {
+            self.ledger.mark_tested(call as usize - 1);
+        }
+        let assessment = self.ledger.assess();
+        let has_fault = !setup.scenario.fault.plan.is_empty() || live.faulted_calls().next().is_some();
+        let untested = if has_fault { assessment.untested.as_slice() } else { &[] };
+        let untested: Vec<String> = untested.iter().map(|index| describe_call(live, index + 1)).collect();
+
+        let mut warnings: Vec<String> = assessment.doubts.iter().map(ToString::to_string).collect();
+        warnings.extend(assessment.remarks.iter().map(ToString::to_string));
+        if let Some(key) = &options.key
+            && live.calls() > 0
+            && !self.ledger.has_named_task()
+        {
+            warnings.push(format!("No request had a header or field named {key:?}, so --key had no effect."));
+        }
+        warnings.extend(untested_warning(&untested));
+        warnings.extend(time_scale_warning(live, setup));
+        warnings.extend(imitation_warning(live));
+        Judgement { assessment, warnings, untested }
+    }
+}
+
+fn is_mock(live: &Live) -> bool {
+    live.trace().knows_promise()
+}
+
+fn describe_call(live: &Live, call: usize) -> String {
+    let arguments = live.trace().scenario().task.effect().shown(live.call_args(call)).join(" ");
+    format!("request {call} ({})", fit(&Text::new(&arguments), 60, "..."))
+}
+
+fn untested_warning(untested: &[String]) -> Option<String> {
+    let shown = untested.chunks(UNTESTED_SHOWN).next()?.join(", ");
+    let rest = if untested.len() > UNTESTED_SHOWN { " and more (--format json lists all)" } else { "" };
+    let tasks = counted(untested.len(), "task");
+    Some(format!("No fault touched {tasks}: {shown}{rest}. Use --every, --match or a scenario to reach each task."))
+}
+
+/// Keys expire in real time, so a shortened delay can hide an expired key.
+fn time_scale_warning(live: &Live, setup: &Setup) -> Option<String> {
+    let delay = live.longest_request_delay();
+    let may_expire = !is_mock(live) || matches!(setup.scenario.contract.retention, Retention::For(_));
+    (setup.time_scale < 1.0 && may_expire && delay > setup.scenario.network.latency).then(|| {
+        format!(
+            "--time-scale shortened the delay to {}. Key expiry after a longer delay was not tested.",
+            delay.human()
+        )
+    })
+}
+
+fn imitation_warning(live: &Live) -> Option<String> {
+    if is_mock(live) {
+        return None;
+    }
+    let plan = &live.trace().scenario().fault.plan;
+    let is_imitated =
+        |call| !plan.outages.is_empty() || plan.call(call).is_some_and(|fault| fault.service != ServiceOutcome::Works);
+    live.faulted_calls().any(is_imitated).then(|| {
+        "The lab only imitated this failure. The service did not fail or crash, so its recovery was not tested."
+            .to_owned()
+    })
+}

@@ -1,0 +1,23 @@
+//! Options that stay the same for all runs of a lab.
+
+use std::path::PathBuf;
+use std::time::Duration;
+
+#[derive(Clone, Debug, Default)]
+#[non_exhaustive]
+pub struct Options {
+    /// The header or body field that identifies a task (`--key`).
+    pub key: Option<String>,
+    /// A shell command that prints the number of effects (`--count-command`).
+    pub count_command: Option<String>,
+    /// The JSON pointer to the list or number in that command's output (`--pointer`).
+    pub pointer: String,
+    /// How long the count must stay unchanged at the end of a run (`--settle`).
+    pub settle: Option<Duration>,
+    /// A PEM file of additional trusted certificates (`--ca-cert`).
+    pub ca_cert: Option<PathBuf>,
+    /// Whether untested tasks and false failures fail a run (`--strict`).
+    pub strict: bool,
+    /// Whether the end of a run waits for delayed upstream requests. Otherwise they are sent early, with a warning.
+    pub real_time: bool,
+}

@@ -1,0 +1,66 @@
+//! Reads a response for evidence without changing what the client receives.
+
+use std::pin::{Pin, pin};
+use std::task::{Context, Poll};
+use std::time::Duration;
+
+use http_body_util::{BodyExt as _, Full};
+use hyper::Response;
+use hyper::body::{Body, Bytes, Frame, Incoming};
+use hyper::header::CONTENT_TYPE;
+
+use super::{BODY_BYTES_MAX, Disconnect};
+use crate::evidence;
+use crate::lab::ask::{Reply, whole};
+use crate::lab::client::{ClientError, classify, header_pairs};
+
+/// How long a response may take to complete after its client has gone, before the connection is fully closed.
+const DISCONNECT_GRACE: Duration = Duration::from_millis(200);
+
+/// Buffers and classifies a response. An event stream or a very large body is streamed on, and counts as unreadable.
+pub(super) async fn inspect(
+    response: Response<Incoming>,
+    disconnect: Disconnect,
+) -> Result<(evidence::Response, Reply), ClientError> {
+    let (head, mut rest) = response.into_parts();
+    let content_type = head.headers.get(CONTENT_TYPE).map(|value| value.as_bytes().to_ascii_lowercase());
+    let is_stream = content_type.is_some_and(|value| value.starts_with(b"text/event-stream"));
+    let mut abandoned = pin!(async {
+        disconnect.wait().await;
+        tokio::time::sleep(DISCONNECT_GRACE).await;
+    });
+    let mut start = Vec::new();
+    while !is_stream && start.len() <= BODY_BYTES_MAX {
+        let frame = tokio::select! {
+            biased;
+            frame = rest.frame() => frame,
+            () = &mut abandoned => return Err(ClientError::NoResponse),
+        };
+        let Some(frame) = frame else {
+            let response = Response::from_parts(head, Bytes::from(start));
+            return Ok((classify(&response), whole(response.map(Full::new))));
+        };
+        start.extend_from_slice(&frame.map_err(|_| ClientError::NoResponse)?.into_data().unwrap_or_default());
+    }
+    let evidence = evidence::Response::http(head.status.as_u16(), header_pairs(&head.headers), None);
+    let body = ResumedBody { start: start.into(), rest };
+    Ok((evidence, Response::from_parts(head, body.map_err(Into::into).boxed_unsync())))
+}
+
+/// A body whose first bytes have already been read.
+struct ResumedBody {
+    start: Bytes,
+    rest: Incoming,
+}
+
+impl Body for ResumedBody {
+    type Data = Bytes;
+    type Error = hyper::Error;
+
+    fn poll_frame(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Option<hyper::Result<Frame<Bytes>>>> {
+        if self.start.is_empty() {
+            return Pin::new(&mut self.rest).poll_frame(context);
+        }
+        Poll::Ready(Some(Ok(Frame::data(std::mem::take(&mut self.start)))))
+    }
+}

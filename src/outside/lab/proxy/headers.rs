@@ -1,0 +1,128 @@
+//! Rewrites headers so that the service sees a request addressed to itself, and the client stays with the lab.
+
+use hyper::header::{
+    CONNECTION, Entry, HOST, HeaderMap, HeaderValue, LOCATION, ORIGIN, REFERER, SET_COOKIE, UPGRADE, VIA,
+};
+use hyper::http::request::Parts;
+use hyper::{Response, StatusCode, Uri, Version};
+
+use crate::lab::client::Client;
+
+/// Hop-by-hop headers (RFC 9110, section 7.6.1), and `Expect`, which the lab answers itself.
+const HOP_BY_HOP: [&str; 10] = [
+    "connection",
+    "te",
+    "trailer",
+    "transfer-encoding",
+    "upgrade",
+    "keep-alive",
+    "proxy-connection",
+    "proxy-authenticate",
+    "proxy-authorization",
+    "expect",
+];
+
+pub(super) fn is_websocket(headers: &HeaderMap) -> bool {
+    headers.get(UPGRADE).is_some_and(|protocol| protocol.as_bytes().eq_ignore_ascii_case(b"websocket"))
+}
+
+/// The head of a client's request as the upstream gets it. `None` if the joined path is invalid.
+pub(super) fn for_upstream(client: &Client, head: &Parts) -> Option<Parts> {
+    let mut outgoing = head.clone();
+    let path = head.uri.path_and_query().map_or("/", |path| path.as_str());
+    outgoing.uri = format!("{}{path}", base_path(client.url())).parse().ok()?;
+    outgoing.version = Version::HTTP_11;
+    let headers = &mut outgoing.headers;
+    remove_hop_by_hop(headers, is_websocket(&head.headers));
+    if let Some(lab_host) = headers.insert(HOST, client.host()) {
+        readdress(headers, lab_host.to_str().unwrap_or_default(), client.url());
+    }
+    headers.append(VIA, HeaderValue::from_static("1.1 retryscope"));
+    Some(outgoing)
+}
+
+/// CSRF checks compare `Origin` and `Referer` with the host, so every header that names the lab must change with `Host`.
+/// A foreign origin stays foreign.
+fn readdress(headers: &mut HeaderMap, lab_host: &str, upstream: &Uri) {
+    let host = upstream.authority().map_or("", |authority| authority.as_str());
+    let has_forwarded_scheme = headers.contains_key("x-forwarded-proto") || headers.contains_key("forwarded");
+    for name in [ORIGIN, REFERER] {
+        rewrite(headers, name.as_str(), |url| {
+            let (scheme, rest) = url.split_once("://")?;
+            let (authority, path) = rest.split_at(rest.find('/').unwrap_or(rest.len()));
+            let scheme = if has_forwarded_scheme { scheme } else { upstream.scheme_str()? };
+            let base = if path.is_empty() { "" } else { base_path(upstream) };
+            authority.eq_ignore_ascii_case(lab_host).then(|| format!("{scheme}://{host}{base}{path}"))
+        });
+    }
+    rewrite(headers, "x-forwarded-host", |value| value.eq_ignore_ascii_case(lab_host).then(|| host.to_owned()));
+    rewrite(headers, "forwarded", |value| {
+        let names_lab = |pair: &str| pair.trim().replace('"', "").eq_ignore_ascii_case(&format!("host={lab_host}"));
+        let pair = value.split([';', ',']).find(|pair| names_lab(pair))?;
+        Some(value.replacen(pair, &format!("host=\"{host}\""), 1))
+    });
+}
+
+/// Adapts the upstream's response to a request for `requested`.
+pub(super) fn for_client<B>(upstream: &Uri, requested: &Uri, response: &mut Response<B>) {
+    let is_upgrade = response.status() == StatusCode::SWITCHING_PROTOCOLS;
+    let headers = response.headers_mut();
+    remove_hop_by_hop(headers, is_upgrade);
+    rewrite(headers, LOCATION.as_str(), |target| lab_location(upstream, requested, target));
+    rewrite(headers, SET_COOKIE.as_str(), |cookie| Some(lab_cookie(cookie, upstream)));
+}
+
+/// A `Location` as a path on the lab, or as an absolute URL if it is outside the upstream's base path.
+fn lab_location(upstream: &Uri, requested: &Uri, target: &str) -> Option<String> {
+    if target.starts_with(|first: char| first.is_ascii_alphanumeric()) && !target.contains(':') {
+        // A relative reference (RFC 3986, section 5.2).
+        return Some(format!("{}/{target}", requested.path().rsplit_once('/')?.0));
+    }
+    let origin = format!("{}://{}", upstream.scheme_str()?, upstream.authority()?);
+    let path = target.strip_prefix(&origin).unwrap_or(target);
+    if !path.starts_with('/') || path.starts_with("//") {
+        return None;
+    }
+    let inside = path.strip_prefix(base_path(upstream)).filter(|path| path.starts_with('/'));
+    Some(inside.map_or_else(|| origin + path, str::to_owned))
+}
+
+/// Drops the attributes that would keep a client from returning a cookie to the lab's plain HTTP address.
+fn lab_cookie(cookie: &str, upstream: &Uri) -> String {
+    // Browsers require `Secure` on `__Host-` and `__Secure-` cookies, and accept it on loopback.
+    let drops_secure = upstream.scheme_str() == Some("https") && !cookie.starts_with("__");
+    let mut parts = cookie.split(';');
+    let name_and_value = parts.next();
+    let attributes = parts.filter(|attribute| {
+        let attribute = attribute.trim().to_ascii_lowercase();
+        !(attribute.starts_with("domain=") || (drops_secure && attribute == "secure"))
+    });
+    name_and_value.into_iter().chain(attributes).collect::<Vec<_>>().join(";")
+}
+
+fn base_path(upstream: &Uri) -> &str {
+    upstream.path().trim_end_matches('/')
+}
+
+/// Replaces each value of a header for which `change` returns one.
+fn rewrite(headers: &mut HeaderMap, name: &str, change: impl Fn(&str) -> Option<String>) {
+    let Ok(Entry::Occupied(values)) = headers.try_entry(name) else { return };
+    for value in values {
+        if let Some(changed) = value.to_str().ok().and_then(&change).and_then(|text| text.parse().ok()) {
+            *value = changed;
+        }
+    }
+}
+
+fn remove_hop_by_hop(headers: &mut HeaderMap, keep_upgrade: bool) {
+    let protocol = headers.remove(UPGRADE);
+    let listed = headers.get_all(CONNECTION).iter().filter_map(|value| value.to_str().ok());
+    let listed: Vec<String> = listed.flat_map(|names| names.split(',')).map(|name| name.trim().to_owned()).collect();
+    for name in listed.iter().map(String::as_str).chain(HOP_BY_HOP) {
+        headers.remove(name);
+    }
+    if keep_upgrade && let Some(protocol) = protocol {
+        headers.insert(UPGRADE, protocol);
+        headers.insert(CONNECTION, HeaderValue::from_static("Upgrade"));
+    }
+}
