@@ -1,4 +1,4 @@
-//! `retryscope advise`: ten questions about one's own service and client, on the screen or on the command line.
+//! `retryscope advise`: ten questions about your client and service, interactively or on the command line.
 
 use std::path::PathBuf;
 
@@ -9,7 +9,9 @@ use super::output::{Failure, print};
 use super::terminal::{exporting, look, on_a_terminal, run};
 use super::values::{LookOptions, SummaryFormat, named};
 use super::{challenge, input, progress};
-use crate::advise::{Answer, Question, TOO_LONG, about, advise, answered, begun, is_affordable, questions};
+use crate::advise::{
+    Answer, Question, TOO_LONG, advise, answered, default_scenario, is_affordable, questions, without_fault,
+};
 use crate::model::Contract;
 use crate::model::json::quote;
 use crate::report;
@@ -24,37 +26,39 @@ Examples:
   retryscope advise --contract paypal --format markdown > issue.md
   retryscope advise mine.json --format json
 
-Exit status where the advice is printed: 0 when the policy is safe within the bounds, or nothing was answered; 1 when it is \
-not safe; 2 when arguments or a file are wrong.";
+Exit status, if the advice is printed:
+  0  the policy is safe, or no answers were given
+  1  a duplicate or a false report is possible
+  2  invalid arguments or file";
 
-/// What stands first where nobody has answered.
-const ASSUMED: &str = "Nobody has answered, so these answers are assumed. Give your own with: retryscope advise FILE, or --answer \
-                       QUESTION=ANSWER, which --help lists.";
+/// Printed first if the user gave no answers.
+const ASSUMED: &str = "No answers were given, so these defaults are assumed. Pass a scenario file or --answer \
+                       QUESTION=ANSWER (see --help).";
 
-/// The name of the scenario file in what is printed, where it was not written.
+/// The file name used in the output if `--scenario-out` is absent.
 const FILE: &str = "retries.json";
 
 #[derive(Debug, Args)]
 pub struct AdviseOptions {
-    /// Begin with a scenario file, as with --scenario
+    /// Same as --scenario
     #[arg(value_name = "FILE", conflicts_with_all = ["contract", "scenario"])]
     pub file: Option<PathBuf>,
-    /// Begin with what this service promises
+    /// Start from this service contract
     #[arg(long, value_name = "CONTRACT", value_parser = named::<Contract>())]
     pub contract: Option<Contract>,
-    /// Begin with a scenario file; its own fault is left aside
+    /// Start from a scenario file, ignoring its fault
     #[arg(long, value_name = "FILE", conflicts_with = "contract")]
     pub scenario: Option<PathBuf>,
-    /// Answer a question; may be given several times
-    #[arg(long = "answer", value_name = "QUESTION=ANSWER", help = answers_help())]
+    /// Answer a question (repeatable; see --help)
+    #[arg(long = "answer", value_name = "QUESTION=ANSWER", long_help = answers_help())]
     pub answers: Vec<String>,
-    /// Print the advice in place of opening the screen; markdown is a checklist for an issue [default without a terminal: text]
+    /// Print the advice instead of opening the TUI
     #[arg(long, value_name = "FORMAT")]
     pub format: Option<SummaryFormat>,
-    /// Write the scenario as it should be to a new file
+    /// Write the recommended scenario to a new file
     #[arg(long, value_name = "FILE")]
     pub scenario_out: Option<PathBuf>,
-    /// Write over the file of --scenario-out
+    /// Overwrite the --scenario-out file
     #[arg(long, requires = "scenario_out")]
     pub force: bool,
     #[command(flatten)]
@@ -66,26 +70,27 @@ fn answers_help() -> String {
         let answers: Vec<String> = question.answers.into_iter().map(|answer| answer.id).collect();
         format!("{}={}", question.id, answers.join("|"))
     });
-    format!("Answer a question; may be given several times: {}", each.collect::<Vec<_>>().join(", "))
+    format!("Answer a question (repeatable):\n  {}", each.collect::<Vec<_>>().join("\n  "))
 }
 
-/// Opens the questions on the screen, or prints the advice; gives the exit status.
+/// Opens the questionnaire or prints the advice. Returns the exit status.
 pub fn open(options: &AdviseOptions) -> Result<u8, Failure> {
     let file = options.file.as_ref().or(options.scenario.as_ref());
     let scenario = match file {
-        Some(file) => about(&input::scenario(file)?),
-        None => begun(options.contract.clone().unwrap_or_default()),
+        Some(file) => without_fault(&input::scenario(file)?),
+        None => default_scenario(options.contract.clone().unwrap_or_default()),
     };
     let assumed = file.is_none() && options.answers.is_empty();
     let all = questions();
-    let answers = options.answers.iter().map(|said| answer(&all, said)).collect::<Result<Vec<_>, _>>()?;
+    let answers = options.answers.iter().map(|argument| answer(&all, argument)).collect::<Result<Vec<_>, _>>()?;
     let scenario = answered(&scenario, &answers).map_err(|error| {
-        // What one more answer makes good of, the best of its question.
+        // Suggest one more answer that resolves the conflict. The safest answers are listed last.
         let mut more =
             all.iter().flat_map(|question| question.answers.iter().rev().map(move |answer| (question, answer)));
-        let goes = |(_, answer): &(_, &Answer)| answered(&scenario, &[answers.as_slice(), &[*answer]].concat()).is_ok();
-        let hint = more.find(goes).map_or_else(String::new, |(question, answer)| {
-            format!("; it goes with --answer {}={}", question.id, answer.id)
+        let resolves =
+            |(_, answer): &(_, &Answer)| answered(&scenario, &[answers.as_slice(), &[*answer]].concat()).is_ok();
+        let hint = more.find(resolves).map_or_else(String::new, |(question, answer)| {
+            format!("; try adding --answer {}={}", question.id, answer.id)
         });
         format!("--answer: {error}{hint}")
     })?;
@@ -108,16 +113,16 @@ pub fn open(options: &AdviseOptions) -> Result<u8, Failure> {
         SummaryFormat::Markdown => first + &report::advise::markdown(&advice, &file),
     };
     if let Some(out) = out {
-        out.write(&report::json::pretty(&advice.mended()))?;
+        out.write(&report::json::pretty(&advice.recommended()))?;
     }
     print(&text).map(|()| u8::from(!advice.is_safe() && !assumed))
 }
 
-fn answer<'a>(all: &'a [Question], said: &str) -> Result<&'a Answer, String> {
-    let (question, answer) = said.split_once('=').unwrap_or((said, ""));
+fn answer<'a>(all: &'a [Question], argument: &str) -> Result<&'a Answer, String> {
+    let (question, answer) = argument.split_once('=').unwrap_or((argument, ""));
     let asked = all.iter().find(|asked| asked.id == question).ok_or_else(|| {
         let allowed = all.iter().map(|asked| asked.id.as_str()).collect::<Vec<_>>().join(", ");
-        format!("--answer: found {}, allowed: {allowed}, each with = and an answer", quote(question))
+        format!("--answer: found {}, allowed: {allowed}, as QUESTION=ANSWER", quote(question))
     })?;
     asked.answers.iter().find(|given| given.id == answer).ok_or_else(|| {
         let allowed = asked.answers.iter().map(|given| given.id.as_str()).collect::<Vec<_>>().join(", ");

@@ -24,7 +24,7 @@ pub(super) fn exporting(mut app: App) -> Runtime {
         (Save::Progress, _) => kept::keep(&app.challenges().progress).map(|()| String::new()),
         (Save::Quiz, _) => kept::keep_quiz(app),
         (Save::Advice, _) => {
-            app.advising().and_then(Advising::mend_known).map_or(Ok(String::new()), export::keep_advice)
+            app.advising().and_then(Advising::advice_to_save).map_or(Ok(String::new()), export::keep_advice)
         }
         (Save::Scenario, Some(edit)) => export::keep_scenario(edit.scenario()),
         (Save::Page | Save::Scenario, _) => export::keep(app.trace(), app.look.ascii),

@@ -1,4 +1,4 @@
-//! What is left to do, as items that name what is to be shown: from the fields of the scenario as it should be.
+//! The checklist: the steps of the fix, then the precautions that apply to the recommended scenario.
 
 use super::{Advice, Answer, Remedy};
 use crate::model::Scenario;
@@ -10,106 +10,90 @@ pub fn of(advice: &Advice) -> Vec<String> {
     match &advice.mend {
         Remedy::Policy(mend) => items.extend(super::changes(&advice.scenario, mend)),
         Remedy::Answers { answers, scenario, mend } => {
-            items.extend(super::todo(answers, scenario));
-            if !super::asks_service(answers) {
+            items.extend(super::text::todo(answers, scenario));
+            if !super::needs_service_change(answers) {
                 items.extend(super::changes(scenario, mend));
             }
         }
         Remedy::Unneeded | Remedy::None => {}
     }
-    // What can be done against the service as it is.
+    // Steps that help while the service is unchanged.
     if let Some(mend) = &advice.meanwhile {
         let until = if matches!(advice.mend, Remedy::None) { "" } else { "Until then: " };
         items.extend(super::changes(&advice.scenario, mend).into_iter().map(|change| format!("{until}{change}")));
     }
-    items.extend(standing(advice));
+    items.extend(precautions(advice));
     items
 }
 
-/// What there is to see to whatever was changed, each with whether it is so here.
-fn standing(advice: &Advice) -> Vec<String> {
-    let scenario = advice.mended();
+/// General precautions, each with the condition under which it applies.
+fn precautions(advice: &Advice) -> Vec<String> {
+    let scenario = advice.recommended();
     let Scenario { contract, strategy, .. } = &scenario;
     let sends_key = contract.stores_keys() && strategy.key != KeyPolicy::None;
     let derives = sends_key && matches!(strategy.key, KeyPolicy::PerIntent | KeyPolicy::AfterFirst);
     let repeats_key = strategy.transport.as_ref().map(|transport| transport.repeats_key);
-    let is_above = !scenario.others.is_empty() && scenario.tasks().len() == 1;
-    // Whether the service may get a key again.
-    let again = strategy.max_attempts.get() > 1 || strategy.crash.is_some() || is_above;
+    let is_restarted = !scenario.others.is_empty() && scenario.tasks().len() == 1;
+    // Whether the service can receive the same key twice.
+    let again = strategy.max_attempts.get() > 1 || strategy.crash.is_some() || is_restarted;
     let again = sends_key && (repeats_key == Some(true) || (again && strategy.key != KeyPolicy::PerAttempt));
-    let kept = contract.retention.limit().filter(|_| again);
+    let kept = contract.retention.limit();
     let lag = contract.reads.lag;
     let kept_for = kept.unwrap_or_default().human();
-    // Who has something beneath that sends again has been told by now to turn it off.
-    let is_told = advice.scenario.strategy.transport.is_some()
+    // Do not repeat advice on SDK retries that the fix already gives.
+    let fix_covers_sdk = advice.scenario.strategy.transport.is_some()
         || matches!(&advice.mend, Remedy::Answers { answers, .. } if answers.iter().any(Answer::is_of_transport));
     let items = [
-        (
-            derives,
-            "Make the key from task, tool and arguments, so that a restart makes the same one; else store it before the \
-             first request leaves.",
-        ),
+        (derives, "Derive the key from the task, tool and arguments, or store it before sending the first request."),
         (
             again && strategy.key == KeyPolicy::PerIntent,
-            "Show in a log that every attempt of a task carries the same key.",
+            "Confirm in your logs that every attempt of a task sends the same key.",
         ),
         (
             sends_key && strategy.key == KeyPolicy::PerRun,
-            "Store the key before the first request leaves, and read it back after a restart.",
+            "Store the key before sending the first request, and read it back after a restart.",
         ),
         (
-            kept.is_some(),
-            &format!(
-                "Stop repeating, and ask a person, before {kept_for} have passed since the first request: the service \
-                 forgets the key then."
-            ),
+            again && kept.is_some(),
+            &format!("Stop retrying and escalate within {kept_for} of the first request, before the key expires."),
         ),
         (
             again && contract.in_progress == InProgress::Conflict,
-            "Read a conflict (409) while the first request runs as \"not yet\", not as a failure.",
+            "Treat a 409 during the first request as \"in progress\", not as a failure.",
         ),
         (
             again && contract.in_progress == InProgress::BothRun,
-            "Wait for the first request to end before a repeat: both would run.",
+            "Do not retry while the first request may still be running: the service would process both.",
         ),
         (
             again && contract.repeat == Repeat::Conflict,
             if contract.reads.path == ReadPath::Works {
-                "Read the conflict (409) that a repeat gets as \"done already\", and look the charge up."
+                "Treat a 409 for a repeated key as \"already done\", and look the charge up."
             } else {
-                "Read the conflict (409) that a repeat gets as \"done already\"."
+                "Treat a 409 for a repeated key as \"already done\"."
             },
         ),
         (
             strategy.verify != Verify::None && !lag.is_zero(),
-            &format!("Wait {} before looking: what is read may be so old.", lag.human()),
+            &format!("Wait {} before a lookup, because reads can be that stale.", lag.human()),
         ),
         (
             strategy.verify == Verify::LookAlike,
-            "Look for more than a charge of the same customer and amount: two tasks may look the same.",
+            "Match on more than a charge of the same customer and amount: two tasks can look alike.",
         ),
+        (repeats_key == Some(false), "Turn off SDK and proxy retries, or make them send the same key."),
+        (repeats_key == Some(true), "Include SDK retries in your attempt limit and timeout."),
+        (repeats_key.is_none() && !fix_covers_sdk, "Check that no SDK or proxy retries on its own."),
+        (derives && is_restarted, "Pass the task ID down from the caller, so that a restarted task gets the same key."),
         (
-            repeats_key == Some(false),
-            "Turn off what the library or proxy beneath sends again, or have it send the same key again.",
-        ),
-        (
-            repeats_key == Some(true),
-            "Count what the library beneath sends again into the number of calls and the timeout.",
-        ),
-        (repeats_key.is_none() && !is_told, "Make sure that no library or proxy beneath sends again by itself."),
-        (
-            derives && is_above,
-            "Hand the task's id down from above, so that the same task has the same key whoever starts it.",
-        ),
-        (
-            advice.asks_a_person(),
+            advice.escalates(),
             if sends_key {
-                "Tell a person what to look for: a charge of the same customer and amount since the first request, and its key."
+                "When escalating, say what to check: a charge of the same customer and amount since the first request, and its key."
             } else {
-                "Tell a person what to look for: a charge of the same customer and amount since the first request."
+                "When escalating, say what to check: a charge of the same customer and amount since the first request."
             },
         ),
-        (true, "Put the scenario file beside the client's code, and have its build check it."),
+        (true, "Commit the scenario file with the client's code, and check it in CI."),
     ];
-    items.into_iter().filter(|(is_so, _)| *is_so).map(|(_, item)| scenario.task.effect().say(item)).collect()
+    items.into_iter().filter(|(applies, _)| *applies).map(|(_, item)| scenario.task.effect().say(item)).collect()
 }

@@ -1,8 +1,9 @@
-//! What would have kept a run from going wrong: the smallest change, found by trying.
+//! Finds the smallest change that would have prevented a run's bad outcome.
 
 use std::sync::atomic::AtomicBool;
 
-use super::{Remedy, advise, bounds, changes, fails, holds, is_affordable, judged, todo};
+use super::text::{guarantee, remaining_failures, todo};
+use super::{Remedy, advise, bounds, changes, exhaustion, for_search, is_affordable};
 use crate::model::{AgentId, Scenario};
 use crate::search::Bounds;
 use crate::search::mend::{Mend, Swept, all_right, is_unsafe, is_wrong};
@@ -11,18 +12,18 @@ use crate::trace::{Kind, Trace};
 
 #[derive(Clone, Debug)]
 pub struct Prevention {
-    /// What is changed, each in words.
+    /// A description of each change.
     pub changes: Vec<String>,
-    /// The run with it, which does not go wrong.
+    /// The same run with the changes applied.
     pub run: Trace,
-    /// What comes of it under other faults.
+    /// The outcomes of the changed policy under other faults.
     pub swept: Swept,
 }
 
-/// The smallest change of the run's policy that is safe under every plan; where there is none, what is advised, or else the
-/// policy that goes wrong least often. Only what puts this very run right is told.
+/// The smallest policy change that prevents this kind of outcome under every plan. Falls back to [`advise`]. Only
+/// returns a change that fixes this particular run.
 pub fn prevent(run: &Scenario, stop: &AtomicBool) -> Option<Prevention> {
-    let put_right = |scenario: &Scenario, mend: Mend, todo: Vec<String>| {
+    let try_fix = |scenario: &Scenario, mend: Mend, todo: Vec<String>| {
         let mended = Scenario { strategy: mend.strategy.clone(), ..scenario.clone() };
         let run = simulate(&mended).ok().filter(|run| !run.kinds().into_iter().any(is_wrong))?;
         // Agents with policies of their own keep them.
@@ -33,49 +34,55 @@ pub fn prevent(run: &Scenario, stop: &AtomicBool) -> Option<Prevention> {
         let changes = todo.into_iter().chain(changes).map(|change| change.trim_end_matches('.').to_owned()).collect();
         Some(Prevention { changes, run, swept: mend.swept })
     };
-    // Only where a failure that was none is what went wrong, no other may be left.
+    // False failures are forbidden only if this run's problem is one.
     let is_harmed = simulate(run).is_ok_and(|run| run.kinds().into_iter().any(is_unsafe));
     let own = &run.strategy;
     let is_affordable = is_affordable(run);
-    // Where every plan would take too long, the run itself is tried all the same.
-    let bounds = if is_affordable { bounds(run) } else { Bounds { faults: 0, ..bounds(run) } };
-    let mut safe = all_right(&judged(run), &bounds, if is_harmed { is_unsafe } else { is_wrong }, stop);
-    // To look for what may be another task's charge is no advice.
+    let is_forbidden = if is_harmed { is_unsafe } else { is_wrong };
+    let mut safe = if is_affordable {
+        exhaustion::safe_policies(&for_search(run), &bounds(run), is_forbidden, stop)
+    } else {
+        // The full search would take too long, but a fix for this run is still useful.
+        all_right(&for_search(run), &Bounds { faults: 0, ..bounds(run) }, is_forbidden, stop)
+    };
+    // Never introduce a look-alike lookup: it can match another task's charge.
     safe.retain(|mend| !mend.strategy.verify.looks_alike() || mend.strategy.verify == own.verify);
     safe.sort_by_cached_key(|mend| mend.size(own));
-    let policy = safe.into_iter().find_map(|mend| put_right(run, mend, Vec::new()));
+    let policy = safe.into_iter().find_map(|mend| try_fix(run, mend, Vec::new()));
     if policy.is_some() || !is_affordable {
         return policy;
     }
     let advice = advise(run, stop);
     let advised = match advice.mend {
-        Remedy::Policy(mend) => put_right(run, mend, Vec::new()),
-        Remedy::Answers { answers, scenario, mend } => put_right(&scenario, mend, todo(&answers, &scenario)),
+        Remedy::Policy(mend) => try_fix(run, mend, Vec::new()),
+        Remedy::Answers { answers, scenario, mend } => try_fix(&scenario, mend, todo(&answers, &scenario)),
         Remedy::Unneeded | Remedy::None => None,
     };
-    advised.or_else(|| put_right(run, advice.meanwhile?, Vec::new()))
+    advised.or_else(|| try_fix(run, advice.meanwhile?, Vec::new()))
 }
 
 impl Prevention {
-    /// Whether it is known to do well under other faults, too.
+    /// Whether the change also passed the search of other faults.
     pub const fn is_safe(&self) -> bool {
         self.swept.is_right() && self.swept.plans > 1
     }
 
-    /// What the run then comes to, and how far that holds.
-    pub fn told(&self) -> String {
+    /// The new outcome of the run, and the result under other faults.
+    pub fn summary(&self) -> String {
         let scenario = self.run.scenario();
         let reported = match self.run.worst() {
             Kind::Right => "",
-            Kind::HonestUnknown => ", and a person looks",
-            _ => ", and is reported as failed",
+            Kind::HonestUnknown => " and is escalated",
+            _ => " and is reported as failed",
         };
         let ends = scenario.task.effect().counted_each(&self.run.tally().charged_each(scenario));
-        let holds = match (fails(&self.swept), self.swept.idle()) {
+        let holds = match (remaining_failures(&self.swept), self.swept.idle()) {
             (Some(fails), _) => fails,
-            _ if self.is_safe() => format!("{}.", holds(&self.swept)),
-            (None, idle) => idle.unwrap_or("Not all other faults were tried: that would take too long.").to_owned(),
+            _ if self.is_safe() => guarantee(&self.swept),
+            (None, idle) => {
+                idle.unwrap_or("Other faults were not tried, because the search would take too long.").to_owned()
+            }
         };
-        format!("The same run then ends in {ends}{reported}. {holds}")
+        format!("The same run then ends with {ends}{reported}. {holds}")
     }
 }

@@ -1,4 +1,4 @@
-//! What is advised about a service and its client: as text, as JSON, and as a checklist to paste into an issue.
+//! Formats advice as text, as JSON, and as a Markdown checklist for an issue.
 
 use std::fmt::{self, Write};
 
@@ -8,76 +8,89 @@ use super::json::pretty;
 use super::{shown, story, written};
 use crate::advise::{Advice, Question, Remedy, bounds, checklist, questions};
 use crate::model::Scenario;
+use crate::search::Bounds;
 use crate::sim::simulate;
 
-/// What a build runs to keep a policy as it is advised, as far as it was judged: where no policy is safe yet, only the run
-/// without a fault.
+/// The CI command that guards the recommended policy. If that policy is not safe, it only checks the run without
+/// faults.
 pub fn ci_line(advice: &Advice, file: &str) -> String {
     let is_plain = |c: char| c.is_alphanumeric() || "/._-".contains(c);
     let file = if file.chars().all(is_plain) { file.to_owned() } else { format!("'{}'", file.replace('\'', r"'\''")) };
     let check = format!("retryscope check {file}");
-    let bounds = bounds(&advice.scenario).options();
-    if advice.is_safe_when_mended() { format!("{check} && retryscope explore {file} {bounds}") } else { check }
+    if !advice.is_recommendation_safe() {
+        return check;
+    }
+    let explore = format!("retryscope explore {file}");
+    let bounded = bounds(&advice.scenario).options();
+    // Losing every response checks the status that is reported after the last attempt.
+    let exhausting = format!(
+        "--calls {0} --faults {0} --outcomes response-lost --forbid duplicate,false-success,false-failure",
+        Bounds::FAULTS_MAX
+    );
+    format!("{check} && {explore} {bounded} && {explore} {exhausting}")
 }
 
-/// The questions with the answers, the verdict, the mend, what is left to do, and the line for a build.
+/// The answers, the verdict, the fix, the checklist and the CI command.
 pub fn text(advice: &Advice, file: &str) -> String {
     written(|out| {
-        for (ask, said) in answers(&advice.scenario) {
-            writeln!(out, "{ask}\n  {said}")?;
+        for (ask, answer) in answers(&advice.scenario) {
+            writeln!(out, "{ask}\n  {answer}")?;
         }
-        writeln!(out, "\n{}", advice.told())?;
-        writeln!(out, "{}\n", advice.mend_told())?;
+        writeln!(out, "\n{}\n", advice.verdict_lines().join("\n"))?;
+        writeln!(out, "{}\n\nChecklist:", advice.fix_lines().join("\n"))?;
         for item in checklist::of(advice) {
             writeln!(out, "[ ] {item}")?;
         }
-        writeln!(out, "\nThe check, for the scenario file that --scenario-out writes:\n  {}", ci_line(advice, file))?;
+        writeln!(
+            out,
+            "\nSave the recommended scenario with --scenario-out, then run this in CI:\n  {}",
+            ci_line(advice, file)
+        )?;
         caveat(advice, file).map_or(Ok(()), |caveat| writeln!(out, "{caveat}"))
     })
 }
 
-/// The same as Markdown, with the run that goes wrong, the scenario file `file` as it should be, and the line for a
-/// build.
+/// The same as Markdown, plus the counterexample and the recommended contents of the scenario `file`.
 pub fn markdown(advice: &Advice, file: &str) -> String {
     written(|out| {
         writeln!(out, "# Retries of {}: {}\n", task(advice), if advice.is_safe() { "safe" } else { "not safe" })?;
-        writeln!(out, "{}\n", advice.told())?;
-        writeln!(out, "{}\n", advice.mend_told())?;
+        writeln!(out, "{}\n", advice.verdict())?;
+        writeln!(out, "{}\n", advice.fix_lines().join("\n\n"))?;
         writeln!(out, "## To do\n")?;
         for item in checklist::of(advice) {
             writeln!(out, "- [ ] {item}")?;
         }
-        writeln!(out, "\n## What was answered\n\n| Question | Answer |\n|---|---|")?;
-        for (ask, said) in answers(&advice.scenario) {
-            writeln!(out, "| {} | {} |", super::markdown::cell(&ask), super::markdown::cell(&said))?;
+        writeln!(out, "\n## Current setup\n\n| Question | Answer |\n|---|---|")?;
+        for (ask, answer) in answers(&advice.scenario) {
+            writeln!(out, "| {} | {} |", super::markdown::cell(&ask), super::markdown::cell(&answer))?;
         }
         counterexample(out, advice)?;
-        let safe = advice.is_safe_when_mended();
-        let is = if safe { "as it should be" } else { "with the policy that goes wrong least often" };
+        let safe = advice.is_recommendation_safe();
+        let is = if safe { "with the recommended policy" } else { "with the least harmful policy" };
         writeln!(out, "\n## The scenario file\n\n`{file}`, {is}:\n")?;
-        writeln!(out, "```json\n{}```\n", pretty(&advice.mended()))?;
-        writeln!(out, "In a build:\n\n```sh\n{}\n```", ci_line(advice, file))?;
+        writeln!(out, "```json\n{}```\n", pretty(&advice.recommended()))?;
+        writeln!(out, "Run this in CI:\n\n```sh\n{}\n```", ci_line(advice, file))?;
         caveat(advice, file).map_or(Ok(()), |caveat| writeln!(out, "\n{caveat}"))
     })
 }
 
-/// What the line for a build does not prove, or that it fails; nothing where the policy is safe.
+/// The limits of the CI command, if the recommended policy is not safe.
 fn caveat(advice: &Advice, file: &str) -> Option<String> {
     let least = advice.meanwhile.as_ref()?;
     let until = if matches!(advice.mend, Remedy::None) { "" } else { " until the service has changed" };
-    // A crash is a part of the policy, and strikes without a fault.
-    if simulate(&advice.mended()).is_ok_and(|run| !run.amiss().is_empty()) {
-        return Some(format!("It fails{until}: the task goes wrong even without a fault."));
+    // A crash belongs to the policy, so it happens even without a fault.
+    if simulate(&advice.recommended()).is_ok_and(|run| !run.amiss().is_empty()) {
+        return Some(format!("This check fails{until}: the outcome is wrong even without a fault."));
     }
-    let proves = "This proves the run without a fault alone.";
-    // What does no harm is certified, even where it never works.
+    let proves = "This only checks the run without faults.";
+    // By default `explore` accepts false failures.
     let fails = least.swept.wrongs > least.swept.false_failures;
     Some(if fails { format!("{proves} `retryscope explore {file}` fails{until}.") } else { proves.to_owned() })
 }
 
 fn counterexample(out: &mut impl Write, advice: &Advice) -> fmt::Result {
     let Some(run) = advice.counterexample().and_then(|scenario| simulate(&scenario).ok()) else { return Ok(()) };
-    writeln!(out, "\n## How it goes wrong\n\n```text\n{}```", story::text(&run))
+    writeln!(out, "\n## Counterexample\n\n```text\n{}```", story::text(&run))
 }
 
 fn task(advice: &Advice) -> String {
@@ -85,13 +98,13 @@ fn task(advice: &Advice) -> String {
     format!("{tool} against {}", shown(&advice.scenario.contract.name))
 }
 
-/// Each question, and its answer; what no answer fits is as the preset or the file has it.
+/// Each question with its current answer.
 fn answers(scenario: &Scenario) -> Vec<(String, String)> {
     let effect = scenario.task.effect();
-    questions().iter().map(|question| (effect.say(&question.ask), question.said(scenario))).collect()
+    questions().iter().map(|question| (effect.say(&question.ask), question.answer_text(scenario))).collect()
 }
 
-/// For programs; `assumed`: nobody has given any of the answers.
+/// The advice as JSON. `assumed` means that the user gave no answers.
 pub fn json(advice: &Advice, file: &str, assumed: bool) -> String {
     let answer = |question: Question| {
         let given = question.given(&advice.scenario).map(|answer| question.answers[answer].id.clone());
@@ -101,20 +114,20 @@ pub fn json(advice: &Advice, file: &str, assumed: bool) -> String {
         "assumed": assumed,
         "answers": questions().into_iter().map(answer).collect::<Value>(),
         "safe": advice.is_safe(),
-        "verdict": advice.told(),
-        "bounds": bounds(&advice.scenario).describe(&advice.scenario),
+        "verdict": advice.verdict(),
+        "bounds": bounds(&advice.scenario).describe(&advice.scenario) + "; plus plans in which every attempt fails",
         "plans": advice.now.plans,
         "escalations": advice.now.escalations,
         "falseFailures": advice.now.false_failures,
         "counterexample": advice.counterexample(),
-        "mend": advice.mend_told(),
+        "mend": advice.fix_summary(),
         "mendedBy": match advice.mend {
             Remedy::Unneeded => "unneeded",
             Remedy::Policy(_) => "policy",
             Remedy::Answers { .. } => "another-answer",
             Remedy::None => "nothing",
         },
-        "scenario": advice.mended(),
+        "scenario": advice.recommended(),
         "checklist": checklist::of(advice),
         "ci": ci_line(advice, file),
     }))

@@ -1,4 +1,4 @@
-//! The questions about one's own service and client: what is answered, and what is said of it.
+//! The state of the advice screen: the current answers and their background assessment.
 
 use super::choice::{Way, turned};
 use super::grid::named_contracts;
@@ -8,32 +8,38 @@ use crate::model::{Contract, Scenario};
 use crate::sim::simulate;
 use crate::trace::Trace;
 
+#[deprecated(note = "use `Assessment`")]
+pub use Assessment as Told;
+
 #[derive(Debug)]
 pub struct Advising {
     pub questions: Vec<Question>,
     pub cursor: usize,
-    /// What the open run answers.
+    /// The open run that prefilled the answers.
     run: Scenario,
-    /// The service that it began with.
+    /// The contract that the answers started from.
     service: Contract,
     answered: Scenario,
-    /// What is said of the answers: a policy with many plans takes a while. What would mend it only where that was asked for.
-    pub told: Task<Told>,
-    /// Whether what would mend it was asked for.
+    /// The background search. It looks for a fix only on request, because that is slower.
+    pub told: Task<Assessment>,
+    /// Whether the user asked for a fix.
     pub mended: bool,
-    /// Whether it is to be saved as soon as it is known.
+    /// Whether to save the advice as soon as the search ends.
     pub saves: bool,
+    /// Why an answer was skipped.
     pub refused: Option<String>,
+    /// The advice whose fix was just applied to the answers.
+    applied: Option<Advice>,
 }
 
 #[derive(Clone, Debug)]
-pub struct Told {
+pub struct Assessment {
     pub advice: Advice,
-    /// The run that goes wrong, or where none does the run as it is.
+    /// The counterexample, or the run without faults if there is none.
     pub shown: Option<Trace>,
 }
 
-impl Told {
+impl Assessment {
     fn of(advice: Advice) -> Self {
         let shown = simulate(&advice.counterexample().unwrap_or_else(|| advice.scenario.clone())).ok();
         Self { advice, shown }
@@ -47,10 +53,21 @@ impl Advising {
         let run = scenario.clone();
         let told = Task::default();
         let answered = scenario;
-        Self { questions, cursor: 0, run, service, answered, told, mended: false, saves: false, refused: None }
+        Self {
+            questions,
+            cursor: 0,
+            run,
+            service,
+            answered,
+            told,
+            mended: false,
+            saves: false,
+            refused: None,
+            applied: None,
+        }
     }
 
-    /// Finds out what there is to say, where that is not known yet.
+    /// Starts the search if one is due.
     pub fn go_on(&mut self) {
         if !self.told.is_due() {
             return;
@@ -62,7 +79,7 @@ impl Advising {
             if !advise::is_affordable(&answered) {
                 return;
             }
-            let told = Told::of(ask(&answered, &publisher.stop));
+            let told = Assessment::of(ask(&answered, &publisher.stop));
             if !publisher.is_stopped() {
                 publisher.publish(told, (1, 1));
             }
@@ -73,21 +90,33 @@ impl Advising {
         &self.answered
     }
 
-    /// What would mend the policy, once that is known.
+    /// The advice including its fix, once the search has ended.
     pub fn mend_known(&self) -> Option<&Advice> {
-        self.told.latest.as_ref().filter(|_| self.mended && self.told.is_over()).map(|told| &told.advice)
+        if !self.mended || !self.told.is_over() {
+            return None;
+        }
+        self.told.latest.as_ref().map(|assessment| &assessment.advice)
     }
 
-    /// Whether what is known by now is to be saved. Told once.
+    /// The advice for the checklist. Applying a fix only previews it, so the checklist still lists it as work to do.
+    pub fn advice_to_save(&self) -> Option<&Advice> {
+        self.applied.as_ref().or_else(|| self.mend_known())
+    }
+
+    pub(super) const fn is_preview(&self) -> bool {
+        self.applied.is_some()
+    }
+
+    /// Returns `true` once, when a requested save is ready.
     pub fn take_save(&mut self) -> bool {
-        self.mend_known().is_some() && std::mem::take(&mut self.saves)
+        self.advice_to_save().is_some() && std::mem::take(&mut self.saves)
     }
 
     pub fn is_about(&self, run: &Scenario) -> bool {
-        advise::is_same(&self.run, &advise::about(run))
+        advise::is_same(&self.run, &advise::without_fault(run))
     }
 
-    /// The run to open, which has these answers: the one that goes wrong, where one does.
+    /// The run to play: the counterexample if there is one.
     pub fn open(&mut self) -> Scenario {
         self.run.clone_from(&self.answered);
         let told = self.told.latest.as_ref();
@@ -98,7 +127,7 @@ impl Advising {
         &self.questions[self.cursor.min(self.questions.len() - 1)]
     }
 
-    /// The next answer to the chosen question, or the one before.
+    /// Selects the next or previous valid answer to the current question.
     pub fn turn(&mut self, way: Way) {
         let question = self.question();
         let next = |place: usize| turned(place, question.answers.len(), way);
@@ -108,15 +137,15 @@ impl Advising {
             let answer = &question.answers[place];
             match answer.apply(self.scenario()) {
                 Ok(mut scenario) => {
-                    // Back at what it promises, it has its name again.
+                    // Restore the contract's name if the answers match it again.
                     if advise::is_same_service(&scenario.contract, &self.service) {
                         scenario.contract.clone_from(&self.service);
                     }
-                    self.take(scenario);
+                    self.set_answers(scenario);
                     break;
                 }
-                // Passed over, and why is told.
-                Err(error) => refused = refused.or_else(|| Some(format!("Not \"{}\": {error}", answer.say))),
+                // Skip an invalid answer and explain why.
+                Err(error) => refused = refused.or_else(|| Some(format!("Skipped \"{}\": {error}", answer.say))),
             }
         }
         self.refused = refused;
@@ -127,7 +156,7 @@ impl Advising {
         let now = all.iter().position(|preset| preset.name == self.scenario().contract.name);
         let next = now.map_or(0, |now| turned(now, all.len(), way));
         self.service.clone_from(&all[next]);
-        self.take(Scenario { contract: all[next].clone(), ..self.scenario().clone() });
+        self.set_answers(Scenario { contract: all[next].clone(), ..self.scenario().clone() });
     }
 
     pub fn mend(&mut self) {
@@ -136,22 +165,25 @@ impl Advising {
         }
     }
 
-    /// All of it as a checklist, when it is known.
+    /// Requests that the checklist be saved.
     pub fn save(&mut self) {
-        self.mend();
+        if !self.is_preview() {
+            self.mend();
+        }
         self.saves = true;
     }
 
-    /// The answers as they were, with the mend, where one was found.
+    /// Applies the recommended policy to the answers.
     pub fn adopt(&mut self) {
-        // The service stays as it was answered.
+        // A fix never changes the answers about the service.
         let contract = self.scenario().contract.clone();
-        if let Some(mended) = self.mend_known().map(Advice::mended) {
-            self.take(Scenario { contract, ..mended });
+        if let Some(advice) = self.advice_to_save().filter(|advice| !advice.is_safe()).cloned() {
+            self.set_answers(Scenario { contract, ..advice.recommended() });
+            self.applied = Some(advice);
         }
     }
 
-    fn take(&mut self, scenario: Scenario) {
+    fn set_answers(&mut self, scenario: Scenario) {
         let cursor = self.cursor;
         let run = self.run.clone();
         let service = self.service.clone();

@@ -1,4 +1,4 @@
-//! The questions about one's own service: what their keys do.
+//! Actions on the advice screen.
 
 use super::{App, Save, Screen};
 use crate::tui::advising::Advising;
@@ -33,11 +33,11 @@ impl App {
         true
     }
 
-    /// Begins anew with what the open run answers, where that is another one by now.
+    /// Prefills the answers again if a different run has been opened.
     pub(super) fn update_advice(&mut self) {
         let run = self.grid.open().scenario();
         if self.screen == Screen::Advice && !self.advising().is_some_and(|advising| advising.is_about(run)) {
-            self.analysis.advising = Some(Advising::new(crate::advise::about(run)));
+            self.analysis.advising = Some(Advising::new(crate::advise::without_fault(run)));
         }
     }
 }

@@ -1,13 +1,14 @@
-//! The questions about one's own service and client, what is said of the answers, and the run that goes wrong.
+//! The advice screen: the questionnaire, the verdict or the fix, and the counterexample if there is room.
 //!
 //! ```text
-//! │ your service and client                               keyed │ bar
-//! │▸takes a key    yes, where one is sent                       │
-//! │ keeps it       24 hours                                     │
-//! ├── Does the service take an idempotency key? (answer 1 of 3) ┤
-//! │ Not safe: …                                                 │
-//! │ (the ladder of the smallest run that goes wrong)            │
-//! │ ←→ answer  = mend  Enter play  Ctrl-S save                  │ footer
+//! │ Check your client and service                 keyed │
+//! │▸Key support    yes, optional                        │
+//! │ Key retention  24 hours                             │
+//! ├─────────────────────────────────────────────────────┤
+//! │ Does the service accept an idempotency key?         │
+//! │ (x) yes, optional  ( ) yes, required  ( ) no        │
+//! │                                                     │
+//! │ Not safe: …                                         │
 //! ```
 
 use ratatui::Frame;
@@ -16,15 +17,15 @@ use ratatui::text::Line;
 
 use super::lines::{self, Words, columns_in};
 use super::{chrome, list, whole};
-use crate::advise::{Remedy, TOO_LONG, checklist};
+use crate::advise::{Advice, TOO_LONG, checklist};
 use crate::model::text::width;
-use crate::tui::advising::{Advising, Told};
+use crate::tui::advising::Advising;
 use crate::tui::app::App;
-use crate::tui::theme::{Glyph, StyleRole};
+use crate::tui::theme::{Glyph, Look, StyleRole};
 
-/// The least rows of the questions beside what would mend the policy, which is long.
-const QUESTIONS_MIN: usize = 3;
-/// The least columns in which the run stands beside the questions.
+/// The list of questions shrinks to this many rows to make room for the advice.
+const LIST_ROWS_MIN: usize = 3;
+/// From this width, the counterexample is drawn beside the questions.
 const SIDE_BY_SIDE: u16 = 132;
 
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
@@ -32,72 +33,104 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
     let look = app.look;
     let scenario = advising.scenario();
     let questions = &advising.questions;
-    let body = chrome::page(frame, area, app, "your service and client", &scenario.contract.name);
+    let body = chrome::page(frame, area, app, "Check your client and service", &scenario.contract.name);
     let is_wide = body.width >= SIDE_BY_SIDE;
-    let widths = [Constraint::Fill(2), Constraint::Fill(3)];
-    let [left, beside] = if is_wide { chrome::side_by_side(frame, body, look, widths) } else { [body, Rect::ZERO] };
+    let widths = [Constraint::Fill(1), Constraint::Fill(1)];
+    let [left, right] = if is_wide { chrome::side_by_side(frame, body, look, widths) } else { [body, Rect::ZERO] };
     let columns = columns_in(left);
-    let height = usize::from(left.height);
-    let mended = advising.mend_known();
-    let least = if mended.is_some() { QUESTIONS_MIN } else { height / 2 };
-    let mut said = advice_lines(app, advising, columns, height.saturating_sub(1 + least));
-    let [top, rule, words] = list::above(left, questions.len(), said.len(), least);
-    let column = questions.iter().map(|question| width(&question.label)).max().unwrap_or(0);
+    let mut text = panel(look, advising, columns, usize::from(left.height).saturating_sub(1 + LIST_ROWS_MIN));
+    let [top, rule, bottom] = list::above(left, questions.len(), text.len(), LIST_ROWS_MIN);
+    let label_width = questions.iter().map(|question| width(&question.label)).max().unwrap_or(0);
     list::draw(frame, top, look, (advising.cursor, questions.len()), |n, room| {
-        let words = Words::new(look).say(StyleRole::Dim, questions[n].label.to_string()).upto(column + 2);
-        words.cut(StyleRole::Text, &questions[n].said(scenario), room)
+        let label = Words::new(look).say(StyleRole::Dim, questions[n].label.to_string()).upto(label_width + 2);
+        label.cut(StyleRole::Text, &questions[n].answer_text(scenario), room)
     });
     chrome::rule(frame, rule, look, &[], Glyph::TeeUp);
-    if let Some(advice) = mended.filter(|_| is_wide) {
-        // What is left to do: the run leaves room for it.
-        let items = checklist::of(advice).into_iter();
-        said.push(Line::default());
-        said.extend(items.flat_map(|item| lines::wrapped(look, StyleRole::Text, &format!("[ ] {item}"), columns)));
+    if is_wide && let Some(advice) = advising.mend_known() {
+        text.push(Line::default());
+        text.extend(checklist::of(advice).iter().flat_map(|item| list_item(look, "[ ] ", item, columns)));
     }
-    let below = lines::lower(lines::paragraph(frame, words, &said), 1);
-    if let Some(trace) = advising.told.latest.as_ref().and_then(|told| told.shown.as_ref()) {
-        whole::draw(frame, if is_wide { beside } else { below }, look, trace);
+    let below = lines::lower(lines::paragraph(frame, bottom, &text), 1);
+    if let Some(trace) = advising.told.latest.as_ref().and_then(|assessment| assessment.shown.as_ref()) {
+        whole::draw(frame, if is_wide { right } else { below }, look, trace);
     }
 }
 
-const TAKE_ON: &str = "= again takes it on. Ctrl-S saves it all as a checklist.";
+/// The current question, then the verdict or the fix. A long fix replaces the question.
+fn panel(look: Look, advising: &Advising, columns: usize, rows: usize) -> Vec<Line<'static>> {
+    let question = question(look, advising, columns);
+    match advising.mend_known() {
+        Some(advice) if !advice.is_safe() => {
+            let fix = fix(look, advice, columns, rows);
+            if question.len() + fix.len() <= rows { [question, fix].concat() } else { fix }
+        }
+        _ => [question, verdict(look, advising, columns)].concat(),
+    }
+}
 
-fn advice_lines(app: &App, advising: &Advising, columns: usize, rows: usize) -> Vec<Line<'static>> {
-    let look = app.look;
-    let say = |role, text: &str| lines::wrapped(look, role, text, columns);
+/// The question and all its choices.
+fn question(look: Look, advising: &Advising, columns: usize) -> Vec<Line<'static>> {
     let question = advising.question();
-    let all = question.answers.len();
-    let place =
-        question.given(advising.scenario()).map_or(String::new(), |given| format!(" (answer {} of {all})", given + 1));
-    let search = |what: &str| {
-        let saves = if advising.saves { ". It is saved when that is done" } else { "" };
-        say(StyleRole::Dim, &format!("{what}{saves}{}", advising.told.dots()))
+    let effect = advising.scenario().task.effect();
+    let selected = question.given(advising.scenario());
+    let mut text = lines::wrapped(look, StyleRole::Title, &effect.say(&question.ask), columns);
+    let choices = question.answers.iter().enumerate().map(|(n, answer)| {
+        let (role, mark) = if selected == Some(n) { (StyleRole::Key, "(x)") } else { (StyleRole::Text, "( )") };
+        Words::new(look).cut(role, &format!("{mark} {}", effect.say(&answer.say)), columns)
+    });
+    text.extend(lines::flow(look, choices.collect(), columns));
+    text.push(Line::default());
+    text
+}
+
+fn verdict(look: Look, advising: &Advising, columns: usize) -> Vec<Line<'static>> {
+    let wrapped = |role, text: &str| lines::wrapped(look, role, text, columns);
+    let progress = |activity: &str| {
+        let then = if advising.saves { ", then saving" } else { "" };
+        wrapped(StyleRole::Dim, &format!("{activity}{then}{}", advising.told.dots()))
     };
-    let mut lines = say(StyleRole::Title, &format!("{}{place}", advising.scenario().task.effect().say(&question.ask)));
     if let Some(problem) = &advising.refused {
-        lines.extend(say(StyleRole::Late, problem));
-        return lines;
+        return wrapped(StyleRole::Late, problem);
     }
-    if let Some(advice) = advising.mend_known() {
-        // Whole sentences, and below them where the rest is.
-        let taken = lines.len() + say(StyleRole::Dim, TAKE_ON).len();
-        let told = advice.mend_told();
-        let told = lines::sentences(&told, |part| say(StyleRole::Text, part).len() + taken <= rows);
-        lines.extend(say(StyleRole::Text, told));
-        if !matches!(advice.mend, Remedy::Unneeded | Remedy::None) {
-            lines.extend(say(StyleRole::Dim, TAKE_ON));
-        }
-    } else if let Some(Told { advice, .. }) = &advising.told.latest {
-        lines.extend(say(if advice.is_safe() { StyleRole::Good } else { StyleRole::Bad }, &advice.told()));
-        if advising.mended {
-            lines.extend(search("Looking for the smallest mend"));
-        } else if !advice.is_safe() || advice.now.false_failures > 0 {
-            lines.extend(say(StyleRole::Dim, "= finds the smallest mend."));
-        }
-    } else if advising.told.is_over() {
-        lines.extend(say(StyleRole::Late, &format!("Not judged: {TOO_LONG}.")));
-    } else {
-        lines.extend(search("Trying every fault plan"));
+    let advice = match &advising.told.latest {
+        Some(assessment) => &assessment.advice,
+        None if advising.told.is_over() => return wrapped(StyleRole::Late, &format!("Not checked: {TOO_LONG}.")),
+        None => return progress("Searching fault plans"),
+    };
+    let mut text = Vec::new();
+    let mut role = if advice.is_safe() { StyleRole::Good } else { StyleRole::Bad };
+    for line in advice.verdict_lines() {
+        text.extend(wrapped(role, &line));
+        role = StyleRole::Text;
     }
-    lines
+    if advising.is_preview() {
+        text.extend(wrapped(StyleRole::Dim, "Previewing the fix. Ctrl-S saves its steps as a checklist."));
+    } else if !advice.is_safe() && advising.mended {
+        text.extend(progress("Looking for the smallest fix"));
+    } else if !advice.is_safe() {
+        text.extend(wrapped(StyleRole::Dim, "Press = to find the smallest fix."));
+    }
+    text
+}
+
+/// As many whole steps of the fix as fit in `rows`, and the keys that act on it.
+fn fix(look: Look, advice: &Advice, columns: usize, rows: usize) -> Vec<Line<'static>> {
+    let keys = lines::wrapped(look, StyleRole::Dim, "= previews the fix. Ctrl-S saves the full checklist.", columns);
+    let mut text = Vec::new();
+    for line in advice.fix_lines() {
+        let wrapped = match line.strip_prefix("- ") {
+            Some(step) => list_item(look, "  - ", step, columns),
+            None if line.ends_with(':') => lines::wrapped(look, StyleRole::Title, &line, columns),
+            None => lines::wrapped(look, StyleRole::Text, &line, columns),
+        };
+        if text.len() + wrapped.len() + keys.len() > rows {
+            break;
+        }
+        text.extend(wrapped);
+    }
+    [text, keys].concat()
+}
+
+fn list_item(look: Look, marker: &'static str, text: &str, columns: usize) -> Vec<Line<'static>> {
+    lines::beside(Words::new(look).say(StyleRole::Key, marker), marker.len(), StyleRole::Text, text, columns)
 }

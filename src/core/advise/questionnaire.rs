@@ -1,0 +1,146 @@
+//! The questions, which are data (`assets/advise.json`).
+//!
+//! Each answer is a JSON merge patch (RFC 7386) of a scenario file. The current answers are read back from the scenario,
+//! so a preset or a file prefills them.
+
+use serde::Deserialize;
+use serde_json::{Value, json};
+
+use crate::model::by_name::Preset;
+use crate::model::{Contract, Fault, FaultPlan, Scenario, Span, Strategy, Text, json};
+
+#[derive(Clone, Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Question {
+    /// Its name on the command line.
+    pub id: String,
+    pub label: Text,
+    pub ask: Text,
+    pub answers: Vec<Answer>,
+}
+
+#[derive(Clone, Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Answer {
+    /// Its name on the command line.
+    pub id: String,
+    pub say: Text,
+    /// The action that makes this answer true. `None` if it is never recommended.
+    pub todo: Option<Text>,
+    pub(super) set: Value,
+}
+
+pub fn questions() -> Vec<Question> {
+    serde_json::from_str(include_str!("../assets/advise.json")).expect("the questions are read in a test")
+}
+
+/// The client and service of a run, without its fault and expectations.
+pub fn without_fault(run: &Scenario) -> Scenario {
+    let fault = Fault { name: Text::new("none"), plan: FaultPlan::default() };
+    Scenario { fault, about: None, expect: None, ..run.clone() }
+}
+
+/// The starting point before any answer: a client that makes three attempts without a key.
+pub fn default_scenario(contract: Contract) -> Scenario {
+    let strategy = Strategy::preset("naive-retry");
+    let fault = Fault::preset("none");
+    Scenario { contract, ..Scenario::new(strategy.expect("a preset"), fault.expect("a preset")) }
+}
+
+impl Question {
+    /// The index of the answer that matches the scenario, if any.
+    pub fn given(&self, scenario: &Scenario) -> Option<usize> {
+        // An answer matches if applying it changes nothing but names.
+        let given = |answer: &Answer| answer.apply(scenario).is_ok_and(|changed| is_same(&changed, scenario));
+        self.answers.iter().position(given)
+    }
+
+    /// The text of the matching answer, or the scenario's own value if none matches.
+    pub fn answer_text(&self, scenario: &Scenario) -> String {
+        let say = |given: usize| scenario.task.effect().say(&self.answers[given].say);
+        self.given(scenario).map_or_else(|| self.custom_value(scenario), say)
+    }
+
+    /// The scenario's value for this question. If the question covers several fields, names their source instead.
+    fn custom_value(&self, scenario: &Scenario) -> String {
+        let mut own = scenario.written_out();
+        let mut asked = &self.answers[0].set;
+        while let Value::Object(fields) = asked {
+            let mut fields = fields.iter();
+            let (Some((name, value)), None) = (fields.next(), fields.next()) else {
+                let service = self.answers.iter().any(Answer::is_of_service);
+                let name = if service { scenario.contract.name.to_string() } else { scenario.strategy.title() };
+                return format!("as in \"{name}\"");
+            };
+            own = own[name].take();
+            asked = value;
+        }
+        serde_json::from_value(own.clone()).map_or_else(|_| json::plain(&own), Span::human)
+    }
+}
+
+impl Answer {
+    /// Whether this answer describes the service, not the client.
+    pub fn is_of_service(&self) -> bool {
+        self.set.get("contract").is_some()
+    }
+
+    /// Whether this answer describes transport-level retries.
+    pub(super) fn is_of_transport(&self) -> bool {
+        self.set.pointer("/strategy/transport").is_some()
+    }
+
+    /// Applies this answer. Fails if it contradicts the rest of the scenario.
+    pub fn apply(&self, scenario: &Scenario) -> Result<Scenario, json::Errors> {
+        answered(scenario, &[self])
+    }
+}
+
+/// Applies all answers. Fails if they contradict each other or the scenario.
+pub fn answered(scenario: &Scenario, answers: &[&Answer]) -> Result<Scenario, json::Errors> {
+    let mut document = scenario.written_out();
+    for answer in answers {
+        merge(&mut document, &answer.set);
+    }
+    // The document is generated, so its line numbers would not help.
+    let mut changed = Scenario::from_json(&document.to_string()).map_err(json::Errors::without_lines)?;
+    if is_same(&changed, scenario) {
+        return Ok(scenario.clone());
+    }
+    changed.strategy.name = name_of(&changed.strategy, "your-client");
+    if !is_same_service(&changed.contract, &scenario.contract) {
+        changed.contract = Contract { name: Text::new("your-service"), source: None, ..changed.contract };
+    }
+    Ok(changed)
+}
+
+/// Whether two scenarios are equal apart from names.
+pub fn is_same(one: &Scenario, other: &Scenario) -> bool {
+    let strategy = Strategy { name: one.strategy.name.clone(), ..other.strategy.clone() };
+    let name = one.name.clone();
+    let contract = one.contract.clone();
+    is_same_service(&one.contract, &other.contract) && *one == Scenario { name, strategy, contract, ..other.clone() }
+}
+
+/// Whether two contracts are equal apart from name and source.
+pub fn is_same_service(one: &Contract, other: &Contract) -> bool {
+    *one == Contract { name: one.name.clone(), source: one.source.clone(), ..other.clone() }
+}
+
+/// The name of the preset that equals `strategy`, or `otherwise`.
+pub(super) fn name_of(strategy: &Strategy, otherwise: &str) -> Text {
+    let called = |name: &str| Strategy { name: Text::new(name), ..strategy.clone() };
+    Text::new(Strategy::names().into_iter().find(|name| called(name).known_as().is_some()).unwrap_or(otherwise))
+}
+
+/// Applies a JSON merge patch (RFC 7386).
+fn merge(target: &mut Value, patch: &Value) {
+    let Value::Object(patch) = patch else { return *target = patch.clone() };
+    if !target.is_object() {
+        *target = json!({});
+    }
+    for (name, value) in patch {
+        merge(&mut target[name], value);
+    }
+    target.as_object_mut().expect("an object").retain(|_, value| !value.is_null());
+}

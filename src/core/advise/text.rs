@@ -1,0 +1,160 @@
+//! The wording of verdicts and fixes.
+
+use super::{Advice, Answer, Remedy, answered, bounds, needs_service_change, questions};
+use crate::model::number::{counted, thousands};
+use crate::model::{FaultPlan, Scenario, Strategy};
+use crate::search::mend::{Mend, Swept};
+use crate::trace::Kind;
+
+/// A description lists at most this many faulty calls.
+const CALLS_DESCRIBED: usize = 3;
+
+impl Advice {
+    /// The verdict and the extent of the search, as one paragraph.
+    pub fn verdict(&self) -> String {
+        self.verdict_lines().join(" ")
+    }
+
+    /// The verdict, followed by its details.
+    pub fn verdict_lines(&self) -> Vec<String> {
+        let now = &self.now;
+        if let Some(problem) = now.idle() {
+            return vec![problem.to_owned()];
+        }
+        let mut lines = match &now.wrong {
+            Some((plan, kind)) => vec![format!("Not safe: {}.", harm(*kind)), format!("Example: {}.", describe(plan))],
+            None if now.too_long > 0 => return vec!["Unknown: some runs have too many events to simulate.".to_owned()],
+            None => vec![format!("Safe: no duplicates and no false reports.{}", escalations(now))],
+        };
+        let bounds = bounds(&self.scenario).brief(&self.scenario);
+        lines.push(format!("Tried {} fault plans: {bounds}, or every attempt failing.", thousands(now.plans)));
+        lines
+    }
+
+    /// The fix as one paragraph.
+    pub fn fix_summary(&self) -> String {
+        self.fix_lines().iter().map(|line| line.trim_start_matches("- ")).collect::<Vec<_>>().join(" ")
+    }
+
+    /// The fix as short lines. Each step starts with `- `, as in a Markdown list.
+    pub fn fix_lines(&self) -> Vec<String> {
+        let mut lines = match &self.mend {
+            Remedy::Unneeded => vec!["No changes are needed.".to_owned()],
+            Remedy::None => vec!["No safe policy was found, even with two other answers changed.".to_owned()],
+            Remedy::Policy(fix) => steps("Smallest fix:", changes(&self.scenario, fix), &fix.swept),
+            Remedy::Answers { answers, scenario, mend } => {
+                let heading =
+                    if needs_service_change(answers) { "The client cannot fix this alone:" } else { "Smallest fix:" };
+                steps(heading, [todo(answers, scenario), changes(scenario, mend)].concat(), &mend.swept)
+            }
+        };
+        if let Some(best) = &self.meanwhile {
+            let heading = if matches!(self.mend, Remedy::None) { "To limit the damage:" } else { "Until then:" };
+            lines.extend(steps(heading, changes(&self.scenario, best), &best.swept));
+        }
+        lines
+    }
+}
+
+fn steps(heading: &str, mut changes: Vec<String>, outcomes: &Swept) -> Vec<String> {
+    if changes.is_empty() {
+        changes.push("Keep the current policy".to_owned());
+    }
+    let mut lines = vec![heading.to_owned()];
+    lines.extend(changes.iter().map(|change| format!("- {}.", change.trim_end_matches('.'))));
+    if outcomes.is_right() {
+        lines.push(format!("{}{}", guarantee(outcomes), escalations(outcomes)));
+    }
+    lines.extend(remaining_failures(outcomes));
+    lines.extend(outcomes.idle().map(str::to_owned));
+    lines
+}
+
+const fn harm(kind: Kind) -> &'static str {
+    match kind {
+        Kind::QuietDuplicate => "it can cause a duplicate and report \"completed\"",
+        Kind::FalseSuccess => "it can report \"completed\" although nothing took effect",
+        Kind::FalseFailure => "it can report \"failed\" although the task took effect",
+        _ => "it can cause a duplicate",
+    }
+}
+
+/// Shortens an exhausting plan, whose later calls all have the same fault.
+fn describe(plan: &FaultPlan) -> String {
+    if plan.calls.len() <= CALLS_DESCRIBED {
+        return plan.describe();
+    }
+    let start = FaultPlan { calls: plan.calls[..2].to_vec(), ..FaultPlan::default() };
+    let lookups = if plan.lookups.is_empty() { "" } else { "; every lookup is lost" };
+    format!("{}; the same up to call {}{lookups}", start.describe(), plan.calls.len())
+}
+
+fn escalations(outcomes: &Swept) -> String {
+    match outcomes.escalations {
+        0 => String::new(),
+        plans => format!(" It escalates in {}.", counted(plans, "plan")),
+    }
+}
+
+/// The result for a policy that has no duplicates.
+pub(super) fn guarantee(outcomes: &Swept) -> String {
+    let plans = thousands(outcomes.plans);
+    match outcomes.false_failures {
+        0 => format!("That is safe under all {plans} fault plans."),
+        n => format!("No duplicates in {plans} fault plans, but in {} it wrongly reports \"failed\".", thousands(n)),
+    }
+}
+
+/// How many plans a policy still fails under, with the smallest one.
+pub(super) fn remaining_failures(outcomes: &Swept) -> Option<String> {
+    let (plan, kind) = outcomes.wrong.as_ref()?;
+    let failures = thousands(outcomes.wrongs);
+    let plans = thousands(outcomes.plans);
+    Some(format!("It still fails in {failures} of {plans} fault plans. Example ({kind}): {}.", describe(plan)))
+}
+
+/// The actions that make these answers true.
+pub(super) fn todo(answers: &[Answer], scenario: &Scenario) -> Vec<String> {
+    answers.iter().flat_map(|answer| &answer.todo).map(|todo| scenario.task.effect().say(todo)).collect()
+}
+
+/// Lists the changes of a fix, using the questionnaire's wording for the fields that it covers.
+pub fn changes(scenario: &Scenario, mend: &Mend) -> Vec<String> {
+    let fixed = Scenario { strategy: mend.strategy.clone(), ..scenario.clone() };
+    let all = questions();
+    let mut changes = Vec::new();
+    let mut answers = Vec::new();
+    for question in &all {
+        let Some(given) = question.given(&fixed).filter(|given| question.given(scenario) != Some(*given)) else {
+            continue;
+        };
+        let answer = &question.answers[given];
+        changes.push(format!(
+            "{}: {} (instead of: {})",
+            question.label,
+            question.answer_text(&fixed),
+            question.answer_text(scenario)
+        ));
+        answers.push(answer);
+    }
+    // Apply the answers together, because some are invalid on their own.
+    let explained = answered(scenario, &answers).unwrap_or_else(|_| scenario.clone()).strategy;
+    let transport_change = match &mend.strategy.transport {
+        fixed if *fixed == explained.transport => None,
+        Some(_) => Some("Make SDK and proxy retries send the same key"),
+        None => Some("Turn off SDK and proxy retries"),
+    };
+    changes.extend(transport_change.map(str::to_owned));
+    let known = Strategy { transport: mend.strategy.transport.clone(), ..explained };
+    let sentences = |text: &str| {
+        let text = scenario.task.effect().say(text);
+        let each = text.split(". ").map(|sentence| sentence.trim().trim_end_matches('.').to_owned());
+        each.filter(|sentence| !sentence.is_empty()).collect::<Vec<_>>()
+    };
+    let before = sentences(&known.describe());
+    changes.extend(sentences(&mend.strategy.describe()).into_iter().filter(|sentence| !before.contains(sentence)));
+    let fixed = sentences(&mend.strategy.describe_more());
+    let dropped = sentences(&known.describe_more()).into_iter().filter(|sentence| !fixed.contains(sentence));
+    changes.extend(dropped.map(|sentence| format!("Remove this behavior: {sentence}")));
+    changes
+}
