@@ -1,35 +1,53 @@
 "use strict";
-// Plays screens that were painted beforehand. All text reaches the page as text, never as markup.
+// Plays pre-rendered frames. All text is inserted as text, never as markup.
+
+/**
+ * A tick of a run or a page of a lesson. See `Step` in src/export/page.rs.
+ * @typedef {{frame: number, at: string, caption: string, event?: boolean, tone?: string, asks?: number, answers?: number, play?: Step[]}} Step
+ */
+
 (async () => {
   const data = JSON.parse(document.getElementById("data").textContent);
-  const at = (id) => document.getElementById(id);
+  /** @type {(id: string) => HTMLElement} */
+  const byId = (id) => document.getElementById(id);
+  /** @type {(tag: string, text?: string, into?: Element) => HTMLElement} */
   const make = (tag, text, into) => {
     const element = document.createElement(tag);
     if (text !== undefined) element.textContent = text;
     if (into) into.append(element);
     return element;
   };
-  // What is read out is so whenever it is written, changed or not.
-  const tell = (id, text) => { if (at(id).textContent !== text) at(id).textContent = text; };
-  // A name that is written from right to left leaves what stands beside it where it is. A whole lesson may be written so.
-  const FROM_RIGHT = "[\\u0590-\\u08ff\\ufb1d-\\ufdff\\ufe70-\\ufefc]", isLesson = data.questions.length > 0;
-  const names = new RegExp(`${FROM_RIGHT}(?:[^\\w$#]*${FROM_RIGHT})*`, "g");
-  const apart = (text) => (isLesson ? text : text.replace(names, "\u2068$&\u2069"));
-  document.querySelectorAll("h1, h2, #story pre").forEach((told) => { told.textContent = apart(told.textContent); });
-  const calm = matchMedia("(prefers-reduced-motion: reduce)");
+  // Screen readers announce every write to a live region, so skip unchanged text.
+  /** @type {(id: string, text: string) => void} */
+  const setText = (id, text) => { if (byId(id).textContent !== text) byId(id).textContent = text; };
+  // Isolate right-to-left names so that they do not reorder their neighbors. A lesson may be entirely right-to-left.
+  const RTL = "[\\u0590-\\u08ff\\ufb1d-\\ufdff\\ufe70-\\ufefc]";
+  const isLesson = data.lesson;
+  const names = new RegExp(`${RTL}(?:[^\\w$#]*${RTL})*`, "g");
+  /** @type {(text: string) => string} */
+  const isolateRtl = (text) => (isLesson ? text : text.replace(names, "\u2068$&\u2069"));
+  document.querySelectorAll("h1, h2, #story pre").forEach((narration) => { narration.textContent = isolateRtl(narration.textContent); });
+  document.body.classList.toggle("lesson", isLesson);
+  const sideBySide = matchMedia("screen and (min-width: 1000px)");
+  const reducedMotion = matchMedia("(prefers-reduced-motion: reduce)");
 
-  // By frame and size the rows, each in runs of signs: src/export/film.rs packs them.
-  const packed = new Blob([Uint8Array.from(atob(data.film), (sign) => sign.charCodeAt(0))]);
+  // Indexed by frame, size and row; each row is a list of segments. See src/export/film.rs.
+  const packed = new Blob([Uint8Array.from(atob(data.film), (glyph) => glyph.charCodeAt(0))]);
   const film = await new Response(packed.stream().pipeThrough(new DecompressionStream("deflate"))).json();
 
   // ── The screen ──
 
-  const screen = at("screen"), said = at("said"), phone = matchMedia("(max-width: 480px)");
-  const longest = data.strips.flatMap((strip) => strip.steps).reduce((most, step) => (step.said.length > most.length ? step.said : most), "");
-  // How high a line is, in parts of the size of the font.
+  const screen = byId("screen");
+  const caption = byId("caption");
+  const phone = matchMedia("(max-width: 480px)");
+  const longest = data.strips.flatMap((strip) => strip.steps).reduce((most, step) => (step.caption.length > most.length ? step.caption : most), "");
+  // The line height, relative to the font size.
   const LINE = 1.16;
-  let size = -1, cell = 0, odd = new Map();
+  let size = -1;
+  let cell = 0;
+  let irregular = new Map();
 
+  /** @type {() => number} */
   function measure() {
     const probe = make("span", "0".repeat(100), screen);
     const width = probe.getBoundingClientRect().width / 100;
@@ -37,62 +55,67 @@
     return width;
   }
 
-  // Whether a sign is not as wide as its cells, because it comes from another font.
-  function isOdd(sign, cells) {
-    if (sign.length === 1 && sign >= " " && sign <= "~") return false;
-    const key = sign + cells;
-    if (!odd.has(key)) {
-      const probe = make("span", sign.repeat(20), screen);
-      odd.set(key, Math.abs(probe.getBoundingClientRect().width / 20 - cell * cells) > cell * 0.01);
+  // Whether a glyph comes from a fallback font and so does not fill its cells exactly.
+  /** @type {(glyph: string, cells: number) => boolean} */
+  function isIrregular(glyph, cells) {
+    if (glyph.length === 1 && glyph >= " " && glyph <= "~") return false;
+    const key = glyph + cells;
+    if (!irregular.has(key)) {
+      const probe = make("span", glyph.repeat(20), screen);
+      irregular.set(key, Math.abs(probe.getBoundingClientRect().width / 20 - cell * cells) > cell * 0.01);
       probe.remove();
     }
-    return odd.get(key);
+    return irregular.get(key);
   }
 
-  // The sentence has room for the longest, so that nothing below it moves.
-  function hold() {
-    at("told").style.minHeight = "";
-    said.textContent = longest;
-    at("told").style.minHeight = at("told").offsetHeight + "px";
+  // Reserves the height of the longest caption, so that the layout does not jump.
+  function reserveCaption() {
+    byId("narration").style.minHeight = "";
+    caption.textContent = longest;
+    byId("narration").style.minHeight = byId("narration").offsetHeight + "px";
   }
 
-  // As large as the window, or as a sheet of paper, has room for.
+  // Scales the screen to the window, or to the given paper width.
+  /** @type {(paper?: number) => void} */
   function fit(paper) {
-    const width = paper ?? document.documentElement.clientWidth - (phone.matches ? 0 : 50);
+    const hasSidebar = isLesson && sideBySide.matches;
+    const windowWidth = hasSidebar ? byId("controls").offsetWidth - 28 : document.documentElement.clientWidth - (phone.matches ? 0 : 50);
+    const width = paper ?? windowWidth;
     size = Math.max(data.sizes.findLastIndex(([columns]) => width >= columns * (paper ? 6 : 7)), 0);
     const [columns, rows] = data.sizes[size];
     screen.replaceChildren();
     screen.style.fontSize = "100px";
     screen.style.width = "max-content";
     const wide = measure() / 100;
-    hold();
-    // As large as there is room for, with the controls below it, and the answers of a lesson.
-    const above = (phone.matches ? at("told").parentElement : screen).getBoundingClientRect().top + scrollY;
-    const tall = innerHeight - above - at("controls").offsetHeight - (data.questions.length ? 200 : 40);
+    reserveCaption();
+    // Leave room below for the controls and a lesson's options.
+    const above = (phone.matches ? byId("narration").parentElement : screen).getBoundingClientRect().top + scrollY;
+    const tall = innerHeight - above - byId("controls").offsetHeight - (isLesson && !hasSidebar ? 260 : 40);
     const most = width / columns / wide;
     const points = Math.max(Math.min(most, tall / rows / LINE, 24), Math.min(most, 12));
-    // Lines are a whole number of pixels, and the font just as high: else there are gaps in upright lines.
+    // A fractional line height would leave gaps in vertical lines.
     const line = Math.floor(points * LINE * devicePixelRatio) / devicePixelRatio;
     screen.style.lineHeight = line + "px";
     screen.style.fontSize = line / LINE + "px";
     cell = measure();
-    odd = new Map();
+    irregular = new Map();
     screen.style.width = Math.ceil(cell * columns) + "px";
     document.documentElement.style.setProperty("--wide", Math.max(screen.offsetWidth, 760) + "px");
-    hold();
+    reserveCaption();
   }
 
-  function paint(frame) {
+  /** @type {(frame: number) => void} */
+  function render(frame) {
     screen.replaceChildren(...film[frame][size].map((runs, y) => {
       const row = document.createElement("div");
-      // The ground of the row below would hide the foot of what reaches lowest, the underscore.
+      // Otherwise the next row's background would hide underscores.
       row.style.zIndex = -y;
       for (const [look, text, columns] of runs) {
         let last = null;
-        for (const sign of columns ? [text] : text) {
-          const cells = columns || 1, alone = isOdd(sign, cells);
-          if (last && !alone) { last.textContent += sign; continue; }
-          const one = make("span", sign, row);
+        for (const glyph of columns ? [text] : text) {
+          const cells = columns || 1, alone = isIrregular(glyph, cells);
+          if (last && !alone) { last.textContent += glyph; continue; }
+          const one = make("span", glyph, row);
           one.className = (alone ? "cell i" : "i") + look;
           if (alone) one.style.width = cell * cells + "px";
           last = alone ? null : one;
@@ -103,55 +126,82 @@
     screen.dataset.frame = frame;
   }
 
-  // ── What is open ──
+  // ── Current step ──
 
-  const slider = at("slider"), question = at("question");
-  const picked = new Map(), revealed = new Set();
+  const slider = byId("slider");
+  const question = byId("question");
+  const picked = new Map();
+  const revealed = new Set();
   const left = data.strips.map(() => 0);
-  let strip = 0, place = 0, timer = null, playOut = [];
+  let strip = 0;
+  let position = 0;
+  let timer = null;
+  // The remaining frames of the current page's animation.
+  let animation = [];
+  // How many ticks the reader has stepped back from the current page's moment.
+  let rewound = 0;
 
+  /** @type {() => Step[]} */
   const steps = () => data.strips[strip].steps;
-  slider.setAttribute("aria-label", isLesson ? "Page" : "Time");
+  slider.setAttribute("aria-label";
+  const isLesson ? "Page" : "Time");
+
+  /** @param {string} text In a lesson, `backticks` mark code. */
+  function setCaption(text) {
+    const parts = text.split("`");
+    if (!isLesson || parts.length % 2 === 0) return setText("caption", isolateRtl(text));
+    if (caption.textContent === parts.join("")) return;
+    caption.replaceChildren(...parts.map((part, n) => (n % 2 ? make("code", part) : part)));
+  }
 
   function show() {
-    const step = playOut[0] ?? steps()[place], end = steps().length - 1;
+    const page = steps()[position];
+    const end = steps().length - 1;
+    const moment = animation[0] ?? (rewound ? page.play.at(-rewound) : page);
+    // An answer stays hidden until its animation ends. Other pages show their text at once.
+    const step = animation.length && page.answers !== undefined ? moment : page;
     if (step.answers !== undefined) revealed.add(step.answers);
-    paint(step.frame);
+    render(moment.frame);
     slider.max = end;
-    slider.value = place;
-    slider.setAttribute("aria-valuetext", steps()[place].at);
-    tell("run", data.table ? data.strips[strip].name : "");
-    tell("when", (data.table ? " \u00b7 " : "") + step.at);
-    // Between events only the clock moves: shown, and not read out.
-    said.setAttribute("aria-live", step.event ? "polite" : "off");
-    tell("said", apart(step.said));
-    said.className = step.tone ?? "";
-    // What is disabled outright loses the focus of whoever goes by keyboard.
-    at("back").ariaDisabled = at("event-back").ariaDisabled = place === 0;
-    at("forward").ariaDisabled = at("event").ariaDisabled = place === end && !playOut.length;
-    at("play").setAttribute("aria-label", timer ? "Pause" : "Play");
+    slider.value = position;
+    slider.setAttribute("aria-valuetext", steps()[position].at);
+    setText("run", data.table ? data.strips[strip].name : "");
+    setText("when", (data.table ? " \u00b7 " : "") + step.at + (rewound ? ` \u00b7 ${moment.at}` : ""));
+    // Screen readers announce events, but not every tick.
+    caption.setAttribute("aria-live", step.event ? "polite" : "off");
+    setCaption(step.caption);
+    byId("links").hidden = !isLesson || position < end;
+    byId("advanced").hidden = strip + 1 === data.strips.length;
+    caption.className = step.tone ?? "";
+    // Use aria-disabled, because a disabled button loses keyboard focus.
+    byId("back").ariaDisabled = byId("event-back").ariaDisabled = position === 0 && !(isLesson && strip > 0);
+    byId("forward").ariaDisabled = byId("event").ariaDisabled = position === end && !animation.length;
+    byId("play").setAttribute("aria-label", timer ? "Pause" : "Play");
     document.querySelectorAll("#runs button").forEach((b) => b.setAttribute("aria-current", String(Number(b.dataset.strip) === strip)));
     ask(step);
   }
 
-  // Where on the slider something happens.
+  // Marks the events on the slider.
   function mark() {
-    at("marks").replaceChildren();
+    byId("marks").replaceChildren();
     steps().forEach((step, n) => {
       if (isLesson || !step.event) return;
-      const one = make("span", "", at("marks"));
+      const one = make("span", "", byId("marks"));
       one.className = step.tone ?? "";
       one.style.left = (100 * n) / (steps().length - 1) + "%";
     });
   }
 
+  /** @type {(step: Step) => void} */
   function ask(step) {
-    const number = step.asks ?? step.answers, asked = data.questions[number], own = picked.get(number);
+    const number = step.asks ?? step.answers;
+    const asked = data.questions[number];
+    const own = picked.get(number);
     const focus = question.contains(document.activeElement) && document.activeElement.dataset.option;
     question.hidden = !asked;
     question.replaceChildren();
     score();
-    if (!asked) return tell("reply", "");
+    if (!asked) return setText("reply", "");
     make("p", asked.ask, question).className = "ask";
     asked.options.forEach((option, n) => {
       if (step.asks === undefined) {
@@ -166,74 +216,92 @@
       button.addEventListener("click", () => pick(n));
       if (focus === String(n)) button.focus();
     });
-    const right = asked.options.findIndex((option) => option.right), reply = asked.options[own ?? right].why;
-    const verdict = own === undefined ? "" : own === right ? "Right. " : "Not so. ";
-    const hint = revealed.has(number) ? "The answer has been seen." : own === undefined ? "Pick an answer, then go on to see it played out." : "Picked. Go on to see it played out.";
-    tell("reply", step.asks === undefined ? verdict + reply : hint);
+    const right = asked.options.findIndex((option) => option.right);
+    const reply = asked.options[own ?? right].why;
+    const verdict = own === undefined ? "" : own === right ? "Correct. " : "Not quite. ";
+    const hint = revealed.has(number) ? "The answer has been revealed." : own === undefined ? "Pick an answer, then turn the page to see what happens." : "Turn the page to see what happens.";
+    setText("reply", step.asks === undefined ? verdict + reply : hint);
   }
 
   function score() {
     const answered = [...picked].filter(([n]) => revealed.has(n));
     const right = answered.filter(([n, own]) => data.questions[n].options[own].right).length;
-    tell("score", answered.length ? `You predicted ${right} of ${answered.length} rightly.` : "");
+    setText("score", answered.length ? `You predicted ${right} of ${answered.length} correctly.` : "");
   }
 
+  /** @type {(option: number) => void} */
   function pick(option) {
-    const number = steps()[place].asks;
-    if (playOut.length || number === undefined || revealed.has(number) || option >= data.questions[number].options.length) return;
+    const number = steps()[position].asks;
+    if (number === undefined || revealed.has(number) || option >= data.questions[number].options.length) return;
     picked.set(number, option);
     show();
   }
 
-  // ── Moving ──
+  // ── Navigation ──
 
   function stop() {
     clearTimeout(timer);
     timer = null;
-    playOut = [];
+    animation = [];
+    rewound = 0;
   }
 
+  /** @type {(to: number) => void} */
   function go(to) {
     stop();
-    place = Math.max(0, Math.min(steps().length - 1, to));
+    position = Math.max(0, Math.min(steps().length - 1, to));
     show();
   }
 
-  // How long a step is shown: what is told takes time to read.
-  const wait = (step) => (step.event || isLesson ? 1000 + (isLesson ? 350 : 60) * step.said.split(" ").length : 250);
+  // How long autoplay shows a step, in milliseconds.
+  /** @type {(step: Step) => number} */
+  const wait = (step) => (step.event || isLesson ? 1000 + (isLesson ? 350 : 60) * step.caption.split(" ").length : 250);
 
   function forward() {
-    const to = place + 1, play = steps()[to]?.play ?? [];
-    // The next press skips to the answer.
-    if (playOut.length) return go(place);
-    if (!play.length || calm.matches) return go(to);
+    const to = position + 1;
+    const play = steps()[to]?.play ?? [];
+    // A press during an animation only skips it.
+    if (animation.length) return go(position);
+    if (!play.length || reducedMotion.matches) return go(to);
     stop();
-    place = to;
-    playOut = play.slice();
-    const each = Math.min(250, 4000 / playOut.length);
+    position = to;
+    animation = play.slice();
+    const each = Math.min(250, (steps()[to].answers === undefined ? 1200 : 4000) / animation.length);
     const next = () => {
-      playOut.shift();
-      timer = playOut.length ? setTimeout(next, each) : null;
-      show();
+      animation.shift();
+      timer = animation.length ? setTimeout(next, each) : null;
+      // Leave the question's buttons alone while the clock moves, or a click on one could be lost.
+      if (timer && steps()[position].asks !== undefined) render(animation[0].frame);
+      else show();
     };
     timer = setTimeout(next, each);
     show();
   }
 
-  const back = () => go(place - 1);
+  const back = () => (isLesson && position === 0 && strip > 0 ? open(strip - 1) : go(position - 1));
 
+  /** @param {number} by Steps the clock within the current page's animation. */
+  function tick(by) {
+    if (!isLesson) return go(position + by);
+    const target = Math.max(0, Math.min(steps()[position].play?.length ?? 0, rewound - by));
+    stop();
+    rewound = target;
+    show();
+  }
+
+  /** @type {(by: number) => void} */
   function event(by) {
     if (isLesson) return by > 0 ? forward() : back();
-    let to = place + by;
+    let to = position + by;
     while (to > 0 && to < steps().length - 1 && !steps()[to].event) to += by;
     go(to);
   }
 
   function play() {
     if (timer) { stop(); return show(); }
-    if (place === steps().length - 1) place = 0;
+    if (position === steps().length - 1) position = 0;
     const next = () => {
-      const to = place + 1;
+      const to = position + 1;
       go(to);
       // A question waits for its answer.
       if (to < steps().length - 1 && steps()[to].asks === undefined) timer = setTimeout(next, wait(steps()[to]));
@@ -243,8 +311,9 @@
     show();
   }
 
+  /** @type {(n: number) => void} */
   function open(n) {
-    left[strip] = place;
+    left[strip] = position;
     strip = n;
     go(left[n]);
     mark();
@@ -256,27 +325,31 @@
     ArrowRight: forward, ArrowLeft: back,
     PageDown: () => event(1), "]": () => event(1), PageUp: () => event(-1), "[": () => event(-1),
     Home: () => go(0), End: () => go(Infinity),
-    " ": play, t: turnTheme,
+    ">": () => tick(1), "<": () => tick(-1),
+    " ": play, t: toggleTheme,
   };
 
-  // In the matrix as on the run screen: digits choose the strategy, f and F turn the fault.
+  // As in the TUI, digits select the strategy, and f and F cycle the fault.
+  /** @type {(strategy: ?number, fault: number) => void} */
   function turn(strategy, fault) {
-    const across = data.table.strategies.length, runs = data.strips.length;
+    const across = data.table.strategies.length;
+    const runs = data.strips.length;
     const column = strategy ?? strip % across;
     if (column < across) open((Math.floor(strip / across) * across + column + fault * across + runs) % runs);
   }
 
-  // Who dictates, or types by mistake, sets off every key that is a single sign (WCAG 2.1.4).
-  let signs = true;
-  at("signs").addEventListener("click", () => {
-    signs = !signs;
-    at("signs").textContent = `Turn ${signs ? "off" : "on"} letters, digits and space`;
+  // Dictation can trigger single-key shortcuts, so they can be turned off (WCAG 2.1.4).
+  let shortcuts = true;
+  byId("shortcuts").addEventListener("click", () => {
+    shortcuts = !shortcuts;
+    byId("shortcuts").textContent = `Turn ${shortcuts ? "off" : "on"} single-key shortcuts`;
   });
 
   document.addEventListener("keydown", (press) => {
-    if (press.ctrlKey || press.altKey || press.metaKey || (press.key.length === 1 && !signs)) return;
+    if (press.ctrlKey || press.altKey || press.metaKey || (press.key.length === 1 && !shortcuts)) return;
     if (press.key === " " && ["BUTTON", "SUMMARY"].includes(press.target.tagName)) return;
     const digit = /^[1-9]$/.test(press.key) ? Number(press.key) - 1 : null;
+    if (animation.length && !keys[press.key]) go(position);
     if (keys[press.key]) keys[press.key]();
     else if (digit !== null && data.table) turn(digit, 0);
     else if (digit !== null) pick(digit);
@@ -285,11 +358,12 @@
     press.preventDefault();
   });
 
-  at("back").addEventListener("click", back);
-  at("forward").addEventListener("click", forward);
-  at("event").addEventListener("click", () => event(1));
-  at("event-back").addEventListener("click", () => event(-1));
-  at("play").addEventListener("click", play);
+  byId("back").addEventListener("click", back);
+  byId("forward").addEventListener("click", forward);
+  byId("event").addEventListener("click", () => event(1));
+  byId("event-back").addEventListener("click", () => event(-1));
+  byId("advanced").addEventListener("click", () => open(strip + 1));
+  byId("play").addEventListener("click", play);
   slider.addEventListener("input", () => go(Number(slider.value)));
 
   let touch = null;
@@ -303,16 +377,17 @@
     if (Math.abs(x) >= 40 && Math.abs(x) >= 2 * Math.abs(y)) event(x < 0 ? 1 : -1);
   }, { passive: true });
 
-  // ── Theme, paper, start ──
+  // ── Theme, printing, startup ──
 
+  /** @type {(name: string) => void} */
   function setTheme(name) {
     document.documentElement.dataset.theme = name;
-    at("theme").textContent = name === "dark" ? "Light" : "Dark";
+    byId("theme").textContent = name === "dark" ? "Light" : "Dark";
   }
-  function turnTheme() { setTheme(document.documentElement.dataset.theme === "dark" ? "light" : "dark"); }
-  at("theme").addEventListener("click", turnTheme);
+  function toggleTheme() { setTheme(document.documentElement.dataset.theme === "dark" ? "light" : "dark"); }
+  byId("theme").addEventListener("click", toggleTheme);
   setTheme(matchMedia("(prefers-color-scheme: light)").matches ? "light" : "dark");
-  // Paper is white, has no button that opens the text, and what is left of A4 and of Letter between margins.
+  // Print in the light theme with the transcript open, at a width that fits both A4 and Letter.
   const text = document.querySelector("details");
   let before = null;
   const print = (theme, open, paper) => { setTheme(theme); text.open = open; fit(paper); show(); };
@@ -323,8 +398,8 @@
   addEventListener("afterprint", () => print(...before));
 
   function buildTable() {
-    const table = make("table", undefined, at("runs"));
-    make("caption", data.table.said, table);
+    const table = make("table", undefined, byId("runs"));
+    make("caption", data.table.caption, table);
     const head = make("tr", undefined, make("thead", undefined, table)), body = make("tbody", undefined, table);
     make("td", undefined, head);
     data.table.strategies.forEach((name) => { make("th", name, head).scope = "col"; });
@@ -341,17 +416,17 @@
         make("span", charges === 1 ? " charge" : " charges", button).className = "long";
       });
     });
-    at("runs").hidden = false;
-    // The first that goes wrong is what one wants to see.
+    byId("runs").hidden = false;
+    // Start on the first run with a wrong outcome.
     strip = Math.max(data.table.outcomes.findIndex((outcome) => !outcome.right), 0);
   }
 
   if (data.table) buildTable();
-  at("event").hidden = at("event-back").hidden = isLesson;
-  ["told", "screen", "controls", "theme", "keys", "touch"].forEach((id) => { at(id).hidden = false; });
+  byId("event").hidden = byId("event-back").hidden = isLesson;
+  ["narration", "screen", "controls", "theme", "keys", "touch"].forEach((id) => { byId(id).hidden = false; });
   fit();
   let wide = innerWidth;
-  // On a phone the height changes with each swipe, as the browser's own bar comes and goes.
+  // Ignore height changes on phones, where the address bar comes and goes while scrolling.
   addEventListener("resize", () => { if (innerWidth !== wide || !phone.matches) { wide = innerWidth; fit(); show(); } });
   mark();
   show();

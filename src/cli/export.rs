@@ -96,6 +96,8 @@ pub enum Format {
     Csv,
     /// The events, a JSON object a line
     Jsonl,
+    /// The run as a looping SVG animation
+    AnimatedSvg,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -126,14 +128,14 @@ impl Export {
     /// Refuses options that would change nothing.
     fn check(&self) -> Result<(), String> {
         let still = self.format.is_still();
-        let moves = self.format == Format::Cast;
+        let moves = matches!(self.format, Format::Cast | Format::AnimatedSvg);
         let drawn = still || moves;
         for (option, given, fits, allowed) in [
             ("--at", self.at.is_some(), still, "svg, txt, ansi"),
             ("--screen", self.screen.is_some(), still, "svg, txt, ansi"),
-            ("--size", self.size.is_some(), drawn, "svg, txt, ansi, cast"),
-            ("--theme", self.theme.is_some(), drawn && self.format != Format::Txt, "svg, ansi, cast"),
-            ("--ascii", self.ascii, drawn || self.format == Format::Html, "html, svg, txt, ansi, cast"),
+            ("--size", self.size.is_some(), drawn, "svg, txt, ansi, cast, animated-svg"),
+            ("--theme", self.theme.is_some(), drawn && self.format != Format::Txt, "svg, ansi, cast, animated-svg"),
+            ("--ascii", self.ascii, drawn || self.format == Format::Html, "html, svg, txt, ansi, cast, animated-svg"),
             ("--lesson", true, self.lesson.is_none() || self.format == Format::Html, "html"),
             ("--matrix", true, !self.matrix || still || self.format == Format::Html, "html, svg, txt, ansi"),
         ] {
@@ -161,7 +163,7 @@ impl Export {
         let run = self.run()?;
         Ok(match self.format {
             Format::Html => page::run(&run, self.ascii)?,
-            Format::Svg | Format::Txt | Format::Ansi | Format::Cast => self.drawn(run)?,
+            Format::Svg | Format::Txt | Format::Ansi | Format::Cast | Format::AnimatedSvg => self.drawn(run)?,
             Format::Mermaid => mermaid::diagram(&run),
             Format::Perfetto => perfetto::trace(&run),
             Format::Otlp => otlp::trace(&run),
@@ -184,6 +186,7 @@ impl Export {
         Ok(match self.format {
             Format::Svg => svg::picture(&mut app, size, self.theme, &title),
             Format::Ansi => Picture::of(&app, size).ansi(),
+            Format::AnimatedSvg => svg::animation(&mut app, size, self.theme, &title)?,
             Format::Cast => cast::cast(&mut app, size, &title)?,
             _ => Picture::of(&app, size).text(),
         })

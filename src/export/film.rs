@@ -1,5 +1,5 @@
-//! Many screens in little room: rows of text as the program's own views paint them, deflated. Hardly any row changes from one
-//! second to the next, so that little is left of them, and browsers undo it by themselves (`DecompressionStream`).
+//! Compact storage for many rendered screens. Consecutive frames are nearly identical, so they deflate well, and
+//! browsers inflate them natively with `DecompressionStream`.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
@@ -11,13 +11,13 @@ use crate::tui::app::App;
 use crate::tui::picture::{Ink, Picture};
 use crate::tui::theme::Theme;
 
-/// The themes that a page has, the one that it is written in first.
+/// The themes of an exported page. The first is the default.
 pub const THEMES: [Theme; 2] = [Theme::Dark, Theme::Light];
 
-/// The sizes that screens are painted at: for a phone, and for everything wider.
+/// The rendered sizes: one for phones and one for wider screens.
 pub(super) const SIZES: [(u16, u16); 2] = [(60, 24), (100, 28)];
 
-/// The screen that the program shows, painted in each of these.
+/// Renders the current screen once per theme.
 pub(super) fn in_themes(app: &mut App, themes: &[Theme], size: (u16, u16)) -> Vec<Picture> {
     let own = app.look.theme;
     let picture = |theme: &Theme| {
@@ -29,75 +29,78 @@ pub(super) fn in_themes(app: &mut App, themes: &[Theme], size: (u16, u16)) -> Ve
     pictures
 }
 
-/// How cells look in each theme.
-pub(super) type Look = Vec<Ink>;
+/// The style of a cell in each theme.
+pub(super) type CellStyle = Vec<Ink>;
 
-/// Cells of one look beside each other.
-#[derive(Debug, PartialEq, Eq)]
-pub(super) struct Run {
+/// Adjacent cells with the same style.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Segment {
     /// Its column and row.
     pub(super) at: (u32, u32),
     pub(super) columns: u32,
-    /// The number of their look.
+    /// An index into the list of styles.
     pub(super) look: usize,
-    /// Whether it is one sign that is more than a character, or wider than a column.
+    /// Whether this is a single wide or multi-character glyph.
     alone: bool,
     pub(super) text: String,
 }
 
-impl Serialize for Run {
-    /// As short as can be: there are some hundred thousand in a page.
+impl Serialize for Segment {
+    /// Serializes as a tuple, because a page has hundreds of thousands of these.
     fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
         (self.look, &self.text, if self.alone { self.columns } else { 0 }).serialize(to)
     }
 }
 
-/// A row in runs. Words and signs are apart, since signs may come from another font with other widths.
-pub(super) fn row(pictures: &[Picture], y: u16, looks: &mut Vec<Look>) -> Vec<Run> {
+/// Splits a row into segments. ASCII and other glyphs are kept apart, because a fallback font may have other widths.
+pub(super) fn row(pictures: &[Picture], y: u16, looks: &mut Vec<CellStyle>) -> Vec<Segment> {
     let mut cells: Vec<_> = pictures.iter().map(|picture| picture.row(y)).collect();
-    let mut runs: Vec<Run> = Vec::new();
+    let mut segments: Vec<Segment> = Vec::new();
     let mut x = 0;
-    let mut own = Look::new();
-    while let Some((sign, columns, ink)) = cells[0].next() {
+    let mut own = CellStyle::new();
+    while let Some((symbol, columns, ink)) = cells[0].next() {
         own.clear();
         own.push(ink);
         for other in &mut cells[1..] {
             own.push(other.next().map_or(ink, |(.., ink)| ink));
         }
-        // Most cells look as the one before them does.
-        let look = match runs.last() {
-            Some(run) if looks[run.look] == own => run.look,
+        // Fast path: most cells have the same style as the previous one.
+        let look = match segments.last() {
+            Some(segment) if looks[segment.look] == own => segment.look,
             _ => place(looks, |known| *known == own, || own.clone()),
         };
-        let alone = columns > 1 || (sign.len() > 1 && sign.chars().nth(1).is_some());
-        // The blank after a word goes with it: Arabic words that are apart would stand in the wrong order.
-        let is_alike = |run: &Run| run.text.as_bytes().first().is_some_and(u8::is_ascii) == sign.is_ascii();
-        let ends_word = |run: &Run| sign == " " && run.text.ends_with(char::is_alphabetic);
-        let goes_on = |run: &&mut Run| run.look == look && !(alone || run.alone) && (is_alike(run) || ends_word(run));
-        if let Some(run) = runs.last_mut().filter(goes_on) {
-            run.columns += u32::from(columns);
-            run.text.push_str(sign);
+        let alone = columns > 1 || (symbol.len() > 1 && symbol.chars().nth(1).is_some());
+        // Keep a space with the word before it. Separate Arabic words would be displayed in the wrong order.
+        let is_alike =
+            |segment: &Segment| segment.text.as_bytes().first().is_some_and(u8::is_ascii) == symbol.is_ascii();
+        let ends_word = |segment: &Segment| symbol == " " && segment.text.ends_with(char::is_alphabetic);
+        let continues = |segment: &&mut Segment| {
+            segment.look == look && !(alone || segment.alone) && (is_alike(segment) || ends_word(segment))
+        };
+        if let Some(segment) = segments.last_mut().filter(continues) {
+            segment.columns += u32::from(columns);
+            segment.text.push_str(symbol);
         } else {
-            runs.push(Run { at: (x, y.into()), columns: columns.into(), look, alone, text: sign.to_owned() });
+            segments.push(Segment { at: (x, y.into()), columns: columns.into(), look, alone, text: symbol.to_owned() });
         }
         x += u32::from(columns);
     }
-    runs
+    segments
 }
 
-/// Screens in the order in which they were taken, each at all sizes.
+/// A sequence of frames, each rendered at every size.
 #[derive(Debug, Default)]
 pub(super) struct Film {
-    screens: Vec<[Vec<Vec<Run>>; SIZES.len()]>,
-    pub(super) looks: Vec<Look>,
+    screens: Vec<[Vec<Vec<Segment>>; SIZES.len()]>,
+    pub(super) looks: Vec<CellStyle>,
 }
 
 impl Film {
-    /// Takes the screen that the program shows. Gives the number of the frame; the one before, where nothing changed.
+    /// Captures the current screen and returns its frame index. Reuses the previous frame if nothing changed.
     pub(super) fn take(&mut self, app: &mut App) -> usize {
         let screen = SIZES.map(|size| {
             let pictures = in_themes(app, &THEMES, size);
-            // What is open and which keys there are, the page says itself.
+            // The HTML page has its own header and footer.
             (1..size.1 - 1).map(|y| row(&pictures, y, &mut self.looks)).collect()
         });
         if self.screens.last() != Some(&screen) {

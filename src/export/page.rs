@@ -1,8 +1,8 @@
-//! One self-contained page: `--format html`.
+//! A self-contained HTML page: `--format html`.
 //!
-//! The screens are painted beforehand, by the views of the terminal program, at two sizes and in two themes; a small
-//! script (`assets/export/player.js`) steps through them, tells in the page's own type what happens, and asks. The page's own policy forbids it the network and any script
-//! but that one, so that even a name that got past the escaping could do nothing.
+//! The TUI's views pre-render every frame at two sizes and in two themes. A small script (`assets/export/player.js`)
+//! steps through them and shows captions and questions as HTML. The Content Security Policy blocks the network and
+//! all other scripts, as a second defense after escaping.
 
 mod lesson;
 mod runs;
@@ -32,17 +32,18 @@ const SCRIPT: &str = include_str!("../../assets/export/player.js");
 
 #[derive(Serialize)]
 struct Data {
-    /// The columns and rows that screens are painted at, without the first and the last.
+    /// The columns and rows of each frame size, without the header and footer.
     sizes: [(u16, u16); SIZES.len()],
     film: String,
+    lesson: bool,
     strips: Vec<Strip>,
-    /// What is asked, and what can be answered.
+    /// The questions of a lesson, with their options.
     questions: Vec<Value>,
     /// The runs of a matrix by fault and strategy, in the order of the strips.
     table: Option<Value>,
 }
 
-/// Screens that follow each other: a run, or a lesson.
+/// A sequence of steps: a run, or a part of a lesson.
 #[derive(Serialize)]
 struct Strip {
     name: String,
@@ -52,64 +53,68 @@ struct Strip {
 #[derive(Serialize, Default)]
 struct Step {
     frame: usize,
-    /// Where it is: the time, or the page.
+    /// The position label: a time or a page number.
     at: String,
-    said: String,
-    /// Whether something happens at it, and not only time goes by.
+    caption: String,
+    /// Whether an event happens at this step.
     #[serde(skip_serializing_if = "Not::not")]
     event: bool,
-    /// Whether it is as it should be, or not.
+    /// The CSS class of the caption: `good` or `bad`.
     #[serde(skip_serializing_if = "Option::is_none")]
     tone: Option<&'static str>,
     #[serde(skip_serializing_if = "Option::is_none")]
     asks: Option<usize>,
-    /// The question that is answered, and how that is played out.
+    /// The index of the question that this page answers.
     #[serde(skip_serializing_if = "Option::is_none")]
     answers: Option<usize>,
+    /// The animation that leads up to this page.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     play: Vec<Step>,
 }
 
 impl Step {
-    /// The run that is open, at its present instant.
+    /// Captures the open run at the current time.
     fn of(film: &mut Film, app: &mut App) -> Self {
-        let (role, said) = caption_text(app);
+        let (role, caption) = caption_text(app);
         let tone = match role {
             StyleRole::Good => Some("good"),
             StyleRole::Bad => Some("bad"),
             _ => None,
         };
         let event = !app.trace().happening(app.at()).is_empty();
-        Self { frame: film.take(app), at: app.at().to_string(), said, event, tone, ..Self::default() }
+        Self { frame: film.take(app), at: app.at().to_string(), caption, event, tone, ..Self::default() }
     }
 }
 
-struct Words<'a> {
+struct PageText<'a> {
+    is_lesson: bool,
     title: &'a str,
     keys: &'a str,
     touch: &'a str,
-    /// All of it as text: a heading and lines.
+    /// The transcript, as pairs of heading and text.
     story: Vec<(String, String)>,
 }
 
-fn page(film: &Film, strips: Vec<Strip>, questions: Vec<Value>, table: Option<Value>, words: &Words) -> String {
+fn page(film: &Film, strips: Vec<Strip>, questions: Vec<Value>, table: Option<Value>, words: &PageText) -> String {
     let sizes = SIZES.map(|(columns, rows)| (columns, rows - 2));
-    let data = Data { sizes, film: film.packed(), strips, questions, table };
-    // In a script element nothing but `<` can end the data or begin a comment.
+    let data = Data { sizes, film: film.packed(), lesson: words.is_lesson, strips, questions, table };
+    // Inside a script element, only `<` can end the data or start a comment.
     let data = serde_json::to_string(&data).expect("all names in an object are strings").replace('<', "\\u003c");
-    let style = format!("{STYLE}{}", looks(film));
+    // Browsers convert CRLF to LF before they check a hash, and a Windows checkout may embed CRLF.
+    let [template, script, style] = [TEMPLATE, SCRIPT, STYLE].map(|asset| asset.replace("\r\n", "\n"));
+    let style = format!("{style}{}", cell_styles(film));
     let mut story = String::new();
     for (heading, lines) in &words.story {
         write!(story, "<h2>{}</h2>\n<pre>{}</pre>\n", escape(heading), escape(lines)).expect("a string");
     }
     fill(
-        TEMPLATE,
+        &template,
         &[
             ("title", &escape(words.title)),
-            ("script-hash", &hash(SCRIPT)),
+            ("script-hash", &hash(&script)),
             ("style-hash", &hash(&style)),
             ("style", &style),
-            ("script", SCRIPT),
+            ("script", &script),
             ("keys", words.keys),
             ("touch", words.touch),
             ("story", &story),
@@ -118,27 +123,27 @@ fn page(film: &Film, strips: Vec<Strip>, questions: Vec<Value>, table: Option<Va
     )
 }
 
-/// What names a script or a style in the page's policy.
+/// The hash by which the Content Security Policy allows a script or style.
 fn hash(text: &str) -> String {
     STANDARD.encode(Sha256::digest(text))
 }
 
-fn looks(film: &Film) -> String {
+fn cell_styles(film: &Film) -> String {
     let mut style = String::new();
     for (t, theme) in THEMES.iter().enumerate() {
-        // The first theme is the one where none is chosen.
+        // The first theme is the default.
         let prefix = if t == 0 { String::new() } else { format!("[data-theme=\"{}\"] ", theme.name()) };
         for (n, look) in film.looks.iter().enumerate() {
-            writeln!(style, "{prefix}.i{n}{{{}}}", declared(look[t], t == 0)).expect("a string");
+            writeln!(style, "{prefix}.i{n}{{{}}}", declarations(look[t], t == 0)).expect("a string");
         }
     }
     style
 }
 
-fn declared(ink: Ink, whole: bool) -> String {
+fn declarations(ink: Ink, with_font: bool) -> String {
     let mut style = format!("color:{};background:{}", ink.text, ink.ground);
     for (is, on) in [(ink.bold, ";font-weight:bold"), (ink.underlined, ";text-decoration:underline")] {
-        style.push_str(if is && whole { on } else { "" });
+        style.push_str(if is && with_font { on } else { "" });
     }
     style
 }

@@ -1,6 +1,6 @@
-//! What is exported: the facts of a run in every format, the same bytes each time, and pages that stay small.
+//! Exports: every format reflects the run, is deterministic, and stays small.
 //!
-//! How pages and diagrams fare in a browser is tried by `.ci/browser`.
+//! `.ci/browser` tests the pages and diagrams in a browser.
 
 use std::collections::BTreeSet;
 
@@ -41,6 +41,7 @@ fn formats(scenario: &Scenario) -> Vec<(&'static str, String)> {
     vec![
         ("html", page::run(&run, false).expect("few instants")),
         ("svg", svg::picture(&mut screen(scenario, None), SIZE, None, "a run")),
+        ("svg", svg::animation(&mut screen(scenario, None), SIZE, None, "a run").expect("few instants")),
         ("cast", cast::cast(&mut screen(scenario, None), SIZE, "a run").expect("few instants")),
         ("txt", Picture::of(&screen(scenario, None), SIZE).text()),
         ("ansi", Picture::of(&screen(scenario, None), SIZE).ansi()),
@@ -53,14 +54,14 @@ fn formats(scenario: &Scenario) -> Vec<(&'static str, String)> {
 }
 
 #[test]
-fn the_same_run_gives_the_same_bytes() {
+fn exports_are_deterministic() {
     for scenario in [scenario("verify-then-retry", "late-commit"), gallery::cases().next().expect("a case").1] {
         assert_eq!(formats(&scenario), formats(&scenario));
     }
 }
 
 #[test]
-fn pages_are_small_and_ask_nobody_for_anything() {
+fn pages_are_small_and_self_contained() {
     let lesson = LessonState::built_in();
     let mut pages = vec![
         ("matrix".to_owned(), page::matrix(false).expect("few instants")),
@@ -81,7 +82,7 @@ fn pages_are_small_and_ask_nobody_for_anything() {
 }
 
 #[test]
-fn nothing_that_a_run_is_called_becomes_markup() {
+fn user_text_never_becomes_markup() {
     let hostile = r#"{"name": "</script><script>x</script>", "strategy": "naive-retry", "fault": "lost-ack",
         "task": {"id": "=1+1<b>", "tool": "</style>", "args": {"customer": "</pre><i>\u0007", "amountCents": 1}}}"#;
     let scenario = Scenario::from_json(hostile).expect("a scenario");
@@ -99,7 +100,7 @@ fn nothing_that_a_run_is_called_becomes_markup() {
 }
 
 #[test]
-fn a_recording_ends_with_the_screen_that_the_program_shows() {
+fn a_recording_ends_on_the_final_screen() {
     for scenario in [scenario("verify-then-retry", "late-commit"), scenario("pinned-intent-key", "redelivery")] {
         let mut app = screen(&scenario, Some(Time::ZERO));
         let cast = cast::cast(&mut app, SIZE, "a run").expect("few instants");
@@ -121,7 +122,7 @@ fn a_recording_ends_with_the_screen_that_the_program_shows() {
 }
 
 #[test]
-fn a_screen_with_colours_is_the_screen() {
+fn ansi_output_matches_the_plain_text() {
     let app = screen(&scenario("naive-retry", "lost-ack"), None);
     let picture = Picture::of(&app, SIZE);
     let mut terminal = vt100::Parser::new(SIZE.1 + 1, SIZE.0, 0);
@@ -132,8 +133,8 @@ fn a_screen_with_colours_is_the_screen() {
 }
 
 #[test]
-fn spans_are_one_tree_and_tell_what_happened() {
-    // 600 years, of which the form has room for 554.
+fn spans_form_one_tree_that_matches_the_run() {
+    // This run lasts 600 years, and OTLP timestamps can represent only 554 of them.
     let long = r#"{"strategy":{"key":"none","maxAttempts":300,"timeout":"8784h","backoff":"8784h"},"fault":"none",
         "network":{"latency":"8784h"}}"#;
     for scenario in all().into_iter().chain(Scenario::from_json(long)) {
@@ -161,7 +162,7 @@ fn spans_are_one_tree_and_tell_what_happened() {
             assert!(at("startTimeUnixNano") <= at("endTimeUnixNano"), "{name}: {span}");
         }
         assert_eq!(of_kind("commit "), run.tally().charges as usize, "{name}");
-        // Calls and look-ups have the names that HTTP's conventions give them, with who sent them as the kind (3: client).
+        // Calls and lookups follow the HTTP semantic conventions. Span kind 3 is a client.
         let of_client = |method: &str| {
             let named = |span: &&&Value| span["name"].as_str().is_some_and(|name| name.starts_with(method));
             spans.iter().filter(named).filter(|span| span["kind"] == 3).count()
@@ -174,7 +175,7 @@ fn spans_are_one_tree_and_tell_what_happened() {
 }
 
 #[test]
-fn on_a_thread_of_chrome_events_slices_nest() {
+fn chrome_trace_slices_nest_within_each_thread() {
     for scenario in all() {
         let trace: Value = serde_json::from_str(&perfetto::trace(&run(&scenario))).expect("JSON");
         let events = trace["traceEvents"].as_array().expect("events");
@@ -223,7 +224,7 @@ fn tables_have_all_events() {
 }
 
 #[test]
-fn a_copy_that_the_service_knows_as_a_diagram() {
+fn a_replayed_copy_as_a_diagram() {
     assert_snapshot!(mermaid::diagram(&run(&scenario("pinned-intent-key", "redelivery"))));
 }
 
@@ -238,7 +239,7 @@ fn a_run_without_a_fault_as_chrome_events() {
 }
 
 #[test]
-fn what_was_over_before_a_crash_does_not_end_with_it() {
+fn a_crash_does_not_extend_spans_that_had_already_ended() {
     let scenario = r#"{"strategy": {"key": "none", "verify": "look-alike", "timeout": "30s", "crash": {"at": "32s", "resumeAfter": "1s",
         "key": "lost", "progress": "lost"}}, "fault": [{"call": 1, "response": "lose"}]}"#;
     let spans = retryscope::export::spans::spans(&run(&Scenario::from_json(scenario).expect("a scenario")));
@@ -252,21 +253,23 @@ fn what_was_over_before_a_crash_does_not_end_with_it() {
 
 #[test]
 fn the_pictures_are_up_to_date() {
-    for (name, screen, at) in [("late-commit", Screen::Run, Some(Time::from_ms(37_000))), ("map", Screen::Map, None)] {
-        let mut app = screen.open(run(&scenario("verify-then-retry", "late-commit")), at, Look::default());
-        let title = "verify then retry under late-commit";
-        let right = svg::picture(&mut app, SIZE, None, title);
+    let open = |screen: Screen| screen.open(run(&scenario("verify-then-retry", "late-commit")), None, Look::default());
+    let title = "verify then retry under late-commit";
+    for (name, right) in [
+        ("late-commit", svg::animation(&mut open(Screen::Run), (100, 30), None, title).expect("few instants")),
+        ("map", svg::picture(&mut open(Screen::Map), SIZE, None, title)),
+    ] {
         let file = format!("{}/assets/pictures/{name}.svg", env!("CARGO_MANIFEST_DIR"));
         if std::env::var_os("UPDATE_README").is_some() {
             std::fs::write(&file, &right).expect("to write the picture");
         }
-        let found = std::fs::read_to_string(&file).expect("the picture");
-        assert!(found == right, "{name} has changed: UPDATE_README=1 cargo test --test facts writes it anew");
+        let found = std::fs::read_to_string(&file).expect("the picture").replace("\r\n", "\n");
+        assert!(found == right, "{name} has changed: UPDATE_README=1 cargo test --test facts regenerates it");
     }
 }
 
 #[test]
-fn a_theme_that_is_asked_for_is_the_only_one() {
+fn an_explicit_theme_disables_the_color_scheme_query() {
     let mut app = screen(&scenario("naive-retry", "lost-ack"), None);
     for theme in Theme::value_variants().iter().copied() {
         let svg = svg::picture(&mut app, SIZE, Some(theme), "a run");

@@ -4,64 +4,99 @@ use std::fmt::Write as _;
 
 use serde_json::{Value, json};
 
-use super::{Step, Strip, Words, page};
+use super::{PageText, Step, Strip, page};
 use crate::export::film::Film;
+use crate::export::stops::stops;
 use crate::lesson::{Choice, ResolvedQuestion, paragraph};
+use crate::model::Text;
 use crate::tui::app::{App, Medium};
+use crate::tui::choice::Way;
 use crate::tui::keys::Action;
 use crate::tui::lesson::{LessonState, PageKind};
 use crate::tui::theme::Look;
 
 const KEYS: &str = "<kbd>&larr;</kbd> <kbd>&rarr;</kbd> or <kbd>PageUp</kbd> <kbd>PageDown</kbd> turn the page, \
-    <kbd>1</kbd> to <kbd>4</kbd> answer, <kbd>space</kbd> plays, <kbd>Home</kbd> <kbd>End</kbd>, <kbd>t</kbd> theme";
-const TOUCH: &str = "Swipe to the left for the next page, to the right for the one before.";
+    <kbd>1</kbd> to <kbd>4</kbd> answer, <kbd>&lt;</kbd> <kbd>&gt;</kbd> tick, \
+    <kbd>space</kbd> plays, <kbd>Home</kbd> <kbd>End</kbd>, <kbd>t</kbd> theme";
+const TOUCH: &str = "Swipe left for the next page, right for the previous one.";
 
+/// Renders a lesson as one HTML page. The advanced chapters, if any, are linked from its last page.
 pub fn lesson(lesson: &LessonState, ascii: bool) -> Result<String, String> {
     let mut app = App::teach(lesson.clone(), Look { ascii, ..Look::default() }).map_err(|error| error.to_string())?;
     app.medium = Medium::Page;
-    let mut film = Film::default();
-    let mut steps = Vec::new();
-    let mut questions = Vec::new();
-    let count = lesson.progress().1;
-    let mut chapters: Vec<(String, String)> = Vec::new();
-    for n in 1..=count {
-        let mut play = Vec::new();
-        while app.plays_out() {
-            play.push(Step::of(&mut film, &mut app));
-            app.advance(app.player.wait().unwrap_or_default());
-        }
-        let frame = film.take(&mut app);
-        let lesson = app.lesson_state();
-        let asked = &app.lesson_state().beat().question;
-        let asks = asked.as_ref().filter(|_| lesson.page().kind == PageKind::Question);
-        questions.extend(asks.map(form));
-        let question = asked.as_ref().and(questions.len().checked_sub(1));
-        let chapter = &lesson.lesson.chapters[lesson.beat().chapter].title;
-        steps.push(Step {
-            frame,
-            at: format!("Page {n} of {count}: {chapter}"),
-            said: paragraph(lesson.words()),
-            event: true,
-            asks: question.filter(|_| asks.is_some()),
-            answers: question.filter(|_| asks.is_none()),
-            play,
-            ..Step::default()
-        });
-        tell(&mut chapters, lesson);
-        app.update(Some(Action::PageForward));
+    let title = &lesson.lesson.title;
+    let mut recorder = Recorder::default();
+    let mut strips = vec![Strip { name: title.to_string(), steps: recorder.part(&mut app) }];
+    app.update(Some(Action::Chapter(Way::Forward)));
+    if app.lesson_state().is_advanced() {
+        strips.push(Strip { name: "Advanced chapters".to_owned(), steps: recorder.part(&mut app) });
     }
-    let words = Words { title: &lesson.lesson.title, keys: KEYS, touch: TOUCH, story: chapters };
-    let strip = Strip { name: lesson.lesson.title.to_string(), steps };
-    Ok(page(&film, vec![strip], questions, None, &words))
+    let words = PageText { is_lesson: true, title, keys: KEYS, touch: TOUCH, story: recorder.transcript };
+    Ok(page(&recorder.film, strips, recorder.questions, None, &words))
 }
 
-fn form(question: &ResolvedQuestion) -> Value {
+#[derive(Default)]
+struct Recorder {
+    film: Film,
+    questions: Vec<Value>,
+    /// The title and text of each chapter.
+    transcript: Vec<(String, String)>,
+}
+
+impl Recorder {
+    /// Records the pages from the current one to the end of its part.
+    fn part(&mut self, app: &mut App) -> Vec<Step> {
+        let mut steps = vec![self.page(app)];
+        while !app.lesson_state().is_at_end() {
+            app.update(Some(Action::PageForward));
+            steps.push(self.page(app));
+        }
+        steps
+    }
+
+    fn page(&mut self, app: &mut App) -> Step {
+        let play = self.animation(app);
+        let frame = self.film.take(app);
+        let lesson = app.lesson_state();
+        let (number, count) = lesson.progress();
+        let at = format!("Page {number} of {count}: {}", lesson.beat().title);
+        let caption = lesson.words().iter().map(Text::as_str).collect::<Vec<_>>().join("\n");
+        let mut step = Step { frame, at, caption, event: true, play, ..Step::default() };
+        match (&lesson.beat().question, lesson.page().kind) {
+            (Some(question), PageKind::Question) => {
+                step.asks = Some(self.questions.len());
+                self.questions.push(question_json(question));
+            }
+            (_, PageKind::Answer) => step.answers = self.questions.len().checked_sub(1),
+            _ => {}
+        }
+        transcribe(&mut self.transcript, lesson);
+        step
+    }
+
+    /// Records the current page's animation and leaves the clock at its end.
+    fn animation(&mut self, app: &mut App) -> Vec<Step> {
+        let Some(end) = app.player.until() else { return Vec::new() };
+        let range = app.at()..end;
+        let mut steps = Vec::new();
+        // A run with too many events is shown without animation.
+        for at in stops(app.trace()).unwrap_or_default().into_iter().filter(|at| range.contains(at)) {
+            app.set_clock(at);
+            steps.push(Step::of(&mut self.film, app));
+        }
+        app.player.pause();
+        app.set_clock(end);
+        steps
+    }
+}
+
+fn question_json(question: &ResolvedQuestion) -> Value {
     let option = |Choice { text, right, why, .. }: &Choice| json!({ "text": text, "right": right, "why": why });
     json!({ "ask": question.ask, "options": question.options.iter().map(option).collect::<Vec<_>>() })
 }
 
-/// The open page as text, under the heading of its chapter.
-fn tell(chapters: &mut Vec<(String, String)>, lesson: &LessonState) {
+/// Appends the current page to the transcript of its chapter.
+fn transcribe(chapters: &mut Vec<(String, String)>, lesson: &LessonState) {
     let beat = lesson.beat();
     if chapters.len() <= beat.chapter {
         chapters.push((lesson.lesson.chapters[beat.chapter].title.to_string(), String::new()));

@@ -2,7 +2,7 @@
 
 use serde_json::json;
 
-use super::{Step, Strip, Words, page};
+use super::{PageText, Step, Strip, page};
 use crate::export::film::Film;
 use crate::export::stops::stops;
 use crate::model::{Fault, Scenario, Strategy};
@@ -16,7 +16,7 @@ use crate::tui::theme::Look;
 const KEYS: &str = "<kbd>&larr;</kbd> <kbd>&rarr;</kbd> one step, <kbd>PageUp</kbd> <kbd>PageDown</kbd> one event, \
     <kbd>space</kbd> plays, <kbd>Home</kbd> <kbd>End</kbd>, <kbd>t</kbd> theme";
 const MATRIX_KEYS: &str = ", <kbd>1</kbd> to <kbd>4</kbd> strategy, <kbd>f</kbd> fault";
-const TOUCH: &str = "Swipe to the left for the next event, to the right for the one before.";
+const TOUCH: &str = "Swipe left for the next event, right for the previous one.";
 
 pub fn run(run: &Trace, ascii: bool) -> Result<String, String> {
     let scenario = run.scenario();
@@ -25,10 +25,16 @@ pub fn run(run: &Trace, ascii: bool) -> Result<String, String> {
     let name = strip.name.clone();
     let title = if scenario.name.is_empty() { name.clone() } else { format!("{}: {name}", scenario.name) };
     let story = vec![(name, report::story::text(run))];
-    Ok(page(&film, vec![strip], Vec::new(), None, &Words { title: &title, keys: KEYS, touch: TOUCH, story }))
+    Ok(page(
+        &film,
+        vec![strip],
+        Vec::new(),
+        None,
+        &PageText { is_lesson: false, title: &title, keys: KEYS, touch: TOUCH, story },
+    ))
 }
 
-/// All sixteen runs, and the table of what they come to.
+/// All sixteen runs, and the table of their outcomes.
 pub fn matrix(ascii: bool) -> Result<String, String> {
     let mut film = Film::default();
     let runs: Vec<Trace> =
@@ -45,12 +51,18 @@ pub fn matrix(ascii: bool) -> Result<String, String> {
     let table = json!({
         "strategies": Strategy::presets().each_ref().map(Strategy::title),
         "faults": Fault::presets().each_ref().map(|fault| &fault.name),
-        "said": format!("{all} of {count} runs charge twice, and in {quiet} of these the agent reports success. Choose one."),
+        "caption": format!("{all} of {count} runs charge twice, and in {quiet} of these the agent reports success. Choose one."),
         "outcomes": outcomes.collect::<Vec<_>>(),
     });
     let story = runs.iter().map(|run| (run.title(), report::story::text(run))).collect();
     let keys = [KEYS, MATRIX_KEYS].concat();
-    let words = Words { title: "Four ways to retry, under four faults", keys: &keys, touch: TOUCH, story };
+    let words = PageText {
+        is_lesson: false,
+        title: "Four retry strategies under four faults",
+        keys: &keys,
+        touch: TOUCH,
+        story,
+    };
     Ok(page(&film, strips, Vec::new(), Some(table), &words))
 }
 
