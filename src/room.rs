@@ -1,9 +1,8 @@
-//! The room: a page on which people vote with their phones, beside the lesson on the screen.
+//! The room: a small web server on which an audience votes by phone.
 //!
-//! It serves the open question and nothing else: no answer, no count, no name. A device is a random number in a cookie that
-//! ends with the browser; it has one vote a count, and may change it until the count is closed. Of a device that has not
-//! voted only that number is kept, and from one address only a few begin to vote each second once a whole hall has. All that
-//! is kept is bounded, and no header is trusted: neither for who asks nor for where from.
+//! It serves the open question and, after the reveal, the device's own result. A device is identified by a random
+//! session cookie and has one vote per round, which it can change until the round closes. Storage is bounded, new
+//! voters are rate-limited per IP address, and forwarding headers are ignored.
 
 mod ballot;
 mod page;
@@ -22,23 +21,23 @@ use hyper::{Method, Request, StatusCode};
 use hyper_util::rt::TokioTimer;
 use parking_lot::Mutex;
 use serde::Deserialize;
-use serde_json::json;
+use serde_json::{Value, json};
 use tokio::net::TcpStream;
 use tokio::runtime::Builder;
 
 use crate::lab::ask::{Answered, body_of, set};
 use crate::lab::server::{HEAD_WITHIN, accept, heard, listen};
-use crate::tui::ballot::{self as tui, Question};
+use crate::tui::ballot::{self as tui, Question, Reveal};
 
 pub use ballot::NEW_OF_ADDRESS;
-use ballot::{Ballot, Device, NO_VOTE, Refused, TOO_OFTEN, UNKNOWN};
+use ballot::{Ballot, Device, INVALID_VOTE, RATE_LIMITED, Rejection, UNKNOWN};
 
-/// The largest head of a request.
+/// The size limit for request headers.
 const HEAD_BYTES_MAX: usize = 16 * 1024;
-/// The largest body of a request: a vote.
+/// The size limit for a request body.
 const BODY_BYTES_MAX: usize = 256;
 
-/// A room that people can join. It is open for as long as the program runs.
+/// A running voting server. It stops when the program exits.
 #[derive(Clone, Debug)]
 pub struct Room {
     ballot: Arc<Mutex<Ballot>>,
@@ -46,7 +45,7 @@ pub struct Room {
 }
 
 impl Room {
-    /// Opens the door at an address, on a thread of its own; port 0 picks one.
+    /// Starts the server on its own thread. Port 0 picks a free port.
     pub fn open(address: SocketAddr) -> io::Result<Self> {
         let listener = listen(address)?;
         let address = listener.local_addr()?;
@@ -54,7 +53,7 @@ impl Room {
         let runtime = Builder::new_current_thread().enable_all().build()?;
         let shared = Arc::clone(&ballot);
         thread::Builder::new().name("room".to_owned()).spawn(move || {
-            // Each is answered at once, and then closed: the oldest makes room, whatever has come on it.
+            // Connections are short-lived, so at the connection limit the oldest can always be dropped.
             let serve = move |stream: TcpStream, from: SocketAddr, _| {
                 let ballot = Arc::clone(&shared);
                 async move { connection(stream, from.ip(), &ballot).await }
@@ -64,7 +63,7 @@ impl Room {
         Ok(Self { ballot, address })
     }
 
-    /// Where it listens.
+    /// The listening address.
     pub const fn address(&self) -> SocketAddr {
         self.address
     }
@@ -73,6 +72,10 @@ impl Room {
 impl tui::Ballot for Room {
     fn ask(&mut self, question: Option<Question>) {
         self.ballot.lock().asked = question;
+    }
+
+    fn reveal(&mut self, answer: Option<Reveal>) {
+        self.ballot.lock().revealed = answer;
     }
 
     fn votes(&self, number: u32, options: usize) -> Vec<u16> {
@@ -92,10 +95,10 @@ impl tui::Ballot for Room {
     }
 }
 
-/// The address of this machine in the network that it is in. Nothing is sent: the system only says from where it would be.
+/// This machine's address on the local network. Connecting a UDP socket selects a route without sending anything.
 pub fn address_here() -> Option<IpAddr> {
     let socket = UdpSocket::bind("0.0.0.0:0").ok()?;
-    // An address that is kept for documentation (RFC 5737), and is nobody's.
+    // Reserved for documentation (RFC 5737).
     socket.connect("192.0.2.1:9").ok()?;
     socket.local_addr().ok().map(|address| address.ip()).filter(|ip| !ip.is_unspecified())
 }
@@ -104,7 +107,7 @@ async fn connection(stream: TcpStream, from: IpAddr, ballot: &Mutex<Ballot>) {
     _ = stream.set_nodelay(true);
     let service =
         service_fn(|request| async move { Ok::<_, std::convert::Infallible>(handle(request, from, ballot).await) });
-    // A phone asks each second. Held between its questions, 250 connections are all that some systems let a program have.
+    // Phones poll every second. Keep-alive would exhaust the file limit, which is 256 on some systems.
     let mut settings = http1::Builder::new();
     settings.keep_alive(false).timer(TokioTimer::new()).header_read_timeout(HEAD_WITHIN).max_buf_size(HEAD_BYTES_MAX);
     _ = settings.serve_connection(heard(stream), service).await;
@@ -112,13 +115,13 @@ async fn connection(stream: TcpStream, from: IpAddr, ballot: &Mutex<Ballot>) {
 
 async fn handle(request: Request<Body>, from: IpAddr, ballot: &Mutex<Ballot>) -> Answered {
     let (head, body) = request.into_parts();
-    if !ballot.lock().may_ask(from, Instant::now()) {
-        return said(TOO_OFTEN);
+    if !ballot.lock().admit_request(from, Instant::now()) {
+        return message_response(RATE_LIMITED);
     }
     let device = device(&head.headers).filter(|device| ballot.lock().knows(*device));
-    let mut answered = match (&head.method, head.uri.path()) {
+    let mut response = match (&head.method, head.uri.path()) {
         (&Method::GET | &Method::HEAD, "/") => {
-            // One that is not known here is given a number, whatever it says it is.
+            // A missing or invalid cookie gets a new ID.
             let device = device.unwrap_or_else(|| ballot.lock().join());
             let mut page = page::page();
             let cookie = format!("device={device:032x}; Path=/; HttpOnly; SameSite=Strict");
@@ -127,43 +130,52 @@ async fn handle(request: Request<Body>, from: IpAddr, ballot: &Mutex<Ballot>) ->
             }
             page
         }
-        (&Method::GET | &Method::HEAD, "/question") => told(&mut ballot.lock(), device, from),
+        (&Method::GET | &Method::HEAD, "/question") => question_response(&mut ballot.lock(), device, from),
         (&Method::POST, "/vote") => match body_of(body, BODY_BYTES_MAX).await {
             Ok(body) => {
                 let counted = vote(&mut ballot.lock(), device, from, &head.headers, &body);
-                said(counted.err().unwrap_or((StatusCode::OK, "counted")))
+                message_response(counted.err().unwrap_or((StatusCode::OK, "counted")))
             }
-            Err(wrong) => said((wrong.status, &wrong.message)),
+            Err(wrong) => message_response((wrong.status, &wrong.message)),
         },
-        (_, "/" | "/question") => allowing("GET, HEAD"),
-        (_, "/vote") => allowing("POST"),
-        _ => said((StatusCode::NOT_FOUND, "there is nothing here")),
+        (_, "/" | "/question") => method_not_allowed("GET, HEAD"),
+        (_, "/vote") => method_not_allowed("POST"),
+        _ => message_response((StatusCode::NOT_FOUND, "not found")),
     };
-    set(&mut answered, "cache-control", "no-store");
-    set(&mut answered, "x-content-type-options", "nosniff");
-    set(&mut answered, "referrer-policy", "no-referrer");
-    answered
+    set(&mut response, "cache-control", "no-store");
+    set(&mut response, "x-content-type-options", "nosniff");
+    set(&mut response, "referrer-policy", "no-referrer");
+    response
 }
 
-/// The number that a device says it has.
+/// The unverified device ID from the cookie.
 fn device(headers: &HeaderMap) -> Option<Device> {
     let cookies = headers.get_all(COOKIE).iter().filter_map(|value| value.to_str().ok());
     let mut each = cookies.flat_map(|cookies| cookies.split(';'));
     each.find_map(|cookie| Device::from_str_radix(cookie.trim().strip_prefix("device=")?, 16).ok())
 }
 
-fn told(ballot: &mut Ballot, device: Option<Device>, from: IpAddr) -> Answered {
-    let Some(device) = device else { return said(UNKNOWN) };
+fn question_response(ballot: &mut Ballot, device: Option<Device>, from: IpAddr) -> Answered {
+    let Some(device) = device else { return message_response(UNKNOWN) };
     ballot.see(device, from);
     let asked = ballot.asked.as_ref().map(|asked| {
         let mine = ballot.vote_of(asked.number, device);
         json!({ "question": asked.number, "ask": asked.ask, "options": asked.options, "second": asked.is_second,
             "mine": mine })
     });
-    crate::lab::ask::json(StatusCode::OK, &asked.unwrap_or_else(|| json!({ "question": null })))
+    crate::lab::ask::json(StatusCode::OK, &asked.unwrap_or_else(|| result(ballot, device)))
 }
 
-/// What a device sends.
+/// The response while no question is open. After a reveal it includes the device's result.
+fn result(ballot: &Ballot, device: Device) -> Value {
+    let Some(Reveal { rounds, ask, options, right, .. }) = &ballot.revealed else { return json!({ "question": null }) };
+    let mine = rounds.iter().rev().find_map(|round| ballot.vote_of(*round, device));
+    let why = options.get(mine.unwrap_or(*right)).map(|option| &option.why);
+    let options: Vec<&str> = options.iter().map(|option| option.text.as_str()).collect();
+    json!({ "question": null, "result": { "ask": ask, "options": options, "right": right, "mine": mine, "why": why } })
+}
+
+/// The body of `POST /vote`.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Vote {
@@ -177,20 +189,23 @@ fn vote(
     from: IpAddr,
     headers: &HeaderMap,
     body: &[u8],
-) -> Result<(), Refused> {
+) -> Result<(), Rejection> {
     let device = device.ok_or(UNKNOWN)?;
-    // No other site's form can send this type, and no other site's script may without asking first.
+    // Requiring JSON prevents CSRF: forms cannot send it, and cross-origin scripts need a preflight.
     let is_json = headers.get(CONTENT_TYPE).is_some_and(|found| found == "application/json");
-    let vote: Vote = serde_json::from_slice(body).ok().filter(|_| is_json).ok_or(NO_VOTE)?;
+    if !is_json {
+        return Err(INVALID_VOTE);
+    }
+    let vote: Vote = serde_json::from_slice(body).map_err(|_| INVALID_VOTE)?;
     ballot.vote(device, from, vote.question, vote.option, Instant::now())
 }
 
-fn said((status, message): (StatusCode, &str)) -> Answered {
+fn message_response((status, message): (StatusCode, &str)) -> Answered {
     crate::lab::ask::json(status, &json!({ "said": message }))
 }
 
-fn allowing(method: &'static str) -> Answered {
-    let mut answered = said((StatusCode::METHOD_NOT_ALLOWED, "another method is allowed here"));
-    set(&mut answered, "allow", method);
-    answered
+fn method_not_allowed(method: &'static str) -> Answered {
+    let mut response = message_response((StatusCode::METHOD_NOT_ALLOWED, "method not allowed"));
+    set(&mut response, "allow", method);
+    response
 }

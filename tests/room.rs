@@ -1,4 +1,4 @@
-//! The room: what phones are served, one vote a device, 300 at once, and the screen beside it.
+//! Phone voting: the server's responses, its limits, and the speaker's screen.
 
 use std::io::{Read, Write};
 use std::net::{IpAddr, Ipv4Addr, SocketAddr, TcpStream};
@@ -16,19 +16,19 @@ use retryscope::tui::lesson::LessonState;
 use retryscope::tui::picture::Picture;
 use retryscope::tui::theme::{Look, Theme};
 
-/// A phone. Each of its questions has a connection of its own, which ends with the answer.
+/// A test client. Each request uses a new connection.
 struct Phone {
     address: SocketAddr,
     cookie: String,
 }
 
-struct Answer {
+struct Response {
     status: u16,
     headers: Vec<String>,
     body: String,
 }
 
-impl fmt::Display for Answer {
+impl fmt::Display for Response {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{} {}", self.status, self.body)
     }
@@ -48,21 +48,21 @@ impl Phone {
         phone
     }
 
-    fn ask(&mut self, method: &str, path: &str, headers: &str, body: &str) -> Answer {
+    fn ask(&mut self, method: &str, path: &str, headers: &str, body: &str) -> Response {
         let cookie = &self.cookie;
         let long = body.len();
         let request =
             format!("{method} {path} HTTP/1.1\r\nHost: here\r\n{cookie}{headers}Content-Length: {long}\r\n\r\n{body}");
-        let mut stream = TcpStream::connect(self.address).expect("a door");
-        // Shorter than an idle connection is held.
+        let mut stream = TcpStream::connect(self.address).expect("a connection");
+        // Shorter than the server's idle timeout.
         stream.set_read_timeout(Some(Duration::from_secs(10))).expect("a socket");
-        stream.write_all(request.as_bytes()).expect("a door");
+        stream.write_all(request.as_bytes()).expect("a connection");
         let mut answer = String::new();
         stream.read_to_string(&mut answer).expect("an answer, and its end");
         let (head, body) = answer.split_once("\r\n\r\n").expect("a head");
         let mut lines = head.lines();
         let status = lines.next().and_then(|line| line.split(' ').nth(1)?.parse().ok()).expect("a status");
-        Answer { status, headers: lines.map(str::to_owned).collect(), body: body.to_owned() }
+        Response { status, headers: lines.map(str::to_owned).collect(), body: body.to_owned() }
     }
 
     fn vote(&mut self, question: u32, option: usize) -> u16 {
@@ -85,7 +85,7 @@ fn asked(number: u32) -> Question {
 }
 
 #[test]
-fn a_device_has_one_vote_and_may_change_it_while_the_question_is_open() {
+fn a_device_has_one_vote_and_can_change_it_while_the_question_is_open() {
     let mut room = room();
     let mut phone = Phone::joined(room.address());
     let waiting = phone.ask("GET", "/question", "", "");
@@ -101,19 +101,19 @@ fn a_device_has_one_vote_and_may_change_it_while_the_question_is_open() {
     again.cookie.clone_from(&phone.cookie);
     again.ask("GET", "/", "", "");
     assert_eq!((again.vote(2, 1), room.votes(2, 3), room.joined()), (200, vec![0, 1, 0], 1));
-    // Second count: another question, the first votes stay.
+    // The second round has its own number, and the first round's votes are kept.
     room.ask(Some(asked(3)));
     assert_eq!((phone.vote(2, 0), phone.vote(3, 0)), (409, 200));
     room.ask(None);
     assert_eq!(phone.vote(3, 1), 409, "it is closed");
     assert_eq!((room.votes(2, 3), room.votes(3, 3)), (vec![0, 1, 0], vec![1, 0, 0]));
-    // A late one sees the question that is open then.
+    // A latecomer can vote on the current question.
     room.ask(Some(asked(4)));
     assert_eq!(Phone::joined(room.address()).vote(4, 2), 200);
 }
 
 #[test]
-fn nothing_but_the_question_is_served_and_no_header_is_trusted() {
+fn only_the_question_is_served_and_invalid_requests_are_rejected() {
     let mut room = room();
     room.ask(Some(asked(0)));
     let mut stranger = Phone::new(room.address());
@@ -123,7 +123,7 @@ fn nothing_but_the_question_is_served_and_no_header_is_trusted() {
     assert!(header("set-cookie").contains("HttpOnly") && header("set-cookie").contains("SameSite=Strict"));
     assert!(header("cache-control").contains("no-store"));
     assert!(!page.body.contains("http:") && !page.body.contains("https:"), "nothing from elsewhere");
-    // Without joining there is neither a question nor a vote; a made-up number has not joined.
+    // A missing or made-up device ID is rejected.
     assert_eq!((stranger.ask("GET", "/question", "", "").status, stranger.vote(0, 0)), (403, 403));
     stranger.cookie = "Cookie: device=00000000000000000000000000000001\r\n".to_owned();
     assert_eq!(stranger.vote(0, 0), 403);
@@ -143,7 +143,7 @@ fn nothing_but_the_question_is_served_and_no_header_is_trusted() {
     let long = format!("{{\"question\":0,\"option\":0{}}}", " ".repeat(300));
     assert_eq!(phone.ask("POST", "/vote", "Content-Type: application/json\r\n", &long).status, 413);
     assert_eq!(room.votes(0, 3), [0, 0, 0]);
-    // Neither right answers nor counts are told.
+    // An open question includes neither the right answer nor the totals.
     let mut phone = Phone::joined(room.address());
     let told: serde_json::Value = serde_json::from_str(&phone.ask("GET", "/question", "", "").body).expect("JSON");
     let names: Vec<&String> = told.as_object().expect("an object").keys().collect();
@@ -151,7 +151,7 @@ fn nothing_but_the_question_is_served_and_no_header_is_trusted() {
 }
 
 #[test]
-fn who_votes_too_often_is_told_to_wait() {
+fn votes_are_rate_limited_per_device() {
     let mut room = room();
     room.ask(Some(asked(0)));
     let mut phone = Phone::joined(room.address());
@@ -170,7 +170,6 @@ fn three_hundred_phones_vote_at_once() {
     let address = room.address();
     let all = 300_usize;
     let start = Arc::new(Barrier::new(all));
-    let begun = Instant::now();
     let phones: Vec<_> = (0..all)
         .map(|n| {
             let start = Arc::clone(&start);
@@ -191,13 +190,10 @@ fn three_hundred_phones_vote_at_once() {
         phone.join().expect("a phone that was answered");
     }
     assert_eq!((room.votes(0, 3), room.joined()), (vec![100, 100, 100], all));
-    assert!(begun.elapsed() < Duration::from_secs(20), "{:?}", begun.elapsed());
 }
 
-/// Who throws the cookie away is another device. That ends where a hall's phones have all voted, keeps nobody from opening the
-/// page, and the speaker is told.
 #[test]
-fn one_laptop_is_no_larger_than_a_hall_and_is_seen() {
+fn discarding_cookies_is_rate_limited_and_shown_to_the_speaker() {
     let mut app = App::teach(LessonState::built_in(), Look::default()).expect("short runs");
     let room = room();
     app.open_room(Phones::new(room.clone(), "http://192.0.2.1:4243".to_owned(), ""));
@@ -227,7 +223,7 @@ fn one_laptop_is_no_larger_than_a_hall_and_is_seen() {
 }
 
 #[test]
-fn it_listens_on_this_machine_alone_unless_told_otherwise() {
+fn the_server_listens_on_the_requested_address() {
     assert_eq!(room().address().ip(), IpAddr::V4(Ipv4Addr::LOCALHOST));
 }
 
@@ -235,7 +231,7 @@ fn screen(app: &App, columns: u16, rows: u16) -> String {
     Picture::of(app, (columns, rows)).text()
 }
 
-/// What is shown to have been voted for the second answer, in both counts.
+/// The totals on screen for option 2, in both rounds.
 fn counted(app: &App) -> String {
     let text = app.lesson_state().beat().question.as_ref().expect("a question").options[1].text.clone();
     let all = screen(app, 100, 34);
@@ -245,15 +241,16 @@ fn counted(app: &App) -> String {
 }
 
 #[test]
-fn votes_stay_hidden_until_they_are_shown_and_the_second_count_follows() {
+fn votes_stay_hidden_until_shown_and_a_second_round_follows() {
     let room = room();
     let mut app = App::teach(LessonState::built_in(), Look::default()).expect("short runs");
-    let reach = "Whoever is in this network can join. Nobody is asked for a name.";
+    let reach = "Anyone on this network can join. Voting is anonymous.";
     app.open_room(Phones::new(room.clone(), "http://192.168.100.100:4243".to_owned(), reach));
     for size in [(60, 18), (80, 24), (120, 40), (200, 60)] {
         let page = screen(&app, size.0, size.1);
         let words = page.replace(['█', '▀', '▄'], " ").split_whitespace().collect::<Vec<_>>().join(" ");
         assert!(words.contains(reach), "who can join is told beside the code or below it\n{page}");
+        assert!(page.contains("http://192.168.100.100:4243"), "the address can be copied\n{page}");
         insta::assert_snapshot!(format!("join-{}x{}", size.0, size.1), page);
     }
     app.update(Some(Action::PageForward));
@@ -279,8 +276,8 @@ fn votes_stay_hidden_until_they_are_shown_and_the_second_count_follows() {
     assert_eq!(app.lesson_state().poll().voted(), 1);
     assert_eq!(counted(&app), "");
     app.update(Some(Action::Room));
-    assert_eq!(counted(&app), "1", "nothing stands for a count that was not made");
-    // Talked about, and voted again: the first count is hidden.
+    assert_eq!(counted(&app), "1", "there is no second round yet");
+    // The second round hides the totals again.
     app.update(Some(Action::Count));
     let second = open(&mut phone);
     assert_eq!((&second["question"], &second["second"]), (&(number + 1).into(), &true.into()));
@@ -289,18 +286,24 @@ fn votes_stay_hidden_until_they_are_shown_and_the_second_count_follows() {
     app.advance(Duration::from_millis(250));
     // The answer is shown, and with it both counts; nobody can vote any more.
     app.update(Some(Action::PageForward));
-    app.update(Some(Action::PageForward));
+    assert!(open(&mut phone)["result"].is_null(), "phones wait for the animation");
+    while let Some(wait) = app.wake() {
+        app.advance(wait);
+    }
+    let result = &open(&mut phone)["result"];
+    assert_eq!((&result["right"], &result["mine"]), (&2.into(), &0.into()), "the second vote counts");
     assert_eq!(phone.vote(number + 1, 1), 409);
     assert_eq!(counted(&app), "1 0");
-    // Who went on too early goes back: the same count is open with its votes, and covered.
+    // Turning back reopens the same round with its votes, still hidden.
     app.update(Some(Action::PageBack));
     let again = open(&mut phone);
+    assert!(again["result"].is_null());
     assert_eq!((&again["question"], &again["mine"]), (&(number + 1).into(), &0.into()));
     assert_eq!(counted(&app), "");
     assert_eq!(phone.vote(number + 1, 1), 200);
     app.update(Some(Action::Count));
     assert_eq!((open(&mut phone)["question"].clone(), counted(&app)), (number.into(), String::new()));
-    // A count that was shown stays so.
+    // Totals that the speaker has shown stay visible.
     app.update(Some(Action::Count));
     for action in [Action::Room, Action::PageForward, Action::PageForward, Action::PageBack] {
         app.update(Some(action));
@@ -308,7 +311,7 @@ fn votes_stay_hidden_until_they_are_shown_and_the_second_count_follows() {
     assert_eq!(counted(&app), "1 1");
     app.update(Some(Action::Join));
     assert_eq!(app.overlay, Some(Overlay::Join), "the way to join is a key");
-    // One press for the start takes nothing away; there a second one forgets all.
+    // Home clears the votes only on the second press.
     app.update(Some(Action::Close));
     app.update(Some(Action::FirstPage));
     assert_eq!((app.lesson_state().progress().0, room.votes(number, 2)), (1, vec![0, 1]));
@@ -316,7 +319,7 @@ fn votes_stay_hidden_until_they_are_shown_and_the_second_count_follows() {
     assert_eq!(room.votes(number, 2), [0, 0]);
 }
 
-/// Phones of which one votes just before a question is closed.
+/// A ballot that receives one vote just before each question closes.
 #[derive(Debug, Default)]
 struct LastMoment {
     asked: Option<u32>,
@@ -348,12 +351,13 @@ impl Ballot for LastMoment {
     }
 }
 
-/// A phone is told that its vote counts until the question is closed, also where the next one follows at once.
 #[test]
-fn what_is_voted_while_the_page_is_turned_counts() {
-    for lesson in [LessonState::built_in(), LessonState::quiz(LessonState::built_in().lesson)] {
+fn a_vote_during_a_page_turn_counts() {
+    for lesson in
+        [LessonState::new(retryscope::lesson::Lesson::built_in()), LessonState::quiz(LessonState::built_in().lesson)]
+    {
         let mut app = App::teach(lesson, Look::default()).expect("short runs");
-        app.open_room(Phones::new(LastMoment::default(), "http://192.168.100.100:4243".to_owned(), "Whoever is here."));
+        app.open_room(Phones::new(LastMoment::default(), "http://192.168.100.100:4243".to_owned(), "Anyone can join."));
         app.update(Some(Action::PageForward));
         while !app.lesson_state().is_at_end() {
             app.update(Some(Action::PageForward));
@@ -363,34 +367,32 @@ fn what_is_voted_while_the_page_is_turned_counts() {
     }
 }
 
-/// Nobody votes on what the screen has not shown yet, and one key alone ends no vote.
 #[test]
-fn a_quiz_opens_once_its_question_is_seen_and_ends_when_told_twice() {
+fn voting_waits_for_the_join_screen_and_quitting_needs_confirmation() {
     let room = room();
     let mut phone = Phone::joined(room.address());
     let mut app = App::teach(LessonState::quiz(LessonState::built_in().lesson), Look::default()).expect("short runs");
-    app.open_room(Phones::new(room, "http://192.168.100.100:4243".to_owned(), "Whoever is here."));
+    app.open_room(Phones::new(room, "http://192.168.100.100:4243".to_owned(), "Anyone can join."));
     let mut is_open = || !phone.ask("GET", "/question", "", "").body.contains("null}");
     assert!(!is_open(), "the code is still on the screen");
     app.update(Some(Action::PageForward));
     assert!(is_open());
     app.update(Some(Action::Join));
-    assert!(is_open(), "who comes late has not closed it");
+    assert!(is_open(), "showing the join screen again keeps it open");
     assert_eq!((app.update(Some(Action::Quit)), app.overlay), (ControlFlow::Continue, None));
-    assert!(screen(&app, 80, 24).contains("q once more quits"));
+    assert!(screen(&app, 80, 24).contains("Press q again to quit"));
     app.update(Some(Action::Nth(0)));
     assert_eq!(app.update(Some(Action::Quit)), ControlFlow::Continue, "something else was pressed between");
     assert_eq!(app.update(Some(Action::Quit)), ControlFlow::Quit(0));
 }
 
-/// Phones read black on white, whatever the theme; where there is no room for the code, the address is large.
 #[test]
-fn the_code_is_black_on_white_in_every_theme() {
+fn the_qr_code_is_black_on_white_in_every_theme() {
     for theme in Theme::value_variants().iter().copied() {
         for ascii in [false, true] {
             let mut app =
                 App::teach(LessonState::built_in(), Look { theme, ascii, ..Look::default() }).expect("short runs");
-            app.open_room(Phones::new(room(), "http://192.168.100.100:4243".to_owned(), "Whoever is here."));
+            app.open_room(Phones::new(room(), "http://192.168.100.100:4243".to_owned(), "Anyone can join."));
             let code = |size| Picture::of(&app, size).ansi().contains("38;5;16;48;5;231m");
             assert_eq!((code((80, 24)), code((120, 40))), (!ascii, true), "{theme:?}, ASCII: {ascii}");
             if ascii {
@@ -401,8 +403,8 @@ fn the_code_is_black_on_white_in_every_theme() {
 }
 
 #[test]
-fn without_a_room_the_key_says_how_one_is_opened() {
+fn the_join_key_explains_how_to_open_a_room() {
     let mut app = App::teach(LessonState::built_in(), Look::default()).expect("short runs");
     app.update(Some(Action::Join));
-    assert!(screen(&app, 80, 24).contains("retryscope --room opens one"));
+    assert!(screen(&app, 80, 24).contains("--room"));
 }

@@ -1,87 +1,122 @@
 "use strict";
-const by = (id) => document.getElementById(id);
-const say = (text) => { by("said").textContent = text; };
-// A network that is gone may leave a question without any answer at all.
-const ask = (path, more) => fetch(path, { cache: "no-store", signal: AbortSignal.timeout?.(10000), ...more });
-let shown = "";
-let mine = null;
-// Counts what changes the answer that is marked: who began before the last change is not heard.
-let latest = 0;
 
-function show(open) {
-  const now = JSON.stringify([open.question, open.ask, open.options]);
-  if (now !== shown) {
-    shown = now;
-    latest += 1;
-    by("options").replaceChildren(...(open.options || []).map((text, n) => {
-      const button = document.createElement("button");
-      button.type = "button";
-      button.textContent = `${n + 1}  ${text}`;
-      button.addEventListener("click", () => vote(open.question, n));
-      return button;
-    }));
-    by("ask").textContent = open.ask || "The next question comes soon.";
-    by("count").hidden = !open.second;
-    mine = undefined;
-    if (!open.ask) say("Waiting for a question.");
+/**
+ * @typedef {{ask: string, options: string[], right: number, mine: ?number, why: string}} Result
+ * @typedef {{question: ?number, ask?: string, options?: string[], second?: boolean, mine?: ?number, result?: Result}} State
+ */
+
+/** @type {(id: string) => HTMLElement} */
+const byId = (id) => document.getElementById(id);
+/** @type {(text: string) => void} */
+const setStatus = (text) => { byId("status").textContent = text; };
+/**
+ * Has a timeout, because a request can hang forever if the network drops.
+ * @type {(path: string, options?: RequestInit) => Promise<Response>}
+ */
+const request = (path, options) => fetch(path, { cache: "no-store", signal: AbortSignal.timeout?.(10000), ...options });
+
+let rendered = "";
+let myVote = null;
+// Incremented whenever the selection changes. Responses to older requests are ignored.
+let generation = 0;
+
+/** @param {State} state */
+function render(state) {
+  const content = JSON.stringify([state.question, state.ask, state.options, state.result]);
+  if (content !== rendered) {
+    rendered = content;
+    generation += 1;
+    myVote = undefined;
+    byId("count").hidden = !state.second;
+    if (state.result) renderResult(state.result);
+    else renderQuestion(state);
   }
-  if (open.question !== null && open.mine !== mine) mark(open.mine);
+  if (state.question !== null && state.mine !== myVote) select(state.mine);
 }
 
-function mark(option) {
-  mine = option;
-  [...by("options").children].forEach((button, n) => button.setAttribute("aria-pressed", String(n === option)));
-  say(`${option === null ? "Choose one." : `You voted for ${option + 1}.`} You can change it until it is shown.`);
+/** @param {State} state */
+function renderQuestion({ question, ask, options = [] }) {
+  byId("ask").textContent = ask ?? "Waiting for the next question";
+  byId("options").replaceChildren(...options.map((text, n) => {
+    const button = document.createElement("button");
+    button.type = "button";
+    button.textContent = `${n + 1}  ${text}`;
+    button.addEventListener("click", () => vote(question, n));
+    return button;
+  }));
+  if (!ask) setStatus("Keep this page open.");
 }
 
-function lost(then) {
-  say(`No connection. ${then}`);
-  // Once it is back, all is told anew.
-  shown = "";
+/** @param {Result} result */
+function renderResult({ ask, options, right, mine, why }) {
+  byId("ask").textContent = ask;
+  byId("options").replaceChildren(...options.map((text, n) => {
+    const row = document.createElement("p");
+    row.classList.toggle("right", n === right);
+    row.textContent = `${n === right ? "\u2713" : "\u2717"} ${text}${n === mine ? " (your answer)" : ""}`;
+    return row;
+  }));
+  const verdict = mine === right ? "Correct!" : "Not quite.";
+  setStatus(`${mine === null ? "You did not vote." : verdict} ${why}`);
 }
 
-function join() {
+/** @param {?number} option */
+function select(option) {
+  myVote = option;
+  [...byId("options").children].forEach((button, n) => button.setAttribute("aria-pressed", String(n === option)));
+  const vote = option === null ? "Choose one." : `You voted for ${option + 1}.`;
+  setStatus(`${vote} You can change your vote until the answer is shown.`);
+}
+
+/** @param {string} advice */
+function showOffline(advice) {
+  setStatus(`No connection. ${advice}`);
+  // Render everything again after reconnecting.
+  rendered = "";
+}
+
+function rejoin() {
   if (navigator.cookieEnabled) location.reload();
-  else say("This browser takes no cookie, and a vote needs one. Raise your hand: hands count as well.");
+  else setStatus("Voting needs cookies, which this browser blocks. You can raise your hand instead.");
 }
 
-async function vote(question, option, turn = (latest += 1)) {
+/** @type {(question: number, option: number, started?: number) => Promise<void>} */
+async function vote(question, option, started = (generation += 1)) {
   try {
-    const answer = await ask("/vote", {
+    const response = await request("/vote", {
       method: "POST",
       headers: { "content-type": "application/json" },
       body: JSON.stringify({ question, option }),
     });
-    // Another answer was chosen since.
-    if (turn !== latest) return;
-    if (answer.ok) {
-      latest += 1;
-      mark(option);
-    } else if (answer.status === 403) {
-      join();
-    } else if (answer.status === 429) {
-      say(`One moment. Your ${option + 1} is sent again by itself.`);
-      setTimeout(() => turn === latest && vote(question, option, turn), 1000 + Math.random() * 1000);
+    if (started !== generation) return;
+    if (response.ok) {
+      generation += 1;
+      select(option);
+    } else if (response.status === 403) {
+      rejoin();
+    } else if (response.status === 429) {
+      setStatus(`One moment. Retrying your vote for ${option + 1}.`);
+      setTimeout(() => started === generation && vote(question, option, started), 1000 + Math.random() * 1000);
     } else {
-      say((await answer.json()).said);
+      setStatus((await response.json()).said);
     }
   } catch {
-    lost("Choose again.");
+    showOffline("Please vote again.");
   }
 }
 
-async function look() {
-  const began = latest;
+async function poll() {
+  const started = generation;
   try {
-    const answer = await ask("/question");
-    if (answer.status === 403) return join();
-    const open = answer.ok ? await answer.json() : null;
-    if (open && began === latest) show(open);
+    const response = await request("/question");
+    if (response.status === 403) return rejoin();
+    const state = response.ok ? await response.json() : null;
+    if (state && started === generation) render(state);
   } catch {
-    lost("It is tried again.");
+    showOffline("Retrying.");
   }
-  // Not all at the same moment, and less often where nobody looks.
-  setTimeout(look, (document.hidden ? 5000 : 1000) + Math.random() * 250);
+  // Jitter spreads the load, and background tabs poll less often.
+  setTimeout(poll, (document.hidden ? 5000 : 1000) + Math.random() * 250);
 }
 
-look();
+poll();

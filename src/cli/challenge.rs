@@ -1,14 +1,15 @@
-//! `retryscope challenge`: the list on the screen, files to check, and what is kept of what was done.
+//! `retryscope challenge`: play challenges, check challenge files, and manage saved progress.
 
 use std::path::PathBuf;
 
 use clap::{Args, Subcommand};
 
-use super::output::{Failure, print};
+use super::output::{Failure, print, warn};
 use super::terminal::{exporting, look, on_a_terminal, run};
 use super::values::LookOptions;
 use super::{input, kept};
-use crate::challenge::{Challenge, STARTER, facts};
+use crate::challenge::{Challenge, Kind, STARTER, facts};
+use crate::model::number::counted;
 use crate::model::{Fault, Scenario, Strategy};
 use crate::sim::simulate;
 use crate::tui::app::App;
@@ -19,16 +20,16 @@ use crate::tui::theme::Look;
 #[derive(Debug, Default, Args)]
 #[command(args_conflicts_with_subcommands = true)]
 pub struct ChallengeOptions {
-    /// What to do instead of opening the list.
+    /// Without a subcommand, the list of challenges opens.
     #[command(subcommand)]
     pub command: Option<ChallengeCommand>,
-    /// Challenges of one's own, in place of the shipped ones
+    /// Challenge files to play instead of the built-in ones
     #[arg(value_name = "FILE")]
     pub files: Vec<PathBuf>,
-    /// Forget what was done
+    /// Delete saved progress
     #[arg(long)]
     pub reset: bool,
-    /// Keep nothing of what is done
+    /// Do not load or save progress
     #[arg(long, conflicts_with = "reset")]
     pub no_save: bool,
     #[command(flatten)]
@@ -37,13 +38,13 @@ pub struct ChallengeOptions {
 
 #[derive(Debug, Subcommand)]
 pub enum ChallengeCommand {
-    /// Print a file to start from
+    /// Print a template challenge
     New,
-    /// Print the JSON Schema of the file form
+    /// Print the JSON Schema for challenge files
     Schema,
-    /// Say whether each can be done, by how many faults, or how well
+    /// Check that challenges are valid and solvable
     Check {
-        /// Files of challenges
+        /// Challenge files
         #[arg(required = true, value_name = "FILE")]
         files: Vec<PathBuf>,
     },
@@ -51,17 +52,17 @@ pub enum ChallengeCommand {
 
 pub fn open(options: &ChallengeOptions) -> Result<u8, Failure> {
     match &options.command {
-        Some(ChallengeCommand::New) => return print(STARTER).map(|()| 0),
-        Some(ChallengeCommand::Schema) => return print(Challenge::SCHEMA).map(|()| 0),
+        Some(ChallengeCommand::New) => return print(&STARTER.replace("\r\n", "\n")).map(|()| 0),
+        Some(ChallengeCommand::Schema) => return print(&Challenge::SCHEMA.replace("\r\n", "\n")).map(|()| 0),
         Some(ChallengeCommand::Check { files }) => return check(files),
         None => {}
     }
     let own = read_all(&options.files)?;
-    let place = kept::place().filter(|_| !options.no_save);
+    let place = if options.no_save { None } else { kept::place() };
     if options.reset {
         kept::forget(place.as_deref())?;
         if !on_a_terminal() {
-            return print("What was done is forgotten.\n").map(|()| 0);
+            return print("Challenge progress has been reset.\n").map(|()| 0);
         }
     }
     let progress = place.as_deref().map_or(Ok(Progress::default()), kept::load)?;
@@ -69,7 +70,7 @@ pub fn open(options: &ChallengeOptions) -> Result<u8, Failure> {
     challenges.is_kept = !options.no_save;
     if !on_a_terminal() {
         let line = |(challenge, done): (&Challenge, Option<bool>)| {
-            let done = done.map_or("", |at_par| if at_par { " (done, as well as can be)" } else { " (done)" });
+            let done = done.map_or("", |at_par| if at_par { " (done, optimal)" } else { " (done)" });
             format!("{}: {}{done}\n  {}\n", challenge.kind.word(), challenge.name, challenge.ask)
         };
         return print(&challenges.each().map(line).collect::<String>()).map(|()| 0);
@@ -80,7 +81,7 @@ pub fn open(options: &ChallengeOptions) -> Result<u8, Failure> {
     run(exporting(app))
 }
 
-/// The program on a run, with the built-in lesson behind its key.
+/// Creates the TUI on a run, with the built-in lesson available.
 pub(super) fn around(scenario: &Scenario, look: Look) -> Result<App, Failure> {
     Ok(App::new(scenario, LessonState::built_in(), look).map_err(|error| error.to_string())?)
 }
@@ -88,51 +89,57 @@ pub(super) fn around(scenario: &Scenario, look: Look) -> Result<App, Failure> {
 fn read_all(files: &[PathBuf]) -> Result<Vec<Challenge>, Failure> {
     let all = input::all(files, input::challenge)?;
     let is_again = |n: &usize| all[..*n].iter().any(|other| other.name == all[*n].name);
-    // By its name it is kept that one was done.
+    // Progress is saved by name, so names must be unique.
     (0..all.len()).find(is_again).map_or(Ok(()), |n| {
         let file = input::shown(&files[n]);
         let name = &all[n].name;
-        Err(format!("{file}: name: found \"{name}\" again, allowed: another name for each challenge"))
+        Err(format!("{file}: name: found \"{name}\" again, allowed: a unique name for each challenge"))
     })?;
     Ok(all)
 }
 
 fn check(files: &[PathBuf]) -> Result<u8, Failure> {
-    use crate::challenge::Kind;
-    let all = read_all(files)?;
-    let mut passed = true;
-    let mut lines = Vec::new();
-    for (file, challenge) in files.iter().zip(&all) {
-        let begins = challenge.judge_all(&challenge.start());
-        let (well, told) = match challenge.kind {
-            Kind::Break => match challenge.par_of_faults() {
-                Some(0) => (false, "it breaks without any fault: there is nothing to place".to_owned()),
-                Some(1) => (true, "1 fault breaks it".to_owned()),
-                Some(n) => (true, format!("{n} faults break it")),
-                None => (true, begins.told),
-            },
-            Kind::Read => {
-                match [&challenge.scenario, &challenge.start()].map(|run| simulate(run).map(|run| facts(&run))) {
-                    [Err(error), _] => (false, error.to_string()),
-                    [truth, without] if truth == without => {
-                        (false, "it comes to the same as without a fault: there is nothing to find".to_owned())
-                    }
-                    _ => (true, "it can be read".to_owned()),
-                }
+    let mut failed = false;
+    for (file, challenge) in files.iter().zip(read_all(files)?) {
+        let file = input::shown(file);
+        for warning in challenge.warnings() {
+            warn(&format!("{file}: {warning}"));
+        }
+        match solution(&challenge) {
+            Ok(solution) => print(&format!("pass  {file}: {solution}\n"))?,
+            Err(problem) => {
+                failed = true;
+                print(&format!("FAIL  {file}: {problem}\n"))?;
             }
-            Kind::Mend => match challenge.par() {
-                None => (false, "no policy of the usual parts is right in every plan".to_owned()),
-                Some(par) if begins.score.is_some_and(|score| score <= par) => {
-                    (false, "it begins as good as it can be: there is nothing to mend".to_owned())
-                }
-                Some(par) => {
-                    let looks = par.escalations;
-                    (true, format!("it can be mended; a person looks in {looks} plans, calls at most: {}", par.cost))
-                }
-            },
-        };
-        passed &= well;
-        lines.push(format!("{}  {}: {told}\n", if well { "pass" } else { "FAIL" }, input::shown(file)));
+        }
     }
-    print(&lines.concat()).map(|()| u8::from(!passed))
+    Ok(u8::from(failed))
+}
+
+/// Describes the best solution, or why the challenge is impossible or already solved.
+fn solution(challenge: &Challenge) -> Result<String, String> {
+    let start = challenge.start();
+    match challenge.kind {
+        Kind::Break => match challenge.par_of_faults() {
+            Some(0) => Err("it breaks without any fault, so there is nothing to inject".to_owned()),
+            Some(1) => Ok("1 fault breaks it".to_owned()),
+            Some(n) => Ok(format!("{n} faults break it")),
+            None => Ok(challenge.judge_all(&start).told),
+        },
+        Kind::Read => {
+            let target = simulate(&challenge.scenario).map_err(|error| error.to_string())?;
+            if simulate(&start).is_ok_and(|run| facts(&run) == facts(&target)) {
+                return Err("the fault does not change the outcome, so there is nothing to find".to_owned());
+            }
+            Ok("it can be diagnosed".to_owned())
+        }
+        Kind::Mend => {
+            let best = challenge.par().ok_or("no standard policy is correct under every plan")?;
+            if challenge.judge_all(&start).score.is_some_and(|score| score <= best) {
+                return Err("the starting policy is already optimal, so there is nothing to fix".to_owned());
+            }
+            let escalations = counted(best.escalations, "escalation");
+            Ok(format!("it can be fixed, with {escalations} and at most {}", counted(best.cost, "call")))
+        }
+    }
 }

@@ -201,7 +201,7 @@ pub fn lesson_state(file: Option<&Path>, short: bool) -> Result<LessonState, Fai
         let problem = "chapters: found only extra ones, allowed: with --short, at least one that is not";
         return Err(problem.to_owned().into());
     }
-    Ok(LessonState::new(lesson))
+    Ok(if file.is_some() { LessonState::new(lesson) } else { LessonState::with_advanced_chapters(lesson) })
 }
 
 /// What is said of a file, where there is one.

@@ -1,4 +1,4 @@
-//! `retryscope quiz`: six questions before a workshop and six like them after it, and what was learned in between.
+//! `retryscope quiz`: a pre-test and a post-test for a workshop, and their comparison.
 
 use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
@@ -12,8 +12,8 @@ use super::terminal::{exporting, look, on_a_terminal, run};
 use super::values::LookOptions;
 use super::{input, room};
 use crate::lesson;
-use crate::model::json;
 use crate::model::text::{width, wrap};
+use crate::model::{Text, json};
 use crate::tui::app::{App, Medium};
 use crate::tui::keys::Action;
 use crate::tui::lesson::{LessonState, PageKind};
@@ -22,16 +22,16 @@ use crate::tui::picture::Picture;
 #[derive(Debug, Args)]
 #[command(args_conflicts_with_subcommands = true)]
 pub struct QuizOptions {
-    /// What to do instead of asking.
+    /// Without a subcommand, the quiz starts.
     #[command(subcommand)]
     pub command: Option<QuizCommand>,
-    /// Which form: a before, b after; both ask the same about other runs
+    /// Question set: a before the workshop, b after it
     #[arg(long, value_name = "FORM", default_value = "a")]
     pub form: Form,
-    /// Write what it came to into a new file, when the last page is reached
+    /// Save the results to a new file
     #[arg(long, value_name = "FILE")]
     pub out: Option<PathBuf>,
-    /// Print the right answers too, where there is no terminal
+    /// Mark the right answers in a printed quiz
     #[arg(long)]
     pub answers: bool,
     #[command(flatten)]
@@ -42,23 +42,23 @@ pub struct QuizOptions {
 
 #[derive(Debug, Subcommand)]
 pub enum QuizCommand {
-    /// Say what was learned between two quizzes, question by question
+    /// Compare two saved results, question by question
     Compare {
-        /// What the first came to
+        /// Results of the first quiz
         #[arg(value_name = "BEFORE")]
         before: PathBuf,
-        /// What the second came to
+        /// Results of the second quiz
         #[arg(value_name = "AFTER")]
         after: PathBuf,
     },
 }
 
-/// One of two forms that ask the same.
+/// Two sets of the same questions about different runs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum Form {
-    /// Before.
+    /// The pre-test
     A,
-    /// After.
+    /// The post-test
     B,
 }
 
@@ -73,7 +73,7 @@ impl Form {
 
 pub fn open(options: &QuizOptions) -> Result<u8, Failure> {
     if let Some(QuizCommand::Compare { before, after }) = &options.command {
-        return print(&compared(&read(before)?, &read(after)?)).map(|()| 0);
+        return print(&comparison(&read(before)?, &read(after)?)).map(|()| 0);
     }
     let quiz = lesson::from_str(options.form.text()).map_err(|errors| errors.to_string())?;
     let title = quiz.title.clone();
@@ -81,29 +81,29 @@ pub fn open(options: &QuizOptions) -> Result<u8, Failure> {
     room::open(&options.room, &mut app)?;
     if !on_a_terminal() {
         if options.out.is_some() {
-            return Err("--out: there is no terminal to ask on".to_owned().into());
+            return Err("--out needs a terminal to run the quiz in".to_owned().into());
         }
-        return print(&printed(&title, app, options.answers)).map(|()| 0);
+        return print(&handout(&title, app, options.answers)).map(|()| 0);
     }
-    // Gone again at once: whether it can be written is known before anybody is asked.
+    // Create and discard the file now, so that an unwritable path fails before anyone answers.
     options.out.as_deref().map(Out::create).transpose()?;
     app.analysis.quiz_out.clone_from(&options.out);
     run(exporting(app))
 }
 
-/// The questions on paper, each with what the screen shows of its run.
-fn printed(title: &str, mut app: App, with_answers: bool) -> String {
+/// The quiz as printable text, with a screenshot for each question.
+fn handout(title: &str, mut app: App, with_answers: bool) -> String {
     let mut text = format!("{title}\n");
-    // What is told and asked stands beside the picture.
+    // Render without the narration and the question, which are printed separately.
     app.medium = Medium::Page;
     while app.lesson_state().page().kind == PageKind::Question {
         let n = app.lesson_state().progress().0;
         let beat = app.lesson_state().beat();
         let Some(question) = &beat.question else { break };
-        let said = wrap(&lesson::paragraph(&beat.say), PRINTED.0.into()).join("\n   ");
-        _ = writeln!(text, "\n{n}. {said}\n");
-        let picture = Picture::of(&app, PRINTED).text();
-        let rows = picture.lines().skip(1).take(usize::from(PRINTED.1) - 2);
+        let narration = wrap(&lesson::paragraph(&beat.say), HANDOUT_SIZE.0.into()).join("\n   ");
+        _ = writeln!(text, "\n{n}. {narration}\n");
+        let picture = Picture::of(&app, HANDOUT_SIZE).text();
+        let rows = picture.lines().skip(1).take(usize::from(HANDOUT_SIZE.1) - 2);
         rows.filter(|row| !row.is_empty()).for_each(|row| _ = writeln!(text, "   {row}"));
         _ = writeln!(text, "\n   {}", question.ask);
         for (option, letter) in question.options.iter().zip('a'..) {
@@ -115,22 +115,37 @@ fn printed(title: &str, mut app: App, with_answers: bool) -> String {
     text
 }
 
-/// The size of a picture on paper, with the bar and the keys, which are left out.
-const PRINTED: (u16, u16) = (77, 18);
+/// The size of a printed screenshot, before its header and footer are removed.
+const HANDOUT_SIZE: (u16, u16) = (77, 18);
+
+/// Former and current topic titles. Results are matched by title, and saved files may have either.
+const RENAMED_TOPICS: [(&str, &str); 6] = [
+    ("What silence tells", "Timeouts"),
+    ("What a look-up tells", "Lookups"),
+    ("What a key names", "A new key per attempt"),
+    ("What one success tells", "Redelivery"),
+    ("What the same key does", "A pinned key"),
+    ("What to say in the end", "Reported status"),
+];
 
 fn read(file: &Path) -> Result<Outcome, String> {
     let check = |outcome: &Outcome| {
         let Some(n) = outcome.items.iter().position(|item| item.right > item.answered) else { return Ok(()) };
         let Item { right, answered, .. } = outcome.items[n];
-        let message = format!("found {right}, allowed: at most {answered}, as many as answered");
+        let message = format!("found {right}, allowed: at most {answered}, the number who answered");
         Err(json::Error::at_path(format!("items[{n}].right"), message).into())
     };
-    json::checked(&input::text(file)?, check).map_err(|errors| input::in_file(file, errors))
+    let mut outcome = json::checked(&input::text(file)?, check).map_err(|errors| input::in_file(file, errors))?;
+    for item in &mut outcome.items {
+        if let Some((_, current)) = RENAMED_TOPICS.iter().find(|(former, _)| item.about.as_str() == *former) {
+            item.about = Text::new(current);
+        }
+    }
+    Ok(outcome)
 }
 
-/// Question by question, and in all: the share that was right before and after, and how much of what was missing was
-/// gained (Hake's normalized gain: doi.org/10.1119/1.18809).
-fn compared(before: &Outcome, after: &Outcome) -> String {
+/// The share of right answers before and after, and Hake's normalized gain (doi.org/10.1119/1.18809).
+fn comparison(before: &Outcome, after: &Outcome) -> String {
     let share = |right: u32, of: u32| (of > 0).then(|| f64::from(right) / f64::from(of));
     let percent = |share: Option<f64>| share.map_or("-".to_owned(), |share| format!("{:.0} %", share * 100.0));
     let wide = before.items.iter().map(|item| width(&item.about)).max().unwrap_or(0).max(6);
@@ -147,15 +162,15 @@ fn compared(before: &Outcome, after: &Outcome) -> String {
     };
     let was = all(before);
     let is = all(after);
-    _ = writeln!(text, "{:wide$}  {:>6}  {:>6}", "in all", percent(was), percent(is));
+    _ = writeln!(text, "{:wide$}  {:>6}  {:>6}", "Total", percent(was), percent(is));
     match (was, is) {
         (Some(was), Some(is)) if was < 1.0 && is >= was => {
             let gained = (is - was) / (1.0 - was) * 100.0;
-            _ = writeln!(text, "\nThe share that was not right has shrunk by {gained:.0} %.");
+            _ = writeln!(text, "\nWrong or missing answers fell by {gained:.0} % (normalized gain).");
         }
-        (Some(was), Some(is)) if is < was => text.push_str("\nLess was right after than before.\n"),
-        (Some(_), Some(_)) => text.push_str("\nAll was known before.\n"),
-        _ => text.push_str("\nNobody answered one of the two.\n"),
+        (Some(was), Some(is)) if is < was => text.push_str("\nThe score went down.\n"),
+        (Some(_), Some(_)) => text.push_str("\nEvery answer was already correct the first time.\n"),
+        _ => text.push_str("\nOne of the two quizzes has no answers.\n"),
     }
     text
 }

@@ -1,18 +1,18 @@
-//! Challenges: a run to break, a policy to mend, a ledger to read. Judged by the simulator and the search; a file holds no
-//! solution but, where something happened that is to be found, what happened.
-//! `docs/challenges.md` has an example.
+//! Challenges: exercises that the simulator and the search grade, so their files need no solution.
 //!
-//! | kind | what is given | what is to be done |
+//! | kind | given | goal |
 //! |---|---|---|
-//! | `break` | strategy and contract | place at most `faults` faults so that it charges twice or reports a success that is none, or say that none do |
-//! | `mend` | contract | make a strategy that is right in every plan of at most `faults` faults, then with few calls and few escalations |
-//! | `read` | the ledger and the reports of the run in the file | place the faults under which it comes to the same |
+//! | `break` | a strategy and a contract | inject at most `faults` faults to cause a duplicate or a false success, or claim that none can |
+//! | `mend` | a contract | make the strategy correct under every plan, with few escalations and calls |
+//! | `read` | the ledger and the reports of a run | inject the faults that reproduce them |
+//!
+//! `docs/challenges.md` describes the file format.
 
 mod judge;
 
 use serde::{Deserialize, Serialize};
 
-use crate::lesson::limits::Limit;
+use crate::lesson::limits::{Limit, text_error};
 use crate::model::gallery::files;
 use crate::model::json::{self, Error, Errors};
 use crate::model::number::WholeNumber;
@@ -20,37 +20,37 @@ use crate::model::{Fault, FaultPlan, Scenario, Text};
 
 pub use judge::{Judged, Score, facts};
 
-/// Something to do.
+/// An exercise: break a strategy, fix one, or reproduce an incident.
 #[derive(Clone, Debug, PartialEq, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Challenge {
-    /// What it is called.
+    /// The title. Progress is saved under it.
     pub name: Text,
-    /// What kind it is of.
+    /// The kind of exercise.
     pub kind: Kind,
-    /// What is to be done, in one or two sentences.
+    /// The instructions, in one or two sentences.
     pub ask: Text,
-    /// How many faults strike at most.
+    /// The maximum number of faults.
     #[serde(default = "two")]
     pub faults: WholeNumber<1, 3>,
-    /// What helps, one after the other; at most 5.
+    /// Hints, shown one at a time.
     #[serde(default)]
     pub hints: Vec<Text>,
-    /// What it begins with; of one to read, what happened.
+    /// The starting scenario. In a `read` challenge, its fault is the solution.
     pub scenario: Scenario,
 }
 
-/// What is to be done.
+/// The goal of a challenge.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum Kind {
-    /// To place faults that a strategy does not stand, or to show that there are none.
+    /// Inject faults that break the strategy, or claim that none can.
     Break,
-    /// To make a strategy that is right whatever strikes.
+    /// Fix the strategy so that it is correct under every fault plan.
     Mend,
-    /// To find what happened.
+    /// Inject the faults that reproduce a given ledger and report.
     Read,
 }
 
@@ -58,8 +58,8 @@ impl Kind {
     pub const fn word(self) -> &'static str {
         match self {
             Self::Break => "break it",
-            Self::Mend => "mend it",
-            Self::Read => "read it",
+            Self::Mend => "fix it",
+            Self::Read => "diagnose",
         }
     }
 }
@@ -68,14 +68,14 @@ const fn two() -> WholeNumber<1, 3> {
     WholeNumber::new(2)
 }
 
-/// The shipped ones, in rising order.
+/// The built-in challenges, easiest first.
 const BUILT_IN: [(&str, &str); 14] = files! { "challenges":
-    "01-one-answer-too-few" "02-it-looks-first" "03-a-key-each-time" "04-after-the-report" "05-one-key"
-    "06-mend-the-naive" "07-one-success" "08-a-crash" "09-old-reads" "10-a-short-memory" "11-beneath-the-agent"
-    "12-it-asks-once" "13-two-agents" "14-mend-it-for-two"
+    "01-naive-retry" "02-verify-then-retry" "03-new-key-each-time" "04-after-the-report" "05-one-key"
+    "06-fix-naive-retry" "07-one-success" "08-crash" "09-stale-reads" "10-key-expiry"
+    "11-hidden-retries" "12-no-retries" "13-two-agents" "14-survive-two-faults"
 };
 
-/// A file to begin one's own with.
+/// The template that `challenge new` prints.
 pub const STARTER: &str = include_str!("assets/challenge-starter.json");
 
 const HINTS_MAX: usize = 5;
@@ -83,40 +83,53 @@ const NAME: Limit = Limit { rows: 1, columns: 40 };
 const ASK: Limit = Limit { rows: 5, columns: 58 };
 
 impl Challenge {
-    /// The JSON Schema of the file form.
+    /// The JSON Schema of a challenge file.
     pub const SCHEMA: &str = include_str!("assets/challenge.schema.json");
 
     pub fn built_in() -> Vec<Self> {
         BUILT_IN.iter().map(|(_, text)| Self::from_json(text).expect("a shipped challenge")).collect()
     }
 
-    /// Reads one in the file form.
+    /// Parses and validates a challenge file.
     pub fn from_json(text: &str) -> Result<Self, Errors> {
         json::checked(text, Self::check)
     }
 
+    /// Style advice for the author. It never stops a challenge from opening.
+    pub fn warnings(&self) -> Vec<Error> {
+        let mut warnings = Vec::new();
+        warnings.extend(NAME.overflow(&self.name).map(|message| Error::at_path("name", message)));
+        warnings.extend(ASK.overflow(&self.ask).map(|message| Error::at_path("ask", message)));
+        if self.hints.len() > HINTS_MAX {
+            let message = format!("{} hints; more than {HINTS_MAX} are tedious to step through", self.hints.len());
+            warnings.push(Error::at_path("hints", message));
+        }
+        warnings
+    }
+
     fn check(&self) -> Result<(), Errors> {
-        for (path, text, room) in [("name", &self.name, NAME), ("ask", &self.ask, ASK)] {
-            if let Some(message) = room.refuses(text) {
+        for (path, text) in [("name", &self.name), ("ask", &self.ask)] {
+            if let Some(message) = text_error(text) {
                 return Err(Error::at_path(path, message).into());
             }
         }
-        if self.hints.len() > HINTS_MAX {
-            let message = format!("found {} hints, allowed: at most {HINTS_MAX}", self.hints.len());
-            return Err(Error::at_path("hints", message).into());
-        }
         if self.kind == Kind::Read && self.scenario.fault.plan.is_empty() {
-            return Err(Error::at_path("scenario.fault", "found no fault, allowed: what happened, to be found").into());
+            return Err(Error::at_path(
+                "scenario.fault",
+                "found no fault, allowed: the fault that the player has to find",
+            )
+            .into());
         }
         let placed = self.scenario.fault.plan.len();
         if self.kind == Kind::Read && placed > self.faults.get() as usize {
-            let message = format!("found {}, allowed: at least {placed}, as many as happened", self.faults);
+            let message =
+                format!("found {}, allowed: at least {placed}, the number of faults in the scenario", self.faults);
             return Err(Error::at_path("faults", message).into());
         }
         self.scenario.check().map_err(|errors| errors.under("scenario"))
     }
 
-    /// What one begins with.
+    /// The scenario that the player starts with.
     pub fn start(&self) -> Scenario {
         let fault = match self.kind {
             Kind::Mend => self.scenario.fault.clone(),

@@ -1,4 +1,4 @@
-//! What is asked, and who has voted for what.
+//! Vote storage, device IDs and rate limits.
 
 use std::collections::HashMap;
 use std::hash::{BuildHasher, RandomState};
@@ -7,72 +7,72 @@ use std::time::{Duration, Instant};
 
 use hyper::StatusCode;
 
-use crate::tui::ballot::Question;
+use crate::tui::ballot::{Question, Reveal};
 
 /// The most devices that may vote.
 const DEVICES_MAX: usize = 2_000;
-/// The most of them from one address: a whole room may come from behind one, and nobody fills it alone.
+/// The limit per IP address. A whole audience may share one NAT, but one address must not fill the room.
 const DEVICES_OF_ADDRESS_MAX: usize = 1_000;
 
-/// The most addresses whose requests are counted.
+/// The most addresses that the rate limiter tracks.
 const ADDRESSES_MAX: usize = 4_096;
 
-/// A device, as a number that it keeps in a cookie: half of it is random, and half says that the number was given here.
+/// A device ID: 64 random bits followed by their 64-bit signature.
 pub(super) type Device = u128;
 
-/// Why something is refused.
-pub(super) type Refused = (StatusCode, &'static str);
+/// The status and message of an error response.
+pub(super) type Rejection = (StatusCode, &'static str);
 
-pub(super) const UNKNOWN: Refused = (StatusCode::FORBIDDEN, "this device has not joined: open the page again");
-pub(super) const TOO_OFTEN: Refused = (StatusCode::TOO_MANY_REQUESTS, "too many requests: wait a moment");
-const FULL: Refused = (StatusCode::SERVICE_UNAVAILABLE, "the room is full");
-/// Too many vote for the first time from one address.
-const CROWDED: Refused = (StatusCode::TOO_MANY_REQUESTS, "many vote at once: wait a moment");
-const CLOSED: Refused = (StatusCode::CONFLICT, "this question is not open");
-const NO_OPTION: Refused = (StatusCode::BAD_REQUEST, "there is no such answer");
-pub(super) const NO_VOTE: Refused =
+pub(super) const UNKNOWN: Rejection = (StatusCode::FORBIDDEN, "this device has not joined: reload the page");
+pub(super) const RATE_LIMITED: Rejection = (StatusCode::TOO_MANY_REQUESTS, "too many requests: wait a moment");
+const FULL: Rejection = (StatusCode::SERVICE_UNAVAILABLE, "the room is full");
+const CROWDED: Rejection = (StatusCode::TOO_MANY_REQUESTS, "too many new voters: wait a moment");
+const CLOSED: Rejection = (StatusCode::CONFLICT, "this question is not open");
+const NO_OPTION: Rejection = (StatusCode::BAD_REQUEST, "there is no such answer");
+pub(super) const INVALID_VOTE: Rejection =
     (StatusCode::BAD_REQUEST, "allowed: {\"question\": n, \"option\": n} as application/json");
 
-/// So many at once, and so many more a second.
+/// A token bucket. Its rate is given as (burst size, tokens per second).
 #[derive(Clone, Copy, Debug)]
-struct Allowance {
-    left: u32,
+struct TokenBucket {
+    tokens: u32,
     since: Instant,
 }
 
-impl Allowance {
-    fn take(&mut self, (most, a_second): (u32, u32), now: Instant) -> bool {
-        let gained = now.saturating_duration_since(self.since).as_millis() * u128::from(a_second) / 1_000;
+impl TokenBucket {
+    fn take(&mut self, (burst, per_second): (u32, u32), now: Instant) -> bool {
+        let gained = now.saturating_duration_since(self.since).as_millis() * u128::from(per_second) / 1_000;
         if gained > 0 {
-            self.left = self.left.saturating_add(u32::try_from(gained).unwrap_or(u32::MAX)).min(most);
+            self.tokens = self.tokens.saturating_add(u32::try_from(gained).unwrap_or(u32::MAX)).min(burst);
             self.since = now;
         }
-        let may = self.left > 0;
-        self.left = self.left.saturating_sub(1);
-        may
+        let allowed = self.tokens > 0;
+        self.tokens = self.tokens.saturating_sub(1);
+        allowed
     }
 }
 
-/// For an address: a whole room may come from behind one, each asking once a second.
-const OF_ADDRESS: (u32, u32) = (4_000, 2_500);
-/// For the devices that vote for the first time from an address: a whole hall at once, then a few.
+/// Requests per address. A whole audience may poll once a second from behind one NAT.
+const REQUEST_RATE: (u32, u32) = (4_000, 2_500);
+/// First-time voters per address, as (burst size, additional voters per second).
 pub const NEW_OF_ADDRESS: (u32, u32) = (300, 2);
-/// For the votes of a device.
-const OF_DEVICE: (u32, u32) = (10, 2);
-/// An address that has not come for so long is forgotten.
-const FORGOTTEN_AFTER: Duration = Duration::from_secs(60);
+/// Votes per device.
+const VOTE_RATE: (u32, u32) = (10, 2);
+/// The rate limiter may drop an address after this much idle time.
+const IDLE_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// The open question, the devices and their votes.
 #[derive(Debug, Default)]
 pub(super) struct Ballot {
     pub(super) asked: Option<Question>,
+    pub(super) revealed: Option<Reveal>,
     voters: HashMap<Device, Voter>,
-    addresses: HashMap<IpAddr, Allowance>,
-    /// How many more devices may begin to vote from each address.
-    crowds: HashMap<IpAddr, Allowance>,
-    /// Which devices have the page open, and from where, as far as there is room: only for show.
+    addresses: HashMap<IpAddr, TokenBucket>,
+    /// The rate limit for first-time voters, by address.
+    new_voters: HashMap<IpAddr, TokenBucket>,
+    /// The devices that have opened the page. Only used for the "joined" counter.
     pub(super) seen: HashMap<Device, IpAddr>,
-    /// What the numbers of devices are signed with.
+    /// The key that signs device IDs.
     secret: RandomState,
 }
 
@@ -80,14 +80,13 @@ pub(super) struct Ballot {
 #[derive(Debug)]
 struct Voter {
     from: IpAddr,
-    /// How many more votes it may send.
-    may: Allowance,
-    /// What it chose, by question.
+    limiter: TokenBucket,
+    /// The chosen option, by question number.
     votes: HashMap<u32, usize>,
 }
 
 impl Ballot {
-    /// How many of a question's votes came from the address that most came from.
+    /// The largest number of votes on a question from a single address.
     pub(super) fn most_of_one_address(&self, question: u32) -> usize {
         let mut each: HashMap<IpAddr, usize> = HashMap::new();
         for voter in self.voters.values().filter(|voter| voter.votes.contains_key(&question)) {
@@ -96,7 +95,7 @@ impl Ballot {
         each.into_values().max().unwrap_or(0)
     }
 
-    /// Whether a device's number was given here, which the number itself says.
+    /// Verifies the signature of a device ID.
     pub(super) fn knows(&self, device: Device) -> bool {
         device & u128::from(u64::MAX) == u128::from(self.secret.hash_one(device >> 64))
     }
@@ -115,22 +114,22 @@ impl Ballot {
         counts
     }
 
-    pub(super) fn may_ask(&mut self, from: IpAddr, now: Instant) -> bool {
+    pub(super) fn admit_request(&mut self, from: IpAddr, now: Instant) -> bool {
         if self.addresses.len() >= ADDRESSES_MAX && !self.addresses.contains_key(&from) {
-            self.addresses.retain(|_, of| now.saturating_duration_since(of.since) < FORGOTTEN_AFTER);
+            self.addresses.retain(|_, of| now.saturating_duration_since(of.since) < IDLE_TIMEOUT);
             if self.addresses.len() >= ADDRESSES_MAX {
                 return false;
             }
         }
-        self.addresses.entry(from).or_insert(Allowance { left: OF_ADDRESS.0, since: now }).take(OF_ADDRESS, now)
+        self.addresses.entry(from).or_insert(TokenBucket { tokens: REQUEST_RATE.0, since: now }).take(REQUEST_RATE, now)
     }
 
-    /// Forgets all votes, and not who has voted.
+    /// Clears all votes, but keeps the voters registered.
     pub(super) fn forget(&mut self) {
         self.voters.values_mut().for_each(|voter| voter.votes.clear());
     }
 
-    /// A number for a new device. Nobody can guess it: these are hashes under keys that the system's randomness gave.
+    /// Creates an unguessable device ID. `RandomState` is seeded by the operating system.
     pub(super) fn join(&self) -> Device {
         let random = u128::from(RandomState::new().hash_one("a device"));
         random << 64 | u128::from(self.secret.hash_one(random))
@@ -144,7 +143,7 @@ impl Ballot {
         }
     }
 
-    /// Counts a vote, in place of the device's earlier one.
+    /// Records a vote, replacing the device's earlier one.
     pub(super) fn vote(
         &mut self,
         device: Device,
@@ -152,31 +151,31 @@ impl Ballot {
         question: u32,
         option: usize,
         now: Instant,
-    ) -> Result<(), Refused> {
+    ) -> Result<(), Rejection> {
         let asked = self.asked.as_ref().filter(|asked| asked.number == question).ok_or(CLOSED)?;
         if option >= asked.options.len() {
             return Err(NO_OPTION);
         }
         if !self.voters.contains_key(&device) {
-            self.may_begin(from, now)?;
+            self.admit_voter(from, now)?;
         }
-        let may = Allowance { left: OF_DEVICE.0, since: now };
-        let voter = self.voters.entry(device).or_insert(Voter { from, may, votes: HashMap::new() });
-        if !voter.may.take(OF_DEVICE, now) {
-            return Err(TOO_OFTEN);
+        let limiter = TokenBucket { tokens: VOTE_RATE.0, since: now };
+        let voter = self.voters.entry(device).or_insert(Voter { from, limiter, votes: HashMap::new() });
+        if !voter.limiter.take(VOTE_RATE, now) {
+            return Err(RATE_LIMITED);
         }
         voter.votes.insert(question, option);
         Ok(())
     }
 
-    /// Whether one more device may begin to vote from an address.
-    fn may_begin(&mut self, from: IpAddr, now: Instant) -> Result<(), Refused> {
+    /// Checks the capacity and the rate limit for a first-time voter.
+    fn admit_voter(&mut self, from: IpAddr, now: Instant) -> Result<(), Rejection> {
         let from_there = self.voters.values().filter(|voter| voter.from == from).count();
         if self.voters.len() >= DEVICES_MAX || from_there >= DEVICES_OF_ADDRESS_MAX {
             return Err(FULL);
         }
-        // As many addresses at most as devices.
-        let crowd = self.crowds.entry(from).or_insert(Allowance { left: NEW_OF_ADDRESS.0, since: now });
+        // This map is bounded by the number of voters.
+        let crowd = self.new_voters.entry(from).or_insert(TokenBucket { tokens: NEW_OF_ADDRESS.0, since: now });
         crowd.take(NEW_OF_ADDRESS, now).then_some(()).ok_or(CROWDED)
     }
 }
@@ -185,9 +184,9 @@ impl Ballot {
 mod tests {
     use super::*;
 
-    /// From behind one address a whole hall votes at once, and one laptop that throws its cookies away does no more.
+    /// An audience behind one NAT can vote at once. A laptop that discards its cookies gets no more than that.
     #[test]
-    fn most_of_one_address_a_hall_votes_at_once_and_then_a_few_a_second() {
+    fn new_voters_from_one_address_are_rate_limited_after_a_burst() {
         let mut ballot = Ballot::default();
         let options = ["one", "two"].map(str::to_owned).to_vec();
         ballot.asked = Some(Question { number: 0, ask: "?".to_owned(), options, is_second: false });
@@ -200,7 +199,7 @@ mod tests {
         };
         assert_eq!([0, 0, 10, 11].map(|second| counted_in(hall, second)), [300, 0, 20, 2]);
         assert_eq!(counted_in(other, 11), 300, "others are not made to wait");
-        // In the end nobody has filled the room alone.
+        // One address can never fill the room.
         let voted: usize = (2..12).map(|minute| counted_in(hall, minute * 60)).sum();
         assert_eq!(322 + voted, DEVICES_OF_ADDRESS_MAX);
         assert_eq!(ballot.most_of_one_address(0), DEVICES_OF_ADDRESS_MAX);
@@ -208,13 +207,13 @@ mod tests {
     }
 
     #[test]
-    fn who_asks_too_often_is_refused_and_nobody_else() {
+    fn requests_are_rate_limited_per_address() {
         let mut ballot = Ballot::default();
         let often = IpAddr::from([192, 0, 2, 1]);
         let other = IpAddr::from([192, 0, 2, 2]);
         let begun = Instant::now();
-        let asked = (0..2 * OF_ADDRESS.0).filter(|_| ballot.may_ask(often, begun)).count();
-        assert_eq!(asked, OF_ADDRESS.0 as usize);
-        assert!(ballot.may_ask(other, begun) && ballot.may_ask(often, begun + Duration::from_secs(1)));
+        let asked = (0..2 * REQUEST_RATE.0).filter(|_| ballot.admit_request(often, begun)).count();
+        assert_eq!(asked, REQUEST_RATE.0 as usize);
+        assert!(ballot.admit_request(other, begun) && ballot.admit_request(often, begun + Duration::from_secs(1)));
     }
 }

@@ -1,4 +1,4 @@
-//! The page on which a phone votes: one file, with what it may do named by hash.
+//! The voting page: one HTML document with inline script and style.
 
 use std::sync::LazyLock;
 
@@ -14,22 +14,24 @@ const PAGE: &str = include_str!("../../assets/room/room.html");
 const STYLE: &str = include_str!("../../assets/room/room.css");
 const SCRIPT: &str = include_str!("../../assets/room/room.js");
 
-/// The page, and its own policy: its script and its style, and talking to where it came from.
-static WHOLE: LazyLock<(Bytes, String)> = LazyLock::new(|| {
+/// The page and its Content Security Policy, which allows only that script and style, and same-origin requests.
+static DOCUMENT: LazyLock<(Bytes, String)> = LazyLock::new(|| {
+    // Browsers convert CRLF to LF before they check a hash, and a Windows checkout may embed CRLF.
+    let [page, script, style] = [PAGE, SCRIPT, STYLE].map(|asset| asset.replace("\r\n", "\n"));
     let hash = |text: &str| format!("'sha256-{}'", STANDARD.encode(Sha256::digest(text)));
     let policy = format!(
         "default-src 'none'; script-src {}; style-src {}; connect-src 'self'; base-uri 'none'; form-action 'none'; \
          frame-ancestors 'none'",
-        hash(SCRIPT),
-        hash(STYLE)
+        hash(&script),
+        hash(&style)
     );
-    (Bytes::from(PAGE.replace("{style}", STYLE).replace("{script}", SCRIPT)), policy)
+    (Bytes::from(page.replace("{style}", &style).replace("{script}", &script)), policy)
 });
 
 pub(super) fn page() -> Answered {
-    let (page, policy) = &*WHOLE;
-    let mut answered = Response::new(page.clone().into());
-    set(&mut answered, "content-type", "text/html; charset=utf-8");
-    set(&mut answered, "content-security-policy", policy);
-    answered
+    let (page, policy) = &*DOCUMENT;
+    let mut response = Response::new(page.clone().into());
+    set(&mut response, "content-type", "text/html; charset=utf-8");
+    set(&mut response, "content-security-policy", policy);
+    response
 }

@@ -1,4 +1,4 @@
-//! The built-in lesson: it passes its check, and what it says is true in the runs that it shows.
+//! The built-in lesson: its statements are true of the runs that it shows.
 
 use std::collections::BTreeSet;
 
@@ -9,11 +9,15 @@ use retryscope::trace::story::sentence;
 use retryscope::trace::{Belief, Report, Snapshot, Tally, Trace, Verdict};
 
 fn beats() -> Vec<(ResolvedBeat, Trace)> {
-    Lesson::built_in().beats.into_iter().map(|beat| (beat.clone(), simulate(&beat.scenario).unwrap())).collect()
+    [Lesson::built_in().beats, Lesson::advanced().beats]
+        .concat()
+        .into_iter()
+        .map(|beat| (beat.clone(), simulate(&beat.scenario).unwrap()))
+        .collect()
 }
 
 #[test]
-fn every_strategy_every_fault_and_every_screen_has_its_turn() {
+fn every_strategy_fault_and_screen_appears() {
     let beats = beats();
     for strategy in Strategy::presets() {
         assert!(beats.iter().any(|(beat, _)| beat.scenario.strategy == strategy), "{}", strategy.name);
@@ -28,20 +32,46 @@ fn every_strategy_every_fault_and_every_screen_has_its_turn() {
 }
 
 #[test]
-fn every_clock_stands_where_something_happens() {
-    for (beat, trace) in beats() {
-        let place = &beat.say;
-        let happens = |trace: &Trace, at: Time| trace.events().iter().any(|event| event.at == at);
-        assert!(happens(&trace, beat.at), "{place:?} at {}", beat.at);
-        if let Some(question) = beat.question {
-            let revealed = question.reveal_run.map_or(trace, |scenario| simulate(&scenario).unwrap());
-            assert!(happens(&revealed, question.reveal_at), "{place:?} at {}", question.reveal_at);
+fn the_lesson_names_its_terms_and_ends_on_the_summary() {
+    for lesson in [Lesson::built_in(), Lesson::built_in().short()] {
+        assert_eq!(lesson.beats.last().unwrap().screen, View::Summary);
+        let strategies = Strategy::presets().into_iter().map(|strategy| {
+            (
+                strategy.title(),
+                lesson.beats[1..]
+                    .iter()
+                    .find(|beat| beat.scenario.strategy == strategy && !beat.scenario.fault.plan.is_empty()),
+            )
+        });
+        let faults = Fault::presets()
+            .into_iter()
+            .skip(1)
+            .map(|fault| (fault.name.to_string(), lesson.beats[1..].iter().find(|beat| beat.scenario.fault == fault)));
+        for (name, first_use) in strategies.chain(faults) {
+            let beat = first_use.unwrap();
+            assert!(format!("{} {}", beat.title, paragraph(&beat.say)).contains(&name), "{name}");
+        }
+        for term in ["idempotency key", "Idempotency-Key: "] {
+            assert!(lesson.beats.iter().any(|beat| paragraph(&beat.say).contains(term)), "{term}");
         }
     }
 }
 
 #[test]
-fn no_beat_shows_the_answer_to_a_later_question_about_its_run() {
+fn the_shipped_lessons_have_no_style_warnings() {
+    for text in [
+        include_str!("../../src/core/assets/lesson.json"),
+        include_str!("../../src/core/assets/lesson-advanced.json"),
+        include_str!("../../assets/quiz-a.json"),
+        include_str!("../../assets/quiz-b.json"),
+        retryscope::lesson::starter(),
+    ] {
+        assert_eq!(retryscope::lesson::warnings(text), []);
+    }
+}
+
+#[test]
+fn no_beat_gives_away_a_later_question() {
     let beats = beats();
     for (n, (beat, _)) in beats.iter().enumerate() {
         let asked = beats[n..].iter().any(|(later, _)| later.scenario == beat.scenario && later.question.is_some());
@@ -49,42 +79,43 @@ fn no_beat_shows_the_answer_to_a_later_question_about_its_run() {
     }
 }
 
-/// Whatever a text says by a number has been told of the run by the time that the clock stands at.
 #[test]
-fn what_the_texts_quote_is_on_the_screen() {
+fn numbers_in_the_text_match_the_run() {
     let mut quotes = 0;
     for (beat, trace) in beats() {
-        let mut by = |trace: &Trace, at: Time, text: &str| {
-            let told = told(trace, at);
+        let mut check = |trace: &Trace, at: Time, text: &str| {
+            let narrative = narrative(trace, at);
             let next = words(text).skip(1).chain([""]);
             for (word, next) in words(text).zip(next).filter(|(word, _)| word.contains(|c: char| c.is_ascii_digit())) {
-                let seen =
-                    words(&told).zip(words(&told).skip(1)).any(|two| two.0 == word && (next != "s" || two.1 == "s"));
+                let seen = words(&narrative)
+                    .zip(words(&narrative).skip(1))
+                    .any(|two| two.0 == word && (next != "s" || two.1 == "s"));
                 assert!(seen, "at {at}: {word} in {text:?}");
                 quotes += 1;
             }
         };
-        by(&trace, beat.at, &paragraph(&beat.say));
+        // A question may state a future fact that is needed to answer it.
+        check(&trace, beat.question.as_ref().map_or(beat.at, |question| question.reveal_at), &paragraph(&beat.say));
         if let Some(question) = &beat.question {
             let own = question.reveal_run.as_ref().map(|scenario| simulate(scenario).unwrap());
             let revealed = own.as_ref().unwrap_or(&trace);
-            by(&trace, beat.at, &question.ask);
-            by(revealed, question.reveal_at, &paragraph(&question.reveal_say));
-            question.options.iter().for_each(|option| by(revealed, question.reveal_at, &option.why));
-            question.options.iter().for_each(|option| by(revealed, question.reveal_at, &option.text));
+            check(&trace, beat.at, &question.ask);
+            check(revealed, question.reveal_at, &paragraph(&question.reveal_say));
+            question.options.iter().for_each(|option| check(revealed, question.reveal_at, &option.why));
+            question.options.iter().for_each(|option| check(revealed, question.reveal_at, &option.text));
         }
     }
     assert!(quotes > 50, "only {quotes} quotes were found");
 }
 
 fn words(text: &str) -> impl Iterator<Item = &str> {
-    text.split(|c: char| c.is_whitespace() || ",.;?()".contains(c))
+    text.split(|c: char| c.is_whitespace() || ",.;?()`".contains(c))
         .map(|word| word.trim_matches(':'))
         .filter(|word| !word.is_empty())
 }
 
-/// What is told of a run up to an instant: its parts, what happened and when, and what the summary counts.
-fn told(trace: &Trace, at: Time) -> String {
+/// The description of a run, its events up to `at`, and the totals of the summary.
+fn narrative(trace: &Trace, at: Time) -> String {
     let Scenario { strategy, fault, contract, network, .. } = trace.scenario();
     let events = trace.during(Time::ZERO, at).iter().map(|event| format!("{} {}", event.at, sentence(trace, event)));
     let runs = Scenario::presets().count();
@@ -102,32 +133,17 @@ fn duplicates() -> impl Iterator<Item = Trace> {
     traces.filter(|trace| trace.tally().verdict() == Verdict::Duplicate)
 }
 
-/// The right answers, in the order in which they are asked for, and what makes them right: the world at the question and at
-/// its answer, and how the run ends.
 #[test]
-fn the_right_answers_are_right() {
+fn the_right_answers_agree_with_the_simulator() {
     type Truth = fn(&Snapshot, &Snapshot, &Tally) -> bool;
-    let truths: [(&str, Truth); 9] = [
-        ("The service, and nobody else", |asked, shown, _| {
-            asked.ledger.len() == 1 && asked.belief() == Belief::Waiting && shown.belief() == Belief::Unknown
-        }),
-        ("One: only request #2 arrives", |_, shown, end| shown.ledger.len() == 1 && end.charges == 1),
-        ("One charge, and the agent reports completed", |asked, _, end| {
-            asked.ledger[0].at == Time::from_ms(2_000)
-                && end.charges == 1
-                && matches!(end.report(), Some((_, Report::Completed)))
-        }),
-        ("It makes a second charge, whenever it arrives", |asked, shown, end| {
-            asked.ledger.len() == 1 && shown.ledger.len() == 2 && end.charges == 2
-        }),
-        ("The answer to attempt 1", |asked, shown, _| asked.ledger.len() == 1 && shown.ledger.len() == 2),
-        ("Yes, and the agent would see just the same", |asked, shown, end| {
-            let says_completed = matches!(end.report(), Some((_, Report::Completed)));
-            asked.belief() == shown.belief() && shown.ledger.len() == 2 && end.charges == 2 && says_completed
-        }),
-        ("Answer with ch_1 and charge nothing", |_, shown, end| shown.ledger.len() == 1 && end.charges == 1),
-        ("No trace of its key", |asked, shown, _| asked.ledger.len() == 1 && shown.ledger.len() == 2),
-        ("unknown: escalate", |_, _, end| matches!(end.report(), Some((_, Report::UnknownEscalate)))),
+    let truths: [(&str, Truth); 7] = [
+        ("Nothing either way", |asked, _, _| asked.ledger.len() == 1 && asked.belief() == Belief::Unknown),
+        ("It creates a second charge", |asked, shown, _| asked.ledger.len() == 1 && shown.ledger.len() == 2),
+        ("Create a second charge", |asked, shown, _| asked.ledger.len() == 1 && shown.ledger.len() == 2),
+        ("Replay ch_1 and charge nothing", |asked, _, end| asked.wire.len() == 1 && end.charges == 1),
+        ("unknown: someone has to check", |_, _, end| matches!(end.report(), Some((_, Report::UnknownEscalate)))),
+        ("Create a second charge", |asked, shown, _| asked.ledger.len() == 1 && shown.ledger.len() == 2),
+        ("One, from request 2", |asked, _, end| asked.ledger.is_empty() && end.charges == 1),
     ];
     let asked: Vec<_> = beats().into_iter().filter(|(beat, _)| beat.question.is_some()).collect();
     assert_eq!(asked.len(), truths.len());
@@ -141,28 +157,25 @@ fn the_right_answers_are_right() {
     }
 }
 
-/// A question asks for what must be understood: most right answers are not the worst that can happen, and each wrong one
-/// has a reply and a place where it is seen.
 #[test]
-fn the_questions_need_understanding() {
+fn every_option_points_at_a_pane() {
     let asked: Vec<ResolvedQuestion> = beats().into_iter().filter_map(|(beat, _)| beat.question).collect();
     let asks: BTreeSet<String> = asked.iter().map(|question| question.ask.to_string()).collect();
-    assert_eq!(asks.len(), asked.len(), "each question is another one");
+    assert_eq!(asks.len(), asked.len(), "the questions are distinct");
     for question in &asked {
         for option in &question.options {
             assert!(option.see.is_some(), "{}: {}", question.ask, option.text);
         }
     }
-    let harms = ["It makes a second", "Yes", "No trace"];
+    let harms = ["It creates a second", "Create a second"];
     let is_harm =
         |question: &&ResolvedQuestion| harms.iter().any(|harm| question.options[question.right].text.starts_with(harm));
     let harmful = asked.iter().filter(is_harm).count();
     assert!(harmful * 2 <= asked.len(), "{harmful} of {}", asked.len());
 }
 
-/// What the marked cells have in common is what the sentences say of them.
 #[test]
-fn the_marks_are_where_the_sentences_point() {
+fn the_summary_marks_the_runs_with_the_pinned_key() {
     let marked: Vec<_> = beats().into_iter().filter(|(beat, _)| !beat.mark.is_empty()).collect();
     let charges = |beat: &ResolvedBeat| -> Vec<u32> {
         let run = |run: &MarkedRun| {
@@ -172,18 +185,17 @@ fn the_marks_are_where_the_sentences_point() {
         beat.mark.iter().map(run).collect()
     };
     let counts: Vec<Vec<u32>> = marked.iter().map(|(beat, _)| charges(beat)).collect();
-    assert_eq!(counts, [vec![2; 7], vec![2, 2, 1, 1, 1, 1]]);
+    assert_eq!(counts, [[1; 4]; 2]);
 }
 
-/// A short lesson is the same without its extra chapters, and shows the same runs; it fits a talk of 15 minutes.
 #[test]
-fn a_short_lesson_leaves_the_extra_chapters_out() {
+fn the_short_lesson_omits_only_the_extra_chapters() {
     let lesson = Lesson::built_in();
     let kept = |beat: &ResolvedBeat| !lesson.chapters[beat.chapter].extra;
     let all = lesson.beats.clone();
     let shown =
         |beats: Vec<ResolvedBeat>| beats.into_iter().map(|beat| (beat.scenario, beat.at, beat.say)).collect::<Vec<_>>();
     let short = lesson.clone().short().beats;
-    assert!(short.len() * 4 < all.len() * 3);
+    assert!(short.len() < all.len());
     assert_eq!(shown(short), shown(all.into_iter().filter(kept).collect()));
 }

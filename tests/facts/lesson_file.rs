@@ -1,9 +1,9 @@
-//! Each thing that can be wrong in a lesson is found, and said with its place.
+//! Errors and style warnings in lesson files.
 
-use retryscope::lesson::{Finding, from_str};
+use retryscope::lesson::{Finding, from_str, warnings};
 use serde_json::{Value, json};
 
-/// Everything that is wrong with a lesson's file; nothing where it is good.
+/// All errors in a lesson file.
 fn check(text: &str) -> Vec<Finding> {
     from_str(text).err().into_iter().flatten().collect()
 }
@@ -34,7 +34,7 @@ fn lesson() -> Value {
     })
 }
 
-/// The lesson with the value at each JSON pointer replaced, or taken away where it is null.
+/// The sample lesson with the value at each JSON pointer replaced, or removed if the new value is null.
 fn with(changes: &[(&str, Value)]) -> Value {
     let mut lesson = lesson();
     for (pointer, value) in changes {
@@ -60,35 +60,24 @@ fn found(lesson: &Value) -> Vec<String> {
     check(&text).into_iter().map(say).collect()
 }
 
-/// Where a JSON pointer leads, as a finding says it.
+/// Converts a JSON pointer to the path notation of error messages.
 fn place(pointer: &str) -> String {
     let part = |part: &str| if part.parse::<u8>().is_ok() { format!("[{part}]") } else { format!(".{part}") };
     pointer.split('/').skip(1).map(part).collect::<String>().trim_start_matches('.').to_owned()
 }
 
-/// A value that is wrong is found where it stands.
 #[test]
-fn what_is_wrong_is_found_at_its_place() {
+fn invalid_values_are_reported_with_their_path() {
     let long = |words: usize| json!("word ".repeat(words));
     let option = |text: &str, right: bool| json!({ "text": text, "right": right, "why": "So." });
     let event = |event: &str, nth: u8| json!({ "event": event, "nth": nth });
     for (pointer, value, message) in [
-        ("/title", long(9), "found 45 columns, allowed: at most 40 columns"),
         ("/title", json!(" "), "found no words, allowed: text"),
-        ("/about", long(34), "found 4 lines of 58 columns, allowed: at most 3"),
         ("/chapters", json!([]), "found no chapters, allowed: at least one"),
-        ("/chapters/0/title", long(8), "found 40 columns, allowed: at most 34 columns"),
         ("/chapters/0/beats", json!([]), "found no beats, allowed: at least one"),
         ("BEAT/at", json!("2m"), "found 02:00, allowed: from 00:00 to 00:35, where the run ends"),
         ("BEAT/say", json!([]), "found no sentences, allowed: one or two"),
-        ("BEAT/say", json!(["One.", "Two.", "Three."]), "found 3 sentences, allowed: one or two"),
-        ("BEAT/say", json!([long(33), long(3)]), "found 4 lines of 58 columns, allowed: at most 3"),
-        (
-            "BEAT/say",
-            json!(["w".repeat(59)]),
-            "found a word too wide for a line, \"wwwwwwwwwwwwwwwww...\", allowed: at most 58 columns",
-        ),
-        ("BEAT/note", long(34), "found 4 lines of 58 columns, allowed: at most 3"),
+        ("BEAT/note", long(401), "found 2005 characters, allowed: at most 2000"),
         (
             "BEAT/at",
             event("timed-out", 2),
@@ -103,9 +92,8 @@ fn what_is_wrong_is_found_at_its_place() {
         (
             "BEAT/future",
             json!("shown"),
-            "found \"shown\" beside a question, allowed: hidden, or the answer is seen before",
+            "found \"shown\" on a question, allowed: hidden, so that the answer is not given away",
         ),
-        ("BEAT/question/ask", long(23), "found 3 lines of 56 columns, allowed: at most 2"),
         ("BEAT/question/options", json!([option("Two", true)]), "found 1 option, allowed: 2 to 4 options"),
         (
             "BEAT/question/options",
@@ -122,8 +110,6 @@ fn what_is_wrong_is_found_at_its_place() {
             json!([option("One", true), option("Two", true)]),
             "found 2 right answers, allowed: one",
         ),
-        ("BEAT/question/options/0/text", long(11), "found 55 columns, allowed: at most 50 columns"),
-        ("BEAT/question/options/0/why", long(23), "found 3 lines of 56 columns, allowed: at most 2"),
         ("BEAT/question/reveal/at", json!("29s"), "found 00:29, allowed: not before the question, which is at 00:30"),
         (
             "BEAT/question/reveal/at",
@@ -135,23 +121,23 @@ fn what_is_wrong_is_found_at_its_place() {
         let pointer = pointer.replace("BEAT", "/chapters/0/beats/1");
         assert_eq!(found(&with(&[(&pointer, value)])), [format!("{}: {message}", place(&pointer))]);
     }
-    // What makes no sense together is refused as in a scenario's own file.
+    // An embedded scenario is validated like a scenario file.
     let senseless = json!({ "strategy": { "key": "none", "verify": "by-key" }, "fault": "lost-ack" });
     let said = found(&with(&[("/chapters/0/beats/0/run", senseless)]));
     assert!(said[0].starts_with("chapters[0].beats[0].run.strategy.verify: found by-key, but"), "{said:?}");
-    // These are found beside it.
+    // These errors are reported at a different path from the changed value.
     let twice = json!([option("One", true), option("two", false), option(" TWO", false)]);
     for (pointer, value, finding) in [
         (
             "/chapters/0/beats/0/run",
             Value::Null,
-            "chapters[0].beats[0]: found no run, allowed: a run in the first beat, for those after it to share",
+            "chapters[0].beats[0]: found no run, allowed: a run in the first beat; later beats inherit it",
         ),
         ("/chapters/0/beats/0/say", json!(["", "One."]), "chapters[0].beats[0].say[0]: found no words, allowed: text"),
         (
             "/chapters/0/beats/1/question/options",
             twice,
-            "chapters[0].beats[1].question.options[2].text: found the words of option 2 again, allowed: different ones",
+            "chapters[0].beats[1].question.options[2].text: found a duplicate of option 2, allowed: distinct options",
         ),
     ] {
         assert_eq!(found(&with(&[(pointer, value)])), [finding]);
@@ -159,7 +145,7 @@ fn what_is_wrong_is_found_at_its_place() {
 }
 
 #[test]
-fn what_cannot_be_read_is_said_with_its_place() {
+fn parse_errors_are_reported_with_their_path() {
     for (pointer, value, finding) in [
         ("/tilte", json!("x"), "tilte: unknown field (did you mean \"title\"?); allowed: title, about, chapters"),
         ("/about", Value::Null, "about: missing field"),
@@ -194,7 +180,7 @@ fn what_cannot_be_read_is_said_with_its_place() {
 }
 
 #[test]
-fn everything_is_found_at_once_in_the_order_of_the_file() {
+fn all_errors_are_reported_in_file_order() {
     let lesson = with(&[
         ("/title", json!("")),
         ("/chapters/0/beats/0/say", json!("not an array")),
@@ -206,14 +192,14 @@ fn everything_is_found_at_once_in_the_order_of_the_file() {
     let mut places: Vec<&str> = findings.iter().map(|finding| &*finding.path).collect();
     assert!(findings.is_sorted_by_key(|finding| finding.at));
     places.sort_unstable();
-    // The second beat has the run of the first, which cannot be read: nothing is said about its clock.
+    // The second beat inherits an invalid run, so its clock position is not checked.
     let expected =
         ["chapters[0].beats[0].say", "chapters[0].beats[1].question.options", "chapters[0].beats[1].say", "title"];
     assert_eq!(places, expected);
 }
 
 #[test]
-fn a_run_that_is_too_long_is_refused() {
+fn a_run_with_too_many_events_is_rejected() {
     let strategy = json!({
         "key": "none", "verify": "none", "maxAttempts": 1000, "timeout": "1ms", "backoff": "0s",
         "onRefused": "retry", "onExhausted": "failed",
@@ -229,7 +215,7 @@ fn a_run_that_is_too_long_is_refused() {
 }
 
 #[test]
-fn there_is_a_limit_to_chapters_and_beats() {
+fn chapters_and_beats_are_limited() {
     let chapter = &lesson()["chapters"][0];
     let many = |chapters: usize, beats: usize| {
         let beats: Vec<&Value> = std::iter::repeat_n(&chapter["beats"][0], beats).collect();
@@ -239,4 +225,29 @@ fn there_is_a_limit_to_chapters_and_beats() {
     assert_eq!(many(100, 5), Vec::<String>::new());
     assert_eq!(many(101, 1), ["chapters: found 101 chapters, allowed: at most 100"]);
     assert_eq!(many(1, 501), ["chapters: found 501 beats, allowed: at most 500"]);
+}
+
+#[test]
+fn style_problems_are_warnings_and_the_lesson_still_opens() {
+    let long = |words: usize| json!("word ".repeat(words));
+    for (pointer, value, message) in [
+        ("/title", long(9), "45 columns wide, but only 40 fit"),
+        ("/about", long(34), "4 lines of 58 columns, but only 3 fit"),
+        ("/chapters", json!(vec![&lesson()["chapters"][0]; 4]), "the right answer is option 2 in 4 of 4"),
+        ("/chapters/0/title", long(8), "40 columns wide, but only 34 fit"),
+        ("BEAT/say", json!(["One.", "Two.", "Three."]), "3 sentences"),
+        ("BEAT/say", json!([long(33), long(3)]), "4 lines of 58 columns"),
+        ("BEAT/say", json!(["w".repeat(59)]), "is wider than 58 columns"),
+        ("BEAT/note", long(34), "4 lines of 58 columns"),
+        ("BEAT/question/ask", long(23), "3 lines of 56 columns, but only 2 fit"),
+        ("BEAT/question/options/0/text", long(11), "55 columns wide, but only 50 fit"),
+        ("BEAT/question/options/0/why", long(23), "3 lines of 56 columns"),
+    ] {
+        let pointer = pointer.replace("BEAT", "/chapters/0/beats/1");
+        let text = with(&[(&pointer, value)]).to_string();
+        assert_eq!(check(&text), [], "{pointer}");
+        let [warning] = &warnings(&text)[..] else { panic!("expected one warning for {pointer}") };
+        assert_eq!(warning.path, place(&pointer));
+        assert!(warning.message.contains(message) && warning.at.is_some(), "{warning}");
+    }
 }

@@ -1,4 +1,4 @@
-//! The quiz: two forms that ask the same, answers that the simulator gives, and what was learned.
+//! The quiz: its two forms, its answers, and the comparison of results.
 
 use std::process::Command;
 
@@ -11,8 +11,9 @@ use retryscope::tui::keys::{Action, Place};
 use retryscope::tui::lesson::{LessonState, PageKind};
 use retryscope::tui::picture::Picture;
 use retryscope::tui::theme::Look;
+use serde_json::json;
 
-/// What it is to guess, and which of the questions it finds the right answer to.
+/// A named guessing rule, which returns whether it guesses a question correctly.
 type Rule<'a> = (&'a str, &'a dyn Fn(&ResolvedBeat) -> bool);
 
 const FORMS: [&str; 2] = [include_str!("../../assets/quiz-a.json"), include_str!("../../assets/quiz-b.json")];
@@ -25,10 +26,9 @@ fn question(beat: &ResolvedBeat) -> &ResolvedQuestion {
     beat.question.as_ref().expect("a question")
 }
 
-/// The same six questions in the same order, each right in another way: who learned the first form's answers by heart, or
-/// their places, knows none of the second's.
+/// Memorizing the answers of form A, or their positions, does not help with form B.
 #[test]
-fn the_forms_ask_the_same_and_other_answers_are_right() {
+fn both_forms_ask_the_same_questions_with_different_right_answers() {
     let [a, b] = [0, 1].map(|n| form(n).beats);
     assert_eq!((a.len(), b.len()), (6, 6));
     for (one, other) in a.iter().zip(&b) {
@@ -41,9 +41,8 @@ fn the_forms_ask_the_same_and_other_answers_are_right() {
     }
 }
 
-/// No rule that reads no answer gets more than two of six: always the longest, the shortest, the first, the last, the worst.
 #[test]
-fn nothing_but_the_answers_gives_the_right_ones_away() {
+fn no_guessing_rule_gets_more_than_two_of_six() {
     for n in 0..2 {
         let beats = form(n).beats;
         let size = |question: &ResolvedQuestion, option: usize| question.options[option].text.chars().count();
@@ -58,7 +57,7 @@ fn nothing_but_the_answers_gives_the_right_ones_away() {
             ("the first", &|beat| question(beat).right == 0),
             ("the second", &|beat| question(beat).right == 1),
             ("the last", &|beat| question(beat).right + 1 == question(beat).options.len()),
-            // Of the questions that ask for what will be charged.
+            // Always predicting a duplicate.
             ("the worst", &|beat| is_about_charges(beat) && charges(beat) > 1),
         ];
         for (name, is_right) in rules {
@@ -76,11 +75,10 @@ fn is_about_charges(beat: &ResolvedBeat) -> bool {
     ["How many charges", "What will the service do"].iter().any(|ask| question(beat).ask.starts_with(ask))
 }
 
-/// What is said to be right is what the simulator gives.
 #[test]
-fn the_right_answers_are_those_of_the_simulator() {
+fn the_right_answers_agree_with_the_simulator() {
     let [a, b] = [0, 1].map(|n| form(n).beats);
-    // Silence: each form's right answer is the other form's run, and the agent has seen the same in both.
+    // In question 1, each form's right answer is the other form's run, and the agent cannot tell them apart.
     let seen = |beat: &ResolvedBeat| {
         let trace = simulate(&beat.scenario).expect("a short run");
         let world = Snapshot::at(&trace, beat.at);
@@ -94,7 +92,7 @@ fn the_right_answers_are_those_of_the_simulator() {
         let right = if question(beat).ask.starts_with("How many") {
             ["None", "One", "Two"][charges(beat)]
         } else if is_about_charges(beat) {
-            ["", "Answer with ch_1", "Charge acme"][charges(beat)]
+            ["", "Replay ch_1", "Charge acme"][charges(beat)]
         } else {
             match report {
                 Some(Report::Completed) => "completed",
@@ -108,21 +106,21 @@ fn the_right_answers_are_those_of_the_simulator() {
 }
 
 #[test]
-fn no_answer_is_shown_before_the_end_and_then_each_is() {
+fn answers_are_hidden_until_the_results_page() {
     let quiz = form(0);
     let right: Vec<usize> = quiz.beats.iter().map(|beat| beat.question.as_ref().expect("a question").right).collect();
     let mut app = App::teach(LessonState::quiz(quiz), Look::default()).expect("short runs");
     for (n, right) in right.iter().enumerate() {
         assert_eq!(app.lesson_state().page().kind, PageKind::Question);
-        let told = Picture::of(&app, (100, 34)).text();
-        assert!(told.contains("answers are shown in the end") && !told.contains("explore"), "{told}");
+        let output = Picture::of(&app, (100, 34)).text();
+        assert!(output.contains("answers are shown in the end") && !output.contains("explore"), "{output}");
         // The last is answered wrongly, the one before not at all.
         match n {
             4 => {}
             5 => _ = app.update(Some(Action::Nth((right + 1) % 3))),
             _ => _ = app.update(Some(Action::Nth(*right))),
         }
-        // No way leads to the run, which would tell.
+        // Screens that would give the answer away are unavailable.
         for action in [Action::Close, Action::Details, Action::Summary, Action::Cases, Action::Evidence, Action::Kiosk]
         {
             app.update(Some(action));
@@ -134,23 +132,23 @@ fn no_answer_is_shown_before_the_end_and_then_each_is() {
     for size in [(60, 18), (80, 24), (120, 40)] {
         insta::assert_snapshot!(format!("result-{}x{}", size.0, size.1), Picture::of(&app, size).text());
     }
-    // One page more, and each answer is shown; what was picked stands.
+    // The following pages show each answer.
     app.update(Some(Action::PageForward));
     assert_eq!((app.lesson_state().page().kind, app.lesson_state().progress()), (PageKind::Answer, (2, 7)));
-    // It is played out; a further press skips to the answer.
+    // Another press skips the animation.
     app.update(Some(Action::PageForward));
     assert_eq!(app.lesson_state().progress(), (2, 7));
     assert!(Picture::of(&app, (100, 34)).text().contains("(your answer)"));
     let score = app.lesson_state().score();
     assert_eq!((score.right, score.answered, score.skipped), (4, 5, 1));
-    // Back from the one that was skipped, while it is played out: nothing is asked again, so it stays skipped.
+    // Turning back during the animation does not reopen a skipped question.
     for _ in 0..7 {
         app.update(Some(Action::PageForward));
     }
     assert!(app.plays_out() && app.lesson_state().poll().picked.is_none());
     app.update(Some(Action::PageBack));
     assert_eq!(app.lesson_state().score(), score);
-    // What it came to stays the first page. To start anew is to be asked anew.
+    // The results are now the first page. Restarting asks the questions again.
     app.update(Some(Action::FirstPage));
     assert_eq!((app.lesson_state().page().kind, app.take_save()), (PageKind::Results, None));
     app.update(Some(Action::FirstPage));
@@ -165,14 +163,14 @@ fn retryscope(args: &[&str]) -> (String, String, Option<i32>) {
 }
 
 #[test]
-fn printed_it_is_a_paper_and_two_outcomes_are_compared() {
+fn the_quiz_prints_as_a_handout_and_results_can_be_compared() {
     let (paper, _, status) = retryscope(&["quiz"]);
     assert_eq!((status, paper.matches("   a) ").count(), paper.contains("(right)")), (Some(0), 6, false));
     let marked = retryscope(&["quiz", "--form", "b", "--answers"]).0;
     assert_eq!(marked.matches("(right)").count(), 6);
     assert!(retryscope(&["quiz", "--ascii"]).0.is_ascii());
     let (none, said, status) = retryscope(&["quiz", "--out", "nowhere.json"]);
-    assert_eq!((&*none, &*said, status), ("", "error: --out: there is no terminal to ask on\n", Some(2)));
+    assert_eq!((&*none, &*said, status), ("", "error: --out needs a terminal to run the quiz in\n", Some(2)));
     for line in paper.lines().chain(marked.lines()) {
         assert!(width(line) <= 80, "a sheet has 80 columns: {line}");
     }
@@ -187,20 +185,39 @@ fn printed_it_is_a_paper_and_two_outcomes_are_compared() {
     };
     let before = file("before.json", [4, 2]);
     let after = file("after.json", [9, 10]);
-    let (told, _, status) = retryscope(&["quiz", "compare", &before, &after]);
+    let (output, _, status) = retryscope(&["quiz", "compare", &before, &after]);
     assert_eq!(status, Some(0));
-    assert!(told.contains("item 4    40 %    90 %") && told.contains("in all    30 %    95 %"), "{told}");
-    assert!(told.contains("The share that was not right has shrunk by 93 %."), "{told}");
-    // Who answers one of two questions has not answered both rightly.
+    assert!(output.contains("item 4    40 %    90 %") && output.contains("Total     30 %    95 %"), "{output}");
+    assert!(output.contains("Wrong or missing answers fell by 93 %"), "{output}");
+    // An unanswered question counts as wrong.
     let one = folder.join("one.json");
     let items = [("item 4", 1), ("item 2", 0)]
         .map(|(about, n)| format!("{{\"about\":\"{about}\",\"answered\":{n},\"right\":{n}}}"));
     std::fs::write(&one, format!("{{\"title\":\"t\",\"items\":[{}]}}", items.join(","))).expect("a file");
-    let (told, ..) = retryscope(&["quiz", "compare", &one.to_string_lossy(), &after]);
-    assert!(told.contains("item 2     0 %   100 %") && told.contains("in all    50 %    95 %"), "{told}");
+    let (output, ..) = retryscope(&["quiz", "compare", &one.to_string_lossy(), &after]);
+    assert!(output.contains("item 2     0 %   100 %") && output.contains("Total     50 %    95 %"), "{output}");
+    // Results saved under the former topic titles still match the current ones.
+    let save = |name: &str, topics: &[&str], right: u32| {
+        let items: Vec<_> =
+            topics.iter().map(|about| json!({ "about": about, "answered": 2, "right": right })).collect();
+        std::fs::write(folder.join(name), json!({ "title": "t", "items": items }).to_string()).expect("a file");
+        folder.join(name).to_string_lossy().into_owned()
+    };
+    let former = [
+        "What silence tells",
+        "What a look-up tells",
+        "What a key names",
+        "What one success tells",
+        "What the same key does",
+        "What to say in the end",
+    ];
+    let quiz = form(1);
+    let current: Vec<&str> = quiz.beats.iter().map(|beat| beat.title.as_str()).collect();
+    let (output, ..) = retryscope(&["quiz", "compare", &save("old.json", &former, 1), &save("new.json", &current, 2)]);
+    assert_eq!(output.matches("50 %   100 %").count(), 7, "{output}");
     let wrong = file("wrong.json", [11, 2]);
     let (_, err, status) = retryscope(&["quiz", "compare", &before, &wrong]);
-    let said = "items[0].right: found 11, allowed: at most 10, as many as answered (line 1, ";
+    let said = "items[0].right: found 11, allowed: at most 10, the number who answered (line 1, ";
     assert!(status == Some(2) && err.contains(said), "{err}");
     std::fs::remove_dir_all(&folder).expect("the folder");
 }

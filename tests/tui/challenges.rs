@@ -1,4 +1,4 @@
-//! Challenges: each can be done, what is told of it is so, and a file that is wrong is refused with its place.
+//! Challenges: solvability, grading, saved progress and file validation.
 
 use insta::assert_snapshot;
 use retryscope::challenge::{Challenge, Kind, STARTER, facts};
@@ -25,7 +25,7 @@ fn with_plan(challenge: &Challenge, plan: &str) -> Scenario {
 }
 
 #[test]
-fn each_can_be_done_or_is_certified() {
+fn every_built_in_challenge_is_solvable() {
     let all = Challenge::built_in();
     assert!(all.len() >= 12);
     for challenge in &all {
@@ -64,7 +64,7 @@ fn each_can_be_done_or_is_certified() {
                 let begins = challenge.judge_all(&challenge.start());
                 assert!(
                     begins.score.is_none() || !begins.at_par,
-                    "{name} is to be mended, or can be done better: {}",
+                    "{name} is to be fixed, or can be done better: {}",
                     begins.told
                 );
                 if let Some(plan) = begins.counterexample {
@@ -72,36 +72,36 @@ fn each_can_be_done_or_is_certified() {
                     let worst = simulate(&scenario).expect("a short run").worst();
                     assert!(!worst.is_honest(), "{name}: the counterexample is one, and not {worst}");
                 }
-                assert!(challenge.par().is_some(), "{name} can be mended");
+                assert!(challenge.par().is_some(), "{name} can be fixed");
             }
         }
     }
 }
 
 #[test]
-fn a_run_is_judged_by_what_it_came_to() {
-    let one = challenge("One answer too few");
+fn a_run_is_graded_by_its_outcome() {
+    let one = challenge("Break naive retry");
     let done = one
         .judge_run(&simulate(&with_plan(&one, r#"[{"call": 1, "response": "lose"}]"#)).expect("a run"))
         .expect("done");
-    assert!(done.at_par && done.told.starts_with("It breaks: quiet duplicate."), "{}", done.told);
+    assert!(done.at_par && done.told.starts_with("You caused a quiet duplicate."), "{}", done.told);
     let again = one.judge_all(&with_plan(&one, r#"[{"call": 1, "response": "lose"}]"#));
     assert_eq!(again, done, "what is done stays done");
     let nothing = simulate(&with_plan(&one, r#"[{"call": 1, "request": "lose"}]"#)).expect("a run");
     assert_eq!(one.judge_run(&nothing), None);
     let many = r#"[{"call": 1, "response": "lose"}, {"call": 2, "response": "lose"}]"#;
     let many = one.judge_run(&simulate(&with_plan(&one, many)).expect("a run")).expect("it breaks");
-    assert!(many.score.is_none() && many.told.contains("2 faults strike, and at most 1 may"), "{}", many.told);
+    assert!(many.score.is_none() && many.told.contains("2 faults, and the limit is 1"), "{}", many.told);
     assert!(one.judge_all(&one.start()).told.contains("1 fault can break it"));
-    // One that nothing breaks is certified, with what was tried.
+    // The feedback on an unbreakable strategy states the search bounds.
     let certified = challenge("One key for one order");
     let certified = certified.judge_all(&certified.start());
     assert!(certified.at_par && certified.told.contains("at most 2 calls and 2 faults"), "{}", certified.told);
 }
 
 #[test]
-fn a_policy_is_judged_by_every_plan_and_measured_by_the_best() {
-    let mend = challenge("Mend the naive retry");
+fn a_policy_is_graded_under_every_plan_against_the_best_score() {
+    let mend = challenge("Fix naive retry");
     let wrong = mend.judge_all(&mend.start());
     assert!(wrong.score.is_none() && wrong.counterexample.is_some(), "{}", wrong.told);
     let mut better = mend.start();
@@ -109,20 +109,19 @@ fn a_policy_is_judged_by_every_plan_and_measured_by_the_best() {
     let judged = mend.judge_all(&better);
     assert!(judged.score.is_some(), "{}", judged.told);
     assert!(judged.score >= mend.par(), "nothing is better than the best");
-    // Where two faults may strike, more attempts leave less to people, and the best is found.
-    let two = challenge("Mend it for two faults");
+    // Under two faults, more attempts mean fewer escalations.
+    let two = challenge("Survive two faults");
     let begins = two.judge_all(&two.start());
     let par = two.par().expect("it can be done");
     assert!(
-        begins.score.expect("it is right as it begins") > par && begins.told.contains("It can be done"),
+        begins.score.expect("it is right as it begins") > par && begins.told.contains("The best solution"),
         "{}",
         begins.told
     );
 }
 
-/// What strikes the third agent's first call counts as well; and no policy is mended by a crash that does not come.
 #[test]
-fn what_is_given_is_judged_whole() {
+fn grading_covers_all_agents_and_keeps_the_given_crash() {
     let of = |kind: &str, scenario: &str| {
         let text = format!(r#"{{"name": "x", "kind": "{kind}", "ask": "x", "faults": 1, "scenario": {scenario}}}"#);
         Challenge::from_json(&text).expect("a challenge")
@@ -142,7 +141,7 @@ fn what_is_given_is_judged_whole() {
 }
 
 #[test]
-fn a_file_that_is_wrong_is_refused_with_its_place() {
+fn an_invalid_file_is_rejected_with_its_position() {
     for (text, said) in [
         ("", "line 1"),
         ("[]", "found an array"),
@@ -179,16 +178,15 @@ fn a_file_that_is_wrong_is_refused_with_its_place() {
     }
 }
 
-/// Where faults are to be placed, they can be placed on the ladder, by what can become of its messages.
 #[test]
-fn each_one_but_those_to_mend_can_be_done_by_the_cursor() {
+fn fault_challenges_can_be_solved_on_the_timeline() {
     for one in Challenge::built_in().iter().filter(|one| one.kind != Kind::Mend) {
         let breaks = |scenario: &Scenario| one.judge_run(&simulate(scenario).expect("a run")).is_some_and(|j| j.at_par);
         let mut runs = vec![one.start()];
         for _ in 0..one.faults.get() {
             let changed = |run: &Scenario| -> Vec<Scenario> {
                 let trace = simulate(run).expect("a run");
-                let of = |message: &Message| alternatives(&trace, message.id).expect("it can be struck");
+                let of = |message: &Message| alternatives(&trace, message.id).expect("it accepts faults");
                 trace.messages().flat_map(of).map(|one| (*one.scenario).clone()).collect()
             };
             runs = runs.iter().flat_map(changed).collect();
@@ -198,9 +196,8 @@ fn each_one_but_those_to_mend_can_be_done_by_the_cursor() {
     }
 }
 
-/// What is done is kept by name: of one's own that is called like a shipped one, apart from it.
 #[test]
-fn a_challenge_of_ones_own_marks_no_shipped_one_as_done() {
+fn user_challenges_have_separate_progress() {
     let first = || vec![Challenge::built_in().swap_remove(0)];
     let mut app = app("naive-retry", "none", Look::default());
     app.show_challenges(Challenges::new(first(), Progress::default()));
@@ -212,9 +209,8 @@ fn a_challenge_of_ones_own_marks_no_shipped_one_as_done() {
     assert!(Challenge::built_in().iter().all(|shipped| shipped.name != starter.name));
 }
 
-/// Also where no terminal shows the list.
 #[test]
-fn what_was_done_is_forgotten_on_request() {
+fn reset_deletes_saved_progress() {
     let home = std::env::temp_dir().join(format!("retryscope-reset-{}", std::process::id()));
     let kept = home.join("retryscope/challenges.json");
     std::fs::create_dir_all(kept.parent().expect("a folder")).expect("a folder");
@@ -224,15 +220,14 @@ fn what_was_done_is_forgotten_on_request() {
         let out = command.args(args).env("XDG_STATE_HOME", &home).output().expect("a program");
         String::from_utf8(out.stdout).expect("text")
     };
-    assert!(told(&["challenge"]).contains("One answer too few (done, as well as can be)"));
-    assert_eq!(told(&["challenge", "--reset"]), "What was done is forgotten.\n");
+    assert!(told(&["challenge"]).contains("Break naive retry (done, optimal)"));
+    assert_eq!(told(&["challenge", "--reset"]), "Challenge progress has been reset.\n");
     assert!(!kept.exists() && !told(&["challenge"]).contains("(done"));
     std::fs::remove_dir_all(&home).expect("the folder");
 }
 
-/// Nobody can match a ledger that is cut off.
 #[test]
-fn what_is_to_be_matched_is_whole_on_the_smallest_screen() {
+fn the_target_is_shown_in_full_at_60x18() {
     for challenge in Challenge::built_in().into_iter().filter(|challenge| challenge.kind == Kind::Read) {
         let left: Vec<String> =
             facts(&challenge.truth().expect("a short run")).iter().map(ToString::to_string).collect();
@@ -240,13 +235,12 @@ fn what_is_to_be_matched_is_whole_on_the_smallest_screen() {
         app.show_challenges(Challenges::new(vec![challenge], Progress::default()));
         press(&mut app, "Enter");
         let told = text(&paint(&app, (60, 18))).split_whitespace().collect::<Vec<_>>().join(" ");
-        assert!(told.contains(&format!("Left behind: {}.", left.join(", "))), "{told}");
+        assert!(told.contains(&format!("Target: {}.", left.join(", "))), "{told}");
     }
 }
 
-/// What can become of a message can be told apart on the lowest screen too.
 #[test]
-fn what_is_to_be_chosen_can_be_read_on_the_lowest_screens() {
+fn all_fault_choices_fit_on_small_screens() {
     let mut app = app("naive-retry", "none", Look::default());
     press(&mut app, "j Enter");
     for size in [(44, 16), (60, 16), (80, 16), (80, 24)] {
@@ -258,7 +252,7 @@ fn what_is_to_be_chosen_can_be_read_on_the_lowest_screens() {
 }
 
 #[test]
-fn a_challenge_is_done_at_the_keys_and_what_is_done_is_kept() {
+fn solving_a_challenge_by_keyboard_saves_progress() {
     let mut app = app("naive-retry", "none", Look::default());
     press(&mut app, "j");
     assert_eq!(app.screen, Screen::Challenges);
@@ -266,15 +260,16 @@ fn a_challenge_is_done_at_the_keys_and_what_is_done_is_kept() {
     press(&mut app, "Enter u");
     assert!(screen(&app).contains("There is no other change this way."));
     press(&mut app, "h");
-    assert!(screen(&app).contains("Hint 1 of 2: When does this agent"));
+    assert!(screen(&app).contains("Hint 1 of 2: What makes this agent"));
     assert_eq!(app.take_save(), None, "nothing is done yet");
-    // The answer to call 1 is lost.
+    assert!(screen(&app).contains("Not solved yet."));
+    // Lose response 1.
     press(&mut app, "→ ↓ Enter");
     assert_snapshot!("done-60x18", text(&paint(&app, (60, 18))));
     assert_eq!(app.take_save(), Some(Save::Progress));
     let progress = app.challenges().progress.clone();
     assert_eq!(progress, Progress::from([("One answer too few".to_owned(), true)]));
-    // Spared and struck again, there is nothing more to keep; nor as a field, where it stands just so.
+    // Removing and re-injecting the fault saves nothing new. The field editor shows the same plan.
     press(&mut app, "Del");
     assert_eq!(app.trace().tally().charges, 1);
     press(&mut app, "↓ Enter Tab");
@@ -286,31 +281,31 @@ fn a_challenge_is_done_at_the_keys_and_what_is_done_is_kept() {
     assert_eq!(app.take_save(), None);
     assert!(!screen(&app).contains("change"), "all is as it was: {}", screen(&app));
     press(&mut app, "U u");
-    // After one that is done, the next is chosen.
+    // Closing a solved challenge selects the next.
     press(&mut app, "U Esc");
     assert_eq!((app.screen, app.challenges().choice), (Screen::Challenges, 1));
     press(&mut app, "Esc i");
     assert!(app.edit().is_some_and(|edit| edit.rows().len() > 40), "outside of challenges all can be edited");
     press(&mut app, "h");
-    assert!(matches!(&app.told, Some(Told::News(news)) if news.contains("Nothing is asked here")));
+    assert!(matches!(&app.told, Some(Told::News(news)) if news.contains("No challenge is open")));
 }
 
 #[test]
-fn a_policy_that_is_not_right_yet_is_shown_under_the_plan_that_it_does_not_stand() {
-    let all: Vec<Challenge> = vec![challenge("Mend the naive retry")];
+fn an_incorrect_policy_is_shown_under_its_counterexample() {
+    let all: Vec<Challenge> = vec![challenge("Fix naive retry")];
     let mut app = app("naive-retry", "none", Look::default());
     app.show_challenges(Challenges::new(all, Progress::default()));
     press(&mut app, "Enter =");
     let screen = text(&paint(&app, (100, 30)));
-    assert!(screen.contains("Not yet: ") && !app.trace().worst().is_honest(), "{screen}");
+    assert!(screen.contains("The timeline shows a") && !app.trace().worst().is_honest(), "{screen}");
     assert!(!app.edit().expect("it is open").rows().iter().any(|row| row.pointer.starts_with("/fault")));
-    // A key for the intent, and an honest end.
+    // Switch to a per-intent key.
     press(&mut app, "→ → =");
     let screen = text(&paint(&app, (100, 30)));
-    assert!(screen.contains("Done") || screen.contains("Not yet: false failure"), "{screen}");
+    assert!(screen.contains("Solved!"), "{screen}");
 }
 
-/// The program in a home of its own, without a terminal.
+/// Runs the program without a terminal, with its own state directory.
 fn retryscope(home: &std::path::Path, args: &[&str]) -> (Option<i32>, String, String) {
     let output = std::process::Command::new(env!("CARGO_BIN_EXE_retryscope"))
         .args(args)
@@ -323,18 +318,18 @@ fn retryscope(home: &std::path::Path, args: &[&str]) -> (Option<i32>, String, St
 }
 
 #[test]
-fn what_was_done_is_told_a_damaged_file_is_left_as_it_is_and_own_files_are_checked() {
+fn the_command_lists_progress_keeps_a_damaged_file_and_checks_user_files() {
     let home = std::env::temp_dir().join(format!("retryscope-challenges-{}", std::process::id()));
     let folder = home.join("retryscope");
     std::fs::create_dir_all(&folder).expect("a folder");
     let file = folder.join("challenges.json");
     std::fs::write(&file, r#"{"One answer too few": true}"#).expect("a file");
     let (status, out, _) = retryscope(&home, &["challenge"]);
-    assert!(status == Some(0) && out.contains("One answer too few (done, as well as can be)"), "{out}");
+    assert!(status == Some(0) && out.contains("Break naive retry (done, optimal)"), "{out}");
     std::fs::write(&file, r#"{"One answer"#).expect("a file");
     let (status, _, err) = retryscope(&home, &["challenge"]);
     assert_eq!(status, Some(2));
-    assert!(err.contains("line 1") && err.contains("--reset begins anew"), "{err}");
+    assert!(err.contains("line 1") && err.contains("--reset"), "{err}");
     assert_eq!(std::fs::read_to_string(&file).expect("it is there"), r#"{"One answer"#);
     assert_eq!(retryscope(&home, &["challenge", "--no-save"]).0, Some(0));
     assert_eq!(retryscope(&home, &["challenge", "--reset"]).0, Some(0));
@@ -350,9 +345,9 @@ fn what_was_done_is_told_a_damaged_file_is_left_as_it_is_and_own_files_are_check
     let (status, out, err) = retryscope(&home, &["challenge", "check", &own]);
     assert!(status == Some(2) && out.is_empty() && err.contains("own.json: kind: found \"guess\""), "{err}");
 
-    // What nobody can do, and what is done before it begins, is no challenge.
+    // Impossible and already solved challenges fail the check.
     for (kind, scenario, right, said) in [
-        ("read", r#""strategy": "naive-retry", "fault": "lost-ack""#, 0, "it can be read"),
+        ("read", r#""strategy": "naive-retry", "fault": "lost-ack""#, 0, "it can be diagnosed"),
         ("read", r#""strategy": "naive-retry", "fault": [{ "call": 7, "request": "lose" }]"#, 1, "nothing to find"),
         (
             "read",
@@ -364,7 +359,7 @@ fn what_was_done_is_told_a_damaged_file_is_left_as_it_is_and_own_files_are_check
             "break",
             r#""strategy": "naive-retry", "fault": "none", "contract": { "processing": "40s" }"#,
             1,
-            "nothing to place",
+            "nothing to inject",
         ),
     ] {
         let text =
@@ -380,7 +375,7 @@ fn what_was_done_is_told_a_damaged_file_is_left_as_it_is_and_own_files_are_check
 }
 
 #[test]
-fn a_look_aside_leads_back_to_the_challenge_as_it_was_left() {
+fn other_screens_return_to_the_open_challenge() {
     let mut app = app("naive-retry", "none", Look::default());
     press(&mut app, "j Enter → ↓ Enter");
     let done = screen(&app);
@@ -392,16 +387,56 @@ fn a_look_aside_leads_back_to_the_challenge_as_it_was_left() {
     assert_eq!(app.screen, Screen::Challenges);
 }
 
-/// Whoever leaves a challenge for another screen edits the run that is open there, and solves nothing by it.
 #[test]
-fn a_challenge_that_was_left_judges_no_other_run() {
+fn an_abandoned_challenge_does_not_grade_other_runs() {
     let mut app = app("naive-retry", "lost-ack", Look::default());
     press(&mut app, "j 6 Enter s 4 Enter i");
     assert_eq!(app.screen, Screen::Edit);
     press(&mut app, "= Esc");
     assert!(app.challenges().open.is_none());
     assert_eq!(app.screen, Screen::Run);
-    // Nor does it keep a file that is saved off the screen once the lesson was opened.
+    // Resuming the lesson closes the challenge, so file watching works again.
     press(&mut app, "j Enter l Esc");
     assert!(app.follows_file());
+}
+
+#[test]
+fn progress_saved_under_the_former_titles_still_counts() {
+    let titles = [
+        "One answer too few",
+        "It looks first",
+        "A new key each time",
+        "After the report",
+        "One key for one order",
+        "Mend the naive retry",
+        "Two charges, one success",
+        "A crash in between",
+        "Reads that lag",
+        "A short memory",
+        "Beneath the agent",
+        "It asks only once",
+        "Two agents, one key",
+        "Mend it for two faults",
+    ];
+    for (n, title) in titles.into_iter().enumerate() {
+        let challenges = Challenges::new(Vec::new(), Progress::from([(title.to_owned(), true)]));
+        assert_eq!(challenges.each().position(|(_, solved)| solved.is_some()), Some(n), "{title}");
+    }
+}
+
+#[test]
+fn style_problems_are_warnings_and_the_challenge_still_opens() {
+    assert!(Challenge::built_in().iter().all(|challenge| challenge.warnings().is_empty()));
+    let mut file: serde_json::Value = serde_json::from_str(STARTER).expect("JSON");
+    file["name"] = "name ".repeat(50).into();
+    file["ask"] = "word ".repeat(300).into();
+    file["hints"] = vec!["A hint."; 6].into();
+    let challenge = Challenge::from_json(&file.to_string()).expect("a challenge");
+    let paths: Vec<String> = challenge.warnings().into_iter().map(|warning| warning.path).collect();
+    assert_eq!(paths, ["name", "ask", "hints"]);
+    let mut app = app("naive-retry", "none", Look::default());
+    app.show_challenges(Challenges::new(vec![challenge], Progress::default()));
+    assert!(screen(&app).contains("name name"));
+    press(&mut app, "Enter");
+    assert!(screen(&app).contains("word word"));
 }

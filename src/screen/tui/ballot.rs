@@ -1,29 +1,45 @@
-//! What a room votes with: something outside on which the open question stands, and votes are counted.
+//! The interface between a lesson and the phone voting server.
 
 use std::fmt::Debug;
 use std::time::Duration;
 
+use crate::lesson::Choice;
 use crate::tui::lesson::{LessonState, PageKind};
 
 pub const LOOK_EVERY: Duration = Duration::from_millis(250);
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Question {
-    /// Which one; the second count of a question is another one.
+    /// Identifies the question and its voting round.
     pub number: u32,
     pub ask: String,
     pub options: Vec<String>,
     pub is_second: bool,
 }
 
-/// Where a room votes. It does not know which answer is right.
+/// A question whose answer is on the main screen.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Reveal {
+    /// The [`Question::number`] of the first and the second round.
+    pub rounds: [u32; 2],
+    pub ask: String,
+    pub options: Vec<Choice>,
+    /// The index of the right option.
+    pub right: usize,
+}
+
+/// A voting backend. It learns the right answer only at the reveal.
 pub trait Ballot: Debug {
-    /// Puts a question to the room, or closes the one that is open.
+    /// Opens a question for voting; `None` closes it.
     fn ask(&mut self, question: Option<Question>);
+
+    /// Shows voters their result, or withdraws it.
+    fn reveal(&mut self, _answer: Option<Reveal>) {}
 
     fn votes(&self, number: u32, options: usize) -> Vec<u16>;
 
-    /// How many of the votes came from one address: the one that most came from.
+    /// The largest number of votes from a single IP address.
     fn most_of_one_address(&self, number: u32) -> usize;
 
     fn forget(&mut self);
@@ -37,7 +53,7 @@ pub struct Phones {
     pub address: String,
     /// Who can join, in a sentence.
     pub reach: &'static str,
-    /// Whether a terminal's colours may be used, whatever the theme.
+    /// Whether the QR code may use colors, regardless of the theme.
     pub has_colours: bool,
     pub most_of_one_address: usize,
     pub(super) asked: Option<Question>,
@@ -48,25 +64,39 @@ impl Phones {
         Self { ballot: Box::new(ballot), address, reach, has_colours: true, most_of_one_address: 0, asked: None }
     }
 
-    /// Puts the open question to the room, or none where none is open, and takes over the votes for all.
+    /// Sends the current answer to the phones if it is visible on the main screen, and withdraws it otherwise.
+    pub(super) fn show_answer(&mut self, lesson: &LessonState, is_visible: bool) {
+        let question = if is_visible { lesson.beat().question.as_ref() } else { None };
+        self.ballot.reveal(question.map(|question| Reveal {
+            rounds: [0, 1].map(|round| round_number(lesson.page().beat, round)),
+            ask: question.ask.to_string(),
+            options: question.options.clone(),
+            right: question.right,
+        }));
+    }
+
+    /// Publishes the current question, if any, and copies all votes into the lesson.
     pub fn attend(&mut self, lesson: &mut LessonState, is_shown: bool) {
-        // Also where the answer has been seen: who went on too early goes back, and the vote goes on.
+        // Turning back to a question reopens it, in case the speaker advanced too early.
         let page = lesson.page();
         let count = lesson.poll().count;
-        let number = |beat: usize, count: usize| u32::try_from(beat * 2 + count).unwrap_or(u32::MAX);
-        let question = lesson.beat().question.as_ref().filter(|_| page.kind == PageKind::Question && is_shown);
+        let question = if page.kind == PageKind::Question && is_shown { lesson.beat().question.as_ref() } else { None };
         let asked = question.map(|question| Question {
-            number: number(page.beat, count),
+            number: round_number(page.beat, count),
             ask: question.ask.to_string(),
             options: question.options.iter().map(|option| option.text.to_string()).collect(),
             is_second: count == 1,
         });
-        // Before the votes are taken over: until it is closed, phones are told that theirs count.
+        // Close the question before reading the votes, so that every accepted vote is counted.
         if self.asked != asked {
             self.asked.clone_from(&asked);
             self.ballot.ask(asked);
         }
-        lesson.take_votes(|beat, count, options| self.ballot.votes(number(beat, count), options));
-        self.most_of_one_address = self.ballot.most_of_one_address(number(page.beat, count));
+        lesson.take_votes(|beat, count, options| self.ballot.votes(round_number(beat, count), options));
+        self.most_of_one_address = self.ballot.most_of_one_address(round_number(page.beat, count));
     }
+}
+
+fn round_number(beat: usize, round: usize) -> u32 {
+    u32::try_from(beat * 2 + round).unwrap_or(u32::MAX)
 }

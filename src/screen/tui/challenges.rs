@@ -1,4 +1,4 @@
-//! The challenges: which are there, which are done, and the one that is open.
+//! The list of challenges, the player's progress, and the open challenge.
 
 use std::collections::BTreeMap;
 
@@ -6,8 +6,21 @@ use crate::challenge::{Challenge, Judged, Kind};
 use crate::trace::{MessageId, Trace};
 use crate::tui::what_if::WhatIf;
 
-/// What was done, by the names of challenges, one's own with `own: ` before it: whether nothing better is known.
+/// The solved challenges, each with whether the solution was optimal. Keys of user files start with `own: `.
 pub type Progress = BTreeMap<String, bool>;
+
+/// Built-in challenges whose progress key differs from their title. Saved files use these keys, so they must not change.
+const PROGRESS_KEYS: &[(&str, &str)] = &[
+    ("Break naive retry", "One answer too few"),
+    ("Break verify then retry", "It looks first"),
+    ("Fix naive retry", "Mend the naive retry"),
+    ("A crash loses the key", "A crash in between"),
+    ("Stale reads", "Reads that lag"),
+    ("Key expiry", "A short memory"),
+    ("Hidden retries", "Beneath the agent"),
+    ("No retries at all", "It asks only once"),
+    ("Survive two faults", "Mend it for two faults"),
+];
 
 #[derive(Debug)]
 pub struct Challenges {
@@ -15,7 +28,7 @@ pub struct Challenges {
     is_own: bool,
     pub choice: usize,
     pub progress: Progress,
-    /// Whether what is done is kept beyond this program.
+    /// Whether progress is saved to disk.
     pub is_kept: bool,
     pub open: Option<Open>,
 }
@@ -28,37 +41,40 @@ impl Default for Challenges {
 
 #[derive(Debug, Default)]
 pub struct Open {
-    /// Of how many of its hints the last is shown; 0 shows what is to be done.
+    /// The number of the hint on screen; 0 shows the instructions.
     pub hints: usize,
     pub judged: Option<Judged>,
-    /// What is struck on the ladder, and what could become of it; none while the fault plan is shown as fields.
+    /// The message selected on the timeline and its possible faults. `None` while the plan is edited as fields.
     pub placing: Option<WhatIf>,
 }
 
 impl Challenges {
-    /// These, or the shipped ones where there are none; the first that is not done is chosen.
+    /// Lists `own`, or the built-in challenges if that is empty, and selects the first unsolved one.
     pub fn new(own: Vec<Challenge>, progress: Progress) -> Self {
         let is_own = !own.is_empty();
         let all = if is_own { own } else { Challenge::built_in() };
         let mut challenges = Self { all, is_own, choice: 0, progress, is_kept: true, open: None };
-        challenges.choice = challenges.next_left(0).unwrap_or(0);
+        challenges.choice = challenges.next_unsolved(0).unwrap_or(0);
         challenges
     }
 
-    /// Under which name it is kept that one was done.
-    fn kept_as(&self, one: &Challenge) -> String {
-        if self.is_own { format!("own: {}", one.name) } else { one.name.to_string() }
+    fn progress_key(&self, challenge: &Challenge) -> String {
+        let name = challenge.name.as_str();
+        if self.is_own {
+            return format!("own: {name}");
+        }
+        PROGRESS_KEYS.iter().find(|(title, _)| *title == name).map_or(name, |(_, key)| key).to_owned()
     }
 
-    /// The next from the n-th on, and then from the first, that is not done.
-    fn next_left(&self, n: usize) -> Option<usize> {
-        let is_left = |n: &usize| !self.progress.contains_key(&self.kept_as(&self.all[*n]));
-        (n..self.all.len()).chain(0..n).find(is_left)
+    /// The first unsolved challenge at or after index `n`, wrapping around.
+    fn next_unsolved(&self, n: usize) -> Option<usize> {
+        let is_unsolved = |n: &usize| !self.progress.contains_key(&self.progress_key(&self.all[*n]));
+        (n..self.all.len()).chain(0..n).find(is_unsolved)
     }
 
-    /// All of them, each with whether it is done, and done as well as can be.
+    /// Each challenge with its status: `None` if unsolved, otherwise whether the solution was optimal.
     pub fn each(&self) -> impl ExactSizeIterator<Item = (&Challenge, Option<bool>)> {
-        self.all.iter().map(|one| (one, self.progress.get(&self.kept_as(one)).copied()))
+        self.all.iter().map(|challenge| (challenge, self.progress.get(&self.progress_key(challenge)).copied()))
     }
 
     pub fn chosen(&self) -> &Challenge {
@@ -69,30 +85,30 @@ impl Challenges {
         self.open.as_ref().map(|open| (self.chosen(), open))
     }
 
-    /// Closes the open one, if one is. After one that was done, the next that is not is chosen.
+    /// Closes the open challenge and, if it was solved, selects the next unsolved one. Returns whether one was open.
     pub fn close(&mut self) -> bool {
         let Some(open) = self.open.take() else { return false };
         if open.judged.is_some_and(|judged| judged.score.is_some()) {
-            self.choice = self.next_left(self.choice).unwrap_or(self.choice);
+            self.choice = self.next_unsolved(self.choice).unwrap_or(self.choice);
         }
         true
     }
 
-    /// What is struck on the ladder, where the open one is done there.
+    /// The fault picker, if the open challenge is being played on the timeline.
     pub fn placing(&self) -> Option<&WhatIf> {
         self.open.as_ref()?.placing.as_ref()
     }
 
-    /// From the ladder to the fields, and back, where there are faults to be placed.
+    /// Switches between the timeline and the field editor.
     pub fn turn_placing(&mut self, trace: &Trace) {
         let places = self.chosen().kind != Kind::Mend;
         if let Some(open) = &mut self.open {
-            let on_ladder = open.placing.is_none() && places;
-            open.placing = on_ladder.then(|| WhatIf::of_all(trace, MessageId::from_index(0)));
+            let on_timeline = open.placing.is_none() && places;
+            open.placing = on_timeline.then(|| WhatIf::of_all(trace, MessageId::from_index(0)));
         }
     }
 
-    /// The next hint; after the last what is to be done again.
+    /// Shows the next hint, or the instructions after the last one.
     pub fn turn_hint(&mut self) {
         let all = self.chosen().hints.len();
         if let Some(open) = &mut self.open {
@@ -101,9 +117,9 @@ impl Challenges {
         }
     }
 
-    /// Judges the open one by a run as it stands. Whether there is more to keep.
+    /// Grades the current run. Returns whether progress needs saving.
     pub fn judge_run(&mut self, trace: &Trace) -> bool {
-        // The run is another; what was chosen in it stays so.
+        // Keep the selected message across the change of run.
         if let Some(placing) = self.open.as_mut().and_then(|open| open.placing.as_mut()) {
             let chosen = placing.in_flight().map_or(MessageId::from_index(0), |message| message.id);
             *placing = WhatIf::of_all(trace, chosen);
@@ -111,15 +127,15 @@ impl Challenges {
         self.take(self.chosen().judge_run(trace))
     }
 
-    /// Takes note of how the open one was judged. Whether there is more to keep: something was done that was not, or not so well.
+    /// Records a grade. Returns whether progress improved and needs saving.
     pub fn take(&mut self, judged: Option<Judged>) -> bool {
-        let name = self.kept_as(self.chosen());
+        let name = self.progress_key(self.chosen());
         let Some(open) = &mut self.open else { return false };
         let done = judged.as_ref().filter(|judged| judged.score.is_some()).map(|judged| judged.at_par);
         open.judged = judged;
         let Some(at_par) = done else { return false };
         let before = self.progress.get(&name).copied();
-        // What was done as well as can be stays so.
+        // A later, worse solution does not replace an optimal one.
         let now = at_par || before == Some(true);
         self.progress.insert(name, now);
         self.is_kept && before != Some(now)

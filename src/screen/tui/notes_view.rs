@@ -1,13 +1,13 @@
-//! The second terminal: the presenter's notes and the next page, for the presenter's eyes only.
+//! The presenter view (`retryscope notes`): the current note and the next page, in a second terminal.
 //!
 //! ```text
-//! │ chapter 3, page 7 of 34: Look before you retry           talking 12:40 │
+//! │ 4/22 Naive retry and lost-ack                            talking 12:40 │
 //! │ Your note                                                              │
 //! │  Point at the ledger first.                                            │
 //! │ Next                                                                   │
 //! │  The agent tries again.                                                │
-//! │ The room reads                                                         │
-//! │  The service charged the card; its answer was lost.                    │
+//! │ On screen                                                              │
+//! │  The service charged the card; its response was lost.                  │
 //! ```
 
 use std::time::Duration;
@@ -24,33 +24,34 @@ use super::view::lines::{columns_in, lower, paragraph, wrap};
 use super::view::{chrome, spell, write};
 use super::{ControlFlow, Program};
 
-const LISTEN_EVERY: Duration = Duration::from_millis(200);
+const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
 #[derive(Debug)]
 pub struct NotesView {
     place: NotesFolder,
-    heard: Option<Prompt>,
+    prompt: Option<Prompt>,
     look: Look,
 }
 
 impl NotesView {
     pub fn new(place: NotesFolder, look: Look) -> Self {
-        Self { heard: place.listen(), place, look }
+        Self { prompt: place.listen(), place, look }
     }
 }
 
 /// The notes in lines of at most `columns`, each with its role.
-pub fn lines(heard: Option<&Prompt>, columns: usize) -> Vec<(StyleRole, String)> {
-    let Some(prompt) = heard else {
+pub fn lines(prompt: Option<&Prompt>, columns: usize) -> Vec<(StyleRole, String)> {
+    let Some(prompt) = prompt else {
         let waiting = "No presenter yet. Start retryscope in another terminal, as the same user; its notes appear here. \
-                       A quiz has none.";
+                       A quiz has no notes.";
         return wrap(waiting, columns).into_iter().map(|line| (StyleRole::Text, line)).collect();
     };
-    let join = |texts: &[crate::model::Text]| texts.iter().map(|text| &**text).collect::<Vec<_>>().join(" ");
-    let own = prompt.note.as_ref().map_or_else(|| "No note for this page.".to_owned(), ToString::to_string);
+    let join =
+        |texts: &[crate::model::Text]| texts.iter().map(|text| &**text).collect::<Vec<_>>().join(" ").replace('`', "");
+    let note = prompt.note.as_ref().map_or_else(|| "No note for this page.".to_owned(), ToString::to_string);
     let next = if prompt.next.is_empty() { "This is the last page.".to_owned() } else { join(&prompt.next) };
     let mut lines = Vec::new();
-    let mut part = |head: &str, role, texts: Vec<String>| {
+    let mut section = |head: &str, role, texts: Vec<String>| {
         lines.push((StyleRole::Title, head.to_owned()));
         for text in texts {
             lines.extend(wrap(&text, columns.saturating_sub(2)).into_iter().map(|line| (role, format!("  {line}"))));
@@ -58,21 +59,21 @@ pub fn lines(heard: Option<&Prompt>, columns: usize) -> Vec<(StyleRole, String)>
         lines.push((StyleRole::Text, String::new()));
     };
     if let Some(now) = &prompt.now {
-        part("Now", StyleRole::Bad, vec![now.to_string()]);
+        section("Now", StyleRole::Bad, vec![now.to_string()]);
     }
-    // What the presenter can see nowhere else comes first.
-    part("Your note", StyleRole::Text, vec![own]);
+    // Start with the information that the main screen does not show.
+    section("Your note", StyleRole::Text, vec![note]);
     if !prompt.answers.is_empty() {
         let all: u32 = prompt.answers.iter().map(|(.., votes)| u32::from(*votes)).sum();
         let answers = prompt.answers.iter().map(|(right, text, votes)| {
             let votes = if all > 0 { format!(" ({votes} of {all})") } else { String::new() };
             format!("{}: {text}{votes}", if *right { "right" } else { "wrong" })
         });
-        part("Answers", StyleRole::Text, answers.collect());
+        section("Answers", StyleRole::Text, answers.collect());
     }
-    part("Next", StyleRole::Text, vec![next]);
+    section("Next", StyleRole::Text, vec![next]);
     if !prompt.say.is_empty() {
-        part("The room reads", StyleRole::Dim, vec![join(&prompt.say)]);
+        section("On screen", StyleRole::Dim, vec![join(&prompt.say)]);
     }
     lines
 }
@@ -81,7 +82,7 @@ impl Program for NotesView {
     fn draw(&self, frame: &mut Frame<'_>) {
         let area = frame.area();
         frame.buffer_mut().set_style(area, self.look.ground());
-        let (title, page) = match &self.heard {
+        let (title, page) = match &self.prompt {
             Some(prompt) => {
                 let talked = format!("talking {:02}:{:02}", prompt.talked_s / 60, prompt.talked_s % 60);
                 (prompt.title.to_string(), talked)
@@ -90,7 +91,7 @@ impl Program for NotesView {
         };
         chrome::bar(frame, Rect { height: area.height.min(1), ..area }, self.look, &title, &page);
         let body = Rect { y: area.y + 1, height: area.height.saturating_sub(2), ..area };
-        let lines = lines(self.heard.as_ref(), columns_in(area)).into_iter();
+        let lines = lines(self.prompt.as_ref(), columns_in(area)).into_iter();
         let lines: Vec<Line<'_>> = lines.map(|(role, text)| Line::styled(text, self.look.style(role))).collect();
         paragraph(frame, lower(body, 1), &lines);
         let last = Rect { y: area.bottom().saturating_sub(1), height: area.height.min(1), ..area };
@@ -111,10 +112,10 @@ impl Program for NotesView {
     }
 
     fn advance(&mut self, _: Duration) {
-        self.heard = self.place.listen();
+        self.prompt = self.place.listen();
     }
 
     fn wake(&self) -> Option<Duration> {
-        Some(LISTEN_EVERY)
+        Some(POLL_INTERVAL)
     }
 }

@@ -52,6 +52,7 @@ impl App {
             // Voting opens once the question has been on screen. A later overlay does not close it.
             phones.attend(&mut self.lesson, in_lesson && (!is_covered || phones.asked.is_some()));
         }
+        self.sync_phone_results();
     }
 
     /// The runs on screen, which share one clock.

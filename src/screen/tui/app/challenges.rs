@@ -1,4 +1,4 @@
-//! The list of challenges and the open one: what their keys do.
+//! Actions in the list of challenges and in an open challenge.
 
 use super::{App, Save, Screen};
 use crate::tui::challenges::{Challenges, Open};
@@ -11,7 +11,7 @@ impl App {
         &self.analysis.challenges
     }
 
-    /// Whether a challenge is open, whose run is on the screen.
+    /// Whether a challenge is open.
     pub(super) fn is_challenged(&self) -> bool {
         self.challenges().open.is_some()
     }
@@ -26,21 +26,21 @@ impl App {
         self.toggle(Screen::Challenges);
     }
 
-    /// Does what a key asks for in the challenge that is edited, where one is.
+    /// Returns whether the action was handled.
     pub(super) fn act_in_challenge(&mut self, action: Action) -> bool {
         if !self.is_challenged() {
-            let asks = matches!(action, Action::Hint | Action::Judge);
-            if asks {
-                self.tell("Nothing is asked here. Challenges are behind j.");
+            let needs_challenge = matches!(action, Action::Hint | Action::Judge);
+            if needs_challenge {
+                self.tell("No challenge is open. Press j to pick one.");
             }
-            return asks;
+            return needs_challenge;
         }
         match action {
             Action::Chapter(Way::Forward) => self.analysis.challenges.turn_placing(self.grid.open()),
             Action::Hint => self.analysis.challenges.turn_hint(),
             Action::Judge => self.judge_all(),
             Action::Close => self.toggle_challenges(),
-            _ => return self.act_on_ladder(action),
+            _ => return self.act_on_timeline(action),
         }
         true
     }
@@ -68,12 +68,12 @@ impl App {
         true
     }
 
-    /// Where the faults of a challenge are placed on the ladder: which message, and what is to become of it.
-    fn act_on_ladder(&mut self, action: Action) -> bool {
+    /// Selects a message on the timeline and injects a fault into it.
+    fn act_on_timeline(&mut self, action: Action) -> bool {
         let open = self.analysis.challenges.open.as_mut();
         let Some(placing) = open.and_then(|open| open.placing.as_mut()) else { return false };
         match action {
-            // What is on time is the first of them.
+            // The first alternative is normal delivery.
             Action::Remove => placing.alternative = 0,
             Action::Open => {}
             _ => {
@@ -93,7 +93,7 @@ impl App {
         true
     }
 
-    /// Judges what was changed in the open challenge: in one the whole run is looked at.
+    /// Grades the edited run and shows it to its end.
     pub(super) fn judge_run(&mut self) {
         if self.analysis.challenges.judge_run(self.grid.open()) {
             self.save = Some(Save::Progress);
@@ -107,7 +107,7 @@ impl App {
             edit.show_under(plan);
             self.show_edited();
         }
-        // Shown under another plan, the policy is the one that was judged.
+        // Record the grade last, because showing the counterexample clears it.
         if self.analysis.challenges.take(Some(judged)) {
             self.save = Some(Save::Progress);
         }

@@ -75,8 +75,17 @@ impl App {
         }
     }
 
-    /// In loop mode, turns the page once its reading time has passed.
+    /// Phones show the result only once the answer has finished playing.
+    pub(super) fn sync_phone_results(&mut self) {
+        let is_revealed = self.lesson.page().kind == PageKind::Answer && !self.plays_out();
+        if let Some(phones) = &mut self.analysis.phones {
+            phones.show_answer(&self.lesson, is_revealed);
+        }
+    }
+
+    /// Runs after the clock has advanced. In loop mode, turns the page once its reading time has passed.
     pub(super) fn advance_loop(&mut self, elapsed: Duration) {
+        self.sync_phone_results();
         let Some(open) = self.kiosk else { return };
         if self.player.playing {
             return;

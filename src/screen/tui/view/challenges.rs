@@ -1,11 +1,9 @@
-//! The challenges: which are done, and what the chosen one asks.
+//! The list of challenges, and the status and instructions of an open one.
 //!
 //! ```text
-//! │ 14 challenges                                     3 done, 2 as well as can be │ bar
-//! │▸✓ One answer too few              │ One answer too few                       │
-//! │   It looks before it repeats      │ break it                                 │
-//! │ …                                 │ The harness asks again …                 │
-//! │ ↓ choose  Enter begin  Esc back                                              │ footer
+//! │ 14 challenges                     3 solved, 2 optimally │
+//! │▸✓ Break naive retry        │ Break naive retry          │
+//! │   Break verify then retry  │ This agent retries after … │
 //! ```
 
 use ratatui::Frame;
@@ -13,11 +11,14 @@ use ratatui::layout::Rect;
 use ratatui::text::Line;
 
 use super::lines::{self, Words, columns_in};
+use super::outcome::charged;
 use super::{chrome, list, whole};
-use crate::challenge::{Challenge, facts};
+use crate::challenge::{Challenge, Kind, facts};
 use crate::model::number::counted;
 use crate::sim::simulate;
+use crate::trace::Trace;
 use crate::tui::app::App;
+use crate::tui::challenges::Open;
 use crate::tui::theme::{Glyph, Look, StyleRole};
 
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
@@ -26,9 +27,9 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
     let all: Vec<(&Challenge, Option<bool>)> = challenges.each().collect();
     let done = all.iter().filter(|(_, done)| done.is_some()).count();
     let at_par = all.iter().filter(|(_, done)| *done == Some(true)).count();
-    let well = if at_par < done { format!(", {at_par} as well as can be") } else { String::new() };
+    let well = if at_par < done { format!(", {at_par} optimally") } else { String::new() };
     let title = counted(all.len(), "challenge");
-    let state = format!("{done} done{well}");
+    let state = format!("{done} solved{well}");
     let body = chrome::page(frame, area, app, &title, &state);
     let [left, right] = chrome::list_and_words(frame, body, look);
     list::draw(frame, left, look, (challenges.choice, all.len()), |n, room| {
@@ -40,7 +41,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
         };
         let kind = challenge.kind.word();
         let words = words.cut(StyleRole::Text, &format!(" {}", challenge.name), room.saturating_sub(kind.len() + 1));
-        words.upto(room - kind.len()).say(StyleRole::Dim, kind)
+        words.upto(room.saturating_sub(kind.len())).say(StyleRole::Dim, kind)
     });
     let chosen = challenges.chosen();
     let lines = description(look, chosen, columns_in(right));
@@ -62,9 +63,46 @@ fn description(look: Look, challenge: &Challenge, columns: usize) -> Vec<Line<'s
     lines
 }
 
-/// What is left of the run that is to be read; none where a challenge is not to be read.
+/// The ledger and reports that a `read` challenge asks the player to reproduce.
 pub(super) fn given(challenge: &Challenge) -> Option<String> {
-    let truth = challenge.truth().filter(|_| challenge.kind == crate::challenge::Kind::Read)?;
+    if challenge.kind != Kind::Read {
+        return None;
+    }
+    let truth = challenge.truth()?;
     let facts: Vec<String> = facts(&truth).iter().map(ToString::to_string).collect();
-    Some(format!("Left behind: {}.", facts.join(", ")))
+    Some(format!("Target: {}.", facts.join(", ")))
+}
+
+/// Whether the player has solved the challenge. The run's own verdict would read backwards: here a duplicate can be a win.
+pub(super) fn status(look: Look, open: &Open, trace: &Trace, columns: usize) -> Line<'static> {
+    let words = Words::new(look);
+    let words = if open.judged.as_ref().is_some_and(|grade| grade.score.is_some()) {
+        words.glyph(StyleRole::Good, Glyph::Done).say(StyleRole::Good, " Solved!")
+    } else {
+        words.say(StyleRole::Late, "Not solved yet.")
+    };
+    words.cut(StyleRole::Text, &format!(" This run: {}.", charged(trace)), columns).line()
+}
+
+/// The feedback on a solution, the current hint, or the instructions.
+pub(super) fn task(challenge: &Challenge, open: &Open) -> (StyleRole, String) {
+    let hint = open.hints.checked_sub(1).and_then(|n| challenge.hints.get(n));
+    match (&open.judged, hint) {
+        (Some(grade), _) if grade.score.is_some() => {
+            // A `read` challenge shows its target in place of the status line.
+            let status = if challenge.kind == Kind::Read { "Solved! " } else { "" };
+            (StyleRole::Good, format!("{status}{} Press Esc for the next challenge.", grade.told))
+        }
+        (Some(grade), _) => (StyleRole::Late, grade.told.clone()),
+        (None, Some(hint)) => (StyleRole::Honest, format!("Hint {} of {}: {hint}", open.hints, challenge.hints.len())),
+        (None, None) => {
+            let submit = match challenge.kind {
+                Kind::Break => " Press = if you think it is impossible.",
+                Kind::Mend => " Press = to check your fix.",
+                Kind::Read => "",
+            };
+            let hint = if challenge.hints.is_empty() { "" } else { " h shows a hint." };
+            (StyleRole::Title, format!("{}{submit}{hint}", challenge.ask))
+        }
+    }
 }

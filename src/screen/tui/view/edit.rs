@@ -16,7 +16,7 @@ use ratatui::text::Line;
 use super::lines::{Words, columns_in, cut, extent, first, lower, paragraph, styled, tail, wrap};
 use super::outcome::{charged, told};
 use super::{Scene, chrome, ladder, list, run, what_if};
-use crate::challenge::{Challenge, Kind, facts};
+use crate::challenge::{Challenge, facts};
 use crate::model::number::counted;
 use crate::model::text::Text;
 use crate::tui::app::App;
@@ -127,11 +127,12 @@ fn draw_foot(frame: &mut Frame<'_>, area: Rect, app: &App, edit: &Edit, open: Op
         (Some(refused), _) => (StyleRole::Bad, refused.clone()),
         (None, None) => (StyleRole::Dim, edit.row().help.clone()),
         (None, Some((challenge, open))) => {
-            let task = task(challenge, open);
+            let task = super::challenges::task(challenge, open);
+            lines = vec![super::challenges::status(look, open, app.trace(), columns)];
             if let Some(given) = super::challenges::given(challenge) {
                 let facts: Vec<String> = facts(app.trace()).iter().map(ToString::to_string).collect();
-                let yours = format!("Yours:       {}.", facts.join(", "));
-                // The target facts get their rows first.
+                let yours = format!("Yours:  {}.", facts.join(", "));
+                // What is to be matched is whole, and what it is matched with has the room that the others leave.
                 lines = styled(look, StyleRole::Title, first(look, &given, columns, FOOT.into())).collect();
                 let taken = lines.len() + wrap(&task.1, columns).len();
                 let left = usize::from(area.height).saturating_sub(taken).max(1);
@@ -143,28 +144,6 @@ fn draw_foot(frame: &mut Frame<'_>, area: Rect, app: &App, edit: &Edit, open: Op
     let rows = if open.is_some() && edit.refused.is_none() { usize::from(area.height) } else { usize::from(FOOT) };
     lines.extend(styled(look, role, first(look, &text, columns, rows.saturating_sub(lines.len()))));
     paragraph(frame, area, &lines);
-}
-
-/// What a challenge asks, or its hint, or how it was judged.
-fn task(challenge: &Challenge, open: &Open) -> (StyleRole, String) {
-    let hint = open.hints.checked_sub(1).and_then(|n| challenge.hints.get(n));
-    match (&open.judged, hint) {
-        (Some(judged), _) if judged.score.is_some() => {
-            let stands = if judged.at_par { "Done, as well as can be." } else { "Done." };
-            (StyleRole::Good, format!("{stands} {} Esc: the next.", judged.told))
-        }
-        (Some(judged), _) => (StyleRole::Late, judged.told.clone()),
-        (None, Some(hint)) => (StyleRole::Honest, format!("Hint {} of {}: {hint}", open.hints, challenge.hints.len())),
-        (None, None) => {
-            let judge = match challenge.kind {
-                Kind::Break => " If nothing can, press =.",
-                Kind::Mend => " = tries it under every plan.",
-                Kind::Read => "",
-            };
-            let hint = if challenge.hints.is_empty() { "" } else { " h gives a hint." };
-            (StyleRole::Title, format!("{}{judge}{hint}", challenge.ask))
-        }
-    }
 }
 
 fn verdict(app: &App, columns: usize) -> Line<'static> {
