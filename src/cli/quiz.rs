@@ -123,7 +123,7 @@ const RENAMED_TOPICS: [(&str, &str); 6] = [
     ("What silence tells", "Timeouts"),
     ("What a look-up tells", "Lookups"),
     ("What a key names", "A new key per attempt"),
-    ("What one success tells", "Redelivery"),
+    ("What one success tells", "A single success"),
     ("What the same key does", "A pinned key"),
     ("What to say in the end", "Reported status"),
 ];

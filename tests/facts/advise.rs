@@ -65,9 +65,9 @@ fn a_preset_contract_keeps_its_name_until_an_answer_changes_it() {
         app.update(Some(Action::Move(key)));
         assert_eq!(named(&app), is_named, "{key:?}");
     }
-    // 31 days is not among the choices.
+    // 7 days is not among the choices.
     let adyen = default_scenario(Contract::preset("adyen").expect("a preset"));
-    assert_eq!(questions()[1].answer_text(&adyen), "31 days");
+    assert_eq!(questions()[1].answer_text(&adyen), "7 days");
 }
 
 #[test]
@@ -196,7 +196,7 @@ fn a_prevention_fixes_the_given_run() {
 fn a_prevention_names_the_agents_that_change() {
     let task = |id: &str| json!({"id": id, "tool": "t", "args": {}});
     let fault = json!([{"call": 2, "response": "lose"}, {"call": 3, "response": "lose"}]);
-    for (first, changes) in [("pinned-intent-key", 1), ("naive-retry", 2)] {
+    for (first, changes) in [("pinned-intent-key", 1), ("naive-retry", 3)] {
         let others = ["b", "c"].map(|id| json!({"strategy": "naive-retry", "task": task(id)}));
         let run = json!({"strategy": first, "fault": fault, "others": others});
         let found = prevented(&Scenario::from_json(&run.to_string()).expect("a scenario")).expect("a change");
@@ -262,7 +262,7 @@ fn a_service_side_fix_comes_with_an_interim_client_policy() {
         [("github-create-issue", "to support idempotency keys"), ("qonto", "to keep keys for 6 hours")]
     {
         let contract = Contract::preset(contract).expect("a preset");
-        let advice = advise(&default_scenario(contract.clone()), &NEVER);
+        let advice = advise(&answered(&default_scenario(contract.clone()), "client-key", "per-attempt"), &NEVER);
         let Remedy::Answers { answers, scenario, mend } = &advice.mend else { panic!("{}", advice.fix_summary()) };
         assert!(
             answers.len() == 1 && answers[0].is_of_service() && checklist::of(&advice)[0].contains(todo),

@@ -210,7 +210,7 @@ fn a_run_with_too_many_events_is_rejected() {
     let found = found(&with(&[("/chapters/0/beats/0/run", run)]));
     assert_eq!(
         found,
-        ["chapters[0].beats[0].run: the run has more than 10,000 events; allowed: fewer attempts or fewer copies"]
+        ["chapters[0].beats[0].run: the run has more than 10,000 events; use fewer attempts or fewer copies"]
     );
 }
 
