@@ -113,7 +113,7 @@ fn answers_are_hidden_until_the_results_page() {
     for (n, right) in right.iter().enumerate() {
         assert_eq!(app.lesson_state().page().kind, PageKind::Question);
         let output = Picture::of(&app, (100, 34)).text();
-        assert!(output.contains("answers are shown in the end") && !output.contains("explore"), "{output}");
+        assert!(output.contains("Results come at the end") && !output.contains("explore"), "{output}");
         // The last is answered wrongly, the one before not at all.
         match n {
             4 => {}

@@ -132,7 +132,7 @@ fn draw_foot(frame: &mut Frame<'_>, area: Rect, app: &App, edit: &Edit, open: Op
             if let Some(given) = super::challenges::given(challenge) {
                 let facts: Vec<String> = facts(app.trace()).iter().map(ToString::to_string).collect();
                 let yours = format!("Yours:  {}.", facts.join(", "));
-                // What is to be matched is whole, and what it is matched with has the room that the others leave.
+                // The target facts get their rows first.
                 lines = styled(look, StyleRole::Title, first(look, &given, columns, FOOT.into())).collect();
                 let taken = lines.len() + wrap(&task.1, columns).len();
                 let left = usize::from(area.height).saturating_sub(taken).max(1);
