@@ -1,7 +1,7 @@
 import java.net.HttpURLConnection;
 import java.net.URI;
 
-/** Pays with one call, and asks for no second try. An argument is the key of its intent. */
+/** Pays with one call and no retry of its own. The optional argument is an idempotency key. */
 class Pay {
     public static void main(String[] args) throws Exception {
         var url = URI.create(System.getenv("RETRYSCOPE_URL") + "/charges").toURL();

@@ -1,4 +1,4 @@
-// Pays with one call of axios, as axios-retry comes.
+// Pays with one axios call and the default settings of axios-retry.
 import axios from "axios";
 import axiosRetry from "axios-retry";
 

@@ -1,13 +1,14 @@
-// Pays once in a job of BullMQ. The worker dies when it has paid, before it can say so, and another takes the job up.
+// Pays once in a BullMQ job. The worker dies after paying and before acknowledging, so another worker gets the job.
 const { fork } = require('node:child_process');
 const { Queue, Worker } = require('bullmq');
 
-// As it comes it looks every 30 s for jobs that nobody works on.
+// By default BullMQ checks for stalled jobs every 30 s.
 const options = { connection: { path: process.env.REDIS }, stalledInterval: 1000 };
 const order = { method: 'POST', body: JSON.stringify({ customer: 'acme', amountCents: 4900 }) };
+/** @returns {Promise<void>} */
 const pay = async () => {
-    const answer = await fetch(`${process.env.RETRYSCOPE_URL}/charges`, order);
-    if (!answer.ok) throw new Error(answer.statusText);
+    const response = await fetch(`${process.env.RETRYSCOPE_URL}/charges`, order);
+    if (!response.ok) throw new Error(response.statusText);
 };
 
 if (process.send) {

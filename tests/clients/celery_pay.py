@@ -1,20 +1,20 @@
-"""Pays once in a task of Celery. The task is acknowledged when it ends, and its queue does not wait for so long.
+"""Pays once in a Celery task that is acknowledged late and outlasts the visibility timeout.
 
-celery_pay.py [keyed]    With keyed, the payment's key is the id that Celery gives the task.
+Usage: celery_pay.py [keyed]. With keyed, the task id is the idempotency key.
 """
 
 import os
 import sys
 from threading import Event
 
-from celery import Celery
+from celery import Celery, Task
 from celery.contrib.testing.worker import start_worker
 from frameworks import pay
 
 redis = f"redis+socket://{os.environ['REDIS']}"
 orders = Celery("orders", broker=redis, backend=redis)
 orders.conf.task_acks_late = True
-# As it comes it waits for an hour, and looks every 100 s for what is over.
+# By default the timeout is an hour, checked every 100 s.
 orders.conf.broker_transport_options = {
     "visibility_timeout": 5,
     "unacked_restore_interval": 1,
@@ -24,7 +24,7 @@ redelivered = Event()
 
 
 @orders.task(bind=True)
-def charge(self):
+def charge(self: Task) -> None:
     pay(self.request.id if "keyed" in sys.argv else None)
     if self.request.delivery_info["redelivered"]:
         redelivered.set()

@@ -3,9 +3,9 @@ import { chromium } from "playwright-core";
 
 const browser = await chromium.launch({ executablePath: process.env.CHROMIUM, args: ["--no-proxy-server"] });
 const page = await browser.newPage();
-// Whoever measures ends what hangs.
+// The lab enforces the time limit.
 page.setDefaultTimeout(0);
 await page.goto(process.env.RETRYSCOPE_URL);
-const [answer] = await Promise.all([page.waitForNavigation(), page.click("button")]).catch(() => []);
+const [response] = await Promise.all([page.waitForNavigation(), page.click("button")]).catch(() => []);
 await browser.close();
-process.exit(answer?.ok() ? 0 : 1);
+process.exit(response?.ok() ? 0 : 1);

@@ -1,7 +1,6 @@
-"""Pays once by a framework that is told nothing of retries but what is its own default.
+"""Pays once through a framework with its default retry settings.
 
-frameworks.py langchain|langgraph|approval [keyed]    With keyed, the payment's key is the name that the framework gives the
-step, the same each time the step runs again.
+Usage: frameworks.py langchain|langgraph|approval [keyed]. With keyed, the step's id is the idempotency key.
 """
 
 import os
@@ -9,17 +8,17 @@ import sys
 
 import httpx
 
-
-# Made once: it takes longer than the call.
+# Shared, because creating a client takes longer than the call.
 client = httpx.Client(base_url=os.environ["RETRYSCOPE_URL"])
 
 
-def pay(key=None):
-    order, headers = {"customer": "acme", "amountCents": 4900}, {"Idempotency-Key": key} if key else {}
+def pay(key: str | None = None) -> None:
+    order = {"customer": "acme", "amountCents": 4900}
+    headers = {"Idempotency-Key": key} if key else {}
     client.post("/charges", json=order, headers=headers).raise_for_status()
 
 
-def langchain(keyed):
+def langchain(keyed: bool) -> None:
     """An agent whose model calls a tool once, and then says that it is done."""
     from langchain.agents import create_agent
     from langchain.agents.middleware import ToolRetryMiddleware
@@ -28,7 +27,7 @@ def langchain(keyed):
     from langchain_core.messages import AIMessage
 
     class Model(GenericFakeChatModel):
-        def bind_tools(self, _tools, **_settings):
+        def bind_tools(self, _tools: object, **_settings: object) -> "Model":
             return self
 
     @tool
@@ -40,28 +39,28 @@ def langchain(keyed):
     call = {"name": "create_charge", "args": {}, "id": "call-1"}
     model = Model(messages=iter([AIMessage("", tool_calls=[call]), AIMessage("Done.")]))
     agent = create_agent(model, [create_charge], middleware=[ToolRetryMiddleware()])
-    answers = agent.invoke({"messages": "Charge acme."})["messages"]
-    assert [answer.content for answer in answers[-2:]] == ["charged", "Done."], answers
+    messages = agent.invoke({"messages": "Charge acme."})["messages"]
+    assert [message.content for message in messages[-2:]] == ["charged", "Done."], messages
 
 
-def langgraph(_keyed):
+def langgraph(_keyed: bool) -> None:
     from langgraph.graph import START, StateGraph
     from langgraph.types import RetryPolicy
 
-    def node(state):
+    def node(state: dict[str, object]) -> dict[str, object]:
         pay()
         return state
 
     StateGraph(dict).add_node("pay", node, retry_policy=RetryPolicy()).add_edge(START, "pay").compile().invoke({})
 
 
-def approval(_keyed):
-    """Pays, and then asks a person; a node goes on from its beginning."""
+def approval(_keyed: bool) -> None:
+    """Pays, then waits for approval. A resumed node restarts from its first line."""
     from langgraph.checkpoint.memory import InMemorySaver
     from langgraph.graph import START, StateGraph
     from langgraph.types import Command, interrupt
 
-    def node(_state):
+    def node(_state: dict[str, object]) -> dict[str, object]:
         pay()
         return {"receipt": interrupt("Send a receipt?")}
 

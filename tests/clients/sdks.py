@@ -1,10 +1,10 @@
-"""Makes one call by the SDK of a cloud or of a model, with its own settings for retries: sdks.py aws|openai|anthropic"""
+"""Makes one call with a cloud or model SDK and its default retry settings. Usage: sdks.py aws|openai|anthropic"""
 
 import os
 import sys
 
 url = os.environ["RETRYSCOPE_URL"]
-ask = {"model": "any", "messages": [{"role": "user", "content": "Hello"}]}
+request = {"model": "any", "messages": [{"role": "user", "content": "Hello"}]}
 match sys.argv[1]:
     case "aws":
         import boto3
@@ -14,8 +14,8 @@ match sys.argv[1]:
     case "openai":
         import openai
 
-        openai.OpenAI(base_url=f"{url}/v1", api_key="none").chat.completions.create(**ask)
+        openai.OpenAI(base_url=f"{url}/v1", api_key="none").chat.completions.create(**request)
     case "anthropic":
         import anthropic
 
-        anthropic.Anthropic(base_url=url, api_key="none").messages.create(max_tokens=9, **ask)
+        anthropic.Anthropic(base_url=url, api_key="none").messages.create(max_tokens=9, **request)

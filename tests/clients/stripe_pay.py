@@ -1,27 +1,28 @@
-"""Pays once with stripe-python. Its manner is the first argument:
-default a client made without a word about retries
-sdk     the SDK retries by itself, twice at most
-caller  the SDK does not, and its caller calls twice
-pinned  the same caller gives both calls the key of its intent
+"""Pays once with stripe-python. The first argument is the mode:
+
+default  default settings
+sdk      the SDK retries up to twice
+caller   SDK retries are off, and the caller retries once
+pinned   the same caller, with a stable idempotency key
 """
 
 import os
 import sys
 
-# It loads whatever can speak HTTP, and is told to use requests.
+# The SDK imports every HTTP library it finds. Hiding httpx shortens each start.
 sys.modules["httpx"] = None
-import stripe
+import stripe  # noqa: E402
 
-manner = sys.argv[1]
-retries = {"default": {}, "sdk": {"max_network_retries": 2}}.get(manner, {"max_network_retries": 0})
+mode = sys.argv[1]
+retries = {"default": {}, "sdk": {"max_network_retries": 2}}.get(mode, {"max_network_retries": 0})
 client = stripe.StripeClient(
     "sk_test_lab",
     base_addresses={"api": os.environ["STRIPE_API_BASE"]},
     http_client=stripe.RequestsClient(timeout=1.5),
     **retries,
 )
-options = {"idempotency_key": "order-7"} if manner == "pinned" else {}
-for call in range(1 if manner in ("default", "sdk") else 2):
+options = {"idempotency_key": "order-7"} if mode == "pinned" else {}
+for call in range(1 if mode in ("default", "sdk") else 2):
     try:
         client.v1.charges.create({"amount": 4900, "currency": "usd", "source": "tok_visa"}, options)
         sys.exit(0)

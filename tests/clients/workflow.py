@@ -1,6 +1,6 @@
-"""Pays once in a workflow of Temporal that is told nothing of retries, with a server of its own.
+"""Pays once in a Temporal workflow with default retry settings, on a local development server.
 
-workflow.py [keyed]    With keyed, the payment's key is the name that Temporal gives the step.
+Usage: workflow.py [keyed]. With keyed, the run and activity ids form the idempotency key.
 """
 
 import asyncio
@@ -16,7 +16,7 @@ from temporalio.worker import Worker
 
 
 @activity.defn
-def charge():
+def charge() -> None:
     step = activity.info()
     pay(f"{step.workflow_run_id}-{step.activity_id}" if "keyed" in sys.argv else None)
 
@@ -24,11 +24,11 @@ def charge():
 @workflow.defn(sandboxed=False)
 class Order:
     @workflow.run
-    async def run(self):
+    async def run(self) -> None:
         await workflow.execute_activity(charge, start_to_close_timeout=timedelta(minutes=5))
 
 
-async def work():
+async def work() -> None:
     async with await WorkflowEnvironment.start_local(dev_server_existing_path=which("temporal")) as server:
         with ThreadPoolExecutor() as threads:
             settings = {"workflows": [Order], "activities": [charge], "activity_executor": threads}

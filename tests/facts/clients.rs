@@ -1,4 +1,4 @@
-//! What real clients did in the lab, the simulator says of their policies: cell by cell of docs/clients.md.
+//! The simulator reproduces every measured cell of docs/clients.md from the clients' retry policies.
 
 use std::collections::BTreeSet;
 
@@ -10,7 +10,7 @@ use retryscope::sim::simulate;
 use retryscope::trace::{Payload, Trace};
 use serde_json::{Value, json};
 
-/// As `tests/clients/table.py` writes what the lab has counted.
+/// Formats a run as `tests/clients/table.py` does.
 fn cell(run: &Trace) -> String {
     let sent = run.messages().filter_map(|message| match message.payload {
         Payload::Request { copy_of: None, key, .. } => Some(key),
@@ -30,10 +30,10 @@ fn cell(run: &Trace) -> String {
     format!("{charges}, {}, {key}, {}", counted(sent.len(), "attempt"), run.of_agents()[0].said())
 }
 
-/// All of them can be said in the file form, but for two pauses that change no cell: urllib3 makes none before it first
-/// sends again, and reqwest-retry and the callers who call twice do not heed `Retry-After`.
+/// The policies omit two details that change no cell: urllib3 has no backoff before its first retry, and reqwest-retry
+/// and the retrying callers ignore `Retry-After`.
 #[test]
-fn real_clients_did_what_the_simulator_says_of_their_policies() {
+fn simulator_reproduces_measured_client_behaviour() {
     let policies: Vec<Value> = serde_json::from_str(include_str!("../clients/policies.json")).expect("policies");
     let page = include_str!("../../docs/clients.md");
     let mut cells = 0;
@@ -41,11 +41,11 @@ fn real_clients_did_what_the_simulator_says_of_their_policies() {
     for table in page.split("\n## ").filter(|table| table.contains("\n| fault |")) {
         let client = table.lines().next().expect("a heading");
         let mut rows = table.lines().filter_map(|line| line.strip_prefix("| ")?.strip_suffix(" |"));
-        let manners = rows.next().expect("a head").split(" | ").skip(1).map(|manner| format!("{client}: {manner}"));
-        let manners = manners.collect::<Vec<_>>();
+        let modes = rows.next().expect("a head").split(" | ").skip(1).map(|mode| format!("{client}: {mode}"));
+        let modes = modes.collect::<Vec<_>>();
         for row in rows {
             let (fault, measured) = row.split_once(" | ").expect("cells");
-            for (name, measured) in manners.iter().zip(measured.split(" | ")) {
+            for (name, measured) in modes.iter().zip(measured.split(" | ")) {
                 let policy = policies.iter().find(|policy| policy["name"] == **name);
                 let policy = policy.unwrap_or_else(|| panic!("tests/clients/policies.json has no {name}"));
                 let text =
@@ -60,5 +60,5 @@ fn real_clients_did_what_the_simulator_says_of_their_policies() {
         }
     }
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
-    assert_eq!(cells, policies.len() * Fault::all().len(), "each policy stands in a table, under every fault");
+    assert_eq!(cells, policies.len() * Fault::all().len(), "every policy is measured under every fault");
 }

@@ -1,5 +1,4 @@
-//! Pays once with reqwest and the middleware of reqwest-retry. Its manner is the first argument: plain, or with the key
-//! of its intent.
+//! Pays once with reqwest and reqwest-retry. With the argument `key`, it sends a stable idempotency key.
 
 use std::time::Duration;
 
@@ -25,7 +24,7 @@ async fn pay() -> Result<(), String> {
     if std::env::args().nth(1).as_deref() == Some("key") {
         request = request.header("idempotency-key", "order-7");
     }
-    let answer = request.body(r#"{"customer":"acme","amountCents":4900}"#).send().await;
-    let answer = answer.map_err(|error| error.to_string())?;
-    if answer.status().is_success() { Ok(()) } else { Err(answer.status().to_string()) }
+    let response = request.body(r#"{"customer":"acme","amountCents":4900}"#).send().await;
+    let response = response.map_err(|error| error.to_string())?;
+    if response.status().is_success() { Ok(()) } else { Err(response.status().to_string()) }
 }

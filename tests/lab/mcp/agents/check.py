@@ -1,142 +1,183 @@
-"""Agents on the official SDKs, each of the four strategies under every fault: what they come to is what the simulator says.
-
-check.py PROGRAM ROOM
-"""
+"""Checks the lab against real MCP software. Usage: check.py PROGRAM SCRATCH_FOLDER"""
 
 import json
-import os
 import shlex
 import subprocess
 import sys
-import tempfile
 from concurrent.futures import ThreadPoolExecutor
+from functools import cache
+from pathlib import Path
+from typing import Any, NamedTuple
 
-PROGRAM, ROOM = sys.argv[1:3]
-AGENTS = {"TypeScript SDK": ["node", f"{ROOM}/agent.mjs"], "Python SDK": [sys.executable, f"{ROOM}/agent.py"]}
-# Ten times as fast as the simulated run; the nearest two things that race are a second apart.
-SCALE = 0.1
-# Ends what hangs, and nothing that is only slow: a machine that does much else takes ten times as long.
-PATIENCE_S = 900
-
-
-def said(*command):
-    return json.loads(subprocess.run([PROGRAM, *command], capture_output=True, text=True, check=True).stdout)
-
-
-def simulated(strategy, fault):
-    """What the run comes to on a wire without latency, as this machine's is: charges and report."""
-    with tempfile.NamedTemporaryFile("w", suffix=".json", dir=ROOM) as file:
-        json.dump({"strategy": strategy, "fault": fault, "network": {"latency": "0s"}}, file)
-        file.flush()
-        run = said("run", "--scenario", file.name, "--format", "json")
-    return run["charges"], run["report"].split(":")[0]
-
-
-def lab(fault, *more):
-    command = [PROGRAM, "lab", "--port", "0", "--fault", fault, "--time-scale", str(SCALE), "--format", "json",
-               "--until-report", "--for", f"{PATIENCE_S}s", *more]
-    process = subprocess.Popen(command, stdout=subprocess.PIPE, text=True)
-    return process, json.loads(process.stdout.readline())["serves"] + "/mcp"
-
-
-def came_to(process):
-    """What the lab says in the end."""
-    lines = process.communicate(timeout=PATIENCE_S)[0].splitlines()
-    result = json.loads(lines[-1])["result"]
-    return result["charges"], (result["report"] or "none").split(":")[0]
-
-
-def over_http(agent, pairs):
-    labs = [lab(fault) for _, fault in pairs]
-    errands = [{"url": url, "strategy": strategy} for (_, url), (strategy, _) in zip(labs, pairs)]
-    run_agent(agent, errands)
-    return [came_to(process) for process, _ in labs]
-
-
-def over_stdio(agent, pairs):
-    records = [os.path.join(ROOM, f"{abs(hash((agent, pair)))}.json") for pair in pairs]
-    serve = ["lab", "--mcp-stdio", "--time-scale", str(SCALE)]
-    errands = [{"command": [PROGRAM, *serve, "--fault", fault, "--out", record, "--until-report"], "strategy": strategy}
-               for record, (strategy, fault) in zip(records, pairs)]
-    run_agent(agent, errands)
-    found = []
-    for record in records:
-        events = [json.loads(line)["event"]["what"] for line in open(record) if line.startswith('{"event"')]
-        reports = [what["reported"] for what in events if "reported" in what]
-        found.append((sum("committed" in what for what in events), reports[-1] if reports else "none"))
-    return found
-
-
-def run_agent(agent, errands):
-    given = {"errands": errands, "strategies": STRATEGIES, "timeoutMs": 30_000 * SCALE, "pauseMs": 1_000 * SCALE}
-    done = subprocess.run(AGENTS[agent], input=json.dumps(given), text=True, capture_output=True, timeout=PATIENCE_S)
-    if done.returncode != 0:
-        sys.exit(f"{agent}: {done.stderr or done.stdout}")
-
-
-def inspected():
-    """The protocol's own inspector lists and calls."""
-    process, url = lab("none")
-    cli = [f"{ROOM}/node_modules/.bin/mcp-inspector", "--cli", url, "--transport", "http", "--method"]
-    call = ["tools/call", "--tool-name", "create_charge", "--tool-arg", "customer=acme", "amountCents=4900"]
-    listed, called = (json.loads(subprocess.run(cli + rest, capture_output=True, text=True, check=True,
-                                                timeout=PATIENCE_S).stdout) for rest in (["tools/list"], call))
-    process.kill()
-    names = [tool["name"] for tool in listed["tools"]]
-    if names[0] != "create_charge" or called["structuredContent"]["id"] != "ch_1":
-        sys.exit(f"the inspector sees {names} and {called}")
-
-
-def resumed(agent):
-    """An SDK that resumes its stream gets the answer that was lost: even the naive retry charges once."""
-    process, url = lab("lost-ack", "--lost", "resume")
-    run_agent(agent, [{"url": url, "strategy": "naive-retry"}])
-    return came_to(process)
-
-
-def in_front():
-    """Between the inspector and a server of others: its tools and answers pass, and what it did is counted."""
-    record = os.path.join(ROOM, "in-front.json")
-    # The inspector takes what follows two dashes for itself.
-    command = [PROGRAM, "lab", "--mcp-stdio", "--fault", "redelivery", "--time-scale", "0.05", "--match", "echo",
-               "--out", record, "--", f"{ROOM}/node_modules/.bin/mcp-server-everything"]
-    script = os.path.join(ROOM, "in-front.sh")
-    with open(script, "w") as file:
-        file.write(f"exec {shlex.join(command)}\n")
-    cli = [f"{ROOM}/node_modules/.bin/mcp-inspector", "--cli", "sh", script,
-           "--method", "tools/call", "--tool-name", "echo", "--tool-arg", "message=hi"]
-    called = json.loads(subprocess.run(cli, capture_output=True, text=True, check=True, timeout=PATIENCE_S).stdout)
-    events = [json.loads(line)["event"]["what"] for line in open(record) if line.startswith('{"event"')]
-    made = sum("committed" in what for what in events)
-    if called["content"][0]["text"] != "Echo: hi" or made != 2:
-        sys.exit(f"in front of a server: {called}, {made} executions")
-
-
-SUMMARY = said("summary", "--faults", "all", "--format", "json")["runs"]
-PAIRS = list(dict.fromkeys((run["strategy"], run["fault"]) for run in SUMMARY))
+PROGRAM = sys.argv[1]
+SCRATCH = Path(sys.argv[2])
+HERE = Path(__file__).parent
+INSPECTOR = f"{HERE}/node_modules/.bin/mcp-inspector"
+AGENTS = {"TypeScript SDK": ["node", f"{HERE}/agent.mjs"], "Python SDK": [sys.executable, f"{HERE}/agent.py"]}
 STRATEGIES = {
     "naive-retry": {"key": "none", "verify": "none", "maxAttempts": 3, "onExhausted": "failed"},
     "verify-then-retry": {"key": "none", "verify": "look-alike", "maxAttempts": 3, "onExhausted": "failed"},
     "new-key-per-attempt": {"key": "per-attempt", "verify": "none", "maxAttempts": 3, "onExhausted": "failed"},
     "pinned-intent-key": {"key": "per-intent", "verify": "none", "maxAttempts": 3, "onExhausted": "escalate"},
 }
-with ThreadPoolExecutor(4) as pool:
-    EXPECTED = list(pool.map(lambda pair: simulated(*pair), PAIRS))
-FEW = [pair for pair in PAIRS if pair[1] == "lost-ack"]
-wrong, runs = [], 0
-for agent in AGENTS:
-    for door, pairs, found in (("HTTP", PAIRS, over_http(agent, PAIRS)), ("stdio", FEW, over_stdio(agent, FEW))):
-        for pair, came in zip(pairs, found):
-            runs += 1
-            expected = EXPECTED[PAIRS.index(pair)]
-            if door == "stdio":
-                came, expected = came[0], expected[0]
-            if came != expected:
-                wrong.append(f"{agent} over {door}, {pair[0]} under {pair[1]}: found {came}, the simulator says {expected}")
-    came = resumed(agent)
-    if came != (1, "completed"):
-        wrong.append(f"{agent}, its stream resumed: found {came}, allowed: one charge, completed")
-inspected()
-in_front()
-print("\n".join(wrong) or f"{runs} runs of agents on two SDKs come to what the simulator says; the inspector is content, in front of a server as well")
-sys.exit(bool(wrong))
+# At this scale, the closest events that race are still a second apart.
+TIME_SCALE = 0.1
+# Only stops a hang. It is generous because a loaded machine can be ten times slower.
+TIMEOUT_S = 900
+
+failures: list[str] = []
+
+
+class Case(NamedTuple):
+    strategy: str
+    fault: str
+
+
+class Outcome(NamedTuple):
+    charges: int
+    report: str
+
+
+def outcome(run: dict[str, Any]) -> Outcome:
+    return Outcome(run["charges"], (run["report"] or "none").split(":")[0])
+
+
+def expect(name: str, found: object, expected: object) -> None:
+    if found != expected:
+        failures.append(f"{name}: found {found}, expected {expected}")
+
+
+def json_output(*command: str) -> dict[str, Any]:
+    process = subprocess.run(command, capture_output=True, text=True, timeout=TIMEOUT_S, check=False)
+    # The lab exits with 1 after a duplicate.
+    if process.returncode not in (0, 1) or not process.stdout:
+        sys.exit(f"{shlex.join(command)} exited with {process.returncode}:\n{process.stderr}")
+    return json.loads(process.stdout)
+
+
+@cache
+def simulate(case: Case) -> Outcome:
+    """The simulator's result with zero latency, as on loopback."""
+    scenario = SCRATCH / f"{case.strategy}-{case.fault}.json"
+    scenario.write_text(json.dumps({**case._asdict(), "network": {"latency": "0s"}}))
+    return outcome(json_output(PROGRAM, "run", "--scenario", str(scenario), "--format", "json"))
+
+
+class Lab:
+    """A lab that runs until its agent reports."""
+
+    def __init__(self, fault: str, *options: str) -> None:
+        command = [PROGRAM, "lab", "--port", "0", "--fault", fault, "--time-scale", str(TIME_SCALE), *options]
+        command += ["--format", "json", "--until-report", "--for", f"{TIMEOUT_S}s"]
+        self.process = subprocess.Popen(command, stdout=subprocess.PIPE, text=True)
+        self.url = json.loads(self.process.stdout.readline())["serves"] + "/mcp"
+
+    def wait(self) -> Outcome:
+        lines = self.process.communicate(timeout=TIMEOUT_S)[0].splitlines()
+        return outcome(json.loads(lines[-1])["result"])
+
+
+def run_client(fault: str, *arguments: str) -> dict[str, Any]:
+    return json_output(PROGRAM, "lab", "--port", "0", "--format", "json", "--faults", fault, *arguments)["runs"][0]
+
+
+def run_agent(agent: str, jobs: list[dict[str, Any]]) -> None:
+    config = {"jobs": jobs, "strategies": STRATEGIES, "timeoutMs": 30_000 * TIME_SCALE, "backoffMs": 1_000 * TIME_SCALE}
+    process = subprocess.run(
+        AGENTS[agent], input=json.dumps(config), text=True, capture_output=True, timeout=TIMEOUT_S, check=False
+    )
+    if process.returncode != 0:
+        sys.exit(f"{agent}: {process.stderr or process.stdout}")
+
+
+def commits(record: Path) -> int:
+    lines = map(json.loads, record.read_text().splitlines())
+    return sum("committed" in line["event"]["what"] for line in lines if "event" in line)
+
+
+def check_http(agent: str, cases: list[Case]) -> None:
+    labs = {case: Lab(case.fault) for case in cases}
+    run_agent(agent, [{"url": lab.url, "strategy": case.strategy} for case, lab in labs.items()])
+    for case, lab in labs.items():
+        expect(f"{agent} over HTTP, {case}", lab.wait(), simulate(case))
+
+
+def check_stdio(agent: str) -> None:
+    records = {strategy: SCRATCH / f"{agent}-{strategy}.json" for strategy in STRATEGIES}
+    command = [PROGRAM, "lab", "--mcp-stdio", "--fault", "lost-ack", "--until-report", "--out"]
+    run_agent(agent, [{"command": [*command, str(record)], "strategy": name} for name, record in records.items()])
+    for strategy, record in records.items():
+        expect(f"{agent} over stdio, {strategy}", commits(record), simulate(Case(strategy, "lost-ack")).charges)
+
+
+def check_resumption() -> None:
+    """A resumed stream delivers the lost response, so a naive retry charges once. 2026-07-28 cannot resume."""
+    for agent, legacy, charges in [("TypeScript SDK", True, 1), ("Python SDK", True, 1), ("Python SDK", False, 2)]:
+        lab = Lab("lost-ack", "--lost", "resume")
+        run_agent(agent, [{"url": lab.url, "strategy": "naive-retry", "legacy": legacy}])
+        expect(f"{agent} after a broken stream, {legacy=}", lab.wait(), Outcome(charges, "completed"))
+
+
+def check_http_errors() -> None:
+    """@ai-sdk/mcp retries an HTTP error, but not a tool error."""
+    for errors, expected in [("http", Outcome(2, "completed")), ("result", Outcome(1, "failed"))]:
+        run = run_client("error-after", "--errors", errors, "--", "node", f"{HERE}/ai-sdk.mjs")
+        expect(f"@ai-sdk/mcp with --errors {errors}", outcome(run), expected)
+
+
+def check_inspector() -> None:
+    lab = Lab("none")
+    inspector = [INSPECTOR, "--cli", lab.url, "--transport", "http", "--method"]
+    arguments = ["--tool-name", "create_charge", "--tool-arg", "customer=acme", "amountCents=4900"]
+    expect("inspector, tools/list", json_output(*inspector, "tools/list")["tools"][0]["name"], "create_charge")
+    expect("inspector, call", json_output(*inspector, "tools/call", *arguments)["structuredContent"]["id"], "ch_1")
+    lab.process.kill()
+
+
+def check_stdio_proxy() -> None:
+    """The lab between the inspector and the reference server."""
+    record = SCRATCH / "proxy.json"
+    command = [PROGRAM, "lab", "--mcp-stdio", "--fault", "redelivery", "--time-scale", "0.05", "--match", "echo"]
+    command += ["--out", str(record), "--", f"{HERE}/node_modules/.bin/mcp-server-everything"]
+    # A script, because the inspector would consume the "--".
+    script = SCRATCH / "proxy.sh"
+    script.write_text(f"exec {shlex.join(command)}\n")
+    call = ["--method", "tools/call", "--tool-name", "echo", "--tool-arg", "message=hi"]
+    result = json_output(INSPECTOR, "--cli", "sh", str(script), *call)
+    expect("stdio proxy, result", result["content"][0]["text"], "Echo: hi")
+    expect("stdio proxy, executions", commits(record), 2)
+
+
+def check_http_proxy(mode: str) -> None:
+    """The lab between the Python SDK's client and server, counting orders with a tool."""
+    shop = [sys.executable, f"{HERE}/shop.py"]
+    with subprocess.Popen([*shop, "serve"], stdout=subprocess.PIPE, text=True) as server:
+        try:
+            upstream = f"http://127.0.0.1:{server.stdout.readline().strip()}"
+            for key, verdict in [("plain", "duplicate"), ("keyed", "exactly-once")]:
+                options = ["--upstream", upstream, "--count-tool", "count_orders"]
+                run = run_client("lost-ack", *options, "--", *shop, mode, key)
+                found = (run["verdict"], run["attempts"], run["report"])
+                expect(f"HTTP proxy, {mode}, {key}, {run['notes']}", found, (verdict, 2, "completed"))
+        finally:
+            server.kill()
+
+
+def main() -> None:
+    summary = json_output(PROGRAM, "summary", "--faults", "all", "--format", "json")["runs"]
+    cases = list(dict.fromkeys(Case(run["strategy"], run["fault"]) for run in summary))
+    for agent in AGENTS:
+        check_http(agent, cases)
+        check_stdio(agent)
+    check_resumption()
+    check_http_errors()
+    check_inspector()
+    check_stdio_proxy()
+    with ThreadPoolExecutor() as pool:
+        list(pool.map(check_http_proxy, ["auto", "legacy", "sse"]))
+    if failures:
+        sys.exit("\n".join(failures))
+    print(f"Both SDKs match the simulator in {len(cases)} cases each. The inspector and proxy checks pass.")
+
+
+main()
