@@ -12,7 +12,6 @@ pub mod input;
 pub mod interrupt;
 mod kept;
 pub mod lab;
-mod lab_agents;
 mod lab_screen;
 mod out;
 pub mod output;

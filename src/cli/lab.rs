@@ -1,6 +1,7 @@
 //! `lab`: runs a mock payment API or a reverse proxy, and injects faults into a real client's requests.
 
-pub(super) mod countdown;
+mod countdown;
+mod mcp;
 mod options;
 
 use std::cell::Cell;
@@ -9,13 +10,12 @@ use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 
 use self::countdown::Countdown;
 pub use self::options::{LabFormat, LabOptions};
+use super::lab_screen;
 use super::output::{Failure, print};
 use super::terminal::on_a_terminal;
-use super::{lab_agents, lab_screen};
 use crate::lab::child::Output;
 use crate::lab::engine::Setup;
 use crate::lab::event_log::EventLog;
-use crate::lab::mcp::between::Server;
 use crate::lab::save::RecordFile;
 use crate::lab::session::{Session, SessionOptions, Signals, follow};
 use crate::lab::summary::RunSummary;
@@ -30,15 +30,11 @@ const CLIENT_TIMEOUT: Span = Span::secs(120);
 pub fn open(options: &LabOptions) -> Result<u8, Failure> {
     options.validate()?;
     if options.watch {
-        return lab_agents::watch(&options.look, options.format.map(|format| format == LabFormat::Json));
+        return mcp::watch(options);
     }
     let setup = options.setup()?;
     if options.mcp_stdio {
-        // Capture signals first, so that one cannot orphan the server.
-        let signals = &Signals::capture();
-        let server = options.is_proxy().then(|| Server::start(&options.session.client, options.patterns.clone()));
-        let session = SessionOptions { client: Vec::new(), ..options.session.clone() };
-        return lab_agents::serve(setup, &session, options.out.as_deref(), server.transpose()?, signals);
+        return mcp::serve_stdio(options, setup);
     }
     let lab = listen(options, setup.clone())?;
     if !options.session.client.is_empty() {

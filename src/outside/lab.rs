@@ -3,7 +3,7 @@
 //! [`sim::live`](crate::sim::live) schedules the faults and [`evidence`](crate::evidence) decides the verdict. This
 //! module adds the clock, the connections, the client process and the record.
 
-pub mod ask;
+pub mod api;
 mod call;
 pub mod child;
 #[doc(hidden)]
@@ -20,8 +20,8 @@ pub mod faults;
 mod form;
 pub mod mcp;
 mod meter;
+mod mock;
 pub mod options;
-pub mod piped;
 mod plain;
 pub(crate) mod proxy;
 pub mod result;
@@ -29,6 +29,7 @@ pub mod save;
 pub mod scale;
 pub mod server;
 pub mod session;
+pub mod stdio;
 mod stripe;
 pub mod summary;
 pub mod table;
@@ -45,7 +46,7 @@ use std::thread::{self, JoinHandle};
 use tokio::runtime::Builder;
 use tokio::sync::oneshot;
 
-pub use deprecated::tell;
+pub use deprecated::{ask, piped, tell};
 use engine::{Engine, Setup};
 use options::Options;
 use proxy::Proxy;

@@ -8,10 +8,10 @@ use std::time::Duration;
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::{ArgGroup, Args, ValueEnum};
 
+use super::mcp::McpOptions;
 use crate::cli::input;
 use crate::cli::values::{LookOptions, named};
 use crate::lab::engine::{LossMode, Setup};
-use crate::lab::mcp::{Annotations, Errors};
 use crate::lab::options::Options;
 use crate::lab::session::SessionOptions;
 use crate::lab::upstream::{self, Address, Count, Header, Pattern, Upstream, address, header};
@@ -134,12 +134,8 @@ pub struct LabOptions {
         "scenario", "faults", "every", "probability", "seed", "within", "until_report", "out", "client",
     ])]
     pub(super) watch: bool,
-    /// Tool annotations that the mock advertises
-    #[arg(long, value_name = "HOW", default_value = "true", help_heading = MCP)]
-    annotations: Annotations,
-    /// How injected tool errors are returned
-    #[arg(long, value_name = "HOW", default_value = "result", help_heading = MCP)]
-    errors: Errors,
+    #[command(flatten, next_help_heading = MCP)]
+    mcp: McpOptions,
 
     /// Print events and the result instead of the TUI
     #[arg(long, value_name = "FORMAT", help_heading = OUTPUT)]
@@ -195,7 +191,7 @@ impl LabOptions {
         if self.pointer.as_ref().is_some_and(|pointer| !pointer.is_empty() && !pointer.starts_with('/')) {
             return Err("--pointer: expected a JSON pointer, such as /data".to_owned());
         }
-        Ok(())
+        Ok(self.mcp.validate(self, self.lost)?)
     }
 
     /// The faults of `--faults`, each once.
@@ -217,7 +213,9 @@ impl LabOptions {
             (None, Some(probability)) => FaultSchedule::Chance(probability),
             (None, None) => FaultSchedule::AsPlanned,
         };
-        let Self { lost, annotations, errors, time_scale, .. } = *self;
+        let Self { lost, time_scale, .. } = *self;
+        let annotations = self.mcp.annotations;
+        let errors = self.mcp.errors();
         Ok(Setup { scenario: scale::scaled(self.scenario()?, time_scale), when, lost, annotations, errors, time_scale })
     }
 
@@ -250,6 +248,7 @@ impl LabOptions {
         options.settle = self.settle.map(|settle| Duration::from_millis(settle.as_ms()));
         options.ca_cert.clone_from(&self.ca_cert);
         options.strict = self.strict;
+        options.mcp = self.mcp.settings();
         options.real_time = true;
         options
     }

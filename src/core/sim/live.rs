@@ -17,6 +17,7 @@ mod clock;
 mod deprecated;
 mod faults;
 mod input;
+mod intents;
 mod journal;
 mod names;
 mod upstream;
@@ -24,6 +25,7 @@ mod upstream;
 pub use deprecated::aliases::*;
 pub use faults::FaultSchedule;
 use faults::Faults;
+pub use intents::CONFIRMATION;
 use journal::Journal;
 pub use journal::{Charge, Entry};
 use names::Interner;
@@ -162,6 +164,7 @@ pub struct Live {
     assigned_tasks: Vec<Option<usize>>,
     /// The calls that a fault has touched.
     faulted_calls: BTreeSet<u32>,
+    closed_intents: BTreeMap<String, intents::ClosedIntent>,
     /// The tasks that were charged.
     tasks: BTreeMap<TaskName, TaskId>,
     now: Time,
@@ -196,6 +199,7 @@ impl Live {
             heuristics: deprecated::Heuristics::default(),
             assigned_tasks: Vec::new(),
             faulted_calls: BTreeSet::new(),
+            closed_intents: BTreeMap::new(),
             tasks: BTreeMap::new(),
             now: Time::ZERO,
             messages: 0,

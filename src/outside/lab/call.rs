@@ -5,7 +5,7 @@ use hyper::header::{CONTENT_TYPE, HeaderMap};
 use hyper::http::request::Parts;
 use serde_json::{Map, Value};
 
-use super::ask::{cut, take_key};
+use super::api::{take_key, truncate_key};
 use super::client::header_pairs;
 use super::{encoding, form};
 use crate::evidence::{self, Identity, fields, payload};
@@ -26,20 +26,6 @@ pub(crate) struct Call {
 }
 
 impl Call {
-    /// A call to the mock service. Its task is the value of the `key_name` field, or else its customer.
-    pub(crate) fn mock(key: Option<&str>, args: Args, key_name: Option<&str>) -> Self {
-        let payload = args.to_value();
-        let name = match key_name {
-            Some(name) if fields::is_key(name) => key.map(str::to_owned),
-            Some(name) => payload::find_field(&payload, name),
-            None => None,
-        };
-        let customer = payload["customer"].as_str().unwrap_or_default();
-        let identity =
-            Identity::new("", &payload).with_key(key).with_name(name.as_deref()).with_customer(Some(customer));
-        Self { key: key.map(str::to_owned), args, identity }
-    }
-
     /// A call to a real service. `route` is a method and path or a tool name; the trace shows the payload as `label`.
     pub(crate) fn upstream(
         route: &str,
@@ -70,7 +56,7 @@ impl Call {
             args.insert(label.to_owned(), displayable(payload));
         }
         let args = Args::new(args).expect("only `customer` and `amountCents` are validated");
-        Self { key: key.or(name).as_deref().map(cut), args, identity }
+        Self { key: key.or(name).as_deref().map(truncate_key), args, identity }
     }
 
     /// An HTTP request to a real service.

@@ -13,6 +13,31 @@ pub mod tell {
     pub use crate::lab::event_log::EventLog as Teller;
 }
 
+#[deprecated(note = "renamed to `api`")]
+pub mod ask {
+    use hyper::header::HeaderMap;
+
+    pub use crate::lab::api::{
+        ApiError as Unusable, ApiRequest as Ask, ApiResponse as Said, BODY_BYTES_MAX, BODY_TIMEOUT as BODY_WITHIN,
+        BoxError as Broken, BufferedRequest as Incoming, BufferedResponse as Answered, KEY, KEY_BYTES_MAX, Reply,
+        closing, idempotency_key as key, into_reply as whole, json, list, read_body as body_of, reset, retrieve as one,
+        set_header as set, take_key, truncate_key as cut,
+    };
+    use crate::lab::engine::{CallHooks, Engine};
+
+    impl Ask {
+        #[deprecated(note = "use `execute`")]
+        pub async fn carry_out(self, engine: &Engine, hooks: CallHooks) -> Option<Result<Said, Unusable>> {
+            self.execute(engine, &HeaderMap::new(), hooks).await
+        }
+    }
+}
+
+#[deprecated(note = "renamed to `stdio`")]
+pub mod piped {
+    pub use crate::lab::stdio::StdioLab as Piped;
+}
+
 pub(super) mod save {
     #[deprecated]
     pub use crate::lab::save::RecordFile as Save;

@@ -11,6 +11,7 @@ mod verdict;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
+use hyper::HeaderMap;
 use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::{Notify, oneshot};
 
@@ -21,6 +22,7 @@ use self::state::{State, Waiter};
 pub(crate) use self::upstream::LAND_TIMEOUT;
 pub use self::upstream::{CountRequest, Dispatch};
 use super::call::Call;
+use super::mock::identity::{Payer, identify};
 use super::options::Options;
 use super::scale;
 use crate::model::task::Args;
@@ -121,7 +123,8 @@ impl Engine {
 
     /// Requests a charge and waits for the response. Dropping the future records a client disconnect.
     pub async fn charge(&self, key: Option<&str>, args: Args, hooks: CallHooks) -> CallResult<ChargeResponse> {
-        self.submit(Call::mock(key, args, self.options().key.as_deref()), hooks).await
+        let call = identify(self, &HeaderMap::new(), &Payer::of(&args), key.map(str::to_owned), args);
+        self.submit(call, hooks).await
     }
 
     /// Like [`Engine::charge`], for a call with its own identity.
@@ -160,6 +163,16 @@ impl Engine {
             state.end_call(call, false);
             state.live.cancel(call);
         });
+    }
+
+    /// Refuses further confirmations of a payment intent. Returns false if it is already charged.
+    pub(crate) fn cancel_intent(&self, intent: &str) -> bool {
+        self.update(|state| state.live.cancel_intent(intent))
+    }
+
+    /// Whether the run is ending or has ended.
+    pub(crate) fn is_closing(&self) -> bool {
+        self.lock().current.is_closed
     }
 
     /// Records the client's reported status.

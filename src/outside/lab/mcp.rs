@@ -1,33 +1,51 @@
-//! The door for agents: the Model Context Protocol, over streamable HTTP and over stdio.
+//! The Model Context Protocol over Streamable HTTP and stdio: a mock [`server`], and a [`proxy`] for real servers.
 //!
-//! Its JSON-RPC is written here, and not taken from the official SDK: docs/mcp.md says why, with figures. What a tool
-//! call comes to is decided by the same engine as behind every other door.
+//! The protocol is implemented here because the lab must withhold responses and drop sessions, which the official SDK
+//! does not allow. Tool calls go through the same engine as HTTP requests.
 
-pub mod between;
-pub mod door;
+mod deprecated;
 pub mod http;
+pub mod proxy;
 mod rpc;
+pub mod server;
 mod sessions;
+mod sse;
+mod stateless;
 pub mod stdio;
-pub(super) mod tools;
+mod tools;
 
 use clap::ValueEnum;
 
-/// What is said about the tools, in hints that clients may go by.
+#[doc(hidden)]
+pub use self::deprecated::{between, door};
+pub use self::proxy::count::CountTool;
+
+/// The annotations of the mock's tools, such as `readOnlyHint`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
 pub enum Annotations {
-    /// What the contract makes of them
+    /// Accurate for the contract
     #[default]
     True,
-    /// The opposite of each hint, to see who trusts them
+    /// Inverted, to test whether a client trusts them
     Wrong,
 }
 
+/// How a failed tool call is reported in JSON-RPC.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
 pub enum Errors {
-    /// A result with isError, which the model reads
+    /// A tool result with isError, which the model reads
     #[default]
     Result,
-    /// An error of the protocol
+    /// A JSON-RPC error
     Protocol,
+}
+
+/// The MCP settings in [`Options`](super::options::Options).
+#[derive(Clone, Debug, Default)]
+#[non_exhaustive]
+pub struct Settings {
+    /// Whether server errors and rate limits are sent as HTTP 5xx and 429.
+    pub http_errors: bool,
+    /// The tool that counts a real server's effects.
+    pub count_tool: Option<CountTool>,
 }

@@ -20,4 +20,6 @@ pub struct Options {
     pub strict: bool,
     /// Whether the end of a run waits for delayed upstream requests. Otherwise they are sent early, with a warning.
     pub real_time: bool,
+    /// `--errors http` and `--count-tool`.
+    pub mcp: super::mcp::Settings,
 }

@@ -21,13 +21,14 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::time::timeout;
 
 pub(super) use self::disconnect::{ClientConnection, Disconnect};
-use super::ask::{self, Broken, Reply, Unusable, reset, whole};
+use super::api::{self, ApiError, BoxError, Reply, into_reply, reset};
 use super::call::Call;
 use super::client::{Client, ClientError};
 use super::counter::Counter;
 use super::dialect::Dialect;
 use super::encoding;
 use super::engine::{CallHooks, Engine, LAND_TIMEOUT};
+use super::mcp::proxy::http::{self as mcp, HttpCounter, HttpProxy};
 use super::meter::Meter;
 use super::upstream::{Pattern, Upstream};
 use crate::evidence::{self, Outcome};
@@ -46,6 +47,7 @@ pub(crate) struct Proxy {
     client: Client,
     pub(super) engine: Engine,
     pub(super) meter: Arc<Meter>,
+    pub(super) mcp: HttpProxy,
     /// One permit per KB.
     buffer_space: Arc<Semaphore>,
 }
@@ -64,8 +66,18 @@ impl Proxy {
         let client = Client::new(&upstream.address, options.ca_cert.as_deref())?;
         let by_command = options.count_command.as_ref().map(|command| Counter::command(command, &options.pointer));
         let counter = upstream.count.map(|query| Counter::http(client.clone(), query)).or(by_command);
+        let by_tool = options.mcp.count_tool.clone().map(HttpCounter::new);
+        let counter = counter.or_else(|| by_tool.clone().map(HttpCounter::counter));
         let meter = Meter::new(engine.clone(), counter, LAND_TIMEOUT);
-        Ok(Self { patterns: upstream.struck, client, engine, meter, buffer_space: Arc::new(Semaphore::new(BUFFER_KB)) })
+        let mcp = HttpProxy::new(engine.clone(), Arc::clone(&meter), by_tool);
+        Ok(Self {
+            patterns: upstream.struck,
+            client,
+            engine,
+            meter,
+            mcp,
+            buffer_space: Arc::new(Semaphore::new(BUFFER_KB)),
+        })
     }
 
     /// An error resets the client's connection.
@@ -74,24 +86,32 @@ impl Proxy {
         let dialect = Dialect::of(head.uri.path());
         if head.method == Method::CONNECT {
             let message = "CONNECT is not supported; use the lab's URL as the service's base URL";
-            return Ok(whole(dialect.error(&Unusable::other(StatusCode::NOT_IMPLEMENTED, message))));
+            return Ok(into_reply(dialect.error(&ApiError::other(StatusCode::NOT_IMPLEMENTED, message))));
         }
         if self.patterns_for(&head).next().is_none() || headers::is_websocket(&head.headers) {
-            return self.pass(&head, body).await;
+            return Ok(mcp::watch_stream(self, &head, self.pass(&head, body).await?));
         }
         let request = match self.buffer(head, body).await {
             Ok(request) => request,
             Err(error) => {
                 self.engine.note_refused(&error.message);
-                return Ok(whole(ask::closing(dialect.error(&error))));
+                return Ok(into_reply(api::closing(dialect.error(&error))));
             }
         };
         let decoded = encoding::decode(&request.head.headers, &request.body).unwrap_or_else(|| request.body.clone());
-        if !self.patterns_for(&request.head).any(|pattern| pattern.matches_body(&decoded)) {
+        let is_matched = self.patterns_for(&request.head).any(|pattern| pattern.matches_body(&decoded));
+        if let Some(message) = self.mcp.recognize(&request.head, &decoded) {
+            return mcp::handle(self, request, message, is_matched).await;
+        }
+        if !is_matched {
             return self.pass(&request.head, Full::new(request.body)).await;
         }
         drop(decoded);
         self.intercept(request).await
+    }
+
+    pub(super) const fn upstream_url(&self) -> &Uri {
+        self.client.url()
     }
 
     fn patterns_for(&self, head: &Parts) -> impl Iterator<Item = &Pattern> {
@@ -101,7 +121,7 @@ impl Proxy {
     /// Streams a request and its response through, without faults.
     pub(super) async fn pass<B>(&self, head: &Parts, body: B) -> io::Result<Reply>
     where
-        B: Body<Data = Bytes, Error: Into<Broken>> + Send + 'static,
+        B: Body<Data = Bytes, Error: Into<BoxError>> + Send + 'static,
     {
         self.engine.record_unmatched();
         match self.send_once(head, body, Disconnect::never()).await {
@@ -115,15 +135,15 @@ impl Proxy {
     }
 
     /// Reads a request body once there is buffer space for it.
-    async fn buffer(&self, head: Parts, body: Incoming) -> Result<HeldRequest, Unusable> {
+    async fn buffer(&self, head: Parts, body: Incoming) -> Result<HeldRequest, ApiError> {
         let announced = body.size_hint().upper().and_then(|size| usize::try_from(size).ok()).unwrap_or(usize::MAX);
         let permits = |bytes: usize| u32::try_from(bytes / 1024 + 1).unwrap_or(u32::MAX);
         let reserving = Arc::clone(&self.buffer_space).acquire_many_owned(permits(announced.min(BODY_BYTES_MAX)));
-        let Ok(Ok(mut space)) = timeout(ask::BODY_WITHIN, reserving).await else {
+        let Ok(Ok(mut space)) = timeout(api::BODY_TIMEOUT, reserving).await else {
             let message = format!("the lab's {} MB request buffer is full", BUFFER_KB / 1024);
-            return Err(Unusable::other(StatusCode::SERVICE_UNAVAILABLE, message));
+            return Err(ApiError::other(StatusCode::SERVICE_UNAVAILABLE, message));
         };
-        let body = ask::body_of(body, BODY_BYTES_MAX).await?;
+        let body = api::read_body(body, BODY_BYTES_MAX).await?;
         let unused = space.num_permits().saturating_sub(permits(body.len()) as usize);
         drop(space.split(unused));
         Ok(HeldRequest { head, body, _space: space })
@@ -155,16 +175,18 @@ impl Proxy {
         connection.complete();
         match result {
             Ok(Some((answer, _))) => {
-                received.try_recv().unwrap_or_else(|_| Ok(whole(dialect.error(&Unusable::answered(answer)))))
+                received.try_recv().unwrap_or_else(|_| Ok(into_reply(dialect.error(&ApiError::from_service(answer)))))
             }
             Ok(None) => Err(reset()),
-            Err(full) => Ok(whole(dialect.error(&full.into()))),
+            Err(full) => Ok(into_reply(dialect.error(&full.into()))),
         }
     }
 
     /// Delivers a request once. Returns the evidence, and the reply for the client.
     async fn exchange(&self, request: &HeldRequest, disconnect: Disconnect) -> (evidence::Response, io::Result<Reply>) {
-        let exchange = async { body::inspect(self.send(request, disconnect.clone()).await?, disconnect).await };
+        let exchange = async {
+            body::inspect(self.send(&request.head, &request.body, disconnect.clone()).await?, disconnect).await
+        };
         match timeout(RESPONSE_TIMEOUT, exchange).await.unwrap_or(Err(ClientError::NoResponse)) {
             Ok((evidence, reply)) => (evidence, Ok(reply)),
             Err(error) => (failure_evidence(&error), failure_reply(&request.head, &error)),
@@ -174,13 +196,14 @@ impl Proxy {
     /// Sends a request, following 307 and 308 so that the fault applies to the request that writes.
     pub(super) async fn send(
         &self,
-        request: &HeldRequest,
+        head: &Parts,
+        body: &Bytes,
         disconnect: Disconnect,
     ) -> Result<Response<Incoming>, ClientError> {
-        let mut head = request.head.clone();
+        let mut head = head.clone();
         let mut redirects = 0;
         loop {
-            let result = self.send_once(&head, Full::new(request.body.clone()), disconnect.clone()).await;
+            let result = self.send_once(&head, Full::new(body.clone()), disconnect.clone()).await;
             let unreachable = result.as_ref().err().filter(|error| !error.may_have_arrived());
             self.engine.set_connection_error(unreachable.map(ClientError::to_string));
             let response = result?;
@@ -204,7 +227,7 @@ impl Proxy {
         disconnect: Disconnect,
     ) -> Result<Response<Incoming>, ClientError>
     where
-        B: Body<Data = Bytes, Error: Into<Broken>> + Send + 'static,
+        B: Body<Data = Bytes, Error: Into<BoxError>> + Send + 'static,
     {
         let outgoing = headers::for_upstream(&self.client, head).ok_or(ClientError::Unreachable)?;
         let stream = disconnect.relay_to(self.client.connect().await?);
@@ -235,5 +258,5 @@ pub(super) fn failure_reply(head: &Parts, error: &ClientError) -> io::Result<Rep
     if *error == ClientError::NoResponse {
         return Err(reset());
     }
-    Ok(whole(Dialect::of(head.uri.path()).error(&Unusable::other(StatusCode::BAD_GATEWAY, error.to_string()))))
+    Ok(into_reply(Dialect::of(head.uri.path()).error(&ApiError::other(StatusCode::BAD_GATEWAY, error.to_string()))))
 }

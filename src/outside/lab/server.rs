@@ -13,7 +13,7 @@ use std::time::Duration;
 use hyper::body::Incoming as Body;
 use hyper::server::conn::http1;
 use hyper::service::service_fn;
-use hyper::{Method, Request, Response, StatusCode};
+use hyper::{Request, StatusCode};
 use hyper_util::rt::{TokioIo, TokioTimer};
 use retryscope_platform::net;
 use tokio::io::{AsyncRead, Join, ReadBuf, join};
@@ -22,11 +22,11 @@ use tokio::net::{TcpListener, TcpSocket, TcpStream};
 use tokio::runtime::Builder;
 use tokio::task::JoinHandle;
 
-use super::ask::{self, BODY_BYTES_MAX, Reply, Unusable, body_of, closing, reset, whole};
+use super::api::{ApiError, closing, into_reply};
 pub use super::deprecated::server::*;
 use super::dialect::Dialect;
-use super::engine::{Engine, OnTheWay};
-use super::mcp::{self, door::Mcp};
+use super::engine::Engine;
+use super::mock::Mock;
 use super::plain;
 use super::proxy::Proxy;
 use super::proxy::tunnel::Tunnel;
@@ -35,8 +35,6 @@ use super::proxy::tunnel::Tunnel;
 pub(crate) const CONNECTIONS_MAX: usize = 2_048;
 /// How long a peer may take to send the head of a request, or leave a connection idle.
 pub const HEAD_TIMEOUT: Duration = Duration::from_secs(20);
-/// The payment page for browsers.
-const PAGE: &str = include_str!("../assets/lab/pay.html");
 const HEAD_BYTES_MAX: usize = 64 * 1024;
 const TOO_LONG: &str = "the request head exceeds 64 KiB";
 
@@ -59,12 +57,12 @@ pub fn listen(address: SocketAddr) -> io::Result<StdListener> {
 
 /// Serves the proxy if there is one, otherwise the mock service.
 pub(crate) async fn serve(listener: StdListener, engine: Engine, proxy: Option<Arc<Proxy>>) -> io::Result<Infallible> {
-    let mcp = Mcp::new(engine.clone());
+    let mock = Mock::new(engine.clone());
     accept(listener, |stream, _, asked| {
         let engine = engine.clone();
-        let mcp = mcp.clone();
+        let mock = mock.clone();
         let proxy = proxy.clone();
-        async move { connection(stream, &asked, &engine, &mcp, proxy.as_ref()).await }
+        async move { connection(stream, &asked, &engine, &mock, proxy.as_ref()).await }
     })
     .await
 }
@@ -123,7 +121,7 @@ impl AsyncRead for DeferredEof {
     }
 }
 
-async fn connection(stream: TcpStream, asked: &AtomicBool, engine: &Engine, mcp: &Mcp, proxy: Option<&Arc<Proxy>>) {
+async fn connection(stream: TcpStream, asked: &AtomicBool, engine: &Engine, mock: &Mock, proxy: Option<&Arc<Proxy>>) {
     _ = stream.set_nodelay(true);
     let tunnel = &Tunnel::default();
     let service = service_fn(|request| {
@@ -131,14 +129,14 @@ async fn connection(stream: TcpStream, asked: &AtomicBool, engine: &Engine, mcp:
         Box::pin(async move {
             if head_bytes(&request) > HEAD_BYTES_MAX {
                 engine.note_refused(TOO_LONG);
-                let too_long = Unusable::other(StatusCode::REQUEST_HEADER_FIELDS_TOO_LARGE, TOO_LONG);
-                return Ok(whole(closing(Dialect::of(request.uri().path()).error(&too_long))));
+                let too_long = ApiError::other(StatusCode::REQUEST_HEADER_FIELDS_TOO_LARGE, TOO_LONG);
+                return Ok(into_reply(closing(Dialect::of(request.uri().path()).error(&too_long))));
             }
             match proxy {
-                Some(proxy) if request.uri().path() != plain::REPORT_IN_FRONT => {
+                Some(proxy) if request.uri().path() != plain::REPORT_PATH => {
                     proxy.handle(request).await.map(|reply| tunnel.prepare(reply))
                 }
-                _ => handle(request, engine, mcp).await,
+                _ => mock.handle(request).await,
             }
         })
     });
@@ -171,44 +169,4 @@ fn head_bytes(request: &Request<Body>) -> usize {
     let of_target = request.uri().path_and_query().map_or(0, |target| target.as_str().len());
     // A colon, a space and the end of the line.
     request.headers().iter().fold(of_target, |sum, (name, value)| sum + name.as_str().len() + value.len() + 4)
-}
-
-async fn handle(request: Request<Body>, engine: &Engine, mcp: &Mcp) -> io::Result<Reply> {
-    let (head, body) = request.into_parts();
-    let dialect = Dialect::of(head.uri.path());
-    let speaks_mcp = head.uri.path() == mcp::http::PATH;
-    // A browser asks for what nobody has, and means no harm.
-    let counts = head.method == Method::POST;
-    let refuse = |unusable: &Unusable| {
-        if counts {
-            engine.note_refused(&unusable.message);
-        }
-        if speaks_mcp { mcp::http::unusable(unusable.status, &unusable.message) } else { dialect.error(unusable) }
-    };
-    let incoming = match body_of(body, BODY_BYTES_MAX).await {
-        Ok(body) => Request::from_parts(head, body),
-        Err(unusable) => return Ok(whole(closing(refuse(&unusable)))),
-    };
-    if speaks_mcp {
-        return mcp::http::handle(mcp, &incoming).await;
-    }
-    if incoming.uri().path() == "/" && matches!(*incoming.method(), Method::GET | Method::HEAD) {
-        let mut page = Response::new(PAGE.into());
-        ask::set(&mut page, "content-type", "text/html; charset=utf-8");
-        return Ok(whole(page));
-    }
-    let mut answered = match dialect.read(&incoming) {
-        Ok(asked) => {
-            let said = asked.carry_out(engine, OnTheWay::default()).await.ok_or_else(reset)?;
-            dialect.answer(&said, incoming.uri().path(), engine)
-        }
-        Err(unusable) => refuse(&unusable),
-    };
-    if dialect == Dialect::Stripe {
-        ask::set(&mut answered, "request-id", &format!("req_{}", engine.number_request()));
-        if let Some(key) = incoming.headers().get(ask::KEY) {
-            answered.headers_mut().insert(ask::KEY, key.clone());
-        }
-    }
-    Ok(whole(answered))
 }

@@ -15,7 +15,7 @@ use super::Lab;
 use super::child::{Child, Output};
 pub use super::deprecated::session::*;
 use super::engine::Engine;
-use super::plain::REPORT_IN_FRONT;
+use super::plain::REPORT_PATH;
 use super::result::LabResult;
 use super::save::RecordFile;
 use crate::model::text::capital;
@@ -241,7 +241,7 @@ fn stop_client(mut child: Child, engine: &Engine, url: &str, hurry: &AtomicBool)
 fn drain_requests(url: &str) {
     let response = TcpStream::connect(url.trim_start_matches("http://")).and_then(|mut lab| {
         lab.set_read_timeout(Some(DRAIN_TIMEOUT))?;
-        write!(lab, "HEAD {REPORT_IN_FRONT} HTTP/1.1\r\nhost: lab\r\nconnection: close\r\n\r\n")?;
+        write!(lab, "HEAD {REPORT_PATH} HTTP/1.1\r\nhost: lab\r\nconnection: close\r\n\r\n")?;
         lab.read_to_end(&mut Vec::new())
     });
     // If the lab is unreachable, there is nothing to wait for.

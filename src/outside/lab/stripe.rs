@@ -1,164 +1,160 @@
-//! Stripe's dialect, as far as its SDKs need it to pay: charges and confirmed payment intents, made, retrieved and
-//! listed; keys and errors as its pages on idempotent requests and errors say.
+//! The part of Stripe's API that a card checkout needs. `docs/stripe.md` lists the endpoints.
+//!
+//! A request that authorises a card goes through the engine, so faults and the contract apply and the ledger records
+//! the charge ([`payments`]). Reads of payments are lookups ([`reads`]). All other state is kept in an [`Account`].
 
+mod account;
+mod cards;
+mod customers;
+pub(super) mod error;
+mod intents;
+mod objects;
+mod params;
+mod payments;
+mod reads;
+mod settlement;
+
+use hyper::header::HeaderMap;
 use hyper::{Method, StatusCode};
-use serde_json::{Map, Value, json};
+use parking_lot::{Mutex, MutexGuard};
+use serde_json::Value;
 
-use super::ask::{self, Answered, Ask, Incoming, Said, Unusable};
-use super::engine::charge_id;
-use super::{form, plain};
-use crate::model::json::quote;
-use crate::model::task::Args;
-use crate::sim::live::{Charge, Newest, Query};
-use crate::trace::{Answer, Refusal};
+use self::account::Account;
+use self::error::StripeError;
+use self::params::Params;
+use self::payments::Payment;
+use super::api::{self, ApiError, BufferedRequest, BufferedResponse};
+use super::dialect::mark_replayed;
+use super::engine::Engine;
+use super::{form, mock, plain};
 
-const CHARGES: &str = "/v1/charges";
-const INTENTS: &str = "/v1/payment_intents";
-/// What a list may be asked with; what would be passed over is refused.
-const LISTED_BY: [&str; 4] = ["customer", "limit", "starting_after", "expand"];
-/// Who is charged where the client does not say.
-const NOBODY: &str = "no customer";
+#[derive(Debug)]
+pub(super) struct Stripe {
+    engine: Engine,
+    account: Mutex<Account>,
+}
 
-pub(super) fn read(incoming: &Incoming) -> Result<Ask, Unusable> {
-    let method = incoming.method();
-    let path = incoming.uri().path();
-    let post = method == Method::POST;
-    let get = method == Method::GET || method == Method::HEAD;
-    let one = |prefix: &str| path.strip_prefix(prefix).and_then(|rest| rest.strip_prefix('/'));
-    match path {
-        CHARGES if post => made(incoming, "charge"),
-        INTENTS if post => made(incoming, "payment_intent"),
-        CHARGES | INTENTS if get => {
-            let fields = fields_of(incoming.uri().query().unwrap_or_default().as_bytes())?;
-            if let Some(other) = fields.keys().find(|name| !LISTED_BY.contains(&name.as_str())) {
-                let allowed = LISTED_BY.join(", ");
-                return Err(Unusable::bad(format!("The lab does not list by {}; allowed: {allowed}.", quote(other))));
+/// The result of validating a POST.
+enum Write {
+    /// It is complete, and this object is the response.
+    Done(Value),
+    /// It still has to go through the engine.
+    Pay(Payment),
+}
+
+impl Stripe {
+    pub(super) fn new(engine: Engine) -> Self {
+        Self { account: Mutex::new(Account::new(engine.clone())), engine }
+    }
+
+    /// The account of the current run. A fresh ledger starts with an empty one.
+    fn account(&self) -> MutexGuard<'_, Account> {
+        let mut account = self.account.lock();
+        if account.run != self.engine.run() {
+            *account = Account::new(self.engine.clone());
+        }
+        account
+    }
+
+    /// Returns `None` if the connection is to be reset.
+    pub(super) async fn handle(&self, request: &BufferedRequest) -> Option<BufferedResponse> {
+        let mut response = match self.route(request).await {
+            Ok(response) => response,
+            Err(error) => {
+                if let StripeError::Rejected { error, .. } = &error {
+                    mock::note_rejected(&self.engine, request.method(), error);
+                }
+                error.response()?
             }
-            let text = |name: &str| fields.get(name).and_then(Value::as_str);
-            let unknown = |id| Unusable::param("starting_after", format!("There is no such object: {}.", quote(id)));
-            let after = text("starting_after").map(|id| charge_id(id).ok_or_else(|| unknown(id))).transpose()?;
-            let object = (path == INTENTS).then_some("payment_intent");
-            let query = Query::Newest(Newest { customer: text("customer").map(str::to_owned), object, after });
-            ask::list(query, text("limit"), 10)
+        };
+        api::set_header(&mut response, "request-id", &format!("req_{}", self.engine.number_request()));
+        if let Some(key) = request.headers().get(api::KEY) {
+            response.headers_mut().insert(api::KEY, key.clone());
         }
-        _ => match one(CHARGES).or_else(|| one(INTENTS)).filter(|_| get) {
-            Some(number) => ask::one(number),
-            None => Err(Unusable::other(
-                StatusCode::NOT_FOUND,
-                format!(
-                    "Unrecognized request URL ({method}: {path}). The lab takes charges and confirmed payment intents: \
-                     create, retrieve, list."
-                ),
-            )),
-        },
+        Some(response)
     }
-}
 
-fn fields_of(bytes: &[u8]) -> Result<Map<String, Value>, Unusable> {
-    let text = std::str::from_utf8(bytes).map_err(|_| Unusable::bad("found bytes that are no text"))?;
-    form::read(text).map_err(Unusable::bad)
-}
-
-fn made(incoming: &Incoming, object: &str) -> Result<Ask, Unusable> {
-    let key = ask::key(incoming.headers())?;
-    let mut fields = fields_of(incoming.body())?;
-    let text = |name: &str| fields.get(name).and_then(Value::as_str);
-    let missing = |name: &'static str| Unusable::param(name, format!("Missing required param: {name}."));
-    let cents: u64 = text("amount").ok_or_else(|| missing("amount"))?.parse().unwrap_or(0);
-    if !(1..=Args::AMOUNT_MAX).contains(&cents) {
-        let allowed = format!("Invalid integer: amount. Allowed: 1 to {} in the smallest unit.", Args::AMOUNT_MAX);
-        return Err(Unusable::param("amount", allowed));
-    }
-    text("currency").ok_or_else(|| missing("currency"))?;
-    if object == "payment_intent" && text("confirm") != Some("true") {
-        return Err(Unusable::param("confirm", "The lab makes payment intents with confirm=true only."));
-    }
-    let who = ["customer", "source", "payment_method"].into_iter().find_map(text);
-    let who = who.unwrap_or(NOBODY).to_owned();
-    // What the same key must come with again: every parameter, and the endpoint.
-    fields.insert("object".to_owned(), object.into());
-    fields.remove("amount");
-    fields.insert("customer".to_owned(), who.into());
-    fields.insert("amountCents".to_owned(), cents.into());
-    let args = Args::new(fields).map_err(Unusable::bad)?;
-    Ok(Ask::Charge { key, args })
-}
-
-fn is_of_intent(charge: &Charge) -> bool {
-    charge.args.map().get("object").is_some_and(|object| object == "payment_intent")
-}
-
-pub(super) fn body(said: &Said, path: &str, began_unix_s: u64) -> Value {
-    // What stands at a path: the charge, or the payment intent that made it.
-    let intents = path.starts_with(INTENTS);
-    let seen = |charge: &Charge| object(charge, intents, began_unix_s);
-    match said {
-        Said::Made(Some(charge), _) => object(charge, is_of_intent(charge), began_unix_s),
-        Said::One(charge) => seen(charge),
-        Said::List(count, first) => {
-            let data: Vec<Value> = first.iter().map(seen).collect();
-            json!({ "object": "list", "url": path, "has_more": *count > data.len(), "data": data })
+    async fn route(&self, request: &BufferedRequest) -> Result<BufferedResponse, StripeError> {
+        // Without the leading `/v1/`.
+        let path: Vec<&str> = request.uri().path().split('/').skip(2).collect();
+        let form = format!("{}&{}", request.uri().query().unwrap_or_default(), plain::utf8(request.body())?);
+        let params = Params(form::read(&form).map_err(ApiError::from)?);
+        match *request.method() {
+            Method::POST => self.post(&path, request.headers(), params).await,
+            Method::GET | Method::HEAD => Ok(self.respond(self.read(&path, &params).await?, &params)),
+            _ => Err(StripeError::unknown_url(request.method(), &path)),
         }
-        other => plain::body(other),
+    }
+
+    async fn post(
+        &self,
+        path: &[&str],
+        headers: &HeaderMap,
+        mut params: Params,
+    ) -> Result<BufferedResponse, StripeError> {
+        let setup = self.engine.setup();
+        let contract = &setup.scenario.contract;
+        let key = mock::key::take(contract, headers, &mut params.0)?;
+        let stored_key = if contract.stores_keys() { key.as_deref() } else { None };
+        let payment = {
+            let mut account = self.account();
+            if let Some(mut response) = account.replay(stored_key, path, &params)? {
+                mark_replayed(&mut response);
+                return Ok(response);
+            }
+            match write(&mut account, path, &params) {
+                Ok(Write::Pay(payment)) => {
+                    account.note_payment_key(stored_key);
+                    payment
+                }
+                Ok(Write::Done(object)) => {
+                    let response = api::json(StatusCode::OK, &account.expand(object, &params));
+                    account.store(stored_key, path, &params, Some(response.clone()));
+                    return Ok(response);
+                }
+                Err(error) => {
+                    // Stripe stores a decline under its key, but not a validation error.
+                    if error.is_decline() {
+                        account.store(stored_key, path, &params, error.response());
+                    }
+                    return Err(error);
+                }
+            }
+        };
+        self.pay(payment, key, headers, &params).await
+    }
+
+    fn respond(&self, object: Value, params: &Params) -> BufferedResponse {
+        api::json(StatusCode::OK, &self.account().expand(object, params))
     }
 }
 
-/// A charge, or the payment intent of its number.
-fn object(charge: &Charge, is_intent: bool, began_unix_s: u64) -> Value {
-    let args = charge.args.to_value();
-    let cents = charge.args.amount_cents().unwrap_or_default();
-    let id = charge.id.to_string();
-    let intent = format!("pi_{}", charge.id.number());
-    let mut object = if is_intent {
-        json!({
-            "id": intent, "object": "payment_intent", "amount_received": cents, "latest_charge": id,
-            "client_secret": format!("{intent}_secret_lab"), "confirmation_method": "automatic",
-        })
-    } else {
-        json!({
-            "id": id, "object": "charge", "amount_captured": cents, "amount_refunded": 0, "captured": true, "paid": true,
-            "refunded": false, "payment_intent": is_of_intent(charge).then_some(intent),
-        })
+/// Whether a POST authorises a card.
+fn is_payment(path: &[&str], params: &Params) -> bool {
+    match path {
+        ["charges"] | ["payment_intents", _, "confirm"] => true,
+        ["payment_intents"] => matches!(params.flag("confirm"), Ok(Some(true))),
+        _ => false,
+    }
+}
+
+fn write(account: &mut Account, path: &[&str], params: &Params) -> Result<Write, StripeError> {
+    account.ensure_room()?;
+    let object = match *path {
+        ["charges"] => return account.prepare_charge(params).map(Write::Pay),
+        ["payment_intents"] if is_payment(path, params) => return account.prepare_intent(params).map(Write::Pay),
+        ["payment_intents", id, "confirm"] => return account.prepare_confirmation(id, params).map(Write::Pay),
+        ["payment_intents"] => account.create_intent(params),
+        ["payment_intents", id] => account.update_intent(id, params),
+        ["payment_intents", id, "cancel"] => account.cancel_intent(id, params),
+        ["payment_intents", id, "capture"] => account.capture_intent(id, params),
+        ["charges", id, "capture"] => account.capture_charge(id, params),
+        ["refunds"] => account.create_refund(params),
+        ["customers"] => Ok(account.create_customer(params)),
+        ["customers", id] => account.update_customer(id, params),
+        ["payment_methods"] => account.create_payment_method(params),
+        ["payment_methods", id, "attach"] => account.attach_payment_method(id, params),
+        _ => Err(StripeError::unknown_url(&Method::POST, path)),
     };
-    object["amount"] = cents.into();
-    object["created"] = (began_unix_s + charge.at.as_ms() / 1_000).into();
-    // Where no customer was given, what is charged stands in its place.
-    let is_given = ![&args["source"], &args["payment_method"], &NOBODY.into()].contains(&&args["customer"]);
-    object["customer"] = if is_given { args["customer"].clone() } else { Value::Null };
-    object["livemode"] = false.into();
-    object["metadata"] = if args["metadata"].is_object() { args["metadata"].clone() } else { json!({}) };
-    object["status"] = "succeeded".into();
-    for name in ["currency", "description", "payment_method"] {
-        object[name] = args[name].clone();
-    }
-    object
-}
-
-pub(super) fn error(wrong: &Unusable) -> Answered {
-    let usual = if wrong.status.is_server_error() { "api_error" } else { "invalid_request_error" };
-    let (kind, code, retry) = match wrong.answer {
-        Some(Answer::Refused(Refusal::KeyReused | Refusal::AlreadyUsed)) => ("idempotency_error", None, Some("false")),
-        Some(Answer::Refused(Refusal::InProgress)) => {
-            ("idempotency_error", Some("idempotency_key_in_use"), Some("true"))
-        }
-        Some(Answer::Refused(Refusal::RateLimited { .. })) => (usual, Some("rate_limit"), None),
-        // The stored error is all that will ever come for this key.
-        Some(Answer::Refused(Refusal::KeyMissing | Refusal::KeyNotTaken) | Answer::Error { replayed: true }) => {
-            (usual, None, Some("false"))
-        }
-        _ => (usual, None, None),
-    };
-    let reused = wrong.answer == Some(Answer::Refused(Refusal::KeyReused));
-    let status = if reused { StatusCode::BAD_REQUEST } else { wrong.status };
-    let mut error = json!({ "type": kind, "message": wrong.message });
-    for (name, value) in [("code", code), ("param", wrong.param)] {
-        if let Some(value) = value {
-            error[name] = value.into();
-        }
-    }
-    let mut answered = ask::json(status, &json!({ "error": error }));
-    if let Some(retry) = retry {
-        ask::set(&mut answered, "stripe-should-retry", retry);
-    }
-    answered
+    object.map(Write::Done)
 }

@@ -17,7 +17,6 @@ use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, Buf
 use tokio::sync::Semaphore;
 
 use super::engine::Engine;
-use super::mcp::door::unless;
 use super::save::Follower;
 use crate::model::Text;
 use crate::model::text::cause;
@@ -84,7 +83,10 @@ pub(crate) async fn serve(listener: Listener, engine: Engine) -> io::Result<()> 
         tokio::spawn(async move {
             let (from, to) = tokio::io::split(stream);
             // Reading detects a closed connection even while there is nothing to write.
-            _ = unless(read_commands(from, engine.clone()), stream_record(to, &engine)).await;
+            tokio::select! {
+                () = read_commands(from, engine.clone()) => {}
+                _ = stream_record(to, &engine) => {}
+            }
             drop(slot);
         });
     }

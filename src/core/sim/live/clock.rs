@@ -106,13 +106,14 @@ impl Live {
                 if self.upstream.is_some() {
                     self.forward(agent, message, call);
                 } else {
-                    self.step(call, act);
+                    self.serve(call, due);
                 }
                 if self.open.get_mut(&call).is_some_and(|open| std::mem::take(&mut open.wants_progress)) {
                     self.notify(call, Notice::Progress);
                 }
             }
-            Pending::Again(call) | Pending::Done(call) | Pending::LeaseEnds { call, .. } => self.step(call, act),
+            Pending::Again(call) | Pending::Done(call) => self.serve(call, due),
+            Pending::LeaseEnds { call, .. } => self.step(call, act),
         }
     }
 

@@ -120,8 +120,4 @@ impl Engine {
     pub fn made_late(&self, run: u32, made: u32) {
         self.update_run(run, |state| state.live.made_late(made));
     }
-
-    pub(crate) fn mind_new_words(&self) {
-        self.lock().live.mind_new_words();
-    }
 }

@@ -1,203 +1,263 @@
-//! Streamable HTTP: messages come by POST, answers go as JSON or as a stream of events; GET resumes a stream that broke,
-//! DELETE ends a session.
+//! The mock server's Streamable HTTP transport. POST carries messages, GET resumes a stream, DELETE ends a session.
 
 use std::io;
 use std::net::IpAddr;
-use std::pin::Pin;
 use std::sync::Arc;
-use std::task::{Context, Poll};
 
-use http_body_util::BodyExt as _;
-use hyper::body::{Body as HttpBody, Bytes, Frame};
-use hyper::header::{ACCEPT, CACHE_CONTROL, CONTENT_TYPE, HeaderMap, HeaderValue, ORIGIN};
-use hyper::{Method, Response, StatusCode, Uri};
+use hyper::header::{ACCEPT, HeaderMap, ORIGIN};
+use hyper::{Method, StatusCode, Uri};
 use serde_json::Value;
-use tokio::sync::mpsc::{UnboundedReceiver, unbounded_channel};
 
-use super::door::{Call, Ended, Mcp, VERSIONS, unless};
-use super::rpc::{self, Code, wrong};
-use super::sessions::Session;
-use crate::lab::ask::{self, Answered, Incoming, Reply, reset};
-use crate::lab::engine::Lost;
+#[doc(hidden)]
+#[deprecated(note = "use `invalid_request`")]
+pub use self::invalid_request as unusable;
+use super::rpc::{self, ErrorCode, Message};
+use super::server::{Action, CallOutcome, HANDSHAKE_VERSIONS, McpServer, ToolCall};
+use super::sessions::{ResponseStream, Session};
+use super::{sse, stateless};
+use crate::lab::api::{self, ApiError, BufferedRequest, BufferedResponse, Reply, into_reply, reset};
+use crate::lab::dialect::add_error_headers;
+use crate::lab::engine::{Engine, LossMode};
 
+/// The MCP endpoint.
 pub const PATH: &str = "/mcp";
-const SESSION: &str = "mcp-session-id";
-const VERSION: &str = "mcp-protocol-version";
-const LAST_EVENT: &str = "last-event-id";
+pub(super) const SESSION_HEADER: &str = "mcp-session-id";
+pub(super) const VERSION_HEADER: &str = "mcp-protocol-version";
+const LAST_EVENT_HEADER: &str = "last-event-id";
 
-pub async fn handle(mcp: &Mcp, incoming: &Incoming) -> io::Result<Reply> {
-    let headers = incoming.headers();
-    let answered = match *incoming.method() {
-        _ if !may_come(headers) => Err(unusable(StatusCode::FORBIDDEN, "Origin: allowed: pages of this machine")),
-        Method::POST => match called(mcp, incoming) {
-            Ok((session, call)) if takes(headers, "text/event-stream") => Ok(streamed(mcp, session, call)),
-            Ok((session, call)) => return whole(mcp, &session, call).await,
-            Err(answered) => Err(answered),
-        },
-        Method::GET if headers.contains_key(LAST_EVENT) => resumed(mcp, headers),
-        Method::DELETE => session_of(mcp, headers).and_then(|session| {
-            mcp.sessions.lock().end(&session);
-            Err(empty(StatusCode::NO_CONTENT))
-        }),
-        _ => {
-            // The lab says nothing by itself: there is no stream to listen on.
-            let message = "allowed: POST, DELETE, and GET with Last-Event-ID";
-            let mut answered = unusable(StatusCode::METHOD_NOT_ALLOWED, message);
-            ask::set(&mut answered, "allow", "POST, GET, DELETE");
-            Err(answered)
+/// A request that the transport refuses.
+struct Rejection {
+    status: StatusCode,
+    body: Value,
+}
+
+impl Rejection {
+    fn new(status: StatusCode, message: &str) -> Self {
+        Self { status, body: rpc::error(ErrorCode::InvalidRequest, &Value::Null, message) }
+    }
+
+    const fn bad_request(body: Value) -> Self {
+        Self { status: StatusCode::BAD_REQUEST, body }
+    }
+
+    fn response(&self) -> BufferedResponse {
+        let mut response = api::json(self.status, &self.body);
+        if self.status == StatusCode::METHOD_NOT_ALLOWED {
+            api::set_header(&mut response, "allow", "POST, GET, DELETE");
         }
+        response
+    }
+}
+
+/// Handles a request to [`PATH`]. An error resets the connection.
+pub async fn handle(server: &McpServer, request: &BufferedRequest) -> io::Result<Reply> {
+    let headers = request.headers();
+    let has_sessions = !declares_stateless(headers);
+    let result = match *request.method() {
+        _ if !has_local_origin(headers) => Err(Rejection::new(StatusCode::FORBIDDEN, "Origin must be a loopback host")),
+        Method::POST => match accept_post(server, request) {
+            Ok((session, message)) => return respond(server, session, &message, headers).await,
+            Err(rejection) => Err(rejection),
+        },
+        Method::GET if has_sessions && headers.contains_key(LAST_EVENT_HEADER) => resume(server, headers),
+        Method::DELETE if has_sessions => find_session(server, headers).map(|session| {
+            server.sessions.lock().end(&session);
+            into_reply(empty(StatusCode::NO_CONTENT))
+        }),
+        // The mock sends no unsolicited messages, so a plain GET has no stream.
+        _ => Err(Rejection::new(
+            StatusCode::METHOD_NOT_ALLOWED,
+            "use POST; in a session, DELETE and GET with Last-Event-ID work too",
+        )),
     };
-    Ok(answered.unwrap_or_else(ask::whole))
+    Ok(result.unwrap_or_else(|rejection| into_reply(rejection.response())))
 }
 
-/// What is wrong with a request, told in the words of the protocol.
-pub fn unusable(status: StatusCode, message: &str) -> Answered {
-    ask::json(status, &wrong(Code::Request, &Value::Null, message))
+/// An HTTP error with a JSON-RPC body.
+pub fn invalid_request(status: StatusCode, message: &str) -> BufferedResponse {
+    Rejection::new(status, message).response()
 }
 
-fn empty(status: StatusCode) -> Answered {
-    let mut answered = Answered::default();
-    *answered.status_mut() = status;
-    answered
+/// With `--errors http`, a server error or rate limit as an HTTP status. Other errors stay in JSON-RPC.
+pub(super) fn as_http_error(engine: &Engine, id: &Value, error: &ApiError) -> Option<BufferedResponse> {
+    let is_transient = error.status.is_server_error() || error.status == StatusCode::TOO_MANY_REQUESTS;
+    if !engine.options().mcp.http_errors || !is_transient {
+        return None;
+    }
+    let mut response = api::json(error.status, &rpc::error(ErrorCode::Internal, id, &error.message));
+    add_error_headers(&mut response, error);
+    Some(response)
 }
 
-/// A page from elsewhere may not speak with a service on this machine, whatever name it found for it (DNS rebinding). Whoever
-/// is no page has no origin.
-fn may_come(headers: &HeaderMap) -> bool {
+pub(super) fn empty(status: StatusCode) -> BufferedResponse {
+    let mut response = BufferedResponse::default();
+    *response.status_mut() = status;
+    response
+}
+
+/// Guards against DNS rebinding, as the specification requires. Only browsers send `Origin`.
+fn has_local_origin(headers: &HeaderMap) -> bool {
     let Some(origin) = headers.get(ORIGIN) else { return true };
     let origin = origin.to_str().ok().and_then(|origin| origin.parse::<Uri>().ok());
     let host = origin.as_ref().and_then(Uri::host).unwrap_or_default().trim_matches(['[', ']']);
     host == "localhost" || host.parse::<IpAddr>().is_ok_and(|address| address.is_loopback())
 }
 
-fn text<'a>(headers: &'a HeaderMap, name: &str) -> Option<&'a str> {
+fn header<'a>(headers: &'a HeaderMap, name: &str) -> Option<&'a str> {
     headers.get(name).and_then(|value| value.to_str().ok())
 }
 
-fn takes(headers: &HeaderMap, kind: &str) -> bool {
-    let main = kind.split('/').next().unwrap_or_default();
-    headers.get_all(ACCEPT).iter().filter_map(|value| value.to_str().ok()).any(|value| {
-        let mut all = value.split(',').map(|one| one.split(';').next().unwrap_or_default().trim().to_ascii_lowercase());
-        all.any(|one| one == kind || one == "*/*" || one.strip_suffix("/*") == Some(main))
+fn declares_stateless(headers: &HeaderMap) -> bool {
+    header(headers, VERSION_HEADER) == Some(stateless::VERSION)
+}
+
+fn accepts(headers: &HeaderMap, media_type: &str) -> bool {
+    let values = headers.get_all(ACCEPT).iter().filter_map(|value| value.to_str().ok());
+    values.flat_map(|value| value.split(',')).any(|range| {
+        let range = range.split(';').next().unwrap_or_default().trim().to_ascii_lowercase();
+        range == media_type || range == "*/*" || range.strip_suffix("/*") == media_type.split('/').next()
     })
 }
 
-fn session_of(mcp: &Mcp, headers: &HeaderMap) -> Result<Arc<Session>, Answered> {
-    let Some(id) = text(headers, SESSION) else {
-        return Err(unusable(StatusCode::BAD_REQUEST, "Mcp-Session-Id: it is missing; initialize gives one"));
+fn find_session(server: &McpServer, headers: &HeaderMap) -> Result<Arc<Session>, Rejection> {
+    let Some(id) = header(headers, SESSION_HEADER) else {
+        return Err(Rejection::new(StatusCode::BAD_REQUEST, "Mcp-Session-Id is missing; send initialize first"));
     };
-    let gone = || ask::json(StatusCode::NOT_FOUND, &wrong(Code::Session, &Value::Null, "Session not found"));
-    mcp.sessions.lock().get(id).ok_or_else(gone)
+    server.sessions.lock().get(id).ok_or_else(|| Rejection {
+        status: StatusCode::NOT_FOUND,
+        body: rpc::error(ErrorCode::SessionNotFound, &Value::Null, "Session not found"),
+    })
 }
 
-fn resumed(mcp: &Mcp, headers: &HeaderMap) -> Result<Reply, Answered> {
-    let session = session_of(mcp, headers)?;
-    let (say, said) = unbounded_channel();
-    let found = text(headers, LAST_EVENT).and_then(|last| session.resume(last, say, &mcp.engine));
-    let gone = || unusable(StatusCode::NOT_FOUND, "Last-Event-ID: there is no such stream any more");
-    found.map(|()| Events(said).reply()).ok_or_else(gone)
+fn resume(server: &McpServer, headers: &HeaderMap) -> Result<Reply, Rejection> {
+    let session = find_session(server, headers)?;
+    let (client, body) = sse::channel();
+    match header(headers, LAST_EVENT_HEADER).and_then(|id| session.resume(id, client, &server.engine)) {
+        Some(()) => Ok(body.into_reply()),
+        None => Err(Rejection::new(StatusCode::NOT_FOUND, "Last-Event-ID names an unknown or expired stream")),
+    }
 }
 
-/// The tool call that was posted.
-fn called(mcp: &Mcp, incoming: &Incoming) -> Result<(Arc<Session>, Call), Answered> {
-    let headers = incoming.headers();
-    let kind = text(headers, "content-type").and_then(|kind| kind.split(';').next()).unwrap_or_default();
-    if !kind.trim().eq_ignore_ascii_case("application/json") {
-        return Err(unusable(StatusCode::UNSUPPORTED_MEDIA_TYPE, "Content-Type: allowed: application/json"));
+/// Validates a POST, and finds or creates its session.
+fn accept_post(server: &McpServer, request: &BufferedRequest) -> Result<(Arc<Session>, Message), Rejection> {
+    let headers = request.headers();
+    let media_type = header(headers, "content-type").and_then(|value| value.split(';').next()).unwrap_or_default();
+    if !media_type.trim().eq_ignore_ascii_case("application/json") {
+        return Err(Rejection::new(StatusCode::UNSUPPORTED_MEDIA_TYPE, "Content-Type must be application/json"));
     }
-    if headers.contains_key(ACCEPT) && !takes(headers, "application/json") && !takes(headers, "text/event-stream") {
-        let allowed = "Accept: allowed: application/json, text/event-stream";
-        return Err(unusable(StatusCode::NOT_ACCEPTABLE, allowed));
+    if headers.contains_key(ACCEPT) && !accepts(headers, "application/json") && !accepts(headers, sse::MEDIA_TYPE) {
+        return Err(Rejection::new(
+            StatusCode::NOT_ACCEPTABLE,
+            "Accept must list application/json or text/event-stream",
+        ));
     }
-    if headers.get(VERSION).is_some_and(|version| !VERSIONS.iter().any(|known| version == known)) {
-        let allowed = format!("MCP-Protocol-Version: allowed: {}", VERSIONS.join(", "));
-        return Err(unusable(StatusCode::BAD_REQUEST, &allowed));
+    let message = rpc::parse(request.body()).map_err(Rejection::bad_request)?;
+    let is_handshake = message.method == "initialize" && !headers.contains_key(SESSION_HEADER);
+    if stateless::applies_to(&message) || (declares_stateless(headers) && !is_handshake) {
+        stateless::validate_http(headers, &message).map_err(Rejection::bad_request)?;
+        return Ok((Arc::default(), message));
     }
-    let message = rpc::read(incoming.body()).map_err(|wrong| ask::json(StatusCode::BAD_REQUEST, &wrong))?;
-    let begins = message.method == "initialize" && !headers.contains_key(SESSION);
-    let session = if begins { Session::named() } else { session_of(mcp, headers)? };
-    let value = match mcp.hear(&session, message) {
-        Ok(call) => return Ok((session, call)),
-        Err(None) => return Err(empty(StatusCode::ACCEPTED)),
-        Err(Some(value)) => value,
+    if let Some(version) = headers.get(VERSION_HEADER).map(|version| String::from_utf8_lossy(version.as_bytes()))
+        && version != stateless::VERSION
+        && !HANDSHAKE_VERSIONS.contains(&&*version)
+    {
+        return Err(Rejection::bad_request(stateless::unsupported_version(&message, &version)));
+    }
+    let session = if is_handshake { Session::with_random_id() } else { find_session(server, headers)? };
+    Ok((session, message))
+}
+
+async fn respond(
+    server: &McpServer,
+    session: Arc<Session>,
+    message: &Message,
+    headers: &HeaderMap,
+) -> io::Result<Reply> {
+    let was_initialized = session.is_initialized();
+    // A stream commits to status 200 before the outcome is known.
+    let may_stream = accepts(headers, sse::MEDIA_TYPE) && !server.engine.options().mcp.http_errors;
+    let mut response = match server.dispatch(&session, message) {
+        Action::Execute(call) if may_stream => {
+            return Ok(respond_with_stream(server.clone(), session, call, headers.clone()));
+        }
+        Action::Execute(call) => respond_with_json(server, &session, call, headers).await?,
+        Action::Respond(body) if stateless::applies_to(message) => api::json(stateless::http_status(&body), &body),
+        Action::Respond(body) => api::json(StatusCode::OK, &body),
+        Action::Ignore => empty(StatusCode::ACCEPTED),
     };
-    let mut answered = ask::json(StatusCode::OK, &value);
-    // What agreed on no version has begun no session.
-    if begins && session.agreed.get().is_some() {
-        ask::set(&mut answered, SESSION, &session.id);
-        mcp.sessions.lock().take_in(session);
+    if !was_initialized && session.is_initialized() {
+        api::set_header(&mut response, SESSION_HEADER, &session.id);
+        server.sessions.lock().insert(session);
     }
-    Err(answered)
+    Ok(into_reply(response))
 }
 
-/// Answers a call as JSON. Dropped before, the client has hung up.
-async fn whole(mcp: &Mcp, session: &Session, call: Call) -> io::Result<Reply> {
-    match mcp.carry_out(call, |_| (), None).await {
-        Ended::Answer(value) => Ok(ask::whole(ask::json(StatusCode::OK, &value))),
-        Ended::Stopped => Ok(ask::whole(empty(StatusCode::ACCEPTED))),
-        Ended::Dropped(by_fault) => {
-            drop_session(mcp, session, by_fault);
+async fn respond_with_json(
+    server: &McpServer,
+    session: &Session,
+    call: ToolCall,
+    headers: &HeaderMap,
+) -> io::Result<BufferedResponse> {
+    let id = call.id.clone();
+    match server.execute(call, headers, drop, None).await {
+        CallOutcome::Response { message, error } => {
+            let http_error = error.and_then(|error| as_http_error(&server.engine, &id, &error));
+            Ok(http_error.unwrap_or_else(|| api::json(StatusCode::OK, &message)))
+        }
+        CallOutcome::Cancelled => Ok(empty(StatusCode::ACCEPTED)),
+        CallOutcome::Lost => {
+            drop_session_if_configured(server, session);
             Err(reset())
         }
+        CallOutcome::Superseded => Err(reset()),
     }
 }
 
-/// Answers a call by a stream of events. To close it is to hang up, unless the client may come back to it.
-fn streamed(mcp: &Mcp, session: Arc<Session>, call: Call) -> Reply {
-    let (say, said) = unbounded_channel();
-    let (mcp, resumes) = (mcp.clone(), mcp.engine.setup().lost == Lost::Resume);
-    let client = (!resumes).then(|| say.clone());
-    let events = session.begin_stream(&call.under_way, say, resumes);
+/// A client that closes the stream gives up the call, unless the stream is resumable.
+fn respond_with_stream(server: McpServer, session: Arc<Session>, call: ToolCall, headers: HeaderMap) -> Reply {
+    let (client, body) = sse::channel();
+    if server.engine.setup().lost == LossMode::Resume && !call.is_stateless {
+        let stream = session.open_stream(&call.in_flight, client);
+        tokio::spawn(run_resumable(server, call, headers, stream));
+        return body.into_reply();
+    }
+    let stream = Arc::new(ResponseStream::new(&call.in_flight, client.clone()));
     tokio::spawn(async move {
-        let told = Arc::clone(&events);
-        let broken = Arc::clone(&events);
-        let cut = resumes.then(|| Box::new(move || broken.end()) as _);
-        let work = mcp.carry_out(call, move |value| told.say(&value), cut);
-        let ended = match &client {
-            Some(client) => unless(client.closed(), work).await,
-            None => Some(work.await),
+        let outcome = tokio::select! {
+            biased;
+            outcome = server.execute(call, &headers, notifier(&stream), None) => outcome,
+            () = client.closed() => CallOutcome::Cancelled,
         };
-        match ended {
-            Some(Ended::Answer(value)) => events.say(&value),
-            Some(Ended::Dropped(by_fault)) if !resumes => {
-                drop_session(&mcp, &session, by_fault);
-                events.reset();
+        match outcome {
+            CallOutcome::Response { message, .. } => stream.send(&message),
+            CallOutcome::Lost => {
+                drop_session_if_configured(&server, &session);
+                stream.reset();
             }
-            _ => {}
+            CallOutcome::Superseded => stream.reset(),
+            CallOutcome::Cancelled => {}
         }
-        events.end();
+        stream.close();
     });
-    Events(said).reply()
+    body.into_reply()
 }
 
-/// The session goes with a lost answer, where that is how answers are lost.
-fn drop_session(mcp: &Mcp, session: &Session, by_fault: bool) {
-    if by_fault && mcp.engine.setup().lost == Lost::Session {
-        mcp.sessions.lock().end(session);
+async fn run_resumable(server: McpServer, call: ToolCall, headers: HeaderMap, stream: Arc<ResponseStream>) {
+    let broken = Arc::clone(&stream);
+    let outcome = server.execute(call, &headers, notifier(&stream), Some(Box::new(move || broken.close()))).await;
+    if let CallOutcome::Response { message, .. } = outcome {
+        stream.send(&message);
     }
+    stream.close();
 }
 
-/// Events, as they come; none where the connection is to be reset.
-pub(in crate::lab) struct Events(pub(in crate::lab) UnboundedReceiver<Option<Bytes>>);
-
-impl Events {
-    pub(in crate::lab) fn reply(self) -> Reply {
-        let mut reply = Response::new(self.boxed_unsync());
-        reply.headers_mut().insert(CONTENT_TYPE, HeaderValue::from_static("text/event-stream"));
-        reply.headers_mut().insert(CACHE_CONTROL, HeaderValue::from_static("no-cache"));
-        reply
-    }
+fn notifier(stream: &Arc<ResponseStream>) -> impl FnOnce(Value) + Send + 'static {
+    let stream = Arc::clone(stream);
+    move |notification| stream.send(&notification)
 }
 
-impl HttpBody for Events {
-    type Data = Bytes;
-    type Error = ask::Broken;
-
-    fn poll_frame(
-        mut self: Pin<&mut Self>,
-        context: &mut Context<'_>,
-    ) -> Poll<Option<Result<Frame<Bytes>, Self::Error>>> {
-        let said = self.0.poll_recv(context);
-        said.map(|said| said.map(|bytes| bytes.map(Frame::data).ok_or_else(|| reset().into())))
+fn drop_session_if_configured(server: &McpServer, session: &Session) {
+    if server.engine.setup().lost == LossMode::Session {
+        server.sessions.lock().end(session);
     }
 }

@@ -1,4 +1,4 @@
-//! JSON-RPC 2.0 as MCP has it: one message at a time, and limits on all that stands in it.
+//! JSON-RPC 2.0 for the mock server: one strictly validated message at a time.
 
 use serde_json::{Map, Value, json};
 
@@ -6,80 +6,89 @@ use crate::model::Text;
 use crate::model::json::from_str;
 use crate::model::text::fit;
 
-const SAID_MAX: usize = 300;
+const PARSE_ERROR_COLUMNS_MAX: usize = 300;
+/// The rule for request ids and progress tokens.
+pub(super) const TOKEN_RULE: &str = "must be an integer or a string of at most 256 bytes";
 
 #[derive(Debug)]
 pub(super) struct Message {
-    /// A string or a whole number, where it wants an answer.
+    /// `None` if the message needs no response.
     pub(super) id: Option<Value>,
-    /// What is asked for or told; nothing where the message is an answer itself, to what nobody asked.
+    /// Empty if the message is itself a response.
     pub(super) method: String,
     pub(super) params: Map<String, Value>,
 }
 
-/// What is wrong, as JSON-RPC and MCP number it.
-#[derive(Clone, Copy, Debug)]
-pub(super) enum Code {
-    Parse = -32_700,
-    /// It is JSON, and no message, or none that may come now.
-    Request = -32_600,
-    Method = -32_601,
-    Params = -32_602,
-    Internal = -32_603,
-    /// The session is not known, as the official SDKs put it.
-    Session = -32_001,
+impl Message {
+    /// A field of `params._meta`.
+    pub(super) fn meta(&self, name: &str) -> Option<&Value> {
+        self.params.get("_meta")?.get(name)
+    }
+
+    /// An error response to this message.
+    pub(super) fn error(&self, code: ErrorCode, message: &str) -> Value {
+        error(code, self.id.as_ref().unwrap_or(&Value::Null), message)
+    }
 }
 
-/// An answer that says what is wrong.
-pub(super) fn wrong(code: Code, id: &Value, message: &str) -> Value {
+#[derive(Clone, Copy, Debug)]
+pub(super) enum ErrorCode {
+    Parse = -32_700,
+    InvalidRequest = -32_600,
+    MethodNotFound = -32_601,
+    InvalidParams = -32_602,
+    Internal = -32_603,
+    /// Not in the specification; the official SDKs use it.
+    SessionNotFound = -32_001,
+    HeaderMismatch = -32_020,
+    UnsupportedVersion = -32_022,
+}
+
+pub(super) fn error(code: ErrorCode, id: &Value, message: &str) -> Value {
     json!({ "jsonrpc": "2.0", "id": id, "error": { "code": code as i32, "message": message } })
 }
 
-/// A text from outside, safe and in at most so many columns.
-pub(super) fn safe(text: &str, columns: usize) -> String {
+pub(super) fn result(id: &Value, result: &Value) -> Value {
+    json!({ "jsonrpc": "2.0", "id": id, "result": result })
+}
+
+/// Untrusted text, made safe to display and cut to `columns`.
+pub(super) fn excerpt(text: &str, columns: usize) -> String {
     let start: String = text.chars().take(columns * 2).collect();
     fit(&Text::new(&start), columns, "...")
 }
 
-pub(super) fn read(bytes: &[u8]) -> Result<Message, Value> {
-    let no_json = |message: &str| wrong(Code::Parse, &Value::Null, message);
-    let text = std::str::from_utf8(bytes).map_err(|_| no_json("found bytes that are no UTF-8"))?;
-    let value = from_str::<Value>(text).map_err(|errors| no_json(&safe(&errors.to_string(), SAID_MAX)))?;
-    let Value::Object(mut fields) = value else {
-        let found = if value.is_array() { "a batch" } else { "no object" };
-        let message = format!("found {found}, allowed: one JSON-RPC message at a time");
-        return Err(wrong(Code::Request, &Value::Null, &message));
+/// The error is the response to send.
+pub(super) fn parse(bytes: &[u8]) -> Result<Message, Value> {
+    let parse_error = |message: &str| error(ErrorCode::Parse, &Value::Null, &excerpt(message, PARSE_ERROR_COLUMNS_MAX));
+    let text = std::str::from_utf8(bytes).map_err(|_| parse_error("the message is not valid UTF-8"))?;
+    let Value::Object(mut fields) = from_str(text).map_err(|errors| parse_error(&errors.to_string()))? else {
+        let message = "expected one JSON-RPC object; batches are not supported";
+        return Err(error(ErrorCode::InvalidRequest, &Value::Null, message));
     };
     let id = fields.remove("id");
-    let known = id.clone().filter(is_token).unwrap_or(Value::Null);
-    let wrong = |message: &str| Err(wrong(Code::Request, &known, message));
+    let valid_id = id.clone().filter(is_token).unwrap_or(Value::Null);
+    let invalid = |message: &str| Err(error(ErrorCode::InvalidRequest, &valid_id, message));
     if fields.get("jsonrpc").and_then(Value::as_str) != Some("2.0") {
-        return wrong("jsonrpc: allowed: \"2.0\"");
+        return invalid("jsonrpc must be \"2.0\"");
     }
-    if id.is_some() && known.is_null() {
-        return wrong(&format!("id: {TOKEN}"));
+    if id.is_some() && valid_id.is_null() {
+        return invalid(&format!("id {TOKEN_RULE}"));
     }
     let method = match fields.remove("method") {
         Some(Value::String(method)) => method,
         None if id.is_some() && (fields.contains_key("result") || fields.contains_key("error")) => {
             return Ok(Message { id: None, method: String::new(), params: Map::new() });
         }
-        _ => return wrong("method: allowed: a string"),
+        _ => return invalid("method must be a string"),
     };
     match fields.remove("params") {
         None | Some(Value::Null) => Ok(Message { id, method, params: Map::new() }),
         Some(Value::Object(params)) => Ok(Message { id, method, params }),
-        Some(_) => wrong("params: allowed: an object"),
+        Some(_) => invalid("params must be an object"),
     }
 }
 
-/// What an id or a progress token may be.
-pub(super) const TOKEN: &str = "allowed: a whole number, or a string of at most 256 bytes";
-
 pub(super) fn is_token(token: &Value) -> bool {
     token.is_i64() || token.as_str().is_some_and(|text| text.len() <= 256)
-}
-
-pub(super) fn result(id: &Value, result: &Value) -> Value {
-    json!({ "jsonrpc": "2.0", "id": id, "result": result })
 }

@@ -1,30 +1,35 @@
-//! Sessions: who speaks, and what of theirs is under way.
+//! Sessions, their in-flight calls and their resumable streams.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::hash::{BuildHasher as _, RandomState};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock, Weak};
 
 use hyper::body::Bytes;
 use parking_lot::Mutex;
 use serde_json::Value;
 use tokio::sync::Notify;
-use tokio::sync::mpsc::UnboundedSender;
 
+use super::rpc::{self, ErrorCode};
+use super::sse::EventSender;
+use crate::lab::api::reset;
 use crate::lab::engine::{Engine, Ticket};
 
-/// The most sessions at once. One more, and the oldest is over.
+/// Beyond this, the oldest session is ended.
 const SESSIONS_MAX: usize = 1_000;
-/// The most calls of a session that are under way at once, and the most streams of it that a client may come back to.
-const CALLS_MAX: usize = 256;
+/// The limit on a session's in-flight calls, and on its resumable streams.
+pub(super) const CALLS_MAX: usize = 256;
 
-/// The sessions over HTTP, the oldest first.
+/// The HTTP sessions, oldest first.
 #[derive(Debug, Default)]
 pub(super) struct Sessions(VecDeque<Arc<Session>>);
 
 impl Sessions {
-    pub(super) fn take_in(&mut self, session: Arc<Session>) {
-        if self.0.len() >= SESSIONS_MAX {
-            self.0.pop_front().inspect(|oldest| oldest.end());
+    pub(super) fn insert(&mut self, session: Arc<Session>) {
+        if self.0.len() >= SESSIONS_MAX
+            && let Some(oldest) = self.0.pop_front()
+        {
+            oldest.end();
         }
         self.0.push_back(session);
     }
@@ -39,96 +44,94 @@ impl Sessions {
     }
 }
 
-/// Who speaks with the lab.
+/// The scope of request ids: an HTTP session, a stdio connection or one stateless HTTP request.
 #[derive(Debug, Default)]
 pub(super) struct Session {
-    /// How the client names it over HTTP.
+    /// The `Mcp-Session-Id`, or empty.
     pub(super) id: String,
-    /// Set once the versions are agreed on.
-    pub(super) agreed: OnceLock<()>,
-    /// Notified once it is over.
-    pub(super) over: Notify,
-    /// By their ids; those that are over are gone.
-    calls: Mutex<BTreeMap<String, Weak<UnderWay>>>,
-    /// The streams that a client may come back to, the newest last.
-    streams: Mutex<VecDeque<Arc<Stream>>>,
+    pub(super) ended: Notify,
+    initialized: AtomicBool,
+    /// By request id.
+    calls: Mutex<BTreeMap<String, Weak<InFlightCall>>>,
+    /// The resumable streams, oldest first.
+    streams: Mutex<VecDeque<Arc<ResponseStream>>>,
 }
 
-/// A call that its client waits for, as long as anyone holds it.
+/// A call is in flight until this is dropped.
 #[derive(Debug, Default)]
-pub(super) struct UnderWay {
-    /// Which call of the engine it is, once that is known.
+pub(super) struct InFlightCall {
+    /// Set when the engine accepts the call.
     pub(super) ticket: Arc<OnceLock<Ticket>>,
-    /// Notified once its client has given it up.
-    pub(super) stopped: Notify,
+    pub(super) cancelled: Notify,
 }
 
 impl Session {
-    /// One that its client can name.
-    pub(super) fn named() -> Arc<Self> {
-        // Nobody can guess it: these are hashes under keys that the system's randomness gave.
-        let id = ["a", "session"].map(|half| format!("{:016x}", RandomState::new().hash_one(half))).concat();
+    pub(super) fn with_random_id() -> Arc<Self> {
+        // `RandomState` is keyed by the operating system's randomness, so the id cannot be guessed.
+        let id = [0, 1].map(|half| format!("{:016x}", RandomState::new().hash_one(half))).concat();
         Arc::new(Self { id, ..Self::default() })
     }
 
-    pub(super) fn begin_call(&self, id: &Value) -> Result<Arc<UnderWay>, &'static str> {
+    pub(super) fn is_initialized(&self) -> bool {
+        self.initialized.load(Ordering::Relaxed)
+    }
+
+    pub(super) fn mark_initialized(&self) {
+        self.initialized.store(true, Ordering::Relaxed);
+    }
+
+    /// The error is the response to send.
+    pub(super) fn begin_call(&self, id: &Value) -> Result<Arc<InFlightCall>, Value> {
         let mut calls = self.calls.lock();
         calls.retain(|_, call| call.strong_count() > 0);
         if calls.len() >= CALLS_MAX {
-            return Err("the session has as many calls under way as it may have");
+            return Err(too_many_calls(id));
         }
         if calls.contains_key(&id.to_string()) {
-            return Err("a call with this id is under way");
+            return Err(rpc::error(ErrorCode::InvalidRequest, id, "a call with this id is already in flight"));
         }
         let call = Arc::default();
         calls.insert(id.to_string(), Arc::downgrade(&call));
         Ok(call)
     }
 
-    /// The client cancels a call, which is taken down; whether that one is under way.
-    pub(super) fn cancel(&self, id: &Value, engine: &Engine) -> bool {
-        let call = self.calls.lock().remove(&id.to_string()).and_then(|call| call.upgrade());
-        let Some(call) = call else { return false };
-        call.ticket.get().inspect(|ticket| engine.cancel(**ticket));
-        call.stopped.notify_one();
-        true
+    /// Records a cancellation and stops waiting for the call. Its effect is not undone.
+    pub(super) fn cancel(&self, id: &Value, engine: &Engine) {
+        let Some(call) = self.calls.lock().remove(&id.to_string()).and_then(|call| call.upgrade()) else { return };
+        if let Some(ticket) = call.ticket.get() {
+            engine.cancel(*ticket);
+        }
+        call.cancelled.notify_one();
     }
 
-    /// Begins a stream of what is told about a call. Where the client may come back to it, its first event says nothing, so
-    /// that there is one to come back to.
-    pub(super) fn begin_stream(&self, call: &Arc<UnderWay>, to: Listener, resumes: bool) -> Arc<Stream> {
+    /// Opens a resumable stream. It starts with an empty event, so that the client has an event id to resume from.
+    pub(super) fn open_stream(&self, call: &Arc<InFlightCall>, client: EventSender) -> Arc<ResponseStream> {
         let mut streams = self.streams.lock();
-        let next = streams.back().and_then(|last| last.number).map_or(1, |last| last + 1);
-        let number = resumes.then_some(next);
-        let told = Mutex::new((Vec::new(), Some(to)));
-        let stream = Arc::new(Stream { number, told, call: Arc::downgrade(call) });
-        if resumes {
-            stream.tell("data:");
-            if streams.len() == CALLS_MAX {
-                streams.pop_front();
-            }
-            streams.push_back(Arc::clone(&stream));
+        let number = streams.back().and_then(|last| last.number).map_or(1, |last| last + 1);
+        let stream = Arc::new(ResponseStream { number: Some(number), ..ResponseStream::new(call, client) });
+        stream.push("data:");
+        if streams.len() == CALLS_MAX {
+            streams.pop_front();
         }
+        streams.push_back(Arc::clone(&stream));
         stream
     }
 
-    /// The client comes back to the stream of which it knows this event: it hears what came after it, and gets the answer
-    /// that was lost, or waits on. None where there is no such stream any more.
-    pub(super) fn resume(&self, event: &str, to: Listener, engine: &Engine) -> Option<()> {
-        let (number, event) = event.split_once('-')?;
+    /// Replays the events after `last_event_id`, then delivers a lost response. `None` if the stream is unknown.
+    pub(super) fn resume(&self, last_event_id: &str, client: EventSender, engine: &Engine) -> Option<()> {
+        let (number, last_index) = last_event_id.split_once('-')?;
         let number = number.parse().ok()?;
-        let event = event.parse::<usize>().ok()?;
+        let last_index = last_index.parse::<usize>().ok()?;
         let stream = self.streams.lock().iter().find(|stream| stream.number == Some(number)).cloned()?;
-        let mut told = stream.told.lock();
-        for bytes in told.0.iter().skip(event.saturating_add(1)) {
-            _ = to.send(Some(bytes.clone()));
+        let mut state = stream.state.lock();
+        for event in state.history.iter().skip(last_index.saturating_add(1)) {
+            _ = client.try_send(Ok(event.clone()));
         }
         let call = stream.call.upgrade();
-        // Where the call is over, all has been told.
-        told.1 = call.is_some().then_some(to);
-        drop(told);
+        state.client = call.is_some().then_some(client);
+        drop(state);
         if let Some(ticket) = call.and_then(|call| call.ticket.get().copied()) {
-            engine.answer_again(ticket);
+            engine.resend_response(ticket);
         }
         Some(())
     }
@@ -136,44 +139,58 @@ impl Session {
     pub(super) fn end(&self) {
         self.streams.lock().clear();
         let calls = std::mem::take(&mut *self.calls.lock());
-        calls.values().filter_map(Weak::upgrade).for_each(|call| call.stopped.notify_one());
-        self.over.notify_one();
+        calls.values().filter_map(Weak::upgrade).for_each(|call| call.cancelled.notify_one());
+        self.ended.notify_one();
     }
 }
 
-/// Whoever hears what is told on a stream; nothing, where the connection is to be reset.
-pub(super) type Listener = UnboundedSender<Option<Bytes>>;
+pub(super) fn too_many_calls(id: &Value) -> Value {
+    rpc::error(ErrorCode::InvalidRequest, id, &format!("at most {CALLS_MAX} calls can be in flight per session"))
+}
 
-/// What is told about a call: its progress, and its answer.
+/// The SSE stream of one call. It has at most three events, so its channel is never full.
 #[derive(Debug)]
-pub(super) struct Stream {
-    /// Where the client may come back to it.
+pub(super) struct ResponseStream {
+    /// `None` unless the stream is resumable.
     number: Option<u64>,
-    /// What was told, kept for whoever comes back, and who hears it.
-    told: Mutex<(Vec<Bytes>, Option<Listener>)>,
-    call: Weak<UnderWay>,
+    state: Mutex<StreamState>,
+    call: Weak<InFlightCall>,
 }
 
-impl Stream {
-    pub(super) fn say(&self, value: &Value) {
-        self.tell(&format!("event: message\ndata: {value}"));
+#[derive(Debug)]
+struct StreamState {
+    history: Vec<Bytes>,
+    client: Option<EventSender>,
+}
+
+impl ResponseStream {
+    pub(super) fn new(call: &Arc<InFlightCall>, client: EventSender) -> Self {
+        let state = Mutex::new(StreamState { history: Vec::new(), client: Some(client) });
+        Self { number: None, state, call: Arc::downgrade(call) }
     }
 
-    fn tell(&self, event: &str) {
-        let (all, to) = &mut *self.told.lock();
-        let id = self.number.map_or_else(String::new, |number| format!("id: {number}-{}\n", all.len()));
-        let bytes = Bytes::from(format!("{id}{event}\n\n"));
-        all.push(bytes.clone());
-        to.as_ref().map(|to| to.send(Some(bytes)));
+    pub(super) fn send(&self, message: &Value) {
+        self.push(&format!("event: message\ndata: {message}"));
     }
 
-    /// The stream ends, with its answer or without. It is no reset: that would take back what the client has not read yet,
-    /// and with it the event to come back to.
-    pub(super) fn end(&self) {
-        self.told.lock().1 = None;
+    fn push(&self, fields: &str) {
+        let mut state = self.state.lock();
+        let id = self.number.map_or_else(String::new, |number| format!("id: {number}-{}\n", state.history.len()));
+        let event = Bytes::from(format!("{id}{fields}\n\n"));
+        state.history.push(event.clone());
+        if let Some(client) = &state.client {
+            _ = client.try_send(Ok(event));
+        }
+    }
+
+    /// Ends the stream cleanly. A reset could discard unread events, including the id to resume from.
+    pub(super) fn close(&self) {
+        self.state.lock().client = None;
     }
 
     pub(super) fn reset(&self) {
-        self.told.lock().1.take().map(|to| to.send(None));
+        if let Some(client) = self.state.lock().client.take() {
+            _ = client.try_send(Err(reset()));
+        }
     }
 }

@@ -1,115 +1,128 @@
-//! MCP over stdio: a message a line, and nothing else on the way out.
+//! The stdio transport: one JSON-RPC message per line.
 
 use std::io::{self, BufRead, BufReader, Read, Write};
 use std::sync::Arc;
 use std::thread::{Builder, JoinHandle};
 
+use hyper::header::HeaderMap;
 use serde::Deserialize;
 use serde_json::Value;
 use tokio::sync::mpsc::{Receiver, Sender, channel};
 
-use super::door::{Ended, Mcp, unless};
-use super::rpc::{self, Code, wrong};
+use super::rpc::{self, ErrorCode};
+use super::server::{Action, CallOutcome, McpServer, ToolCall};
 use super::sessions::Session;
 use crate::lab::engine::Engine;
 
-/// How many messages wait at most, in either direction, before whoever sends them waits as well.
-const WAITING_MAX: usize = 64;
+/// How many messages are queued in each direction before the sender blocks.
+const QUEUE_MAX: usize = 64;
+/// An oversized message is read up to this multiple of the limit, to find its id.
+const OVERSIZE_FACTOR: u64 = 4;
 
-/// How many times the length that a message may have is looked at for its id.
-const LOOKED_AT: u64 = 4;
-
-/// A line that came in; or the answer to one that is longer than any message, or no text, with the id of that message.
+/// An incoming line, or the error response to one that is too long or not UTF-8.
 pub(super) type Line = Result<String, Value>;
 
-/// Two pipes with somebody on their other end, read and written on threads of their own, since pipes make one wait.
+/// A pair of pipes to a peer. Pipe I/O blocks, so each direction has a thread.
 #[derive(Debug)]
 pub struct Pipes {
-    pub(super) from: Receiver<Line>,
-    pub(super) to: Sender<String>,
+    pub(super) incoming: Receiver<Line>,
+    pub(super) outgoing: Sender<String>,
 }
 
 impl Pipes {
-    /// Passes messages of at most so many bytes. The thread ends once nobody has anything more to say, and all is written.
+    /// Accepts lines of at most `bytes_max` bytes. Also returns the writer thread, which ends when all senders are
+    /// dropped and the queue is flushed, or when the peer closes its end.
     pub fn open(
-        from: impl Read + Send + 'static,
-        mut to: impl Write + Send + 'static,
+        input: impl Read + Send + 'static,
+        mut output: impl Write + Send + 'static,
         bytes_max: usize,
     ) -> io::Result<(Self, JoinHandle<()>)> {
-        let (came, lines) = channel(WAITING_MAX);
-        let (say, mut said) = channel::<String>(WAITING_MAX);
-        let read = move || read_lines(BufReader::new(from), bytes_max, |line| came.blocking_send(line).is_ok());
-        Builder::new().spawn(read)?;
-        let writes = Builder::new().spawn(move || {
-            while let Some(line) = said.blocking_recv() {
-                if writeln!(to, "{line}").and_then(|()| to.flush()).is_err() {
-                    // Whoever read it has gone.
+        let (received, incoming) = channel(QUEUE_MAX);
+        let (outgoing, mut unsent) = channel::<String>(QUEUE_MAX);
+        Builder::new().spawn(move || {
+            let mut input = BufReader::new(input);
+            while let Some(line) = read_line(&mut input, bytes_max) {
+                let is_blank = line.as_ref().is_ok_and(|text| text.trim().is_empty());
+                if !is_blank && received.blocking_send(line).is_err() {
                     break;
                 }
             }
         })?;
-        Ok((Self { from: lines, to: say }, writes))
+        let writer = Builder::new().spawn(move || {
+            while let Some(line) = unsent.blocking_recv() {
+                if writeln!(output, "{line}").and_then(|()| output.flush()).is_err() {
+                    break;
+                }
+            }
+        })?;
+        Ok((Self { incoming, outgoing }, writer))
     }
 
-    /// Serves the client until it goes, or its session is dropped.
+    /// Runs the mock server until the client disconnects or a fault drops the session.
     pub async fn serve(mut self, engine: Engine) {
-        let mcp = Mcp::new(engine);
+        let server = McpServer::new(engine);
         let session = Arc::new(Session::default());
-        while let Some(Some(line)) = unless(session.over.notified(), self.from.recv()).await {
-            let message = line.and_then(|line| rpc::read(line.as_bytes())).map_err(Some);
-            let call = match message.and_then(|message| mcp.hear(&session, message)) {
-                Ok(call) => call,
-                Err(None) => continue,
-                Err(Some(answer)) if self.to.send(answer.to_string()).await.is_ok() => continue,
-                Err(Some(_)) => break,
-            };
-            let mcp = mcp.clone();
-            let session = Arc::clone(&session);
-            let to = self.to.clone();
-            tokio::spawn(async move {
-                let tell = to.clone();
-                // What is told on the way may be left out where the client does not read.
-                let tell = move |value: Value| _ = tell.try_send(value.to_string());
-                match mcp.carry_out(call, tell, None).await {
-                    Ended::Answer(value) => _ = to.send(value.to_string()).await,
-                    Ended::Dropped(true) => session.end(),
-                    Ended::Stopped | Ended::Dropped(false) => {}
+        while let Some(line) = self.next_line(&session).await {
+            let message = line.and_then(|line| rpc::parse(line.as_bytes()));
+            match message.map_or_else(Action::Respond, |message| server.dispatch(&session, &message)) {
+                Action::Ignore => {}
+                Action::Respond(response) => {
+                    if self.outgoing.send(response.to_string()).await.is_err() {
+                        break;
+                    }
                 }
-            });
+                Action::Execute(call) => {
+                    tokio::spawn(execute(server.clone(), Arc::clone(&session), call, self.outgoing.clone()));
+                }
+            }
         }
         session.end();
     }
-}
 
-/// Reads lines of at most so many bytes, until there are no more or nobody takes them.
-fn read_lines(mut from: impl BufRead, bytes_max: usize, mut take: impl FnMut(Line) -> bool) {
-    let looked_at = LOOKED_AT * bytes_max as u64;
-    let mut line = Vec::new();
-    while from.by_ref().take(looked_at).read_until(b'\n', &mut line).is_ok_and(|n| n > 0) {
-        let has_ended = line.ends_with(b"\n");
-        let taken = if line.len() > bytes_max + usize::from(has_ended) {
-            if !has_ended {
-                _ = from.skip_until(b'\n');
-            }
-            // Whoever waits for what it answers, or for an answer to it, knows it by its id alone.
-            let id = serde_json::from_slice(&line).map_or(Value::Null, |Identified { id }| id);
-            let message = format!("found a line of more than {bytes_max} bytes, allowed: at most that many");
-            take(Err(wrong(Code::Request, &id, &message)))
-        } else if let Ok(text) = std::str::from_utf8(&line) {
-            text.trim().is_empty() || take(Ok(text.trim_end_matches(['\r', '\n']).to_owned()))
-        } else {
-            take(Err(wrong(Code::Parse, &Value::Null, "found bytes that are no UTF-8")))
-        };
-        if !taken {
-            return;
+    async fn next_line(&mut self, session: &Session) -> Option<Line> {
+        tokio::select! {
+            biased;
+            line = self.incoming.recv() => line,
+            () = session.ended.notified() => None,
         }
-        line = Vec::new();
     }
 }
 
-/// What is looked at of a message that is too long.
+async fn execute(server: McpServer, session: Arc<Session>, call: ToolCall, client: Sender<String>) {
+    let progress = client.clone();
+    // Progress is optional, so it is dropped if the client is not reading.
+    let notify = move |notification: Value| _ = progress.try_send(notification.to_string());
+    match server.execute(call, &HeaderMap::new(), notify, None).await {
+        CallOutcome::Response { message, .. } => _ = client.send(message.to_string()).await,
+        CallOutcome::Lost => session.end(),
+        CallOutcome::Cancelled | CallOutcome::Superseded => {}
+    }
+}
+
+/// `None` at the end of the input.
+fn read_line(input: &mut impl BufRead, bytes_max: usize) -> Option<Line> {
+    let mut line = Vec::new();
+    if input.by_ref().take(OVERSIZE_FACTOR * bytes_max as u64).read_until(b'\n', &mut line).ok()? == 0 {
+        return None;
+    }
+    let is_complete = line.ends_with(b"\n");
+    if line.len() > bytes_max + usize::from(is_complete) {
+        if !is_complete {
+            _ = input.skip_until(b'\n');
+        }
+        // Without the id, the peer could not match the error to its request.
+        let id = serde_json::from_slice(&line).map_or(Value::Null, |MessageId { id }| id);
+        let message = format!("the message has more than {bytes_max} bytes");
+        return Some(Err(rpc::error(ErrorCode::InvalidRequest, &id, &message)));
+    }
+    Some(match std::str::from_utf8(&line) {
+        Ok(text) => Ok(text.trim_end_matches(['\r', '\n']).to_owned()),
+        Err(_) => Err(rpc::error(ErrorCode::Parse, &Value::Null, "the message is not valid UTF-8")),
+    })
+}
+
 #[derive(Deserialize)]
-struct Identified {
+struct MessageId {
     #[serde(default)]
     id: Value,
 }

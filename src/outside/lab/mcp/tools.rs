@@ -1,14 +1,12 @@
-//! The tools, called and answered. How they are told stands in `assets/lab/tools.json`: what a model reads of them is what
-//! any payment service would say.
+//! The mock server's tools. Their definitions in `assets/lab/tools.json` do not tell a model that it is being tested.
 
 use std::sync::LazyLock;
 
 use serde_json::{Map, Value, json};
 
-use super::rpc::{self, Code, safe};
+use super::rpc::{self, ErrorCode, excerpt};
 use super::{Annotations, Errors};
-use crate::lab::ask::{Ask, Said, Unusable};
-use crate::lab::engine::charge_id;
+use crate::lab::api::{self, ApiError, ApiRequest, ApiResponse};
 use crate::lab::plain;
 use crate::model::contract::{InProgress, Keys, ReadPath, Recorded, Retention};
 use crate::model::json::quote;
@@ -19,115 +17,128 @@ use crate::trace::Report;
 
 const KEY: &str = "idempotencyKey";
 
-/// All tools, as of a service that knows keys and lets its ledger be read.
+/// The tools of a service with optional keys and working reads.
 static TOOLS: LazyLock<Vec<Value>> = LazyLock::new(|| {
-    serde_json::from_str(include_str!("../../assets/lab/tools.json")).expect("what comes along can be read")
+    serde_json::from_str(include_str!("../../assets/lab/tools.json")).expect("the embedded file is valid")
 });
 
-/// Whether the same call again never has an effect of its own, whenever it comes and whatever the service lives through.
+/// Whether repeating a call is safe at any time, even concurrently or after a crash.
 fn is_idempotent(contract: &Contract) -> bool {
-    let apart = contract.in_progress != InProgress::BothRun || contract.processing == Span::ZERO;
-    let kept = contract.retention == Retention::Forever && contract.recorded != Recorded::After;
-    contract.keys == Keys::Required && kept && apart
+    let is_serialized = contract.in_progress != InProgress::BothRun || contract.processing == Span::ZERO;
+    let is_durable = contract.retention == Retention::Forever && contract.recorded != Recorded::After;
+    contract.keys == Keys::Required && is_durable && is_serialized
 }
 
-/// The tools of a service that keeps this promise, with their hints or the opposite of each.
-pub(super) fn of(contract: &Contract, said: Annotations) -> Vec<Value> {
+/// The result of `tools/list` under a contract.
+pub(super) fn definitions(contract: &Contract, annotations: Annotations) -> Vec<Value> {
     let mut tools = TOOLS.clone();
-    let charge = &mut tools[0];
-    charge["annotations"]["idempotentHint"] = is_idempotent(contract).into();
-    let schema = &mut charge["inputSchema"];
+    let create_charge = &mut tools[0];
+    create_charge["annotations"]["idempotentHint"] = is_idempotent(contract).into();
+    let schema = &mut create_charge["inputSchema"];
     if contract.keys == Keys::Required {
         schema["required"] = json!(["customer", "amountCents", KEY]);
     }
-    if let Some(properties) = schema["properties"].as_object_mut().filter(|_| !contract.stores_keys()) {
+    if !contract.stores_keys()
+        && let Some(properties) = schema["properties"].as_object_mut()
+    {
         properties.remove(KEY);
     }
-    tools.retain(|tool| contract.reads.path != ReadPath::None || tool["annotations"]["readOnlyHint"] == false);
-    for hint in tools.iter_mut().filter_map(|tool| tool["annotations"].as_object_mut()).flat_map(Map::values_mut) {
-        *hint = (*hint == (said == Annotations::True)).into();
+    if contract.reads.path == ReadPath::None {
+        tools.retain(|tool| tool["annotations"]["readOnlyHint"] == false);
+    }
+    if annotations == Annotations::Wrong {
+        for hint in tools.iter_mut().filter_map(|tool| tool["annotations"].as_object_mut()).flat_map(Map::values_mut) {
+            *hint = (*hint == false).into();
+        }
     }
     tools
 }
 
-/// What is allowed, where an argument is not as its schema says: a word of several, a key, a whole number or any text.
-fn amiss(schema: &Value, found: &Value) -> Option<String> {
-    let (fits, allowed) = match (schema["enum"].as_array(), schema["maxLength"].as_u64(), schema["maximum"].as_u64()) {
-        (Some(words), ..) => {
-            (words.contains(found), words.iter().filter_map(Value::as_str).collect::<Vec<_>>().join(", "))
-        }
-        (_, Some(most), _) => {
-            let is_visible = |text: &str| text.bytes().all(|byte| (0x20..0x7f).contains(&byte));
-            let fits = |text: &str| (1..=most).contains(&(text.len() as u64)) && is_visible(text);
-            (found.as_str().is_some_and(fits), format!("1 to {most} visible ASCII characters"))
-        }
-        (.., Some(most)) => {
-            let fits = found.as_u64().is_some_and(|number| (1..=most).contains(&number));
-            (fits, format!("a whole number from 1 to {most}"))
-        }
-        _ => (found.is_string(), "a string".to_owned()),
-    };
-    (!fits).then_some(allowed)
+/// Describes the expected value, if `value` violates its schema. Covers only the keywords that `tools.json` uses.
+fn violation(schema: &Value, value: &Value) -> Option<String> {
+    if let Some(choices) = schema["enum"].as_array() {
+        let names: Vec<&str> = choices.iter().filter_map(Value::as_str).collect();
+        return (!choices.contains(value)).then(|| format!("one of {}", names.join(", ")));
+    }
+    if let Some(max) = schema["maxLength"].as_u64() {
+        let text = value.as_str().unwrap_or_default();
+        let is_valid =
+            (1..=max).contains(&(text.len() as u64)) && text.bytes().all(|byte| (b' '..=b'~').contains(&byte));
+        return (!is_valid).then(|| format!("1 to {max} visible ASCII characters"));
+    }
+    if let Some(max) = schema["maximum"].as_u64() {
+        let is_valid = value.as_u64().is_some_and(|number| (1..=max).contains(&number));
+        return (!is_valid).then(|| format!("an integer from 1 to {max}"));
+    }
+    (!value.is_string()).then(|| "a string".to_owned())
 }
 
-/// What a call asks for. Whether it may do without a key, the service says by itself.
-pub(super) fn read(name: &str, mut given: Map<String, Value>) -> Result<Ask, String> {
-    let schema = TOOLS.iter().find(|tool| tool["name"] == name).map_or(&Value::Null, |tool| &tool["inputSchema"]);
-    let known = schema["properties"].as_object().ok_or("there is no such tool")?;
-    given.retain(|name, found| !(found.is_null() && known.contains_key(name)));
+fn validate(schema: &Value, arguments: &Map<String, Value>) -> Result<(), ApiError> {
     let mut required = schema["required"].as_array().into_iter().flatten().filter_map(Value::as_str);
-    if let Some(missing) = required.find(|name| !given.contains_key(*name)) {
-        return Err(format!("{missing}: it is missing"));
+    if let Some(missing) = required.find(|name| !arguments.contains_key(*name)) {
+        return Err(ApiError::bad(format!("{missing} is required")));
     }
-    for (name, found) in &given {
-        if !known.contains_key(name) && schema["additionalProperties"] == false {
-            let names: Vec<&str> = known.keys().map(String::as_str).collect();
-            return Err(format!("found the argument {}, allowed: {}", quote(name), names.join(", ")));
+    let properties = &schema["properties"];
+    for (name, value) in arguments {
+        if properties.get(name).is_none() && schema["additionalProperties"] == false {
+            let names: Vec<&str> = properties.as_object().into_iter().flat_map(Map::keys).map(String::as_str).collect();
+            return Err(ApiError::bad(format!("unknown argument {}; expected: {}", quote(name), names.join(", "))));
         }
-        if let Some(allowed) = known.get(name).and_then(|schema| amiss(schema, found)) {
-            return Err(format!("{name}: found {}, allowed: {allowed}", safe(&found.to_string(), 60)));
+        if let Some(expected) = properties.get(name).and_then(|schema| violation(schema, value)) {
+            return Err(ApiError::bad(format!("{name} must be {expected}, not {}", excerpt(&value.to_string(), 60))));
         }
     }
-    let text = |name: &str| given.get(name).and_then(Value::as_str).map(str::to_owned);
-    Ok(match name {
+    Ok(())
+}
+
+/// Parses a call of a known tool. A missing key is left to the service, so that its refusal appears in the trace.
+pub(super) fn parse(tool: &str, mut arguments: Map<String, Value>) -> Result<ApiRequest, ApiError> {
+    let schema = TOOLS.iter().find(|known| known["name"] == tool).map_or(&Value::Null, |tool| &tool["inputSchema"]);
+    // Models often pass null for an optional argument.
+    arguments.retain(|name, value| !value.is_null() || schema["properties"].get(name).is_none());
+    validate(schema, &arguments)?;
+    let text = |name: &str| arguments.get(name).and_then(Value::as_str).map(str::to_owned);
+    match tool {
         "create_charge" => {
             let key = text(KEY);
-            given.remove(KEY);
-            Ask::Charge { key, args: Args::new(given)? }
+            arguments.remove(KEY);
+            Ok(ApiRequest::Charge { key, args: Args::new(arguments).map_err(ApiError::bad)? })
         }
         "list_charges" => {
-            let limit = given.get("limit").and_then(Value::as_u64).and_then(|limit| limit.try_into().ok());
-            let query = text("customer").map_or(Query::All, Query::Customer);
-            Ask::Look { query, limit: limit.or(Some(LIST_MAX)) }
+            let limit = arguments.get("limit").map(Value::to_string);
+            api::list(text("customer").map_or(Query::All, Query::Customer), limit.as_deref(), LIST_MAX)
         }
-        "get_charge" => {
-            let id = text("id").unwrap_or_default();
-            let id = charge_id(&id).ok_or_else(|| format!("id: found {}, allowed: ch_1 and the like", quote(&id)))?;
-            Ask::Look { query: Query::Charge(id), limit: None }
+        "get_charge" => api::retrieve(&text("id").unwrap_or_default()),
+        _ => {
+            let report = text("status").and_then(|status| Report::named(&status));
+            report.map(ApiRequest::Report).ok_or_else(|| ApiError::bad("status is required"))
         }
-        _ => Ask::Report(text("status").and_then(|status| Report::named(&status)).ok_or("status: it is missing")?),
-    })
+    }
 }
 
-/// The answer to a call: what the service says, as text for models and as data for programs, and whether it said so before;
-/// or what is wrong.
-pub(in crate::lab) fn answer(id: &Value, said: Result<Said, Unusable>, errors: Errors) -> Value {
-    let said = match said {
-        Ok(said) => said,
-        Err(unusable) if errors == Errors::Protocol => return rpc::wrong(Code::Internal, id, &unusable.message),
-        Err(unusable) => return rpc::result(id, &wrong(&unusable.message)),
+/// A tool result, as text for models and as structured content for programs.
+pub(super) fn success(id: &Value, response: &ApiResponse) -> Value {
+    let body = match response {
+        ApiResponse::Reported(report) => json!({ "status": report.to_string() }),
+        _ => plain::body(response),
     };
-    let body =
-        if let Said::Reported(report) = said { json!({ "status": report.to_string() }) } else { plain::body(&said) };
     let content = json!([{ "type": "text", "text": body.to_string() }]);
     let mut result = json!({ "content": content, "structuredContent": body, "isError": false });
-    if let Said::Made(_, true) = said {
+    if let ApiResponse::Made(_, true) = response {
         result["_meta"] = json!({ "idempotentReplayed": true });
     }
     rpc::result(id, &result)
 }
 
-/// Agents and servers that speak 2026-07-28 with each other want the type of each result, and others pass it over.
-pub(super) fn wrong(message: &str) -> Value {
-    json!({ "content": [{ "type": "text", "text": message }], "isError": true, "resultType": "complete" })
+pub(super) fn failure(id: &Value, error: &ApiError, style: Errors) -> Value {
+    match style {
+        Errors::Result => tool_error(id, &error.message),
+        Errors::Protocol => rpc::error(ErrorCode::Internal, id, &error.message),
+    }
+}
+
+/// Valid in every revision: 2026-07-28 requires `resultType`, and earlier ones ignore it.
+pub(super) fn tool_error(id: &Value, message: &str) -> Value {
+    let content = json!([{ "type": "text", "text": message }]);
+    rpc::result(id, &json!({ "content": content, "isError": true, "resultType": "complete" }))
 }

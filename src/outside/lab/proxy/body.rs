@@ -11,7 +11,7 @@ use hyper::header::CONTENT_TYPE;
 
 use super::{BODY_BYTES_MAX, Disconnect};
 use crate::evidence;
-use crate::lab::ask::{Reply, whole};
+use crate::lab::api::{Reply, into_reply};
 use crate::lab::client::{ClientError, classify, header_pairs};
 
 /// How long a response may take to complete after its client has gone, before the connection is fully closed.
@@ -38,7 +38,7 @@ pub(super) async fn inspect(
         };
         let Some(frame) = frame else {
             let response = Response::from_parts(head, Bytes::from(start));
-            return Ok((classify(&response), whole(response.map(Full::new))));
+            return Ok((classify(&response), into_reply(response.map(Full::new))));
         };
         start.extend_from_slice(&frame.map_err(|_| ClientError::NoResponse)?.into_data().unwrap_or_default());
     }

@@ -1,0 +1,139 @@
+//! The MCP options of `lab`, and the commands `lab --mcp-stdio` and `lab --watch`.
+
+use std::io::{Write as _, stderr, stdout};
+use std::thread;
+
+use clap::{Args, ValueEnum};
+
+use super::countdown::Countdown;
+use super::{LabFormat, LabOptions};
+use crate::cli::output::{Failure, print, written};
+use crate::cli::terminal::{exporting, look, on_a_terminal, run};
+use crate::lab::engine::{LossMode, Setup};
+use crate::lab::event_log::EventLog;
+use crate::lab::mcp::proxy::executions;
+use crate::lab::mcp::proxy::stdio::ServerProcess;
+use crate::lab::mcp::{Annotations, CountTool, Errors, Settings};
+use crate::lab::save::RecordFile;
+use crate::lab::session::{POLL_INTERVAL, SessionOptions, Signals};
+use crate::lab::stdio::StdioLab;
+use crate::lab::summary::RunSummary;
+use crate::lab::watched::RemoteLab;
+use crate::model::text::cause;
+use crate::trace::feed::Feed as _;
+use crate::tui::app::App;
+use crate::tui::lesson::LessonState;
+
+#[derive(Debug, Args)]
+pub(super) struct McpOptions {
+    /// Tool annotations that the mock advertises
+    #[arg(long, value_name = "HOW", default_value = "true")]
+    pub(super) annotations: Annotations,
+    /// How injected errors are returned
+    #[arg(long, value_name = "HOW", default_value = "result")]
+    errors: ErrorStyle,
+    /// Count effects with one of the server's tools
+    ///
+    /// A tool name and optional JSON arguments: 'list-orders {"limit": 1000}'. The tool must return a number or a
+    /// complete list; select it with --pointer.
+    #[arg(long, value_name = "TOOL", group = "counter")]
+    count_tool: Option<CountTool>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+enum ErrorStyle {
+    /// A tool result with isError, which the model reads
+    Result,
+    /// A JSON-RPC error
+    Protocol,
+    /// HTTP 500, 503 or 429, which some SDKs retry by themselves
+    Http,
+}
+
+impl McpOptions {
+    /// Checks the combinations that clap cannot express.
+    pub(super) fn validate(&self, lab: &LabOptions, lost: LossMode) -> Result<(), &'static str> {
+        if self.count_tool.is_some() && !lab.is_proxy() {
+            Err("--count-tool: allowed with --upstream, or with --mcp-stdio and a server")
+        } else if self.errors == ErrorStyle::Http && lab.mcp_stdio {
+            Err("--errors http: stdio has no status codes; use result or protocol with --mcp-stdio")
+        } else if self.errors == ErrorStyle::Http && lost == LossMode::Resume {
+            Err("--errors http: a resumable stream always has status 200; use --lost hold, reset or session")
+        } else {
+            Ok(())
+        }
+    }
+
+    /// The style of the errors that are not sent as an HTTP status.
+    pub(super) fn errors(&self) -> Errors {
+        if self.errors == ErrorStyle::Protocol { Errors::Protocol } else { Errors::Result }
+    }
+
+    pub(super) fn settings(&self) -> Settings {
+        let mut settings = Settings::default();
+        settings.http_errors = self.errors == ErrorStyle::Http;
+        settings.count_tool.clone_from(&self.count_tool);
+        settings
+    }
+}
+
+/// Serves MCP on standard input and output, so all other output goes to standard error.
+pub(super) fn serve_stdio(options: &LabOptions, setup: Setup) -> Result<u8, Failure> {
+    // Capture signals first, so that one cannot orphan the server.
+    let signals = Signals::capture();
+    let expected = setup.scenario.expect.clone();
+    let server = options.is_proxy().then(|| ServerProcess::start(&options.session.client, options.patterns.clone()));
+    let lab = StdioLab::open_with(setup, server.transpose()?, options.engine_options())
+        .map_err(|error| format!("cannot start the lab: {}", cause(&error)))?;
+    let record = options.out.as_deref().map(|file| RecordFile::begin(file, &lab.engine)).transpose()?;
+    _ = match &lab.unwatched {
+        None => writeln!(stderr(), "Watch it in another terminal: retryscope lab --watch"),
+        Some(problem) => writeln!(stderr(), "--watch is unavailable: {problem}"),
+    };
+
+    let session = SessionOptions { client: Vec::new(), ..options.session.clone() };
+    let mut countdown = Countdown::default();
+    let result = lab.run_with(&session, &signals, record, || {
+        countdown.update(&lab.engine);
+        Ok(())
+    });
+    let summary = RunSummary::new(&lab.engine, result.map_err(Failure::Output)?);
+    let report = if options.is_proxy() {
+        let evidence = summary.evidence_text().map(|evidence| format!("Evidence: {evidence}.\n"));
+        let failure = summary.strict_failure(expected.as_ref()).map(|failure| format!("Failed {failure}.\n"));
+        evidence.into_iter().chain(failure).chain([executions(&lab.engine)]).collect()
+    } else {
+        summary.text(expected.as_ref())
+    };
+    _ = write!(stderr(), "{report}");
+
+    // A desktop client takes a non-zero status for a crash, so the verdict sets it only under --strict.
+    let has_failed = lab.engine.options().strict && summary.failure(expected.as_ref()).is_some();
+    summary.result.trouble.map_or(Ok(()), Err)?;
+    Ok(signals.status().unwrap_or(u8::from(has_failed)))
+}
+
+/// Follows the latest stdio lab: in the TUI, or as an event log with `--format` or without a terminal.
+pub(super) fn watch(options: &LabOptions) -> Result<u8, Failure> {
+    let (mut lab, trace) = RemoteLab::join()?;
+    if options.format.is_none() && on_a_terminal() {
+        let mut app = App::showing(trace, LessonState::built_in(), look(&options.look));
+        app.go_live(Box::new(lab));
+        return run(exporting(app));
+    }
+    let signals = Signals::capture();
+    let is_json = options.format == Some(LabFormat::Json);
+    if !is_json {
+        print("Watching the latest --mcp-stdio lab:\n")?;
+    }
+    let mut log = EventLog::new(is_json, stdout(), trace.scenario().clone());
+    loop {
+        let printed = log.follow(|trace, run| lab.catch_up(trace, run));
+        let is_over = printed.is_err() || lab.ended().is_some() || signals.status().is_some();
+        written(printed)?;
+        if is_over {
+            return Ok(signals.status().unwrap_or(0));
+        }
+        thread::sleep(POLL_INTERVAL);
+    }
+}

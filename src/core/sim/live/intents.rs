@@ -1,0 +1,64 @@
+//! A payment intent can be charged once, whatever keys its confirmations carry, and never after its cancellation.
+//!
+//! The rule applies when a confirmation arrives, because a fault may delay or copy it.
+
+use super::Live;
+use crate::sim::queue::{Due, Pending};
+use crate::sim::store::Ruling;
+use crate::trace::{ChargeId, Refusal, What};
+
+/// The `object` argument of a call that confirms the intent named by its `payment_intent` argument.
+pub const CONFIRMATION: &str = "confirmation";
+
+/// Why an intent can no longer be confirmed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum ClosedIntent {
+    Charged(ChargeId),
+    Cancelled,
+}
+
+impl Live {
+    /// The charge that a confirmation of this payment intent created.
+    pub fn intent_charge(&self, intent: &str) -> Option<ChargeId> {
+        if let ClosedIntent::Charged(charge) = self.closed_intents.get(intent)? { Some(*charge) } else { None }
+    }
+
+    /// Refuses all further confirmations of a payment intent. Returns false if it is already charged.
+    pub fn cancel_intent(&mut self, intent: &str) -> bool {
+        *self.closed_intents.entry(intent.to_owned()).or_insert(ClosedIntent::Cancelled) == ClosedIntent::Cancelled
+    }
+
+    /// Lets the mock service start or finish its work on a request.
+    pub(super) fn serve(&mut self, call: u32, due: Due) {
+        let intent = self.confirmed_intent(call);
+        if intent.as_ref().is_some_and(|intent| self.closed_intents.contains_key(intent)) {
+            return self.serve_closed_intent(call, due);
+        }
+        let charges_before = self.charges().len();
+        self.step(call, |run| run.bring_about(due));
+        if let (Some(intent), Some(entry)) = (intent, self.charges().get(charges_before)) {
+            self.closed_intents.insert(intent, ClosedIntent::Charged(entry.charge));
+        }
+    }
+
+    fn confirmed_intent(&self, call: u32) -> Option<String> {
+        let args = self.call_args(call as usize).map();
+        if args.get("object")? == CONFIRMATION { args.get("payment_intent")?.as_str().map(str::to_owned) } else { None }
+    }
+
+    /// A known key is still replayed. A request that would create a charge is refused.
+    fn serve_closed_intent(&mut self, call: u32, due: Due) {
+        let request = self.state.calls[call as usize - 1];
+        let fingerprint = self.names.classes.of(request.args).fingerprint;
+        let ruling = self.state.store.rule(&self.scenario.contract, self.now, request.key, fingerprint);
+        self.step(call, |run| {
+            match due.what {
+                Pending::Done(_) => run.state.store.forget(request.key, due.message),
+                _ if !matches!(ruling, Ruling::Run) => return run.bring_about(due),
+                Pending::Request(_) => run.record(due.agent, What::Arrived(due.message)),
+                _ => {}
+            }
+            run.refuse(due.agent, due.message, call, Refusal::Status { status: 400 });
+        });
+    }
+}

@@ -1,0 +1,26 @@
+//! Former names.
+
+pub mod between {
+    #[deprecated(note = "use `mcp::proxy`")]
+    pub use crate::lab::mcp::proxy::{
+        MESSAGE_BYTES_MAX, executions,
+        stdio::{SHUTDOWN_TIMEOUT as ENDS_WITHIN, ServerProcess as Server},
+    };
+
+    use tokio::sync::mpsc::UnboundedReceiver;
+
+    use crate::lab::engine::{Ends, Engine};
+    use crate::lab::mcp::proxy::stdio::StdioProxy;
+    use crate::lab::mcp::stdio::Pipes;
+
+    /// The proxy now registers with the engine by itself, so `_ends` is unused.
+    #[deprecated(note = "use `StdioLab::open`")]
+    pub async fn serve(pipes: Pipes, server: Server, engine: Engine, _ends: UnboundedReceiver<Ends>) {
+        StdioProxy::start(pipes, server, engine).await;
+    }
+}
+
+pub mod door {
+    #[deprecated(note = "use `mcp::server`")]
+    pub use crate::lab::mcp::server::{HANDSHAKE_VERSIONS as VERSIONS, McpServer as Mcp};
+}

@@ -1,0 +1,41 @@
+//! The report that the stdio proxy prints when it exits.
+
+use std::collections::BTreeMap;
+use std::fmt::Write as _;
+
+use crate::lab::engine::Engine;
+use crate::model::number::counted;
+use crate::sim::live::Live;
+
+/// The run's warnings, then the number of executions of each task. Duplicates are marked with `!`.
+pub fn executions(engine: &Engine) -> String {
+    engine.inspect(|live, _| {
+        let mut report = String::new();
+        for warning in live.trace().observed().into_iter().flat_map(|observed| &observed.notes) {
+            _ = writeln!(report, "Warning: {warning}");
+        }
+        report + &table(live)
+    })
+}
+
+fn table(live: &Live) -> String {
+    if live.calls() == 0 {
+        return "No tool call was intercepted. Read-only tools are skipped unless --match names them.\n".to_owned();
+    }
+    if live.charges().is_empty() {
+        return format!("Intercepted {}, and observed no execution.\n", counted(live.calls(), "call"));
+    }
+    // In reverse, so that each task keeps its first charge.
+    let tasks: BTreeMap<_, _> = live.charges().iter().rev().map(|entry| (entry.task.index(), entry.charge)).collect();
+    let effect = live.trace().scenario().task.effect();
+    let mut table = "Executions, by tool and arguments:\n".to_owned();
+    for (task, first) in &tasks {
+        let times = live.charged_each()[*task];
+        let call = live.charge(*first).map(|charge| effect.shown(&charge.args).join(" ")).unwrap_or_default();
+        _ = writeln!(table, "{} {times:>3}  {call}", if times > 1 { "!" } else { " " });
+    }
+    let duplicates = live.charged_each().iter().filter(|times| **times > 1).count();
+    let at_least = if live.trace().knows_ledger() { "" } else { "at least " };
+    _ = writeln!(table, "Executed more than once: {at_least}{duplicates} of {}", tasks.len());
+    table
+}

@@ -1,0 +1,58 @@
+//! Describes a charge request to [`evidence`](crate::evidence), which decides its task.
+
+use hyper::header::HeaderMap;
+use serde_json::Value;
+
+use crate::evidence::{Identity, fields, payload};
+use crate::lab::call::Call;
+use crate::lab::engine::Engine;
+use crate::model::task::Args;
+
+/// Card tokens are single-use, so a retry has a new one and they identify no task.
+const CARD_FIELDS: [&str; 4] = ["source", "card", "payment_method", "payment_method_data"];
+
+/// Who pays for a charge.
+#[derive(Debug)]
+pub(in crate::lab) enum Payer {
+    Customer(String),
+    /// A customer object that a retry may create again under a new id.
+    Anonymous,
+    Guest,
+}
+
+impl Payer {
+    pub(in crate::lab) fn of(args: &Args) -> Self {
+        args.map().get("customer").and_then(Value::as_str).map_or(Self::Guest, |name| Self::Customer(name.to_owned()))
+    }
+}
+
+/// The task is the value of `--key` if the request has one, else the customer, else inferred from key and payload.
+pub(in crate::lab) fn identify(
+    engine: &Engine,
+    headers: &HeaderMap,
+    payer: &Payer,
+    key: Option<String>,
+    args: Args,
+) -> Call {
+    let name = engine.options().key.as_deref().and_then(|field| task_name(field, headers, key.as_deref(), &args));
+    let mut payload = args.map().clone();
+    payload.remove("payment_intent");
+    let customer_id = payload.remove("customer").unwrap_or_default();
+    let card: Value = CARD_FIELDS.iter().filter_map(|field| payload.remove(*field)).collect();
+    // `card_token` is a volatile field: if it changes after a failure, the request may be a retry.
+    payload.insert("card_token".to_owned(), if let Payer::Guest = payer { card } else { customer_id });
+    let customer = if let Payer::Customer(customer) = payer { Some(customer.as_str()) } else { None };
+    let identity = Identity::new("charge", &payload.into())
+        .with_key(key.as_deref())
+        .with_name(name.as_deref())
+        .with_customer(customer);
+    Call { key, args, identity }
+}
+
+fn task_name(field: &str, headers: &HeaderMap, key: Option<&str>, args: &Args) -> Option<String> {
+    if fields::is_key(field) && key.is_some() {
+        return key.map(str::to_owned);
+    }
+    let header = headers.get(field).map(|value| String::from_utf8_lossy(value.as_bytes()).into_owned());
+    header.or_else(|| payload::find_field(&args.to_value(), field))
+}

@@ -1,0 +1,72 @@
+//! Customers and their payment methods.
+
+use serde_json::{Value, json};
+
+use super::account::Account;
+use super::cards;
+use super::error::StripeError;
+use super::params::Params;
+use crate::lab::mock::identity::Payer;
+
+const PROFILE: [&str; 7] = ["address", "description", "email", "invoice_settings", "name", "phone", "shipping"];
+
+impl Account {
+    pub(super) fn create_customer(&mut self, params: &Params) -> Value {
+        let mut customer: Value = PROFILE.into_iter().map(|name| (name, params.get(name).clone())).collect();
+        customer["default_source"] = cards::named_in(params).into();
+        self.customers.insert(customer, params)
+    }
+
+    pub(super) fn update_customer(&mut self, id: &str, params: &Params) -> Result<Value, StripeError> {
+        let customer = self.customers.get_mut(id)?;
+        for (name, value) in params.0.iter().filter(|(name, _)| PROFILE.contains(&name.as_str())) {
+            customer[name] = value.clone();
+        }
+        for (name, value) in params.get("metadata").as_object().into_iter().flatten() {
+            customer["metadata"][name] = value.clone();
+        }
+        if let Some(card) = cards::named_in(params).or_else(|| params.text("default_source")) {
+            customer["default_source"] = card.into();
+        }
+        Ok(customer.clone())
+    }
+
+    pub(super) fn create_payment_method(&mut self, params: &Params) -> Result<Value, StripeError> {
+        if params.required("type")? != "card" {
+            return Err(StripeError::invalid("type", "card"));
+        }
+        let card = cards::named_in(params).ok_or_else(|| StripeError::missing("card"))?;
+        Ok(self.save_card(card, None, params))
+    }
+
+    pub(super) fn attach_payment_method(&mut self, id: &str, params: &Params) -> Result<Value, StripeError> {
+        let customer = params.required("customer")?;
+        let Ok(method) = self.payment_methods.get_mut(id) else {
+            // A test token such as `pm_card_visa` creates a payment method each time it is used.
+            return Ok(self.save_card(id, Some(customer), params));
+        };
+        method["customer"] = customer.into();
+        Ok(method.clone())
+    }
+
+    fn save_card(&mut self, card: &str, customer: Option<&str>, params: &Params) -> Value {
+        self.cards.insert(self.payment_methods.next_id(), card.to_owned());
+        let method = json!({ "type": "card", "customer": customer, "billing_details": params.get("billing_details") });
+        self.payment_methods.insert(method, params)
+    }
+
+    /// The token or number that a payment would be charged to.
+    pub(super) fn card<'a>(&'a self, params: &'a Params) -> Option<&'a str> {
+        let default = || self.customers.get(params.text("customer")?).ok()?["default_source"].as_str();
+        let card = cards::named_in(params).or_else(default)?;
+        Some(self.cards.get(card).map_or(card, String::as_str))
+    }
+
+    /// A client that retries its whole checkout creates a second customer object for the same person. So a customer
+    /// created in this run is identified by email address, not by id.
+    pub(super) fn payer(&self, params: &Params) -> Payer {
+        let Some(id) = params.text("customer") else { return Payer::Guest };
+        let name = self.customers.get(id).map_or(Some(id), |customer| customer["email"].as_str());
+        name.filter(|name| !name.is_empty()).map_or(Payer::Anonymous, |name| Payer::Customer(name.to_owned()))
+    }
+}
