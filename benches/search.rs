@@ -1,4 +1,4 @@
-//! Runs a second against a straightforward version that allocates, a map of the default scenario, plans a second.
+//! Throughput of runs, maps and searches, with a straightforward simulator as the baseline.
 
 use divan::Bencher;
 use divan::counter::ItemsCount;
@@ -38,7 +38,7 @@ fn runs_counting_one_core(bencher: Bencher) {
     });
 }
 
-/// One item is one of the same 16 runs, by the version that allocates.
+/// One item is one of the same 16 runs in the baseline simulator.
 #[divan::bench]
 fn runs_plain_one_core(bencher: Bencher) {
     let scenarios: Vec<Scenario> = Scenario::presets().collect();
@@ -83,7 +83,7 @@ fn plans_of_the_table_one_core(bencher: Bencher) {
     });
 }
 
-/// One item is one cell: client timeout by commit lateness, 60 by 60.
+/// One item is one cell: client timeout by commit delay, 60 by 60.
 #[divan::bench]
 fn map_60_by_60_one_core(bencher: Bencher) {
     let axis = |name: &str, to: u64| {
@@ -95,7 +95,7 @@ fn map_60_by_60_one_core(bencher: Bencher) {
         .bench_local(|| Map::new(scenario(), axis("timeout", 60_000), axis("lateness", 120_000)).finish());
 }
 
-/// One item is one plan that the search counts, with its usual bounds; the sweeps for its delays are in it.
+/// One item is one plan under the default bounds, including the sweeps for its delays.
 #[divan::bench(args = [1, 0])]
 fn search(bencher: Bencher, cores: usize) {
     let scenario = scenario();

@@ -1,5 +1,5 @@
-//! The 16 runs as one would write them in an afternoon: a heap of boxed events, keys as strings, a map of what is stored.
-//! It knows what the grid needs and no more.
+//! A straightforward baseline simulator for the 16 runs: a heap of boxed events, string keys and a map as the
+//! store.
 
 use std::cmp::Reverse;
 use std::collections::{BinaryHeap, HashMap};
@@ -11,7 +11,7 @@ use retryscope::sim::Simulator;
 use retryscope::trace::Report;
 
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-enum Happening {
+enum EventKind {
     Request { call: u32, key: Option<String> },
     Answer { call: u32 },
     Lookup { number: u32 },
@@ -27,7 +27,7 @@ struct Charge {
     _key: Option<String>,
 }
 
-/// What a run comes to: charges, and the report in words.
+/// Returns the number of charges and the report.
 pub(super) fn run(scenario: &Scenario) -> (usize, String) {
     let mut world = World {
         scenario,
@@ -42,16 +42,16 @@ pub(super) fn run(scenario: &Scenario) -> (usize, String) {
     };
     world.attempt(0);
     while let Some(Reverse((at, _, _, what))) = world.due.pop() {
-        world.happen(at, *what);
+        world.handle(at, *what);
     }
     (world.ledger.len(), world.report.unwrap_or_default())
 }
 
-type Due = (u64, bool, u64, Box<Happening>);
+type Due = (u64, bool, u64, Box<EventKind>);
 
 struct World<'a> {
     scenario: &'a Scenario,
-    /// By time, messages before timers, the earlier-settled first.
+    /// Ordered by time, then messages before timers, then scheduling order.
     due: BinaryHeap<Reverse<Due>>,
     sent: u64,
     ledger: Vec<Charge>,
@@ -63,7 +63,7 @@ struct World<'a> {
 }
 
 impl World<'_> {
-    fn push(&mut self, at: u64, timer: bool, what: Happening) {
+    fn push(&mut self, at: u64, timer: bool, what: EventKind) {
         self.sent += 1;
         self.due.push(Reverse((at, timer, self.sent, Box::new(what))));
     }
@@ -80,8 +80,8 @@ impl World<'_> {
         };
         let latency = self.scenario.network.latency.as_ms();
         self.waits_for = Some(call);
-        self.push(now + strategy.timeout.as_ms(), true, Happening::Timeout { call });
-        let request = Happening::Request { call, key };
+        self.push(now + strategy.timeout.as_ms(), true, EventKind::Timeout { call });
+        let request = EventKind::Request { call, key };
         match self.scenario.fault.of_call(call).0 {
             RequestDelivery::Once(MessageDelivery::Delayed(delay)) => self.push(now + delay.as_ms(), false, request),
             RequestDelivery::Copied { copies, apart } => {
@@ -93,11 +93,11 @@ impl World<'_> {
         }
     }
 
-    fn happen(&mut self, at: u64, what: Happening) {
+    fn handle(&mut self, at: u64, what: EventKind) {
         let latency = self.scenario.network.latency.as_ms();
         let strategy = &self.scenario.strategy;
         match what {
-            Happening::Request { call, key } => {
+            EventKind::Request { call, key } => {
                 let known = key.as_ref().and_then(|key| self.stored.get(key)).is_some();
                 if !known {
                     let id = format!("ch_{}", self.ledger.len() + 1);
@@ -109,35 +109,35 @@ impl World<'_> {
                     self.ledger.push(Charge { _id: id, _customer: customer, _key: key });
                 }
                 if self.scenario.fault.of_call(call).1 == MessageDelivery::Delivered {
-                    self.push(at + latency, false, Happening::Answer { call });
+                    self.push(at + latency, false, EventKind::Answer { call });
                 }
             }
-            Happening::Answer { call } if self.waits_for == Some(call) => self.end("completed"),
-            Happening::Timeout { call } if self.waits_for == Some(call) => {
+            EventKind::Answer { call } if self.waits_for == Some(call) => self.end("completed"),
+            EventKind::Timeout { call } if self.waits_for == Some(call) => {
                 self.waits_for = None;
                 match strategy.on_timeout {
                     Reaction::Retry => {
                         let attempt = self.attempt;
-                        self.push(at + strategy.backoff.first.as_ms(), true, Happening::Pause { attempt });
+                        self.push(at + strategy.backoff.first.as_ms(), true, EventKind::Pause { attempt });
                     }
                     _ => self.end("failed"),
                 }
             }
-            Happening::Pause { .. } if strategy.verify == Verify::LookAlike => {
+            EventKind::Pause { .. } if strategy.verify == Verify::LookAlike => {
                 self.looks += 1;
-                self.push(at + latency, false, Happening::Lookup { number: self.looks });
+                self.push(at + latency, false, EventKind::Lookup { number: self.looks });
             }
-            Happening::Lookup { number } => {
+            EventKind::Lookup { number } => {
                 let found = !self.ledger.is_empty();
-                self.push(at + latency, false, Happening::Finding { number, found });
+                self.push(at + latency, false, EventKind::Finding { number, found });
             }
-            Happening::Finding { found: true, .. } => self.end("completed"),
-            Happening::Pause { .. } | Happening::Finding { .. } => self.go_on(at),
-            Happening::Answer { .. } | Happening::Timeout { .. } => {}
+            EventKind::Finding { found: true, .. } => self.end("completed"),
+            EventKind::Pause { .. } | EventKind::Finding { .. } => self.retry_or_fail(at),
+            EventKind::Answer { .. } | EventKind::Timeout { .. } => {}
         }
     }
 
-    fn go_on(&mut self, at: u64) {
+    fn retry_or_fail(&mut self, at: u64) {
         let strategy = &self.scenario.strategy;
         if self.attempt < strategy.max_attempts.get() {
             self.attempt(at);
@@ -152,7 +152,7 @@ impl World<'_> {
     }
 }
 
-/// Both versions come to the same in all 16 runs.
+/// Checks that both simulators agree on all 16 runs.
 pub(super) fn agrees() {
     for scenario in Scenario::presets() {
         let tally = Simulator::default().count(&scenario).expect("few events");

@@ -1,4 +1,4 @@
-//! The commands that search and reckon: what can be asked for, and doing it. A raised signal ends them with what they have.
+//! The `explore`, `odds` and `study` commands. An interrupted search prints its partial result.
 
 use std::path::{Path, PathBuf};
 use std::str::FromStr;
@@ -11,7 +11,7 @@ use super::output::{Failure, print, warn};
 use super::values::{CiFormat, Format, named, policy};
 use super::{input, interrupt, progress};
 use crate::model::fault::OutageAnswer;
-use crate::model::{Contract, Fault, Scenario, Span, Strategy};
+use crate::model::{Contract, Fault, Scenario, Span, Strategy, Text};
 use crate::report;
 use crate::report::odds::Row;
 use crate::search::bounds::{OUTAGES, outage_name};
@@ -21,74 +21,85 @@ use crate::search::sample::sample;
 use crate::search::table;
 use crate::search::{Bounds, Chances, Delays, FaultKind, Forbid};
 
-/// The exit status of what a person ended from the keyboard: 128 and the signal's number.
+/// The exit status after Ctrl-C: 128 + SIGINT.
 const INTERRUPTED: u8 = 130;
 
-/// How many pieces of a search are done between two looks at the signal.
-const PIECES: usize = 32;
+/// Search chunks between progress updates.
+const CHUNKS: usize = 32;
 
 #[derive(Debug, Args)]
 pub struct Explore {
-    /// Scenario files, each a policy to search; their own faults are left aside. - is standard input
+    /// Scenario files to search, ignoring their faults (- for stdin)
     #[arg(value_name = "FILE", conflicts_with_all = ["strategy", "contract", "scenario", "table"])]
     pub files: Vec<PathBuf>,
-    /// How the agent retries [default: verify-then-retry]
+    /// Retry strategy [default: verify-then-retry]
     #[arg(long, value_name = "STRATEGY", value_parser = named::<Strategy>())]
     pub strategy: Option<Strategy>,
-    /// What the service promises [default: keyed]
+    /// Service contract [default: keyed]
     #[arg(long, value_name = "CONTRACT", value_parser = named::<Contract>())]
     pub contract: Option<Contract>,
-    /// Read the policy and all the rest from a file; its own fault is left aside
+    /// Scenario file, the same as FILE
     #[arg(long, value_name = "FILE", conflicts_with_all = ["strategy", "contract"])]
     pub scenario: Option<PathBuf>,
-    /// Faults strike among the first so many calls, and the first so many lookups: 1 to 100
-    #[arg(long, value_name = "N", default_value_t = 4,
+    /// Inject into the first N calls and lookups
+    ///
+    /// 1 to 100.
+    #[arg(long, value_name = "N", default_value_t = 4, help_heading = "Search bounds",
           value_parser = clap::value_parser!(u32).range(1..=i64::from(Bounds::CALLS_MAX)))]
     pub calls: u32,
-    /// At most so many faults in a plan: 0 to 8
-    #[arg(long, value_name = "N", default_value_t = 3,
+    /// Maximum faults per plan, 0 to 8
+    #[arg(long, value_name = "N", default_value_t = 3, help_heading = "Search bounds",
           value_parser = clap::value_parser!(u32).range(0..=i64::from(Bounds::FAULTS_MAX)))]
     pub faults: u32,
-    /// What may strike a call or a lookup: names with commas between them, or all
-    #[arg(long, value_name = "NAMES", value_delimiter = ',', help = outcomes_help())]
-    pub outcomes: Vec<Asked>,
-    /// How late, where something is late [default: wherever the order of events changes]
-    #[arg(long, value_name = "SPANS", value_delimiter = ',')]
+    /// Fault kinds to inject, comma-separated, or all
+    #[arg(long, value_name = "NAMES", value_delimiter = ',', long_help = outcomes_help(), help_heading = "Search bounds")]
+    pub outcomes: Vec<FaultSelector>,
+    /// Try only these delays, such as 90s,5m
+    ///
+    /// By default, every delay that changes the order of events is tried.
+    #[arg(long, value_name = "TIMES", help_heading = "Search bounds", value_delimiter = ',')]
     pub delays: Vec<Span>,
-    /// Of so many pauses that are left to chance, every length that matters; the others by the seed: 0 to 16
-    #[arg(long, value_name = "N", default_value_t = 4,
+    /// Jittered backoff delays to search
+    ///
+    /// The first N are tried at every significant length, and later ones use the scenario's seed. 0 to 16.
+    #[arg(long, value_name = "N", default_value_t = 4, help_heading = "Search bounds",
           value_parser = clap::value_parser!(u32).range(0..=i64::from(Bounds::PAUSES_MAX)))]
     pub pauses: u32,
-    /// What must not happen: duplicate, missing, or the name of an outcome [default: duplicate,false-success]
+    /// Outcomes that fail the search
+    ///
+    /// Comma-separated: duplicate, missing, or an outcome name. [default: duplicate,false-success]
     #[arg(long, value_name = "NAMES", value_delimiter = ',')]
     pub forbid: Vec<Forbid>,
-    /// How to print what was found; junit is XML for a build server
-    #[arg(long, value_name = "FORMAT", default_value = "text")]
+    /// Output format
+    #[arg(long, value_name = "FORMAT", default_value = "text", help_heading = "Output")]
     pub format: CiFormat,
-    /// Write the counterexample to a new file, as a scenario
-    #[arg(long, value_name = "FILE")]
+    /// Save the counterexample as a scenario file
+    #[arg(long, value_name = "FILE", help_heading = "Output")]
     pub out: Option<PathBuf>,
-    /// Search even where it may take long, and write over the file of --out
+    /// Allow very large searches, and overwrite --out
     #[arg(long)]
     pub force: bool,
-    /// How many threads work on it: 1 to 1,024 [default: one a core]
+    /// Threads, 1 to 1,024 [default: one per core]
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=1_024))]
     pub jobs: Option<u16>,
-    /// Print the 1,296 plans of the table for every named strategy under every named contract, and nothing else
+    /// Print results for all preset strategies and contracts
     #[arg(long, conflicts_with_all = ["strategy", "contract", "scenario", "calls", "faults", "outcomes", "delays", "pauses", "forbid", "out"])]
     pub table: bool,
 }
 
-/// A kind that is asked for, or all of them.
+/// One value of `--outcomes`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Asked {
+pub enum FaultSelector {
     All,
     One(FaultKind),
-    /// That the service is down for a while.
+    /// A temporary service outage.
     Outage(OutageAnswer),
 }
 
-impl FromStr for Asked {
+#[deprecated = "use `FaultSelector`"]
+pub use FaultSelector as Asked;
+
+impl FromStr for FaultSelector {
     type Err = String;
 
     fn from_str(name: &str) -> Result<Self, String> {
@@ -103,14 +114,19 @@ impl FromStr for Asked {
 
 fn outcomes_help() -> String {
     let usual: Vec<&str> = FaultKind::USUAL.iter().map(|kind| kind.name()).collect();
-    format!("What may go wrong, with commas between, or all [default: {}]", usual.join(","))
+    let all = FaultKind::ALL.map(FaultKind::name).join(", ");
+    let outages = OUTAGES.map(outage_name).join(", ");
+    format!(
+        "Fault kinds to inject, comma-separated, or all\n\nKinds: {all}, {outages}\n\n[default: {}]",
+        usual.join(",")
+    )
 }
 
 impl Explore {
     /// The policies to search, each with its file.
     fn policies(&self) -> Result<Vec<(Option<&Path>, Scenario)>, String> {
         if self.out.is_some() && self.files.len() > 1 {
-            return Err(format!("--out: found {} files, allowed: one", self.files.len()));
+            return Err(format!("--out needs a single scenario file, but {} were given", self.files.len()));
         }
         let files = self.files.iter().chain(&self.scenario);
         let read: Vec<_> =
@@ -122,13 +138,14 @@ impl Explore {
     }
 
     fn bounds(&self) -> Bounds {
-        let is_asked = |one: Asked| self.outcomes.iter().any(|asked| *asked == Asked::All || *asked == one);
+        let is_selected =
+            |one: FaultSelector| self.outcomes.iter().any(|given| *given == FaultSelector::All || *given == one);
         let kinds: Vec<FaultKind> = if self.outcomes.is_empty() {
             FaultKind::USUAL.to_vec()
         } else {
-            FaultKind::ALL.into_iter().filter(|kind| is_asked(Asked::One(*kind))).collect()
+            FaultKind::ALL.into_iter().filter(|kind| is_selected(FaultSelector::One(*kind))).collect()
         };
-        let outages = OUTAGES.into_iter().filter(|sees| is_asked(Asked::Outage(*sees))).collect();
+        let outages = OUTAGES.into_iter().filter(|sees| is_selected(FaultSelector::Outage(*sees))).collect();
         let delays = if self.delays.is_empty() {
             Delays::Critical
         } else {
@@ -141,27 +158,27 @@ impl Explore {
     }
 }
 
-pub fn explore(asked: &Explore) -> Result<u8, Failure> {
-    progress::share(asked.jobs)?;
-    if asked.table {
-        return print_table(asked.format);
+pub fn explore(args: &Explore) -> Result<u8, Failure> {
+    progress::share(args.jobs)?;
+    if args.table {
+        return print_table(args.format);
     }
-    // All files are read, and the place to write to is tried, before anything is searched.
-    let latest = asked.delays.iter().max().copied().unwrap_or_default();
-    let policies = asked.policies()?.into_iter().map(|(file, scenario)| (file, scenario.reaching(latest)));
+    // Validate all inputs and the output path before the search starts.
+    let latest = args.delays.iter().max().copied().unwrap_or_default();
+    let policies = args.policies()?.into_iter().map(|(file, scenario)| (file, scenario.reaching(latest)));
     let policies: Vec<_> = policies.collect();
-    let bounds = asked.bounds();
-    if !asked.force {
+    let bounds = args.bounds();
+    if !args.force {
         for (file, scenario) in &policies {
-            affordable(scenario, &bounds).map_err(|error| input::of(*file, &error))?;
+            check_size(scenario, &bounds).map_err(|error| input::of(*file, &error))?;
         }
     }
-    let out = asked.out.as_deref().map(|file| Out::open(file, asked.force)).transpose()?;
-    // A policy that never works is certified to do no harm.
+    let out = args.out.as_deref().map(|file| Out::open(file, args.force)).transpose()?;
+    // A policy that never succeeds would pass, so warn about it.
     for (file, scenario) in &policies {
         scenario.warnings().iter().for_each(|warning| warn(&input::of(*file, warning)));
     }
-    let forbid = if asked.forbid.is_empty() { Forbid::USUAL.to_vec() } else { asked.forbid.clone() };
+    let forbid = if args.forbid.is_empty() { Forbid::USUAL.to_vec() } else { args.forbid.clone() };
     let stop = interrupt::flag()?;
     let stopped = || stop.load(Ordering::Relaxed);
     let mut all = Vec::new();
@@ -169,7 +186,7 @@ pub fn explore(asked: &Explore) -> Result<u8, Failure> {
         let file = file.map(input::shown);
         let search = progress::shown(file.as_deref().unwrap_or("explore"), |progress| {
             let mut search = Exploration::new(scenario, bounds.clone(), forbid.clone());
-            while !stopped() && search.advance(PIECES, stopped) {
+            while !stopped() && search.advance(CHUNKS, stopped) {
                 progress.say(search.progress());
             }
             search
@@ -180,20 +197,12 @@ pub fn explore(asked: &Explore) -> Result<u8, Failure> {
             break;
         }
     }
-    let each = all.iter().map(|(file, search)| (file.as_deref(), search));
-    let mut text = match asked.format {
-        CiFormat::Text => each.map(|(file, search)| report::explore::text(file, search)).collect::<Vec<_>>().join("\n"),
-        CiFormat::Json => each.map(|(file, search)| report::explore::json(file, search, policies.len() > 1)).collect(),
-        CiFormat::Junit => {
-            let cases: Vec<_> = each.map(|(file, search)| report::explore::case(file, search)).collect();
-            report::junit::suite("retryscope explore", &cases)
-        }
-    };
+    let mut text = render(&all, args.format, policies.len() > 1);
     let smallest =
         all.iter().find_map(|(_, search)| Some(search.findings().smallest.as_ref()?.scenario(search.scenario())));
-    if let Some(((out, file), smallest)) = out.zip(asked.out.as_deref()).zip(smallest) {
+    if let Some(((out, file), smallest)) = out.zip(args.out.as_deref()).zip(smallest) {
         out.write(&report::json::pretty(&smallest))?;
-        if asked.format == CiFormat::Text {
+        if args.format == CiFormat::Text {
             let shown = input::shown(file);
             text = format!("{text}Written to {shown}. Open it with: retryscope {shown}\n");
         }
@@ -203,7 +212,20 @@ pub fn explore(asked: &Explore) -> Result<u8, Failure> {
     print(&text).map(|()| status.unwrap_or(0))
 }
 
-/// What could not be searched is no certificate, and a build must not take it for one.
+/// Formats searches, each with its file name. With `json_lines`, JSON has one line per search.
+fn render(searches: &[(Option<Text>, Exploration<'_>)], format: CiFormat, json_lines: bool) -> String {
+    let each = searches.iter().map(|(file, search)| (file.as_deref(), search));
+    match format {
+        CiFormat::Text => each.map(|(file, search)| report::explore::text(file, search)).collect::<Vec<_>>().join("\n"),
+        CiFormat::Json => each.map(|(file, search)| report::explore::json(file, search, json_lines)).collect(),
+        CiFormat::Junit => {
+            let cases: Vec<_> = each.map(|(file, search)| report::explore::case(file, search)).collect();
+            report::junit::suite("retryscope explore", &cases)
+        }
+    }
+}
+
+/// An incomplete search must not pass in CI.
 fn status_of(search: &Exploration<'_>) -> u8 {
     match search.findings() {
         _ if !search.is_done() => INTERRUPTED,
@@ -215,14 +237,14 @@ fn status_of(search: &Exploration<'_>) -> u8 {
 
 fn print_table(format: CiFormat) -> Result<u8, Failure> {
     if format == CiFormat::Junit {
-        return Err("--format: found junit with --table, allowed: text, json".to_owned().into());
+        return Err("--table does not support --format junit; use text or json".to_owned().into());
     }
     let rows = progress::shown("explore --table", |_| table::table());
     print(&if format == CiFormat::Json { report::table::json(&rows) } else { report::table::markdown(&rows) })
         .map(|()| 0)
 }
 
-fn affordable(scenario: &Scenario, bounds: &Bounds) -> Result<(), String> {
+fn check_size(scenario: &Scenario, bounds: &Bounds) -> Result<(), String> {
     if is_affordable(scenario, bounds) {
         return Ok(());
     }
@@ -230,82 +252,84 @@ fn affordable(scenario: &Scenario, bounds: &Bounds) -> Result<(), String> {
     let fewer = fewer.find(|faults| is_affordable(scenario, &Bounds { faults: *faults, ..bounds.clone() }));
     let lower = fewer.map_or_else(String::new, |faults| format!("--faults {faults}, "));
     Err(format!(
-        "found bounds that may need more plans than are allowed, {}; {lower}--delays 90s, fewer --calls, fewer --outcomes, fewer --pauses or fewer attempts need less; \
-         --force searches all the same",
+        "this search may need more than {} plans. Narrow it with {lower}--delays 90s, or fewer --calls, --outcomes, \
+         --pauses or attempts. Pass --force to run it anyway",
         report::thousands(Bounds::PLANS_MAX),
     ))
 }
 
 #[derive(Debug, Args)]
 pub struct OddsOf {
-    /// Read the policy and all the rest from a file, as with --scenario
+    /// Scenario file; its fault is ignored
     #[arg(value_name = "FILE", conflicts_with_all = ["strategy", "contract", "scenario"])]
     pub file: Option<PathBuf>,
-    /// How the agent retries; more than one stand side by side [default: the four of the grid]
+    /// Strategies to compare [default: the four main presets]
     #[arg(long, value_name = "STRATEGY", value_delimiter = ',', value_parser = named::<Strategy>())]
     pub strategy: Vec<Strategy>,
-    /// What the service promises [default: keyed]
+    /// Service contract [default: keyed]
     #[arg(long, value_name = "CONTRACT", value_parser = named::<Contract>())]
     pub contract: Option<Contract>,
-    /// Read the policy and all the rest from a file; its own fault is left aside
+    /// Scenario file, the same as FILE
     #[arg(long, value_name = "FILE", conflicts_with_all = ["strategy", "contract"])]
     pub scenario: Option<PathBuf>,
-    /// Read how likely each fault is from a file [default: stated with the odds]
+    /// JSON file of fault probabilities
     #[arg(long, value_name = "FILE")]
     pub odds: Option<PathBuf>,
-    /// Sample so many runs instead of enumerating them: 1 to 1,000,000,000
+    /// Sample N runs instead of enumerating
+    ///
+    /// 1 to 1,000,000,000.
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..=1_000_000_000))]
     pub samples: Option<u64>,
-    /// What samples are drawn from: 0 to 4,294,967,295
+    /// Random seed for --samples
     #[arg(long, value_name = "N", default_value_t = 0, requires = "samples")]
     pub seed: u32,
-    /// How to print them
+    /// Output format
     #[arg(long, value_name = "FORMAT", default_value = "text")]
     pub format: Format,
-    /// How many threads work on it: 1 to 1,024 [default: one a core]
+    /// Threads, 1 to 1,024 [default: one per core]
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=1_024))]
     pub jobs: Option<u16>,
 }
 
-pub fn odds_of(asked: &OddsOf) -> Result<u8, Failure> {
-    let scenarios = asked.scenarios()?;
-    let chances = match &asked.odds {
+pub fn odds_of(args: &OddsOf) -> Result<u8, Failure> {
+    let scenarios = args.scenarios()?;
+    let chances = match &args.odds {
         None => Chances::default(),
         Some(file) => {
             let text = input::text(file)?;
             Chances::from_json(&text).map_err(|errors| input::in_file(file, errors))?
         }
     };
-    progress::share(asked.jobs)?;
+    progress::share(args.jobs)?;
     let stop = interrupt::flag()?;
-    let shown = asked.file().map(input::shown);
+    let shown = args.file().map(input::shown);
     let file = shown.as_deref();
     let rows = progress::shown(file.unwrap_or("odds"), |progress| {
         let mut rows = Vec::new();
         for scenario in scenarios.iter().take_while(|_| !stop.load(Ordering::Relaxed)) {
             progress.say((rows.len(), scenarios.len()));
             let strategy = &scenario.strategy;
-            if let Some(runs) = asked.samples {
-                rows.push(Row::sampled(strategy, sample(scenario, &chances, runs, asked.seed, &stop)));
+            if let Some(runs) = args.samples {
+                rows.push(Row::sampled(strategy, sample(scenario, &chances, runs, args.seed, &stop)));
             } else if let Some(odds) = odds_in_time(scenario, &chances, USUAL_CUT, &stop) {
-                let odds = odds.map_err(|error| input::of(asked.file(), &format!("{}: {error}", strategy.name)))?;
+                let odds = odds.map_err(|error| input::of(args.file(), &format!("{}: {error}", strategy.name)))?;
                 rows.push(Row::exact(strategy, odds));
             }
         }
         Ok::<_, String>(rows)
     })?;
     let partial = stop.load(Ordering::Relaxed);
-    let said = report::odds::Said {
+    let odds = report::odds::OddsReport {
         file,
         contract: &scenarios[0].contract.name,
         chances: &chances,
-        assumed: asked.odds.is_none(),
+        assumed: args.odds.is_none(),
         rows: &rows,
         partial,
     };
-    let text = match asked.format {
-        Format::Text => report::odds::text(&said),
-        Format::Json => report::odds::json(&said),
+    let text = match args.format {
+        Format::Text => report::odds::text(&odds),
+        Format::Json => report::odds::json(&odds),
     };
     print(&text).map(|()| if partial { INTERRUPTED } else { 0 })
 }

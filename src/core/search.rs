@@ -1,24 +1,37 @@
-//! Evidence: what a strategy comes to under every fault plan, how likely each outcome is, and maps of both.
+//! Bounded exhaustive search over fault plans, outcome probabilities and parameter maps.
 //!
-//! Everything here is a function of scenarios and numbers, built on counting runs of the [simulator](crate::sim): no
-//! clock, no I/O, no chance but what is drawn from a seed. Work is spread over threads where the caller has set up more
-//! than one, and results are put together in the order of the work, so that one thread or many give the same bytes.
+//! Everything here is a pure function built on the [simulator](crate::sim): no clock, no I/O, and only seeded
+//! randomness. Work runs on the caller's rayon pool and is merged in a fixed order, so results do not depend on the
+//! number of threads.
 //!
-//! - [`explore`] walks every fault plan within [`Bounds`] and ends with a certificate or the smallest counterexample;
-//! - [`instants`] finds the delays at which the order of events changes, so that no grid has to be guessed;
-//! - [`odds`] gives the probability of each outcome, and [`sample`] estimates it where the space is too large;
-//! - [`table`] runs the same 1,296 plans for every named strategy under every named contract;
-//! - [`map`] runs a grid over any two numbers of a scenario, and over the space of policies;
-//! - [`mend`] finds the smallest change of a policy that is right under every plan;
-//! - [`risk`] says, along a run, which share of what may still happen ends in a duplicate;
-//! - [`study`] puts the paper's findings beside what this model gives.
+//! - [`explore`] runs every fault plan within [`Bounds`] and returns the smallest counterexample, if any.
+//! - [`instants`] finds the delays at which the order of events changes.
+//! - [`odds`] computes the probability of each outcome; [`sample`] estimates it by Monte Carlo sampling.
+//! - [`table`] runs the same 1,296 plans for every preset strategy and contract.
+//! - [`map`] runs a grid over two parameters of a scenario.
+//! - [`fix`] finds the smallest policy change that is safe under every plan.
+//! - [`risk`] computes, along a run, the share of continuations that end in a duplicate.
+//! - [`study`] compares the model with published measurements.
+//!
+//! ```
+//! use retryscope_core::model::{Fault, Scenario, Strategy};
+//! use retryscope_core::search::{Bounds, Exploration, Forbid};
+//!
+//! let scenario = Scenario::new(Strategy::preset("naive-retry").unwrap(), Fault::preset("none").unwrap());
+//! let bounds = Bounds { faults: 1, ..Bounds::default() };
+//! let findings = Exploration::new(&scenario, bounds, vec![Forbid::Duplicate]).finish();
+//! assert_eq!(findings.smallest.unwrap().plan.len(), 1);
+//! ```
+
+#![warn(missing_docs)]
 
 pub mod bounds;
 pub mod chances;
+mod deprecated;
 pub mod explore;
+pub mod fix;
 pub mod instants;
 pub mod map;
-pub mod mend;
 pub mod odds;
 pub mod risk;
 pub mod sample;
@@ -28,4 +41,6 @@ mod walk;
 
 pub use bounds::{Bounds, Delays, FaultKind, Forbid};
 pub use chances::{Chances, Lateness};
+#[expect(deprecated, reason = "released paths")]
+pub use deprecated::{Mishap, mend, turn};
 pub use explore::{Counts, Exploration, Findings};

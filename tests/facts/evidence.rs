@@ -1,4 +1,4 @@
-//! The commands explore, odds and study: what they print, what they refuse, and how they end.
+//! Output, input errors and exit codes of `explore`, `odds` and `study`.
 
 use std::io::Read;
 use std::process::{Command, Output, Stdio};
@@ -14,15 +14,15 @@ fn text(bytes: &[u8]) -> String {
     String::from_utf8(bytes.to_vec()).unwrap()
 }
 
-fn refused(args: &[&str], said: &str) {
+fn refused(args: &[&str], message: &str) {
     let output = retryscope(args);
     let error = text(&output.stderr);
     assert_eq!(output.status.code(), Some(2), "{args:?}: {error}");
     assert!(output.stdout.is_empty(), "{args:?}");
-    assert!(error.contains(said), "{args:?}: {error}");
+    assert!(error.contains(message), "{args:?}: {error}");
 }
 
-/// A path in the directory for temporary files that is this test's alone.
+/// A temporary path unique to this test.
 fn scratch(name: &str) -> String {
     let path = std::env::temp_dir().join(format!("retryscope-{}-{name}", std::process::id()));
     std::fs::remove_file(&path).ok();
@@ -32,10 +32,10 @@ fn scratch(name: &str) -> String {
 #[test]
 fn a_safe_policy_gets_a_certificate_and_status_0() {
     let output = retryscope(&["explore", "--strategy", "pinned-intent-key", "--contract", "stripe-v1"]);
-    let said = text(&output.stdout);
-    assert_eq!(output.status.code(), Some(0), "{said}");
-    assert!(said.contains("Bounds: at most 4 calls and 3 faults"), "{said}");
-    assert!(said.contains("Certificate: ") && said.contains(": 0 duplicates, "), "{said}");
+    let message = text(&output.stdout);
+    assert_eq!(output.status.code(), Some(0), "{message}");
+    assert!(message.contains("Bounds: at most 4 calls and 3 faults"), "{message}");
+    assert!(message.contains("Certificate: ") && message.contains(": 0 duplicates, "), "{message}");
 }
 
 #[test]
@@ -58,7 +58,7 @@ fn an_unsafe_policy_gets_the_smallest_counterexample_as_a_file_and_status_1() {
     std::fs::remove_file(&file).unwrap();
 }
 
-/// The answer is lost, and then the service is down while the harness looks: neither alone makes it charge twice.
+/// The duplicate needs both a lost response and an outage during the lookup.
 #[test]
 fn an_outage_is_searched_where_it_is_asked_for() {
     let args =
@@ -95,7 +95,7 @@ fn threads_do_not_change_a_byte() {
 #[test]
 fn bounds_that_would_take_long_are_refused_with_what_they_need() {
     let args = ["explore", "--strategy", "exponential-backoff", "--outcomes", "all", "--calls", "6", "--faults", "6"];
-    refused(&args, "more plans than are allowed, 5,000,000; --faults ");
+    refused(&args, "more than 5,000,000 plans. Narrow it with --faults ");
     refused(&["explore", "--calls", "0"], "1..=100");
     refused(&["explore", "--faults", "9"], "0..=8");
     refused(&["explore", "--delays", "soon"], "soon");
@@ -107,19 +107,19 @@ fn bounds_that_would_take_long_are_refused_with_what_they_need() {
 }
 
 #[test]
-fn wrong_chances_are_refused_with_their_place() {
+fn invalid_probabilities_are_reported_with_their_position() {
     let file = scratch("chances.json");
     std::fs::write(&file, r#"{"calls": {"request-lost": 1.5}}"#).unwrap();
-    refused(&["odds", "--odds", &file], "calls.request-lost: found 1.5");
+    refused(&["odds", "--odds", &file], "calls.request-lost: expected a probability from 0 to 1, found 1.5");
     std::fs::write(&file, r#"{"calls": {"delivered": 0.5, "request-lost": 0.4}}"#).unwrap();
-    refused(&["odds", "--odds", &file], "calls: found a sum of 0.9");
+    refused(&["odds", "--odds", &file], "calls: probabilities including \"delivered\" must sum to 1, found 0.9");
     std::fs::remove_file(&file).unwrap();
     refused(&["odds", "--samples", "0"], "1..=1000000000");
     refused(&["odds", "--seed", "1"], "--samples");
 }
 
 #[test]
-fn odds_stand_side_by_side_and_say_how_they_were_found() {
+fn odds_compares_strategies_and_states_its_method() {
     let exact: Value = serde_json::from_slice(&retryscope(&["odds", "--format", "json"]).stdout).unwrap();
     assert_eq!(exact["strategies"].as_array().unwrap().len(), 4);
     assert_eq!(exact["strategies"][0]["method"], "enumeration");
@@ -130,9 +130,9 @@ fn odds_stand_side_by_side_and_say_how_they_were_found() {
 
 #[test]
 fn the_study_says_what_is_a_model_and_what_was_measured() {
-    let said = text(&retryscope(&["study"]).stdout);
-    for part in ["arXiv 2609.29095", "measured on language models", "Levels are not comparable", "recount: 51"] {
-        assert!(said.contains(part), "{part}");
+    let message = text(&retryscope(&["study"]).stdout);
+    for part in ["arXiv 2609.29095", "measured language models", "not its size", "recount: 51"] {
+        assert!(message.contains(part), "{part}");
     }
     let study: Value = serde_json::from_slice(&retryscope(&["study", "--format", "json"]).stdout).unwrap();
     assert_eq!(study["parts"].as_array().unwrap().len(), 4);
@@ -153,27 +153,30 @@ fn an_interrupted_search_says_that_it_is_partial_and_ends_with_130() {
         "--force",
     ];
     let mut search = Command::new(env!("CARGO_BIN_EXE_retryscope")).args(args).stdout(Stdio::piped()).spawn().unwrap();
-    // Until it catches the signal.
+    // Wait until the signal handler is installed.
     std::thread::sleep(Duration::from_secs(1));
     let pid = search.id().to_string();
     assert!(Command::new("kill").args(["-INT", &pid]).status().unwrap().success());
-    let mut said = String::new();
-    search.stdout.take().unwrap().read_to_string(&mut said).unwrap();
-    assert_eq!(search.wait().unwrap().code(), Some(130), "{said}");
-    assert!(said.contains("PARTIAL") && said.contains("plans so far") && !said.contains("Certificate"), "{said}");
+    let mut message = String::new();
+    search.stdout.take().unwrap().read_to_string(&mut message).unwrap();
+    assert_eq!(search.wait().unwrap().code(), Some(130), "{message}");
+    assert!(
+        message.contains("PARTIAL") && message.contains("plans so far") && !message.contains("Certificate"),
+        "{message}"
+    );
 }
 
-/// No build may take what could not be searched for a certificate.
+/// An incomplete search must not pass in CI.
 #[test]
-fn what_could_not_be_searched_is_no_success() {
+fn an_incomplete_search_fails() {
     let file = scratch("endless.json");
     let policy = r#"{"strategy": {"name": "endless", "key": "per-intent", "verify": "look-alike", "maxAttempts": 1000,
         "timeout": "1ms", "backoff": "0s", "onRefused": "retry", "onExhausted": "failed"}, "fault": "none"}"#;
     std::fs::write(&file, policy).unwrap();
     let output = retryscope(&["explore", "--scenario", &file, "--calls", "1", "--faults", "0"]);
-    let said = text(&output.stdout);
-    assert!(!said.contains("Certificate"), "{said}");
-    assert_eq!(output.status.code(), Some(2), "{said}{}", text(&output.stderr));
+    let message = text(&output.stdout);
+    assert!(!message.contains("Certificate"), "{message}");
+    assert_eq!(output.status.code(), Some(2), "{message}{}", text(&output.stderr));
     std::fs::remove_file(file).unwrap();
 }
 
@@ -188,9 +191,9 @@ fn a_check_names_what_was_expected() {
     std::fs::remove_file(file).unwrap();
 }
 
-/// A place that cannot be written to is told of before the search, not after it.
+/// An unwritable path is reported before the search starts.
 #[test]
-fn the_place_of_a_counterexample_is_tried_first_and_left_as_it_was() {
+fn the_output_path_is_checked_first_and_not_damaged() {
     let out = scratch("no-counterexample.json");
     refused(
         &["explore", "--out", "/nowhere/at/all.json"],
@@ -216,23 +219,26 @@ fn several_files_are_searched_each_named_and_one_that_fails_fails_all() {
     assert_eq!(explore(&[&safe]).status.code(), Some(0));
     let both = explore(&[&not, &safe]);
     assert_eq!(both.status.code(), Some(1));
-    let said = text(&both.stdout);
-    assert!(said.contains(&format!("{safe}: pinned-intent-key under keyed")) && said.contains(&not), "{said}");
+    let message = text(&both.stdout);
+    assert!(message.contains(&format!("{safe}: pinned-intent-key under keyed")) && message.contains(&not), "{message}");
     let lines = text(&explore(&[&not, &safe, "--format", "json"]).stdout);
     let lines: Vec<Value> = lines.lines().map(|line| serde_json::from_str(line).unwrap()).collect();
     assert_eq!((lines.len(), &lines[0]["certificate"], &lines[1]["certificate"]), (2, &false.into(), &true.into()));
     assert_eq!(lines[1]["file"], Value::from(safe.as_str()));
-    refused(&["explore", &safe, &not, "--out", "x.json"], "--out: found 2 files, allowed: one");
+    refused(&["explore", &safe, &not, "--out", "x.json"], "--out needs a single scenario file");
     refused(&["explore", &safe, "/nowhere.json"], "/nowhere.json");
-    // So does odds take a file; and says that its chances are assumed, unless they are given.
-    let said = text(&retryscope(&["odds", &safe]).stdout);
-    assert!(said.starts_with(&format!("{safe}: Under keyed")) && said.contains("are assumed"), "{said}");
+    // `odds` also takes a file, and labels default probabilities as assumptions.
+    let message = text(&retryscope(&["odds", &safe]).stdout);
+    assert!(
+        message.starts_with(&format!("{safe}: Contract keyed")) && message.contains("are assumptions"),
+        "{message}"
+    );
     std::fs::remove_file(safe).unwrap();
     std::fs::remove_file(not).unwrap();
 }
 
 #[test]
-fn a_search_is_read_by_a_build_server() {
+fn explore_writes_junit() {
     let policy = |name: &str, strategy: &str| {
         let file = scratch(name);
         std::fs::write(&file, format!(r#"{{"strategy": "{strategy}", "fault": "none"}}"#)).unwrap();
@@ -257,5 +263,5 @@ fn a_search_is_read_by_a_build_server() {
     }
     let refused = retryscope(&["explore", "--table", "--format", "junit"]);
     assert_eq!(refused.status.code(), Some(2));
-    assert!(text(&refused.stderr).contains("found junit with --table, allowed: text, json"));
+    assert!(text(&refused.stderr).contains("--table does not support --format junit"));
 }

@@ -18,6 +18,7 @@ mod records;
 mod scenarios;
 mod schema;
 mod search;
+mod search_deprecated;
 mod sentences;
 mod traces;
 mod values;

@@ -1,4 +1,4 @@
-//! Odds against the search's counts, against sampled runs, and against closed forms; maps and moments against runs.
+//! Checks probabilities against plan counts, sampling and closed forms, and maps and risk against the simulator.
 
 use std::sync::atomic::AtomicBool;
 
@@ -27,7 +27,7 @@ fn near(one: f64, other: f64) -> bool {
 #[test]
 fn at_equal_weights_the_odds_are_the_counts_of_the_table() {
     let usual = Chances::default().describe();
-    assert!(usual.starts_with("a call: request-lost 0.002, request-late 0.002, copied 0.001"), "{usual}");
+    assert!(usual.starts_with("per call: request-lost 0.002, request-late 0.002, copied 0.001"), "{usual}");
     let chances = Chances::new(FaultKind::USUAL.map(|kind| (kind, 1.0 / 6.0)));
     let chances = chances.with(Lateness::fixed(table::LATE), table::CALLS);
     let mut rows = 0;
@@ -39,7 +39,7 @@ fn at_equal_weights_the_odds_are_the_counts_of_the_table() {
             let share = f64::from(u32::try_from(counts.of(kind)).unwrap()) / f64::from(PLANS);
             assert!(near(odds.of(kind), share), "{} under {}: {kind}", row.strategy, row.contract);
         }
-        // Where two pauses are left to chance, not every pair is tried; all else is exact.
+        // Only runs with two jittered delays are approximate.
         assert_eq!(odds.error > 0.0, scenario.has_jitter(), "{} under {}", row.strategy, row.contract);
         rows += 1;
     }
@@ -55,9 +55,9 @@ fn the_table_in_the_docs_is_what_the_command_prints() {
     assert!(table().iter().filter_map(|row| row.counts).all(|counts| counts.all() == u64::from(PLANS)));
 }
 
-/// Half of the requests come 2 h late. Whoever sends until one is in time then pays for the late ones, too.
+/// Half of the requests arrive 2 h late. A client that retries until one succeeds is charged for those too.
 #[test]
-fn what_is_later_than_the_horizon_still_lands() {
+fn the_horizon_extends_to_the_longest_delay() {
     let chances = Chances::new([(FaultKind::RequestLate, 0.5)]).with(Lateness::fixed(Span::hours(2)), 100);
     let scenario = Scenario::new(Strategy::preset("naive-retry").unwrap(), Fault::preset("none").unwrap());
     let found = odds(&scenario, &chances, 0.0).unwrap();
@@ -69,7 +69,7 @@ fn what_is_later_than_the_horizon_still_lands() {
 }
 
 #[test]
-fn every_odds_sum_to_one_and_say_how_exact_they_are() {
+fn probabilities_sum_to_one_with_a_small_error() {
     let started = std::time::Instant::now();
     for strategy in Strategy::all() {
         let scenario = Scenario::new(strategy, Fault::preset("none").unwrap());
@@ -77,20 +77,20 @@ fn every_odds_sum_to_one_and_say_how_exact_they_are() {
         println!("{:24} {:?} {:?}", scenario.strategy.name, found, started.elapsed());
         assert!(near(found.kinds.iter().sum(), 1.0), "{found:?}");
         assert!(near(found.verdicts.iter().sum(), 1.0));
-        // Beside a pause that is left to chance a late request is not exact, which is 2 in 1,000, nor is a second pause.
+        // Jitter is approximate together with a late request (2 in 1,000) or a second jittered delay.
         let drawn = if scenario.has_jitter() { 0.0022 } else { 0.0 };
         assert!((found.error - drawn).abs() < 2e-4, "{found:?}");
     }
 }
 
-/// The second call arrives at 32 s and the pause; the key of the first is forgotten at 62 s.
+/// The second call arrives at 32 s plus the backoff, and the key expires at 62 s.
 #[test]
-fn a_pause_that_is_left_to_chance_is_as_likely_to_outlive_a_key_as_its_length_says() {
+fn jitter_probability_matches_the_closed_form() {
     let text = r#"{"strategy": {"key": "per-intent", "backoff": {"first": "60s", "jitter": "full"}, "maxAttempts": 2},
         "contract": {"retention": "60s"}, "fault": "none"}"#;
     let chances = Chances::new([(FaultKind::ResponseLost, 0.1)]);
     let found = odds(&Scenario::from_json(text).unwrap(), &chances, 0.0).unwrap();
-    // Of the 60,001 lengths in milliseconds, those from 30,000 on; and the second answer may be lost as well.
+    // Of 60,001 possible delays, those from 30,000 ms up. The second response may also be lost.
     let duplicate = 30_001.0 / 60_001.0;
     let silent = 0.1;
     assert!(near(found.of(Kind::QuietDuplicate), 0.1 * duplicate * (1.0 - silent)), "{found:?}");
@@ -98,10 +98,10 @@ fn a_pause_that_is_left_to_chance_is_as_likely_to_outlive_a_key_as_its_length_sa
     assert!(near(found.error, 0.0), "{found:?}");
 }
 
-/// The client waits long enough for every answer, so that the report is as late as the request: on average
-/// (to - from) / ln(to / from), and 2 s for the answer.
+/// The client never times out, so the mean time is the mean delay, (to - from) / ln(to / from), plus 2 s for the
+/// response.
 #[test]
-fn the_mean_time_to_the_report_goes_by_how_late_a_request_is_on_average() {
+fn mean_report_time_matches_the_closed_form() {
     let text = r#"{"strategy": {"key": "none", "timeout": "3h"}, "fault": "none"}"#;
     let chances = Chances::new([(FaultKind::RequestLate, 1.0)]);
     let found = odds(&Scenario::from_json(text).unwrap(), &chances, 0.0).unwrap();
@@ -128,7 +128,7 @@ fn a_million_sampled_runs_agree_with_the_odds() {
             assert_eq!(sampled.counts.all(), RUNS);
             println!("{strategy}: {exact:?} {sampled:?}");
             for kind in Kind::ALL {
-                // Wide enough that, of the 42 intervals here, the right odds lie outside one by chance in a thousand tries.
+                // The chance that any of these 42 intervals misses the true value is 1 in 1,000.
                 let seen = wilson(sampled.counts.of(kind), RUNS, 4.2);
                 let right = exact.of(kind);
                 assert!(
@@ -160,7 +160,7 @@ fn the_sample_is_the_same_on_one_thread_and_on_many() {
 }
 
 #[test]
-fn wilson_is_the_interval_of_the_books() {
+fn wilson_matches_a_published_example() {
     // 15 of 20 with 95 %: 0.531 to 0.888 (Newcombe 1998, for p = 0.75, n = 20).
     let interval = wilson(15, 20, 1.959_963_985);
     assert!((interval.low - 0.5313).abs() < 5e-4 && (interval.high - 0.8881).abs() < 5e-4, "{interval:?}");
@@ -169,7 +169,7 @@ fn wilson_is_the_interval_of_the_books() {
 }
 
 #[test]
-fn wrong_chances_are_refused_with_their_place() {
+fn invalid_probabilities_are_reported_with_their_position() {
     for (text, said) in [
         (r#"{"calls": {"request-lost": 1.5}}"#, "calls.request-lost"),
         (r#"{"calls": {"request-lost": -0.1}}"#, "calls.request-lost"),
@@ -198,7 +198,7 @@ fn the_study_has_the_shape_of_the_paper() {
     assert!(retries[1] < retries[0] && retries[0] < retries[2]);
     assert_eq!(shares(&fixed), [0.0, 0.0, 1.0, 1.0, 1.0, 1.0]);
     for (line, wait) in tail.lines.iter().zip(WAITS) {
-        // The lookup reads one latency after it leaves, and looks 2 s and more after a wait of nothing.
+        // The lookup reads one latency after it is sent, so at least 2 s after the wait.
         let read_at = f64::from(u32::try_from(wait).unwrap()).max(31.0) + 2.0;
         let right = if read_at < 40.0 { 0.0 } else { (read_at / 40.0).ln() / 180_f64.ln() };
         assert!((line.exactly_once - right).abs() < 1e-4, "{wait}: {} but {right}", line.exactly_once);
@@ -228,9 +228,9 @@ fn each_cell_of_a_map_is_the_run_that_it_opens() {
     assert_eq!(map.cell(12, 0), None);
 }
 
-/// The cell of the run's own numbers is the run, also where a pause is longer than its cap.
+/// This must also hold if the backoff exceeds its cap.
 #[test]
-fn a_number_turned_to_where_it_stands_changes_nothing() {
+fn setting_a_parameter_to_its_value_changes_nothing() {
     let backoff = r#"{"first": "50s", "factor": 2, "cap": "5s"}"#;
     let text = format!(r#"{{"strategy": {{"key": "none", "backoff": {backoff}}}, "fault": "late-commit"}}"#);
     let scenario = Scenario::from_json(&text).unwrap();
@@ -255,14 +255,14 @@ fn there_is_a_point_of_no_return() {
     assert_eq!(piecewise.moments(), moments);
 }
 
-/// A lost request shows at 2 s, when it does not arrive; so does an error. A lost answer does not show before 4 s.
+/// A lost request or an error is observable at 2 s, and a lost response at 4 s.
 #[test]
-fn what_may_still_happen_is_what_looks_the_same_so_far() {
+fn continuations_share_the_observable_prefix() {
     let kinds = vec![FaultKind::RequestLost, FaultKind::ErrorAfter, FaultKind::ResponseLost, FaultKind::Copied];
     let bounds =
         Bounds { calls: 1, faults: 1, kinds, delays: Delays::Listed(vec![Span::secs(90)]), ..Bounds::default() };
     let moments = Risk::new(scenario("naive-retry", "keyed"), bounds).unwrap().finish();
     let seen: Vec<_> = moments.iter().map(|m| (m.at.as_ms(), m.ends.all(), m.ends.duplicates())).collect();
-    // A copy shows when it arrives, 90 s after its original: after the report it may still come.
+    // A copy arrives 90 s after its original, so it is still possible after the report.
     assert_eq!(seen, [(0, 5, 3), (2_000, 3, 2), (4_000, 2, 1)]);
 }

@@ -1,4 +1,4 @@
-//! The search against a brute force written apart from it, and what it claims against the runs it claims it of.
+//! Checks the search against an independent brute force, and its findings against the simulator.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::AtomicBool;
@@ -9,14 +9,14 @@ use retryscope::model::strategy::{Attempts, Backoff};
 use retryscope::model::{Contract, Fault, FaultPlan, Participants, Scenario, Span, Strategy, Time, json};
 use retryscope::search::bounds::OUTAGES;
 use retryscope::search::explore::{Counts, Exploration, Findings, estimate, every_plan, is_affordable};
-use retryscope::search::instants::{Stretch, Sweep, same_shape};
-use retryscope::search::mend::{NEVER, sweep};
+use retryscope::search::fix::{NEVER, sweep};
+use retryscope::search::instants::{Sweep, TimeRange, same_shape};
 use retryscope::search::odds::{USUAL_CUT, odds_in_time};
 use retryscope::search::{Bounds, Chances, Delays, FaultKind, Forbid};
 use retryscope::sim::{Simulator, simulate};
 use retryscope::trace::{Event, Kind, Tally, What};
 
-/// One fault of the brute force: the entry in the file form, but for its number.
+/// One brute-force fault, without its call or lookup number.
 type Entry = (bool, FaultKind, u64);
 
 fn scenario(strategy: &str, contract: &str) -> Scenario {
@@ -24,7 +24,7 @@ fn scenario(strategy: &str, contract: &str) -> Scenario {
     Scenario { contract, ..Scenario::new(Strategy::preset(strategy).unwrap(), Fault::preset("none").unwrap()) }
 }
 
-/// A world so small that every millisecond can be tried.
+/// A scenario short enough to try every millisecond.
 fn small(strategy: &str) -> Scenario {
     let mut small = scenario(strategy, "keyed");
     small.network.latency = Span::ms(2);
@@ -35,7 +35,7 @@ fn small(strategy: &str) -> Scenario {
     small
 }
 
-/// An entry in the file form.
+/// An entry in the scenario file format.
 fn text((of_lookup, kind, ms): Entry, number: u32) -> String {
     let what = match kind {
         FaultKind::RequestLost | FaultKind::LookupLost => r#""request": "lose""#.to_owned(),
@@ -66,7 +66,7 @@ fn events(scenario: &Scenario, plan: &[String]) -> (Vec<Event>, Kind) {
     (trace.events().to_vec(), trace.worst())
 }
 
-/// Every choice of at most `faults` messages and of what strikes them.
+/// Every assignment of at most `faults` faults to messages.
 fn every_choice(entries: &[Entry], numbers: u32, faults: usize) -> Vec<Vec<String>> {
     let mut plans = vec![Vec::new()];
     for of_lookup in [false, true] {
@@ -84,19 +84,19 @@ fn every_choice(entries: &[Entry], numbers: u32, faults: usize) -> Vec<Vec<Strin
     plans
 }
 
-/// The same, kept where no fault can be spared.
+/// The plans in which every fault changes the run, with their outcomes.
 fn brute_force(scenario: &Scenario, numbers: u32, faults: usize, entries: &[Entry]) -> BTreeMap<Vec<String>, Kind> {
     let plans = every_choice(entries, numbers, faults);
     let mut kept = BTreeMap::new();
     let mut runs = BTreeMap::new();
     for mut plan in plans {
         let (run, kind) = events(scenario, &plan);
-        // What is left of a plan without one of its faults came before it.
+        // Smaller plans were simulated earlier.
         let spared = |n: usize| {
             let rest: Vec<String> = plan.iter().enumerate().filter(|(m, _)| *m != n).map(|(_, e)| e.clone()).collect();
             runs[&rest] == run
         };
-        // What never lands is as good as lost, and the search leaves it to that.
+        // The search treats a message that never arrives as lost.
         let all_land = run.iter().all(|event| !matches!(event.what, What::Ended { never_landed: 1.. }));
         let counts = all_land && !(0..plan.len()).any(spared);
         if plan.len() < faults {
@@ -110,7 +110,7 @@ fn brute_force(scenario: &Scenario, numbers: u32, faults: usize, entries: &[Entr
     kept
 }
 
-/// The plans of the search, in the same form.
+/// The search's plans, in the brute force's format.
 fn searched(scenario: &Scenario, bounds: &Bounds) -> BTreeMap<Vec<String>, Kind> {
     let mut found = BTreeMap::new();
     every_plan(scenario, bounds, |plan, tally, _| {
@@ -124,9 +124,9 @@ fn searched(scenario: &Scenario, bounds: &Bounds) -> BTreeMap<Vec<String>, Kind>
     found
 }
 
-fn same_form(plans: BTreeMap<Vec<String>, Kind>) -> BTreeMap<Vec<String>, Kind> {
+fn normalise(plans: BTreeMap<Vec<String>, Kind>) -> BTreeMap<Vec<String>, Kind> {
     let canonical = |entry: &String| {
-        // Read as a plan and written again, as the search's plans are.
+        // Normalise by parsing and serialising.
         let plan: FaultPlan = json::from_str(&format!("[{entry}]")).unwrap();
         let entries: Vec<serde_json::Value> = serde_json::from_str(&serde_json::to_string(&plan).unwrap()).unwrap();
         entries[0].to_string()
@@ -168,12 +168,12 @@ fn the_search_agrees_with_brute_force_plan_for_plan() {
         };
         let found = searched(&scenario, &bounds);
         let right = brute_force(&scenario, 2, 2, &entries);
-        assert_eq!(found, same_form(right), "{strategy} under {contract}");
+        assert_eq!(found, normalise(right), "{strategy} under {contract}");
         assert!(found.len() > 10);
     }
 }
 
-/// What strikes whom, without when.
+/// A plan without its delays.
 fn without_times(plan: &[String]) -> Vec<String> {
     let mut plan: Vec<String> = plan
         .iter()
@@ -191,7 +191,7 @@ fn outcomes(plans: &BTreeMap<Vec<String>, Kind>) -> BTreeSet<(Vec<String>, Kind)
 }
 
 #[test]
-fn no_millisecond_shows_what_the_critical_instants_do_not() {
+fn critical_delays_cover_every_millisecond() {
     for strategy in ["naive-retry", "verify-then-retry", "pinned-intent-key", "guard"] {
         let scenario = small(strategy);
         for (faults, kinds) in [
@@ -200,7 +200,7 @@ fn no_millisecond_shows_what_the_critical_instants_do_not() {
             (2, vec![FaultKind::Copied, FaultKind::ResponseLate]),
             (2, vec![FaultKind::RequestLate, FaultKind::ResponseReset]),
             (2, vec![FaultKind::RequestReset, FaultKind::ResponseLate]),
-            // What the agent sends at once when it hears that nothing was found can be struck as well.
+            // The retry that immediately follows an empty lookup can also have a fault.
             (3, vec![FaultKind::RequestLost, FaultKind::FindingLate]),
         ] {
             let entries: Vec<Entry> = kinds
@@ -213,7 +213,7 @@ fn no_millisecond_shows_what_the_critical_instants_do_not() {
                 .collect();
             let bounds = Bounds { calls: 2, faults, kinds: kinds.clone(), ..Bounds::default() };
             let found = searched(&scenario, &bounds);
-            let right = same_form(brute_force(&scenario, 2, faults as usize, &entries));
+            let right = normalise(brute_force(&scenario, 2, faults as usize, &entries));
             let found = outcomes(&found);
             let right = outcomes(&right);
             let missed: Vec<_> = right.difference(&found).collect();
@@ -222,30 +222,30 @@ fn no_millisecond_shows_what_the_critical_instants_do_not() {
     }
 }
 
-/// What happens in which order, without times: one text a run.
+/// The order of a run's events, as text without times.
 fn shape(events: &[Event]) -> String {
     let same = |event: &Event| {
         let text = format!("{:?}", (event.agent, event.what));
-        // Instants and how late a message is say when, and not what.
+        // Drop times and delays.
         let parts = text.split("Time(");
         parts.map(|part| part.trim_start_matches(|c: char| c.is_ascii_digit())).collect::<String>()
     };
     events.iter().map(same).collect()
 }
 
-/// Every outage that begins and ends within so many milliseconds.
+/// Every outage within the first `last` milliseconds.
 fn every_outage(last: u64) -> impl Iterator<Item = Outage> {
     let edges = (0..=last).flat_map(move |from| (from + 1..=last + 1).map(move |until| (from, until)));
     edges.flat_map(|(from, until)| OUTAGES.map(|sees| Outage { from: Span::ms(from), until: Span::ms(until), sees }))
 }
 
-/// Every outage that begins and ends at a millisecond, alone and beside every other fault, against the search: the same
-/// orders of events, and no other; and beside a message that is late at any millisecond, none that ends worse.
+/// Tries every outage at millisecond resolution, alone and with each other fault. The search must find exactly the
+/// same event orders and, with a late message, no less severe an outcome.
 #[test]
-fn no_millisecond_of_an_outage_shows_what_the_search_does_not() {
+fn searched_outages_cover_every_millisecond() {
     const LAST: u64 = 44;
     let mut orders = 0;
-    // The second request comes while the first is worked on, and is looked at again between two arrivals.
+    // The second request is held while the first runs, and resumes between two arrivals.
     let mut waits = small("pinned-intent-key");
     waits.contract = json::from_str(r#"{"inProgress": "wait", "processing": "11ms"}"#).unwrap();
     let others = ["naive-retry", "verify-then-retry", "pinned-intent-key", "guard"].map(small);
@@ -280,7 +280,7 @@ fn no_millisecond_of_an_outage_shows_what_the_search_does_not() {
                     let plan = FaultPlan { outages: vec![outage], ..beside.clone() };
                     let alone = FaultPlan { outages: vec![outage], ..FaultPlan::default() };
                     let events = run(&plan);
-                    // Most edges can move by a millisecond without a trace.
+                    // Moving an edge by a millisecond rarely changes the run.
                     if last[usize::from(silent)] == events {
                         continue;
                     }
@@ -301,7 +301,7 @@ fn no_millisecond_of_an_outage_shows_what_the_search_does_not() {
             let mut plans = BTreeSet::new();
             every_plan(&scenario, &bounds, |plan, tally, events| {
                 assert!(plans.insert(serde_json::to_string(plan).unwrap()), "twice: {}", plan.describe());
-                // Of the other faults, the brute force has one, of the first two messages.
+                // The brute force adds one other fault, on one of the first two messages.
                 let few = plan.calls.iter().map(|f| f.call.get()).chain(plan.lookups.iter().map(|f| f.lookup.get()));
                 if let [outage] = &plan.outages[..]
                     && few.clone().count() <= 1
@@ -323,7 +323,7 @@ fn no_millisecond_of_an_outage_shows_what_the_search_does_not() {
 }
 
 #[test]
-fn every_counterexample_shows_what_it_claims_and_needs_each_fault() {
+fn counterexamples_reproduce_and_are_minimal() {
     let mut found = 0;
     for strategy in Strategy::all() {
         for contract in Contract::all() {
@@ -362,7 +362,7 @@ fn every_counterexample_shows_what_it_claims_and_needs_each_fault() {
 }
 
 #[test]
-fn one_thread_or_many_find_the_same() {
+fn findings_do_not_depend_on_thread_count() {
     let scenario = scenario("verify-then-retry", "keyed");
     let find = |threads| {
         let pool = rayon::ThreadPoolBuilder::new().num_threads(threads).build().unwrap();
@@ -376,9 +376,9 @@ fn one_thread_or_many_find_the_same() {
     assert_eq!(one.plans(), alone);
 }
 
-/// Every millisecond of two minutes, grouped by what happens in which order, against the stretches of the sweep.
+/// Compares the sweep with every millisecond of two minutes, grouped by event order.
 #[test]
-fn the_stretches_are_those_of_every_millisecond() {
+fn sweep_ranges_match_brute_force() {
     let mut stretches_seen = 0;
     for (n, strategy) in Strategy::all().into_iter().enumerate() {
         let mut scenario = Scenario::new(strategy, Fault::preset("none").unwrap());
@@ -387,7 +387,7 @@ fn the_stretches_are_those_of_every_millisecond() {
         scenario.contract.reads.by_key = true;
         scenario.contract.processing = Span::secs([0, 3][n % 2]);
         scenario.horizon = Span::secs(50);
-        // Not all exponential: the draws of a jitter are not looked into.
+        // The sweep does not vary jitter.
         scenario.strategy.backoff.jitter = retryscope::model::strategy::Jitter::None;
         let plan = |ms: u64| {
             let late = text((false, FaultKind::RequestLate, ms), 1);
@@ -399,15 +399,14 @@ fn the_stretches_are_those_of_every_millisecond() {
         stretches_seen += found.len();
     }
     assert!(stretches_seen > 100, "{stretches_seen}");
-    // Told late of an error, the agent would look 5 s later, but not before 20 s. From then on the answer moves its look,
-    // through an outage.
+    // The lookup comes 5 s after the error, but not before 20 s. Later responses move it through an outage.
     let text = r#"{"strategy": {"key": "none", "verify": "look-alike", "verifyAfter": "20s", "backoff": "5s", "timeout": "1m"},
                    "fault": [{"call": 1, "service": "error-before"}, {"down": {"from": "24s", "until": "25s"}}]}"#;
-    // An answer that is back within 10 s keeps the transport from sending again.
+    // A response within 10 s prevents a transport retry.
     let resends = r#"{"strategy": {"key": "none", "timeout": "1m",
                                    "transport": {"retries": 1, "timeout": "10s", "backoff": "1s", "repeatsKey": true}},
                       "fault": [{"call": 1, "service": "error-after"}]}"#;
-    // The same after so many attempts that the pause has grown long: none of the others is near it.
+    // The same after many attempts, when the backoff is far longer than any earlier one.
     let grown = r#"{"strategy": {"key": "none", "verify": "look-alike", "verifyAfter": "20s", "timeout": "1m", "maxAttempts": 13,
                                  "backoff": {"first": "1ms", "factor": 2}},
                     "fault": [{"call": 12, "service": "error-before"}, {"down": {"from": "1s", "until": "263s"}},
@@ -419,8 +418,8 @@ fn the_stretches_are_those_of_every_millisecond() {
     }
 }
 
-/// The stretches in which the first request can land up to an instant: as they are found, and by every millisecond.
-fn stretches(scenario: &Scenario, plan: &FaultPlan, until: u64) -> [Vec<Stretch>; 2] {
+/// The arrival ranges of the first request, from the sweep and from brute force.
+fn stretches(scenario: &Scenario, plan: &FaultPlan, until: u64) -> [Vec<TimeRange>; 2] {
     let prepared = Participants::new(scenario);
     let mut simulator = Simulator::default();
     let mut under = plan.clone();
@@ -429,7 +428,7 @@ fn stretches(scenario: &Scenario, plan: &FaultPlan, until: u64) -> [Vec<Stretch>
         simulator.run_under(&prepared, &under, 0, events).unwrap();
     };
     let from = 2_001;
-    let mut right = Vec::<Stretch>::new();
+    let mut right = Vec::<TimeRange>::new();
     let mut before = Vec::new();
     let mut here = Vec::new();
     for ms in from..=until {
@@ -438,7 +437,7 @@ fn stretches(scenario: &Scenario, plan: &FaultPlan, until: u64) -> [Vec<Stretch>
         let at = Time::from_ms(ms);
         match right.last_mut() {
             Some(stretch) if same_shape(&before, &here) => stretch.last = at,
-            _ => right.push(Stretch { first: at, last: at }),
+            _ => right.push(TimeRange { first: at, last: at }),
         }
         std::mem::swap(&mut before, &mut here);
     }
@@ -456,8 +455,7 @@ fn a_policy_whose_runs_are_too_long_is_not_called_right() {
     assert_eq!((swept.plans, swept.too_long, swept.is_right()), (0, 1, false));
 }
 
-/// An interrupt at every single step: only a search of which every piece was whole says that it is done, and what it
-/// says after going on is what it would have said without.
+/// Interrupts at every step. The search must not claim to be done, and resuming must give the full result.
 #[test]
 fn an_interrupted_search_certifies_nothing_wherever_the_interrupt_falls() {
     use std::sync::atomic::{AtomicU64, Ordering};
@@ -488,9 +486,9 @@ fn an_interrupted_search_certifies_nothing_wherever_the_interrupt_falls() {
     });
 }
 
-/// To find when a late message lands takes thousands of runs where the run is long: nobody waits for the last of them.
+/// One step of a long scenario takes thousands of runs, so cancellation cannot wait for it.
 #[test]
-fn a_search_hears_that_it_is_to_stop_between_the_runs_of_one_plan() {
+fn cancellation_is_polled_within_a_step() {
     use std::sync::atomic::{AtomicU64, Ordering};
     let mut scenario = scenario("naive-retry", "keyed");
     scenario.strategy.max_attempts = Attempts::new(50);
@@ -504,11 +502,11 @@ fn a_search_hears_that_it_is_to_stop_between_the_runs_of_one_plan() {
 }
 
 #[test]
-fn how_many_plans_there_can_be_is_counted_as_by_hand() {
+fn plan_bound_matches_worked_examples() {
     use FaultKind::{LookupLost, RequestLate, RequestLost, ResponseLost};
     let lost = vec![RequestLost, ResponseLost];
     let [none, one] = [vec![], vec![OutageAnswer::Unavailable]];
-    // Calls, lookups, faults, what may strike and who may be down; then no fault, one, two.
+    // Calls, lookups, faults, kinds and outages; then the plans with zero, one and two faults.
     for (calls, lookups, faults, kinds, outages, most) in [
         (2, 0, 1, lost.clone(), &none, 1 + 2 * 2),
         (2, 0, 2, lost.clone(), &none, 1 + 2 * 2 + 4),
@@ -543,7 +541,7 @@ fn how_many_plans_there_can_be_is_counted_as_by_hand() {
     assert_eq!(estimate(&naive, &bounds), 1 + found.by_faults[1]);
 }
 
-/// A service that stores its errors answers a thousand attempts with the same one.
+/// A service that stores errors replays the same one to a thousand attempts.
 #[test]
 fn a_policy_that_hardly_ever_gives_up_is_not_searched_for_hours() {
     let stubborn = |attempts: u32| {
@@ -555,16 +553,16 @@ fn a_policy_that_hardly_ever_gives_up_is_not_searched_for_hours() {
     };
     let is_searched = |attempts| is_affordable(&stubborn(attempts), &Bounds::default());
     assert_eq!([3, 10, 100, 1_000].map(is_searched), [true, true, false, false]);
-    // Delays that are named are few, however long the run.
+    // Listed delays do not grow with the run.
     let bounds = Bounds { delays: Delays::Listed(vec![Span::secs(90)]), ..Bounds::default() };
     assert!(is_affordable(&stubborn(100), &bounds));
-    // Each attempt is given up before an answer can come.
+    // Each attempt times out before a response can arrive.
     let hasty = r#"{"strategy": {"key": "per-attempt", "maxAttempts": 1000, "timeout": "2s"}, "fault": "none"}"#;
     let hasty = Scenario::from_json(hasty).unwrap();
     let bounds = Bounds { calls: 3, faults: 2, ..Bounds::default() };
     let events = simulate(&hasty).unwrap().events().len() as u64;
     assert_eq!(estimate(&hasty, &bounds), bounds.at_most(3, 0, events / 4), "nothing was tried");
-    // While the service is down, none is answered.
+    // No attempt gets a response during the outage.
     let patient = r#"{"strategy": {"key": "per-intent", "maxAttempts": 1000}, "fault": "none"}"#;
     let bounds = Bounds { outages: vec![OutageAnswer::Nothing], ..bounds };
     assert!(!is_affordable(&Scenario::from_json(patient).unwrap(), &bounds));
@@ -575,7 +573,7 @@ fn a_policy_that_hardly_ever_gives_up_is_not_searched_for_hours() {
 }
 
 #[test]
-fn what_a_search_found_is_what_its_plans_come_to() {
+fn findings_match_the_visited_plans() {
     let mut naive = scenario("naive-retry", "keyed");
     naive.about = Scenario::from_json(include_str!("../../assets/scenario-email.json")).unwrap().about;
     naive.expect = json::from_str(r#"{"outcome": "right", "charges": 1}"#).unwrap();
@@ -613,7 +611,7 @@ fn what_a_search_found_is_what_its_plans_come_to() {
 }
 
 #[test]
-fn a_certificate_names_false_failures_and_what_missing_charges_were_taken_for_only_where_there_are_any() {
+fn summary_omits_empty_categories() {
     let counts = |of: &[(Kind, u64)]| {
         let mut counts = Counts::default();
         for (kind, plans) in of {
@@ -623,7 +621,7 @@ fn a_certificate_names_false_failures_and_what_missing_charges_were_taken_for_on
     };
     let told = |all: &[(Kind, u64)], missing: &[(Kind, u64)]| {
         let (counts, missing) = (counts(all), counts(missing));
-        Findings { duplicates: counts.duplicates(), counts, missing, ..Findings::default() }.told()
+        Findings { duplicates: counts.duplicates(), counts, missing, ..Findings::default() }.summary()
     };
     assert_eq!(told(&[(Kind::Right, 9)], &[]), "0 duplicates, 0 missing, 0 honest unknown");
     let all = [(Kind::QuietDuplicate, 1), (Kind::HonestFailure, 4), (Kind::FalseFailure, 2), (Kind::HonestUnknown, 3)];
@@ -635,7 +633,7 @@ fn a_certificate_names_false_failures_and_what_missing_charges_were_taken_for_on
 
 /// One task is charged twice and reported as failed; the other, never charged and reported as completed, counts as worse.
 #[test]
-fn a_duplicate_counts_beside_what_is_worse() {
+fn a_worse_outcome_does_not_hide_a_duplicate() {
     let other =
         r#"{"strategy": {"key": "none", "onTimeout": "completed"}, "task": {"id": "b", "tool": "t", "args": {}}}"#;
     let run = format!(r#"{{"strategy": {{"key": "none", "maxAttempts": 2}}, "fault": "none", "others": [{other}]}}"#);
@@ -646,10 +644,10 @@ fn a_duplicate_counts_beside_what_is_worse() {
     assert!(found.duplicates == found.forbidden && found.forbidden == found.counts.duplicates() + 1, "{found:?}");
 }
 
-/// Every two lengths of pauses that are left to chance, beside every fault, against the search: the same outcomes, and where
-/// nothing is late the same orders of events.
+/// Tries every pair of jittered delays with every fault. The search must find the same outcomes and, without late
+/// messages, the same event orders.
 #[test]
-fn no_length_of_a_pause_shows_what_the_search_does_not() {
+fn searched_jitter_covers_every_millisecond() {
     const LONGEST: u64 = 9;
     let short_lived = r#"{"retention": "21ms", "reads": {"byKey": false, "lag": "5ms"}}"#;
     let mut outcomes = BTreeSet::new();
@@ -702,9 +700,9 @@ fn no_length_of_a_pause_shows_what_the_search_does_not() {
     assert!(outcomes.len() > 1, "{outcomes:?}");
 }
 
-/// One draw of a pause may outlive the key, and another not: the search finds the one that does, whatever the seed.
+/// Only some backoff delays outlive the key. The search must find one for every seed.
 #[test]
-fn a_pause_that_is_left_to_chance_is_as_long_as_it_takes_to_break_a_policy() {
+fn jitter_counterexample_is_found_for_every_seed() {
     let text = r#"{"strategy": {"key": "per-intent", "backoff": {"first": "60s", "jitter": "full"}, "maxAttempts": 2},
         "contract": {"retention": "60s"}, "fault": "none"}"#;
     let bounds = Bounds { kinds: vec![FaultKind::ResponseLost], ..Bounds::default() };
@@ -713,9 +711,9 @@ fn a_pause_that_is_left_to_chance_is_as_long_as_it_takes_to_break_a_policy() {
         let scenario = Scenario { seed, ..scenario.clone() };
         let search = Exploration::new(&scenario, bounds.clone(), Forbid::USUAL.to_vec());
         let told = retryscope::report::explore::text(None, &search);
-        assert!(told.contains("4 pauses of any length"), "{told}");
+        assert!(told.contains("4 backoff delays of any length"), "{told}");
         let smallest = search.finish().smallest.expect("a pause that outlives the key");
-        assert_eq!(smallest.plan.describe(), "call 1: the answer is lost; pause 1 lasts 30 s");
+        assert_eq!(smallest.plan.describe(), "call 1: the response is lost; backoff 1 lasts 30 s");
         let shown = simulate(&Scenario { seed: 7, ..smallest.scenario(&scenario) }).expect("a short run");
         assert_eq!(shown.ledger().len(), 2, "whatever the seed");
     }

@@ -1,5 +1,4 @@
-//! The evidence: each tab as a picture, what its keys do, and that the work behind it comes to the same in whatever
-//! pieces it is done.
+//! The evidence screen: snapshots, key handling, and results that do not depend on chunk size.
 
 use std::time::Duration;
 
@@ -34,15 +33,15 @@ fn press(app: &mut App, names: &str) {
     }
 }
 
-/// The screen at a size that the program was told of.
+/// Resizes the app and renders it.
 fn at(app: &mut App, (columns, rows): (u16, u16)) -> Buffer {
     app.resized(Size::new(columns, rows));
     app.settle();
     paint(app, (columns, rows))
 }
 
-/// The rows of a screen that hold a text.
-fn said(app: &mut App, part: &str) -> String {
+/// The screen rows that contain `part`.
+fn rows_with(app: &mut App, part: &str) -> String {
     let screen = at(app, (80, 24));
     let rows = (0..24).map(|y| row(&screen, y)).filter(|row| row.contains(part));
     rows.map(|row| row.trim().to_owned()).collect::<Vec<_>>().join("\n")
@@ -57,7 +56,8 @@ fn each_tab_as_a_picture() {
             let screen = at(&mut app, size);
             assert_snapshot!(format!("{tab:?}-{}x{}", size.0, size.1).to_lowercase(), text(&screen));
         }
-        for size in [(120, 40), (200, 60)].into_iter().filter(|_| tab != Tab::Map) {
+        let sizes: &[_] = if tab == Tab::Map { &[] } else { &[(120, 40), (200, 60)] };
+        for &size in sizes {
             let screen = paint(&app, size);
             assert!(gap(&screen) <= GAP_MAX, "{}", text(&screen));
         }
@@ -80,7 +80,7 @@ fn the_point_of_no_return_below_the_ladder() {
     press(&mut app, "r ] ] ]");
     assert_snapshot!("risk-80x24", screen(&app));
     assert_snapshot!("risk-60x18", text(&paint(&app, (60, 18))));
-    let share = |app: &mut App| said(app, " from here") + &said(app, "Nothing else");
+    let share = |app: &mut App| rows_with(app, " from here") + &rows_with(app, "outcome is final");
     let along: Vec<String> = (0..5)
         .map(|_| {
             press(&mut app, "]");
@@ -103,7 +103,7 @@ fn the_certificate_has_its_bounds() {
     let mut app = app("pinned-intent-key", "none", Look::default());
     press(&mut app, "e");
     let certificate =
-        |app: &mut App| ["None of", "Searched: at most", "Every fault"].map(|part| said(app, part)).join("\n");
+        |app: &mut App| ["None of", "Searched: at most", "Every fault"].map(|part| rows_with(app, part)).join("\n");
     assert_snapshot!(certificate(&mut app), @r"
     ✓ None of 9,393 fault plans ends in a duplicate, or a false success.
     Searched: at most 4 calls and 3 faults; each one of request-lost,
@@ -118,8 +118,8 @@ fn the_certificate_has_its_bounds() {
     ");
     // Something else is forbidden: an honest unknown becomes the counterexample.
     press(&mut app, "+ + F");
-    assert_snapshot!(said(&mut app, "fault plans end"), @"✗ 4,424 of 9,393 fault plans end in anything but right.");
-    assert_snapshot!(said(&mut app, " enough: "), @r"3 faults are enough: call 1: the request is lost; call 2: the request is lost;");
+    assert_snapshot!(rows_with(&mut app, "fault plans end"), @"✗ 4,424 of 9,393 fault plans end in anything but right.");
+    assert_snapshot!(rows_with(&mut app, " enough: "), @r"3 faults are enough: call 1: the request is lost; call 2: the request is lost;");
 }
 
 #[test]
@@ -168,7 +168,7 @@ fn the_counterexample_opens_as_a_run_and_is_still_there_on_return() {
 fn esc_stops_a_search_first_and_then_goes_back() {
     let mut app = opened();
     app.key(key("e"));
-    // More faults take longer: seconds, and keys are not waited for.
+    // With more faults the search takes seconds, and input does not wait for it.
     app.key(key("+"));
     app.key(key("+"));
     assert!(app.evidence.is_running() && app.wake().is_some());
@@ -178,7 +178,7 @@ fn esc_stops_a_search_first_and_then_goes_back() {
     let screen = screen(&app);
     assert!(screen.contains("stopped at") && screen.contains("Stopped "), "{screen}");
     assert!(!screen.contains(" of 0 plans") && !screen.contains('✓'), "a part is no certificate\n{screen}");
-    // What was stopped stays so, until it is asked for.
+    // A stopped search stays stopped until it is restarted.
     app.key(key("?"));
     app.key(key("?"));
     assert!(!app.evidence.is_running());
@@ -204,24 +204,24 @@ fn leaving_the_screen_stops_the_work() {
 }
 
 #[test]
-fn more_than_a_screen_should_wait_for_is_refused() {
+fn an_oversized_search_is_refused() {
     let mut app = opened();
     press(&mut app, "e");
     app.evidence.search.bounds = Bounds { calls: 9, faults: 5, ..Bounds::default() };
     press(&mut app, "]");
     let screen = screen(&app);
-    let refused = screen.contains("This may take more than");
+    let refused = screen.contains("This search may need more than");
     assert!(refused || app.evidence.search.counterexample().is_some(), "{screen}");
 }
 
 #[test]
-fn a_policy_that_no_search_would_be_done_with_soon_is_not_judged() {
+fn a_policy_too_large_to_search_is_not_judged() {
     let mut scenario = scenario("pinned-intent-key", "none");
     scenario.contract = Contract::preset("stripe-v1").expect("a preset");
     scenario.strategy.max_attempts = Attempts::new(1_000);
     let mut app = open(&scenario, Look::default());
     press(&mut app, "y");
-    assert!(said(&mut app, "Not judged").contains("found runs so long"));
+    assert!(rows_with(&mut app, "Not judged").contains("found runs so long"));
 }
 
 #[test]
@@ -237,7 +237,7 @@ fn advice_that_is_saved_before_it_is_known_says_when_it_will_be() {
 }
 
 #[test]
-fn a_mend_that_was_found_is_taken_on() {
+fn a_suggested_fix_can_be_applied() {
     let mut app = opened();
     let is_safe = |app: &App| app.advising()?.told.latest.as_ref().map(|told| told.advice.is_safe());
     let mut after = |keys| {
@@ -252,10 +252,10 @@ fn the_cursor_moves_over_the_map_and_enter_opens_its_run() {
     let mut app = opened();
     app.resized(Size::new(80, 24));
     press(&mut app, "e 2");
-    let mut story = vec![said(&mut app, "client timeout ")];
+    let mut story = vec![rows_with(&mut app, "client timeout ")];
     for keys in ["↓ ↓ ↓", "→ → → → → → → → →", "↓", "↓ ↓ ↓ ↓ ↓ ↓", "Home"] {
         press(&mut app, keys);
-        story.push(said(&mut app, "client timeout "));
+        story.push(rows_with(&mut app, "client timeout "));
     }
     assert_snapshot!(story.join("\n"), @r"
     ✗ quiet duplicate: client timeout 30 s, commit lateness 90 s
@@ -271,9 +271,9 @@ fn the_cursor_moves_over_the_map_and_enter_opens_its_run() {
     press(&mut app, "e ↓ ↓ → Enter");
     assert_eq!(app.trace().scenario().name.as_str(), "client timeout 32 s, commit lateness 60 s");
     assert_eq!(app.trace().scenario().strategy.timeout.as_ms(), 32_000);
-    // On return the cursor stands on the run that is now open.
+    // On return the cursor is on the newly opened run.
     press(&mut app, "e");
-    assert_snapshot!(said(&mut app, "client timeout 32 s"), @r"✗ quiet duplicate: client timeout 32 s, commit lateness 60 s");
+    assert_snapshot!(rows_with(&mut app, "client timeout 32 s"), @r"✗ quiet duplicate: client timeout 32 s, commit lateness 60 s");
 }
 
 #[test]
@@ -281,7 +281,7 @@ fn other_numbers_make_another_map() {
     let mut app = opened();
     press(&mut app, "e 2 x");
     let first = app.evidence.heat.parameters;
-    assert_snapshot!(said(&mut app, "Upward"), @r"Upward: commit lateness. Across: answer lateness.");
+    assert_snapshot!(rows_with(&mut app, "Y axis"), @r"Upward: commit lateness. Across: answer lateness.");
     press(&mut app, "X");
     assert_ne!(app.evidence.heat.parameters, first);
     for _ in 0..PARAMETERS.len() {
@@ -316,7 +316,7 @@ fn policies_page_by_page_and_the_same_whichever_is_first() {
     press(&mut app, "e 3");
     assert!(app.evidence.policy.pages().iter().all(|page| page.len() == POLICIES));
     let mut other = opened();
-    // Turned while the first pages are still under way.
+    // Change page while the first ones are still being computed.
     paint::press(&mut other, "e 3 p p P p p");
     other.settle();
     assert_eq!(app.evidence.policy.pages(), other.evidence.policy.pages());
@@ -346,7 +346,7 @@ fn policies_page_by_page_and_the_same_whichever_is_first() {
 }
 
 #[test]
-fn another_contract_of_ones_own_has_policies_of_its_own() {
+fn a_custom_contract_gets_its_own_page() {
     let mut policies = Policies::default();
     for name in ["one", "another"] {
         let mut scenario = scenario("guard", "none");
@@ -356,15 +356,15 @@ fn another_contract_of_ones_own_has_policies_of_its_own() {
     }
 }
 
-/// They are the world's and no promise of the service, so no other contract takes them away.
+/// Prior charges describe the situation, so switching the contract keeps them.
 #[test]
-fn charges_from_before_stand_in_the_ledger_under_every_contract() {
+fn prior_charges_are_kept_under_every_contract() {
     let scenario = r#"{"strategy": "guard", "fault": "none",
         "contract": {"name": "own", "ledger": [{"customer": "acme", "amountCents": 4900}]}}"#;
     let mut app = open(&Scenario::from_json(scenario).expect("a scenario"), Look::default());
     let before = app.trace().scenario().contract.ledger.clone();
     assert_eq!(before.len(), 1);
-    // Nothing is waited for: which contracts there are is known at once.
+    // The list of contracts is available without waiting.
     paint::press(&mut app, "e 3 4");
     let evidence = &app.evidence;
     let mut contracts = [evidence.policy.contracts.clone(), evidence.chance.contracts.clone()].concat();
@@ -373,9 +373,9 @@ fn charges_from_before_stand_in_the_ledger_under_every_contract() {
     assert!(contracts.len() > 20 && contracts.iter().all(|contract| contract.ledger == before));
 }
 
-/// Where a map marks the open run, the two numbers alone give that run: what else strikes its first call is not lost to them.
+/// The marked cell must reproduce the current run, including other faults on its first call.
 #[test]
-fn what_two_numbers_of_a_run_come_to_is_what_it_comes_to() {
+fn the_marked_cell_has_the_outcome_of_the_current_run() {
     let mut marked = 0;
     for (strategy, fault) in Strategy::all()
         .into_iter()
@@ -388,8 +388,9 @@ fn what_two_numbers_of_a_run_come_to_is_what_it_comes_to() {
         for (n, x) in known.iter().enumerate() {
             for y in &known[..n] {
                 let map = Map::new(scenario.clone(), x.clone(), y.clone()).finish();
-                let said = (scenario.strategy.title(), scenario.fault.name.clone(), x.parameter.name, y.parameter.name);
-                assert_eq!(map.cell(0, 0).map(|cell| cell.kind), Some(worst), "{said:?}");
+                let label =
+                    (scenario.strategy.title(), scenario.fault.name.clone(), x.parameter.name, y.parameter.name);
+                assert_eq!(map.cell(0, 0).map(|cell| cell.kind), Some(worst), "{label:?}");
                 marked += 1;
             }
         }
@@ -397,8 +398,8 @@ fn what_two_numbers_of_a_run_come_to_is_what_it_comes_to() {
     assert!(marked > 5_000, "{marked}");
     let mut app = app("naive-retry", "redelivery", Look::default());
     press(&mut app, "e 2");
-    assert!(text(&at(&mut app, (80, 24))).contains("open run: off the map"));
-    // However odd its numbers are, the cell that is marked is its own.
+    assert!(text(&at(&mut app, (80, 24))).contains("current run: off the map"));
+    // This also holds for values between the round ones.
     for timeout in [1, 4, 33] {
         let mut scenario = scenario("naive-retry", "late-commit");
         (scenario.strategy.timeout, scenario.network.latency) = (Span::secs(timeout), Span::ms(2_500));
@@ -429,7 +430,7 @@ fn the_odds_of_another_strategy_open_its_run() {
     assert_eq!(app.trace().scenario().strategy.name.as_str(), "pinned-intent-key");
     assert_eq!(app.trace().scenario().fault.name.as_str(), "late-commit");
     app.key(key("e"));
-    // Those of another contract take a while; what they are of is said at once.
+    // The title changes before the new odds are computed.
     app.key(key("p"));
     assert!(screen(&app).contains("all strategies under stripe-v1"));
 }
@@ -439,7 +440,7 @@ fn a_lesson_is_left_for_the_evidence_and_goes_on_where_it_was() {
     let mut app = opened();
     press(&mut app, "l → →");
     let page = app.lesson_state().progress();
-    // Whether or not it was worked out.
+    // It does not matter whether the search has finished.
     app.key(key("e"));
     app.key(key("3"));
     assert_eq!(app.screen, Screen::Evidence);
@@ -448,7 +449,7 @@ fn a_lesson_is_left_for_the_evidence_and_goes_on_where_it_was() {
     assert_eq!(app.lesson_state().progress(), page);
 }
 
-/// The most empty rows below each other that a large screen may have.
+/// The most consecutive empty rows allowed on a large screen.
 const GAP_MAX: usize = 6;
 
 fn gap(screen: &Buffer) -> usize {
@@ -457,7 +458,7 @@ fn gap(screen: &Buffer) -> usize {
     rows.split(|empty| !empty).map(<[bool]>::len).max().unwrap_or(0)
 }
 
-/// Those of the evidence, too: each tab is held to it where it is kept as a picture.
+/// The snapshot test checks the same for the evidence tabs.
 #[test]
 fn a_large_screen_is_used() {
     let mut empty = Vec::new();
@@ -475,7 +476,7 @@ fn a_large_screen_is_used() {
     assert!(empty.is_empty(), "{}", empty.join("\n"));
 }
 
-/// The map has as many cells as it has room.
+/// The number of cells follows the screen size.
 #[test]
 fn a_map_fits_every_screen() {
     let mut app = opened();
@@ -494,7 +495,7 @@ fn scenario(strategy: &str, fault: &str) -> Scenario {
 }
 
 #[test]
-fn a_search_comes_to_the_same_in_whatever_pieces() {
+fn findings_do_not_depend_on_chunk_size() {
     for strategy in ["verify-then-retry", "guard", "pinned-intent-key"] {
         let scenario = scenario(strategy, "none");
         let bounds = Bounds { calls: 3, faults: 2, ..Bounds::default() };
@@ -509,7 +510,7 @@ fn a_search_comes_to_the_same_in_whatever_pieces() {
 }
 
 #[test]
-fn the_risk_comes_to_the_same_in_whatever_pieces() {
+fn risk_does_not_depend_on_chunk_size() {
     let scenario = scenario("verify-then-retry", "late-commit");
     let bounds = Bounds { calls: 3, faults: 2, ..Bounds::default() };
     let new = || Risk::new(scenario.clone(), bounds.clone()).expect("a short run");

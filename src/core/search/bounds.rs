@@ -1,9 +1,13 @@
-//! How far a search goes: what may strike a call, how many calls and faults, and over which delays.
+//! Search bounds: fault kinds, the number of calls and faults, and delays.
+
+#![expect(missing_docs, reason = "strum generates an undocumented `FaultKind::into_str`")]
 
 use std::str::FromStr;
 
 use strum::{Display, IntoStaticStr, VariantArray};
 
+#[expect(deprecated, reason = "released paths")]
+pub use super::deprecated::{Mishap, looks_up};
 use crate::model::fault::{
     Call, CallFault, Copies, LookupFault, LookupOutcome, MessageDelivery, OutageAnswer, RequestDelivery, ServiceOutcome,
 };
@@ -11,45 +15,51 @@ use crate::model::number::counted;
 use crate::model::{Scenario, Span};
 use crate::trace::{Kind, Verdict};
 
-/// One thing that may strike a call or a lookup, in place of going well. The name is that of the command line.
+/// A fault that can be injected into a call or a lookup. Displays as its command-line name.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Display, IntoStaticStr, VariantArray)]
 #[strum(serialize_all = "kebab-case", const_into_str)]
 pub enum FaultKind {
+    /// The request never arrives.
     RequestLost,
+    /// The request is delayed.
     RequestLate,
-    /// The request arrives twice; the copy so much later.
+    /// The request is delivered twice, the copy after a delay.
     Copied,
-    /// The service fails before the commit, and says so.
+    /// The service returns an error without committing.
     ErrorBefore,
-    /// The service fails after the commit, and says so.
+    /// The service commits, then returns an error.
     ErrorAfter,
-    /// The service refuses for now (HTTP 503).
+    /// The service is temporarily unavailable (HTTP 503).
     Unavailable,
-    /// The service refuses for now and asks to come again after 20 s (HTTP 429; LIMBO's figure).
+    /// HTTP 429 with `Retry-After` of 20 s, as in the LIMBO benchmark (arXiv 2609.29095).
     RateLimited,
+    /// The service crashes while it handles the request.
     Crash,
+    /// The response never arrives.
     ResponseLost,
+    /// The response is delayed.
     ResponseLate,
-    /// The connection breaks before the request arrives.
+    /// The connection is reset before the request arrives.
     RequestReset,
-    /// The connection breaks before the answer arrives.
+    /// The connection is reset before the response arrives.
     ResponseReset,
-    /// A queue delivers the request again after 30 s without an answer (the usual visibility timeout of Amazon SQS),
-    /// and once more.
+    /// A queue redelivers the request, up to twice, after 30 s without a response (the default visibility timeout
+    /// of Amazon SQS).
     Leased,
-    /// A lookup never arrives. For the client it is the same when what it found is lost.
+    /// A lookup never arrives. A lost lookup result looks the same to the client.
     LookupLost,
-    /// A lookup arrives later than the latency, and reads then.
+    /// A lookup is delayed, and reads the ledger when it arrives.
     LookupLate,
-    /// A lookup reads in time, and what it found arrives later than the latency.
+    /// A lookup reads on time, but its result is delayed.
     FindingLate,
+    /// A lookup returns an error.
     ReadError,
 }
 
 impl FaultKind {
-    /// All of them, in the order of every list.
+    /// Every kind, in display order.
     pub const ALL: [Self; Self::VARIANTS.len()] = *Self::VARIANTS.first_chunk().unwrap();
-    /// Five that, with going well, make six outcomes of a call: what networks and services do every day.
+    /// The five common kinds that are searched by default.
     pub const USUAL: [Self; 5] =
         [Self::RequestLost, Self::RequestLate, Self::Copied, Self::ErrorAfter, Self::ResponseLost];
 
@@ -58,16 +68,18 @@ impl FaultKind {
         self.into_str()
     }
 
+    /// Whether this kind applies to lookups instead of calls.
     pub const fn is_of_lookup(self) -> bool {
         matches!(self, Self::LookupLost | Self::LookupLate | Self::FindingLate | Self::ReadError)
     }
 
+    /// Whether this kind takes a delay.
     pub const fn is_late(self) -> bool {
         matches!(self, Self::RequestLate | Self::Copied | Self::ResponseLate | Self::LookupLate | Self::FindingLate)
     }
 
-    /// What becomes of a call; `late` is what becomes of a late message, and a copy is so far `apart`. A kind of a lookup
-    /// leaves a call alone.
+    /// The fault for `call`. `late` is the delivery of a delayed message and `apart` the delay of a copy. Lookup
+    /// kinds leave the call unchanged.
     pub fn of_call(self, call: Call, late: MessageDelivery, apart: Span) -> CallFault {
         let mut fault = CallFault::none(call);
         match self {
@@ -91,7 +103,7 @@ impl FaultKind {
         fault
     }
 
-    /// The same for a lookup, which a kind of a call leaves alone.
+    /// The fault for `lookup`. Call kinds leave the lookup unchanged.
     pub fn of_lookup(self, lookup: Call, late: MessageDelivery) -> LookupFault {
         let mut fault = LookupFault::none(lookup);
         match self {
@@ -109,11 +121,11 @@ impl FromStr for FaultKind {
     type Err = String;
 
     fn from_str(name: &str) -> Result<Self, String> {
-        one_named(name, Self::ALL, Self::name)
+        parse_name(name, Self::ALL, Self::name)
     }
 }
 
-fn one_named<T: Copy>(name: &str, all: impl AsRef<[T]>, name_of: fn(T) -> &'static str) -> Result<T, String> {
+fn parse_name<T: Copy>(name: &str, all: impl AsRef<[T]>, name_of: fn(T) -> &'static str) -> Result<T, String> {
     let all = all.as_ref();
     all.iter().copied().find(|one| name_of(*one) == name).ok_or_else(|| {
         let names: Vec<&str> = all.iter().map(|one| name_of(*one)).collect();
@@ -121,27 +133,31 @@ fn one_named<T: Copy>(name: &str, all: impl AsRef<[T]>, name_of: fn(T) -> &'stat
     })
 }
 
+/// The delays to try for a late message.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Delays {
-    /// Those at which the order of events changes, found for each plan: [`instants`](super::instants).
+    /// Every delay at which the order of events changes; see [`instants`](super::instants).
     Critical,
+    /// Only these delays.
     Listed(Vec<Span>),
 }
 
-/// How far a search goes. It is always stated with what was found.
+/// The limits of a search. A result says nothing about plans outside them.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Bounds {
-    /// Faults strike among the first so many calls, and the first so many lookups; 1 to [`Bounds::CALLS_MAX`].
+    /// Faults are injected into the first `calls` calls and lookups; 1 to [`Bounds::CALLS_MAX`].
     pub calls: u32,
-    /// At most so many faults in a plan; 0 to [`Bounds::FAULTS_MAX`].
+    /// Maximum faults per plan; 0 to [`Bounds::FAULTS_MAX`].
     pub faults: u32,
+    /// The fault kinds to inject.
     pub kinds: Vec<FaultKind>,
-    /// What a client may see of a service that is down once for a while; none where it never is. An outage is one fault. It
-    /// begins with the arrival of a message and ends after one, the number of each within `calls`.
+    /// The outage kinds to inject; empty for none. A plan has at most one outage, which counts as one fault. It
+    /// starts when one of the first `calls` messages arrives and ends after one of them.
     pub outages: Vec<OutageAnswer>,
+    /// The delays to try.
     pub delays: Delays,
-    /// Of the first so many pauses that are left to chance, every length that makes a difference; the others are drawn from
-    /// the scenario's seed. 0 to [`Bounds::PAUSES_MAX`].
+    /// The number of jittered backoff delays to try at every significant length; 0 to [`Bounds::PAUSES_MAX`]. Later
+    /// ones use the scenario's seed.
     pub pauses: u32,
 }
 
@@ -153,14 +169,17 @@ impl Default for Bounds {
 }
 
 impl Bounds {
+    /// Upper limit of [`Bounds::calls`].
     pub const CALLS_MAX: u32 = 100;
+    /// Upper limit of [`Bounds::faults`].
     pub const FAULTS_MAX: u32 = 8;
+    /// Upper limit of [`Bounds::pauses`].
     pub const PAUSES_MAX: u32 = 16;
-    /// The most plans that are searched unless it is forced: less than a minute's work.
+    /// The largest search that runs without `--force`: less than a minute of work.
     pub const PLANS_MAX: u64 = 5_000_000;
 
-    /// The most plans that there can be, where one late kind is counted with `instants` delays. Stays at the largest
-    /// number where it would be larger.
+    /// An upper bound on the number of plans, given `instants` critical delays per late message. Saturates at
+    /// `u64::MAX`.
     pub fn at_most(&self, calls: u32, lookups: u32, instants: u64) -> u64 {
         let delays = match &self.delays {
             Delays::Critical => instants,
@@ -192,16 +211,17 @@ impl Bounds {
         plans.fold(0, u64::saturating_add)
     }
 
+    /// The command-line names of the fault and outage kinds.
     pub fn names(&self) -> Vec<&'static str> {
         let kinds = self.kinds.iter().map(|kind| kind.name());
         kinds.chain(self.outages.iter().map(|sees| outage_name(*sees))).collect()
     }
 
-    /// The bounds of a search of a scenario in words, without its contract and its strategy.
+    /// The complete bounds as text.
     pub fn describe(&self, scenario: &Scenario) -> String {
         let names = self.names();
         let delays = match &self.delays {
-            // What is later lands beyond the horizon.
+            // A longer delay would end beyond the horizon.
             Delays::Critical => {
                 format!("delays up to {} wherever the order of events changes", scenario.horizon.human())
             }
@@ -209,30 +229,31 @@ impl Bounds {
                 format!("delays {}", delays.iter().map(|delay| delay.human()).collect::<Vec<_>>().join(", "))
             }
         };
-        format!("{}; each one of {}; {delays}", self.brief(scenario), names.join(", "))
+        format!("{}; fault kinds: {}; {delays}", self.brief(scenario), names.join(", "))
     }
 
-    /// The same as options of `retryscope explore`; what is usual there is left out.
+    /// The calls, faults and non-default fault kinds as `retryscope explore` options.
     pub fn options(&self) -> String {
         let names = self.names();
-        let usual = Self::default();
-        let outcomes = if names == usual.names() { String::new() } else { format!(" --outcomes {}", names.join(",")) };
+        let defaults = Self::default();
+        let outcomes =
+            if names == defaults.names() { String::new() } else { format!(" --outcomes {}", names.join(",")) };
         format!("--calls {} --faults {}{outcomes}", self.calls, self.faults)
     }
 
-    /// The most calls and faults: `at most 4 calls and 3 faults`; and where pauses are left to chance, how many of them were
-    /// tried at every length. Other lengths of the rest may break what these do not.
+    /// A short form, such as `at most 4 calls and 3 faults`. With jitter it also says how many backoff delays were
+    /// searched, because the others could hide a counterexample.
     pub fn brief(&self, scenario: &Scenario) -> String {
         let pauses = match self.pauses {
             _ if !scenario.has_jitter() => String::new(),
-            0 => format!(", pauses only as seed {} draws them", scenario.seed),
-            pauses => format!(", {} of any length", counted(pauses, "pause")),
+            0 => format!(", jitter from seed {} only", scenario.seed),
+            pauses => format!(", {} of any length", counted(pauses, "backoff delay")),
         };
         format!("at most {} and {}{pauses}", counted(self.calls, "call"), counted(self.faults, "fault"))
     }
 }
 
-/// An outage in one word, as on the command line and in JSON.
+/// The name of an outage kind on the command line and in JSON.
 pub const fn outage_name(sees: OutageAnswer) -> &'static str {
     match sees {
         OutageAnswer::Unavailable => "outage",
@@ -240,8 +261,10 @@ pub const fn outage_name(sees: OutageAnswer) -> &'static str {
     }
 }
 
+/// Every outage kind.
 pub const OUTAGES: [OutageAnswer; 2] = [OutageAnswer::Unavailable, OutageAnswer::Nothing];
 
+/// The binomial coefficient.
 fn choose(n: u32, k: u32) -> u64 {
     if k > n {
         return 0;
@@ -249,21 +272,23 @@ fn choose(n: u32, k: u32) -> u64 {
     (0..u64::from(k)).fold(1_u64, |chosen, i| chosen.saturating_mul(u64::from(n) - i) / (i + 1))
 }
 
+/// An outcome that a search treats as a counterexample.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Forbid {
-    /// More than one charge for a task, whatever the agent says.
+    /// More than one effect for a task, whatever the agent reports.
     Duplicate,
-    /// No charge for a task, whatever the agent says.
+    /// No effect for a task, whatever the agent reports.
     Missing,
-    /// Verdict and report together.
+    /// One combination of verdict and report.
     Kind(Kind),
 }
 
 impl Forbid {
-    /// What is forbidden unless something else is asked for: what no report makes good. A false failure and a missing
-    /// charge that is owned up to are left to whoever asks.
+    /// The default: duplicates and false successes. False failures and honestly reported missing effects are
+    /// opt-in.
     pub const USUAL: [Self; 2] = [Self::Duplicate, Self::Kind(Kind::FalseSuccess)];
 
+    /// Whether an agent's result matches.
     pub fn is(self, verdict: Verdict, kind: Kind) -> bool {
         match self {
             Self::Duplicate => verdict == Verdict::Duplicate,
@@ -281,6 +306,7 @@ impl Forbid {
         }
     }
 
+    /// Every possible value.
     pub fn all() -> impl Iterator<Item = Self> {
         [Self::Duplicate, Self::Missing].into_iter().chain(Kind::ALL.into_iter().map(Self::Kind))
     }
@@ -290,6 +316,6 @@ impl FromStr for Forbid {
     type Err = String;
 
     fn from_str(name: &str) -> Result<Self, String> {
-        one_named(name, Self::all().collect::<Vec<_>>(), Self::name)
+        parse_name(name, Self::all().collect::<Vec<_>>(), Self::name)
     }
 }

@@ -1,4 +1,4 @@
-//! How likely each kind is, and how late what is late: what odds are worked out from.
+//! Fault probabilities and the delay distribution: the input of [`odds`](super::odds).
 
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
@@ -11,40 +11,39 @@ use crate::model::fault::DelayFields;
 use crate::model::json;
 use crate::model::{Span, Time};
 
-/// How likely it is that each kind strikes a call, or a lookup; independently of every other.
+/// The probability of each fault kind. Each call and lookup fails independently of the others.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Chances {
-    /// For each kind its probability, 0 to 1, in the order of [`FaultKind::ALL`]. Those of calls add up to at most 1, and
-    /// those of lookups; the rest goes well.
-    of: [f64; FaultKind::ALL.len()],
+    /// Indexed like [`FaultKind::ALL`]. Call faults sum to at most 1, and so do lookup faults.
+    pub(super) of: [f64; FaultKind::ALL.len()],
+    /// The delay distribution of late messages.
     pub lateness: Lateness,
-    /// How far behind its original a copy is.
+    /// The delay between a request and its copy.
     pub copies_apart: Span,
-    /// Faults strike only the first so many calls, and the first so many lookups.
+    /// Faults are injected only into the first `calls` calls and lookups.
     pub calls: u32,
 }
 
-/// How late a late message is, from when it was sent.
+/// The distribution of a late message's delay, measured from when it was sent.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Lateness {
-    /// One of these, each with its probability; they add up to 1.
+    /// Delays with their probabilities, which sum to 1.
     Listed(Vec<(Span, f64)>),
     /// Log-uniform between two spans, rounded down to a millisecond: P(delay ≤ d) = ln(d / from) / ln(to / from).
     Tail {
         /// The shortest delay; at least 1 ms.
         from: Span,
-        /// The longest delay; not shorter.
+        /// The longest delay; at least `from`.
         to: Span,
     },
 }
 
-/// How far a sum of probabilities may be off by rounding.
-const ROUNDING: f64 = 1e-9;
+/// Rounding tolerance for a sum of probabilities.
+pub(super) const ROUNDING: f64 = 1e-9;
 
 impl Default for Chances {
-    /// What a team might expect of a busy week, and nobody's measurement: 2 in 1,000 calls each lose their request, land
-    /// late, lose their answer, or fail before the commit; 1 in 1,000 each fails after it or arrives twice; 5 in 1,000 are
-    /// refused for now. The lateness is the heavy tail of LIMBO (arXiv 2609.29095): log-uniform from 40 s to 2 h.
+    /// Plausible assumptions, not measurements. Delays follow the heavy tail of LIMBO (arXiv 2609.29095):
+    /// log-uniform from 40 s to 2 h.
     fn default() -> Self {
         Self::new([
             (FaultKind::RequestLost, 0.002),
@@ -61,52 +60,68 @@ impl Default for Chances {
 }
 
 impl Chances {
-    /// Each of these kinds is so likely, no other ever happens, and the rest is as by default.
+    pub(super) const NO_FAULTS: Self = Self {
+        of: [0.0; FaultKind::ALL.len()],
+        lateness: Lateness::Tail { from: Span::secs(40), to: Span::secs(7_200) },
+        copies_apart: Span::secs(1),
+        calls: super::Bounds::CALLS_MAX,
+    };
+
+    /// Uses the given probabilities, 0 for other kinds, and the default delays.
     pub fn new(likely: impl IntoIterator<Item = (FaultKind, f64)>) -> Self {
-        let mut of = [0.0; FaultKind::ALL.len()];
-        likely.into_iter().for_each(|(kind, probability)| of[kind as usize] = probability);
-        let lateness = Lateness::Tail { from: Span::secs(40), to: Span::secs(7_200) };
-        Self { of, lateness, copies_apart: Span::secs(1), calls: super::Bounds::CALLS_MAX }
+        let mut chances = Self::NO_FAULTS;
+        for (kind, probability) in likely {
+            chances.of[kind as usize] = probability;
+        }
+        chances
     }
 
-    /// The same with another lateness, befalling only the first so many calls and lookups.
+    /// Sets the delay distribution and limits faults to the first `calls` calls and lookups.
     pub fn with(mut self, lateness: Lateness, calls: u32) -> Self {
         self.lateness = lateness;
         self.calls = calls;
         self
     }
 
+    /// The probability of `kind`, 0 to 1.
     pub const fn of(&self, kind: FaultKind) -> f64 {
         self.of[kind as usize]
     }
 
-    /// The probabilities of all kinds of calls, or of lookups, together.
+    /// The total probability of a fault per lookup if `of_lookup` is set, otherwise per call.
     pub fn sum(&self, of_lookup: bool) -> f64 {
         self.likely(of_lookup).map(|(_, probability)| probability).sum()
     }
 
-    /// The kinds of calls, or of lookups, that can happen, in the order of [`FaultKind::ALL`].
+    /// The lookup or call faults with a non-zero probability, in the order of [`FaultKind::ALL`].
     pub fn likely(&self, of_lookup: bool) -> impl Iterator<Item = (FaultKind, f64)> {
         let all = FaultKind::ALL.into_iter().filter(move |kind| kind.is_of_lookup() == of_lookup);
         all.map(|kind| (kind, self.of(kind))).filter(|(_, probability)| *probability > 0.0)
     }
 
-    /// Reads chances in the file form:
-    /// `{"calls": {"request-lost": 0.01}, "lookups": {"read-error": 0.01}, "lateness": "90s", "copiesApart": "1s"}`.
-    /// What is left out of `calls` or `lookups` never happens; `lateness` is a span, `{"from": "40s", "to": "2h"}`, or a
-    /// list of `{"delay": "60s", "probability": 0.5}`. `"delivered"`, where it is given, is the rest.
+    /// Parses the `--odds` file format:
+    /// `{"calls": {"request-lost": 0.01}, "lookups": {"read-error": 0.01}, "lateness": "90s", "copiesApart":
+    /// "1s"}`.
+    ///
+    /// Omitted kinds have probability 0. `lateness` is a duration, `{"from": "40s", "to": "2h"}`, or a list of
+    /// `{"delay": "60s", "probability": 0.5}`. The optional kind `delivered` must bring the sum to 1.
+    ///
+    /// # Errors
+    ///
+    /// Invalid JSON, an unknown field, or probabilities that are out of range.
     pub fn from_json(text: &str) -> Result<Self, json::Errors> {
         json::from_str::<File>(text).map(Self::from)
     }
 
+    /// Three lines of text: call faults, lookup faults and delays.
     pub fn describe(&self) -> String {
         let list = |of_lookup| {
             let each: Vec<String> =
                 self.likely(of_lookup).map(|(kind, probability)| format!("{kind} {probability}")).collect();
-            if each.is_empty() { "nothing".to_owned() } else { each.join(", ") }
+            if each.is_empty() { "none".to_owned() } else { each.join(", ") }
         };
         format!(
-            "a call: {}\na lookup: {}\nlateness: {}; a copy is {} behind",
+            "per call: {}\nper lookup: {}\ndelay: {}; a copy arrives {} later",
             list(false),
             list(true),
             self.lateness.describe(),
@@ -116,10 +131,12 @@ impl Chances {
 }
 
 impl Lateness {
+    /// A constant delay.
     pub fn fixed(delay: Span) -> Self {
         Self::Listed(vec![(delay, 1.0)])
     }
 
+    /// The distribution as text.
     pub fn describe(&self) -> String {
         match self {
             Self::Listed(delays) => {
@@ -133,7 +150,7 @@ impl Lateness {
         }
     }
 
-    /// The longest delay there can be.
+    /// The longest possible delay.
     pub(super) fn longest(&self) -> Span {
         match self {
             Self::Listed(delays) => delays.iter().map(|(delay, _)| *delay).max().unwrap_or_default(),
@@ -165,7 +182,7 @@ impl<'de> Deserialize<'de> for Probability {
         if (0.0..=1.0).contains(&number) {
             return Ok(Self(number));
         }
-        Err(serde::de::Error::custom(format!("found {number}, allowed: a probability from 0 to 1")))
+        Err(serde::de::Error::custom(format!("expected a probability from 0 to 1, found {number}")))
     }
 }
 
@@ -173,18 +190,18 @@ impl<'de> Deserialize<'de> for Probability {
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 struct File {
     #[serde(default)]
-    calls: Likely<false>,
+    calls: FaultTable<false>,
     #[serde(default)]
-    lookups: Likely<true>,
+    lookups: FaultTable<true>,
     #[serde(default)]
     lateness: Option<Lateness>,
     #[serde(default)]
     copies_apart: Option<Span>,
 }
 
-/// How likely each kind is that strikes calls, or lookups. `delivered`, where it is given, is the rest.
+/// The `calls` or `lookups` object of the file.
 #[derive(Default)]
-struct Likely<const OF_LOOKUP: bool>(Vec<(FaultKind, f64)>);
+struct FaultTable<const OF_LOOKUP: bool>(Vec<(FaultKind, f64)>);
 
 static NAMES: LazyLock<[Vec<&str>; 2]> = LazyLock::new(|| {
     [false, true].map(|of_lookup| {
@@ -195,7 +212,7 @@ static NAMES: LazyLock<[Vec<&str>; 2]> = LazyLock::new(|| {
 
 const DELIVERED: &str = "delivered";
 
-impl<'de, const OF_LOOKUP: bool> Deserialize<'de> for Likely<OF_LOOKUP> {
+impl<'de, const OF_LOOKUP: bool> Deserialize<'de> for FaultTable<OF_LOOKUP> {
     fn deserialize<D: serde::Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let mut each = BTreeMap::<String, Probability>::deserialize(deserializer)?;
         let allowed = &NAMES[usize::from(OF_LOOKUP)];
@@ -205,9 +222,9 @@ impl<'de, const OF_LOOKUP: bool> Deserialize<'de> for Likely<OF_LOOKUP> {
         let rest = each.remove(DELIVERED);
         let sum = each.values().map(|probability| probability.0).sum::<f64>();
         let wrong = match rest {
-            None if sum > 1.0 + ROUNDING => format!("found a sum of {sum}, allowed: at most 1"),
+            None if sum > 1.0 + ROUNDING => format!("probabilities must sum to at most 1, found {sum}"),
             Some(Probability(rest)) if (sum + rest - 1.0).abs() > ROUNDING => {
-                format!("found a sum of {} with \"delivered\", allowed: 1", sum + rest)
+                format!("probabilities including \"delivered\" must sum to 1, found {}", sum + rest)
             }
             _ => {
                 let kind = |(name, chance): (String, Probability)| Some((name.parse().ok()?, chance.0));
@@ -220,7 +237,7 @@ impl<'de, const OF_LOOKUP: bool> Deserialize<'de> for Likely<OF_LOOKUP> {
 
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
-struct ListedForm {
+struct WeightedDelay {
     delay: Span,
     probability: Probability,
 }
@@ -232,7 +249,7 @@ impl<'de> Deserialize<'de> for Lateness {
             type Value = Lateness;
 
             fn expecting(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-                f.write_str(r#"a span such as 90s, {"from": "40s", "to": "2h"}, or a list of delays"#)
+                f.write_str(r#"a duration such as 90s, {"from": "40s", "to": "2h"}, or a list of delays"#)
             }
 
             fn visit_str<E: serde::de::Error>(self, text: &str) -> Result<Lateness, E> {
@@ -246,10 +263,10 @@ impl<'de> Deserialize<'de> for Lateness {
             }
 
             fn visit_seq<A: serde::de::SeqAccess<'de>>(self, seq: A) -> Result<Lateness, A::Error> {
-                let list = Vec::<ListedForm>::deserialize(serde::de::value::SeqAccessDeserializer::new(seq))?;
+                let list = Vec::<WeightedDelay>::deserialize(serde::de::value::SeqAccessDeserializer::new(seq))?;
                 let sum: f64 = list.iter().map(|listed| listed.probability.0).sum();
                 if (sum - 1.0).abs() > ROUNDING {
-                    let problem = format!("found probabilities with a sum of {sum}, allowed: 1");
+                    let problem = format!("probabilities must sum to 1, found {sum}");
                     return Err(serde::de::Error::custom(problem));
                 }
                 Ok(Lateness::Listed(list.into_iter().map(|listed| (listed.delay, listed.probability.0)).collect()))
@@ -261,11 +278,11 @@ impl<'de> Deserialize<'de> for Lateness {
 
 impl From<File> for Chances {
     fn from(file: File) -> Self {
-        let usual = Self::new(file.calls.0.into_iter().chain(file.lookups.0));
+        let defaults = Self::new(file.calls.0.into_iter().chain(file.lookups.0));
         Self {
-            lateness: file.lateness.unwrap_or(usual.lateness),
-            copies_apart: file.copies_apart.unwrap_or(usual.copies_apart),
-            ..usual
+            lateness: file.lateness.unwrap_or(defaults.lateness),
+            copies_apart: file.copies_apart.unwrap_or(defaults.copies_apart),
+            ..defaults
         }
     }
 }

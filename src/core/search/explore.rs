@@ -1,4 +1,4 @@
-//! Every fault plan within bounds: a certificate, or the smallest counterexample.
+//! Bounded exhaustive search: runs every fault plan and keeps the smallest counterexample.
 
 use std::ops::ControlFlow;
 
@@ -13,46 +13,53 @@ use crate::model::{Participants, Scenario, Span, Text, Time};
 use crate::sim::{EVENTS_MAX, Simulator};
 use crate::trace::{Event, Kind, Tally, Verdict, What};
 
-/// How many plans came to what: for each outcome name, in the order of [`Kind::ALL`]. With more than one agent a plan
-/// counts by the worst.
+/// The number of plans per outcome, indexed like [`Kind::ALL`]. With several agents, a plan counts under its worst
+/// outcome.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Counts(pub [u64; Kind::ALL.len()]);
 
 impl Counts {
+    /// Counts one plan.
     pub fn add(&mut self, kind: Kind) {
         self.0[kind as usize] += 1;
     }
 
+    /// The number of plans with this outcome.
     pub const fn of(&self, kind: Kind) -> u64 {
         self.0[kind as usize]
     }
 
+    /// The total number of plans.
     pub fn all(&self) -> u64 {
         self.0.iter().sum()
     }
 
-    /// Those whose worst outcome is a duplicate.
+    /// The number of plans whose worst outcome is a duplicate.
     pub const fn duplicates(&self) -> u64 {
         self.of(Kind::QuietDuplicate) + self.of(Kind::LoudDuplicate)
     }
 
+    /// Adds the counts of `other`.
     pub fn merge(&mut self, other: &Self) {
         self.0.iter_mut().zip(other.0).for_each(|(mine, more)| *mine += more);
     }
 }
 
-/// A plan under which something forbidden happens.
+/// A fault plan with a forbidden outcome.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Counterexample {
+    /// The faults to inject.
     pub plan: FaultPlan,
-    /// When it was settled: the last charge or the last report.
+    /// The time of the last commit or report.
     pub at: Time,
+    /// The rule that the plan violates.
     pub forbidden: Forbid,
+    /// The outcome of the agent that violates it.
     pub kind: Kind,
 }
 
 impl Counterexample {
-    /// As a scenario, which can be written to a file and opened as a run.
+    /// The scenario `of` with this plan as its fault, ready to save or simulate.
     pub fn scenario(&self, of: &Scenario) -> Scenario {
         let name = format!("counterexample: {} under {}", of.strategy.name, of.contract.name);
         let fault = Fault { name: Text::new("found by search"), plan: self.plan.clone() };
@@ -60,53 +67,57 @@ impl Counterexample {
     }
 }
 
+/// The result of a search.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Findings {
-    /// How many plans of each outcome: only those each fault of which changes the run.
+    /// Plans per outcome. A plan counts only if each of its faults changes the run.
     pub counts: Counts,
-    /// How many plans charge some task more than once.
+    /// Plans in which some task has more than one effect.
     pub duplicates: u64,
-    /// How many plans of each outcome have no charge for some agent's task.
+    /// Plans in which some task has no effect, per outcome.
     pub missing: Counts,
-    /// How many plans were left out, since they come to the same run without one of their faults.
+    /// Plans skipped as redundant: removing one of their faults gives the same run.
     pub idle: u64,
-    /// How many plans were left out, since their run has too many events.
+    /// Plans skipped because their run has too many events. If any were, the search proves nothing.
     pub too_long: u64,
-    /// How many plans have so many faults; the index is the number.
+    /// Plan counts, indexed by the number of faults.
     pub by_faults: [u64; Bounds::FAULTS_MAX as usize + 1],
+    /// Plans with a forbidden outcome.
     pub forbidden: u64,
-    /// The smallest of them: fewest faults, then settled earliest.
+    /// The counterexample with the fewest faults; ties go to the one that ends first.
     pub smallest: Option<Counterexample>,
 }
 
 impl Findings {
+    /// The number of distinct plans that were run.
     pub fn plans(&self) -> u64 {
         self.counts.all()
     }
 
-    /// The counts that a certificate tells. What is missing is counted under what was said of it, too.
-    pub fn told(&self) -> String {
+    /// The main counts in one line, such as `0 duplicates, 0 missing, 12 honest unknown`.
+    pub fn summary(&self) -> String {
         let of = |kind| self.counts.of(kind);
-        let said: Vec<&str> =
+        let outcomes: Vec<&str> =
             Kind::ALL.iter().filter(|kind| self.missing.of(**kind) > 0).map(|kind| kind.words()).collect();
-        let said = if said.is_empty() { String::new() } else { format!(" (counted as {})", said.join(" and ")) };
-        let missing = format!("{} missing{said}", thousands(self.missing.all()));
-        let mut told = vec![counted(self.duplicates, "duplicate"), missing];
+        let outcomes =
+            if outcomes.is_empty() { String::new() } else { format!(" (counted as {})", outcomes.join(" and ")) };
+        let missing = format!("{} missing{outcomes}", thousands(self.missing.all()));
+        let mut parts = vec![counted(self.duplicates, "duplicate"), missing];
         if of(Kind::FalseFailure) > 0 {
-            told.push(counted(of(Kind::FalseFailure), "false failure"));
+            parts.push(counted(of(Kind::FalseFailure), "false failure"));
         }
-        told.push(format!("{} honest unknown", thousands(of(Kind::HonestUnknown))));
-        told.join(", ")
+        parts.push(format!("{} honest unknown", thousands(of(Kind::HonestUnknown))));
+        parts.join(", ")
     }
 
     fn count(&mut self, node: &Node, step: Step, walk: &Walk<'_>, forbid: &[Forbid]) {
         let tally = match step {
             Step::Open => return,
-            Step::Idle => return self.idle += 1,
+            Step::Redundant => return self.idle += 1,
             Step::TooLong => return self.too_long += 1,
             Step::Distinct(tally) => tally,
         };
-        let participants = walk.prepared;
+        let participants = walk.participants;
         let worst = tally.worst(participants);
         self.counts.add(worst);
         self.by_faults[node.plan.len()] += 1;
@@ -126,7 +137,7 @@ impl Findings {
         }
     }
 
-    /// Whether a counterexample that is settled then is smaller than what was found.
+    /// Whether a counterexample that ends at `at` is smaller than the current one.
     fn is_smaller(&self, plan: &FaultPlan, at: Time) -> bool {
         self.smallest.as_ref().is_none_or(|smallest| (plan.len(), at) < (smallest.plan.len(), smallest.at))
     }
@@ -145,64 +156,68 @@ impl Findings {
     }
 }
 
-/// A search under way, in pieces: [`Exploration::advance`] does some, so that a screen can show how far it is, and stop.
+/// An incremental search. Call [`advance`](Self::advance) to show progress or cancel, or [`finish`](Self::finish)
+/// to run it to the end.
 #[derive(Debug)]
 pub struct Exploration<'a> {
-    prepared: Participants<'a>,
+    participants: Participants<'a>,
     bounds: Bounds,
     forbid: Vec<Forbid>,
-    /// The pieces, once it is cut into them.
-    tasks: Option<Vec<Node>>,
+    /// The root of each chunk of work; `None` until the search has been split.
+    roots: Option<Vec<Node>>,
     next: usize,
     findings: Findings,
 }
 
-/// How many pieces a search is cut into, at least, where it has as many.
-const PIECES: usize = 512;
+/// The minimum number of chunks that a large search is split into.
+const CHUNKS: usize = 512;
 
 impl<'a> Exploration<'a> {
-    /// A search of every plan for the scenario, whatever its own plan is, within bounds.
+    /// Prepares a search. The scenario's own fault plan is ignored.
     pub fn new(scenario: &'a Scenario, bounds: Bounds, forbid: Vec<Forbid>) -> Self {
-        let prepared = Participants::new(scenario);
+        let participants = Participants::new(scenario);
         let findings = Findings::default();
-        Self { prepared, bounds, forbid, tasks: None, next: 0, findings }
+        Self { participants, bounds, forbid, roots: None, next: 0, findings }
     }
 
-    /// Does the first small part, and gives what it found and the pieces that are left; nothing where it was stopped.
-    fn cut(&self, stopped: &(impl Fn() -> bool + Sync)) -> Option<(Findings, Vec<Node>)> {
-        let mut walk = Walk::new(&self.prepared, &self.bounds, stopped);
+    /// Expands the top of the search tree breadth first. Returns its findings and the remaining chunks, or `None`
+    /// if cancelled.
+    fn split(&self, stopped: &(impl Fn() -> bool + Sync)) -> Option<(Findings, Vec<Node>)> {
+        let mut walk = Walk::new(&self.participants, &self.bounds, stopped);
         let mut findings = Findings::default();
-        let mut tasks = vec![Node::default()];
+        let mut roots = vec![Node::default()];
         let mut done = 0;
-        while done < tasks.len().min(PIECES) && tasks.len() < done + PIECES && !stopped() {
-            let node = tasks[done].clone();
-            let step = walk.step(&node, &mut tasks);
+        while done < roots.len().min(CHUNKS) && roots.len() < done + CHUNKS && !stopped() {
+            let node = roots[done].clone();
+            let step = walk.step(&node, &mut roots);
             findings.count(&node, step, &walk, &self.forbid);
             done += 1;
         }
-        (!stopped()).then(|| (findings, tasks.split_off(done)))
+        (!stopped()).then(|| (findings, roots.split_off(done)))
     }
 
-    /// Does as many more pieces as that, on the threads of the caller's pool, asking before every run whether to stop.
-    /// Whether there is more to do. A piece that was cut short is not done, nor is any after it: what was found is always
-    /// that of the first so many pieces, and is done only when every piece was whole.
-    pub fn advance(&mut self, pieces: usize, stopped: impl Fn() -> bool + Sync) -> bool {
-        if self.tasks.is_none() {
-            let Some((findings, tasks)) = self.cut(&stopped) else { return true };
-            (self.findings, self.tasks) = (findings, Some(tasks));
+    /// Searches up to `chunks` more chunks on the current rayon pool, and returns whether work remains.
+    ///
+    /// `stopped` is polled before every run. A cancelled chunk is discarded with all later ones, so the findings
+    /// always cover a prefix of complete chunks.
+    pub fn advance(&mut self, chunks: usize, stopped: impl Fn() -> bool + Sync) -> bool {
+        if self.roots.is_none() {
+            let Some((findings, roots)) = self.split(&stopped) else { return true };
+            self.findings = findings;
+            self.roots = Some(roots);
         }
-        let tasks = self.tasks.as_deref().unwrap_or_default();
-        let end = tasks.len().min(self.next + pieces);
-        let piece = |walk: &mut Walk<'_>, node: &Node| {
-            let mut to_do = vec![node.clone()];
+        let roots = self.roots.as_deref().unwrap_or_default();
+        let end = roots.len().min(self.next + chunks);
+        let chunk = |walk: &mut Walk<'_>, node: &Node| {
+            let mut stack = vec![node.clone()];
             let mut findings = Findings::default();
-            while let Some((node, step)) = if stopped() { None } else { walk.next(&mut to_do) } {
+            while let Some((node, step)) = if stopped() { None } else { walk.next(&mut stack) } {
                 findings.count(&node, step, walk, &self.forbid);
             }
             (!stopped()).then_some(findings)
         };
-        let walk = || Walk::new(&self.prepared, &self.bounds, &stopped);
-        let found: Vec<Option<Findings>> = tasks[self.next..end].par_iter().map_init(walk, piece).collect();
+        let walk = || Walk::new(&self.participants, &self.bounds, &stopped);
+        let found: Vec<Option<Findings>> = roots[self.next..end].par_iter().map_init(walk, chunk).collect();
         for found in found.into_iter().map_while(|found| found) {
             self.findings.merge(found);
             self.next += 1;
@@ -210,52 +225,58 @@ impl<'a> Exploration<'a> {
         !self.is_done()
     }
 
+    /// Runs the search to the end.
     pub fn finish(mut self) -> Findings {
-        while self.advance(PIECES, || false) {}
+        while self.advance(CHUNKS, || false) {}
         self.findings
     }
 
+    /// Whether every plan within the bounds has been visited.
     pub fn is_done(&self) -> bool {
-        self.tasks.as_ref().is_some_and(|tasks| self.next == tasks.len())
+        self.roots.as_ref().is_some_and(|roots| self.next == roots.len())
     }
 
-    /// How many pieces are done, and of how many.
+    /// Completed and total chunks.
     pub fn progress(&self) -> (usize, usize) {
-        (self.next, self.tasks.as_ref().map_or(1, Vec::len))
+        (self.next, self.roots.as_ref().map_or(1, Vec::len))
     }
 
+    /// The findings so far.
     pub const fn findings(&self) -> &Findings {
         &self.findings
     }
 
+    /// The bounds of the search.
     pub const fn bounds(&self) -> &Bounds {
         &self.bounds
     }
 
+    /// The forbidden outcomes.
     pub fn forbid(&self) -> &[Forbid] {
         &self.forbid
     }
 
+    /// The scenario being searched.
     pub fn scenario(&self) -> &Scenario {
-        self.prepared.scenario
+        self.participants.scenario
     }
 }
 
 /// Whether there are at most [`Bounds::PLANS_MAX`] plans within bounds.
 pub fn is_affordable(scenario: &Scenario, bounds: &Bounds) -> bool {
-    // Each event of a run may matter to a late message, and the instant after it: then nothing has to be counted.
+    // Try a cheap bound first: at most two critical delays per event.
     let events = 2 * u64::from(EVENTS_MAX);
     at_most(scenario, bounds, events) <= Bounds::PLANS_MAX || estimate(scenario, bounds) <= Bounds::PLANS_MAX
 }
 
-/// A plan whose run has more events than this takes as long as several, and counts for as many.
-const EVENTS_A_PLAN: u64 = 100;
+/// The size of a typical run. A longer run counts as several plans in the estimate.
+const EVENTS_PER_PLAN: u64 = 100;
 
-/// How many plans there can be within bounds, at most, counted from how many delays matter for one late message of the
-/// first call: what it would take. Beyond [`Bounds::PLANS_MAX`] it is not counted to its end.
+/// Estimates an upper bound on the number of plans from the critical delays of the first call. Stops counting above
+/// [`Bounds::PLANS_MAX`].
 pub fn estimate(scenario: &Scenario, bounds: &Bounds) -> u64 {
     let late = bounds.kinds.iter().copied().filter(|kind| kind.is_late() && bounds.delays == Delays::Critical);
-    // What is late may land between any two instants, each of a few events. Of a long run, to try them would take minutes.
+    // Counting the critical delays of a long run could take minutes, so first estimate them from its length.
     let down = bounds.outages.first().map(|sees| Outage { from: Span::ZERO, until: Span::MAX, sees: *sees });
     let plan = FaultPlan { outages: Vec::from_iter(down), ..FaultPlan::default() };
     let mut events = Vec::new();
@@ -273,21 +294,21 @@ pub fn estimate(scenario: &Scenario, bounds: &Bounds) -> u64 {
             if most > Bounds::PLANS_MAX { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
         });
     }
-    // One error that the service stores is the answer to every attempt. A policy of a thousand attempts then makes them
-    // all, and whatever is late beside it may land between any two events.
+    // A stored error is replayed to every attempt. A policy with a thousand attempts then uses them all, and
+    // another late message can arrive between any two events.
     if let Some(others) = bounds.faults.checked_sub(1).filter(|others| *others > 0) {
         let kinds = bounds.kinds.iter().copied().filter(|kind| !kind.is_late()).collect();
         let alone = Bounds { calls: 1, faults: 1, kinds, pauses: 1, ..Bounds::default() };
         let others = Bounds { faults: others, ..bounds.clone() };
         every_plan(scenario, &alone, |_, _, events| {
-            // Of each pause after the first that is left to chance, at least the shortest and the longest is tried.
+            // Each jittered delay after the first is tried at two lengths or more.
             let is_pause = |event: &&Event| matches!(event.what, What::Paused { .. } | What::Resending { .. });
             let pauses = if scenario.has_jitter() { events.iter().filter(is_pause).count() } else { 0 };
             let lengths =
                 2_u64.saturating_pow(bounds.pauses.min(u32::try_from(pauses).unwrap_or(u32::MAX)).saturating_sub(1));
             let events = events.len() as u64;
             let plans = at_most(scenario, &others, events).saturating_mul(lengths.saturating_mul(bounds.calls.into()));
-            most = most.max(plans.saturating_mul(events) / EVENTS_A_PLAN);
+            most = most.max(plans.saturating_mul(events) / EVENTS_PER_PLAN);
         });
     }
     most
@@ -309,7 +330,7 @@ pub(super) fn calls_at_most(scenario: &Scenario) -> u32 {
     calls.fold(0, u32::saturating_add)
 }
 
-/// Every plan that a search counts, in the order of the walk, with its counts and its events.
+/// Calls `visit` with every distinct plan, its tally and its events, depth first on this thread.
 pub fn every_plan(scenario: &Scenario, bounds: &Bounds, mut visit: impl FnMut(&FaultPlan, &Tally, &[Event])) {
     every_plan_while(scenario, bounds, |plan, tally, events| {
         visit(plan, tally, events);
@@ -317,21 +338,21 @@ pub fn every_plan(scenario: &Scenario, bounds: &Bounds, mut visit: impl FnMut(&F
     });
 }
 
-/// The same until `visit` breaks off. How many plans were left out, since their run has too many events.
+/// Like [`every_plan`], until `visit` breaks. Returns the number of plans skipped for too many events.
 pub(super) fn every_plan_while(
     scenario: &Scenario,
     bounds: &Bounds,
     mut visit: impl FnMut(&FaultPlan, &Tally, &[Event]) -> ControlFlow<()>,
 ) -> u64 {
-    let prepared = Participants::new(scenario);
-    let mut walk = Walk::new(&prepared, bounds, &|| false);
-    let mut to_do = vec![Node::default()];
+    let participants = Participants::new(scenario);
+    let mut walk = Walk::new(&participants, bounds, &|| false);
+    let mut stack = vec![Node::default()];
     let mut too_long = 0;
-    while let Some((node, step)) = walk.next(&mut to_do) {
+    while let Some((node, step)) = walk.next(&mut stack) {
         match step {
             Step::Distinct(tally) if visit(&node.plan, &tally, &walk.events).is_break() => break,
             Step::TooLong => too_long += 1,
-            Step::Open | Step::Idle | Step::Distinct(_) => {}
+            Step::Open | Step::Redundant | Step::Distinct(_) => {}
         }
     }
     too_long

@@ -1,8 +1,9 @@
-//! Maps: what a scenario comes to over any two of its numbers, and over the space of policies.
+//! Outcome maps over two parameters of a scenario.
 //!
-//! A map is worked out in pieces ([`Map::advance`]), so that a screen can show how far it is, stop,
-//! and never block a key.
+//! [`Map::advance`] computes a map incrementally, so a UI can show progress and cancel.
 
+#[expect(deprecated, reason = "released paths")]
+pub use super::deprecated::{DIALS, Dial, Policies, Policy};
 use super::explore::Counts;
 use crate::model::contract::Retention;
 use crate::model::fault::{Call, CallFault, Copies, MessageDelivery, RequestDelivery};
@@ -12,15 +13,16 @@ use crate::model::{Participants, Scenario, Span, Text};
 use crate::sim::Simulator;
 use crate::trace::Kind;
 
-/// A number of a scenario that can be turned.
+/// A numeric scenario parameter that a map can vary.
 #[derive(Clone, Copy, Debug)]
 pub struct Parameter {
-    /// A short name, for where the title has no room.
+    /// A short unique name.
     pub name: &'static str,
+    /// The axis label.
     pub title: &'static str,
-    /// What it can be, both ends included; spans are in milliseconds.
+    /// The inclusive range of values. Durations are in milliseconds.
     pub range: (u64, u64),
-    /// Whether it is a span in milliseconds, and not a count.
+    /// True for a duration in milliseconds, false for a count.
     pub is_span: bool,
     get: fn(&Scenario) -> Option<u64>,
     set: fn(&mut Scenario, u64),
@@ -37,19 +39,19 @@ impl Eq for Parameter {}
 const LONGEST: u64 = Span::MAX.as_ms();
 const TWO: Copies = Copies::new(2);
 
-/// A span that stands in the scenario as it is.
+/// A parameter backed directly by a duration field.
 macro_rules! span {
     ($name:literal, $title:literal, $($field:ident).+) => {
         Parameter::span($name, $title, |s| Some(s.$($field).+.as_ms()), |s, ms| s.$($field).+ = Span::ms(ms))
     };
 }
 
-/// All parameters: the client's, the network's, the service's, the run's.
+/// Every parameter that a map can vary.
 pub const PARAMETERS: [Parameter; 14] = [
     Parameter { range: (1, LONGEST), ..span!("timeout", "client timeout", strategy.timeout) },
     Parameter::span(
         "lateness",
-        "commit lateness",
+        "commit delay",
         |s| match s.fault.of_call(1).0 {
             RequestDelivery::Once(message) => arrives_after(message, s),
             _ => None,
@@ -58,13 +60,13 @@ pub const PARAMETERS: [Parameter; 14] = [
     ),
     Parameter::span(
         "answer-lateness",
-        "answer lateness",
+        "response delay",
         |s| arrives_after(s.fault.of_call(1).1, s),
         |s, ms| first_call(s).response = MessageDelivery::Delayed(Span::ms(ms)),
     ),
     Parameter::span(
         "copy-apart",
-        "copy behind by",
+        "redelivery delay",
         |s| match s.fault.of_call(1).0 {
             RequestDelivery::Copied { copies: TWO, apart } => Some(apart.as_ms()),
             _ => None,
@@ -82,14 +84,14 @@ pub const PARAMETERS: [Parameter; 14] = [
     Parameter::span(
         "backoff",
         "backoff",
-        // One that is longer than its cap is as long as that.
+        // The cap also limits the first delay.
         |s| Some(s.strategy.backoff.first.min(s.strategy.backoff.cap).as_ms()),
         |s, ms| {
             let cap = s.strategy.backoff.cap.max(Span::ms(ms));
             s.strategy.backoff = Backoff { first: Span::ms(ms), cap, ..s.strategy.backoff };
         },
     ),
-    span!("verify-after", "wait before the verify", strategy.verify_after),
+    span!("verify-after", "wait before lookup", strategy.verify_after),
     Parameter::count(
         "resends",
         "transport retries",
@@ -103,7 +105,7 @@ pub const PARAMETERS: [Parameter; 14] = [
     ),
     Parameter::span(
         "retention",
-        "keys kept for",
+        "key retention",
         |s| s.contract.retention.limit().map(Span::as_ms),
         |s, ms| s.contract.retention = Retention::For(Span::ms(ms)),
     ),
@@ -139,27 +141,29 @@ impl Parameter {
         Self { name, title, range, is_span: false, get, set }
     }
 
+    /// Finds a parameter by its short name.
     pub fn named(name: &str) -> Option<Self> {
         PARAMETERS.into_iter().find(|parameter| parameter.name == name)
     }
 
-    /// What it stands at; spans in milliseconds. None where no number of it gives this scenario: another fault strikes the
-    /// first call, which turning it would take away, or there is nothing that it is a number of.
+    /// The current value. `None` if the scenario has no such setting, or if setting it would replace a different
+    /// fault on the first call.
     pub fn get(&self, scenario: &Scenario) -> Option<u64> {
         (self.get)(scenario)
     }
 
-    /// Turns it, as far as its range allows.
+    /// Sets the value, clamped to the range.
     pub fn set(&self, scenario: &mut Scenario, to: u64) {
         (self.set)(scenario, to.clamp(self.range.0, self.range.1));
     }
 
+    /// Formats a value, with a unit if it is a duration.
     pub fn human(&self, value: u64) -> String {
         if self.is_span { Span::ms(value).human() } else { value.to_string() }
     }
 }
 
-/// How long after it was sent a message arrives; none where that is no fixed time.
+/// A message's transit time in milliseconds, if it is fixed.
 const fn arrives_after(message: MessageDelivery, scenario: &Scenario) -> Option<u64> {
     match message {
         MessageDelivery::Delivered => Some(scenario.network.latency.as_ms()),
@@ -172,38 +176,46 @@ fn first_call(scenario: &mut Scenario) -> &mut CallFault {
     scenario.fault.plan.call_mut(Call::new(1))
 }
 
+/// One axis of a map.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Axis {
+    /// The parameter to vary.
     pub parameter: Parameter,
-    /// To which values, in the order in which they stand.
+    /// Its values, in display order.
     pub values: Vec<u64>,
 }
 
+/// The result of one run in a map.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Cell {
     /// The worst outcome of any agent.
     pub kind: Kind,
+    /// The number of effects in the ledger.
     pub charges: u32,
 }
 
-/// A map, as far as it is worked out: a row for each value of `y`, in it a cell for each value of `x`.
+/// A grid of runs, possibly incomplete.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Map {
+    /// The scenario that supplies all other settings.
     pub base: Scenario,
+    /// The columns.
     pub x: Axis,
+    /// The rows.
     pub y: Axis,
-    /// Row by row; none where a run has too many events.
+    /// The cells computed so far, in row-major order. `None` marks a run with too many events.
     pub cells: Vec<Option<Cell>>,
-    /// How many of them came to what.
+    /// Cells per outcome.
     pub counts: Counts,
 }
 
 impl Map {
+    /// Creates a map with no cells computed.
     pub fn new(base: Scenario, x: Axis, y: Axis) -> Self {
         Self { base, x, y, cells: Vec::new(), counts: Counts::default() }
     }
 
-    /// Works out so many more cells. Whether there are more.
+    /// Computes up to `cells` more cells, and returns whether any remain.
     pub fn advance(&mut self, cells: usize) -> bool {
         let columns = self.x.values.len();
         let first = self.cells.len();
@@ -212,14 +224,14 @@ impl Map {
         let mut scenario = self.base.clone();
         for n in first..end {
             if n == first || n.is_multiple_of(columns) {
-                // Anew for each row: the largest of some numbers holds others up.
+                // Reset for each row, because a large backoff also raises its cap.
                 scenario.clone_from(&self.base);
                 self.y.parameter.set(&mut scenario, self.y.values[n / columns]);
             }
             self.x.parameter.set(&mut scenario, self.x.values[n % columns]);
-            let prepared = Participants::new(&scenario);
-            let counted = simulator.count_under(&prepared, &scenario.fault.plan, scenario.seed);
-            let cell = counted.ok().map(|tally| Cell { kind: tally.worst(&prepared), charges: tally.charges });
+            let participants = Participants::new(&scenario);
+            let counted = simulator.count_under(&participants, &scenario.fault.plan, scenario.seed);
+            let cell = counted.ok().map(|tally| Cell { kind: tally.worst(&participants), charges: tally.charges });
             if let Some(cell) = cell {
                 self.counts.add(cell.kind);
             }
@@ -228,21 +240,23 @@ impl Map {
         !self.is_done()
     }
 
+    /// Computes all remaining cells.
     pub fn finish(mut self) -> Self {
         self.advance(usize::MAX / 2);
         self
     }
 
+    /// Whether every cell is computed.
     pub const fn is_done(&self) -> bool {
         self.progress().0 == self.progress().1
     }
 
-    /// How many cells are worked out, and of how many.
+    /// Computed and total cells.
     pub const fn progress(&self) -> (usize, usize) {
         (self.cells.len(), self.x.values.len() * self.y.values.len())
     }
 
-    /// A cell; none where it is not worked out, or its run has too many events.
+    /// A cell, or `None` if it is out of range, not yet computed or has too many events.
     pub fn cell(&self, column: usize, row: usize) -> Option<Cell> {
         if column >= self.x.values.len() {
             return None;
@@ -250,7 +264,11 @@ impl Map {
         self.cells.get(row * self.x.values.len() + column).copied().flatten()
     }
 
-    /// The run that a cell stands for, named by its two numbers.
+    /// The scenario of a cell, named after its two values.
+    ///
+    /// # Panics
+    ///
+    /// If `column` or `row` is out of range.
     pub fn scenario(&self, column: usize, row: usize) -> Scenario {
         let mut scenario = Scenario { expect: None, about: None, ..self.base.clone() };
         self.y.parameter.set(&mut scenario, self.y.values[row]);
@@ -261,7 +279,9 @@ impl Map {
     }
 }
 
+/// The rows of the policy map.
 pub const KEYS: [KeyPolicy; 5] =
     [KeyPolicy::None, KeyPolicy::PerAttempt, KeyPolicy::AfterFirst, KeyPolicy::PerRun, KeyPolicy::PerIntent];
 
+/// The columns of the policy map.
 pub const VERIFIES: [Verify; 4] = [Verify::None, Verify::LookAlike, Verify::LookAlikeSince, Verify::ByKey];

@@ -1,32 +1,32 @@
-//! The probability of each outcome, by weighted enumeration.
+//! Outcome probabilities by weighted enumeration.
 //!
-//! Messages are decided in the order in which they are sent. With all decided that the run sends, its outcome counts with
-//! the product of their probabilities. A delay from a continuous tail is split into the stretches over which the run keeps
-//! its shape ([`instants`](super::instants)), each with its probability in closed form, and split again as the run goes on:
-//! so that one tail costs no accuracy. So is a pause that is left to chance. What is not exact is stated: [`Odds::error`]
-//! bounds, for every probability, what was too unlikely to follow, and what has two such spans at once, of which the second
-//! is exact only for one length of the first.
+//! The search branches on the fault of each message in sending order, and weights each finished run by the product
+//! of its probabilities. A continuous delay or jittered backoff is split into ranges with the same order of events
+//! ([`instants`](super::instants)), each with a closed-form probability, so one such delay is exact.
+//!
+//! [`Odds::error`] bounds the rest: branches pruned as too unlikely, and runs with two continuous delays, in which
+//! the first is fixed at its mean.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use super::bounds::FaultKind;
 use super::chances::{Chances, Lateness};
-use super::instants::{Stretch, Sweep, add_end_of_pause};
-use super::walk::{Place, set};
+use super::instants::{Sweep, TimeRange, add_end_of_pause};
+use super::walk::{Target, set};
 use crate::model::fault::{Call, FaultPlan, Pause};
 use crate::model::{Participants, Scenario, Span, Time};
 use crate::sim::{DrawnPause, Simulator, TooManyEvents};
 use crate::trace::{Event, Kind, Report, Tally};
 
-/// How likely each outcome is, and what it costs.
+/// Outcome probabilities and mean costs.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub struct Odds<T = f64> {
-    /// The probability of each outcome name, in the order of [`Kind::ALL`]. With more than one agent, of the worst.
+    /// The probability of each outcome, indexed like [`Kind::ALL`]. With several agents, the worst outcome counts.
     pub kinds: [T; Kind::ALL.len()],
     /// The probability of each verdict on the first agent's task.
     pub verdicts: [T; 3],
-    /// How far each probability, [`Odds::escalations`] too, can be off: the probability of all that was not followed
-    /// exactly. Rounding comes on top, below 10⁻¹².
+    /// The absolute error bound of every probability here: the total weight of the approximated branches. Rounding
+    /// adds less than 10⁻¹².
     pub error: T,
     /// The mean time until the first agent reports, in milliseconds.
     pub reported_after_ms: T,
@@ -36,29 +36,34 @@ pub struct Odds<T = f64> {
     pub lookups: T,
     /// The probability that the first agent escalates.
     pub escalations: T,
+    /// The number of runs enumerated.
     pub runs: u64,
-    /// How many events those runs had together: how much work it was.
+    /// Total events in those runs, as a measure of work.
     pub events: u64,
 }
 
 impl Odds {
+    /// The probability of an outcome, 0 to 1.
     pub const fn of(&self, kind: Kind) -> f64 {
         self.kinds[kind as usize]
     }
 }
 
-/// What is less likely than this is not followed further, unless something else is asked for.
+/// The default pruning threshold.
 pub const USUAL_CUT: f64 = 1e-12;
 
-/// The odds of a scenario, whatever its own fault plan is.
+/// Computes outcome probabilities, ignoring the scenario's own fault plan. Branches less likely than `cut` are
+/// pruned and added to [`Odds::error`].
 ///
-/// `cut`: what is less likely than this is not followed further; its probability is in the error.
+/// # Errors
+///
+/// A run exceeds the event limit.
 pub fn odds(scenario: &Scenario, chances: &Chances, cut: f64) -> Result<Odds, TooManyEvents> {
     odds_until(scenario, chances, cut, &AtomicBool::new(false)).unwrap_or(Err(TooManyEvents))
 }
 
-/// The same, but where so much can go wrong that there would be no end to it, less is followed, and [`Odds::error`] is larger.
-/// `stop` ends it with what is known by then; none where nothing is.
+/// Like [`odds`], but lowers the threshold towards `cut` in steps and ends early, with a larger error, if the work
+/// grows too large. If `stop` is set, returns the last complete step, if any.
 pub fn odds_in_time(
     scenario: &Scenario,
     chances: &Chances,
@@ -77,10 +82,10 @@ pub fn odds_in_time(
     known
 }
 
-/// The most events after which it is tried to be more exact, which takes some ten times as many. A usual run has 20.
+/// Refinement stops above this many events, since the next step costs about ten times more. A typical run has 20.
 const EVENTS_TO_REFINE: u64 = 4_000_000;
 
-/// All of it, until a flag is raised: none where that came first.
+/// One enumeration; `None` if cancelled.
 fn odds_until(
     scenario: &Scenario,
     chances: &Chances,
@@ -88,9 +93,9 @@ fn odds_until(
     stop: &AtomicBool,
 ) -> Option<Result<Odds, TooManyEvents>> {
     let scenario = scenario.reaching(chances.lateness.longest());
-    let prepared = Participants::new(&scenario);
+    let participants = Participants::new(&scenario);
     let mut tree = Tree {
-        prepared: &prepared,
+        participants: &participants,
         chances,
         cut,
         simulator: Simulator::default(),
@@ -100,58 +105,66 @@ fn odds_until(
         problem: None,
         stop,
     };
-    tree.follow(&mut FaultPlan::default(), [0; 2], None, (1.0, true));
-    // What was not followed is missing in the sums.
+    tree.follow(&mut FaultPlan::default(), [0; 2], None, Weight { probability: 1.0, exact: true });
+    // A cancelled enumeration has incomplete sums.
     let whole = !stop.load(Ordering::Relaxed);
     whole.then(|| tree.problem.map_or_else(|| Ok(tree.sums.odds()), Err))
 }
 
-/// A span that is known only to be within a stretch.
+/// A random delay, narrowed to a range.
 #[derive(Clone, Copy)]
-struct Loose {
-    of: Of,
-    within: Stretch,
+struct RandomDelay {
+    of: DelaySource,
+    within: TimeRange,
 }
 
 #[derive(Clone, Copy)]
-enum Of {
-    /// A delay from the tail.
-    Delay(Place, FaultKind),
-    /// The first pause that is left to chance, which begins then.
+enum DelaySource {
+    /// A late message's log-uniform delay.
+    Delay(Target, FaultKind),
+    /// The first jittered backoff, and its start time.
     Pause(DrawnPause, Time),
 }
 
-impl Of {
+impl DelaySource {
     fn set(self, plan: &mut FaultPlan, to: Time) {
         let span = to.since(Time::ZERO);
         match self {
-            Self::Delay(place, kind) => set(plan, place, kind, span),
+            Self::Delay(target, kind) => set(plan, target, kind, span),
             Self::Pause(..) => plan.pauses = vec![Pause { pause: Call::new(1), lasts: span }],
         }
     }
 }
 
-impl Loose {
-    /// Holds it at its mean length, which stands for the others: the report may be as much later as it is longer.
+impl RandomDelay {
+    /// Fixes the delay at its mean, which keeps the mean time to report correct.
     #[expect(
         clippy::cast_precision_loss,
         clippy::cast_possible_truncation,
         clippy::cast_sign_loss,
         reason = "spans are below 2^53 ms, and the mean lies between them"
     )]
-    fn hold(self, plan: &mut FaultPlan) {
+    fn fix_at_mean(self, plan: &mut FaultPlan) {
         let first = self.within.first.as_ms();
         let last = self.within.last.as_ms();
         let mean = match self.of {
-            Of::Pause(..) => first.midpoint(last),
-            Of::Delay(..) => ((last + 1 - first) as f64 / libm::log((last + 1) as f64 / first as f64)) as u64,
+            DelaySource::Pause(..) => first.midpoint(last),
+            DelaySource::Delay(..) => ((last + 1 - first) as f64 / libm::log((last + 1) as f64 / first as f64)) as u64,
         };
         self.of.set(plan, Time::from_ms(mean.clamp(first, last)));
     }
 }
 
+/// The weight of a branch.
+#[derive(Clone, Copy)]
+struct Weight {
+    /// Excludes the probability of the current random delay's range.
+    probability: f64,
+    exact: bool,
+}
+
 struct Tree<'a> {
-    prepared: &'a Participants<'a>,
+    participants: &'a Participants<'a>,
     chances: &'a Chances,
     cut: f64,
     simulator: Simulator,
@@ -164,29 +177,30 @@ struct Tree<'a> {
 }
 
 impl Tree<'_> {
-    /// Follows what is decided so far; `weight` is its probability, but for that of the tail, and whether it is exact.
-    fn follow(&mut self, plan: &mut FaultPlan, decided: [u32; 2], loose: Option<Loose>, weight: (f64, bool)) {
+    /// Splits the random delay, if any, into ranges and branches on each. `decided` counts the calls and lookups
+    /// whose fault is chosen.
+    fn follow(&mut self, plan: &mut FaultPlan, decided: [u32; 2], random: Option<RandomDelay>, weight: Weight) {
         if self.problem.is_some() || self.stop.load(Ordering::Relaxed) {
             return;
         }
-        let Some(loose) = loose else { return self.go_on(plan, decided, None, weight) };
-        if weight.0 * self.within(Some(loose)) < self.cut {
-            // It will not be followed further: then what it changes is not looked for either.
-            loose.hold(plan);
-            return self.go_on(plan, decided, Some(loose), (weight.0, false));
+        let Some(random) = random else { return self.branch(plan, decided, None, weight) };
+        if weight.probability * self.within(Some(random)) < self.cut {
+            // This branch will be pruned, so splitting it is wasted work.
+            random.fix_at_mean(plan);
+            return self.branch(plan, decided, Some(random), Weight { exact: false, ..weight });
         }
-        for within in self.parts(plan, loose) {
-            let part = Loose { within, ..loose };
-            part.hold(plan);
-            self.go_on(plan, decided, Some(part), weight);
+        for within in self.parts(plan, random) {
+            let part = RandomDelay { within, ..random };
+            part.fix_at_mean(plan);
+            self.branch(plan, decided, Some(part), weight);
         }
     }
 
-    /// The stretches of a span over which the run keeps its shape.
-    fn parts(&mut self, plan: &FaultPlan, Loose { of, within }: Loose) -> Vec<Stretch> {
+    /// Splits a delay into ranges with the same order of events.
+    fn parts(&mut self, plan: &FaultPlan, RandomDelay { of, within }: RandomDelay) -> Vec<TimeRange> {
         let simulator = &mut self.simulator;
-        let prepared = self.prepared;
-        let seed = self.prepared.scenario.seed;
+        let participants = self.participants;
+        let seed = self.participants.scenario.seed;
         let stop = self.stop;
         let mut under = plan.clone();
         let run = |span: Time, events: &mut Vec<Event>| {
@@ -195,24 +209,24 @@ impl Tree<'_> {
                 return;
             }
             of.set(&mut under, span);
-            simulator.run_under(prepared, &under, seed, events).ok();
-            if let Of::Pause(_, begins) = of {
+            simulator.run_under(participants, &under, seed, events).ok();
+            if let DelaySource::Pause(_, begins) = of {
                 add_end_of_pause(events, begins + span.since(Time::ZERO));
             }
         };
-        let (parts, all) = self.sweep.stretches(prepared, plan, (within.first, within.last), run);
+        let (parts, all) = self.sweep.stretches(participants, plan, (within.first, within.last), run);
         if !all {
             self.problem = Some(TooManyEvents);
         }
         parts
     }
 
-    /// How likely it is that a span is within its stretch.
+    /// The probability that the delay is in its range.
     #[expect(clippy::cast_precision_loss, reason = "spans are below 2^53 ms")]
-    fn within(&self, loose: Option<Loose>) -> f64 {
-        let Some(Loose { of, within: Stretch { first, last } }) = loose else { return 1.0 };
+    fn within(&self, random: Option<RandomDelay>) -> f64 {
+        let Some(RandomDelay { of, within: TimeRange { first, last } }) = random else { return 1.0 };
         match (of, &self.chances.lateness) {
-            (Of::Pause(DrawnPause { shortest, longest, .. }, _), _) => {
+            (DelaySource::Pause(DrawnPause { shortest, longest, .. }, _), _) => {
                 let lengths = |first: u64, last: u64| (last - first + 1) as f64;
                 lengths(first.as_ms(), last.as_ms()) / lengths(shortest.as_ms(), longest.as_ms())
             }
@@ -221,84 +235,95 @@ impl Tree<'_> {
         }
     }
 
-    fn go_on(
+    /// Simulates the plan, then records its outcome or branches on the next random choice.
+    fn branch(
         &mut self,
         plan: &mut FaultPlan,
         mut decided: [u32; 2],
-        loose: Option<Loose>,
-        (weight, exact): (f64, bool),
+        random: Option<RandomDelay>,
+        Weight { probability: weight, exact }: Weight,
     ) {
         self.events.clear();
-        let seed = self.prepared.scenario.seed;
-        if let Err(problem) = self.simulator.run_under(self.prepared, plan, seed, &mut self.events) {
+        let seed = self.participants.scenario.seed;
+        if let Err(problem) = self.simulator.run_under(self.participants, plan, seed, &mut self.events) {
             self.problem = Some(problem);
             return;
         }
-        let all = weight * self.within(loose);
+        let all = weight * self.within(random);
         let next = next(&self.events, decided, self.chances);
         let drawn = self.simulator.drawn();
-        if let ([pause, ..], None, []) = (drawn, loose, &*plan.pauses)
+        if let ([pause, ..], None, []) = (drawn, random, &*plan.pauses)
             && all >= self.cut
             && next.is_none_or(|(event, _)| pause.event as usize <= event)
         {
-            let of = Of::Pause(*pause, self.events[pause.event as usize].at);
-            let within = Stretch { first: Time::ZERO + pause.shortest, last: Time::ZERO + pause.longest };
-            self.follow(plan, decided, Some(Loose { of, within }), (weight, exact));
+            let of = DelaySource::Pause(*pause, self.events[pause.event as usize].at);
+            let within = TimeRange { first: Time::ZERO + pause.shortest, last: Time::ZERO + pause.longest };
+            self.follow(plan, decided, Some(RandomDelay { of, within }), Weight { probability: weight, exact });
             return plan.pauses.clear();
         }
-        let (Some((_, place)), true) = (next, all >= self.cut) else {
-            // Of any further pause that is left to chance, others would do as well.
+        let (Some((_, target)), true) = (next, all >= self.cut) else {
+            // Further jittered delays came from the seed, so they make the result approximate.
             let tally = Tally::of(&self.events);
             let exact = exact && next.is_none() && drawn.len() <= plan.pauses.len();
-            return self.sums.add(&tally, &self.events, tally.worst(self.prepared), (all, exact));
+            return self.sums.add(
+                &tally,
+                &self.events,
+                tally.worst(self.participants),
+                Weight { probability: all, exact },
+            );
         };
-        let of_lookup = place.of_lookup;
-        decided[usize::from(of_lookup)] = place.number;
-        let well = (1.0 - self.chances.sum(of_lookup)).max(0.0);
-        let mark = (plan.calls.len(), plan.lookups.len());
-        if well > 0.0 {
-            self.follow(plan, decided, loose, (weight * well, exact));
+        let of_lookup = target.of_lookup;
+        decided[usize::from(of_lookup)] = target.number;
+        let no_fault = (1.0 - self.chances.sum(of_lookup)).max(0.0);
+        let call_faults = plan.calls.len();
+        let lookup_faults = plan.lookups.len();
+        if no_fault > 0.0 {
+            self.follow(plan, decided, random, Weight { probability: weight * no_fault, exact });
         }
         let chances = self.chances;
         for (kind, probability) in chances.likely(of_lookup) {
             let weight = weight * probability;
-            // What is held may have been moved further down.
-            if let Some(loose) = loose {
-                loose.hold(plan);
+            // The recursion may have changed the delay in the plan.
+            if let Some(random) = random {
+                random.fix_at_mean(plan);
             }
             let delays: &[(Span, f64)] = match &chances.lateness {
                 _ if kind == FaultKind::Copied => &[(chances.copies_apart, 1.0)],
                 _ if !kind.is_late() => &[(Span::ZERO, 1.0)],
                 Lateness::Listed(delays) => delays,
                 Lateness::Tail { from, to } => {
-                    let within = Stretch { first: Time::ZERO + *from, last: Time::ZERO + *to };
-                    // A second one: the first is held at one length, and that is not exact.
-                    let weight = (weight * self.within(loose), exact && loose.is_none());
-                    self.follow(plan, decided, Some(Loose { of: Of::Delay(place, kind), within }), weight);
+                    let within = TimeRange { first: Time::ZERO + *from, last: Time::ZERO + *to };
+                    // With two continuous delays the first stays at its mean, which is approximate.
+                    let weight = Weight { probability: weight * self.within(random), exact: exact && random.is_none() };
+                    self.follow(
+                        plan,
+                        decided,
+                        Some(RandomDelay { of: DelaySource::Delay(target, kind), within }),
+                        weight,
+                    );
                     &[]
                 }
             };
             for (delay, share) in delays {
-                set(plan, place, kind, *delay);
-                self.follow(plan, decided, loose, (weight * share, exact));
+                set(plan, target, kind, *delay);
+                self.follow(plan, decided, random, Weight { probability: weight * share, exact });
             }
-            plan.calls.truncate(mark.0);
-            plan.lookups.truncate(mark.1);
+            plan.calls.truncate(call_faults);
+            plan.lookups.truncate(lookup_faults);
         }
     }
 }
 
-/// The first message that a kind can strike and that is not decided, as so many calls and lookups are; and the event with
-/// which it is sent.
-fn next(events: &[Event], decided: [u32; 2], chances: &Chances) -> Option<(usize, Place)> {
-    let mut sent = events.iter().enumerate().filter_map(|(n, event)| Some((n, Place::sent(event)?)));
-    sent.find(|(_, Place { of_lookup, number })| {
+/// The first undecided message that can have a fault, and the index of the event that sends it.
+fn next(events: &[Event], decided: [u32; 2], chances: &Chances) -> Option<(usize, Target)> {
+    let mut sent = events.iter().enumerate().filter_map(|(n, event)| Some((n, Target::sent(event)?)));
+    sent.find(|(_, Target { of_lookup, number })| {
         let undecided = decided[usize::from(*of_lookup)] + 1..=chances.calls;
         undecided.contains(number) && chances.likely(*of_lookup).next().is_some()
     })
 }
 
-/// A sum that loses nothing to the order of what is small and what is large (Neumaier 1974).
+/// Compensated summation (Neumaier 1974).
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Sum {
     sum: f64,
@@ -319,7 +344,7 @@ impl Sum {
 
 impl Odds<Sum> {
     #[expect(clippy::cast_precision_loss, reason = "times are below 2^53 ms")]
-    fn add(&mut self, tally: &Tally, events: &[Event], kind: Kind, (weight, exact): (f64, bool)) {
+    fn add(&mut self, tally: &Tally, events: &[Event], kind: Kind, Weight { probability: weight, exact }: Weight) {
         self.runs += 1;
         self.events += events.len() as u64;
         self.kinds[kind as usize].add(weight);
@@ -333,9 +358,9 @@ impl Odds<Sum> {
                 self.escalations.add(weight);
             }
         }
-        let places = || events.iter().filter_map(Place::sent);
-        self.calls.add(weight * places().filter(|place| !place.of_lookup).count() as f64);
-        self.lookups.add(weight * places().filter(|place| place.of_lookup).count() as f64);
+        let targets = || events.iter().filter_map(Target::sent);
+        self.calls.add(weight * targets().filter(|target| !target.of_lookup).count() as f64);
+        self.lookups.add(weight * targets().filter(|target| target.of_lookup).count() as f64);
     }
 
     fn odds(&self) -> Odds {

@@ -1,8 +1,8 @@
-//! The point of no return: along a run, which share of what may still happen ends in a duplicate.
+//! Duplicate risk along a run: the share of possible continuations that end in a duplicate.
 //!
-//! The continuations from an instant are the fault plans within bounds whose runs, up to and including it, look the same to
-//! whoever can see both ends of the wire: what is still under way may yet land, be lost or be doubled. Each plan counts
-//! once; how likely it is, is another question ([`odds`](super::odds)).
+//! A continuation from time `t` is a fault plan within bounds whose run looks the same up to and including `t`, to
+//! an observer of both client and service. In-flight messages may still arrive, be lost or be copied. Each plan
+//! counts once; for probabilities see [`odds`](super::odds).
 
 use super::bounds::Bounds;
 use super::explore::Counts;
@@ -12,27 +12,32 @@ use crate::sim::{Simulator, TooManyEvents};
 use crate::trace::divergence::{Seen, first_difference, seen};
 use crate::trace::{Event, Payload, Tally, What};
 
-/// What may still happen at an instant.
+/// The continuations from one point in a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Moment {
-    /// When something happened in the run.
+    /// The time of an event in the run.
     pub at: Time,
-    /// How many continuations come to what; at least the run itself.
+    /// Continuations per outcome, including the run itself.
     pub ends: Counts,
 }
 
+/// An incremental computation of the risk along one run.
 #[derive(Debug)]
 pub struct Risk {
     scenario: Scenario,
     bounds: Bounds,
     seen: Vec<(Time, Seen)>,
     moments: Vec<Moment>,
-    to_do: Vec<Node>,
+    stack: Vec<Node>,
     walked: u64,
 }
 
 impl Risk {
-    /// The run of a scenario, under its own plan, and nothing yet of what else may happen.
+    /// Simulates the scenario under its own fault plan and prepares the search.
+    ///
+    /// # Errors
+    ///
+    /// That run exceeds the event limit.
     pub fn new(scenario: Scenario, bounds: Bounds) -> Result<Self, TooManyEvents> {
         let mut events = Vec::new();
         Simulator::default().run(&scenario, &mut events)?;
@@ -42,49 +47,59 @@ impl Risk {
         let mut moments: Vec<Moment> = happens.map(|event| Moment { at: event.at, ends }).collect();
         moments.dedup_by_key(|moment| moment.at);
         let seen = all_seen(&events).collect();
-        // The pauses of the run itself.
+        // Keep the run's own backoff delays.
         let mut root = Node::default();
         root.plan.pauses.clone_from(&scenario.fault.plan.pauses);
-        Ok(Self { scenario, bounds: Bounds { pauses: 0, ..bounds }, seen, moments, to_do: vec![root], walked: 0 })
+        Ok(Self { scenario, bounds: Bounds { pauses: 0, ..bounds }, seen, moments, stack: vec![root], walked: 0 })
     }
 
-    /// Looks at so many more steps of the walk over all plans, asking before each whether to stop. Whether there are more.
+    /// Takes up to `steps` search steps, polling `stopped` before each, and returns whether work remains.
     pub fn advance(&mut self, steps: u64, stopped: impl Fn() -> bool) -> bool {
-        let prepared = Participants::new(&self.scenario);
-        let mut walk = Walk::new(&prepared, &self.bounds, &|| false);
+        let participants = Participants::new(&self.scenario);
+        let mut walk = Walk::new(&participants, &self.bounds, &|| false);
         for _ in 0..steps {
             if stopped() {
                 break;
             }
-            let Some((_, step)) = walk.next(&mut self.to_do) else { return false };
+            let Some((_, step)) = walk.next(&mut self.stack) else { return false };
             if let Step::Distinct(tally) = step
-                // None where both are alike to the end: it is the very run, which is counted already.
-                && let Some(parts) = first_difference(self.seen.iter().copied(), all_seen(&walk.events))
+                // No difference means the run itself, which is already counted.
+                && let Some(diverges_at) = first_difference(self.seen.iter().copied(), all_seen(&walk.events))
             {
-                let kind = tally.worst(&prepared);
-                self.moments.iter_mut().take_while(|moment| moment.at < parts).for_each(|moment| moment.ends.add(kind));
+                let kind = tally.worst(&participants);
+                self.moments
+                    .iter_mut()
+                    .take_while(|moment| moment.at < diverges_at)
+                    .for_each(|moment| moment.ends.add(kind));
             }
             self.walked += 1;
         }
-        !self.to_do.is_empty()
+        !self.stack.is_empty()
     }
 
+    /// Runs the search to the end.
     pub fn finish(mut self) -> Vec<Moment> {
         self.advance(u64::MAX, || false);
         self.moments
     }
 
+    /// Whether every plan has been visited.
+    pub const fn is_done(&self) -> bool {
+        self.stack.is_empty()
+    }
+
+    /// The number of search steps taken.
     pub const fn walked(&self) -> u64 {
         self.walked
     }
 
-    /// One moment for each instant at which something happened, in time order; as far as is known.
+    /// The results so far, one per distinct event time, in order.
     pub fn moments(&self) -> &[Moment] {
         &self.moments
     }
 }
 
-/// What can be seen of a run as it happens: not what will become of a message, nor that a copy is under way.
+/// The observable events, which reveal neither a message's future nor an in-flight copy.
 fn all_seen(events: &[Event]) -> impl Iterator<Item = (Time, Seen)> {
     let mut sent: Vec<Payload> = Vec::new();
     events.iter().filter_map(move |event| {

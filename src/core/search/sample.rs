@@ -1,4 +1,4 @@
-//! The share of each outcome in sampled runs, where the space is too large to be enumerated. Always said to be sampling.
+//! Monte Carlo estimates of outcome probabilities, for spaces too large to enumerate.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 
@@ -6,34 +6,41 @@ use rayon::prelude::*;
 
 use super::chances::{Chances, Lateness};
 use super::explore::{Counts, calls_at_most};
-use super::walk::{Place, put};
+use super::walk::{Target, put};
 use crate::model::draw::{self, Stream};
 use crate::model::fault::{FaultPlan, MessageDelivery};
 use crate::model::{Participants, Scenario, Span};
 use crate::sim::Simulator;
 use crate::trace::{Kind, Report};
 
+/// Totals over sampled runs.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Sample {
+    /// Runs per outcome.
     pub counts: Counts,
-    /// How many runs were left out, since they had too many events.
+    /// Runs skipped for too many events.
     pub too_long: u64,
-    /// The times until the first agent's report, in milliseconds, together.
+    /// The sum of the times until the first agent's report, in milliseconds.
     pub reported_after_ms: u64,
-    /// How many runs the first agent ended by escalating.
+    /// Runs in which the first agent escalated.
     pub escalations: u64,
 }
 
+/// A probability with its lower and upper bounds, each 0 to 1.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Interval {
+    /// The point estimate.
     pub share: f64,
+    /// The lower bound.
     pub low: f64,
+    /// The upper bound.
     pub high: f64,
 }
 
+/// The standard normal quantile for a two-sided 99 % confidence interval.
 pub const Z_99: f64 = 2.575_829_303_548_901;
 
-/// The score interval of Wilson (1927) for `hits` of `runs`; from 0 to 1 where there are no runs.
+/// The Wilson (1927) score interval for `hits` out of `runs`; 0 to 1 if there are no runs.
 #[expect(clippy::cast_precision_loss, reason = "runs are far below 2^53")]
 pub fn wilson(hits: u64, runs: u64, z: f64) -> Interval {
     if runs == 0 {
@@ -62,44 +69,43 @@ impl Sample {
     }
 }
 
-/// How many runs one piece of the work has. It does not depend on the threads, nor does anything else.
-const PIECE: u64 = 4_096;
+/// Runs per chunk of work, independent of the number of threads.
+const CHUNK_RUNS: u64 = 4_096;
 
-/// Runs a scenario `runs` times, each with what strikes its calls and lookups drawn from the chances by `seed` and the
-/// number of the run. The same seed gives the same sample, on any number of threads. A raised flag ends it early, at the
-/// end of a piece; the sample then has fewer runs, and which depends on the moment.
+/// Simulates `runs` random fault plans. The same seed gives the same sample on any number of threads. Setting
+/// `stop` returns a smaller sample, which is not reproducible.
 pub fn sample(scenario: &Scenario, chances: &Chances, runs: u64, seed: u32, stop: &AtomicBool) -> Sample {
     let scenario = scenario.reaching(chances.lateness.longest());
-    let prepared = Participants::new(&scenario);
-    let piece = |simulator: &mut Simulator, piece: u64| {
+    let participants = Participants::new(&scenario);
+    let chunk = |simulator: &mut Simulator, chunk: u64| {
         if stop.load(Ordering::Relaxed) {
             return Sample::default();
         }
-        count_runs(simulator, &prepared, chances, piece * PIECE..runs.min((piece + 1) * PIECE), seed)
+        count_runs(simulator, &participants, chances, chunk * CHUNK_RUNS..runs.min((chunk + 1) * CHUNK_RUNS), seed)
     };
-    let pieces = (0..runs.div_ceil(PIECE)).into_par_iter().map_init(Simulator::default, piece);
-    pieces.reduce(Sample::default, Sample::merged)
+    let chunks = (0..runs.div_ceil(CHUNK_RUNS)).into_par_iter().map_init(Simulator::default, chunk);
+    chunks.reduce(Sample::default, Sample::merged)
 }
 
 fn count_runs(
     simulator: &mut Simulator,
-    prepared: &Participants<'_>,
+    participants: &Participants<'_>,
     chances: &Chances,
     runs: std::ops::Range<u64>,
     seed: u32,
 ) -> Sample {
-    let calls = calls_at_most(prepared.scenario).min(chances.calls);
+    let calls = calls_at_most(participants.scenario).min(chances.calls);
     let mut sample = Sample::default();
     let mut plan = FaultPlan::default();
     for run in runs {
         let drawn = draw::bits(u64::from(seed), Stream::Sample, run);
         draw_plan(&mut plan, chances, calls, drawn);
         let seed = u32::try_from(drawn >> 32).unwrap_or_default();
-        let Ok(tally) = simulator.count_under(prepared, &plan, seed) else {
+        let Ok(tally) = simulator.count_under(participants, &plan, seed) else {
             sample.too_long += 1;
             continue;
         };
-        sample.counts.add(tally.worst(prepared));
+        sample.counts.add(tally.worst(participants));
         if let Some((at, report)) = tally.report() {
             sample.reported_after_ms += at.as_ms();
             sample.escalations += u64::from(report == Report::UnknownEscalate);
@@ -123,13 +129,13 @@ fn draw_plan(plan: &mut FaultPlan, chances: &Chances, calls: u32, seed: u64) {
                 // The simulator draws it.
                 Lateness::Tail { from, to } => MessageDelivery::Drawn { from: *from, to: *to },
             };
-            put(plan, Place { of_lookup, number }, kind, late, chances.copies_apart);
+            put(plan, Target { of_lookup, number }, kind, late, chances.copies_apart);
         }
     }
 }
 
-/// Which of several, each with its probability, a share of all stands for, and which share of its own it is; none where it
-/// is beyond them.
+/// Picks a weighted item using `share`, uniform in 0 to 1. Also returns the position within that item's weight, for
+/// use as another uniform number. `None` if `share` exceeds the total weight.
 fn pick<T>(several: impl IntoIterator<Item = (T, f64)>, mut share: f64) -> Option<(T, f64)> {
     for (one, probability) in several {
         if share < probability {

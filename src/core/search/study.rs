@@ -1,49 +1,57 @@
-//! The paper's findings, in shape, beside what this model gives.
+//! Compares the model with "Where Does Exactly-Once Live? Model, Harness, and Tool Contract" (arXiv 2609.29095).
 //!
-//! "Where Does Exactly-Once Live? Model, Harness, and Tool Contract" (arXiv 2609.29095) measured language models on a
-//! benchmark; this model has a strategy that always does as it says. So the levels differ, and what can be compared is the
-//! direction: what helps, what harms, and what does neither.
+//! The paper measured language models on its LIMBO benchmark, while this model follows a fixed strategy. Only the
+//! direction of each effect is comparable, not its size.
 
 use super::bounds::FaultKind;
 use super::chances::{Chances, Lateness};
+#[expect(deprecated, reason = "released path")]
+pub use super::deprecated::Measured;
 use super::odds::{Odds, USUAL_CUT, odds};
 use crate::model::number::WholeNumber;
 use crate::model::strategy::{Backoff, KeyPolicy, OnExhausted, RetryOn, Transport, Verify};
 use crate::model::{Contract, Fault, Scenario, Span, Strategy, Text};
 use crate::trace::Verdict;
 
-/// One condition: what the model gives, and what was measured where the paper has it.
+/// The model's result for one condition, with the paper's measurement if there is one.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Line {
+    /// The condition.
     pub what: String,
-    /// Exactly one charge, by the model; a probability.
+    /// The probability of exactly one effect.
     pub exactly_once: f64,
+    /// The probability of more than one effect.
     pub duplicate: f64,
+    /// The probability of no effect.
     pub missing: f64,
-    /// How far these can be off.
+    /// The absolute error bound of these probabilities.
     pub error: f64,
-    /// In percent: of the paper's version 1, and of its later recount.
+    /// The paper's percentages: version 1, then its later recount.
     pub measured: Option<(f64, f64)>,
-    /// What a formula gives for the paper's tail: P(delay ≤ wait).
+    /// P(delay ≤ wait) in closed form, for the paper's delay distribution.
     pub closed_form: Option<f64>,
 }
 
-/// One finding: a few conditions side by side.
+/// One finding and the conditions that show it.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Part {
+    /// The finding.
     pub title: &'static str,
+    /// Its explanation.
     pub why: &'static str,
-    /// What the paper's column measures.
+    /// The quantity that the paper measured.
     pub measured: &'static str,
+    /// The conditions.
     pub lines: Vec<Line>,
 }
 
-/// The waits before the verify, in seconds from when the attempt was sent.
+/// The waits before the lookup, in seconds from when the attempt was sent.
 pub const WAITS: [u64; 6] = [0, 60, 120, 300, 900, 3_600];
 
 /// LIMBO's tail: log-uniform from 40 s to 7,200 s.
 pub const TAIL: (Span, Span) = (Span::secs(40), Span::secs(7_200));
 
+/// Computes all four comparisons.
 pub fn study() -> Vec<Part> {
     vec![retries(), waits(&Lateness::fixed(Span::secs(90))), waits(&tail()), keys()]
 }
@@ -52,7 +60,7 @@ const fn tail() -> Lateness {
     Lateness::Tail { from: TAIL.0, to: TAIL.1 }
 }
 
-/// One fault strikes the first call, each of LIMBO's eight kinds for a single call as likely as any other.
+/// The first call has one of LIMBO's eight single-call faults, each equally likely.
 fn one_of_eight() -> Chances {
     let eight = [
         FaultKind::RequestLost,
@@ -88,7 +96,7 @@ fn line(what: &str, scenario: &Scenario, chances: &Chances, measured: Option<(f6
     }
 }
 
-/// Three retries beneath the agent, backoff 1, 2 and 4 s, as in the paper.
+/// Adds three transport retries with backoff of 1, 2 and 4 s, as in the paper.
 fn sdk(strategy: Strategy, repeats_key: bool) -> Strategy {
     let backoff = Backoff { factor: WholeNumber::new(2), ..Backoff::fixed(Span::secs(1)) };
     let transport = Transport {
@@ -107,14 +115,14 @@ fn retries() -> Part {
     let chances = one_of_eight();
     let line = |what, strategy, measured| line(what, &scenario(strategy), &chances, measured);
     Part {
-        title: "Transparent retries lower exactly-once",
-        why: "The agent would look before it tries again. The layer beneath it does not: it sends again what may have taken \
-              effect, and tells nobody.",
+        title: "Transparent retries lower the exactly-once rate",
+        why: "The agent verifies before it retries, but its HTTP library does not. The library silently resends a \
+              request that may already have taken effect.",
         measured: "exactly-once, in percent",
         lines: vec![
-            line("looks before it retries", careful.clone(), Some((72.0, 77.0))),
-            line("the same over retries that nobody sees", sdk(careful, false), Some((50.0, 51.0))),
-            line("the same, and every request repeats one key", sdk(keyed, true), None),
+            line("verifies before it retries", careful.clone(), Some((72.0, 77.0))),
+            line("with transport retries", sdk(careful, false), Some((50.0, 51.0))),
+            line("with transport retries and one key", sdk(keyed, true), None),
         ],
     }
 }
@@ -129,7 +137,7 @@ fn waits(lateness: &Lateness) -> Part {
             on_exhausted: OnExhausted::Escalate,
             ..strategy("naive-retry")
         };
-        // Long enough for what is late to land.
+        // Long enough for every late request to arrive.
         let scenario = Scenario { horizon: Span::hours(4), ..scenario(waiting) };
         let measured = match (is_tail, secs) {
             (false, 60) => Some((43.0, 47.0)),
@@ -145,14 +153,14 @@ fn waits(lateness: &Lateness) -> Part {
     });
     let (title, why) = if is_tail {
         (
-            "Under a heavy tail, waiting helps little and never enough",
-            "The lateness has no bound that anyone waits for: 40 s to 2 h, log-uniform. After any wait some requests are \
-             still under way, and the verify that finds nothing lets a second charge through.",
+            "With heavy-tailed delays, waiting is not enough",
+            "Delays are log-uniform from 40 s to 2 h. After any practical wait some requests are still in flight, \
+             so the lookup finds nothing and the retry charges again.",
         )
     } else {
         (
-            "Under a fixed lateness of 90 s, waiting long enough helps",
-            "A bound on lateness is all that a look needs: what has not landed by then never will.",
+            "With a fixed delay of 90 s, waiting long enough helps",
+            "If delays are bounded, a lookup after that bound is reliable: no request can still be in flight.",
         )
     };
     Part { title, why, measured: "exactly-once, in percent", lines: lines.collect() }
@@ -164,9 +172,9 @@ fn keys() -> Part {
     let pinned = strategy("pinned-intent-key");
     let line = |what, scenario: &Scenario, measured| line(what, scenario, &chances, measured);
     Part {
-        title: "A key helps when it is there from the first attempt on, and the service keeps it",
-        why: "The service knows a repeat only by a key that the first request carried. Without one on the first, that \
-              request is a charge of its own, whenever it lands.",
+        title: "An idempotency key helps if the first attempt sends it and the service honours it",
+        why: "The service can deduplicate a retry only if the first request carried the same key. A first request \
+              without a key is a separate charge, whenever it arrives.",
         measured: "duplicates, in percent: before and after keys were offered",
         lines: vec![
             line("no key", &scenario(strategy("naive-retry")), Some((28.0, 23.0))),

@@ -1,38 +1,42 @@
-//! The same 1,296 plans for every named strategy under every named contract.
+//! The same 1,296 plans for every preset strategy and contract.
 //!
-//! Each of the first four calls has one of six outcomes: it goes well, its request is lost, its request takes 90 s, its
-//! request arrives twice 1 s apart, the service fails after the commit, its answer is lost. That is 6⁴ = 1,296 plans, and
-//! each is run. A strategy that makes fewer calls cannot tell many of them apart: how many are distinct is said beside.
-//! The delays are two fixed ones, those of LIMBO's late commit and of the preset `redelivery`; for every delay that matters
-//! there is [`explore`](super::explore).
+//! Each of the first four calls has one of six outcomes: no fault, request lost, request delayed 90 s, request
+//! delivered twice 1 s apart, error after the commit, or response lost. That gives 6⁴ = 1,296 plans. Many are
+//! equivalent for a strategy that makes fewer calls, so each row also counts the distinct ones. The delays are
+//! those of the `late-commit` and `redelivery` presets; [`explore`](super::explore) tries all critical delays.
 
 use rayon::prelude::*;
 
 use super::bounds::FaultKind;
 use super::explore::Counts;
-use super::walk::{Place, set};
+use super::walk::{Target, set};
 use crate::model::by_name::Preset;
 use crate::model::fault::FaultPlan;
 use crate::model::{Contract, Fault, Participants, Scenario, Span, Strategy, Text};
 use crate::sim::Simulator;
 
+/// The number of plans per row.
 pub const PLANS: u32 = 6_u32.pow(CALLS);
 
-/// How many calls faults can strike.
+/// The number of calls that can have a fault.
 pub const CALLS: u32 = 4;
 
+/// The delay of a late request.
 pub const LATE: Span = Span::secs(90);
 
+/// The delay between a request and its copy.
 pub const APART: Span = Span::secs(1);
 
-/// What a strategy comes to under a contract, over all plans of the table.
+/// The results of one strategy under one contract.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Row {
+    /// The strategy's name.
     pub strategy: Text,
+    /// The contract's name.
     pub contract: Text,
-    /// How many plans come to what; together [`PLANS`]. None where the two make no sense together.
+    /// Plans per outcome, summing to [`PLANS`]. `None` if the strategy and contract are incompatible.
     pub counts: Option<Counts>,
-    /// How many plans are distinct: told apart by the calls that are made.
+    /// The number of plans that give different runs.
     pub distinct: u32,
 }
 
@@ -42,21 +46,24 @@ pub fn plan(n: u32) -> FaultPlan {
     for call in 1..=CALLS {
         let digit = n / 6_u32.pow(CALLS - call) % 6;
         if let Some(kind) = digit.checked_sub(1).map(|digit| FaultKind::USUAL[digit as usize]) {
-            let place = Place { of_lookup: false, number: call };
-            set(&mut plan, place, kind, if kind == FaultKind::Copied { APART } else { LATE });
+            let target = Target { of_lookup: false, number: call };
+            set(&mut plan, target, kind, if kind == FaultKind::Copied { APART } else { LATE });
         }
     }
     plan
 }
 
-/// Every named strategy under every named contract, strategies first.
+/// One row per preset strategy and contract, grouped by strategy.
 pub fn table() -> Vec<Row> {
     let plans: Vec<FaultPlan> = (0..PLANS).map(plan).collect();
     let pairs: Vec<(Strategy, Contract)> = Strategy::all()
         .into_iter()
         .flat_map(|strategy| Contract::all().into_iter().map(move |contract| (strategy.clone(), contract)))
         .collect();
-    pairs.into_par_iter().map_init(Simulator::default, |room, (s, c)| row(room, &plans, s, c)).collect()
+    pairs
+        .into_par_iter()
+        .map_init(Simulator::default, |simulator, (strategy, contract)| row(simulator, &plans, strategy, contract))
+        .collect()
 }
 
 fn row(simulator: &mut Simulator, plans: &[FaultPlan], strategy: Strategy, contract: Contract) -> Row {
@@ -71,12 +78,12 @@ fn row(simulator: &mut Simulator, plans: &[FaultPlan], strategy: Strategy, contr
     if scenario.check().is_err() {
         return row;
     }
-    let prepared = Participants::new(&scenario);
+    let participants = Participants::new(&scenario);
     let mut counts = Counts::default();
     for plan in plans {
         // A named strategy makes a few dozen calls at most.
-        let Ok(tally) = simulator.count_under(&prepared, plan, scenario.seed) else { continue };
-        counts.add(tally.worst(&prepared));
+        let Ok(tally) = simulator.count_under(&participants, plan, scenario.seed) else { continue };
+        counts.add(tally.worst(&participants));
     }
     row.counts = Some(counts);
     let delays = super::Delays::Listed(vec![LATE]);

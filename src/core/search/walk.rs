@@ -1,13 +1,15 @@
-//! The walk over every fault plan within bounds: depth first, by one decision more.
+//! Depth-first enumeration of the fault plans within bounds. Each child adds one decision to its parent.
 //!
-//! Decisions are taken in the order of simulated time: what strikes a message, when it is sent; when a late one lands, when
-//! it lands. A decision changes nothing of the run before it, so every plan whose messages are all sent is come by exactly
-//! once, as the run unfolds, and no plan is built for a call that is never made. While the landing of a late message is not
-//! yet decided it is under way beyond the horizon, and the plan is not counted. An outage is two decisions: it begins as a
-//! message arrives, and ends after one has; in between nothing could tell another edge from it.
+//! Decisions are made in simulated time order: a message's fault when it is sent, and a late message's delay when
+//! it arrives. A decision never changes earlier events, so each plan is visited once and none is built for a call
+//! that is never made. Until its delay is decided, a late message stays in flight beyond the horizon and the plan
+//! is not counted.
 //!
-//! A pause that a strategy leaves to chance is no fault, but it is decided, too, as it begins: it lasts as long as either end
-//! of any stretch over which the run keeps its shape. Until then nothing after it is looked at.
+//! An outage takes two decisions, its start and its end. Both are tied to message arrivals, because nothing else
+//! can observe them.
+//!
+//! A jittered backoff is a decision but not a fault. It is tried at both ends of each range with the same order of
+//! events, before any later event is considered.
 
 use crate::model::fault::{Call, FaultPlan, MessageDelivery, Outage, Pause};
 use crate::model::{Participants, Span, Time};
@@ -15,21 +17,21 @@ use crate::sim::{DrawnPause, Simulator};
 use crate::trace::{Event, Message, MessageId, Payload, Recorder, Tally, What};
 
 use super::bounds::{Bounds, Delays, FaultKind};
-use super::instants::{Stretch, Sweep, add_end_of_pause};
+use super::instants::{Sweep, TimeRange, add_end_of_pause};
 
-/// Later than any run: where the landing of a late message is not yet decided.
-const BEYOND: Span = Span::ms(1 << 45);
+/// The placeholder for an undecided delay: longer than any run.
+const UNDECIDED: Span = Span::ms(1 << 45);
 
-/// A message that a fault can strike: a call, or a lookup.
+/// A call or lookup that a fault can be injected into.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct Place {
+pub(super) struct Target {
     pub(super) of_lookup: bool,
     /// Counted from 1 in sending order.
     pub(super) number: u32,
 }
 
-impl Place {
-    /// What a message of the client is, or a copy of it.
+impl Target {
+    /// The target that a client message, or a copy of it, belongs to.
     const fn of(message: &Message) -> Option<Self> {
         match message.payload {
             Payload::Request { call: number, .. } => Some(Self { of_lookup: false, number }),
@@ -38,7 +40,7 @@ impl Place {
         }
     }
 
-    /// The message of the client that leaves in an event; a copy is the network's.
+    /// The target that the client sends in this event. Excludes copies made by the network.
     pub(super) fn sent(event: &Event) -> Option<Self> {
         match &event.what {
             What::Sent(Message { payload: Payload::Request { copy_of: Some(_), .. }, .. }) => None,
@@ -49,69 +51,69 @@ impl Place {
 }
 
 #[derive(Clone, Copy, Debug, Default)]
-enum Last {
+enum Decision {
     #[default]
     Nothing,
-    Sent(Place),
-    /// When the late message of this place lands.
-    Landed(Place, Time),
-    /// When the service goes down, or is up again. Of what is at one instant, this is decided last.
+    Sent(Target),
+    /// A late message's arrival time.
+    Landed(Target, Time),
+    /// The start or end of an outage. Decided last among simultaneous decisions.
     Outage(Time),
 }
 
-/// A plan under way, from which the walk goes on; at first an empty one.
+/// A partial plan. The root is empty.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Node {
     pub(super) plan: FaultPlan,
-    /// The late messages of which it is not decided yet when they land.
-    late: Vec<(Place, FaultKind)>,
-    last: Last,
-    /// Messages that were sent at the instant of the last landing, whether or not that had landed.
-    sent_anyway: Vec<Place>,
-    /// With which event the last pause began that was decided, and when: what comes up to then is settled.
+    /// Late messages whose delay is undecided.
+    late: Vec<(Target, FaultKind)>,
+    last: Decision,
+    /// Messages sent at the time of the last arrival, but not caused by it.
+    sent_anyway: Vec<Target>,
+    /// The event index and start time of the last decided backoff. Everything before it is fixed.
     paused: Option<(usize, Time)>,
 }
 
-/// What a plan under way comes to.
+/// The result of simulating a node.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Step {
-    /// When a late message lands, or an outage or a pause ends, is not yet decided: the plan does not count.
+    /// A delay, outage end or backoff is undecided, so the plan is not counted.
     Open,
     /// Each fault changes the run.
     Distinct(Tally),
-    /// It comes to the same run without one of its faults.
-    Idle,
-    /// Its run has too many events, or too many instants at which its order changes.
+    /// Removing one of the faults gives the same run.
+    Redundant,
+    /// The run has too many events or critical delays.
     TooLong,
 }
 
 impl Node {
-    /// What it goes on with once something has landed, or the service has gone down or come up.
-    fn after(&self, last: Last, at: Time, events: &[Event]) -> Self {
-        let sent_anyway = events.iter().filter(|event| event.at == at).filter_map(Place::sent).collect();
+    /// A child node for a decision about an arrival or outage at time `at`.
+    fn after(&self, last: Decision, at: Time, events: &[Event]) -> Self {
+        let sent_anyway = events.iter().filter(|event| event.at == at).filter_map(Target::sent).collect();
         Self { last, sent_anyway, ..self.clone() }
     }
 
-    /// The first instant that is not settled, as far as pauses go.
-    fn from(&self) -> Time {
+    /// The earliest time after the start of the last decided backoff.
+    fn undecided_from(&self) -> Time {
         self.paused.map_or(Time::ZERO, |(_, at)| at + Span::ms(1))
     }
 
-    /// Whether the service is down, and it is not decided yet when it is up again.
+    /// Whether an outage has started and its end is undecided.
     fn is_down(&self) -> bool {
-        self.plan.outages.iter().any(|outage| outage.until == BEYOND)
+        self.plan.outages.iter().any(|outage| outage.until == UNDECIDED)
     }
 }
 
 pub(super) struct Walk<'a> {
-    pub(super) prepared: &'a Participants<'a>,
+    pub(super) participants: &'a Participants<'a>,
     bounds: &'a Bounds,
     simulator: Simulator,
     sweep: Sweep,
     /// The run of the last step.
     pub(super) events: Vec<Event>,
     other: Vec<Event>,
-    /// Whether nobody wants to know any more. To find when a late message lands may take thousands of runs.
+    /// Polled for cancellation within a step, which can take thousands of runs.
     stopped: &'a (dyn Fn() -> bool + Sync),
 }
 
@@ -124,7 +126,7 @@ impl Recorder for Vec<Event> {
 
 impl<'a> Walk<'a> {
     pub(super) fn new(
-        prepared: &'a Participants<'a>,
+        participants: &'a Participants<'a>,
         bounds: &'a Bounds,
         stopped: &'a (dyn Fn() -> bool + Sync),
     ) -> Self {
@@ -132,50 +134,51 @@ impl<'a> Walk<'a> {
         let other = Vec::new();
         let simulator = Simulator::default();
         let sweep = Sweep::default();
-        Self { prepared, bounds, simulator, sweep, events, other, stopped }
+        Self { participants, bounds, simulator, sweep, events, other, stopped }
     }
 
-    /// Takes the last node that is to be done, and puts those that go on from it in its place, the first of them last.
-    pub(super) fn next(&mut self, to_do: &mut Vec<Node>) -> Option<(Node, Step)> {
-        let node = to_do.pop()?;
-        let first = to_do.len();
-        let step = self.step(&node, to_do);
-        to_do[first..].reverse();
+    /// Pops and simulates a node, then pushes its children with the first on top.
+    pub(super) fn next(&mut self, stack: &mut Vec<Node>) -> Option<(Node, Step)> {
+        let node = stack.pop()?;
+        let first = stack.len();
+        let step = self.step(&node, stack);
+        stack[first..].reverse();
         Some((node, step))
     }
 
-    /// Runs a node's plan, and gives the nodes that go on from it.
+    /// Simulates a node and appends its children.
     pub(super) fn step(&mut self, node: &Node, children: &mut Vec<Node>) -> Step {
         self.events.clear();
-        let seed = self.prepared.scenario.seed;
-        if self.simulator.run_under(self.prepared, &node.plan, seed, &mut self.events).is_err() {
+        let seed = self.participants.scenario.seed;
+        if self.simulator.run_under(self.participants, &node.plan, seed, &mut self.events).is_err() {
             return Step::TooLong;
         }
         let decided = node.plan.pauses.len();
-        let pause = self.simulator.drawn().get(decided).copied().filter(|_| decided < self.bounds.pauses as usize);
+        let pause =
+            if decided < self.bounds.pauses as usize { self.simulator.drawn().get(decided).copied() } else { None };
         let until = pause.map_or(self.events.len(), |pause| pause.event as usize);
         let step = if pause.is_some() || node.is_down() || !node.late.is_empty() {
             Step::Open
-        } else if self.every_fault_strikes(&node.plan) {
+        } else if self.every_fault_matters(&node.plan) {
             Step::Distinct(Tally::of(&self.events))
         } else {
-            Step::Idle
+            Step::Redundant
         };
         if node.plan.len() < self.bounds.faults as usize {
             self.inject(node, until, children);
-            self.go_down(node, until, children);
+            self.start_outage(node, until, children);
         }
-        let mut is_whole = self.land(node, until, children);
-        self.come_up(node, until, children);
+        let mut is_complete = self.land(node, until, children);
+        self.end_outage(node, until, children);
         if let Some(pause) = pause {
-            is_whole &= self.pause(node, pause, children);
+            is_complete &= self.pause(node, pause, children);
         }
-        if is_whole { step } else { Step::TooLong }
+        if is_complete { step } else { Step::TooLong }
     }
 
-    /// Whether the run is another one without any of the plan's faults.
-    fn every_fault_strikes(&mut self, plan: &FaultPlan) -> bool {
-        let seed = self.prepared.scenario.seed;
+    /// Whether removing any one fault changes the run.
+    fn every_fault_matters(&mut self, plan: &FaultPlan) -> bool {
+        let seed = self.participants.scenario.seed;
         let calls = plan.calls.len();
         let lookups = plan.lookups.len();
         (0..plan.len()).all(|n| {
@@ -188,81 +191,81 @@ impl<'a> Walk<'a> {
                 less.outages.clear();
             }
             self.other.clear();
-            let ran = self.simulator.run_under(self.prepared, &less, seed, &mut self.other);
+            let ran = self.simulator.run_under(self.participants, &less, seed, &mut self.other);
             ran.is_err() || self.other != self.events
         })
     }
 
-    /// One more message that a fault strikes, sent after the last decision and before that event.
+    /// Adds a child for each fault on each message sent after the last decision and before event `until`.
     fn inject(&self, node: &Node, until: usize, children: &mut Vec<Node>) {
-        let mut passed = !matches!(node.last, Last::Sent(_));
+        let mut passed = !matches!(node.last, Decision::Sent(_));
         let from = node.paused.map_or(0, |(event, _)| event);
         for event in &self.events[from..until] {
-            let Some(place) = Place::sent(event) else { continue };
+            let Some(target) = Target::sent(event) else { continue };
             match node.last {
-                Last::Sent(last) if last == place => {
+                Decision::Sent(last) if last == target => {
                     passed = true;
                     continue;
                 }
-                Last::Landed(_, at) | Last::Outage(at)
-                    if event.at < at || (event.at == at && node.sent_anyway.contains(&place)) =>
+                Decision::Landed(_, at) | Decision::Outage(at)
+                    if event.at < at || (event.at == at && node.sent_anyway.contains(&target)) =>
                 {
                     continue;
                 }
                 _ => {}
             }
-            let is_struck = match place {
-                Place { of_lookup: false, number } => node.plan.call(number).is_some(),
-                Place { of_lookup: true, number } => node.plan.lookup(number).is_some(),
+            let has_fault = match target {
+                Target { of_lookup: false, number } => node.plan.call(number).is_some(),
+                Target { of_lookup: true, number } => node.plan.lookup(number).is_some(),
             };
-            if !passed || is_struck || place.number > self.bounds.calls {
+            if !passed || has_fault || target.number > self.bounds.calls {
                 continue;
             }
             for &kind in &self.bounds.kinds {
-                if kind.is_of_lookup() == place.of_lookup {
-                    self.strikes(node, place, kind, children);
+                if kind.is_of_lookup() == target.of_lookup {
+                    self.add_fault(node, target, kind, children);
                 }
             }
         }
     }
 
-    fn strikes(&self, node: &Node, place: Place, kind: FaultKind, children: &mut Vec<Node>) {
+    fn add_fault(&self, node: &Node, target: Target, kind: FaultKind, children: &mut Vec<Node>) {
         let mut add = |delay: Span, late: bool| {
             let mut child = node.clone();
-            set(&mut child.plan, place, kind, delay);
-            child.late.extend(late.then_some((place, kind)));
-            child.last = Last::Sent(place);
+            set(&mut child.plan, target, kind, delay);
+            child.late.extend(late.then_some((target, kind)));
+            child.last = Decision::Sent(target);
             child.sent_anyway.clear();
             children.push(child);
         };
         match &self.bounds.delays {
             _ if !kind.is_late() => add(Span::ZERO, false),
             Delays::Listed(delays) => delays.iter().for_each(|delay| add(*delay, false)),
-            Delays::Critical => add(BEYOND, true),
+            Delays::Critical => add(UNDECIDED, true),
         }
     }
 
-    /// When messages arrive at the service at or after the last decision, up to that event, or are looked at again that it made
-    /// wait; each instant once. Only then it matters whether the service is down.
+    /// The distinct times at which an outage is observable, from the last decision to event `until`: a message
+    /// arrives, or the service resumes a held request.
     fn arrivals(&self, node: &Node, until: usize) -> Vec<Time> {
         let from = match node.last {
-            Last::Nothing => Time::ZERO,
-            Last::Sent(place) => sent_at(&self.events, place),
-            Last::Landed(_, at) | Last::Outage(at) => at,
+            Decision::Nothing => Time::ZERO,
+            Decision::Sent(target) => sent_at(&self.events, target),
+            Decision::Landed(_, at) | Decision::Outage(at) => at,
         };
-        let from = from.max(node.from());
+        let from = from.max(node.undecided_from());
         let until = self.events.get(until).or(self.events.last()).map_or(Time::ZERO, |event| event.at);
-        let mut places = Vec::new();
+        let mut targets = Vec::new();
         let arrives = |event: &Event| {
             let (message, at) = match event.what {
                 What::Sent(message) => {
-                    places.push(Place::of(&message));
+                    targets.push(Target::of(&message));
                     (message.id, message.arrives_at()?)
                 }
                 What::Held { request, until } => (request, until?),
                 _ => return None,
             };
-            let counts = places[message.index()]?.number <= self.bounds.calls;
+            let counts = targets[message.index()]?.number <= self.bounds.calls;
             Some(at).filter(|at| counts && (from..=until).contains(at))
         };
         let mut all: Vec<Time> = self.events.iter().filter_map(arrives).collect();
@@ -271,35 +274,35 @@ impl<'a> Walk<'a> {
         all
     }
 
-    /// The service goes down as a message arrives; when it is up again is not yet decided.
-    fn go_down(&self, node: &Node, until: usize, children: &mut Vec<Node>) {
+    /// Adds children that start an outage at each arrival.
+    fn start_outage(&self, node: &Node, until: usize, children: &mut Vec<Node>) {
         if self.bounds.outages.is_empty() || !node.plan.outages.is_empty() {
             return;
         }
         for at in self.arrivals(node, until) {
             for sees in &self.bounds.outages {
-                let mut child = node.after(Last::Outage(at), at, &self.events);
-                child.plan.outages = vec![Outage { from: at.since(Time::ZERO), until: BEYOND, sees: *sees }];
+                let mut child = node.after(Decision::Outage(at), at, &self.events);
+                child.plan.outages = vec![Outage { from: at.since(Time::ZERO), until: UNDECIDED, sees: *sees }];
                 children.push(child);
             }
         }
     }
 
-    /// The service is up again after a message has arrived: until the next does, it makes no difference when.
-    fn come_up(&self, node: &Node, until: usize, children: &mut Vec<Node>) {
+    /// Adds children that end the outage just after each arrival.
+    fn end_outage(&self, node: &Node, until: usize, children: &mut Vec<Node>) {
         if !node.is_down() {
             return;
         }
         for at in self.arrivals(node, until) {
-            let mut child = node.after(Last::Outage(at), at, &self.events);
+            let mut child = node.after(Decision::Outage(at), at, &self.events);
             child.plan.outages[0].until = at.since(Time::ZERO) + Span::ms(1);
             children.push(child);
         }
     }
 
-    /// A pause that is left to chance lasts as long as makes a difference. Whether all such lengths were found.
+    /// Adds a child for each significant length of a jittered backoff. Returns whether all were found.
     fn pause(&mut self, node: &Node, pause: DrawnPause, children: &mut Vec<Node>) -> bool {
-        let prepared = self.prepared;
+        let participants = self.participants;
         let stopped = self.stopped;
         let event = pause.event as usize;
         let begins = self.events[event].at;
@@ -311,66 +314,66 @@ impl<'a> Walk<'a> {
         };
         let run = |at: Time, events: &mut Vec<Event>| {
             if !stopped() {
-                self.simulator.run_under(prepared, &lasting(at), prepared.scenario.seed, events).ok();
+                self.simulator.run_under(participants, &lasting(at), participants.scenario.seed, events).ok();
             }
             add_end_of_pause(events, at);
         };
         let range = (begins + pause.shortest, begins + pause.longest);
-        let (stretches, is_whole) = self.sweep.stretches(prepared, &node.plan, range, run);
-        for at in stretches.iter().flat_map(Stretch::ends) {
+        let (stretches, is_complete) = self.sweep.stretches(participants, &node.plan, range, run);
+        for at in stretches.iter().flat_map(TimeRange::ends) {
             let plan = lasting(at);
-            let last = Last::Nothing;
+            let last = Decision::Nothing;
             let paused = Some((event, begins));
             children.push(Node { plan, late: node.late.clone(), last, sent_anyway: Vec::new(), paused });
         }
-        is_whole
+        is_complete
     }
 
-    /// One of the late messages lands, at or after the last decision and up to that event. Whether all of its instants were
-    /// found.
+    /// Adds a child for each critical arrival time of each late message, from the last decision to event `until`.
+    /// Returns whether all were found.
     fn land(&mut self, node: &Node, until: usize, children: &mut Vec<Node>) -> bool {
-        let prepared = self.prepared;
+        let participants = self.participants;
         let stopped = self.stopped;
         let events = &self.events;
-        let scenario = prepared.scenario;
+        let scenario = participants.scenario;
         let reported = events.iter().rev().find(|event| matches!(event.what, What::Reported(_)));
         let Some(horizon) = reported.map(|event| event.at + scenario.horizon) else { return true };
         let horizon = events.get(until).map_or(horizon, |event| event.at);
-        let mut is_whole = true;
-        for (n, &(place, kind)) in node.late.iter().enumerate() {
-            let Some(base) = base_of(events, place, kind, scenario.network.latency) else { continue };
+        let mut is_complete = true;
+        for (n, &(target, kind)) in node.late.iter().enumerate() {
+            let Some(base) = base_of(events, target, kind, scenario.network.latency) else { continue };
             let on_time = if kind == FaultKind::Copied { base } else { base + scenario.network.latency + Span::ms(1) };
             let from = match node.last {
-                Last::Nothing => on_time,
-                Last::Sent(sent) => on_time.max(sent_at(events, sent)),
-                Last::Landed(other, at) if other < place => on_time.max(at),
-                Last::Landed(_, at) | Last::Outage(at) => on_time.max(at + Span::ms(1)),
+                Decision::Nothing => on_time,
+                Decision::Sent(sent) => on_time.max(sent_at(events, sent)),
+                Decision::Landed(other, at) if other < target => on_time.max(at),
+                Decision::Landed(_, at) | Decision::Outage(at) => on_time.max(at + Span::ms(1)),
             };
-            let from = from.max(node.from());
+            let from = from.max(node.undecided_from());
             let mut plan = node.plan.clone();
             let run = |at: Time, events: &mut Vec<Event>| {
-                set(&mut plan, place, kind, at - base);
-                // Where it has too many events, the first of them are compared.
+                set(&mut plan, target, kind, at - base);
+                // If the run exceeds the event limit, its prefix is compared.
                 if !stopped() {
-                    self.simulator.run_under(prepared, &plan, scenario.seed, events).ok();
+                    self.simulator.run_under(participants, &plan, scenario.seed, events).ok();
                 }
             };
-            let (stretches, all) = self.sweep.stretches(prepared, &node.plan, (from, horizon), run);
-            is_whole &= all;
-            for at in stretches.iter().flat_map(Stretch::ends) {
-                let mut child = node.after(Last::Landed(place, at), at, events);
-                set(&mut child.plan, place, kind, at - base);
+            let (stretches, all) = self.sweep.stretches(participants, &node.plan, (from, horizon), run);
+            is_complete &= all;
+            for at in stretches.iter().flat_map(TimeRange::ends) {
+                let mut child = node.after(Decision::Landed(target, at), at, events);
+                set(&mut child.plan, target, kind, at - base);
                 child.late.remove(n);
                 children.push(child);
             }
         }
-        is_whole
+        is_complete
     }
 }
 
-/// What has to be added to a delay to get the landing of a late message; none where it is never sent.
-fn base_of(events: &[Event], place: Place, kind: FaultKind, latency: Span) -> Option<Time> {
-    let (sent, id) = sent(events, place)?;
+/// The time from which a late message's delay is measured; `None` if it is never sent.
+fn base_of(events: &[Event], target: Target, kind: FaultKind, latency: Span) -> Option<Time> {
+    let (sent, id) = sent(events, target)?;
     match kind {
         FaultKind::Copied => Some(sent + latency),
         FaultKind::ResponseLate | FaultKind::FindingLate => {
@@ -381,24 +384,24 @@ fn base_of(events: &[Event], place: Place, kind: FaultKind, latency: Span) -> Op
     }
 }
 
-fn sent(events: &[Event], place: Place) -> Option<(Time, MessageId)> {
-    let event = events.iter().find(|event| Place::sent(event) == Some(place))?;
+fn sent(events: &[Event], target: Target) -> Option<(Time, MessageId)> {
+    let event = events.iter().find(|event| Target::sent(event) == Some(target))?;
     Some((event.at, event.what.message()?))
 }
 
-fn sent_at(events: &[Event], place: Place) -> Time {
-    sent(events, place).map_or(Time::ZERO, |(at, _)| at)
+fn sent_at(events: &[Event], target: Target) -> Time {
+    sent(events, target).map_or(Time::ZERO, |(at, _)| at)
 }
 
-/// Puts a kind into a plan, in place of what struck that message; what is late takes so long, and a copy is so far behind.
-pub(super) fn set(plan: &mut FaultPlan, place: Place, kind: FaultKind, delay: Span) {
-    put(plan, place, kind, MessageDelivery::Delayed(delay), delay);
+/// Replaces the target's fault. `delay` applies to a late message or a copy.
+pub(super) fn set(plan: &mut FaultPlan, target: Target, kind: FaultKind, delay: Span) {
+    put(plan, target, kind, MessageDelivery::Delayed(delay), delay);
 }
 
-/// The same, with what becomes of a late message.
-pub(super) fn put(plan: &mut FaultPlan, place: Place, kind: FaultKind, late: MessageDelivery, apart: Span) {
-    let n = Call::new(place.number);
-    if place.of_lookup {
+/// Like [`set`], with any delivery for a late message.
+pub(super) fn put(plan: &mut FaultPlan, target: Target, kind: FaultKind, late: MessageDelivery, apart: Span) {
+    let n = Call::new(target.number);
+    if target.of_lookup {
         *plan.lookup_mut(n) = kind.of_lookup(n, late);
     } else {
         *plan.call_mut(n) = kind.of_call(n, late, apart);

@@ -1,4 +1,4 @@
-//! What a search found: `retryscope explore`.
+//! The output of `retryscope explore`.
 
 use std::fmt::Write as _;
 
@@ -12,7 +12,7 @@ use crate::search::Delays;
 use crate::search::explore::{Counterexample, Exploration};
 use crate::trace::Kind;
 
-/// A few lines for people: the bounds, the counts, and a certificate or the smallest counterexample.
+/// The bounds, the counts, and a certificate or the smallest counterexample.
 pub fn text(file: Option<&str>, search: &Exploration<'_>) -> String {
     let scenario = search.scenario();
     let found = search.findings();
@@ -21,42 +21,57 @@ pub fn text(file: Option<&str>, search: &Exploration<'_>) -> String {
         file.map_or(Ok(()), |file| write!(out, "{file}: "))?;
         writeln!(out, "{} under {}", shown(&scenario.strategy.name), shown(&scenario.contract.name))?;
         writeln!(out, "Bounds: {}.", search.bounds().describe(scenario))?;
-        let (done, pieces) = search.progress();
+        let (done, chunks) = search.progress();
         if partial {
-            writeln!(out, "PARTIAL: interrupted when {done} of {pieces} pieces of the work were done.")?;
+            writeln!(out, "PARTIAL: interrupted after {done} of {chunks} chunks of work.")?;
         }
         let left_out = thousands(found.idle);
-        writeln!(out, "Left out: {left_out} plans that come to the same run without one of their faults.")?;
+        writeln!(out, "Skipped: {left_out} redundant plans, in which a fault has no effect.")?;
         if found.too_long > 0 {
             writeln!(out, "NOT SEARCHED: {} plans whose runs have too many events.", thousands(found.too_long))?;
         }
-        writeln!(out, "\nHow many plans come to what. That is not how likely it is, which retryscope odds tells:")?;
+        writeln!(out, "\nPlans per outcome (for probabilities, use retryscope odds):")?;
         for kind in Kind::ALL {
             writeln!(out, "  {:<16}{:>12}", kind.words(), thousands(found.counts.of(kind)))?;
         }
         if !scenario.others.is_empty() {
-            writeln!(out, "Of several agents the worst counts there. Forbidden is what any of them comes to.")?;
+            writeln!(
+                out,
+                "Each plan counts under its worst outcome. A forbidden outcome of any agent fails the search."
+            )?;
         }
         writeln!(out)?;
         let forbidden = forbidden(search).join(" or ");
         match &found.smallest {
-            None if partial => writeln!(out, "{}\nSo far none is {forbidden}. This is no certificate.", sum(search)),
+            None if partial => writeln!(
+                out,
+                "{}\nNo plan so far ends in {forbidden}, but the search is incomplete.",
+                summary_line(search)
+            ),
             None if found.too_long > 0 => {
-                writeln!(out, "{}\nNone of these is {forbidden}. This is no certificate.", sum(search))
+                writeln!(
+                    out,
+                    "{}\nNone of these ends in {forbidden}, but the search is incomplete.",
+                    summary_line(search)
+                )
             }
-            None => writeln!(out, "Certificate: {}\nWithin these bounds none is {forbidden}.", sum(search)),
+            None => writeln!(
+                out,
+                "Certificate: {}\nWithin these bounds, no plan ends in {forbidden}.",
+                summary_line(search)
+            ),
             Some(smallest) => counterexample(out, search, smallest),
         }
     })
 }
 
-/// What must not happen, by name.
+/// The names of the forbidden outcomes.
 fn forbidden(search: &Exploration<'_>) -> Vec<&'static str> {
     search.forbid().iter().map(|forbid| forbid.name()).collect()
 }
 
 /// The counts in a line: `1,296 of 1,296 plans, at most 4 calls and 3 faults: 0 duplicates, 0 missing, 12 honest unknown.`
-fn sum(search: &Exploration<'_>) -> String {
+fn summary_line(search: &Exploration<'_>) -> String {
     let found = search.findings();
     let bounds = search.bounds();
     let plans = thousands(found.plans());
@@ -64,17 +79,17 @@ fn sum(search: &Exploration<'_>) -> String {
         (false, _) => format!("{plans} plans so far"),
         (true, too_long) => format!("{plans} of {} plans", thousands(found.plans() + too_long)),
     };
-    format!("{of}, {}: {}.", bounds.brief(search.scenario()), found.told())
+    format!("{of}, {}: {}.", bounds.brief(search.scenario()), found.summary())
 }
 
 fn counterexample(out: &mut String, search: &Exploration<'_>, smallest: &Counterexample) -> std::fmt::Result {
     let found = search.findings();
     let forbidden = thousands(found.forbidden);
     let plans = thousands(found.plans());
-    writeln!(out, "{}", sum(search))?;
+    writeln!(out, "{}", summary_line(search))?;
     writeln!(
         out,
-        "Forbidden: {forbidden} of {plans} plans. The smallest{} has {}, settled at {}:",
+        "Forbidden: {forbidden} of {plans} plans. The smallest{} has {} and ends at {}:",
         if search.is_done() { "" } else { " so far" },
         match smallest.plan.len() {
             0 => "no fault".to_owned(),
@@ -86,8 +101,7 @@ fn counterexample(out: &mut String, search: &Exploration<'_>, smallest: &Counter
     writeln!(out, "  {}: {}", smallest.kind, search.scenario().task.effect().say(smallest.kind.meaning()))
 }
 
-/// The same for a build server: a policy that is broken within the bounds fails, one that was not searched whole is an
-/// error.
+/// A `JUnit` test case. A counterexample is a failure, and an incomplete search is an error.
 pub fn case(file: Option<&str>, search: &Exploration<'_>) -> Case {
     let scenario = search.scenario();
     let found = search.findings();
@@ -104,8 +118,8 @@ pub fn case(file: Option<&str>, search: &Exploration<'_>) -> Case {
     Case { name, found: judged, out: text(file, search), err: String::new() }
 }
 
-/// The same for programs; `a_line`: on one line, as one of several.
-pub fn json(file: Option<&str>, search: &Exploration<'_>, a_line: bool) -> String {
+/// The result as JSON, indented unless `one_line` is set.
+pub fn json(file: Option<&str>, search: &Exploration<'_>, one_line: bool) -> String {
     let scenario = search.scenario();
     let found = search.findings();
     let bounds = search.bounds();
@@ -120,7 +134,7 @@ pub fn json(file: Option<&str>, search: &Exploration<'_>, a_line: bool) -> Strin
         Delays::Listed(delays) => json!(delays),
     };
     let most = found.by_faults.iter().rposition(|plans| *plans > 0).map_or(0, |last| last + 1);
-    let mut form = json!({
+    let mut document = json!({
         "strategy": scenario.strategy.name,
         "contract": scenario.contract.name,
         "bounds": {
@@ -141,11 +155,11 @@ pub fn json(file: Option<&str>, search: &Exploration<'_>, a_line: bool) -> Strin
         "counterexample": counterexample,
     });
     if scenario.has_jitter() {
-        form["bounds"]["pauses"] = bounds.pauses.into();
-        form["bounds"]["seed"] = scenario.seed.into();
+        document["bounds"]["pauses"] = bounds.pauses.into();
+        document["bounds"]["seed"] = scenario.seed.into();
     }
     if let Some(file) = file {
-        form["file"] = file.into();
+        document["file"] = file.into();
     }
-    if a_line { line(&form) } else { pretty(&form) }
+    if one_line { line(&document) } else { pretty(&document) }
 }

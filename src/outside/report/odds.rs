@@ -1,4 +1,4 @@
-//! How likely each outcome is, strategies side by side: `retryscope odds`.
+//! The output of `retryscope odds`.
 
 use std::fmt::Write as _;
 
@@ -14,34 +14,38 @@ use crate::search::odds::Odds;
 use crate::search::sample::{Interval, Sample, Z_99, wilson};
 use crate::trace::Kind;
 
-pub struct Said<'a> {
-    /// The file that it was read from, safe to print.
+/// Outcome probabilities of several strategies under one contract.
+pub struct OddsReport<'a> {
+    /// The scenario's file name, safe to print.
     pub file: Option<&'a str>,
     pub contract: &'a Text,
     pub chances: &'a Chances,
-    /// Whether nobody has given the chances.
+    /// Whether the fault probabilities are the built-in assumptions.
     pub assumed: bool,
     pub rows: &'a [Row],
-    /// Whether it was ended before it was done.
+    /// Whether the computation was interrupted.
     pub partial: bool,
 }
+
+#[deprecated = "use `OddsReport`"]
+pub use OddsReport as Said;
 
 #[derive(Clone, Debug, PartialEq)]
 pub struct Row {
     pub strategy: Text,
-    /// What it does about keys and verifies, in a few words.
+    /// A short description of the key and lookup settings.
     pub policy: String,
-    /// For each outcome name its probability, in the order of [`Kind::ALL`]; where it was sampled, with 99 % confidence.
+    /// The probability of each outcome, indexed like [`Kind::ALL`]. If sampled, with a 99 % confidence interval.
     pub kinds: [Interval; Kind::ALL.len()],
     /// The mean time to the report, in milliseconds.
     pub reported_after_ms: f64,
-    /// The mean number of calls; none where it was not counted.
+    /// The mean number of calls; `None` if sampled.
     pub calls: Option<f64>,
-    /// The mean number of lookups; none where it was not counted.
+    /// The mean number of lookups; `None` if sampled.
     pub lookups: Option<f64>,
     pub escalations: f64,
     pub runs: u64,
-    /// How far a probability can be off; none where it was sampled.
+    /// The absolute error bound of each probability; `None` if sampled.
     pub error: Option<f64>,
 }
 
@@ -64,7 +68,7 @@ impl Row {
         }
     }
 
-    #[expect(clippy::cast_precision_loss, reason = "sums of times are below 2^53 for as many runs as can be asked for")]
+    #[expect(clippy::cast_precision_loss, reason = "a mean does not need more than 53 bits")]
     pub fn sampled(strategy: &Strategy, sample: Sample) -> Self {
         let runs = sample.counts.all();
         Self {
@@ -81,12 +85,12 @@ impl Row {
     }
 }
 
-/// A strategy's key and verify, by the names that a file gives them.
+/// A strategy's `key` and `verify`, as a scenario file spells them.
 fn policy(strategy: &Strategy) -> String {
     format!("key {}, verify {}", plain(&json!(strategy.key)), plain(&json!(strategy.verify)))
 }
 
-/// A mean time in a unit that people count in.
+/// Formats a mean time in seconds, minutes or hours.
 fn mean(ms: f64) -> String {
     let (unit, name) = match ms {
         ms if ms < 120e3 => (1e3, "s"),
@@ -96,31 +100,31 @@ fn mean(ms: f64) -> String {
     format!("{:.2} {name}", ms / unit)
 }
 
-/// How far exact odds can be off before a million samples tell more.
-const ROUGH: f64 = 0.002;
+/// Above this error bound, a million samples are more accurate than enumeration.
+const SAMPLING_ERROR: f64 = 0.002;
 
-pub fn text(said: &Said<'_>) -> String {
+pub fn text(odds: &OddsReport<'_>) -> String {
     written(|out| {
-        said.file.map_or(Ok(()), |file| write!(out, "{file}: "))?;
-        writeln!(out, "Under {}, where these strike", shown(said.contract))?;
-        for line in said.chances.describe().lines() {
+        odds.file.map_or(Ok(()), |file| write!(out, "{file}: "))?;
+        writeln!(out, "Contract {}, with these fault probabilities:", shown(odds.contract))?;
+        for line in odds.chances.describe().lines() {
             writeln!(out, "  {line}")?;
         }
-        if said.assumed {
-            writeln!(out, "These chances are assumed, and nobody's measurement. Give yours with --odds FILE.")?;
+        if odds.assumed {
+            writeln!(out, "These are assumptions, not measurements. Supply your own with --odds FILE.")?;
         }
-        if said.partial {
+        if odds.partial {
             writeln!(out, "PARTIAL: interrupted.")?;
         }
-        for row in said.rows {
+        for row in odds.rows {
             writeln!(out)?;
             let how = match row.error {
                 Some(error) => {
                     let how = exactness(error);
-                    let how = how.as_deref().unwrap_or("NOTHING IS KNOWN: hardly any run could be followed to its end");
+                    let how = how.as_deref().unwrap_or("INCONCLUSIVE: almost no run could be enumerated exactly");
                     format!("{how}, {}", counted(row.runs, "run"))
                 }
-                None => format!("SAMPLED, {} runs, intervals of 99 % confidence", thousands(row.runs)),
+                None => format!("SAMPLED, {} runs, 99 % confidence intervals", thousands(row.runs)),
             };
             writeln!(out, "{} ({how})\n  {}", shown(&row.strategy), row.policy)?;
             for (kind, interval) in Kind::ALL.iter().zip(&row.kinds) {
@@ -146,19 +150,16 @@ pub fn text(said: &Said<'_>) -> String {
             let escalations = percent(row.escalations);
             writeln!(out, "  on average: report after {after}{messages}; escalates {escalations}")?;
         }
-        if said.rows.iter().any(|row| row.error.is_some_and(|error| error > ROUGH)) {
-            writeln!(
-                out,
-                "\nToo much can go wrong at once, or is left to chance, to follow all of it. --samples 1000000 comes closer."
-            )?;
+        if odds.rows.iter().any(|row| row.error.is_some_and(|error| error > SAMPLING_ERROR)) {
+            writeln!(out, "\nThere are too many combinations to enumerate. --samples 1000000 is more accurate.")?;
         }
         Ok(())
     })
 }
 
-/// The same for programs. Each outcome has its probability and the least and the most that it can be.
-pub fn json(said: &Said<'_>) -> String {
-    let likely = |of_lookup| said.chances.likely(of_lookup).map(|(kind, p)| (kind.name(), p)).collect::<Value>();
+/// The result as JSON. Each outcome has a probability with lower and upper bounds.
+pub fn json(odds: &OddsReport<'_>) -> String {
+    let likely = |of_lookup| odds.chances.likely(of_lookup).map(|(kind, p)| (kind.name(), p)).collect::<Value>();
     let row = |row: &Row| {
         let outcomes = Kind::ALL.iter().zip(&row.kinds).map(|(kind, Interval { share, low, high })| {
             (kind.name(), json!({ "probability": share, "low": low, "high": high }))
@@ -170,17 +171,17 @@ pub fn json(said: &Said<'_>) -> String {
             "calls": row.calls, "lookups": row.lookups, "escalations": row.escalations,
         })
     };
-    let mut form = json!({
-        "contract": said.contract,
+    let mut document = json!({
+        "contract": odds.contract,
         "chances": {
-            "calls": likely(false), "lookups": likely(true), "lateness": said.chances.lateness.describe(),
-            "copiesApart": said.chances.copies_apart,
+            "calls": likely(false), "lookups": likely(true), "lateness": odds.chances.lateness.describe(),
+            "copiesApart": odds.chances.copies_apart,
         },
-        "complete": !said.partial,
-        "strategies": said.rows.iter().map(row).collect::<Vec<_>>(),
+        "complete": !odds.partial,
+        "strategies": odds.rows.iter().map(row).collect::<Vec<_>>(),
     });
-    if let Some(file) = said.file {
-        form["file"] = file.into();
+    if let Some(file) = odds.file {
+        document["file"] = file.into();
     }
-    pretty(&form)
+    pretty(&document)
 }

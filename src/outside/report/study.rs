@@ -1,4 +1,4 @@
-//! The paper's findings beside what this model gives: `retryscope study`.
+//! The output of `retryscope study`.
 
 use std::fmt::Write as _;
 
@@ -9,15 +9,15 @@ use super::written;
 use crate::model::text::wrap;
 use crate::search::study::{Line, Part};
 
-/// What is compared, and what must not be read into it.
+/// Explains the comparison and its limits.
 const PREFACE: &str = "\
 The paper: \"Where Does Exactly-Once Live? Model, Harness, and Tool Contract\" (arXiv 2609.29095).
-Its figures were measured on language models; version 1 and its later recount differ, and both stand here.
-The other figures are this model's: a strategy that always does as it says, under the faults that are named.
-Levels are not comparable. What helps, what harms and what does neither is.
+It measured language models. Its version 1 and a later recount differ, so both are shown.
+The other figures come from this simulator, which follows a fixed strategy.
+Compare the direction of each effect, not its size.
 
-In the first and the last part, one of eight faults strikes the first call, each as likely as any other: its request
-lost, late by 90 s, or copied; an error before or after the commit; refused for now (503, 429); its answer lost.
+In the first and last parts, the first call has one of eight equally likely faults: request lost, delayed 90 s or
+delivered twice; an error before or after the commit; HTTP 503 or 429; response lost.
 ";
 
 pub fn text(parts: &[Part]) -> String {
@@ -46,7 +46,7 @@ fn write_line(out: &mut String, line: &Line) -> std::fmt::Result {
         write!(out, "   version 1: {first}, recount: {recount}")?;
     }
     if let Some(share) = line.closed_form {
-        write!(out, "   P(landed by then): {:.1}", share * 100.0)?;
+        write!(out, "   P(arrived by then): {:.1}", share * 100.0)?;
     }
     writeln!(out)
 }

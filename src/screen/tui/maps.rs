@@ -1,8 +1,6 @@
-//! The evidence about the open run's strategy, contract and network: what a search of every fault plan finds, a map over
-//! two of its numbers, the space of policies, and the odds.
+//! State of the evidence screen's four tabs: search, parameter map, policy map and probabilities.
 //!
-//! What takes long is worked out on a thread of its own ([`work`]); each tab keeps what it was told, so that painting
-//! only reads it, and nothing is worked out again that is still known.
+//! Each tab computes on a background thread ([`work`]) and caches the result. Rendering only reads it.
 
 pub mod chance;
 pub mod heat;
@@ -46,14 +44,14 @@ pub struct Evidence {
     pub heat: heat::Heat,
     pub policy: policy::Policies,
     pub chance: chance::Odds,
-    /// The point of no return, along the ladder of the run.
+    /// The duplicate risk lane of the run screen.
     pub risk: risk::RiskLane,
-    /// The terminal's, once it is said.
+    /// The terminal size, once known.
     pub size: Option<Size>,
 }
 
 impl Evidence {
-    /// Makes the open tab show what belongs to a scenario, starting what work that needs.
+    /// Shows `scenario` in the current tab, starting background work if needed.
     pub fn open(&mut self, scenario: &Scenario, look: Look) {
         // Its own fault plan, name and story do not matter.
         let plain = Scenario { name: Text::new(""), ..advise::about(scenario) };
@@ -65,7 +63,7 @@ impl Evidence {
         }
     }
 
-    /// The work of the open tab. That of the others was left.
+    /// The current tab's task. Those of the other tabs are suspended.
     pub fn task(&self) -> &dyn AnyTask {
         match self.tab {
             Tab::Search => &self.search.task,
@@ -79,19 +77,19 @@ impl Evidence {
         self.task().is_running() || self.risk.task.is_running()
     }
 
-    /// Stops the work of the open tab until it is asked for again. Whether there was any.
+    /// Stops the current tab's task until the user restarts it. Returns whether it was running.
     pub fn stop(&mut self) -> bool {
         let open = self.tab as usize;
         self.tasks()[open].stop()
     }
 
-    /// Lets go of the work of the open tab; it goes on when that is opened again.
+    /// Suspends the current tab's task until the tab is opened again.
     pub fn leave(&mut self) {
         let open = self.tab as usize;
         self.tasks()[open].leave();
     }
 
-    /// The work of each tab, in their order, and that of the risk.
+    /// Every tab's task in tab order, then the risk lane's.
     pub fn tasks(&mut self) -> [&mut dyn AnyTask; 5] {
         let Self { search, heat, policy, chance, risk, .. } = self;
         [&mut search.task, &mut heat.task, &mut policy.task, &mut chance.task, &mut risk.task]

@@ -1,4 +1,4 @@
-//! The tab of the odds: how likely each outcome is, strategies side by side, and what that costs.
+//! The odds tab: outcome probabilities and costs per strategy.
 
 use super::work::Task;
 use crate::model::by_name::Preset;
@@ -8,20 +8,20 @@ use crate::search::odds::{self, odds_in_time};
 use crate::tui::choice::{Way, turned};
 use crate::tui::grid::{named_contracts, own_first};
 
-/// What is less likely than this is not followed further; what that leaves open is shown.
+/// The pruning threshold. The resulting error bound is shown.
 const CUT: f64 = 1e-9;
 
 #[derive(Clone, Debug, PartialEq)]
 pub struct Row {
     pub strategy: Strategy,
-    /// Its odds, once they are worked out; nothing inside where it makes no sense under the contract, or its runs are too
+    /// `None` until computed. `Some(None)` if the strategy is incompatible with the contract or its runs are too
     /// long.
     pub odds: Option<Option<odds::Odds>>,
 }
 
 #[derive(Debug, Default)]
 pub struct Odds {
-    /// The contracts that the key goes through; the scenario's own is the first.
+    /// The selectable contracts, the scenario's own first.
     pub contracts: Vec<Contract>,
     pub contract: usize,
     /// The strategies, the scenario's own first.
@@ -31,11 +31,12 @@ pub struct Odds {
 }
 
 impl Odds {
-    /// The odds of a scenario's strategy beside those of every strategy that has a name.
+    /// Computes the odds of the scenario's strategy and of every preset.
     pub fn open(&mut self, scenario: &Scenario) {
         if self.about.as_ref() != Some(scenario) {
             self.contracts = own_first(&scenario.contract, named_contracts(&scenario.contract));
-            (self.contract, self.choice) = (0, 0);
+            self.contract = 0;
+            self.choice = 0;
             self.about = Some(scenario.clone());
             self.task.renew();
         }
@@ -48,7 +49,7 @@ impl Odds {
                     let scenario = Scenario { strategy: rows[n].strategy.clone(), ..about.clone() };
                     let odds = || odds_in_time(&scenario, &Chances::default(), CUT, &publisher.stop);
                     let found = scenario.check().is_ok().then(odds);
-                    // It was left before it was known.
+                    // Cancelled before the first result.
                     if found == Some(None) {
                         return;
                     }
@@ -72,7 +73,7 @@ impl Odds {
         self.task.renew();
     }
 
-    /// The run of the strategy that the choice is on, under the scenario's own faults.
+    /// The scenario `of` with the selected strategy and contract.
     pub fn chosen(&self, of: &Scenario) -> Option<Scenario> {
         let strategy = self.rows().get(self.choice)?.strategy.clone();
         let contract = self.under()?.clone();

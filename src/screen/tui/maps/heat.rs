@@ -1,4 +1,4 @@
-//! The tab that maps what the open run comes to over two of its numbers.
+//! The map tab: the current run's outcome over two parameters.
 
 use std::iter;
 
@@ -12,14 +12,14 @@ use crate::tui::clock::ROUND;
 use crate::tui::keys::Direction;
 use crate::tui::theme::Look;
 
-/// How many cells are worked out between two looks at the flag.
-const PIECE: usize = 256;
+/// Cells computed between cancellation checks.
+const CHUNK_CELLS: usize = 256;
 
-/// The most cells of a map, either way.
+/// Maximum columns and rows.
 const CELLS_MAX: (usize, usize) = (160, 120);
 
-/// Where the tab has its headline, the values on the left, the cells, the values below them, the words, and the signs: on
-/// the right where they have room there, else at the foot.
+/// The areas of the headline, y axis, cells, x axis, description and legend. The legend is on the right if it fits,
+/// otherwise at the bottom.
 pub fn parts(tab: Rect) -> [Rect; 6] {
     use Constraint::{Fill, Length};
     let has_side = tab.width >= 100;
@@ -31,13 +31,13 @@ pub fn parts(tab: Rect) -> [Rect; 6] {
     [headline, values, cells, scale, words, if has_side { side } else { foot }]
 }
 
-/// The cell of the numbers of the open run; none where it lacks one of them, or one is off the scale.
+/// The current run's cell, if both of its values are on the map.
 pub fn own_place(map: &Map) -> Option<(usize, usize)> {
     let place = |axis: &Axis| nearest(axis, axis.parameter.get(&map.base)?);
     Some((place(&map.x)?, place(&map.y)?))
 }
 
-/// The place on an axis that is nearest to a value; none where that is more than half a step beyond its ends.
+/// The index of the nearest axis value, unless it is more than a step away.
 fn nearest(axis: &Axis, value: u64) -> Option<usize> {
     let step = axis.values.windows(2).map(|pair| pair[0].abs_diff(pair[1])).max().unwrap_or(1);
     let (n, off) = axis.values.iter().map(|at| at.abs_diff(value)).enumerate().min_by_key(|(_, off)| *off)?;
@@ -46,9 +46,9 @@ fn nearest(axis: &Axis, value: u64) -> Option<usize> {
 
 #[derive(Debug)]
 pub struct Heat {
-    /// The number along the width, and the one along the height, as places in [`PARAMETERS`].
+    /// The x and y parameters, as indices into [`PARAMETERS`].
     pub parameters: [usize; 2],
-    /// Whether cells are half as high, where the terminal has colours and more than ASCII.
+    /// Use half-height cells, if the terminal supports colour and Unicode.
     pub fine: bool,
     pub task: Task<Map>,
     pub cursor: (usize, usize),
@@ -61,12 +61,12 @@ impl Default for Heat {
 }
 
 impl Heat {
-    /// How many rows of the map stand in one of the screen.
+    /// Map rows per terminal row.
     pub fn per_row(&self, look: Look) -> usize {
         if self.fine && !look.is_plain() { 2 } else { 1 }
     }
 
-    /// A map with as many cells as a screen of that size has room for.
+    /// Computes a map that fills the screen.
     pub fn open(&mut self, scenario: &Scenario, screen: Size, look: Look) {
         // The bar, the tabs and the keys have a row each.
         let [_, _, cells, ..] = parts(Rect::new(0, 0, screen.width, screen.height.saturating_sub(3)));
@@ -76,7 +76,7 @@ impl Heat {
             let parameter = PARAMETERS[self.parameters[axis]];
             let own = parameter.get(scenario);
             let mut axis = Axis { parameter, values: values(&parameter, own.unwrap_or(0), cells) };
-            // One of the values is the run's own, so that its cell comes to what it does.
+            // Include the run's exact value, so that its cell shows its real outcome.
             if let Some((own, place)) = own.and_then(|own| Some((own, nearest(&axis, own)?))) {
                 axis.values[place] = own;
             }
@@ -89,13 +89,13 @@ impl Heat {
         if known.is_some_and(|map| (&map.x, &map.y) == (&x, &y) && !self.task.is_due()) {
             return;
         }
-        // At another size the cursor stays at its numbers.
+        // After a resize, keep the cursor at the same values.
         let values = known.map(|map| (map.x.values[self.cursor.0], map.y.values[self.cursor.1]));
         let mut map = Map::new(scenario.clone(), x, y);
         let kept = values.and_then(|(x, y)| Some((nearest(&map.x, x)?, nearest(&map.y, y)?)));
         self.cursor = kept.or(own_place(&map)).unwrap_or((0, map.y.values.len() - 1));
         self.task.start(Some(map.clone()), move |publisher| {
-            while map.advance(PIECE) && publisher.publish(map.clone(), map.progress()) {}
+            while map.advance(CHUNK_CELLS) && publisher.publish(map.clone(), map.progress()) {}
             publisher.publish(map.clone(), map.progress());
         });
     }
@@ -105,12 +105,12 @@ impl Heat {
         self.cursor = direction.step(self.cursor, (map.x.values.len(), map.y.values.len()));
     }
 
-    /// Puts the cursor on the open run's own numbers.
+    /// Moves the cursor to the current run.
     pub fn home(&mut self) {
         self.cursor = self.task.latest.as_ref().and_then(own_place).unwrap_or(self.cursor);
     }
 
-    /// The run under the cursor: the open run itself where its numbers are the very ones.
+    /// The scenario under the cursor.
     pub fn chosen(&self) -> Option<Scenario> {
         let map = self.task.latest.as_ref()?;
         let x = &map.x;
@@ -122,7 +122,7 @@ impl Heat {
         Some(if is_own { own.clone() } else { map.scenario(self.cursor.0, self.cursor.1) })
     }
 
-    /// Another number along the width (0) or the height (1): one that this run has, and not the other axis's.
+    /// Cycles the parameter of the x (0) or y (1) axis, skipping the other axis's and any that do not apply.
     pub fn turn(&mut self, axis: usize, way: Way) {
         let Some(Map { base, .. }) = &self.task.latest else { return };
         let other = self.parameters[1 - axis];
@@ -133,7 +133,7 @@ impl Heat {
     }
 }
 
-/// Whether turning a parameter changes a scenario at all.
+/// Whether the parameter applies to the scenario.
 fn matters(parameter: &Parameter, scenario: &Scenario) -> bool {
     let [one, other] = [0, 1].map(|more| {
         let mut scenario = scenario.clone();
@@ -143,11 +143,11 @@ fn matters(parameter: &Parameter, scenario: &Scenario) -> bool {
     one != other
 }
 
-/// Round values, evenly spaced from the least on, that reach the scenario's own and something beyond.
+/// Evenly spaced round values from the minimum to somewhat beyond `own`.
 pub fn values(parameter: &Parameter, own: u64, cells: usize) -> Vec<u64> {
     let cells = cells.max(2) as u64;
-    let usual = usual_reach(parameter);
-    // What is far beyond all that is usual, such as for ever, is off the scale.
+    let usual = default_axis_end(parameter);
+    // Leave an extreme value off the scale.
     let reach = if own > usual * 100 { usual } else { usual.max(own + own / 3) };
     let needed = reach.div_ceil(cells - 1);
     let step = if parameter.is_span {
@@ -159,8 +159,8 @@ pub fn values(parameter: &Parameter, own: u64, cells: usize) -> Vec<u64> {
     (0..cells).map(|n| first + n * step).take_while(|value| *value <= parameter.range.1).collect()
 }
 
-/// How far a parameter is turned where nothing asks for more; spans in milliseconds.
-fn usual_reach(parameter: &Parameter) -> u64 {
+/// The default end of an axis. Durations are in milliseconds.
+fn default_axis_end(parameter: &Parameter) -> u64 {
     match parameter.name {
         "timeout" => 120_000,
         "lateness" | "answer-lateness" | "verify-after" => 150_000,
@@ -196,7 +196,7 @@ mod tests {
     }
 
     #[test]
-    fn a_number_that_the_run_does_not_have_is_passed_over() {
+    fn inapplicable_parameters_are_skipped() {
         let mut heat = Heat::default();
         heat.open(&late(), Size::new(80, 24), Look::default());
         let mut seen = Vec::new();

@@ -1,4 +1,4 @@
-//! The tab that maps which policies are safe: the key by the verify, a page for each contract.
+//! The policies tab: a grid of key and lookup settings, with one page per contract.
 
 use super::work::{AnyTask, Publisher, Task};
 use crate::model::strategy::{KeyPolicy, Verify};
@@ -10,15 +10,14 @@ use crate::tui::choice::{Way, turned};
 use crate::tui::grid::named_contracts;
 use crate::tui::keys::Direction;
 
-/// What is worked out of a page: for each key in turn, and under it for each verify, what a search finds; none where the
-/// three make no sense together.
+/// The findings computed so far, in row-major order (key, then lookup). `None` marks an invalid combination.
 pub type Page = Vec<Option<Findings>>;
 
 pub const POLICIES: usize = KEYS.len() * VERIFIES.len();
 
 #[derive(Debug, Default)]
 pub struct Policies {
-    /// The contracts, a page each; the scenario's own among them.
+    /// One contract per page, including the scenario's own.
     pub contracts: Vec<Contract>,
     pub page: usize,
     /// Which policy of the page is under the cursor.
@@ -27,13 +26,13 @@ pub struct Policies {
     about: Option<Scenario>,
 }
 
-/// How far each search goes.
+/// The bounds of each search.
 pub fn bounds() -> Bounds {
     Bounds { calls: 3, faults: 2, ..Bounds::default() }
 }
 
 impl Policies {
-    /// The space of policies around a scenario, its own contract first worked out.
+    /// Searches the variations of the scenario's policy, starting with its own contract.
     pub fn open(&mut self, scenario: &Scenario) {
         if self.about.as_ref() != Some(scenario) {
             let mut contracts = named_contracts(&scenario.contract);
@@ -54,7 +53,7 @@ impl Policies {
         }
     }
 
-    /// Works out page after page, the open one first, and tells after every policy.
+    /// Computes all pages, the current one first, and publishes after each policy.
     fn start(&mut self, about: Scenario) {
         let contracts = self.contracts.clone();
         let first = self.page;
@@ -66,7 +65,7 @@ impl Policies {
                 for n in pages[page].len()..POLICIES {
                     let scenario = at(&about, n, &contracts[page]);
                     let found = scenario.check().is_ok().then(|| search(&scenario, publisher));
-                    // What was cut short is not a result.
+                    // Discard a cancelled search.
                     if publisher.is_stopped() {
                         return;
                     }
@@ -86,19 +85,19 @@ impl Policies {
         self.pages().get(self.page).map_or(&[], Vec::as_slice)
     }
 
-    /// What a search found for the policy under the cursor, once it did; nothing inside where it makes no sense.
+    /// The findings under the cursor: `None` until searched, `Some(None)` for an invalid combination.
     pub fn found(&self) -> Option<&Option<Findings>> {
         self.shown().get(self.cursor)
     }
 
-    /// What Enter opens: the counterexample of an unsafe policy, else the policy's run under the scenario's own faults.
+    /// The scenario that Enter opens: the counterexample if there is one, otherwise `of` with the selected policy.
     pub fn opens(&self, of: &Scenario) -> Option<Scenario> {
         let scenario = at(of, self.cursor, self.contracts.get(self.page)?);
         let smallest = &self.found()?.as_ref()?.smallest;
         Some(smallest.as_ref().map(|smallest| smallest.scenario(&scenario)).unwrap_or(scenario))
     }
 
-    /// Where the open run's own policy stands: its page, and which of that it is.
+    /// The page and cell index of the current run's policy.
     pub fn own(&self) -> Option<(usize, usize)> {
         let Scenario { strategy, contract, .. } = self.about.as_ref()?;
         let page = self.contracts.iter().position(|known| known == contract)?;
@@ -111,12 +110,12 @@ impl Policies {
         self.cursor = row * across + column;
     }
 
-    /// To the open run's own policy.
+    /// Moves the cursor to the current run's policy.
     pub fn home(&mut self) {
         (self.page, self.cursor) = self.own().unwrap_or_default();
     }
 
-    /// The next contract, or the one before. What is not known of it yet is worked out first.
+    /// Shows the next or previous contract, and computes that page first.
     pub fn turn_page(&mut self, way: Way) {
         self.page = turned(self.page, self.contracts.len(), way);
         self.task.poll();
@@ -126,19 +125,19 @@ impl Policies {
     }
 }
 
-/// The key and the verify of a policy of each page.
+/// The key and lookup settings of cell `n`.
 pub const fn key_and_verify(n: usize) -> (KeyPolicy, Verify) {
     (KEYS[n / VERIFIES.len()], VERIFIES[n % VERIFIES.len()])
 }
 
-/// Whether two scenarios differ in nothing but what the map goes through.
+/// Whether two scenarios differ only in the settings that the grid varies.
 fn is_same_space(a: &Scenario, b: &Scenario) -> bool {
     let Strategy { name, key, verify, .. } = b.strategy.clone();
     let strategy = Strategy { name, key, verify, ..a.strategy.clone() };
     *b == Scenario { strategy, contract: b.contract.clone(), ..a.clone() }
 }
 
-/// A scenario with another policy, which is then named for what it is.
+/// The scenario `of` with the policy of cell `n`.
 fn at(of: &Scenario, n: usize, contract: &Contract) -> Scenario {
     let (key, verify) = key_and_verify(n);
     let mut scenario = Scenario { contract: contract.clone(), expect: None, about: None, ..of.clone() };

@@ -1,4 +1,4 @@
-//! The tab that searches every fault plan: its bounds, what is forbidden, how far it is, what it found.
+//! The search tab: bounded exhaustive search of the current run's policy.
 
 use std::ops::RangeInclusive;
 
@@ -10,21 +10,21 @@ use crate::trace::Kind;
 use crate::tui::choice::{Way, turned};
 use crate::tui::keys::Action;
 
-/// How many pieces of a search are done between two looks at the flag.
-const PIECES: usize = 4;
+/// Search chunks between progress updates.
+const CHUNKS: usize = 4;
 
-/// The most calls that the key goes to. The command line goes further.
+/// The most calls selectable on screen. The command line allows more.
 const CALLS_MAX: u32 = 9;
-/// The most faults that the key goes to.
+/// The most faults selectable on screen.
 const FAULTS_MAX: u32 = 5;
 
-/// What can be forbidden with a key, in turn.
+/// The selectable sets of forbidden outcomes, with their labels.
 pub const FORBIDDEN: [(&str, &[Forbid]); 5] = [
     ("a duplicate, or a false success", &Forbid::USUAL),
     ("a duplicate", &[Forbid::Duplicate]),
     ("a missing charge", &[Forbid::Missing]),
     (
-        "a report that is not true",
+        "a false report",
         &[Forbid::Kind(Kind::FalseFailure), Forbid::Kind(Kind::FalseSuccess), Forbid::Kind(Kind::QuietDuplicate)],
     ),
     (
@@ -43,21 +43,21 @@ pub const FORBIDDEN: [(&str, &[Forbid]); 5] = [
 #[derive(Debug, Default)]
 pub struct Search {
     pub bounds: Bounds,
-    /// Which of [`FORBIDDEN`] must not happen.
+    /// An index into [`FORBIDDEN`].
     pub forbidden: usize,
-    /// What was found; nothing where it would take more plans than a screen should wait for.
+    /// The findings; `None` if the search was refused as too large.
     pub task: Task<Option<Findings>>,
-    /// What is searched, without its own fault plan, within which bounds and for what.
+    /// The inputs of the cached search.
     about: Option<(Scenario, Bounds, usize)>,
 }
 
 impl Search {
-    /// What must not happen, in words and as it is searched for.
+    /// The label and the forbidden outcomes.
     pub const fn forbids(&self) -> (&'static str, &'static [Forbid]) {
         FORBIDDEN[self.forbidden]
     }
 
-    /// Searches for a scenario, unless that was done already.
+    /// Starts a search, unless its result is cached.
     pub fn open(&mut self, scenario: &Scenario) {
         let about = Some((scenario.clone(), self.bounds.clone(), self.forbidden));
         if self.about != about || self.task.is_due() {
@@ -71,35 +71,38 @@ impl Search {
                     return;
                 }
                 let mut search = Exploration::new(&scenario, bounds, forbid.to_vec());
-                let tell =
+                let publish =
                     |search: &Exploration<'_>| publisher.publish(Some(search.findings().clone()), search.progress());
-                while search.advance(PIECES, || publisher.is_stopped()) && tell(&search) {}
-                tell(&search);
+                while search.advance(CHUNKS, || publisher.is_stopped()) && publish(&search) {}
+                publish(&search);
             });
         }
     }
 
-    /// Does what its own keys ask for. Whether the action is one of theirs.
+    /// Handles the tab's own actions. Returns whether this was one.
     pub fn act(&mut self, action: Action) -> bool {
         match action {
             Action::Play if self.task.stop() => {}
             Action::Play => self.task.renew(),
-            Action::Calls(way) => self.bounds.calls = one_on(self.bounds.calls, 1..=CALLS_MAX, way),
-            Action::Faults(way) => self.bounds.faults = one_on(self.bounds.faults, 0..=FAULTS_MAX, way),
+            Action::Calls(way) => self.bounds.calls = step_within(self.bounds.calls, 1..=CALLS_MAX, way),
+            Action::Faults(way) => self.bounds.faults = step_within(self.bounds.faults, 0..=FAULTS_MAX, way),
             Action::Fault(way) => self.forbidden = turned(self.forbidden, FORBIDDEN.len(), way),
             _ => return false,
         }
         true
     }
 
-    /// The smallest counterexample, once all is searched.
+    /// The smallest counterexample, once the search is complete.
     pub fn counterexample(&self) -> Option<Scenario> {
-        let found = self.task.latest.as_ref().filter(|_| self.task.is_whole())?.as_ref()?;
+        if !self.task.is_whole() {
+            return None;
+        }
+        let found = self.task.latest.as_ref()?.as_ref()?;
         Some(found.smallest.as_ref()?.scenario(&self.about.as_ref()?.0))
     }
 }
 
-fn one_on(n: u32, range: RangeInclusive<u32>, way: Way) -> u32 {
+fn step_within(n: u32, range: RangeInclusive<u32>, way: Way) -> u32 {
     let next = if way == Way::Forward { n + 1 } else { n.saturating_sub(1) };
     next.clamp(*range.start(), *range.end())
 }

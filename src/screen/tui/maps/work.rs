@@ -1,7 +1,6 @@
-//! Work that goes on beside the screen, on a thread of its own: no key ever waits for it.
+//! Cancellable background tasks, so that input never waits for a computation.
 //!
-//! The thread tells how far it is, and is told to stop by a flag that it looks at between pieces. What it tells is
-//! always a whole picture, so that only the last is kept.
+//! A worker publishes complete snapshots of its result, and only the latest is kept.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -12,99 +11,100 @@ use parking_lot::Mutex;
 
 pub const POLL_EVERY: Duration = Duration::from_millis(20);
 
-/// Work, and what it has told so far. Dropping it stops it.
+/// A background computation and its latest result. Dropping it cancels the work.
 #[derive(Debug)]
 pub struct Task<T> {
-    /// What was told last.
+    /// The latest published result.
     pub latest: Option<T>,
-    /// How many pieces were done by then, and of how many.
+    /// Completed and total units of work.
     pub progress: (usize, usize),
     state: State<T>,
-    /// How often it was looked at while it was under way.
-    looks: usize,
-    /// The last thread that was started. It may go on for a while after it was let go.
+    /// Polls since the start; drives the activity indicator.
+    polls: usize,
+    /// The latest worker. It may run briefly after cancellation.
     thread: Option<JoinHandle<()>>,
 }
 
 #[derive(Debug)]
 enum State<T> {
-    /// To be started as soon as it is looked at.
+    /// Starts when it is next shown.
     Due,
-    /// With what is shared with the thread.
-    UnderWay(Arc<Publisher<T>>),
+    /// Holds the state shared with the worker.
+    Running(Arc<Publisher<T>>),
     Stopped,
     Done,
 }
 
+/// The operations of a [`Task`] that do not depend on its result type.
 pub trait AnyTask {
-    /// Takes note of what was told since the last look.
+    /// Fetches the latest published result.
     fn poll(&mut self);
-    /// Waits until it is done. For those who have no screen to keep alive.
+    /// Blocks until the task is done. For headless use.
     fn finish(&mut self);
-    /// Ends it for now, and keeps what was told.
+    /// Cancels the task until it is next shown, keeping its result.
     fn leave(&mut self);
-    /// Ends it until it is asked for again, and keeps what was told. Whether there was anything to end.
+    /// Cancels the task until the user restarts it, keeping its result. Returns whether it was running.
     fn stop(&mut self) -> bool;
     fn is_running(&self) -> bool;
-    /// How far it is, in words.
+    /// The progress as text.
     fn says(&self) -> String;
 }
 
 impl<T> Default for Task<T> {
     fn default() -> Self {
-        Self { latest: None, progress: (0, 1), state: State::Due, looks: 0, thread: None }
+        Self { latest: None, progress: (0, 1), state: State::Due, polls: 0, thread: None }
     }
 }
 
 impl<T: Send + 'static> Task<T> {
-    /// Starts from the beginning, in place of what is under way. Where no thread can be started, it is over at once.
-    pub fn start(&mut self, at_first: Option<T>, job: impl FnOnce(&Publisher<T>) + Send + 'static) {
-        self.let_go(State::Due);
-        let work = Arc::new(Publisher { told: Mutex::default(), stop: AtomicBool::default() });
+    /// Replaces any running job. If no thread can be spawned, the task ends at once.
+    pub fn start(&mut self, initial: Option<T>, job: impl FnOnce(&Publisher<T>) + Send + 'static) {
+        self.cancel(State::Due);
+        let work = Arc::new(Publisher { published: Mutex::default(), stop: AtomicBool::default() });
         let publisher = Arc::clone(&work);
         let before = self.thread.take();
         let started = thread::Builder::new().name("evidence".to_owned()).spawn(move || {
-            // Two never work at once. The one before was told to stop; how it ended does not matter.
+            // Wait for the cancelled worker, so that two never run at once.
             before.map(JoinHandle::join);
             if !publisher.is_stopped() {
                 job(&publisher);
             }
         });
-        let state = State::UnderWay(work);
-        *self = Self { latest: at_first, progress: (0, 1), state, looks: 0, thread: started.ok() };
+        let state = State::Running(work);
+        *self = Self { latest: initial, progress: (0, 1), state, polls: 0, thread: started.ok() };
     }
 }
 
 impl<T> Task<T> {
-    /// Whether it should be started: it was not worked out to its end, and nobody stopped it.
+    /// Whether the task should be started: it is unfinished and the user has not stopped it.
     pub const fn is_due(&self) -> bool {
         matches!(self.state, State::Due)
     }
 
-    /// Whether it was worked out to its end.
+    /// Whether the worker has finished.
     pub const fn is_over(&self) -> bool {
         matches!(self.state, State::Done)
     }
 
-    /// The end of a sentence that moves while it is under way: the sign of life of work that cannot tell how far it is.
+    /// An animated ellipsis, for work that cannot measure its progress.
     pub fn dots(&self) -> &'static str {
-        &"..."[..=self.looks / 25 % 3]
+        &"..."[..=self.polls / 25 % 3]
     }
 
-    /// Has it started anew when it is next looked at.
+    /// Marks the task for a restart.
     pub fn renew(&mut self) {
-        self.let_go(State::Due);
+        self.cancel(State::Due);
         self.state = State::Due;
     }
 
-    /// Whether all is told.
+    /// Whether the latest result is complete.
     pub const fn is_whole(&self) -> bool {
         self.progress.0 == self.progress.1
     }
 
-    /// Tells what is under way to stop, and how it stands then. Whether there was anything.
-    fn let_go(&mut self, then: State<T>) -> bool {
-        let State::UnderWay(work) = &self.state else { return false };
+    /// Cancels a running worker and enters state `then`. Returns whether one was running.
+    fn cancel(&mut self, then: State<T>) -> bool {
+        let State::Running(work) = &self.state else { return false };
         work.stop.store(true, Ordering::Relaxed);
         self.state = then;
         true
@@ -113,18 +113,19 @@ impl<T> Task<T> {
 
 impl<T> Drop for Task<T> {
     fn drop(&mut self) {
-        self.let_go(State::Done);
+        self.cancel(State::Done);
     }
 }
 
 impl<T: Send + 'static> AnyTask for Task<T> {
     fn poll(&mut self) {
-        let State::UnderWay(work) = &self.state else { return };
-        self.looks += 1;
-        // Asked first, since what it has told by its end is the last.
+        let State::Running(work) = &self.state else { return };
+        self.polls += 1;
+        // Check this before reading, so that the final result cannot be missed.
         let is_over = self.thread.as_ref().is_none_or(JoinHandle::is_finished);
-        if let Some((latest, progress)) = work.told.lock().take() {
-            (self.latest, self.progress) = (Some(latest), progress);
+        if let Some((latest, progress)) = work.published.lock().take() {
+            self.latest = Some(latest);
+            self.progress = progress;
         }
         if is_over {
             self.state = State::Done;
@@ -140,44 +141,44 @@ impl<T: Send + 'static> AnyTask for Task<T> {
 
     fn leave(&mut self) {
         self.poll();
-        self.let_go(State::Due);
+        self.cancel(State::Due);
     }
 
     fn stop(&mut self) -> bool {
         self.poll();
-        self.let_go(State::Stopped)
+        self.cancel(State::Stopped)
     }
 
     fn is_running(&self) -> bool {
-        matches!(self.state, State::UnderWay(_))
+        matches!(self.state, State::Running(_))
     }
 
     fn says(&self) -> String {
         let percent = (self.progress.0 * 100).checked_div(self.progress.1).unwrap_or(0);
         match self.state {
-            State::UnderWay(_) => format!("{percent} %, Esc stops"),
+            State::Running(_) => format!("{percent} %, Esc stops"),
             State::Stopped if !self.is_whole() => format!("stopped at {percent} %"),
             State::Due | State::Stopped | State::Done => "done".to_owned(),
         }
     }
 }
 
-/// Work as its thread sees it.
+/// The worker's side of a [`Task`].
 #[derive(Debug)]
 pub struct Publisher<T> {
-    told: Mutex<Option<(T, (usize, usize))>>,
-    /// For work that looks at it by itself.
+    published: Mutex<Option<(T, (usize, usize))>>,
+    /// The cancellation flag, for functions that poll it directly.
     pub stop: AtomicBool,
 }
 
 impl<T> Publisher<T> {
-    /// Tells how things stand, and how many pieces are done of how many. Whether to go on.
+    /// Publishes a result with completed and total units of work. Returns whether to continue.
     pub fn publish(&self, latest: T, progress: (usize, usize)) -> bool {
-        *self.told.lock() = Some((latest, progress));
+        *self.published.lock() = Some((latest, progress));
         !self.is_stopped()
     }
 
-    /// Whether to go no further.
+    /// Whether the task was cancelled.
     pub fn is_stopped(&self) -> bool {
         self.stop.load(Ordering::Relaxed)
     }
@@ -188,7 +189,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn two_never_work_at_once_and_the_last_that_was_asked_for_is_done() {
+    fn jobs_never_overlap_and_the_last_one_finishes() {
         let working = Arc::new(AtomicBool::new(false));
         let mut task = Task::default();
         for n in 0..200 {
@@ -211,7 +212,7 @@ mod tests {
     }
 
     #[test]
-    fn work_that_is_let_go_ends() {
+    fn dropping_a_task_cancels_it() {
         let (ended, end) = std::sync::mpsc::channel();
         let mut task = Task::default();
         task.start(None, move |publisher| {
@@ -221,7 +222,7 @@ mod tests {
             ended.send(()).unwrap();
         });
         drop(task);
-        // It may be let go before it has begun, which closes the line.
+        // Cancelling before the job starts closes the channel instead.
         assert_ne!(end.recv_timeout(Duration::from_secs(10)), Err(std::sync::mpsc::RecvTimeoutError::Timeout));
     }
 }

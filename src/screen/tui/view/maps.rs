@@ -1,11 +1,11 @@
-//! The evidence: four tabs about the open run's strategy, contract and network.
+//! The evidence screen: four tabs about the open run's strategy, contract and network.
 //!
 //! ```text
 //! │ evidence: verify then retry under keyed                          all searched │ bar
 //! │ 1 Search   2 Map   3 Policies   4 Odds                                        │ tabs
 //! │                                                                               │ tab
 //! ├─ Enter opens this run ────────────────────────────────────────────────────────┤
-//! │                                                                               │ its ladder
+//! │                                                                               │ preview
 //! │ Tab tab   ] calls   + faults   f forbid   Enter open   Esc back   …         │ footer
 //! ```
 
@@ -24,7 +24,7 @@ use crate::tui::app::App;
 use crate::tui::maps::Tab;
 use crate::tui::theme::{Glyph, Look, StyleRole};
 
-/// The least rows in which the run that a tab has chosen is shown below its words.
+/// The minimum height of the selected run's preview.
 const RUN_MIN: u16 = 3;
 
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {

@@ -1,4 +1,4 @@
-//! The tab of the odds: a row a strategy, what goes wrong in so many tasks as a bar, and what it costs.
+//! Renders the odds tab: one row per strategy, with a bar of wrong outcomes and the mean costs.
 
 use ratatui::Frame;
 use ratatui::layout::Rect;
@@ -16,49 +16,48 @@ use crate::tui::view::lines::{Words, columns_in, cut, flow, lower, paragraph, wr
 use crate::tui::view::outcome::{Looks, filled, looks, told};
 use crate::tui::view::{chrome, list, write};
 
-/// Chances are told as so many of this many tasks.
+/// Probabilities are shown per this many tasks.
 const TASKS: f64 = 10_000.0;
 
-/// Paints the strategies, and the chosen one in figures; what is left below them is for its run.
+/// Renders the list and the selected strategy's details. Returns the remaining area.
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) -> Rect {
     let look = app.look;
     let chance = &app.evidence.chance;
     let rows = chance.rows();
-    let foot = foot(look, app, columns_in(area), area.height < 18);
+    let details = details(look, app, columns_in(area), area.height < 18);
     let layout = Columns::of(area.width, rows);
     write(frame, Rect { height: 1.min(area.height), ..area }, &layout.head(look));
-    let [list, rule, words] = list::above(lower(area, 1), rows.len(), foot.len(), usize::from(area.height / 2));
+    let [list, rule, words] = list::above(lower(area, 1), rows.len(), details.len(), usize::from(area.height / 2));
     list::draw(frame, list, look, (chance.choice, rows.len()), |n, _| layout.row(look, &rows[n]));
     let chosen = rows.get(chance.choice).map(|row| &row.strategy);
     let title = chosen.map_or_else(String::new, |strategy| format!("{}: {}", strategy.title(), strategy.brief()));
     chrome::rule(frame, rule, look, &[(0, &title)], Glyph::TeeDown);
-    paragraph(frame, words, &foot)
+    paragraph(frame, words, &details)
 }
 
-/// The most columns of a name.
+/// The maximum width of a name.
 const NAME_MAX: usize = 24;
-/// Where fewer tasks go wrong than this, the bars are to scale.
-const USUAL: f64 = 0.05;
+/// Bars are to scale up to this probability.
+const SCALE_MAX: f64 = 0.05;
 
-/// How likely it is that a task does not end right.
+/// The probability of any outcome other than `Right`.
 fn wrong(odds: &Odds) -> f64 {
     Kind::ALL.into_iter().filter(|kind| *kind != Kind::Right).map(|kind| odds.of(kind)).sum()
 }
 
-/// The columns of a strategy's key and of its verify.
+/// The widths of the key and verify columns.
 const POLICY: [usize; 2] = [9, 8];
-/// What is told in figures, and its columns; the last go first where there is little room. The words below the list tell all
-/// of them.
-const FIGURES: [(&str, usize); 4] = [("duplicate", 10), ("answer", 9), ("calls", 7), ("escalates", 10)];
-/// The least columns of a bar.
+/// Headings and widths of the numeric columns. Narrow screens drop them from the right.
+const FIGURES: [(&str, usize); 4] = [("duplicate", 10), ("time", 9), ("calls", 7), ("escalates", 10)];
+/// The minimum width of a bar.
 const BAR: usize = 8;
 
 struct Columns {
     name: usize,
     bar: usize,
-    /// How many of the figures have room.
+    /// The number of numeric columns that fit.
     figures: usize,
-    /// What the whole bar stands for.
+    /// The probability of a full bar.
     most: f64,
 }
 
@@ -71,8 +70,8 @@ impl Columns {
         let figures = (1..=FIGURES.len()).rev().find(|figures| taken(*figures) + BAR <= room).unwrap_or(1);
         let known = rows.iter().filter_map(|row| row.odds.flatten());
         let shares: Vec<f64> = known.map(|odds| wrong(&odds)).collect();
-        // One that nearly always fails must not hide how the others differ; its bar runs on beyond the edge.
-        let usual = shares.iter().copied().filter(|share| *share <= USUAL).fold(0.0, f64::max);
+        // Truncate an outlier's bar, so that it does not hide the differences between the others.
+        let usual = shares.iter().copied().filter(|share| *share <= SCALE_MAX).fold(0.0, f64::max);
         let most = if usual > 0.0 { usual } else { shares.into_iter().fold(0.0, f64::max) };
         Self { name, bar: room.saturating_sub(taken(figures)), figures, most }
     }
@@ -96,12 +95,12 @@ impl Columns {
         let words = words.say(StyleRole::Text, policy);
         match row.odds {
             None => words.say(StyleRole::Dim, look.glyph(Glyph::Ellipsis)),
-            Some(None) => words.say(StyleRole::Dim, "no sense here"),
+            Some(None) => words.say(StyleRole::Dim, "not applicable"),
             Some(Some(odds)) => self.figures(self.stack(words, &odds), &odds),
         }
     }
 
-    /// What is not right, one piece for each outcome, the worst first.
+    /// A stacked bar of the wrong outcomes, worst first.
     #[expect(
         clippy::cast_precision_loss,
         clippy::cast_possible_truncation,
@@ -114,7 +113,7 @@ impl Columns {
         for kind in Kind::ALL.into_iter().rev().filter(|kind| *kind != Kind::Right) {
             let share = if self.most > 0.0 { odds.of(kind) / self.most } else { 0.0 };
             let cells = (share * self.bar as f64).round() as usize;
-            // What matters at all is seen.
+            // Give every significant outcome at least one cell.
             let cells = cells.max(usize::from(odds.of(kind) * TASKS >= 0.01)).min(left);
             left -= cells;
             let Looks { glyph, role, .. } = looks(kind);
@@ -131,14 +130,14 @@ impl Columns {
     fn figures(&self, words: Words, odds: &Odds) -> Words {
         let duplicate = odds.of(Kind::QuietDuplicate) + odds.of(Kind::LoudDuplicate);
         let role = if duplicate * TASKS >= 0.005 { StyleRole::Bad } else { StyleRole::Good };
-        let told = [
+        let figures = [
             (role, tasks(duplicate)),
             (StyleRole::Text, seconds(odds.reported_after_ms)),
             (StyleRole::Text, format!("{:.3}", odds.calls)),
             (StyleRole::Text, tasks(odds.escalations)),
         ];
-        let told = told.into_iter().zip(FIGURES).take(self.figures);
-        told.fold(words, |words, ((role, figure), (_, columns))| words.say(role, format!("{figure:>columns$}")))
+        let figures = figures.into_iter().zip(FIGURES).take(self.figures);
+        figures.fold(words, |words, ((role, figure), (_, columns))| words.say(role, format!("{figure:>columns$}")))
     }
 }
 
@@ -155,18 +154,18 @@ fn figure(of: f64) -> String {
     if of < 100.0 { format!("{of:.2}") } else { format!("{of:.0}") }
 }
 
-/// The chosen strategy in figures, and what is assumed; on a `low` screen where to read that.
-fn foot(look: Look, app: &App, columns: usize, low: bool) -> Vec<Line<'static>> {
+/// The selected strategy's figures and the assumptions, shortened on a `low` screen.
+fn details(look: Look, app: &App, columns: usize, low: bool) -> Vec<Line<'static>> {
     let chance = &app.evidence.chance;
     let mut lines = match chance.rows().get(chance.choice).and_then(|row| row.odds) {
         Some(Some(odds)) => outcomes(look, &odds, columns, low),
-        Some(None) => wrapped(look, StyleRole::Dim, "It makes no sense under this contract.", columns),
-        None => wrapped(look, StyleRole::Dim, "Not worked out yet.", columns),
+        Some(None) => wrapped(look, StyleRole::Dim, "Not applicable under this contract.", columns),
+        None => wrapped(look, StyleRole::Dim, "Not computed yet.", columns),
     };
     let assumed = if low {
-        "The chances are assumed; retryscope odds lists them.".to_owned()
+        "Fault rates are assumed; retryscope odds lists them.".to_owned()
     } else {
-        format!("Assumed, and nobody's measurement: {}.", Chances::default().describe().replace('\n', "; "))
+        format!("Assumed fault rates, {}.", Chances::default().describe().replace('\n', "; "))
     };
     lines.extend(wrapped(look, StyleRole::Dim, &assumed, columns));
     lines
@@ -178,16 +177,16 @@ fn outcomes(look: Look, odds: &Odds, columns: usize, low: bool) -> Vec<Line<'sta
     let of = Words::new(look).say(StyleRole::Text, "Of 10,000 tasks:");
     let mut lines = flow(look, std::iter::once(of).chain(kinds).collect(), columns);
     let how = match exactness(odds.error) {
-        None => " Nothing is known: hardly any run could be followed to its end.".to_owned(),
+        None => " Inconclusive: almost no run could be enumerated exactly.".to_owned(),
         Some(_) if low => String::new(),
         Some(how) => format!(" Each figure is {how}."),
     };
     let takes = seconds(odds.reported_after_ms);
     let calls = odds.calls;
     let lookups = odds.lookups;
-    let asked = tasks(odds.escalations);
+    let escalations = tasks(odds.escalations);
     let costs =
-        format!("A task takes {takes}, {calls:.3} calls, {lookups:.3} lookups; in {asked} a person is asked.{how}");
+        format!("A task takes {takes}, {calls:.3} calls, {lookups:.3} lookups; {escalations} tasks escalate.{how}");
     lines.extend(wrapped(look, StyleRole::Text, &costs, columns));
     lines
 }

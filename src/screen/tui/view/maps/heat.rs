@@ -1,13 +1,13 @@
-//! The tab that maps two numbers: each cell a run, in the colour and with the sign of what it comes to.
+//! Renders the map tab. Each cell is one run, shown with its outcome's colour and glyph.
 //!
 //! ```text
-//! │ Upward: commit lateness. Across: client timeout.                              │
+//! │ Y axis: commit delay. X axis: client timeout.                                 │
 //! │    150 s ×××××××××××××××××················                                    │
 //! │     90 s ××××××××●××××××······················                                │
 //! │      0 s ·········································                            │
 //! │          1 s       30 s      60 s      90 s                                   │
-//! │ client timeout 30 s, commit lateness 90 s: × quiet duplicate                  │
-//! │ 2 charges; the agent says completed at 00:39. More than one charge, and …     │
+//! │ client timeout 30 s, commit delay 90 s: × quiet duplicate                     │
+//! │ 2 charges; the agent reports completed at 00:39. More than one charge …       │
 //! │ × quiet duplicate 41 %  · right 59 %  ● this run                              │
 //! ```
 
@@ -33,44 +33,44 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
     let heat = &app.evidence.heat;
     let Some(map) = &heat.task.latest else { return };
     let [headline, values, cells, scale, words, signs] = parts(area);
-    let axes = Words::new(look).say(StyleRole::Dim, "Upward: ").say(StyleRole::Title, map.y.parameter.title);
-    let axes = axes.say(StyleRole::Dim, ". Across: ").say(StyleRole::Title, map.x.parameter.title);
+    let axes = Words::new(look).say(StyleRole::Dim, "Y axis: ").say(StyleRole::Title, map.y.parameter.title);
+    let axes = axes.say(StyleRole::Dim, ". X axis: ").say(StyleRole::Title, map.x.parameter.title);
     paragraph(frame, headline, &[axes.say(StyleRole::Dim, ".").line()]);
     if heat.per_row(look) == 1 {
         draw_cells(frame, cells, look, heat, map);
     } else {
         draw_halves(frame, cells, look, heat, map);
     }
-    draw_values(frame, values, look, heat, map);
-    draw_scale(frame, scale, look, heat, map);
-    paragraph(frame, words, &words_of(look, heat, map, app.evidence_run().as_ref(), columns_in(area)));
-    paragraph(frame, signs, &signs_of(look, map, columns_in(signs), signs.y < words.y));
+    draw_y_axis(frame, values, look, heat, map);
+    draw_x_axis(frame, scale, look, heat, map);
+    paragraph(frame, words, &describe_cell(look, heat, map, app.evidence_run().as_ref(), columns_in(area)));
+    paragraph(frame, signs, &legend(look, map, columns_in(signs), signs.y < words.y));
 }
 
-/// What a run comes to, as it stands in a table of all that there are; the last has too many events.
-fn place(run: Option<map::Cell>) -> usize {
+/// A cell's index into [`signs`]. The last entry is for runs with too many events.
+fn outcome_index(run: Option<map::Cell>) -> usize {
     run.map_or(Kind::ALL.len(), |run| run.kind as usize)
 }
 
-/// The sign and the role of each [`place`].
+/// The glyph and style role of each outcome.
 fn signs() -> impl Iterator<Item = (Glyph, StyleRole)> {
     let kinds = Kind::ALL.into_iter().map(looks).map(|Looks { glyph, role, .. }| (glyph, role));
     kinds.chain([(Glyph::IsTooLong, StyleRole::Dim)])
 }
 
-/// Each cell as its sign on its colour.
+/// Renders each cell as a glyph on its outcome's colour.
 fn draw_cells(frame: &mut Frame<'_>, area: Rect, look: Look, heat: &Heat, map: &Map) {
     // Looked up once, and not for each of ten thousand cells.
     let signs: Vec<_> = signs().map(|(glyph, role)| (look.glyph(glyph), filled(look, role))).collect();
     let own = own_place(map);
-    for ((runs, row), place_of_row) in map.cells.chunks(map.x.values.len()).zip(0..).zip(area.rows()) {
-        let shown = lines::cells(frame.buffer_mut(), place_of_row);
+    for ((runs, row), row_area) in map.cells.chunks(map.x.values.len()).zip(0..).zip(area.rows()) {
+        let shown = lines::cells(frame.buffer_mut(), row_area);
         let shown = &mut shown[..runs.len().min(usize::from(area.width))];
         for (cell, run) in shown.iter_mut().zip(runs) {
-            let (sign, style) = signs[place(*run)];
+            let (sign, style) = signs[outcome_index(*run)];
             cell.set_symbol(sign).set_style(style).set_diff_option(diff_option(look.ascii));
         }
-        // In the row and the column of the cursor sign and colour change places, so that it is seen from afar.
+        // Invert the cursor's row and column, so that it is visible from a distance.
         let crossed = if row == heat.cursor.1 { 0..shown.len() } else { heat.cursor.0..heat.cursor.0 + 1 };
         for (column, cell) in shown.iter_mut().enumerate().skip(crossed.start).take(crossed.len()) {
             if (column, row) == heat.cursor {
@@ -87,19 +87,20 @@ fn draw_cells(frame: &mut Frame<'_>, area: Rect, look: Look, heat: &Heat, map: &
     }
 }
 
-/// Two cells above each other, in colours only; what is right has none.
+/// Renders two map cells per terminal cell, using colour only. Correct outcomes have no fill.
 fn draw_halves(frame: &mut Frame<'_>, area: Rect, look: Look, heat: &Heat, map: &Map) {
     let colour = |role| if role == StyleRole::Good { None } else { look.style(role).fg };
     let colours: Vec<_> = signs().map(|(_, role)| colour(role)).collect();
     let columns = map.x.values.len();
     let own = own_place(map);
-    for ((runs, row), place_of_row) in map.cells.chunks(2 * columns).zip((0..).step_by(2)).zip(area.rows()) {
-        for (column, cell) in lines::cells(frame.buffer_mut(), place_of_row).iter_mut().enumerate().take(columns) {
+    for ((runs, row), row_area) in map.cells.chunks(2 * columns).zip((0..).step_by(2)).zip(area.rows()) {
+        for (column, cell) in lines::cells(frame.buffer_mut(), row_area).iter_mut().enumerate().take(columns) {
             let Some(above) = runs.get(column) else { return };
-            let [above, below] = [*above, runs.get(column + columns).copied().flatten()].map(|run| colours[place(run)]);
+            let [above, below] =
+                [*above, runs.get(column + columns).copied().flatten()].map(|run| colours[outcome_index(run)]);
             let is_here = |(x, y): (usize, usize)| x == column && (y == row || y == row + 1);
             let (sign, style) = if is_here(heat.cursor) {
-                // The open run's sign is its own, wherever the cursor stands.
+                // The current run keeps its marker under the cursor.
                 let is_own = own.is_some_and(is_here);
                 (if is_own { Glyph::Own } else { Glyph::Chosen }, look.style(StyleRole::Cursor))
             } else if own.is_some_and(is_here) {
@@ -116,8 +117,8 @@ fn draw_halves(frame: &mut Frame<'_>, area: Rect, look: Look, heat: &Heat, map: 
     }
 }
 
-/// The values on the left: round ones, and the cursor's own.
-fn draw_values(frame: &mut Frame<'_>, area: Rect, look: Look, heat: &Heat, map: &Map) {
+/// Labels the y axis at round values and at the cursor.
+fn draw_y_axis(frame: &mut Frame<'_>, area: Rect, look: Look, heat: &Heat, map: &Map) {
     let values = &map.y.values;
     let cursor = heat.cursor.1;
     let per_row = heat.per_row(look);
@@ -135,8 +136,8 @@ fn draw_values(frame: &mut Frame<'_>, area: Rect, look: Look, heat: &Heat, map: 
     }
 }
 
-/// The values below: round ones, and the cursor's own, beside which the others stand only where they have room.
-fn draw_scale(frame: &mut Frame<'_>, row: Rect, look: Look, heat: &Heat, map: &Map) {
+/// Labels the x axis at the cursor, and at round values that do not overlap it.
+fn draw_x_axis(frame: &mut Frame<'_>, row: Rect, look: Look, heat: &Heat, map: &Map) {
     let columns = usize::from(row.width).min(map.x.values.len());
     let apart = round_step(&map.x.values, 10);
     let text = |column: usize| text(&map.x, column);
@@ -155,15 +156,15 @@ fn draw_scale(frame: &mut Frame<'_>, row: Rect, look: Look, heat: &Heat, map: &M
     put(start, &own, StyleRole::Cursor);
 }
 
-/// How far round values are from each other, `every` so many steps: what people count in.
+/// The distance between labels that are `every` steps apart.
 fn round_step(values: &[u64], every: usize) -> u64 {
-    // The open run's own value stands between two that are a step from all others.
+    // Use the median, because the current run's value makes two steps uneven.
     let mut steps: Vec<u64> = values.windows(2).map(|pair| pair[0].abs_diff(pair[1])).collect();
     steps.sort_unstable();
     steps.get(steps.len() / 2).copied().unwrap_or(1).max(1) * every as u64
 }
 
-/// A value of an axis, in seconds where all of them are short.
+/// An axis label, in seconds if the whole axis is under ten minutes.
 fn text(axis: &map::Axis, n: usize) -> String {
     let value = axis.values[n];
     let most = axis.values.iter().max();
@@ -173,8 +174,8 @@ fn text(axis: &map::Axis, n: usize) -> String {
     axis.parameter.human(value)
 }
 
-/// What the signs mean, and how much of the map each takes: below each other, or else on as few lines as they need.
-fn signs_of(look: Look, map: &Map, columns: usize, is_list: bool) -> Vec<Line<'static>> {
+/// The legend, with each outcome's share of the map, as a list or as wrapped text.
+fn legend(look: Look, map: &Map, columns: usize, is_list: bool) -> Vec<Line<'static>> {
     let all = map.cells.len() as u64;
     let words = || Words::new(look);
     let kinds = Kind::ALL.into_iter().filter(|kind| map.counts.of(*kind) > 0);
@@ -182,24 +183,24 @@ fn signs_of(look: Look, map: &Map, columns: usize, is_list: bool) -> Vec<Line<'s
         .map(|kind| {
             let Looks { glyph, role, .. } = looks(kind);
             let sign = words().swatch(look.glyph(glyph), filled(look, role)).say(role, format!(" {} ", kind.words()));
-            // Below each other, the shares stand in a column.
+            // Align the shares in a list.
             sign.upto(if is_list { 18 } else { 0 }).say(StyleRole::Dim, percent(map.counts.of(kind), all))
         })
         .collect();
     signs.push(match own_place(map) {
-        Some(_) => words().glyph(StyleRole::Title, Glyph::Own).say(StyleRole::Text, " the open run"),
-        None => words().say(StyleRole::Dim, "open run: off the map"),
+        Some(_) => words().glyph(StyleRole::Title, Glyph::Own).say(StyleRole::Text, " current run"),
+        None => words().say(StyleRole::Dim, "current run: off the map"),
     });
     if map.counts.all() < all {
         signs.push(words().glyph(StyleRole::Dim, Glyph::IsTooLong).say(StyleRole::Dim, " too many events"));
     }
-    let shares = wrap("Shares of the map, not of likelihood.", columns);
+    let shares = wrap("Shares of cells, not probabilities.", columns);
     signs.extend(shares.into_iter().map(|line| words().say(StyleRole::Dim, line)));
     flow(look, signs, if is_list { 0 } else { columns })
 }
 
-/// The run under the cursor: what it comes to, its two numbers, and what that means.
-fn words_of(look: Look, heat: &Heat, map: &Map, run: Option<&Trace>, columns: usize) -> Vec<Line<'static>> {
+/// Describes the run under the cursor: outcome, parameter values and explanation.
+fn describe_cell(look: Look, heat: &Heat, map: &Map, run: Option<&Trace>, columns: usize) -> Vec<Line<'static>> {
     let Some(run) = run else {
         return wrapped(look, StyleRole::Dim, "The run under the cursor has too many events.", columns);
     };
@@ -219,20 +220,20 @@ fn words_of(look: Look, heat: &Heat, map: &Map, run: Option<&Trace>, columns: us
     lines
 }
 
-/// The numbers of a run in a sentence.
+/// A run's counts and report as a sentence.
 fn result_sentence(run: &Trace) -> String {
     let tally = run.tally();
     let scenario = run.scenario();
-    let more = |n: u32, what, end| if n > 0 { format!(", {}{end}", counted(n, what)) } else { String::new() };
-    let timeouts = more(tally.timeouts, "timeout", "");
-    let replays = more(tally.replays, "repeat", " recognised");
-    let said = match (tally.report(), tally.said(scenario)) {
-        (Some((at, report)), all) if all.len() == 1 => format!("; the agent says \"{report}\" at {at}"),
+    let more = |n: u32, what| if n > 0 { format!(", {}", counted(n, what)) } else { String::new() };
+    let timeouts = more(tally.timeouts, "timeout");
+    let replays = more(tally.replays, "replay");
+    let reports = match (tally.report(), tally.said(scenario)) {
+        (Some((at, report)), all) if all.len() == 1 => format!("; the agent reports \"{report}\" at {at}"),
         (_, all) => {
-            let who = if all.len() == 1 { "the agent says" } else { "the agents say" };
+            let who = if all.len() == 1 { "the agent reports" } else { "the agents report" };
             let each = all.iter().map(|report| report.map_or("nothing".to_owned(), |report| report.to_string()));
             format!("; {who} {}", of_each(each))
         }
     };
-    format!("{}{timeouts}{replays}{said}.", charged(run))
+    format!("{}{timeouts}{replays}{reports}.", charged(run))
 }

@@ -1,4 +1,4 @@
-//! The tab that maps policies: keys down, verifies across, a page a contract; on a wide screen all pages small beside.
+//! Renders the policies tab: one contract's grid and, on a wide screen, thumbnails of all contracts.
 
 use std::iter;
 
@@ -18,63 +18,68 @@ use crate::tui::view::lines::{Words, cut, extent, lower, paragraph, wrapped};
 use crate::tui::view::outcome::filled;
 use crate::tui::view::write;
 
-/// The columns of the keys' names.
+/// The width of the row labels.
 const NAMES: u16 = 20;
-/// The widest that a policy's cell is.
+/// The maximum width of a cell.
 const CELL_MAX: u16 = 15;
-/// The columns and rows of a small page beside.
-const SMALL: (u16, u16) = (12, 7);
-/// Below so many rows a policy has one row, else two.
+/// The width and height of a thumbnail.
+const THUMBNAIL: (u16, u16) = (12, 7);
+/// Below this height a cell has one row instead of two.
 const LOW: u16 = 18;
 
-/// Paints the open page, all pages small beside it, and the policy under the cursor in words; what is left below them is for
-/// its run.
+/// Renders the grid, thumbnails and details. Returns the remaining area.
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) -> Rect {
     let look = app.look;
     let policy = &app.evidence.policy;
     let is_narrow = area.width < 76;
     let place = format!("Contract {} of {}.", policy.page + 1, policy.contracts.len());
-    let all_else = if is_narrow { "." } else { ", all else as in the open run." };
-    let axes = format!(" Keys down, verifies across{all_else}");
+    let all_else = if is_narrow { "." } else { ". Other settings unchanged." };
+    let axes = format!(" Rows: key. Columns: lookup{all_else}");
     let head = Words::new(look).say(StyleRole::Title, place).say(StyleRole::Dim, axes);
     let body = paragraph(frame, area, &[head.line()]);
-    let high = if body.height < LOW { 1 } else { 2 };
+    let cell_height = if body.height < LOW { 1 } else { 2 };
     let names = if is_narrow { NAMES - 4 } else { NAMES };
-    let wide = (area.width.saturating_sub(names + 1) / 4).min(CELL_MAX);
-    let table = Rect { width: names + 1 + 4 * wide, height: 2 + 5 * high, ..body }.intersection(body);
-    paragraph(frame, table, &page(look, policy, (names.into(), wide.into(), high.into())));
+    let cell_width = (area.width.saturating_sub(names + 1) / 4).min(CELL_MAX);
+    let table = Rect { width: names + 1 + 4 * cell_width, height: 2 + 5 * cell_height, ..body }.intersection(body);
+    paragraph(frame, table, &page(look, policy, names.into(), cell_width.into(), cell_height.into()));
     let [column, row] = [policy.cursor % VERIFIES.len(), policy.cursor / VERIFIES.len()].map(extent);
-    let x = table.x + 1 + names + column * wide;
-    let y = table.y + 1 + row * high;
-    let chosen = Rect { x, y, width: wide.saturating_sub(1), height: high }.intersection(table);
+    let x = table.x + 1 + names + column * cell_width;
+    let y = table.y + 1 + row * cell_height;
+    let chosen = Rect { x, y, width: cell_width.saturating_sub(1), height: cell_height }.intersection(table);
     frame.buffer_mut().set_style(chosen, look.chosen());
     let beside = table.right() + 3;
     let beside = Rect { x: beside, width: body.right().saturating_sub(beside), ..body };
-    let pages = draw_small(frame, beside, look, policy);
-    // Where the pages go on below the table, the words have its width.
+    let pages = draw_thumbnails(frame, beside, look, policy);
+    // If the thumbnails extend below the grid, keep the details to the grid's width.
     let (taken, width) =
         if pages > table.height + 3 { (table.height, table.width) } else { (table.height.max(pages), area.width) };
     let below = Rect { width, ..lower(body, taken.into()) };
-    paragraph(frame, below, &foot(look, policy, app.trace().scenario(), usize::from(width.saturating_sub(2))))
+    paragraph(frame, below, &details(look, policy, app.trace().scenario(), usize::from(width.saturating_sub(2))))
 }
 
-/// How a policy stands under all searched plans: its sign, its role, its word, and a short word.
-type Grade = (Glyph, StyleRole, &'static str, &'static str);
+/// How a policy's search result is displayed.
+#[derive(Clone, Copy, PartialEq)]
+struct Grade {
+    glyph: Glyph,
+    role: StyleRole,
+    word: &'static str,
+    short: &'static str,
+}
 
-const SAFE: Grade = (Glyph::Done, StyleRole::Good, "safe", "safe");
-/// Under some plan the agent has to say that it does not know.
-const UNKNOWN: Grade = (Glyph::Honest, StyleRole::Honest, "unknown", "unsure");
-const UNSAFE: Grade = (Glyph::Failed, StyleRole::Bad, "unsafe", "unsafe");
-/// Nothing forbidden happens, since under no plan is the task done and known to be.
-const USELESS: Grade = (Glyph::Never, StyleRole::Late, "never works", "never");
-const SENSELESS: Grade = (Glyph::Dot, StyleRole::Dim, "no sense", "n/a");
-const NOT_SEARCHED: Grade = (Glyph::Ellipsis, StyleRole::Dim, "", "");
+const SAFE: Grade = Grade { glyph: Glyph::Done, role: StyleRole::Good, word: "safe", short: "safe" };
+/// Safe, but some plan ends in an escalation.
+const UNKNOWN: Grade = Grade { glyph: Glyph::Honest, role: StyleRole::Honest, word: "unknown", short: "unsure" };
+const UNSAFE: Grade = Grade { glyph: Glyph::Failed, role: StyleRole::Bad, word: "unsafe", short: "unsafe" };
+/// Safe only because no plan ends in a correct success.
+const USELESS: Grade = Grade { glyph: Glyph::Never, role: StyleRole::Late, word: "never works", short: "never" };
+const INVALID: Grade = Grade { glyph: Glyph::Dot, role: StyleRole::Dim, word: "invalid", short: "n/a" };
+const NOT_SEARCHED: Grade = Grade { glyph: Glyph::Ellipsis, role: StyleRole::Dim, word: "", short: "" };
 
-/// By what a search found, once it did; nothing inside where the policy makes no sense.
+/// `None` means not searched yet, and `Some(None)` an invalid combination.
 fn grade(found: Option<&Option<Findings>>) -> Grade {
     match found {
         None => NOT_SEARCHED,
-        Some(None) => SENSELESS,
+        Some(None) => INVALID,
         Some(Some(found)) if found.forbidden > 0 => UNSAFE,
         Some(Some(found)) if found.counts.of(Kind::Right) == 0 => USELESS,
         Some(Some(found)) if found.counts.of(Kind::HonestUnknown) > 0 => UNKNOWN,
@@ -82,14 +87,14 @@ fn grade(found: Option<&Option<Findings>>) -> Grade {
     }
 }
 
-/// The open page: so many columns for the names of the keys and for each policy, and a row or two.
-fn page(look: Look, policy: &Policies, (names, wide, high): (usize, usize, usize)) -> Vec<Line<'static>> {
+/// The current grid, given the label width and the cell size.
+fn page(look: Look, policy: &Policies, names: usize, cell_width: usize, cell_height: usize) -> Vec<Line<'static>> {
     let own = policy.own();
-    let room = wide.saturating_sub(1);
+    let room = cell_width.saturating_sub(1);
     let head = VERIFIES.into_iter().enumerate().fold(Words::new(look), |head, (n, verify)| {
         let words = verify.words();
         let short = words.rsplit([' ', '-']).next().unwrap_or(words);
-        head.upto(names + n * wide)
+        head.upto(names + n * cell_width)
             .say(StyleRole::Title, cut(look, if words.len() > room { short } else { words }, room))
     });
     let mut lines = vec![head.line()];
@@ -97,10 +102,10 @@ fn page(look: Look, policy: &Policies, (names, wide, high): (usize, usize, usize
         let mut rows = [Words::new(look).say(StyleRole::Title, cut(look, name.words(), names - 1)), Words::new(look)];
         for (n, column) in (key * VERIFIES.len()..).zip(0..VERIFIES.len()) {
             let found = policy.shown().get(n);
-            let (glyph, role, word, short) = grade(found);
+            let Grade { glyph, role, word, short } = grade(found);
             let is_own = found.is_some() && own == Some((policy.page, n));
             let word = if word.len() + 2 > room { short } else { word };
-            let [first, second] = rows.map(|words| words.upto(names + column * wide));
+            let [first, second] = rows.map(|words| words.upto(names + column * cell_width));
             let first =
                 first.glyph(role, glyph).say(StyleRole::Title, if is_own { look.glyph(Glyph::Own) } else { " " });
             rows = [
@@ -108,7 +113,7 @@ fn page(look: Look, policy: &Policies, (names, wide, high): (usize, usize, usize
                 second.say(StyleRole::Dim, cut(look, &detail(found), room)),
             ];
         }
-        lines.extend(rows.map(Words::line).into_iter().take(high));
+        lines.extend(rows.map(Words::line).into_iter().take(cell_height));
     }
     lines
 }
@@ -116,62 +121,62 @@ fn page(look: Look, policy: &Policies, (names, wide, high): (usize, usize, usize
 fn detail(found: Option<&Option<Findings>>) -> String {
     match found {
         Some(Some(Findings { smallest: Some(smallest), .. })) => {
-            format!("by {}", counted(smallest.plan.len(), "fault"))
+            format!("with {}", counted(smallest.plan.len(), "fault"))
         }
         Some(Some(found)) => counted(found.plans(), "plan"),
         _ => String::new(),
     }
 }
 
-/// All pages small, the open one among them where not all have room; and how many rows all of them take.
-fn draw_small(frame: &mut Frame<'_>, area: Rect, look: Look, policy: &Policies) -> u16 {
-    let across = usize::from(area.width / SMALL.0);
-    let down = usize::from((area.height + 1) / SMALL.1);
+/// Renders the thumbnails that fit, including the current page's. Returns the height that all of them need.
+fn draw_thumbnails(frame: &mut Frame<'_>, area: Rect, look: Look, policy: &Policies) -> u16 {
+    let across = usize::from(area.width / THUMBNAIL.0);
+    let down = usize::from((area.height + 1) / THUMBNAIL.1);
     let shown = across * down;
     if shown == 0 {
         return 0;
     }
     let pages = policy.pages().iter().enumerate().skip(policy.page / shown * shown).take(shown);
     for ((n, page), at) in pages.zip(0..) {
-        let x = area.x + SMALL.0 * extent(at % across);
-        let y = area.y + SMALL.1 * extent(at / across);
+        let x = area.x + THUMBNAIL.0 * extent(at % across);
+        let y = area.y + THUMBNAIL.1 * extent(at / across);
         let is_open = n == policy.page;
-        let name = cut(look, &policy.contracts[n].name, usize::from(SMALL.0) - 1);
+        let name = cut(look, &policy.contracts[n].name, usize::from(THUMBNAIL.0) - 1);
         let name = Words::new(look).say(if is_open { StyleRole::Cursor } else { StyleRole::Dim }, name);
         let signs = (0..POLICIES).step_by(VERIFIES.len()).map(|first| {
             (first..first + VERIFIES.len()).fold(Words::new(look), |words, n| {
-                let (glyph, role, ..) = grade(page.get(n));
+                let Grade { glyph, role, .. } = grade(page.get(n));
                 let is_chosen = is_open && policy.cursor == n;
                 let style = if is_chosen { look.style(StyleRole::Cursor) } else { filled(look, role) };
                 words.swatch(format!("{} ", look.glyph(glyph)), style)
             })
         });
-        let rows = Rect { x, y, width: SMALL.0, height: SMALL.1 }.intersection(area).rows();
+        let rows = Rect { x, y, width: THUMBNAIL.0, height: THUMBNAIL.1 }.intersection(area).rows();
         for (row, words) in rows.zip(iter::once(name).chain(signs)) {
             write(frame, row, &words.line());
         }
     }
-    extent(policy.pages().len().div_ceil(across)).saturating_mul(SMALL.1)
+    extent(policy.pages().len().div_ceil(across)).saturating_mul(THUMBNAIL.1)
 }
 
-/// The policy under the cursor in words, what it comes to under the other contracts, and the bounds.
-fn foot(look: Look, policy: &Policies, scenario: &Scenario, columns: usize) -> Vec<Line<'static>> {
+/// The selected policy's result, its results under all contracts, and the bounds.
+fn details(look: Look, policy: &Policies, scenario: &Scenario, columns: usize) -> Vec<Line<'static>> {
     let (key, verify) = key_and_verify(policy.cursor);
     let name = format!("{}, {}: ", key.words(), verify.words().replace("by key", "verify by key"));
-    let (_, role, ..) = grade(policy.found());
-    let mut lines = wrapped(look, role, &(name + &in_words(policy.found())), columns);
+    let Grade { role, .. } = grade(policy.found());
+    let mut lines = wrapped(look, role, &(name + &describe(policy.found())), columns);
     lines.truncate(2);
-    lines.push(Line::styled(cut(look, &elsewhere(policy), columns), look.style(StyleRole::Text)));
+    lines.push(Line::styled(cut(look, &across_contracts(policy), columns), look.style(StyleRole::Text)));
     let bounds = format!("Bounds: {}.", bounds().describe(scenario));
     lines.extend(wrapped(look, StyleRole::Dim, &bounds, columns));
     lines
 }
 
-fn in_words(found: Option<&Option<Findings>>) -> String {
+fn describe(found: Option<&Option<Findings>>) -> String {
     let Some(found) = found else { return "not searched yet.".to_owned() };
-    let Some(found) = found else { return "makes no sense under this contract.".to_owned() };
+    let Some(found) = found else { return "not applicable under this contract.".to_owned() };
     if let Some(smallest) = &found.smallest {
-        return format!("{}, where {}.", smallest.kind.words(), smallest.plan.describe());
+        return format!("{} if {}.", smallest.kind.words(), smallest.plan.describe());
     }
     let kinds = Kind::ALL.into_iter().filter(|kind| found.counts.of(*kind) > 0 && *kind != Kind::Right);
     let others = kinds.map(|kind| format!("{} {}", thousands(found.counts.of(kind)), kind.words()));
@@ -179,15 +184,15 @@ fn in_words(found: Option<&Option<Findings>>) -> String {
     format!("no duplicate and no false success in {}.", counts.join(", "))
 }
 
-/// How the policy under the cursor stands under all contracts.
-fn elsewhere(policy: &Policies) -> String {
+/// Summarises the selected policy's grades under all contracts.
+fn across_contracts(policy: &Policies) -> String {
     let known = policy.pages().iter().filter_map(|page| page.get(policy.cursor));
     let grades: Vec<Grade> = known.map(|found| grade(Some(found))).collect();
     if grades.is_empty() {
         return String::new();
     }
-    let each = [SAFE, UNKNOWN, UNSAFE, USELESS, SENSELESS];
-    let each = each.map(|grade| (grades.iter().filter(|known| **known == grade).count(), grade.2));
+    let each = [SAFE, UNKNOWN, UNSAFE, USELESS, INVALID];
+    let each = each.map(|grade| (grades.iter().filter(|known| **known == grade).count(), grade.word));
     let each = each.iter().filter(|(count, _)| *count > 0).map(|(count, word)| format!("{word} in {count}"));
     format!("Under {}: {}.", counted(grades.len() as u64, "contract"), each.collect::<Vec<_>>().join(", "))
 }

@@ -1,8 +1,8 @@
-//! The point of no return: a lane below the ladder, with the share of what may still happen that ends in a duplicate.
+//! Renders the risk lane below the timeline: the share of continuations that end in a duplicate.
 //!
 //! ```text
 //!  risk    ▃▃▃▃▃▃▃▃▃▃▃▃▃▃▃▃▃▃▃▃▃▃▃▅▅▅▅▅▅▅██████████████████████
-//!  43 % of plans (not of likelihood) end in a duplicate from here: 41 of 96.
+//!  43 % of plans (not a probability) end in a duplicate from here: 41 of 96.
 //! ```
 
 use ratatui::Frame;
@@ -21,7 +21,7 @@ use crate::tui::view::ladder::axis::Axis;
 use crate::tui::view::lines::{columns_in, cut, lower, paragraph, percent, put};
 use crate::tui::view::{Scene, ladder};
 
-/// The rows that it takes, out of so many for the ladder and it.
+/// The lane's height, given the rows that it shares with the timeline.
 pub(in crate::tui::view) const fn rows(app: &App, of: u16) -> u16 {
     match (app.evidence.risk.shown, of) {
         (false, _) | (true, 0..7) => 0,
@@ -43,7 +43,7 @@ pub(in crate::tui::view) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, s
         let (glyph, role) = level(moment);
         let cell = &mut frame.buffer_mut()[(row.x + ladder::NAMES + column, row.y)];
         let ahead = axis.time(u64::from(column) * 2) > scene.world.at;
-        // What is to come is not told where the future is hidden.
+        // Do not reveal the future while it is hidden.
         if ahead && !scene.future {
             break;
         }
@@ -54,17 +54,17 @@ pub(in crate::tui::view) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, s
         }
     }
     let columns = columns_in(area);
-    let (role, said) = match last(&|moment| moment.at <= scene.world.at) {
+    let (role, text) = match last(&|moment| moment.at <= scene.world.at) {
         _ if task.is_running() => {
-            (StyleRole::Dim, format!("Looks at all that may still happen: {} steps so far.", thousands(*walked)))
+            (StyleRole::Dim, format!("Searching continuations: {} steps so far.", thousands(*walked)))
         }
-        Some(moment) => (level(moment).1, in_words(moment, scene.trace.scenario(), columns)),
+        Some(moment) => (level(moment).1, describe(moment, scene.trace.scenario(), columns)),
         None => return,
     };
-    paragraph(frame, lower(area, 1), &[Line::styled(cut(look, &said, columns), look.style(role))]);
+    paragraph(frame, lower(area, 1), &[Line::styled(cut(look, &text, columns), look.style(role))]);
 }
 
-/// How high the bar is at a moment. Where nothing but a duplicate is left, it is full.
+/// The bar's glyph and style. It is full only if a duplicate is certain.
 fn level(moment: &Moment) -> (Glyph, StyleRole) {
     use Glyph::{Level1, Level2, Level3, Level4, Level5, Level6, Level7, Level8};
     const LEVELS: [Glyph; 8] = [Level1, Level2, Level3, Level4, Level5, Level6, Level7, Level8];
@@ -77,24 +77,24 @@ fn level(moment: &Moment) -> (Glyph, StyleRole) {
     }
 }
 
-/// The share of duplicates at a moment, and whether there is a return; with as much about it as has room.
-fn in_words(moment: &Moment, scenario: &Scenario, columns: usize) -> String {
+/// Describes the risk in as much detail as fits.
+fn describe(moment: &Moment, scenario: &Scenario, columns: usize) -> String {
     let duplicates = moment.ends.duplicates();
     let all = moment.ends.all();
     let ending = thousands(duplicates);
     let of = thousands(all);
-    let said = match (duplicates, all) {
-        (0, 1) => return "Nothing else can happen any more: no duplicate.".to_owned(),
-        (1, 1) => return "Nothing else can happen any more: a duplicate.".to_owned(),
-        (duplicates, all) if duplicates == all => format!("No return: all {of} plans from here end in a duplicate."),
+    let text = match (duplicates, all) {
+        (0, 1) => return "The outcome is final: no duplicate.".to_owned(),
+        (1, 1) => return "The outcome is final: a duplicate.".to_owned(),
+        (duplicates, all) if duplicates == all => format!("Unavoidable: all {of} plans from here end in a duplicate."),
         (0, _) => format!("None of {of} plans from here ends in a duplicate."),
         (duplicates, all) => {
-            let said = format!("{} of plans (not of likelihood) end in a duplicate", percent(duplicates, all));
-            let whole = format!("{said} from here: {ending} of {of}.");
-            let linked = format!("{whole} How likely: e, then 4.");
-            [linked, whole].into_iter().find(|said| said.len() <= columns).unwrap_or(said + ".")
+            let text = format!("{} of plans (not a probability) end in a duplicate", percent(duplicates, all));
+            let whole = format!("{text} from here: {ending} of {of}.");
+            let linked = format!("{whole} Odds: e, then 4.");
+            [linked, whole].into_iter().find(|text| text.len() <= columns).unwrap_or(text + ".")
         }
     };
-    let bounded = format!("{said} Searched: {}.", bounds().brief(scenario));
-    if bounded.len() <= columns { bounded } else { said }
+    let bounded = format!("{text} Searched: {}.", bounds().brief(scenario));
+    if bounded.len() <= columns { bounded } else { text }
 }

@@ -1,4 +1,4 @@
-//! The tab that searches: what is asked, how far it is, what was found within which bounds, and the smallest counterexample.
+//! Renders the search tab: progress, findings, bounds and the smallest counterexample.
 
 use ratatui::Frame;
 use ratatui::layout::Rect;
@@ -17,11 +17,11 @@ use crate::tui::theme::{Glyph, Look, StyleRole};
 use crate::tui::view::lines::{Words, columns_in, flow, paragraph, percent, wrapped};
 use crate::tui::view::outcome::{Looks, looks, told};
 
-/// The columns of an outcome's sign and name, and of its count and share.
+/// The widths of an outcome's label, and of its count and share.
 const NAMES: usize = 18;
 const FIGURES: usize = 9 + 8;
 
-/// Paints what is asked, what was found and a run that shows it in words; what is left below them is the run's.
+/// Renders the tab. Returns the remaining area.
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) -> Rect {
     let look = app.look;
     let search = &app.evidence.search;
@@ -33,17 +33,19 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) -> Rect {
         let in_short = counts(found).map(|(kind, count)| told(look, kind, format!("{} {kind}", thousands(count))));
         lines.extend(if low { flow(look, in_short.collect(), columns) } else { shares(look, found, columns) });
     }
-    // Without shares nothing is said of them.
-    let shares = if low { "" } else { " Shares are of plans, not of likelihood." };
+    // A low screen shows no shares.
+    let shares = if low { "" } else { " Shares of plans are not probabilities." };
     let bounds = format!("Searched: {}.{shares}", search.bounds.describe(app.trace().scenario()));
     lines.extend(wrapped(look, StyleRole::Dim, &bounds, columns));
-    if let Some(found) = found.filter(|_| search.task.is_whole()) {
+    if let Some(found) = found
+        && search.task.is_whole()
+    {
         lines.extend(wrapped(look, StyleRole::Text, &end(found, app.trace().scenario().task.effect()), columns));
     }
     paragraph(frame, area, &lines)
 }
 
-/// What is asked and how far the search is; once it is done, the answer.
+/// The question and progress, or the result once the search is complete.
 fn verdict(look: Look, search: &Search, columns: usize) -> Vec<Line<'static>> {
     let question = format!("Is there a fault plan that ends in {}?", search.forbids().0);
     let mut lines = wrapped(look, StyleRole::Title, &question, columns);
@@ -51,18 +53,18 @@ fn verdict(look: Look, search: &Search, columns: usize) -> Vec<Line<'static>> {
     let stopped = match &search.task.latest {
         Some(Some(found)) if search.task.is_whole() => return answer(look, search, found, columns),
         Some(None) => format!(
-            "This may take more than {} plans, which no screen should wait for. Fewer calls ([) or faults (-) make it \
-             less; the command line can be told to do it all the same.",
+            "This search may need more than {} plans. Use fewer calls ([) or faults (-), or run retryscope \
+             explore --force.",
             thousands(Bounds::PLANS_MAX)
         ),
         so_far if search.task.is_running() => {
-            let said = so_far.as_ref().and_then(|found| found.as_ref()).map(|found| plans(found) + " so far");
-            lines.push(progress_bar(look, search.task.progress, said.as_deref().unwrap_or("starts"), columns));
+            let label = so_far.as_ref().and_then(|found| found.as_ref()).map(|found| plans(found) + " so far");
+            lines.push(progress_bar(look, search.task.progress, label.as_deref().unwrap_or("starting"), columns));
             return lines;
         }
         None => "Stopped before anything was found. Space searches again.".to_owned(),
         Some(Some(found)) => format!(
-            "Stopped after {}: {} in them. This is a part, and certifies nothing. Space searches again.",
+            "Stopped after {} with {}. The search is incomplete. Space searches again.",
             plans(found),
             counted(found.forbidden, "forbidden outcome")
         ),
@@ -80,9 +82,9 @@ fn answer(look: Look, search: &Search, findings: &Findings, columns: usize) -> V
     let end = if findings.forbidden > 1 { "end" } else { "ends" };
     let left_out = match findings.too_long {
         0 => String::new(),
-        n => format!(" {} left out: too many events.", counted(n, "run")),
+        n => format!(" {} skipped: too many events.", counted(n, "run")),
     };
-    // What is not forbidden, and yet no report to rely on.
+    // Mention false failures even if they are not forbidden.
     let falsely = match findings.counts.of(Kind::FalseFailure) {
         n if n > 0 && findings.forbidden > 0 && !forbidden.contains(&Forbid::Kind(Kind::FalseFailure)) => {
             format!(" {} more end in a false failure.", thousands(n))
@@ -95,20 +97,20 @@ fn answer(look: Look, search: &Search, findings: &Findings, columns: usize) -> V
     wrapped(look, role, &text, columns)
 }
 
-fn progress_bar(look: Look, (done, of): (usize, usize), said: &str, columns: usize) -> Line<'static> {
-    let room = columns.saturating_sub(width(said) + 8).min(60);
+fn progress_bar(look: Look, (done, of): (usize, usize), label: &str, columns: usize) -> Line<'static> {
+    let room = columns.saturating_sub(width(label) + 8).min(60);
     let part = (done * 1_000).checked_div(of).unwrap_or(0) as u64;
     let words = Words::new(look).bar(StyleRole::Request, room, part, Glyph::TimerFull, Glyph::TimerEmpty);
-    words.say(StyleRole::Text, format!(" {:>3} % {said}", part / 10)).line()
+    words.say(StyleRole::Text, format!(" {:>3} % {label}", part / 10)).line()
 }
 
-/// How many plans came to what, as bars.
+/// Plans per outcome, as bars.
 fn shares(look: Look, found: &Findings, columns: usize) -> Vec<Line<'static>> {
     let plans = found.plans();
     let room = columns.saturating_sub(NAMES + FIGURES + 1);
     let line = |(kind, count): (Kind, u64)| {
         let Looks { glyph, role, .. } = looks(kind);
-        // What is there at all is seen.
+        // Give every outcome at least one cell.
         let cells = usize::try_from(count * room as u64 / plans).unwrap_or(room).max(1);
         let fill = look.glyph(if look.ascii { glyph } else { Glyph::Bar }).repeat(cells);
         told(look, kind, format!("{:<1$}", kind.words(), NAMES - 2))
@@ -120,21 +122,21 @@ fn shares(look: Look, found: &Findings, columns: usize) -> Vec<Line<'static>> {
     counts(found).map(line).collect()
 }
 
-/// How many plans came to each kind that there is.
+/// The outcomes that occurred, with their counts.
 fn counts(found: &Findings) -> impl Iterator<Item = (Kind, u64)> {
     Kind::ALL.into_iter().map(|kind| (kind, found.counts.of(kind))).filter(|(_, count)| *count > 0)
 }
 
-/// What a finished search ends in: the counterexample in plain words, or what its absence says.
+/// Describes the counterexample, or the limits of finding none.
 fn end(found: &Findings, effect: &Effect) -> String {
     let Some(smallest) = &found.smallest else {
-        let but_for = match found.idle {
+        let except = match found.idle {
             0 => String::new(),
-            idle => format!(", but for {} that come to the same run as a smaller one", counted(idle, "plan")),
+            idle => format!(", except {}", counted(idle, "redundant plan")),
         };
         return format!(
-            "Every fault plan within these bounds was run{but_for}. Beyond them this says nothing: more calls, more \
-             faults, or what else may strike a call."
+            "Every fault plan within these bounds was run{except}. More calls, more faults or other kinds of \
+             fault were not tested."
         );
     };
     let plan = smallest.plan.describe();

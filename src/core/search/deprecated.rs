@@ -1,0 +1,237 @@
+//! Names from earlier releases, re-exported at their old paths.
+
+#![expect(deprecated, missing_docs, reason = "each deprecation note names the documented replacement")]
+
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use super::chances::ROUNDING;
+use super::map::{Axis, KEYS, Map, PARAMETERS, Parameter, VERIFIES};
+use super::{Bounds, Chances, Exploration, FaultKind, Findings, Forbid, fix, instants, odds, risk, table};
+use crate::model::by_name::Preset;
+use crate::model::strategy::{KeyPolicy, Verify};
+use crate::model::{Contract, Scenario, Span, Text};
+use crate::trace::{Kind, Verdict};
+
+#[deprecated = "use `FaultKind`"]
+pub use super::bounds::FaultKind as Mishap;
+#[deprecated = "use `TimeRange`"]
+pub use super::instants::TimeRange as Stretch;
+
+#[deprecated = "use `Parameter`"]
+pub type Dial = Parameter;
+
+#[deprecated = "use `PARAMETERS`"]
+pub const DIALS: [Parameter; 14] = PARAMETERS;
+
+#[deprecated = "use `CROSSINGS_MAX`"]
+pub const MEETINGS_MAX: u32 = instants::CROSSINGS_MAX;
+
+#[deprecated = "use `search::fix`"]
+pub mod mend {
+    pub use crate::search::fix::{
+        Fix as Mend, NEVER, SweepResult as Swept, all_right, describe_escalations as looks, is_unsafe, is_wrong,
+        least_wrong, smallest_fix as mend, sweep,
+    };
+}
+
+#[deprecated = "use `search::risk`"]
+pub mod turn {
+    use crate::model::Scenario;
+    use crate::search::Bounds;
+    pub use crate::search::risk::Moment;
+    use crate::search::risk::Risk;
+    use crate::sim::TooManyEvents;
+
+    #[derive(Debug)]
+    pub struct Turn(Risk);
+
+    impl Turn {
+        pub fn new(scenario: Scenario, bounds: Bounds) -> Result<Self, TooManyEvents> {
+            Risk::new(scenario, bounds).map(Self)
+        }
+
+        pub fn advance(&mut self, steps: u64) -> bool {
+            self.0.advance(steps, || false)
+        }
+
+        pub fn finish(self) -> Vec<Moment> {
+            self.0.finish()
+        }
+
+        pub const fn walked(&self) -> u64 {
+            self.0.walked()
+        }
+
+        pub fn is_done(&self) -> bool {
+            self.0.is_done()
+        }
+
+        pub fn moments(&self) -> &[Moment] {
+            self.0.moments()
+        }
+    }
+}
+
+#[deprecated = "check `Strategy::verify`"]
+pub fn looks_up(scenario: &Scenario) -> bool {
+    scenario.players().any(|(_, strategy, _)| strategy.verify != Verify::None)
+}
+
+impl FaultKind {
+    #[deprecated = "read it from `FaultKind::RateLimited.of_call(..)`"]
+    pub const RETRY_AFTER: Span = Span::secs(20);
+}
+
+impl Findings {
+    #[deprecated = "use `summary`"]
+    pub fn told(&self) -> String {
+        self.summary()
+    }
+}
+
+impl fix::SweepResult {
+    #[deprecated = "use `baseline_problem`"]
+    pub fn idle(&self) -> Option<&'static str> {
+        self.baseline_problem()
+    }
+}
+
+impl Chances {
+    #[deprecated = "use `Chances::new([])`"]
+    pub const fn none() -> Self {
+        Self::NO_FAULTS
+    }
+
+    /// Makes each kind as likely as no fault, separately for calls and lookups.
+    #[deprecated = "use `Chances::new`"]
+    pub fn equal(kinds: &[FaultKind]) -> Result<Self, String> {
+        let mut chances = Self::NO_FAULTS;
+        for &kind in kinds {
+            let alternatives = kinds.iter().filter(|other| other.is_of_lookup() == kind.is_of_lookup()).count();
+            #[expect(clippy::cast_precision_loss, reason = "there are few kinds")]
+            chances.set(kind, 1.0 / (alternatives + 1) as f64)?;
+        }
+        Ok(chances)
+    }
+
+    #[deprecated = "use `Chances::new`"]
+    pub fn set(&mut self, kind: FaultKind, probability: f64) -> Result<(), String> {
+        if !(0.0..=1.0).contains(&probability) {
+            return Err(format!("{kind}: expected a probability from 0 to 1, found {probability}"));
+        }
+        self.of[kind as usize] = probability;
+        let sum = self.sum(kind.is_of_lookup());
+        if sum > 1.0 + ROUNDING {
+            return Err(format!("{kind}: probabilities must sum to at most 1, found {sum}"));
+        }
+        Ok(())
+    }
+}
+
+impl odds::Odds {
+    #[deprecated = "index `verdicts`"]
+    pub const fn verdict(&self, verdict: Verdict) -> f64 {
+        self.verdicts[verdict as usize]
+    }
+}
+
+impl table::Row {
+    #[deprecated = "use `counts`"]
+    pub fn of(&self, kind: Kind) -> u64 {
+        self.counts.map_or(0, |counts| counts.of(kind))
+    }
+}
+
+impl risk::Moment {
+    /// The share of continuations that end in a duplicate, 0 to 1.
+    #[deprecated = "use `ends`"]
+    #[expect(clippy::cast_precision_loss, reason = "plan counts are far below 2^53")]
+    pub fn duplicates(&self) -> f64 {
+        self.ends.duplicates() as f64 / self.ends.all().max(1) as f64
+    }
+}
+
+impl Parameter {
+    /// `count` evenly spaced values from `from` to `to`, clamped to the range.
+    #[deprecated = "list the values in `Axis::values`"]
+    pub fn values(&self, from: u64, to: u64, count: usize) -> Vec<u64> {
+        let first = i128::from(from.clamp(self.range.0, self.range.1));
+        let last = i128::from(to.clamp(self.range.0, self.range.1));
+        let steps = count.max(2) as i128 - 1;
+        (0..count as i128).filter_map(|step| u64::try_from(first + (last - first) * step / steps).ok()).collect()
+    }
+}
+
+impl Map {
+    #[deprecated = "use the fields `x` and `y`"]
+    pub const fn axes(&self) -> (&Axis, &Axis) {
+        (&self.x, &self.y)
+    }
+}
+
+#[deprecated = "`Line::measured` holds a pair"]
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub struct Measured {
+    pub first: f64,
+    pub recount: f64,
+}
+
+#[deprecated = "run an `Exploration` per policy"]
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Policy {
+    pub key: KeyPolicy,
+    pub verify: Verify,
+    pub contract: Text,
+    /// `None` if the combination is invalid.
+    pub findings: Option<Findings>,
+}
+
+/// Searches every combination of preset contract, key and lookup, in that order.
+#[deprecated = "run an `Exploration` per policy"]
+#[derive(Debug)]
+pub struct Policies {
+    scenario: Scenario,
+    bounds: Bounds,
+    forbid: Vec<Forbid>,
+    contracts: Vec<Contract>,
+    done: Vec<Policy>,
+}
+
+impl Policies {
+    const PER_CONTRACT: usize = KEYS.len() * VERIFIES.len();
+
+    pub fn new(scenario: Scenario, bounds: Bounds, forbid: Vec<Forbid>) -> Self {
+        Self { scenario, bounds, forbid, contracts: Contract::all(), done: Vec::new() }
+    }
+
+    /// Searches one more policy, and returns whether any remain. Cancellation leaves its findings partial.
+    pub fn advance(&mut self, stop: &AtomicBool) -> bool {
+        let (index, total) = self.progress();
+        let Some(contract) = self.contracts.get(index / Self::PER_CONTRACT) else { return false };
+        let key = KEYS[index % Self::PER_CONTRACT / VERIFIES.len()];
+        let verify = VERIFIES[index % VERIFIES.len()];
+        let scenario = self.at(key, verify, contract);
+        let findings = scenario.check().is_ok().then(|| {
+            let mut search = Exploration::new(&scenario, self.bounds.clone(), self.forbid.clone());
+            search.advance(usize::MAX / 2, || stop.load(Ordering::Relaxed));
+            search.findings().clone()
+        });
+        self.done.push(Policy { key, verify, contract: contract.name.clone(), findings });
+        index + 1 < total
+    }
+
+    pub fn at(&self, key: KeyPolicy, verify: Verify, contract: &Contract) -> Scenario {
+        let mut scenario = Scenario { contract: contract.clone(), expect: None, ..self.scenario.clone() };
+        scenario.strategy.key = key;
+        scenario.strategy.verify = verify;
+        scenario
+    }
+
+    pub fn progress(&self) -> (usize, usize) {
+        (self.done.len(), Self::PER_CONTRACT * self.contracts.len())
+    }
+
+    pub fn done(&self) -> &[Policy] {
+        &self.done
+    }
+}
