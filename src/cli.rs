@@ -17,6 +17,7 @@ mod out;
 pub mod output;
 pub mod pages;
 mod parse;
+mod probe;
 mod program;
 pub mod progress;
 pub mod quiz;

@@ -64,5 +64,5 @@ pub mod export;
 pub mod room;
 
 pub use retryscope_core::{advise, challenge, lesson, model, search, sim, trace};
-pub use retryscope_outside::{evidence, import, lab, report};
+pub use retryscope_outside::{evidence, import, lab, probe, report};
 pub use retryscope_screen::tui;

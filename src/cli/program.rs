@@ -7,7 +7,7 @@ use clap::{ArgMatches, FromArgMatches as _, Parser, Subcommand};
 use super::output::{Failure, print};
 use super::{
     Command, LessonCommand, ScenarioCommand, Screen, advise, challenge, commands, evidence, export, help, import, lab,
-    pages, parse, quiz, screen,
+    pages, parse, probe, quiz, screen,
 };
 use crate::lesson;
 use crate::model::Scenario;
@@ -25,6 +25,8 @@ struct Arguments {
 enum AnyCommand {
     #[command(flatten)]
     Public(Box<Command>),
+    /// Test how your HTTP service handles idempotency keys
+    Probe(Box<probe::ProbeArgs>),
 }
 
 /// The complete parser.
@@ -45,6 +47,7 @@ fn dispatch(matches: &ArgMatches) -> Result<u8, Failure> {
     match arguments.command {
         None => screen::open(&arguments.screen),
         Some(AnyCommand::Public(command)) => run(*command),
+        Some(AnyCommand::Probe(args)) => probe::run(&args),
     }
 }
 

@@ -8,6 +8,7 @@ mod call;
 pub mod child;
 #[doc(hidden)]
 pub mod client;
+mod control;
 #[doc(hidden)]
 pub mod counter;
 mod deprecated;

@@ -4,6 +4,7 @@
 pub mod evidence;
 pub mod import;
 pub mod lab;
+pub mod probe;
 pub mod report;
 
 use retryscope_core::{advise, model, search, sim, trace};

@@ -38,6 +38,13 @@ impl std::fmt::Display for AgentId {
 #[serde(transparent)]
 pub struct TaskId(pub(crate) u32);
 
+impl TaskId {
+    /// The task with this index, for traces built outside the simulator.
+    pub const fn from_index(index: u32) -> Self {
+        Self(index)
+    }
+}
+
 /// The index of a set of arguments (original or drifted), from 0.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(transparent)]

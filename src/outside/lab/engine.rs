@@ -22,6 +22,7 @@ use self::state::{State, Waiter};
 pub(crate) use self::upstream::LAND_TIMEOUT;
 pub use self::upstream::{CountRequest, Dispatch};
 use super::call::Call;
+use super::control::Suite;
 use super::mock::identity::{Payer, identify};
 use super::options::Options;
 use super::scale;
@@ -77,6 +78,7 @@ impl std::fmt::Debug for Engine {
 struct Shared {
     options: Options,
     state: Mutex<State>,
+    suite: Mutex<Suite>,
     /// Wakes the clock task when an event is due before its alarm.
     rescheduled: Notify,
 }
@@ -88,7 +90,12 @@ impl Engine {
     }
 
     pub fn with_options(setup: Setup, options: Options) -> Self {
-        Self(Arc::new(Shared { options, state: Mutex::new(State::new(setup)), rescheduled: Notify::new() }))
+        Self(Arc::new(Shared {
+            options,
+            state: Mutex::new(State::new(setup)),
+            suite: Mutex::default(),
+            rescheduled: Notify::new(),
+        }))
     }
 
     pub fn options(&self) -> &Options {
@@ -185,6 +192,15 @@ impl Engine {
         let mut state = self.lock();
         let fault = scale::fault(fault.clone(), state.setup.time_scale);
         state.live.arm(fault);
+    }
+
+    pub(super) fn disarm(&self) {
+        self.lock().live.disarm();
+    }
+
+    /// The control API's state, which outlives a reset.
+    pub(super) fn suite(&self) -> MutexGuard<'_, Suite> {
+        self.0.suite.lock()
     }
 
     /// Starts a new run with an empty ledger. Waiting clients get no response; an armed fault stays armed.

@@ -27,9 +27,9 @@ pub use super::deprecated::server::*;
 use super::dialect::Dialect;
 use super::engine::Engine;
 use super::mock::Mock;
-use super::plain;
 use super::proxy::Proxy;
 use super::proxy::tunnel::Tunnel;
+use super::{control, plain};
 
 /// The maximum number of concurrent connections.
 pub(crate) const CONNECTIONS_MAX: usize = 2_048;
@@ -123,6 +123,7 @@ impl AsyncRead for DeferredEof {
 
 async fn connection(stream: TcpStream, asked: &AtomicBool, engine: &Engine, mock: &Mock, proxy: Option<&Arc<Proxy>>) {
     _ = stream.set_nodelay(true);
+    let peer = stream.peer_addr().ok().map(|address| address.ip());
     let tunnel = &Tunnel::default();
     let service = service_fn(|request| {
         asked.store(true, Ordering::Relaxed);
@@ -131,6 +132,9 @@ async fn connection(stream: TcpStream, asked: &AtomicBool, engine: &Engine, mock
                 engine.note_refused(TOO_LONG);
                 let too_long = ApiError::other(StatusCode::REQUEST_HEADER_FIELDS_TOO_LARGE, TOO_LONG);
                 return Ok(into_reply(closing(Dialect::of(request.uri().path()).error(&too_long))));
+            }
+            if control::handles(request.uri().path()) {
+                return Ok(control::respond(request, peer, engine).await);
             }
             match proxy {
                 Some(proxy) if request.uri().path() != plain::REPORT_PATH => {

@@ -13,6 +13,7 @@ use retryscope_platform::signals;
 
 use super::Lab;
 use super::child::{Child, Output};
+use super::control::Suite;
 pub use super::deprecated::session::*;
 use super::engine::Engine;
 use super::plain::REPORT_PATH;
@@ -113,6 +114,7 @@ impl Session {
 
     fn start_client(&mut self) -> Result<(), String> {
         if self.runs_client() {
+            *self.engine.suite() = Suite::default();
             self.child = Some(Child::start(&self.options.client, &self.url, self.output)?);
         }
         Ok(())
@@ -221,6 +223,7 @@ fn has_reported(engine: &Engine) -> bool {
 /// Stops a client and records its status. Returns whether it had already exited or reported.
 fn stop_client(mut child: Child, engine: &Engine, url: &str, hurry: &AtomicBool) -> bool {
     let status = child.process.ended();
+    engine.suite().command_succeeded = Some(status.is_some_and(|status| status.success()));
     // It may have reported just before exiting.
     drain_requests(url);
     let reported = has_reported(engine);

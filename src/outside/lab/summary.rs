@@ -2,6 +2,7 @@
 
 use serde::Serialize;
 
+use super::control::SuiteResult;
 use super::engine::Engine;
 use super::result::LabResult;
 use crate::evidence::{Doubt, Source};
@@ -20,6 +21,8 @@ pub struct RunSummary {
     pub doubts: Vec<Doubt>,
     /// A description of each task that no fault touched.
     pub untested_tasks: Vec<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) suite: Option<SuiteResult>,
     #[serde(skip)]
     is_strict: bool,
 }
@@ -34,7 +37,7 @@ pub struct Sources {
 
 impl From<LabResult> for RunSummary {
     fn from(result: LabResult) -> Self {
-        Self { result, evidence: None, doubts: Vec::new(), untested_tasks: Vec::new(), is_strict: false }
+        Self { result, evidence: None, doubts: Vec::new(), untested_tasks: Vec::new(), suite: None, is_strict: false }
     }
 }
 
@@ -48,11 +51,15 @@ impl RunSummary {
             summary.doubts = assessment.doubts.into_iter().collect();
             summary.untested_tasks = judgement.untested;
         }
+        summary.suite = SuiteResult::of(engine, &summary);
         summary
     }
 
     /// Why the run fails, if it does.
     pub fn failure(&self, expected: Option<&Expect>) -> Option<String> {
+        if let Some(suite) = &self.suite {
+            return suite.failure.clone();
+        }
         self.result.failure(expected).or_else(|| self.strict_failure(expected))
     }
 
@@ -81,7 +88,7 @@ impl RunSummary {
     pub fn text(&self, expected: Option<&Expect>) -> String {
         let evidence = self.evidence_text().map(|evidence| format!("Evidence: {evidence}.\n"));
         let failure = self.strict_failure(expected).map(|failure| format!("Failed {failure}.\n"));
-        evidence.into_iter().chain(failure).chain([self.result.line()]).collect()
+        self.suite.iter().map(SuiteResult::line).chain(evidence).chain(failure).chain([self.result.line()]).collect()
     }
 
     /// One line of JSON: `{"result": ...}`.

@@ -26,15 +26,28 @@ pub enum Found {
     Error(String),
 }
 
+/// A test case that did not run.
+pub(crate) struct Skipped {
+    pub(crate) name: String,
+    pub(crate) reason: String,
+}
+
 /// One test suite. It has no timings, so the output is deterministic.
 pub fn suite(name: &str, cases: &[Case]) -> String {
+    suite_with_skipped(name, cases, &[])
+}
+
+pub(crate) fn suite_with_skipped(name: &str, cases: &[Case], skipped: &[Skipped]) -> String {
     let count = |is: fn(&Found) -> bool| cases.iter().filter(|case| is(&case.found)).count();
     let failures = count(|found| matches!(found, Found::Failure(_)));
     let errors = count(|found| matches!(found, Found::Error(_)));
     written(|out| {
         let name = escape(name);
-        let tests = cases.len();
-        let counts = format!("tests=\"{tests}\" failures=\"{failures}\" errors=\"{errors}\"");
+        let tests = cases.len() + skipped.len();
+        let mut counts = format!("tests=\"{tests}\" failures=\"{failures}\" errors=\"{errors}\"");
+        if !skipped.is_empty() {
+            write!(counts, " skipped=\"{}\"", skipped.len())?;
+        }
         writeln!(out, "<?xml version=\"1.0\" encoding=\"UTF-8\"?>")?;
         writeln!(out, "<testsuites name=\"{name}\" {counts}>")?;
         writeln!(out, "  <testsuite name=\"{name}\" {counts}>")?;
@@ -49,6 +62,11 @@ pub fn suite(name: &str, cases: &[Case]) -> String {
             if !case.err.is_empty() {
                 writeln!(out, "      <system-err>{}</system-err>", escape(&case.err))?;
             }
+            writeln!(out, "    </testcase>")?;
+        }
+        for case in skipped {
+            writeln!(out, "    <testcase classname=\"{name}\" name=\"{}\">", escape(&case.name))?;
+            writeln!(out, "      <skipped message=\"{}\"/>", escape(&case.reason))?;
             writeln!(out, "    </testcase>")?;
         }
         writeln!(out, "  </testsuite>")?;

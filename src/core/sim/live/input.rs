@@ -172,6 +172,16 @@ impl Live {
         self.faults.armed = Some(fault);
     }
 
+    /// Cancels an armed fault.
+    pub fn disarm(&mut self) {
+        self.faults.armed = None;
+    }
+
+    /// Whether an armed fault is still waiting for its call.
+    pub fn is_armed(&self) -> bool {
+        self.faults.armed.as_ref().is_some_and(|fault| !fault.plan.is_empty())
+    }
+
     /// Carries over the fault that is armed in `other`.
     #[must_use]
     pub fn armed_as(mut self, other: &Self) -> Self {

@@ -1,0 +1,151 @@
+//! The `probe` command: reads `@FILE` arguments, runs the probe and saves its outputs.
+
+use std::collections::BTreeMap;
+use std::fs;
+use std::io::{self, Write as _};
+use std::path::{Path, PathBuf};
+
+use clap::Args;
+
+use super::out::Out;
+use super::output::{Failure, print, warn};
+use super::{input, interrupt};
+use crate::lab::save;
+use crate::probe::{Check, Error, Format, Options, Probe, Report};
+use crate::report::json;
+use crate::trace::record;
+
+const EXAMPLES: &str = r#"Examples:
+  retryscope probe http://127.0.0.1:3000/orders -d '{"item":"book"}' --count 'GET /orders'
+  retryscope probe http://127.0.0.1:3000/orders -d @order.json -H @headers.txt --dry-run
+
+The probe makes real writes and does not undo them.
+Exit status: 0 passed; 1 a check failed or is unknown; 2 bad input, or the first request failed."#;
+
+/// The exit status after Ctrl-C: 128 + SIGINT.
+const INTERRUPTED: u8 = 130;
+
+#[derive(Debug, Args)]
+#[command(after_help = EXAMPLES)]
+pub(super) struct ProbeArgs {
+    #[command(flatten)]
+    options: Options,
+    /// List the requests without sending any
+    #[arg(long, help_heading = "Output")]
+    dry_run: bool,
+    /// Report as text (default), json, markdown or junit
+    #[arg(
+        long,
+        default_value = "text",
+        hide_default_value = true,
+        hide_possible_values = true,
+        help_heading = "Output"
+    )]
+    format: Format,
+    /// Save a record of each check for the run screen
+    #[arg(long, value_name = "DIR", help_heading = "Output")]
+    out: Option<PathBuf>,
+    /// Save the measured contract for explore
+    #[arg(long, value_name = "FILE", help_heading = "Output")]
+    scenario_out: Option<PathBuf>,
+    /// Overwrite existing output files
+    #[arg(long, help_heading = "Output")]
+    force: bool,
+}
+
+pub(super) fn run(args: &ProbeArgs) -> Result<u8, Failure> {
+    let probe = Probe::new(read_files(args.options.clone())?).map_err(|error| error.to_string())?;
+    if args.dry_run {
+        return print(&probe.dry_run(args.format)).map(|()| 0);
+    }
+    // Open the outputs first, so that a bad path costs no writes to the service.
+    let records = args.out.as_deref().map(|dir| open_records(dir, &probe, args.force)).transpose()?;
+    let scenario = args.scenario_out.as_deref().map(|file| Out::open(file, args.force)).transpose()?;
+    let stop = interrupt::flag()?;
+    status(&probe.announcement());
+    let progress = |check| {
+        if args.format == Format::Text {
+            status(&format!("  running {check}"));
+        }
+    };
+    let report = match probe.run(progress, &stop) {
+        Ok(report) => report,
+        Err(error @ Error::Interrupted) => {
+            warn(&error.to_string());
+            return Ok(INTERRUPTED);
+        }
+        Err(error) => return Err(error.to_string().into()),
+    };
+    print(&report.render(args.format))?;
+    if let Some((dir, records)) = args.out.as_deref().zip(records) {
+        save_records(dir, records, &report)?;
+    }
+    if let Some((file, out)) = args.scenario_out.as_deref().zip(scenario) {
+        out.write(&json::pretty(&report.scenario()))?;
+        status(&format!("Saved the contract. Check a retry policy with: retryscope explore {}", input::shown(file)));
+        if !report.passed() {
+            warn("a contract cannot express every defect; its assumptions are in contract.source.unsaid");
+        }
+    }
+    Ok(u8::from(!report.passed()))
+}
+
+/// Progress goes to stderr, so that stdout holds only the report.
+fn status(line: &str) {
+    _ = writeln!(io::stderr(), "{line}");
+}
+
+/// Replaces each `@FILE` by its content: a body without its final line break, or one header per line.
+fn read_files(mut options: Options) -> Result<Options, String> {
+    for body in [&mut options.data, &mut options.other_data, &mut options.failing_data].into_iter().flatten() {
+        if let Some(file) = body.strip_prefix('@') {
+            let text = input::text(Path::new(file))?;
+            text.trim_end_matches(['\r', '\n']).clone_into(body);
+        }
+    }
+    for headers in [&mut options.headers, &mut options.other_user, &mut options.count_headers] {
+        for header in std::mem::take(headers) {
+            let Some(file) = header.strip_prefix('@').map(Path::new) else {
+                headers.push(header);
+                continue;
+            };
+            headers.extend(read_headers(file)?);
+        }
+    }
+    Ok(options)
+}
+
+fn read_headers(file: &Path) -> Result<Vec<String>, String> {
+    let mut headers = Vec::new();
+    for (line, number) in input::text(file)?.lines().map(str::trim).zip(1..).filter(|(line, _)| !line.is_empty()) {
+        if crate::lab::upstream::header(line).is_err() {
+            return Err(format!("{}: line {number}: expected a header of the form 'Name: value'", input::shown(file)));
+        }
+        headers.push(line.to_owned());
+    }
+    if headers.is_empty() {
+        return Err(format!("{}: the file contains no header", input::shown(file)));
+    }
+    Ok(headers)
+}
+
+fn record_path(dir: &Path, check: Check) -> PathBuf {
+    dir.join(format!("{check}.jsonl"))
+}
+
+fn open_records(dir: &Path, probe: &Probe, force: bool) -> Result<BTreeMap<Check, Out>, String> {
+    fs::create_dir_all(dir)
+        .map_err(|error| format!("{}: cannot create the directory: {}", input::shown(dir), save::reason(&error)))?;
+    probe.checks().map(|check| Ok((check, Out::open(&record_path(dir, check), force)?))).collect()
+}
+
+fn save_records(dir: &Path, mut files: BTreeMap<Check, Out>, report: &Report) -> Result<(), String> {
+    let example = report.first_failure().or(files.keys().next().copied()).unwrap_or(Check::Replay);
+    for (check, trace) in report.traces() {
+        if let Some(file) = files.remove(&check) {
+            file.write(&record::to_text(&trace))?;
+        }
+    }
+    status(&format!("Saved the records. Open one with: retryscope {}", input::shown(&record_path(dir, example))));
+    Ok(())
+}

@@ -1,0 +1,137 @@
+//! The control API under `/retryscope/`, which gives each test of a suite its own ledger and fault.
+
+mod guard;
+mod suite;
+
+use std::net::IpAddr;
+
+use hyper::body::Incoming;
+use hyper::{Request, Response, StatusCode};
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Deserializer};
+use serde_json::{Value, json};
+
+pub(super) use self::suite::{Suite, SuiteResult};
+use super::api::{BODY_BYTES_MAX, Reply, into_reply, read_body};
+use super::engine::Engine;
+use super::faults;
+use crate::model::by_name::Preset as _;
+use crate::model::{Fault, json};
+
+const PREFIX: &str = "/retryscope/";
+const ROUTES: &str = "the routes are POST /retryscope/reset, POST /retryscope/fault and GET /retryscope/result";
+
+enum Command {
+    Reset(Option<Fault>),
+    Arm(Fault),
+    Result,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct ResetBody {
+    #[serde(default)]
+    fault: Option<FaultField>,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct FaultBody {
+    fault: FaultField,
+}
+
+/// The name of a lab fault, or a plan as in a scenario file.
+struct FaultField(Fault);
+
+impl<'de> Deserialize<'de> for FaultField {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        let names: Vec<_> = faults::names().collect();
+        json::preset_or::<D, Fault, Fault>(deserializer, &names, Fault::OTHERWISE, faults::named).map(Self)
+    }
+}
+
+struct ControlError {
+    status: StatusCode,
+    message: String,
+    /// The path of the invalid field.
+    field: Option<String>,
+}
+
+impl ControlError {
+    fn new(status: StatusCode, message: impl Into<String>) -> Self {
+        Self { status, message: message.into(), field: None }
+    }
+
+    fn invalid(field: &str, message: impl Into<String>) -> Self {
+        Self { field: Some(field.to_owned()), ..Self::new(StatusCode::BAD_REQUEST, message) }
+    }
+}
+
+/// Whether a path belongs to the control API. The report route belongs to the client under test.
+pub(super) fn handles(path: &str) -> bool {
+    path.strip_prefix(PREFIX).is_some_and(|route| route != "report")
+}
+
+pub(super) async fn respond(request: Request<Incoming>, peer: Option<IpAddr>, engine: &Engine) -> Reply {
+    let mut response =
+        Response::builder().header("content-type", "application/json").header("cache-control", "no-store");
+    if let Some(method) = method_of(request.uri().path()) {
+        response = response.header("allow", method);
+    }
+    let (status, body) = match execute(request, peer, engine.clone()).await {
+        Ok(body) => (StatusCode::OK, body),
+        Err(error) => (error.status, json!({ "error": error.message, "field": error.field })),
+    };
+    into_reply(response.status(status).body(crate::report::json::line(&body).into()).expect("valid headers"))
+}
+
+fn method_of(path: &str) -> Option<&'static str> {
+    match path.strip_prefix(PREFIX)? {
+        "reset" | "fault" => Some("POST"),
+        "result" => Some("GET"),
+        _ => None,
+    }
+}
+
+async fn execute(request: Request<Incoming>, peer: Option<IpAddr>, engine: Engine) -> Result<Value, ControlError> {
+    guard::check(peer, request.headers()).map_err(|reason| ControlError::new(StatusCode::FORBIDDEN, reason))?;
+    let command = parse(request).await?;
+    // Commands wait for in-flight requests, which this thread has to keep serving.
+    let run = move || match command {
+        Command::Reset(fault) => Ok(suite::reset(&engine, fault)),
+        Command::Arm(fault) => suite::arm(&engine, fault),
+        Command::Result => Ok(suite::result(&engine)),
+    };
+    let cancelled = |_| ControlError::new(StatusCode::SERVICE_UNAVAILABLE, "the lab is shutting down");
+    tokio::task::spawn_blocking(run).await.map_err(cancelled)?
+}
+
+async fn parse(request: Request<Incoming>) -> Result<Command, ControlError> {
+    let (head, body) = request.into_parts();
+    let body = read_body(body, BODY_BYTES_MAX).await.map_err(|error| ControlError::new(error.status, error.message))?;
+    let method = method_of(head.uri.path()).ok_or_else(|| ControlError::new(StatusCode::NOT_FOUND, ROUTES))?;
+    if head.method != method {
+        return Err(ControlError::new(StatusCode::METHOD_NOT_ALLOWED, ROUTES));
+    }
+    // Ignoring `?fault=lost-ack` would let a test pass without its fault.
+    if let Some(name) = head.uri.query().and_then(|query| query.split(['=', '&']).next()) {
+        return Err(ControlError::invalid(
+            name,
+            format!("{name}: query parameters are not supported; use the JSON body"),
+        ));
+    }
+    Ok(match &head.uri.path()[PREFIX.len()..] {
+        "reset" => Command::Reset(parse_body::<ResetBody>(&body)?.fault.map(|field| field.0)),
+        "fault" => Command::Arm(parse_body::<FaultBody>(&body)?.fault.0),
+        _ => Command::Result,
+    })
+}
+
+fn parse_body<T: DeserializeOwned>(body: &[u8]) -> Result<T, ControlError> {
+    let text = std::str::from_utf8(body).map_err(|_| ControlError::invalid("body", "the body is not UTF-8"))?;
+    json::from_str(if text.trim().is_empty() { "{}" } else { text }).map_err(|errors| {
+        let message = errors.to_string();
+        let field = errors.into_iter().map(|error| error.path).find(|path| !path.is_empty());
+        ControlError::invalid(field.as_deref().unwrap_or("body"), message)
+    })
+}

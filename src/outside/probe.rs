@@ -1,0 +1,75 @@
+//! Tests how a real HTTP service handles idempotency keys: `retryscope probe`.
+//!
+//! [`Probe::new`] validates the [`Options`] without connecting. [`Probe::run`] sends each check's requests and counts their
+//! effects (`checks`, `runner`, `wire`). Pure functions then judge those observations (`judge`) and turn them into a
+//! [`Report`], records for the run screen and a measured contract.
+
+mod catalog;
+mod checks;
+mod contract;
+mod error;
+mod judge;
+mod key;
+mod options;
+mod record;
+mod redact;
+mod report;
+mod runner;
+mod target;
+mod template;
+mod trial;
+mod wire;
+
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
+
+pub use catalog::Check;
+pub use error::Error;
+pub use options::Options;
+pub use report::{Format, Report};
+use target::Target;
+
+/// A validated probe of one endpoint.
+pub struct Probe {
+    target: Target,
+}
+
+impl Probe {
+    /// Validates the options. Sends nothing.
+    pub fn new(options: Options) -> Result<Self, Error> {
+        Ok(Self { target: Target::new(options)? })
+    }
+
+    /// The checks that will have a result.
+    pub fn checks(&self) -> impl Iterator<Item = Check> {
+        Check::all().filter(|check| check.skip_reason(&self.target.options).is_none())
+    }
+
+    /// One line that states the target and the maximum number of write requests.
+    pub fn announcement(&self) -> String {
+        format!("Probing {} with at most {} real write requests.", self.target.name(), self.target.requests_max())
+    }
+
+    /// Lists the requests that [`run`](Self::run) would send.
+    pub fn dry_run(&self, format: Format) -> String {
+        report::plan(&self.target, format)
+    }
+
+    /// Runs the checks, calling `progress` before each. Setting `stop` ends the run with [`Error::Interrupted`].
+    pub fn run(&self, progress: impl FnMut(Check), stop: &AtomicBool) -> Result<Report, Error> {
+        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(Error::Runtime)?;
+        let interrupted = async {
+            while !stop.load(Ordering::Relaxed) {
+                tokio::time::sleep(Duration::from_millis(50)).await;
+            }
+        };
+        let observations = runtime.block_on(async {
+            tokio::select! {
+                observations = Box::pin(checks::run(&self.target, progress)) => observations,
+                () = interrupted => Err(Error::Interrupted),
+            }
+        });
+        runtime.shutdown_background();
+        Ok(Report::new(&self.target, observations?))
+    }
+}

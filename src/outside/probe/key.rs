@@ -1,0 +1,142 @@
+//! Generates idempotency keys, and puts them into a header, a JSON body, a form or a query.
+
+use std::hash::{BuildHasher as _, RandomState};
+
+use hyper::header::{HeaderMap, HeaderName};
+use serde_json::Value;
+
+use super::Error;
+use crate::evidence::fields;
+
+/// 64 bits that differ between calls and processes: the standard library seeds each `RandomState` from the OS.
+pub(super) fn random() -> u64 {
+    RandomState::new().hash_one(0)
+}
+
+/// A version 4 UUID, which some services require as the key.
+pub(super) fn uuid() -> String {
+    let hex = format!("{:016x}{:016x}", random(), random());
+    format!("{}-{}-4{}-a{}-{}", &hex[..8], &hex[8..12], &hex[13..16], &hex[17..20], &hex[20..])
+}
+
+/// Where a request carries its key. A service may expect it in several places.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(super) struct KeyLocation {
+    pub(super) header: Option<HeaderName>,
+    /// The path of a JSON field.
+    json: Option<Vec<String>>,
+    form: Option<String>,
+    query: Option<String>,
+}
+
+impl KeyLocation {
+    /// Finds the key in a sample request, by `name` or else by the usual names. If it is absent, it is added as a header.
+    /// A name without a hyphen could equally be a field, so it is also added to a JSON body.
+    pub(super) fn find(name: Option<&str>, headers: &HeaderMap, query: &str, body: &str) -> Result<Self, Error> {
+        let is_key = |field: &str| name.map_or_else(|| fields::is_key(field), |name| name.eq_ignore_ascii_case(field));
+        let in_form = |form: &str| form.split('&').map(field_name).find(|field| is_key(field)).map(str::to_owned);
+        let json = serde_json::from_str::<Value>(body).ok().filter(Value::is_object);
+        let mut location = Self {
+            header: headers.keys().find(|header| is_key(header.as_str())).cloned(),
+            json: json.as_ref().and_then(|json| find_path(json, &is_key)),
+            form: if json.is_some() { None } else { in_form(body) },
+            query: in_form(query),
+        };
+        if location == Self::default() {
+            let name = name.unwrap_or("Idempotency-Key");
+            let path: Vec<_> =
+                name.split(['.', '/', '[', ']']).filter(|step| !step.is_empty()).map(Into::into).collect();
+            location.header = name.parse().ok();
+            if json.is_some() && !name.contains(['-', ' ', ':']) && !path.is_empty() {
+                location.json = Some(path);
+            }
+        }
+        if location == Self::default() {
+            return Err(Error::invalid("--key", "expected the name of a header or a field, such as Idempotency-Key"));
+        }
+        Ok(location)
+    }
+
+    /// Sets the key in a body, or removes it if `key` is `None`.
+    pub(super) fn apply_to_body(&self, body: String, key: Option<&str>) -> String {
+        if let Some(path) = &self.json
+            && let Ok(mut json) = serde_json::from_str(&body)
+        {
+            set_path(&mut json, path, key);
+            return json.to_string();
+        }
+        self.form.as_ref().map(|name| set_form_field(&body, name, key)).unwrap_or(body)
+    }
+
+    /// The same for a path and query.
+    pub(super) fn apply_to_path(&self, target: String, key: Option<&str>) -> String {
+        let Some(name) = &self.query else { return target };
+        let (path, query) = target.split_once('?').unwrap_or((&target, ""));
+        format!("{path}?{}", set_form_field(query, name, key))
+    }
+
+    pub(super) fn describe(&self) -> String {
+        let places = [
+            self.header.as_ref().map(|name| format!("header {name}")),
+            self.json.as_ref().map(|path| format!("JSON field {}", path.join("."))),
+            self.form.as_ref().map(|name| format!("form field {name}")),
+            self.query.as_ref().map(|name| format!("query parameter {name}")),
+        ];
+        places.into_iter().flatten().collect::<Vec<_>>().join(" and ")
+    }
+}
+
+fn field_name(pair: &str) -> &str {
+    pair.split_once('=').map_or(pair, |(name, _)| name)
+}
+
+fn set_form_field(form: &str, name: &str, key: Option<&str>) -> String {
+    let others = form.split('&').filter(|pair| !pair.is_empty() && field_name(pair) != name).map(str::to_owned);
+    others.chain(key.map(|key| format!("{name}={key}"))).collect::<Vec<_>>().join("&")
+}
+
+fn find_path(json: &Value, is_key: &dyn Fn(&str) -> bool) -> Option<Vec<String>> {
+    let object = json.as_object()?;
+    if let Some(name) = object.keys().find(|name| is_key(name)) {
+        return Some(vec![name.clone()]);
+    }
+    object.iter().find_map(|(name, field)| Some([vec![name.clone()], find_path(field, is_key)?].concat()))
+}
+
+fn set_path(json: &mut Value, path: &[String], key: Option<&str>) {
+    let Some(object) = json.as_object_mut() else { return };
+    match (path, key) {
+        ([], _) => {}
+        ([name], Some(key)) => _ = object.insert(name.clone(), key.into()),
+        ([name], None) => _ = object.remove(name),
+        ([name, rest @ ..], _) => set_path(object.entry(name).or_insert(serde_json::json!({})), rest, key),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_key_is_set_and_removed_in_bodies() {
+        let cases = [
+            (None, r#"{ "a": 1.10 }"#, r#"{ "a": 1.10 }"#, r#"{ "a": 1.10 }"#),
+            (None, r#"{"a":{"idempotencyKey":""}}"#, r#"{"a":{"idempotencyKey":"K"}}"#, r#"{"a":{}}"#),
+            (Some("meta.ref"), "{}", r#"{"meta":{"ref":"K"}}"#, r#"{"meta":{}}"#),
+            (Some("ref"), "ref=1&a=2", "a=2&ref=K", "a=2"),
+            (Some("X-Ref"), "{}", "{}", "{}"),
+        ];
+        for (name, body, with_key, without_key) in cases {
+            let location = KeyLocation::find(name, &HeaderMap::new(), "", body).unwrap();
+            assert_eq!(location.apply_to_body(body.to_owned(), Some("K")), with_key);
+            assert_eq!(location.apply_to_body(body.to_owned(), None), without_key);
+        }
+    }
+
+    #[test]
+    fn a_key_in_the_query_replaces_the_header() {
+        let location = KeyLocation::find(None, &HeaderMap::new(), "ClientToken=1", "").unwrap();
+        assert_eq!(location.apply_to_path("/run?ClientToken=1".to_owned(), Some("K")), "/run?ClientToken=K");
+        assert_eq!(location.header, None);
+    }
+}

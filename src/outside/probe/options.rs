@@ -1,0 +1,98 @@
+//! The probe's settings. Field comments are the command's help.
+
+use std::path::PathBuf;
+
+use clap::Args;
+
+use super::Check;
+use crate::model::Span;
+
+const REQUEST: &str = "Request";
+const COUNTING: &str = "Counting effects";
+const CHECKS: &str = "Checks";
+
+// URLs and headers stay strings here, because clap would quote an invalid value, credentials included.
+#[derive(Args, Clone, Debug, Default)]
+#[group(id = "probe-options")]
+#[command(group = clap::ArgGroup::new("counter").args(["count", "count_command"]))]
+#[non_exhaustive]
+pub struct Options {
+    /// Endpoint to test
+    pub url: String,
+    /// HTTP method [default: POST]
+    #[arg(short = 'X', long = "request", alias = "method", value_name = "METHOD", help_heading = REQUEST)]
+    pub method: Option<String>,
+    /// Header as 'Name: value', or @FILE; repeatable
+    #[arg(short = 'H', long = "header", value_name = "HEADER", help_heading = REQUEST)]
+    pub headers: Vec<String>,
+    /// Body or @FILE; {{unique}} is new for each test
+    ///
+    /// {{unique}} becomes a nine-digit number and {{uuid}} a UUID. The default content type is JSON if the body is JSON,
+    /// otherwise a form.
+    #[arg(short, long, value_name = "BODY", help_heading = REQUEST)]
+    pub data: Option<String>,
+    /// Key header or field [default: Idempotency-Key]
+    #[arg(long, value_name = "NAME", help_heading = REQUEST)]
+    pub key: Option<String>,
+    /// Response timeout [default: 10s]
+    #[arg(long, value_name = "TIME", help_heading = REQUEST)]
+    pub timeout: Option<Span>,
+    /// Also trust the certificates in this PEM file
+    #[arg(long, alias = "cacert", value_name = "FILE", help_heading = REQUEST)]
+    pub ca_cert: Option<PathBuf>,
+    /// Allow real writes to a non-loopback host
+    #[arg(long, help_heading = REQUEST)]
+    pub allow_remote: bool,
+
+    /// Count with a request, such as 'GET /orders'
+    ///
+    /// It must return a JSON list or number, and is sent with the --header values. Without a count, only responses are
+    /// compared.
+    #[arg(long, value_name = "REQUEST", help_heading = COUNTING)]
+    pub count: Option<String>,
+    /// Count with a shell command that prints a number
+    #[arg(long, value_name = "COMMAND", help_heading = COUNTING)]
+    pub count_command: Option<String>,
+    /// JSON pointer to the count, such as /total
+    #[arg(long, value_name = "POINTER", requires = "counter", help_heading = COUNTING)]
+    pub pointer: Option<String>,
+    /// Header for --count only, or @FILE; repeatable
+    #[arg(long = "count-header", value_name = "HEADER", requires = "count", help_heading = COUNTING)]
+    pub count_headers: Vec<String>,
+    /// Wait this long for asynchronous effects
+    ///
+    /// By default, twice as long as the first effect took to appear.
+    #[arg(long, value_name = "TIME", requires = "counter", help_heading = COUNTING)]
+    pub settle: Option<Span>,
+
+    /// Another valid body, for changed-body
+    #[arg(long, value_name = "BODY", help_heading = CHECKS)]
+    pub other_data: Option<String>,
+    /// Another user's header, for user-scope
+    #[arg(long, value_name = "HEADER", help_heading = CHECKS)]
+    pub other_user: Vec<String>,
+    /// Another URL or path, for route-scope
+    ///
+    /// It must accept the same body.
+    #[arg(long, value_name = "URL", help_heading = CHECKS)]
+    pub other_url: Option<String>,
+    /// Body that fails the handler, for after-error
+    #[arg(long, value_name = "BODY", help_heading = CHECKS)]
+    pub failing_data: Option<String>,
+    /// Repeat a request after this wait, for retention
+    #[arg(long, value_name = "TIME", help_heading = CHECKS)]
+    pub retention: Option<Span>,
+    /// Command that restarts the service, for restart
+    ///
+    /// It must stop the old process before it exits. The probe then waits for the service to accept connections.
+    #[arg(long, value_name = "COMMAND", help_heading = CHECKS)]
+    pub restart_command: Option<String>,
+    /// How long a key may stay locked [default: 2s]
+    ///
+    /// Three times the service's response time is added.
+    #[arg(long, value_name = "TIME", help_heading = CHECKS)]
+    pub lock_wait: Option<Span>,
+    /// Check ids to skip, comma-separated
+    #[arg(long, value_name = "IDS", value_delimiter = ',', hide_possible_values = true, help_heading = CHECKS)]
+    pub skip: Vec<Check>,
+}

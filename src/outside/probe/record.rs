@@ -1,0 +1,254 @@
+//! Converts a trial into a trace for the run screen.
+//!
+//! The probe sees when requests leave and responses arrive, and how many effects there were. Times inside the service, and
+//! which of several overlapping requests wrote, are estimates.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use super::judge::{Defect, Finding};
+use super::trial::{Counting, Ending, Exchange, Observations, Role, Trial};
+use super::{Check, Report};
+use crate::model::task::{Args, Name, Task};
+use crate::model::{AgentId, ArgsId, Fault, Scenario, Strategy, TaskId, Text, Time};
+use crate::trace::{
+    self, Answer, ChargeId, Delivery, Event, Key, Message, MessageId, Observed, Payload, Recorder as _, Refusal, Trace,
+    What,
+};
+
+const ESTIMATES: &str = "Times inside the service, and which of several overlapping requests wrote, are estimates.";
+
+impl Report {
+    /// For each check that ran, the trace of the trial that decided it.
+    pub fn traces(&self) -> impl Iterator<Item = (Check, Trace)> {
+        self.findings.iter().filter_map(|(&check, finding)| {
+            Some((check, build(check, finding, self.trial(check)?, &self.observations)))
+        })
+    }
+}
+
+/// A scenario whose task is this request, sent by a client that keeps one key.
+pub(super) fn scenario(name: &str, request: &Exchange) -> Scenario {
+    let short =
+        |text: &str| Name::new(&text.chars().take(Name::LONGEST).collect::<String>()).expect("a short, safe name");
+    let task = Task { id: short("probe"), tool: short(&request.route), args: args(request), effect: None };
+    let strategy = Strategy::preset("pinned-intent-key").expect("a preset");
+    Scenario { name: Text::new(name), task, ..Scenario::new(strategy, Fault::preset("none").expect("a preset")) }
+}
+
+pub(super) fn millis(duration: Duration) -> u64 {
+    u64::try_from(duration.as_millis()).unwrap_or(u64::MAX)
+}
+
+fn args(request: &Exchange) -> Args {
+    let mut fields = vec![("body", request.body.as_str()), ("tool", &request.route)];
+    if request.role == Role::OtherUser {
+        fields.push(("as", "other user"));
+    }
+    Args::new(fields.into_iter().map(|(name, value)| (name.to_owned(), value.into())).collect())
+        .expect("no reserved name")
+}
+
+/// The phases of an exchange, in order.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Phase {
+    Send,
+    Arrive,
+    Commit,
+    Respond,
+    End,
+}
+
+fn build(check: Check, finding: &Finding, trial: &Trial, observations: &Observations) -> Trace {
+    let name = format!("probe {check}");
+    let mut builder = Builder {
+        trace: Trace::new(Arc::new(scenario(&name, trial.first()))),
+        trial,
+        effects: attribute_effects(trial, observations.counting),
+        keys: BTreeMap::new(),
+        requests: BTreeMap::new(),
+        responses: BTreeMap::new(),
+        charges: BTreeMap::new(),
+        effects_per_task: [0; 2],
+        now: Time::ZERO,
+    };
+    let mut steps = Vec::new();
+    for index in 0..trial.exchanges.len() {
+        for phase in [Phase::Send, Phase::Arrive, Phase::Commit, Phase::Respond, Phase::End] {
+            steps.push((builder.offset(index, phase), phase, index));
+        }
+    }
+    steps.sort_unstable();
+    for (offset, phase, index) in steps {
+        builder.now = Time::from_ms(millis(offset));
+        builder.step(index, phase);
+    }
+    let succeeded = trial.successes().next().is_some();
+    builder.record(What::Reported(if succeeded { trace::Report::Completed } else { trace::Report::UnknownEscalate }));
+    builder.record(What::Ended { never_landed: 0 });
+    builder.trace.observe(Observed {
+        ledger_known: observations.effects(trial).is_some() && trial.problem.is_none(),
+        promise_known: false,
+        tasks_missing: (finding.defect == Some(Defect::WrongReplay)).into(),
+        notes: vec![Text::new(&format!("{check}: {}: {}.", finding.status, finding.summary)), Text::new(ESTIMATES)],
+        ..Observed::whole(Text::new(&name))
+    });
+    builder.trace
+}
+
+/// The number of effects of each exchange. Without a count, each new result is one.
+fn attribute_effects(trial: &Trial, counting: Counting) -> Vec<u64> {
+    /// Keeps a record small if the count jumps.
+    const EFFECTS_MAX: usize = 1_000;
+    let exchanges = &trial.exchanges;
+    let is_new_result = |index: usize| {
+        let mut earlier =
+            exchanges[..index].iter().filter_map(Exchange::success).filter(|reply| !reply.is_marked_replay);
+        exchanges[index].success().is_some_and(|reply| {
+            !reply.is_marked_replay && earlier.all(|other| reply.evidence.is_distinct_from(&other.evidence))
+        })
+    };
+    let Counting::Reliable { unit } = counting else {
+        return (0..exchanges.len()).map(|index| is_new_result(index).into()).collect();
+    };
+    let mut effects = vec![0; exchanges.len()];
+    let mut start = 0;
+    for (end, exchange) in exchanges.iter().enumerate() {
+        let Some(counted) = exchange.counted else { continue };
+        // The requests since the previous count, likeliest writer first.
+        let mut writers: Vec<usize> = (start..=end).collect();
+        writers.sort_by_key(|&index| match &exchanges[index] {
+            exchange if exchange.role == Role::Abandoned => 0,
+            _ if is_new_result(index) => 1,
+            exchange if exchange.is_refused() || exchange.is_marked_replay() => 3,
+            _ => 2,
+        });
+        for (&writer, _) in writers.iter().cycle().zip(0..counted.div_ceil(unit)).take(EFFECTS_MAX) {
+            effects[writer] += 1;
+        }
+        start = end + 1;
+    }
+    effects
+}
+
+/// Records phases in time order. Its maps are keyed by exchange index.
+struct Builder<'a> {
+    trace: Trace,
+    trial: &'a Trial,
+    effects: Vec<u64>,
+    keys: BTreeMap<&'a str, Key>,
+    requests: BTreeMap<usize, MessageId>,
+    responses: BTreeMap<usize, MessageId>,
+    charges: BTreeMap<usize, ChargeId>,
+    effects_per_task: [u32; 2],
+    now: Time,
+}
+
+impl Builder<'_> {
+    /// The time of a phase since the trial began. Each direction is drawn as a fifth of the round trip.
+    fn offset(&self, index: usize, phase: Phase) -> Duration {
+        let exchange = &self.trial.exchanges[index];
+        let fifths = match phase {
+            Phase::Send => 0,
+            Phase::Arrive => 1,
+            Phase::Commit => 3,
+            Phase::Respond => 4,
+            Phase::End => 5,
+        };
+        exchange.sent.saturating_sub(self.trial.first().sent)
+            + exchange.ended.saturating_sub(exchange.sent) * fifths / 5
+    }
+
+    fn step(&mut self, index: usize, phase: Phase) {
+        let exchange = &self.trial.exchanges[index];
+        let attempt = number(index + 1);
+        let key = exchange
+            .key
+            .as_deref()
+            .map(|text| *self.keys.entry(text).or_insert_with(|| Key::Given(self.trace.learn_key(Text::new(text)))));
+        match phase {
+            Phase::Send => {
+                let is_changed = matches!(exchange.role, Role::OtherBody | Role::OtherUser | Role::OtherUrl);
+                let args = if is_changed { self.trace.learn_args(args(exchange)) } else { ArgsId::default() };
+                self.record(What::AttemptStarted { attempt, key, times_out_at: None });
+                let payload = Payload::Request { attempt, call: attempt, copy_of: None, key, args };
+                let id = self.send(payload, self.offset(index, Phase::Arrive));
+                self.requests.insert(index, id);
+            }
+            Phase::Arrive => self.record(What::Arrived(self.requests[&index])),
+            Phase::Commit => (0..self.effects[index]).for_each(|_| self.commit(index, key)),
+            Phase::Respond => {
+                if let Some(answer) = self.answer(index) {
+                    let payload = Payload::Response { to: self.requests[&index], attempt, call: attempt, answer };
+                    let id = self.send(payload, self.offset(index, Phase::End));
+                    self.responses.insert(index, id);
+                }
+            }
+            Phase::End => {
+                self.record(self.responses.get(&index).map_or(What::TimedOut { attempt }, |id| What::Arrived(*id)));
+            }
+        }
+    }
+
+    fn commit(&mut self, index: usize, key: Option<Key>) {
+        let is_separate = matches!(self.trial.exchanges[index].role, Role::NewKey | Role::OtherUser | Role::OtherUrl);
+        // Tasks are numbered in the order of their first effect.
+        let task = usize::from(is_separate && self.effects_per_task[0] > 0);
+        let charge = ChargeId::from_index(self.effects_per_task.iter().sum());
+        self.effects_per_task[task] += 1;
+        self.charges.insert(index, charge);
+        let nth = Some(self.effects_per_task[task]);
+        let request = self.requests[&index];
+        self.record(What::Committed {
+            charge,
+            request,
+            key,
+            task: TaskId::from_index(number(task)),
+            nth,
+            earlier: false,
+        });
+    }
+
+    /// Records the service's decision, and returns the response if the probe saw one.
+    fn answer(&mut self, index: usize) -> Option<Answer> {
+        let request = self.requests[&index];
+        let reply = match &self.trial.exchanges[index].ending {
+            Ending::Reply(reply) => reply,
+            Ending::HungUp | Ending::TimedOut => return None,
+            Ending::Broken(_) => return Some(Answer::Broken { refused: false }),
+            Ending::NotSent(_) => return Some(Answer::Broken { refused: true }),
+        };
+        if reply.is_success() {
+            let own = self.charges.get(&index).copied();
+            let charge = own.or(self.charges.values().next().copied());
+            let replayed = own.is_none() && charge.is_some();
+            if replayed {
+                self.record(What::Replayed { charge, request });
+            }
+            Some(Answer::Success { charge, replayed })
+        } else if (300..500).contains(&reply.status) {
+            let refusal = Refusal::Status { status: reply.status };
+            self.record(What::Refused { refusal, request });
+            Some(Answer::Refused(refusal))
+        } else {
+            self.record(What::Failed { request, replayed: reply.is_marked_replay });
+            Some(Answer::Error { replayed: reply.is_marked_replay })
+        }
+    }
+
+    fn send(&mut self, payload: Payload, arrives: Duration) -> MessageId {
+        let id = MessageId::from_index(number(self.trace.messages().len()));
+        let delivery = Delivery::Arrives(Time::from_ms(millis(arrives)));
+        self.record(What::Sent(Message { id, agent: AgentId::default(), sent_at: self.now, delivery, payload }));
+        id
+    }
+
+    fn record(&mut self, what: What) {
+        self.trace.record(Event { at: self.now, agent: AgentId::default(), what });
+    }
+}
+
+fn number(index: usize) -> u32 {
+    u32::try_from(index).expect("a trial has few requests")
+}

@@ -1,0 +1,121 @@
+//! The result of a probe, and the parts that its output formats share.
+
+mod json;
+mod junit;
+mod plan;
+mod text;
+
+use std::collections::BTreeMap;
+
+pub(super) use plan::plan;
+use strum::VariantArray as _;
+
+use super::Check;
+use super::judge::{self, Advice, Defect, Finding, Status};
+use super::target::Target;
+use super::trial::{Counting, Observations, Trial};
+use crate::model::Span;
+
+/// An output format.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
+#[non_exhaustive]
+pub enum Format {
+    Text,
+    Json,
+    Markdown,
+    Junit,
+}
+
+/// The status of every check, with the requests behind it.
+#[derive(Debug)]
+pub struct Report {
+    pub(super) target: String,
+    pub(super) findings: BTreeMap<Check, Finding>,
+    pub(super) observations: Observations,
+    pub(super) retention: Option<Span>,
+    requests_max: usize,
+}
+
+impl Report {
+    pub(super) fn new(target: &Target, observations: Observations) -> Self {
+        let finding = |check: Check| match check.skip_reason(&target.options) {
+            Some(reason) => Finding::new(Status::Skipped, reason),
+            None => judge::check(check, &observations),
+        };
+        Self {
+            target: target.name(),
+            findings: Check::all().map(|check| (check, finding(check))).collect(),
+            observations,
+            retention: target.options.retention,
+            requests_max: target.requests_max(),
+        }
+    }
+
+    /// Whether no check failed or was unknown.
+    pub fn passed(&self) -> bool {
+        self.first_failure().is_none()
+    }
+
+    /// The first check that failed or was unknown.
+    pub fn first_failure(&self) -> Option<Check> {
+        Check::all().find(|check| self.findings[check].status.fails())
+    }
+
+    pub fn render(&self, format: Format) -> String {
+        match format {
+            Format::Text => text::plain(self),
+            Format::Markdown => text::markdown(self),
+            Format::Json => json::render(self),
+            Format::Junit => junit::render(self),
+        }
+    }
+
+    /// The trial that decided a check; `None` if the check was skipped.
+    pub(super) fn trial(&self, check: Check) -> Option<&Trial> {
+        let finding = &self.findings[&check];
+        if finding.status == Status::Skipped { None } else { self.observations.of(check).get(finding.trial) }
+    }
+
+    fn advice(&self, check: Check) -> Option<Advice> {
+        let defect = self.findings[&check].defect?;
+        // If even a plain retry duplicates, that explains every other duplicate.
+        let ignores_keys = defect == Defect::Duplicate && self.findings[&Check::Replay].defect == Some(defect);
+        Some(defect.advice(if ignores_keys { Check::Replay } else { check }))
+    }
+
+    fn count(&self, status: Status) -> usize {
+        self.findings.values().filter(|finding| finding.status == status).count()
+    }
+
+    fn requests_sent(&self) -> usize {
+        self.observations.trials.values().flatten().map(|trial| trial.exchanges.len()).sum()
+    }
+
+    /// The total increase of the count, if it was reliable.
+    fn effects(&self) -> Option<u64> {
+        self.observations.trials.values().flatten().map(|trial| self.observations.effects(trial)).sum()
+    }
+
+    fn totals(&self) -> String {
+        let present = Status::VARIANTS.iter().rev().filter(|status| self.count(**status) > 0);
+        let counts: Vec<_> = present.map(|status| format!("{} {status}", self.count(*status))).collect();
+        format!("{}. Sent {} of at most {} write requests.", counts.join(", "), self.requests_sent(), self.requests_max)
+    }
+
+    /// States the evidence that the results rest on.
+    fn evidence(&self) -> String {
+        let total = self.effects().map(|effects| format!(": {effects} in total")).unwrap_or_default();
+        match self.observations.counting {
+            Counting::Off => {
+                "Only responses were compared. Pass --count or --count-command to count effects.".to_owned()
+            }
+            Counting::Blind | Counting::Noisy => "The count was unusable, so only responses were compared.".to_owned(),
+            Counting::Reliable { unit: 1 } => format!("Effects were counted{total}."),
+            Counting::Reliable { unit } => {
+                format!(
+                    "Effects were counted{total}. One request raised the count by {unit}, which is taken as one effect."
+                )
+            }
+        }
+    }
+}

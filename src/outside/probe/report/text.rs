@@ -1,0 +1,90 @@
+//! The text and Markdown reports.
+
+use super::Report;
+use crate::model::text::{fit, wrap};
+use crate::probe::Check;
+use crate::probe::judge::Status;
+use crate::probe::trial::Exchange;
+use crate::report::markdown::cell;
+
+const COLUMNS: usize = 100;
+/// A longer trial is shown as its first requests and its last one.
+const REQUESTS_SHOWN: usize = 5;
+
+pub(super) fn plain(report: &Report) -> String {
+    let mut lines = vec![report.target.clone(), String::new()];
+    for (check, finding) in &report.findings {
+        lines.extend(hanging(&format!("{:<9}{check:<18}", finding.status), &finding.summary));
+    }
+    for check in explained(report) {
+        lines.push(format!("\n{check}: {}", report.findings[&check].status));
+        lines.extend(details(report, check).iter().map(|line| format!("  {line}")));
+    }
+    lines.extend([String::new(), report.totals(), report.evidence()]);
+    lines.join("\n") + "\n"
+}
+
+pub(super) fn markdown(report: &Report) -> String {
+    let mut lines = vec![
+        format!("# Idempotency probe of {}\n", cell(&report.target)),
+        format!("{} {}\n", report.totals(), report.evidence()),
+        "| Check | Status | Result |\n|---|---|---|".to_owned(),
+    ];
+    for (check, finding) in &report.findings {
+        lines.push(format!("| `{check}` | {} | {} |", finding.status, cell(&finding.summary)));
+    }
+    for check in explained(report) {
+        lines.push(format!("\n## {check}: {}\n", report.findings[&check].status));
+        // No response text can end an indented code block.
+        lines.extend(details(report, check).iter().map(|line| format!("    {line}")));
+    }
+    lines.join("\n") + "\n"
+}
+
+/// The checks whose details are shown: every failure, and the first unknown for each reason.
+fn explained(report: &Report) -> impl Iterator<Item = Check> {
+    Check::all().filter(|check| {
+        let finding = &report.findings[check];
+        let is_first = report.findings.range(..check).all(|(_, earlier)| earlier.summary != finding.summary);
+        finding.status == Status::Fail || (finding.status == Status::Unknown && is_first)
+    })
+}
+
+/// The requests and effects of the deciding trial, and the usual cause and fix.
+pub(super) fn details(report: &Report, check: Check) -> Vec<String> {
+    let Some(trial) = report.trial(check) else { return Vec::new() };
+    let mut lines = Vec::new();
+    let mut previous = String::new();
+    let hidden = REQUESTS_SHOWN - 2..trial.exchanges.len() - 1;
+    for (index, exchange) in trial.exchanges.iter().enumerate() {
+        let request = request_line(exchange);
+        if request != previous {
+            lines.push(fit(&request, COLUMNS, "..."));
+            previous = request;
+        }
+        if trial.exchanges.len() <= REQUESTS_SHOWN || !hidden.contains(&index) {
+            lines.push(fit(&format!("  {:<10} -> {}", exchange.role, exchange.ending), COLUMNS, "..."));
+        } else if index == hidden.start {
+            lines.push(format!("  ({} more)", hidden.len()));
+        }
+    }
+    let effects = report.observations.effects(trial);
+    lines.push(format!("Effects:     {}", effects.map_or("not counted".to_owned(), |effects| effects.to_string())));
+    if let Some(advice) = report.advice(check) {
+        lines.extend(hanging("Usual cause: ", advice.cause));
+        lines.extend(hanging("Fix:         ", advice.fix));
+    }
+    lines
+}
+
+fn request_line(exchange: &Exchange) -> String {
+    let key = exchange.key.as_ref().map_or("no key".to_owned(), |key| format!("key {key:.8}"));
+    format!("{}  {key}  {}", exchange.route, exchange.body).trim_end().to_owned()
+}
+
+/// Wraps `text` with a hanging indent after `label`.
+fn hanging(label: &str, text: &str) -> Vec<String> {
+    let width = label.len();
+    let labels = std::iter::once(label).chain(std::iter::repeat(""));
+    labels.zip(wrap(text, COLUMNS - width)).map(|(label, line)| format!("{label:width$}{line}")).collect()
+}

@@ -1,0 +1,161 @@
+//! The status of each check, compared with the service's own rows.
+
+use crate::run::{COUNT, DATA, OPTIONAL, in_parallel, probe};
+use crate::service::{Quirk, Service};
+
+const DEFAULT_CHECKS: &str = "replay concurrent disconnect new-key volatile-headers missing-key";
+
+#[test]
+fn a_correct_service_passes_100_runs_out_of_100() {
+    in_parallel(0..10, |_| {
+        let service = Service::start(&[]);
+        for _ in 0..10 {
+            let run = probe(&service, &[&["--data", r#"{"item":"book"}"#], COUNT]);
+            assert_eq!((run.code, &*run.with_status("pass")), (0, DEFAULT_CHECKS), "{}", run.summary());
+        }
+        assert_eq!(service.rows.lock().len(), 10 * 13);
+    });
+}
+
+#[test]
+fn each_defect_fails_its_check() {
+    let cases = [
+        (Quirk::EmptyReplay, "replay", "other-result"),
+        (Quirk::ForgetsOnHangUp, "disconnect", "duplicate"),
+        (Quirk::StuckOnHangUp, "disconnect", "stuck-key"),
+        (Quirk::IgnoresBody, "changed-body", "wrong-replay"),
+        (Quirk::BodyInKey, "changed-body", "duplicate"),
+        (Quirk::FingerprintsTracing, "volatile-headers", "retry-fails"),
+        (Quirk::SharedByUsers, "user-scope", "wrong-replay"),
+        (Quirk::SharedByRoutes, "route-scope", "wrong-replay"),
+        (Quirk::StuckOnError, "after-error", "stuck-key"),
+        (Quirk::WritesBeforeError, "after-error", "duplicate"),
+        (Quirk::ShortRetention, "retention", "duplicate"),
+        (Quirk::KeysInMemory, "restart", "duplicate"),
+        (Quirk::NoLock, "concurrent", "duplicate"),
+        (Quirk::KeyedByPayload, "new-key", "wrong-replay"),
+    ];
+    in_parallel(cases, |(quirk, check, defect)| {
+        let extra: &[&str] = match quirk {
+            Quirk::ShortRetention => &["--retention=4s"],
+            // These two defects also cause a real duplicate in the skipped check.
+            Quirk::NoLock => &["--skip=disconnect"],
+            Quirk::KeyedByPayload => &["--skip=changed-body"],
+            _ => &[],
+        };
+        let service = Service::start(&[quirk]);
+        let run = probe(&service, &[DATA, COUNT, OPTIONAL, extra]);
+        let actual = (run.code, &*run.with_status("fail"), &*run.with_status("unknown"));
+        assert_eq!(actual, (1, check, ""), "{quirk:?}\n{}", run.summary());
+        assert_eq!(run.check(check)["defect"], defect, "{quirk:?}");
+        run.assert_effects_match(&service);
+    });
+}
+
+#[test]
+fn no_defect_passes_its_check_with_weaker_evidence() {
+    let defects = [
+        (Quirk::IgnoresKey, "replay"),
+        (Quirk::NoLock, "concurrent"),
+        (Quirk::ForgetsOnHangUp, "disconnect"),
+        (Quirk::IgnoresBody, "changed-body"),
+        (Quirk::KeyedByPayload, "new-key"),
+        (Quirk::SharedByUsers, "user-scope"),
+        (Quirk::SharedByRoutes, "route-scope"),
+        (Quirk::WritesBeforeError, "after-error"),
+        (Quirk::KeysInMemory, "restart"),
+    ];
+    in_parallel(defects, |(defect, check)| {
+        let status = |quirks: &[Quirk], count| {
+            probe(&Service::start(quirks), &[DATA, count, OPTIONAL]).check(check)["status"].clone()
+        };
+        let opaque = [defect, Quirk::NoReplayMarker, Quirk::ConstantResponse];
+        assert_eq!(status(&opaque, COUNT), "fail", "{defect:?}");
+        assert_ne!(status(&opaque, &[]), "pass", "{defect:?}");
+        let by_ids = match check {
+            "disconnect" | "after-error" => "warn",
+            "new-key" => "unknown",
+            _ => "fail",
+        };
+        assert_eq!(status(&[defect, Quirk::NoReplayMarker], &[]), by_ids, "{defect:?}");
+    });
+}
+
+#[test]
+fn correct_variations_pass_and_harmless_deviations_warn() {
+    let cases: [(&[Quirk], &[&str], &str); 12] = [
+        (&[], &[], ""),
+        (&[Quirk::RequiresKey], &[], ""),
+        (&[Quirk::WaitsForLock], &[], ""),
+        (&[Quirk::Gzip], &[], ""),
+        (&[Quirk::NoReplayMarker, Quirk::ConstantResponse], &[], ""),
+        (&[Quirk::Queued], &[], ""),
+        (&[Quirk::TwoRowsPerOrder], &[], ""),
+        (&[Quirk::CountsPerUser], &[], ""),
+        (&[Quirk::KeyInBody], &["--key=ref"], ""),
+        (&[Quirk::LosesLocation], &[], "replay"),
+        (&[Quirk::RefusesRepeats], &[], "replay"),
+        (&[Quirk::UniqueItems], &[], "new-key"),
+    ];
+    in_parallel(cases, |(quirks, extra, warnings)| {
+        let run = probe(&Service::start(quirks), &[DATA, COUNT, OPTIONAL, &["--retention=100ms"], extra]);
+        let actual = (run.code, &*run.with_status("warn"), &*run.with_status("skipped"));
+        assert_eq!(actual, (0, warnings, ""), "{quirks:?}\n{}", run.summary());
+    });
+}
+
+#[test]
+fn a_correct_service_passes_without_a_count() {
+    in_parallel([&[][..], &[Quirk::NoReplayMarker], &[Quirk::RefusesRepeats]], |quirks| {
+        let run = probe(&Service::start(quirks), &[DATA, OPTIONAL]);
+        assert_eq!(run.code, 0, "{quirks:?}\n{}", run.summary());
+        assert_eq!(run.json()["evidence"], "responses");
+    });
+}
+
+#[test]
+fn the_count_reveals_duplicates_behind_a_perfect_replay() {
+    let cases: [(&[Quirk], &[&str]); 3] = [
+        (&[Quirk::WritesOnReplay], &[]),
+        (&[Quirk::WritesLateOnReplay], &["--settle=1s"]),
+        (&[Quirk::IgnoresKey, Quirk::Queued, Quirk::ConstantResponse], &["--settle=1s"]),
+    ];
+    in_parallel(cases, |(quirks, settle)| {
+        let service = Service::start(quirks);
+        let run = probe(&service, &[DATA, COUNT, settle, &["--skip=concurrent,disconnect"]]);
+        assert_eq!(run.with_status("fail"), "replay volatile-headers", "{quirks:?}\n{}", run.summary());
+        run.assert_effects_match(&service);
+    });
+    assert_eq!(probe(&Service::start(&[Quirk::WritesLateOnReplay]), &[DATA, COUNT]).code, 1);
+}
+
+#[test]
+fn an_unusable_setup_is_unknown_and_names_the_option() {
+    let fixed_data = &["-d", r#"{"item":"book"}"#][..];
+    let cases: [(&[Quirk], &[&[_]], _, _); 9] = [
+        (&[], &[DATA, &["--count-command=echo 7"]], "replay", "--count"),
+        (&[Quirk::PageOfFive], &[DATA, COUNT], "concurrent", "--count"),
+        (&[Quirk::OtherWriter], &[DATA, COUNT], "replay", "--settle"),
+        (&[Quirk::UniqueItems], &[fixed_data, COUNT], "disconnect", "{{unique}}"),
+        (&[Quirk::NoReplayMarker, Quirk::ConstantResponse], &[DATA], "replay", "--count"),
+        (&[Quirk::IgnoresBody], &[DATA, COUNT, &["--other-data={}"]], "changed-body", "--other-data"),
+        (
+            &[Quirk::SharedByUsers],
+            &[DATA, &["--other-user=Authorization: Bearer expired"]],
+            "user-scope",
+            "--other-user",
+        ),
+        (&[], &[DATA, COUNT, &[r#"--failing-data={"item":"fine"}"#]], "after-error", "--failing-data"),
+        (&[], &[DATA, COUNT, &["--restart-command=exit 3"]], "restart", "--restart-command"),
+    ];
+    in_parallel(cases, |(quirks, args, id, option)| {
+        let run = probe(&Service::start(quirks), args);
+        let check = run.check(id);
+        assert_eq!((run.code, &*run.with_status("fail")), (1, ""), "{quirks:?}\n{}", run.summary());
+        assert!(
+            check["status"] == "unknown" && check["summary"].as_str().unwrap().contains(option),
+            "{}",
+            run.summary()
+        );
+    });
+}

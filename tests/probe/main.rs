@@ -1,0 +1,7 @@
+//! `retryscope probe` against loopback services with known defects, and the lab's control API.
+
+mod checks;
+mod command;
+mod control;
+mod run;
+mod service;
