@@ -143,8 +143,7 @@
 
   /** @type {() => Step[]} */
   const steps = () => data.strips[strip].steps;
-  slider.setAttribute("aria-label";
-  const isLesson ? "Page" : "Time");
+  slider.setAttribute("aria-label", isLesson ? "Page" : "Time");
 
   /** @param {string} text In a lesson, `backticks` mark code. */
   function setCaption(text) {

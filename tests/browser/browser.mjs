@@ -1,4 +1,4 @@
-// One Chromium for all checks, and pages in it that may ask nobody for anything.
+// Shared helpers: one Chromium for all checks, in which any unexpected network request is a failure.
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -9,11 +9,11 @@ const { CHROMIUM, PROGRAM, ROOM } = process.env;
 const ARGS = ['--headless', '--no-sandbox', '--disable-gpu', '--disable-quic', '--no-first-run',
   '--disable-background-networking', '--disable-component-update', '--disable-sync'];
 
-// Where things stand does not hang on the theme, nor what colour they have on the width: each width has one of the two.
+// Layout and theme are independent, so each width is tested with one theme.
 export const SIZES = [360, 480, 768, 1280, 1920].map((width, n) => ({ width, theme: ['dark', 'light'][n % 2] }));
 export const BYTES_MAX = 500_000;
-// Ends what hangs, and nothing that is only slow: a machine that does much else takes ten times as long.
-export const PATIENCE_MS = 300_000;
+// Generous, because a loaded machine can be ten times slower.
+export const TIMEOUT_MS = 300_000;
 
 export const results = {
   passed: 0,
@@ -22,7 +22,10 @@ export const results = {
   fail(name, why) { this.failed += 1; console.error(`FAILED ${name}: ${why}`); },
 };
 
-/** Counts a check, and tells one that does not hold. */
+/**
+ * Records a check and prints it if it fails.
+ * @type {(name: string, holds: boolean, found?: unknown) => void}
+ */
 export function check(name, holds, found = '') {
   if (holds) results.pass();
   else results.fail(name, `found ${JSON.stringify(found)}`);
@@ -32,51 +35,61 @@ export const same = (name, found, right) => check(name, found === right, { found
 
 let context;
 
-/** A browser with a profile of its own, which knows nothing and keeps nothing. */
+/** Launches the browser with a temporary profile. */
 export async function launch() {
   const profile = mkdtempSync(join(ROOM, 'profile-'));
-  context = await chromium.launchPersistentContext(profile, { executablePath: CHROMIUM, headless: true, args: ARGS, hasTouch: true, timeout: PATIENCE_MS });
-  context.setDefaultTimeout(PATIENCE_MS);
+  context = await chromium.launchPersistentContext(profile, { executablePath: CHROMIUM, headless: true, args: ARGS, hasTouch: true, timeout: TIMEOUT_MS });
+  context.setDefaultTimeout(TIMEOUT_MS);
 }
 
 export const close = () => context.close();
 
 export const run = (...args) => execFileSync(PROGRAM, args, { encoding: 'utf8', maxBuffer: 1 << 26 });
 
-/** Makes a file with the program, and gives its address. */
+/**
+ * Saves the program's output to a file.
+ * @type {(name: string, ...args: string[]) => {file: string, address: string, bytes: number}}
+ */
 export function make(name, ...args) {
   const file = join(ROOM, name);
   writeFileSync(file, run(...args));
   return { file, address: pathToFileURL(file).href, bytes: statSync(file).size };
 }
 
+/** @type {(name: string, text: string) => {file: string, address: string}} */
 export function write(name, text) {
   const file = join(ROOM, name);
   writeFileSync(file, text);
   return { file, address: pathToFileURL(file).href };
 }
 
-/** Opens a page. Whatever it asks of the network or complains of is counted as a failure, unless it may complain. */
-export async function open(address, { width = 1280, height = 900, theme = 'dark', calm = false, mayComplain = false } = {}) {
+/**
+ * Opens a page. Network requests and console errors count as failures.
+ * @type {(address: string, options?: object) => Promise<import('playwright-core').Page>}
+ */
+export async function open(address, { width = 1280, height = 900, theme = 'dark', reducedMotion = false, allowConsoleErrors = false } = {}) {
   const page = await context.newPage();
   await page.setViewportSize({ width, height });
-  await page.emulateMedia({ colorScheme: theme, reducedMotion: calm ? 'reduce' : 'no-preference' });
-  page.on('console', (message) => { if (!mayComplain && ['error', 'warning'].includes(message.type())) results.fail('console', message.text()); });
+  await page.emulateMedia({ colorScheme: theme, reducedMotion: reducedMotion ? 'reduce' : 'no-preference' });
+  page.on('console', (message) => { if (!allowConsoleErrors && ['error', 'warning'].includes(message.type())) results.fail('console', message.text()); });
   page.on('pageerror', (error) => results.fail('script', error.message));
   page.on('request', (request) => { if (request.url() !== address) results.fail('network', request.url()); });
-  await page.addInitScript(teach);
+  await page.addInitScript(installMeasurements);
   await page.goto(address);
   // The screens are unpacked once the rest of the page is there.
   await page.waitForFunction(() => !document.getElementById('screen') || document.getElementById('screen').dataset.frame);
   return page;
 }
 
-/** A page on a phone that nobody knows: 390 by 844, fingers, and cookies of its own. It may talk to where it came from. */
+/**
+ * Opens a page on an emulated phone with its own cookies. Same-origin requests are allowed.
+ * @type {(address: string, options?: object) => Promise<import('playwright-core').Page>}
+ */
 export async function phone(address, { theme = 'dark' } = {}) {
   const own = await context.browser().newContext({ viewport: { width: 390, height: 844 }, hasTouch: true, isMobile: true, colorScheme: theme });
-  own.setDefaultTimeout(PATIENCE_MS);
+  own.setDefaultTimeout(TIMEOUT_MS);
   const page = await own.newPage();
-  // A browser complains of being told to wait (429), and of a network that is gone; the page does with both.
+  // The browser logs 429 responses and lost connections, which the page handles.
   const isWait = (message) => /status of 429|ERR_INTERNET_DISCONNECTED/.test(message.text());
   page.on('console', (message) => { if (['error', 'warning'].includes(message.type()) && !isWait(message)) results.fail('console', message.text()); });
   page.on('pageerror', (error) => results.fail('script', error.message));
@@ -87,10 +100,10 @@ export async function phone(address, { theme = 'dark' } = {}) {
       const [x, y, z] = parts(color).map((c) => (c / 255 <= 0.03928 ? c / 255 / 12.92 : ((c / 255 + 0.055) / 1.055) ** 2.4));
       return 0.2126 * x + 0.7152 * y + 0.0722 * z;
     };
-    // The least contrast of any text to the ground of the page.
+    // The lowest contrast between any text and the background.
     globalThis.contrast = () => {
       const ground = light(getComputedStyle(document.body).backgroundColor);
-      return Math.min(...[...document.querySelectorAll('h1, button, #said')].map((one) => {
+      return Math.min(...[...document.querySelectorAll('h1, button, #status')].map((one) => {
         const text = light(getComputedStyle(one).color);
         return (Math.max(text, ground) + 0.05) / (Math.min(text, ground) + 0.05);
       }));
@@ -103,14 +116,14 @@ export async function phone(address, { theme = 'dark' } = {}) {
 /** The rows of the screen as text. */
 export const rows = (page) => page.$$eval('#screen > div', (rows) => rows.map((row) => row.textContent));
 
-/** What the looks of the page are, worked out inside of it. */
-function teach() {
+/** Runs inside the page and defines `window.looks`, which measures layout and contrast. */
+function installMeasurements() {
   // A page wider than its window, a row wider or narrower than the screen.
-  const misfits = () => {
+  const overflows = () => {
     const found = [];
     const wide = document.documentElement.clientWidth;
     if (document.documentElement.scrollWidth > wide) found.push('the page is ' + document.documentElement.scrollWidth + ' wide');
-    for (const id of ['screen', 'theme', 'slider', 'forward', 'said']) {
+    for (const id of ['screen', 'theme', 'slider', 'forward', 'caption']) {
       const box = document.getElementById(id).getBoundingClientRect();
       if (box.width > 0 && (box.left < 0 || box.right > wide + 0.5)) found.push(id + ' ends at ' + box.right);
     }
@@ -120,7 +133,7 @@ function teach() {
     }
     return found;
   };
-  // How far text and ground are apart, as WCAG counts it: the least over all that is on screen.
+  // The lowest WCAG contrast ratio on the screen.
   const parts = (color) => color.match(/[\d.]+/g).map(Number);
   const light = (color) => {
     const [x, y, z] = parts(color).map((c) => (c / 255 <= 0.03928 ? c / 255 / 12.92 : ((c / 255 + 0.055) / 1.055) ** 2.4));
@@ -141,19 +154,25 @@ function teach() {
     }
     return least;
   };
-  window.looks = () => ({ misfits: misfits(), contrast: contrast() });
+  window.looks = () => ({ overflows: overflows(), contrast: contrast() });
 }
 
-/** What axe knows of that would be in the way of who sees little, or goes by ear or by keyboard. */
+/**
+ * Runs the axe accessibility audit.
+ * @type {(name: string, page: import('playwright-core').Page) => Promise<void>}
+ */
 export async function audit(name, page) {
   await page.evaluate(readFileSync(join(ROOM, 'node_modules/axe-core/axe.min.js'), 'utf8'));
   const found = await page.evaluate(async () => (await axe.run()).violations.map(({ help, nodes }) => [help, nodes[0].html]));
-  check(`${name}, for everyone`, found.length === 0, found);
+  check(`${name}: accessibility`, found.length === 0, found);
 }
 
-export const misfits = async (page) => (await page.evaluate(() => looks())).misfits;
+export const overflows = async (page) => (await page.evaluate(() => looks())).overflows;
 
-/** Presses a key so many times, and looks at the page before each. */
+/**
+ * Presses a key repeatedly, checking layout and contrast at each step.
+ * @type {(name: string, page: import('playwright-core').Page, key: string, times: number) => Promise<void>}
+ */
 export async function walk(name, page, key, times) {
   const found = await page.evaluate(([key, times]) => Array.from({ length: times }, () => {
     const look = looks();
@@ -161,7 +180,7 @@ export async function walk(name, page, key, times) {
     return look;
   }), [key, times]);
   for (const [n, look] of found.entries()) {
-    check(`${name}, step ${n}`, look.misfits.length === 0, look.misfits);
+    check(`${name}, step ${n}`, look.overflows.length === 0, look.overflows);
     check(`contrast of ${name}, step ${n}`, look.contrast > 4.5, look.contrast);
   }
 }

@@ -8,7 +8,7 @@ export async function matrixPage() {
   const page = await open(made.address, { width: 1280 });
   const cells = page.locator('#runs td button');
   same('sixteen cells', await cells.count(), 16);
-  check('it opens on the first that goes wrong', (await title(page)).startsWith('naive retry under lost-ack'));
+  check('it opens on the first duplicate', (await title(page)).startsWith('naive retry under lost-ack'));
   for (const [n, right] of runs.entries()) {
     await cells.nth(n).click();
     await page.keyboard.press('Home');
@@ -37,6 +37,7 @@ export async function matrixPage() {
 
 const title = (page) => page.textContent('#at');
 
+/** @type {(page: import('playwright-core').Page) => Promise<void>} */
 async function keys(page) {
   const press = async (key, strategy, fault) => {
     await page.keyboard.press(key);
@@ -49,9 +50,9 @@ async function keys(page) {
   await press('f', 'verify then retry', 'late-commit');
   await press('F', 'verify then retry', 'lost-ack');
   await press('4', 'pinned intent key', 'lost-ack');
-  // Whoever dictates can turn off the keys that are a single sign (WCAG 2.1.4).
-  // The browser has a touch screen here, on which the keys are not listed: nor can it be seen.
-  const turn = () => page.dispatchEvent('#signs', 'click');
+  // Single-key shortcuts can be turned off (WCAG 2.1.4).
+  // The button is hidden on this emulated touch screen, so dispatch the click directly.
+  const turn = () => page.dispatchEvent('#shortcuts', 'click');
   await turn();
   await press('2', 'pinned intent key', 'lost-ack');
   await turn();

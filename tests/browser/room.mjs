@@ -1,7 +1,7 @@
-// A room of two phones beside the lesson on a terminal: what they are shown, what they vote, what they are never told.
+// Phone voting end to end: two phones, and the lesson in a pseudo-terminal.
 import { spawn } from 'node:child_process';
 import { createServer } from 'node:net';
-import { PATIENCE_MS, audit, check, phone, results, same } from './browser.mjs';
+import { TIMEOUT_MS, audit, check, phone, results, same } from './browser.mjs';
 
 const { PROGRAM } = process.env;
 const RIGHT = '\u001b[C';
@@ -14,13 +14,16 @@ const free = () => new Promise((resolve) => {
   });
 });
 
-/** The lesson, or a quiz, on a terminal of its own. */
+/**
+ * The lesson, or a quiz, on a terminal of its own.
+ * @type {(what?: string) => Promise<{address: string, press: Function, end: Function}>}
+ */
 async function lesson(what = '') {
   const port = await free();
   const command = `stty rows 34 cols 100; exec "${PROGRAM}" ${what} --room --port ${port}`;
   const terminal = spawn('script', ['-qfec', command, '/dev/null'], { stdio: ['pipe', 'ignore', 'inherit'] });
   const address = `http://127.0.0.1:${port}/`;
-  for (let tries = 0; tries < PATIENCE_MS / 100; tries += 1) {
+  for (let tries = 0; tries < TIMEOUT_MS / 100; tries += 1) {
     try {
       if ((await fetch(address)).ok) break;
     } catch { await new Promise((resolve) => { setTimeout(resolve, 100); }); }
@@ -28,19 +31,19 @@ async function lesson(what = '') {
   return { address, press: (keys) => terminal.stdin.write(keys), end: () => terminal.stdin.end('qq') };
 }
 
-/** A quiz begins with a question: cleared and asked anew, it is the same one. */
+/** Clearing the answers resets a phone's vote, even if the same question stays open. */
 async function cleared() {
   const { address, press, end } = await lesson('quiz');
   const page = await phone(address, { theme: 'light' });
-  const said = (text) => page.waitForFunction((text) => document.getElementById('said').textContent.startsWith(text), text);
+  const status = (text) => page.waitForFunction((text) => document.getElementById('status').textContent.startsWith(text), text);
   try {
-    await said('Waiting');
-    press(RIGHT); // closes the way to join
-    await said('Choose one.');
+    await status('Keep this page open');
+    press(RIGHT); // closes the join screen
+    await status('Choose one.');
     await page.tap('#options button');
-    await said('You voted for 1.');
+    await status('You voted for 1.');
     press('\u001b[H\u001b[H');
-    await said('Choose one.');
+    await status('Choose one.');
   } catch (error) {
     results.fail('a vote that was cleared', error.stack ?? String(error));
   } finally {
@@ -58,12 +61,10 @@ export async function room() {
   const { address, press, end } = await lesson();
   const [one, other] = [await phone(address, { theme: 'dark' }), await phone(address, { theme: 'light' })];
   try {
-    same('nothing is asked at first', await ask(one), 'The next question comes soon.');
-    press(RIGHT); // closes the way to join
-    for (let pages = 0; pages < 20 && (await options(one)).length === 0; pages += 1) {
-      press(RIGHT);
-      await one.waitForTimeout(1500);
-    }
+    same('nothing is asked at first', await ask(one), 'Waiting for the next question');
+    press(RIGHT); // closes the join screen
+    press(`]]]${RIGHT}`); // the first question
+    await one.waitForSelector('#options button');
     await other.waitForSelector('#options button');
     const first = await ask(one);
     check('a question is asked', first.endsWith('?'), first);
@@ -79,32 +80,36 @@ export async function room() {
     }
     await one.tap('#options button:nth-child(2)');
     await one.waitForSelector('#options button[aria-pressed="true"]');
-    same('what was chosen is marked', await pressed(one), 1);
+    same('the vote is marked', await pressed(one), 1);
     same('another phone is not told of it', await pressed(other), -1);
     await one.reload();
     await one.waitForSelector('#options button[aria-pressed="true"]');
-    same('a phone is known again', await pressed(one), 1);
+    same('the vote survives a reload', await pressed(one), 1);
     await one.focus('#options button:first-child');
     await one.keyboard.press('Enter');
     await one.waitForFunction(() => document.querySelector('#options button').getAttribute('aria-pressed') === 'true');
-    same('a mind may be changed, from the keyboard too', await pressed(one), 0);
-    const said = () => one.textContent('#said');
-    const voted = await said();
+    same('a vote can be changed by keyboard', await pressed(one), 0);
+    const status = () => one.textContent('#status');
+    const voted = await status();
     await one.context().setOffline(true);
-    await one.waitForFunction(() => document.getElementById('said').textContent.startsWith('No connection'));
+    await one.waitForFunction(() => document.getElementById('status').textContent.startsWith('No connection'));
     await one.context().setOffline(false);
-    await one.waitForFunction(() => !document.getElementById('said').textContent.startsWith('No connection'));
-    same('what was chosen is told again when the network is back', await said(), voted);
+    await one.waitForFunction(() => !document.getElementById('status').textContent.startsWith('No connection'));
+    same('the vote is shown again after reconnecting', await status(), voted);
     press('\t');
     await one.waitForSelector('#count:not([hidden])');
-    same('the second count begins anew', await pressed(one), -1);
+    same('the second round starts empty', await pressed(one), -1);
     press(RIGHT);
     await one.waitForFunction(() => document.querySelectorAll('#options button').length === 0);
-    same('shown, it is closed', await ask(one), 'The next question comes soon.');
+    for (const [page, verdict] of [[one, 'Not quite.'], [other, 'You did not vote.']]) {
+      await page.waitForSelector('#options .right');
+      check(`the phone shows "${verdict}"`, (await page.textContent('#status')).startsWith(verdict));
+      await audit('a result on a phone', page);
+    }
     press(LEFT);
     await one.waitForSelector('#options button');
-    same('who went on too early goes back, and it is open again', await ask(one), first);
-    // Sent again by itself where it has to wait: a device has 10 votes at once.
+    same('turning back reopens the question', await ask(one), first);
+    // A device may send 10 votes in a burst; the page retries the rest.
     for (let n = 0; n < 14; n += 1) await one.tap(`#options button:nth-child(${1 + (n % 2)})`);
     await one.tap('#options button:nth-child(3)');
     await one.waitForFunction(() => document.querySelectorAll('#options button')[2].getAttribute('aria-pressed') === 'true');

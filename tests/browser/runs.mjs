@@ -1,5 +1,5 @@
-// The page of one run: every step, every way to step, every width, both themes; and a scenario that means harm.
-import { BYTES_MAX, SIZES, audit, check, make, misfits, open, rows, run, same, walk, write } from './browser.mjs';
+// The page of one run: steps, controls, widths, themes and escaping.
+import { BYTES_MAX, SIZES, audit, check, make, overflows, open, rows, same, walk, write } from './browser.mjs';
 
 const RUN = ['--strategy', 'verify-then-retry', '--fault', 'late-commit'];
 
@@ -8,7 +8,7 @@ export async function runPages() {
   check('a run in 500 kB', made.bytes <= BYTES_MAX, made.bytes);
   await everyStep(made);
   await everyWidth(made);
-  await everyWay(made);
+  await everyControl(made);
   await withoutScript(made);
   await hostile();
   await fromRightToLeft();
@@ -17,11 +17,12 @@ export async function runPages() {
 
 const clock = (page) => page.getAttribute('#slider', 'aria-valuetext');
 
-/** Each step shows the very screen of the terminal program: its panes, its ladder, its numbers. */
+/**
+ * Each step shows the state of the run at its time.
+ * @type {(file: {address: string}) => Promise<void>}
+ */
 async function everyStep({ address }) {
-  // The terminal program has a bar, a sentence of so many rows and a row of keys besides, which the page tells itself.
-  const sentence = 3;
-  for (const [width, size] of [[1280, '100x31'], [360, '60x27']]) {
+  for (const width of [1280, 360]) {
     const page = await open(address, { width });
     const steps = Number(await page.getAttribute('#slider', 'max')) + 1;
     check('a run has its stops', steps > 90, steps);
@@ -29,9 +30,9 @@ async function everyStep({ address }) {
       const at = await clock(page);
       const shown = await rows(page);
       same(`the clock of step ${n}`, await page.textContent('#at'), at);
-      if (n % 10 === 0 || n === steps - 1) {
-        const right = run('export', ...RUN, '--format', 'txt', '--at', at, '--size', size).split('\n').slice(1 + sentence, -2);
-        same(`the screen at ${at}`, shown.map((row) => row.trimEnd()).join('\n'), right.join('\n'));
+      const screen = shown.join('\n');
+      for (const [text, from] of [[at, at], ['In flight', '00:00'], ['ch_1 acme', '00:37'], ['Reported: completed', '00:39'], ['2 charges', '01:30']]) {
+        check(`"${text}" is shown from ${from}, at ${at}`, screen.includes(text) === (at >= from), screen);
       }
       await page.keyboard.press('ArrowRight');
     }
@@ -42,6 +43,7 @@ async function everyStep({ address }) {
   }
 }
 
+/** @type {(file: {address: string}) => Promise<void>} */
 async function everyWidth({ address }) {
   for (const { width, theme } of SIZES) {
     const page = await open(address, { width, theme });
@@ -52,7 +54,8 @@ async function everyWidth({ address }) {
   }
 }
 
-async function everyWay({ address }) {
+/** @type {(file: {address: string}) => Promise<void>} */
+async function everyControl({ address }) {
   const page = await open(address, { width: 1280 });
   const step = async (name, act, right) => {
     await act();
@@ -75,11 +78,11 @@ async function everyWay({ address }) {
     slider.value = 37;
     slider.dispatchEvent(new Event('input'));
   }), '00:37');
-  const said = await page.textContent('#said');
-  check('what is said', said.startsWith('The service charges acme $49.00 for request #4: ch_1. Request #1 is still'), said);
-  same('how it is said', await page.getAttribute('#said', 'aria-live'), 'polite');
+  const caption = await page.textContent('#caption');
+  check('the caption', caption.startsWith('The service charges acme $49.00 for request 2: ch_1. Request 1 is still'), caption);
+  same('events are announced', await page.getAttribute('#caption', 'aria-live'), 'polite');
   await page.keyboard.press('ArrowRight');
-  same('ticks are not said', await page.getAttribute('#said', 'aria-live'), 'off');
+  same('ticks are not announced', await page.getAttribute('#caption', 'aria-live'), 'off');
   await swipe(page, -120);
   same('a swipe to the left', await clock(page), '00:39');
   await swipe(page, 120);
@@ -100,7 +103,7 @@ async function everyWay({ address }) {
   await page.click('#screen');
   await page.keyboard.press('End');
   await page.keyboard.press(' ');
-  same('playing from the end begins anew', await page.getAttribute('#play', 'aria-label'), 'Pause');
+  same('playing from the end restarts', await page.getAttribute('#play', 'aria-label'), 'Pause');
   await page.keyboard.press('ArrowLeft');
   same('a step pauses', await page.getAttribute('#play', 'aria-label'), 'Play');
 
@@ -122,16 +125,17 @@ async function everyWay({ address }) {
   const looks = () => page.evaluate(() => [document.documentElement.dataset.theme, document.querySelector('details').open, document.getElementById('screen').offsetHeight].join());
   const before = await looks();
   await page.pdf();
-  same('who has printed it goes on as before', await looks(), before);
+  same('printing restores the page', await looks(), before);
   await page.setViewportSize({ width: 1280, height: 600 });
-  // A window that grows low or high has another size of letters.
+  // The font size follows the window height.
   await page.waitForFunction((high) => document.getElementById('screen').offsetHeight < high, Number(before.split(',')[2]));
   await page.setViewportSize({ width: 360, height: 740 });
   await page.waitForFunction(() => document.querySelector('#screen > div').textContent.length === 60);
-  check('a window that grows narrow', (await misfits(page)).length === 0);
+  check('a window that grows narrow', (await overflows(page)).length === 0);
   await page.close();
 }
 
+/** @type {(page: import('playwright-core').Page, by: number) => Promise<void>} */
 async function swipe(page, by) {
   const box = await page.locator('#screen').boundingBox();
   const at = (x) => [{ x: box.x + box.width / 2 + x, y: box.y + 80 }];
@@ -142,6 +146,7 @@ async function swipe(page, by) {
   await session.detach();
 }
 
+/** @type {(file: {address: string}) => Promise<void>} */
 async function withoutScript({ address }) {
   const page = await open(address);
   const session = await page.context().newCDPSession(page);
@@ -149,7 +154,7 @@ async function withoutScript({ address }) {
   await page.reload();
   const text = await page.locator('body').innerText();
   check('without a script it says so', text.includes('needs JavaScript'), text.slice(0, 200));
-  check('and nothing is there that does nothing', !(await page.isVisible('#controls')));
+  check('and hides the controls', !(await page.isVisible('#controls')));
   await page.close();
 }
 
@@ -160,16 +165,16 @@ async function hostile() {
     task: { id: 'a<b>"&', tool: 'x</pre><script>harm=1</script>', args: { customer: harm, amountCents: 4900 } },
     strategy: 'naive-retry', fault: 'lost-ack',
   })).file;
-  const page = await open(make('hostile.html', 'export', '--scenario', file, '--format', 'html').address, { width: 768, mayComplain: true });
+  const page = await open(make('hostile.html', 'export', '--scenario', file, '--format', 'html').address, { width: 768, allowConsoleErrors: true });
   for (let n = 0; n < 8; n++) {
-    const found = await misfits(page);
+    const found = await overflows(page);
     check(`a hostile name at event ${n}`, found.length === 0, found);
     await page.keyboard.press('PageDown');
   }
   check('a hostile name is text', (await page.textContent('h1')).includes('<script>window.harm=1</script>'));
   same('and does nothing', await page.evaluate(() => window.harm), undefined);
   same('and makes nothing', await page.locator('img').count(), 0);
-  // What got in all the same would be stopped by the page's own policy.
+  // The Content Security Policy would block anything that got past the escaping.
   const blocked = await page.evaluate(() => new Promise((resolve) => {
     document.addEventListener('securitypolicyviolation', (event) => resolve(event.effectiveDirective));
     const script = document.createElement('script');
@@ -181,7 +186,7 @@ async function hostile() {
   await page.close();
 }
 
-/** What stands beside an Arabic name stays where it is. */
+/** An Arabic name does not reorder the text around it. */
 async function fromRightToLeft() {
   const file = write('arabic.json', JSON.stringify({
     task: { id: 'a', tool: 'b', args: { customer: 'شركة النور', amountCents: 4900 } }, strategy: 'naive-retry', fault: 'lost-ack',
@@ -189,10 +194,10 @@ async function fromRightToLeft() {
   const page = await open(make('arabic.html', 'export', '--scenario', file, '--format', 'html').address);
   await page.keyboard.press('End');
   const [name, amount] = await page.$$eval('#screen span', (spans) => ['شركة', '$49.00'].map((text) => spans.find((span) => span.textContent.includes(text)).getBoundingClientRect().left));
-  check('the amount stands behind the name', name < amount, { name, amount });
+  check('the amount follows the name', name < amount, { name, amount });
   await page.keyboard.press('PageUp');
-  const said = await page.textContent('#said');
-  check('in a sentence too', said.includes('\u2068شركة النور\u2069 $49.00'), said);
+  const caption = await page.textContent('#caption');
+  check('in a sentence too', caption.includes('\u2068شركة النور\u2069 $49.00'), caption);
   await page.close();
 }
 

@@ -6,7 +6,29 @@ import { check, make, open, run, same, write } from './browser.mjs';
 const STRATEGIES = ['naive-retry', 'verify-then-retry', 'new-key-per-attempt', 'pinned-intent-key'];
 const FAULTS = ['none', 'lost-ack', 'late-commit', 'redelivery'];
 
+/** The animation shows each fact from the right moment on, and the last frame if motion is reduced. */
+async function animation() {
+  const made = make('run-animated.svg', 'export', '--strategy', 'verify-then-retry', '--fault', 'late-commit', '--format', 'animated-svg');
+  const page = await open(made.address);
+  const visibleAt = (share) => page.evaluate((share) => {
+    for (const layer of document.getAnimations()) {
+      layer.pause();
+      layer.currentTime = layer.effect.getTiming().duration * share;
+    }
+    const texts = [...document.querySelectorAll('text')].filter((text) => getComputedStyle(text).visibility === 'visible');
+    return ['In flight', 'nothing yet', 'ch_1', '2 charges'].filter((part) => texts.some((text) => text.textContent.includes(part))).join();
+  }, share);
+  same('the first frame', await visibleAt(0), 'In flight,nothing yet');
+  same('after the report', await visibleAt(0.7), 'In flight,ch_1');
+  same('the last frame', await visibleAt(0.99), 'In flight,ch_1,2 charges');
+  await page.emulateMedia({ reducedMotion: 'reduce' });
+  await page.reload();
+  same('with reduced motion', await visibleAt(0), 'In flight,ch_1,2 charges');
+  await page.close();
+}
+
 export async function pictures() {
+  await animation();
   const screens = ['run', 'big', 'summary', 'why', 'what-if', 'compare', 'details', 'cases', 'search', 'map'];
   for (const screen of screens) {
     const made = make(`${screen}.svg`, 'export', '--format', 'svg', '--screen', screen, '--size', '80x24');
@@ -15,7 +37,7 @@ export async function pictures() {
       const svg = document.documentElement;
       const wide = svg.viewBox.baseVal.width;
       const texts = [...svg.querySelectorAll('text')];
-      // Each run of signs is as wide as its cells, whatever the font.
+      // Each text segment is as wide as its cells, whatever the font.
       const off = texts.filter((text) => Math.abs(text.getComputedTextLength() - text.textLength.baseVal.value) > 1.5);
       return { name: svg.tagName, texts: texts.length, off: off.length, beyond: texts.filter((text) => text.getBBox().x + text.getBBox().width > wide + 2).length };
     });

@@ -170,7 +170,7 @@ fn an_invalid_file_is_rejected_with_its_position() {
         ),
         (
             r#"{"name": "x", "kind": "break", "ask": "?", "scenario": {"strategy": {"key": "none", "verify": "by-key"}, "fault": "none"}}"#,
-            "scenario.strategy.verify: found by-key, but the strategy sends no key; allowed: a key, or look-alike (line 1, column 95)",
+            "scenario.strategy.verify: found by-key, but the strategy sends no idempotency key; allowed: a key, or look-alike (line 1, column 95)",
         ),
     ] {
         let error = Challenge::from_json(text).expect_err(text).to_string();
@@ -245,7 +245,7 @@ fn all_fault_choices_fit_on_small_screens() {
     press(&mut app, "j Enter");
     for size in [(44, 16), (60, 16), (80, 16), (80, 24)] {
         let shown = text(&paint(&app, size));
-        for choice in ["arrives on time", "is lost", "has its answer", "is reset", "arrives late", "arrives twice"] {
+        for choice in ["arrives on time", "is lost", "has its response", "is reset", "arrives late", "arrives twice"] {
             assert!(shown.contains(choice), "{choice}\n{shown}");
         }
     }
@@ -258,7 +258,7 @@ fn solving_a_challenge_by_keyboard_saves_progress() {
     assert_eq!(app.screen, Screen::Challenges);
     assert_snapshot!("list-80x24", screen(&app));
     press(&mut app, "Enter u");
-    assert!(screen(&app).contains("There is no other change this way."));
+    assert!(screen(&app).contains("Nothing more to undo"));
     press(&mut app, "h");
     assert!(screen(&app).contains("Hint 1 of 2: What makes this agent"));
     assert_eq!(app.take_save(), None, "nothing is done yet");

@@ -14,6 +14,7 @@ const PROGRESS_KEYS: &[(&str, &str)] = &[
     ("Break naive retry", "One answer too few"),
     ("Break verify then retry", "It looks first"),
     ("Fix naive retry", "Mend the naive retry"),
+    ("One try, two charges", "Two charges, one success"),
     ("A crash loses the key", "A crash in between"),
     ("Stale reads", "Reads that lag"),
     ("Key expiry", "A short memory"),

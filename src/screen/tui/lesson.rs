@@ -163,8 +163,11 @@ impl LessonState {
         links.extend([
             Link { key: "j", label: "Challenges: break a strategy, then fix it" },
             Link { key: "y", label: "Check your own code (also: retryscope lab, probe)" },
-            Link { key: "s", label: "Open any of the 16 runs" },
         ]);
+        // A score takes this row instead. The footer also offers the key.
+        if self.polls.iter().all(Poll::is_unanswered) {
+            links.push(Link { key: "s", label: "Open any of the 16 runs" });
+        }
         links
     }
 
