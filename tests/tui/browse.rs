@@ -1,5 +1,4 @@
-//! The screens around the one run: contracts and the matrix on the summary, the shipped cases, all of a run, several
-//! agents and what a service does. Storyboards and pictures.
+//! The summary, contracts, cases, details, file reloading, and runs with several agents.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -15,10 +14,10 @@ use retryscope::tui::app::{App, Screen};
 use retryscope::tui::runtime::Runtime;
 use retryscope::tui::theme::Look;
 
-use crate::paint::{SIZE, app, key, open, opened, paint, press, row, screen, text};
+use crate::paint::{SIZE, app, key, open, opened, paint, pane, press, row, screen, text};
 use crate::sizes::SIZES;
 
-/// The rows of the summary that speak of contract and totals.
+/// The summary's rows from the contract down.
 fn foot(app: &App) -> String {
     let screen = paint(app, SIZE);
     let from = (0..SIZE.1).find(|y| row(&screen, *y).contains("Contract ")).expect("a contract");
@@ -46,20 +45,19 @@ fn what_if_my_service_ignores_the_key_is_one_key_away() {
     press(&mut app, "Home");
     assert!(foot(&app).starts_with(" Contract 1 of 14: keyed."), "{}", foot(&app));
     press(&mut app, "p");
-    assert_snapshot!(foot(&app), @"
-    Contract 2 of 14, what if: stripe-v1. A known key gets the first answer, with
-    other arguments a refusal; keys are kept for 24 h; errors are stored too.
-    Read 2026-12-01 at https://docs.stripe.com/api/idempotent_requests
-    Not said: when exactly a key is pruned after 24 h (assumed: at once).
-    Duplicates: 7 of 16 runs. Reported as completed: 7
-    The same key sent again for another amount: refused, idempotency key reused
-    with different parameters.
+    assert_snapshot!(foot(&app), @r"
+    Contract 2 of 14, what if: stripe-v1. A known idempotency key is replayed, or
+    refused if arguments differ; keys are kept for 24 h; errors are stored too.
+    Retrieved 2026-12-25 from https://docs.stripe.com/api/idempotent_requests
+    Not documented: how soon after 24 h a key is pruned (assumed: immediately).
+    The same idempotency key reused for another amount: refused, idempotency key
+    reused with different parameters.
     ");
 }
 
-/// And the line about reused keys, which stays last, says what each of them does.
+/// The last line describes how each contract handles a reused key.
 #[test]
-fn every_contract_has_its_turn_forward_and_back() {
+fn contracts_cycle_in_both_directions() {
     let mut app = opened();
     press(&mut app, "s");
     let mut names = Vec::new();
@@ -67,7 +65,7 @@ fn every_contract_has_its_turn_forward_and_back() {
     for _ in 0..Contract::names().len() {
         names.push(app.grid().base.contract.name.to_string());
         let foot = foot(&app);
-        let last = foot.rfind(" The same key").or_else(|| foot.rfind(" A request with")).expect("a check");
+        let last = foot.rfind(" The same idempotency key").or_else(|| foot.rfind(" A request with")).expect("a check");
         said.insert(foot[last..].replace('\n', ""));
         press(&mut app, "p");
     }
@@ -82,18 +80,18 @@ fn every_contract_has_its_turn_forward_and_back() {
         "charged again.",
         "refused, idempotency key reused with different parameters.",
     ];
-    assert_eq!(said, does.map(|does| format!(" The same key sent again for another amount: {does}")).into());
+    assert_eq!(said, does.map(|does| format!(" The same idempotency key reused for another amount: {does}")).into());
 }
 
 #[test]
-fn on_the_run_screen_the_contract_changes_under_the_clock() {
+fn switching_contract_keeps_the_clock() {
     let mut app = app("pinned-intent-key", "lost-ack", Look::default());
     app.set_clock(Time::from_ms(33_000));
     press(&mut app, "P P");
     assert_eq!(app.at(), Time::from_ms(33_000));
     let shown = screen(&app);
     assert!(shown.contains("Contract 13 of 14, github-create-issue: Keys are ignored"), "{shown}");
-    assert!(shown.contains("2 charges: DUPLICATE") && shown.contains("Mind: The strategy sends a key"), "{shown}");
+    assert!(shown.contains("2 charges ✗ DUPLICATE") && shown.contains("Warning: The strategy sends a key"), "{shown}");
     press(&mut app, "0");
     assert!(screen(&app).contains("1 charge") && app.grid().is_under_own());
     press(&mut app, "]");
@@ -109,7 +107,7 @@ fn all_named_strategies_and_faults_scroll_with_the_choice() {
         press(&mut app, "→ ↓");
     }
     assert_snapshot!(screen(&app));
-    // The choice stands out, wherever the window is.
+    // The selection is highlighted at any scroll position.
     for size in SIZES {
         let shown = paint(&app, size);
         let body = shown.content.iter().skip(usize::from(size.0));
@@ -125,7 +123,7 @@ fn all_named_strategies_and_faults_scroll_with_the_choice() {
 }
 
 #[test]
-fn the_lesson_speaks_of_sixteen_runs_whatever_was_shown_before() {
+fn the_lesson_summary_always_has_16_runs() {
     let mut app = opened();
     press(&mut app, "s m M p l");
     for _ in 0..60 {
@@ -158,7 +156,7 @@ fn a_case_is_found_by_its_kind_opened_and_left() {
     press(&mut app, "Esc Esc Esc");
     assert_eq!(app.screen, Screen::Run, "Esc does not go round");
     assert_eq!(app.trace().scenario(), opened().trace().scenario(), "nor is the run lost that was open");
-    // Nor where the list was left by the key that opens it.
+    // The same holds if the list was reopened with its own key.
     press(&mut app, "o Enter o Esc Esc Esc");
     assert_eq!(app.screen, Screen::Run);
 }
@@ -173,7 +171,7 @@ fn the_cases_at_other_sizes() {
 }
 
 #[test]
-fn every_case_tells_its_story_and_its_source_at_every_size() {
+fn every_case_shows_its_sources_at_every_size() {
     let mut app = opened();
     press(&mut app, "o Home");
     for (name, scenario) in gallery::cases() {
@@ -193,7 +191,7 @@ fn every_case_tells_its_story_and_its_source_at_every_size() {
 // ── All of a run ─────────────────────────────────────────────────────────────────────────────────
 
 #[test]
-fn the_details_tell_all_numbers() {
+fn the_details_list_all_parameters() {
     let mut app = open(&case("16"), Look::default());
     press(&mut app, "d");
     assert_snapshot!("details-80x24", screen(&app));
@@ -206,7 +204,7 @@ fn the_details_tell_all_numbers() {
     assert_eq!((app.screen, app.overlay), (Screen::Summary, None), "a key of elsewhere closes it and counts");
 }
 
-/// Where runs are listed, the chosen one is what all is told of, and not the one that is open behind the list.
+/// In a list, the details describe the selection and not the run behind it.
 #[test]
 fn the_details_are_those_of_the_chosen_run() {
     for (keys, run) in [("o ↓ ↓ ↓ d", "naive retry × none"), ("s → ↓ d", "new key per attempt × redelivery")]
@@ -214,7 +212,7 @@ fn the_details_are_those_of_the_chosen_run() {
         let mut app = opened();
         press(&mut app, keys);
         let told = screen(&app);
-        assert!(told.contains(&format!("all of this run  {run}")) && told.contains("Outcome"), "{told}");
+        assert!(told.contains(&format!("Details  {run}")) && told.contains("Outcome"), "{told}");
     }
     let mut app = opened();
     press(&mut app, "c ↑ d");
@@ -238,17 +236,17 @@ fn a_question_is_not_answered_by_the_details() {
 
 // ── Richer runs ──────────────────────────────────────────────────────────────────────────────────
 
-/// The key had run out before the second charge, and both charges bear the same one.
+/// The key expired between the two charges.
 #[test]
-fn what_ran_out_stands_in_its_place_in_the_ledger() {
+fn expiries_appear_in_time_order_in_the_ledger() {
     let screen = paint(&at_end(&case("16")), SIZE);
-    let ledger: Vec<String> = (5..10).map(|y| row(&screen, y).chars().skip(57).collect()).collect();
+    let ledger: Vec<String> = pane(&screen, "Ledger");
     assert_snapshot!(ledger.join("\n"), @r"
-     ch_1 acme $49.00
-       00:02 key …1d3b53e
-     ◇ key expired 24:00:02
-     ch_2 acme $49.00
-       25:00:32 key …1d3b53e
+    ch_1 acme $49.00 new
+    ◇ key expired 24:00:02
+    ch_2 acme $49.00 new
+    Key store
+    task-…92921d3b53e → ch_2
     ");
 }
 
@@ -271,7 +269,7 @@ fn an_honest_unknown_is_shown_as_a_right_answer() {
     press(&mut app, "s");
     assert!(screen(&app).contains("◆ honest unknown"), "{}", screen(&app));
     let shown = screen(&at_end(&case("12")));
-    assert!(shown.contains("no charge: MISSING") && shown.contains("False success:"), "{shown}");
+    assert!(shown.contains("no charge ✗ MISSING") && shown.contains("False success:"), "{shown}");
 }
 
 #[test]
@@ -293,19 +291,19 @@ fn drifting(key: &str) -> String {
     screen(&at_end(&Scenario::from_json(&text).expect("a scenario")))
 }
 
-/// An attempt says what it asks for that was not asked for at first, and nothing else.
+/// Only the arguments that differ from the first attempt's are shown.
 #[test]
-fn what_an_attempt_asks_for_anew_stands_beside_its_key() {
+fn changed_arguments_appear_next_to_the_key() {
     let shown = drifting("per-attempt");
-    assert!(shown.contains("task-42-retry1       │") && shown.contains("retry2  $51.00 │"), "{shown}");
+    assert!(shown.contains("task-42-retry1    │") && shown.contains("retry2 $51.00│"), "{shown}");
     let shown = drifting("none");
-    assert!(shown.contains("ok: ch_2 00:35  $51.00"), "{shown}");
+    assert!(shown.contains("2 ✓ ok: ch_2 $51.00"), "{shown}");
     assert!(!screen(&at_end(&case("01"))).contains("key task-42  acme"), "where all ask for the same, nothing is said");
 }
 
-/// What is other than in the call before stands out.
+/// Differences from the previous call are marked.
 #[test]
-fn calls_that_ask_for_different_things_stand_side_by_side() {
+fn calls_with_different_arguments_are_compared_in_a_table() {
     let calls = |key: &str| {
         let shown = drifting(key);
         let table = shown.lines().skip_while(|line| !line.starts_with("─ Calls "));
@@ -332,7 +330,11 @@ fn calls_that_ask_for_different_things_stand_side_by_side() {
 #[test]
 fn warnings_are_plain_and_long_numbers_end_in_an_ellipsis() {
     let app = open(&case("07"), Look::default());
-    assert!(screen(&app).contains(" Mind: The strategy sends a key, and the service ignores it."), "{}", screen(&app));
+    assert!(
+        screen(&app).contains(" Warning: The strategy sends a key, and the service ignores it."),
+        "{}",
+        screen(&app)
+    );
     let long = Scenario::from_json(
         r#"{"strategy": {"name": "all", "key": "per-intent", "verify": "look-alike-since", "maxAttempts": 3, "timeout": "30s",
             "backoff": {"first": "1s", "factor": 2, "cap": "60s", "jitter": "full"}, "onRefused": "fail",
@@ -342,7 +344,7 @@ fn warnings_are_plain_and_long_numbers_end_in_an_ellipsis() {
             "fault": "outage", "contract": "stripe-v1", "horizon": "2h", "seed": 7, "others": [{"startsAt": "1s"}]}"#,
     );
     let shown = screen(&open(&long.expect("a scenario"), Look::default()));
-    assert!(shown.contains("… d: all"), "{shown}");
+    assert!(shown.contains("… d: more"), "{shown}");
 }
 
 // ── What is told, and what keys do ───────────────────────────────────────────────────────────────
@@ -361,7 +363,7 @@ fn a_saved_file_is_shown_and_a_wrong_one_leaves_the_last_good_run() {
         assert!(shown.contains(hint), "{hint}: {shown}");
     }
     assert_eq!(app.trace().scenario(), &case("03"));
-    // What is wrong was told; that something is stays, on every screen.
+    // The error disappears, but every screen keeps a reminder.
     for keys in ["]", "c", "e", "s", "o"] {
         press(&mut app, keys);
         let shown = screen(&app);
@@ -374,9 +376,9 @@ fn a_saved_file_is_shown_and_a_wrong_one_leaves_the_last_good_run() {
     assert!(!screen(&app).to_lowercase().contains("not shown"));
 }
 
-/// Who turns a policy in a file reads on what it changes.
+/// Editing a policy in a file updates the open analysis.
 #[test]
-fn a_saved_file_leaves_the_question_about_the_run_open() {
+fn reloading_keeps_the_current_screen() {
     let mut app = open(&case("03"), Look::default());
     for (key, asked) in
         [("c", Screen::Compare), ("w", Screen::Why), ("x", Screen::WhatIf), ("s", Screen::Summary), ("i", Screen::Edit)]
@@ -386,7 +388,7 @@ fn a_saved_file_leaves_the_question_about_the_run_open() {
             app.reload(Ok(case(file)));
             assert_eq!((app.screen, app.trace().scenario()), (asked, &case(file)));
         }
-        // A wrong one is told of there too, and wholly.
+        // An invalid file is reported in full there too.
         for over in ["", "d"] {
             press(&mut app, over);
             let error = "strategy.maxAttempts: found 0, allowed: a whole number from 1 to 1000 (line 4, column 20)";
@@ -398,9 +400,9 @@ fn a_saved_file_leaves_the_question_about_the_run_open() {
     }
 }
 
-/// In the editor it is one more change, which can be taken back; a lesson and a challenge show runs of their own, and go on.
+/// In the editor a reload can be undone. A lesson or challenge ignores it.
 #[test]
-fn a_saved_file_does_not_mix_with_what_else_is_open() {
+fn reloading_preserves_edits_lessons_and_challenges() {
     let mut app = open(&case("03"), Look::default());
     press(&mut app, "i ↓ →");
     let own = app.trace().scenario().clone();
@@ -408,7 +410,7 @@ fn a_saved_file_does_not_mix_with_what_else_is_open() {
     assert_eq!((app.trace().scenario(), app.edit().expect("open").scenario()), (&case("18"), &case("18")));
     press(&mut app, "u");
     assert_eq!((app.trace().scenario(), app.edit().expect("open").scenario()), (&own, &own));
-    // So can it where the editor was left.
+    // It can also be undone if the editor was closed.
     press(&mut app, "Esc");
     app.reload(Ok(case("18")));
     assert_eq!(app.trace().scenario(), &case("18"));
@@ -423,9 +425,9 @@ fn a_saved_file_does_not_mix_with_what_else_is_open() {
     assert!(app.follows_file());
 }
 
-/// Not even when the lesson is left, for the run that it speaks of: a clicker still leads back to its page.
+/// Leaving the lesson does not load the file either, so a clicker can still return to the page.
 #[test]
-fn a_file_that_is_saved_during_a_lesson_is_told_of_and_not_opened() {
+fn a_file_saved_during_a_lesson_is_announced_but_not_loaded() {
     let file = std::env::temp_dir().join(format!("retryscope-saved-{}.json", std::process::id()));
     let save = |name: &str| std::fs::write(&file, case(name).written_out().to_string()).expect("a file");
     save("03");
@@ -448,20 +450,19 @@ fn a_file_that_is_saved_during_a_lesson_is_told_of_and_not_opened() {
     let left = press("Esc");
     assert!(left.contains("The scenario file was saved meanwhile."), "{left}");
     let back = press("PgDn");
-    assert!(back.contains("chapter 1, page 2"), "{back}");
+    assert!(back.contains("─ 2/"), "{back}");
     press("Esc");
     save("04");
     assert!(press("").contains(&*case("04").name));
     std::fs::remove_file(&file).expect("a file");
 }
 
-/// With several agents and tasks the large view, the line of compare and the foot of the ledger say whose.
 #[test]
-fn what_several_agents_come_to_is_told_of_each() {
+fn each_agent_and_task_has_its_own_outcome() {
     let mut app = at_end(&case("19"));
     let shown = |app: &App, size| text(&paint(app, size));
     let wide = shown(&app, (200, 60));
-    assert!(wide.contains("task-42: 1 charge task-43: no charge: MISSING"), "{wide}");
+    assert!(wide.contains("1 / 0 charges, task-43: MISSING"), "{wide}");
     assert!(shown(&app, SIZE).contains("task-43: MISSING"));
     press(&mut app, "c");
     assert!(shown(&app, SIZE).contains("✗ 1 / 0 charges"), "{}", shown(&app, SIZE));
@@ -470,20 +471,21 @@ fn what_several_agents_come_to_is_told_of_each() {
     assert!(compared.contains("reports completed / none") && compared.contains("reports completed\n"), "{compared}");
     press(&mut app, "Esc g Home");
     let large = shown(&app, (80, 24));
-    assert!(large.contains("Agent 1 believes: ") && large.contains("Agent 2 believes: "), "{large}");
+    assert!(large.contains("agent 1 waiting") && large.contains("agent 2 waiting"), "{large}");
     press(&mut app, "g x");
     let what_if = shown(&app, (120, 40));
     assert!(what_if.contains("✗ 2 / 0 charges DUPLICATE  completed  "), "{what_if}");
 }
 
-/// One charge for two tasks is no good news, and what is told of it is no less whole beside a long clock.
+/// One charge for two tasks is a failure, and a long clock must not displace the count.
 #[test]
-fn the_large_figure_tells_what_is_wrong() {
+fn the_large_count_is_red_on_failure() {
     let inks = |number: &str, size: (u16, u16)| {
         let mut app = at_end(&case(number));
         press(&mut app, "g");
         let screen = paint(&app, size);
-        let cells = (size.0 / 2..size.0).flat_map(|x| (2..7).map(move |y| (x, y)));
+        let top = crate::paint::find(&text(&screen), "Reported: ").y + 1;
+        let cells = (size.0 * 3 / 4..size.0).flat_map(|x| (top..top + 4).map(move |y| (x, y)));
         let inks = cells.map(|at| &screen[at]).filter(|cell| cell.symbol() != " ").map(|cell| cell.fg.to_string());
         inks.collect::<BTreeSet<_>>().into_iter().collect::<String>()
     };
@@ -492,9 +494,9 @@ fn the_large_figure_tells_what_is_wrong() {
     }
 }
 
-/// Where there is no room for each of many tasks, that is to be seen; and an amount needs its room more than a name.
+/// Many tasks get a shorter form, and an amount takes priority over a name.
 #[test]
-fn what_has_no_room_is_not_cut_without_a_sign() {
+fn long_values_are_shortened_visibly() {
     let own = |others: serde_json::Value, cents: u64, fault: serde_json::Value| {
         let args = serde_json::json!({"customer": "acme", "amountCents": cents});
         let task = serde_json::json!({"id": "t1", "tool": "create_charge", "args": args});
@@ -511,10 +513,10 @@ fn what_has_no_room_is_not_cut_without_a_sign() {
     assert!(ledger.contains("t1: DUPLICATE"), "{ledger}");
     press(&mut eight, "s");
     let summary = shown(&eight, (120, 40));
-    assert!(summary.contains("2 / 1 / 1 / 1 / 1 / 1 …"), "{summary}");
+    assert!(summary.contains("2/1/1/1/1/1/1/1"), "{summary}");
     let both = serde_json::json!([{"call": 1, "response": "lose"}, {"call": 2, "response": "lose"}]);
     let two = own((2..3).map(other).collect(), 4_900, both);
-    for (size, said) in [((120, 40), "2 tasks: DUPLICATE"), ((60, 18), " 2: DUPLICATE")] {
+    for (size, said) in [((120, 40), "t1, t2: DUPLICATE"), ((60, 18), "t1, t2: DUPLICATE")] {
         assert!(shown(&two, size).contains(said), "{}", shown(&two, size));
     }
     let mut why = opened();
@@ -524,16 +526,16 @@ fn what_has_no_room_is_not_cut_without_a_sign() {
     assert!(large.contains("ch_1 $1,250,000…") && !large.contains("no name"), "{large}");
 }
 
-/// A key that means nothing on a screen says where it does; the next key brings the footer back.
+/// The next key restores the footer.
 #[test]
-fn a_key_that_does_nothing_here_says_where_it_does() {
+fn an_unbound_key_shows_a_hint() {
     let mut app = opened();
     let footer = |app: &App| row(&paint(app, SIZE), SIZE.1 - 1);
     for (there, key, told) in [
-        ("o", "p", "p does nothing here; on the run screen: the next contract"),
-        ("o", "w", "w does nothing here; on the run screen: why is an entry there?"),
+        ("o", "p", "p does nothing here; on the run screen: next contract"),
+        ("o", "w", "w does nothing here; on the run screen: explain a ledger entry"),
         ("c", "x", "x does nothing here; on the run screen: what if a message is lost?"),
-        ("c", "r", "r does nothing here; on the run screen: the risk of a duplicate"),
+        ("c", "r", "r does nothing here; on the run screen: show the duplicate risk"),
     ] {
         press(&mut app, there);
         let before = footer(&app);
@@ -545,9 +547,9 @@ fn a_key_that_does_nothing_here_says_where_it_does() {
     }
 }
 
-/// What opens another screen, changes the looks or explains does so everywhere, or says where it does.
+/// A global key either works or explains why it does not.
 #[test]
-fn no_key_that_holds_everywhere_is_dead_anywhere() {
+fn global_keys_respond_on_every_screen() {
     for screen in ["Home", "s", "o", "e", "w", "x", "c", "i", "j", "y", "d"] {
         for key in ["s", "e", "l", "o", "j", "d", "t", "n", "g", "?", "."] {
             let mut app = opened();
@@ -560,7 +562,7 @@ fn no_key_that_holds_everywhere_is_dead_anywhere() {
     }
 }
 
-/// Where one agent charges twice and another falsely reports success, the run is a duplicate all the same.
+/// One agent charges twice while another reports a false success.
 #[test]
 fn a_duplicate_counts_whatever_is_wrong_for_another_agent() {
     let scenario = r#"{
@@ -585,7 +587,7 @@ fn a_duplicate_counts_whatever_is_wrong_for_another_agent() {
 }
 
 #[test]
-fn what_a_saved_file_no_longer_holds_is_gone_from_the_grid() {
+fn reloading_removes_a_deleted_strategy_from_the_grid() {
     let preset = Scenario::presets().next().expect("a preset");
     let mut own = preset.clone();
     own.strategy.name = Text::new("mine");

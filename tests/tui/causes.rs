@@ -1,5 +1,4 @@
-//! The screens beside the run: why a charge is there, what else could have become of a message, and several runs
-//! compared. Keys, and between them what the screen says.
+//! The Why, What if and Compare screens.
 
 use std::fmt::Write as _;
 
@@ -41,7 +40,7 @@ fn the_late_charge_is_explained_by_the_read_back_before_the_commit() {
     let flat = screen(&app).split_whitespace().collect::<Vec<_>>().join(" ");
     assert!(flat.contains("the read-back came 57 s before the commit"), "{flat}");
     assert!(flat.contains("smallest safe change that prevents the duplicate: key sent: a pinned intent key"), "{flat}");
-    // What was found stays for each charge, and the search ends with the screen.
+    // The fix stays for every charge, and closing the screen cancels the search.
     press(&mut app, "→");
     assert!(screen(&app).contains("key sent: a pinned intent key"), "{}", screen(&app));
     press(&mut app, "Esc");
@@ -49,11 +48,11 @@ fn the_late_charge_is_explained_by_the_read_back_before_the_commit() {
 }
 
 #[test]
-fn a_link_is_a_jump_and_the_explanation_stays() {
+fn enter_moves_the_clock_to_a_cause() {
     let mut app = open("verify-then-retry", "late-commit", 92);
     press(&mut app, "w ↓ ↓ ↓ Enter");
     assert_eq!((secs(&app), app.screen), (33, Screen::Why));
-    assert!(screen(&app).contains("ch_2 of 01:30"), "the clock stands before the charge, which is still explained");
+    assert!(screen(&app).contains("ch_2 at 01:30"), "the clock stands before the charge, which is still explained");
     press(&mut app, "↓ Enter");
     assert_eq!(secs(&app), 30);
     press(&mut app, "Esc");
@@ -73,7 +72,7 @@ fn up_and_down_go_through_the_links_of_all_charges() {
 }
 
 #[test]
-fn the_charge_too_many_is_explained_though_that_for_another_task_came_after_it() {
+fn the_duplicate_is_selected_even_if_it_is_not_the_last_charge() {
     let file = r#"{"strategy": "naive-retry", "fault": "lost-ack",
         "others": [{"startsAt": "1m", "task": {"id": "task-43", "tool": "create_charge", "args": {"customer": "bolt"}}}]}"#;
     let scenario = Scenario::from_json(file).expect("a scenario");
@@ -85,10 +84,10 @@ fn the_charge_too_many_is_explained_though_that_for_another_task_came_after_it()
 
 #[test]
 fn an_empty_ledger_and_a_right_one_say_so() {
-    // What is shown of the charges to come can be explained; where it is hidden, there is nothing.
+    // Future charges are explained only if the future is shown.
     let mut app = open("verify-then-retry", "late-commit", 5);
     press(&mut app, "w");
-    assert!(screen(&app).contains("ch_2 of 01:30") && secs(&app) == 5, "{}", screen(&app));
+    assert!(screen(&app).contains("ch_2 at 01:30") && secs(&app) == 5, "{}", screen(&app));
     press(&mut app, "Esc h w");
     let empty = screen(&app);
     assert!(empty.contains("The ledger is empty at 00:05") && !empty.contains("Enter go there"), "{empty}");
@@ -100,11 +99,11 @@ fn an_empty_ledger_and_a_right_one_say_so() {
 }
 
 #[test]
-fn of_a_run_that_was_seen_it_is_told_what_one_key_would_have_come_to() {
+fn a_recorded_duplicate_gets_advice_about_keys() {
     let lost = r#"[{"call": 1, "response": "lose"}, {"call": 2, "response": "lose"}, {"call": 3, "response": "lose"}]"#;
     for (keys, told) in [
-        ("stored", "With one key for all of them, the same faults end in 1 charge: simulated."),
-        ("ignored", "One key for all of them is not known to prevent it with this service:"),
+        ("stored", "With one key for all of them, a simulation of the same faults ends with 1 charge."),
+        ("ignored", "One key for all of them may not be enough with this service:"),
     ] {
         let text = format!(r#"{{"strategy": "naive-retry", "fault": {lost}, "contract": {{"keys": "{keys}"}}}}"#);
         let mut trace = simulate(&Scenario::from_json(&text).expect("a scenario")).expect("a short run");
@@ -119,7 +118,7 @@ fn of_a_run_that_was_seen_it_is_told_what_one_key_would_have_come_to() {
 // ── What if? ─────────────────────────────────────────────────────────────────────────────────────
 
 #[test]
-fn a_message_in_flight_has_its_alternatives_and_each_opens_beside_the_first_run() {
+fn each_alternative_is_compared_with_the_original_run() {
     let mut app = open("verify-then-retry", "late-commit", 10);
     press(&mut app, "x");
     assert_snapshot!("what_if", screen(&app));
@@ -135,7 +134,7 @@ fn a_changed_run_can_be_opened_and_asked_about_and_left_again() {
     let asked = screen(&app);
     press(&mut app, "Enter");
     assert_eq!((secs(&app), app.screen, app.trace().tally().charges), (0, Screen::Run, 3));
-    // What is asked about it does not take the place of what was asked before.
+    // A nested What if does not replace the outer one.
     press(&mut app, "x ↓ Enter Esc Esc Esc");
     assert_eq!((screen(&app), app.trace().tally().charges), (asked, 2));
     press(&mut app, "Esc");
@@ -143,19 +142,19 @@ fn a_changed_run_can_be_opened_and_asked_about_and_left_again() {
 }
 
 #[test]
-fn both_runs_step_as_one_does_and_goes_back_to_it_at_the_same_clock() {
+fn the_original_and_the_changed_run_share_the_clock() {
     let mut app = open("verify-then-retry", "late-commit", 1);
     press(&mut app, "/ →");
     assert_eq!(secs(&app), 2);
-    assert!(screen(&app).contains("Alike until 00:02: the changed one has its request arrive, this run does not."));
-    // Events of both runs are stops: the answer of the second at 4 s, the timeout of the first at 30 s.
+    assert!(screen(&app).contains("Identical until 00:02: the changed run has its request arrive, this run does not."));
+    // The clock stops at the events of both runs: a response at 4 s and a timeout at 30 s.
     press(&mut app, "]");
     assert_eq!(secs(&app), 4);
     press(&mut app, "]");
     assert_eq!(secs(&app), 30);
     press(&mut app, "[ Esc");
     assert_eq!((secs(&app), app.screen), (4, Screen::Run));
-    // The changed run may last longer than the first; the clock then goes back as far as that lasts.
+    // If the changed run is longer, closing clamps the clock to the original.
     let mut app = open("naive-retry", "none", 1);
     press(&mut app, "x ↓ End");
     assert!(secs(&app) > 30, "{}", secs(&app));
@@ -164,16 +163,16 @@ fn both_runs_step_as_one_does_and_goes_back_to_it_at_the_same_clock() {
 }
 
 #[test]
-fn a_lookup_in_flight_can_be_lost_too_and_an_empty_wire_goes_back_to_the_last_that_was_not() {
+fn what_if_covers_lookups_and_rewinds_to_the_last_message() {
     let mut app = open("verify-then-retry", "lost-ack", 32);
     press(&mut app, "x");
     let text = screen(&app);
-    assert!(text.contains("What if lookup #3") && text.contains("has its answer lost"), "{text}");
+    assert!(text.contains("What if lookup 1") && text.contains("has its answer lost"), "{text}");
     press(&mut app, "Esc End x");
-    assert!(screen(&app).contains("What if answer #4"), "{}", screen(&app));
+    assert!(screen(&app).contains("What if lookup result 1"), "{}", screen(&app));
     assert_eq!(secs(&app), 33, "and the clock with it");
     press(&mut app, "Tab");
-    assert!(screen(&app).contains("There is no other."), "{}", screen(&app));
+    assert!(screen(&app).contains("This is the only one."), "{}", screen(&app));
     for keys in ["Esc", "x x", "x Enter Esc Esc", "x s s"] {
         press(&mut app, keys);
         assert_eq!((secs(&app), app.screen), (35, Screen::Run), "{keys}: as if it had not been asked");
@@ -181,16 +180,16 @@ fn a_lookup_in_flight_can_be_lost_too_and_an_empty_wire_goes_back_to_the_last_th
 }
 
 #[test]
-fn where_nothing_ever_was_in_flight_the_run_stays_and_says_so() {
+fn what_if_needs_a_message_in_flight() {
     let file = r#"{"strategy": "naive-retry", "fault": "none", "network": {"latency": "0s"}}"#;
     let mut app = paint::open(&Scenario::from_json(file).expect("a scenario"), Look::default());
     press(&mut app, "End x");
     assert_eq!(app.screen, Screen::Run);
-    assert!(screen(&app).contains("Nothing was in flight yet"), "{}", screen(&app));
+    assert!(screen(&app).contains("No message has been in flight yet"), "{}", screen(&app));
 }
 
 #[test]
-fn each_cause_has_words_where_the_screen_is_designed_for_it() {
+fn every_cause_has_a_sentence_at_80_columns() {
     for scenario in Scenario::presets() {
         let strategy = scenario.strategy.name.to_string();
         let fault = scenario.fault.name.to_string();
@@ -198,7 +197,7 @@ fn each_cause_has_words_where_the_screen_is_designed_for_it() {
         press(&mut app, "End w");
         let shown = screen(&app);
         let rows: Vec<&str> = shown.lines().collect();
-        // They stand beside its title, or below it.
+        // The sentence is beside or below the title.
         let wordless = |pair: &&[&str]| pair[0].chars().count() < 26 && !pair[1].starts_with("        ");
         assert_eq!(rows.windows(2).filter(|pair| pair[0].contains('◂')).filter(wordless).count(), 0, "{shown}");
     }
@@ -218,7 +217,7 @@ fn four_strategies_under_one_fault_at_the_same_clock() {
 }
 
 #[test]
-fn a_row_opens_at_the_clock_and_the_common_thing_turns() {
+fn compare_cycles_the_fault_and_opens_a_row() {
     let mut app = open("naive-retry", "lost-ack", 33);
     press(&mut app, "c ↓ ↓ f");
     let compare = app.analysis.compare.as_ref().expect("rows");
@@ -230,7 +229,7 @@ fn a_row_opens_at_the_clock_and_the_common_thing_turns() {
 }
 
 #[test]
-fn a_run_that_was_seen_stands_above_the_simulated_ones_and_each_of_them_opens() {
+fn a_recorded_run_is_compared_with_simulated_ones() {
     let mut trace = open("naive-retry", "lost-ack", 0).trace().clone();
     trace.observe(Observed::whole(Text::new("a file")));
     let mut app = App::showing(trace, LessonState::built_in(), Look::default());
@@ -243,14 +242,14 @@ fn a_run_that_was_seen_stands_above_the_simulated_ones_and_each_of_them_opens() 
 }
 
 #[test]
-fn the_clock_never_stands_beyond_what_is_shown() {
+fn the_clock_is_clamped_to_the_visible_runs() {
     // Faults end at 92 s, the strategies without a fault at 4 s.
     let mut app = open("naive-retry", "none", 0);
     press(&mut app, "c c End");
     assert_eq!(secs(&app), 92);
     press(&mut app, "1 c");
     assert_eq!(secs(&app), 4);
-    // Where the clock was left in a short run is within that run, though it was left beside a longer one.
+    // The clock is clamped to a short run, even if it was set next to a longer one.
     press(&mut app, "c End 3 Enter");
     assert_eq!((app.screen, secs(&app)), (Screen::Run, 92));
     press(&mut app, "F F");
@@ -271,7 +270,7 @@ fn playing_goes_to_the_end_of_the_longest_run() {
 }
 
 #[test]
-fn a_fifth_row_is_scrolled_to_where_there_is_no_room_for_all() {
+fn compare_scrolls_to_the_selected_row() {
     let strategy = Strategy { max_attempts: Attempts::new(7), ..Strategy::presets()[0].clone() };
     let scenario = Scenario::new(strategy, Fault::presets()[2].clone());
     let mut app = paint::open(&scenario, Look::default());
@@ -282,11 +281,11 @@ fn a_fifth_row_is_scrolled_to_where_there_is_no_room_for_all() {
 }
 
 #[test]
-fn where_what_is_to_come_is_hidden_so_is_where_runs_part() {
+fn hiding_the_future_hides_the_divergence() {
     let mut app = open("verify-then-retry", "late-commit", 10);
     press(&mut app, "h c");
     let text = screen(&app);
-    assert!(text.contains("Alike so far.") && !text.contains("00:31"), "{text}");
+    assert!(text.contains("Identical so far.") && !text.contains("00:31"), "{text}");
 }
 
 // ── The cases ────────────────────────────────────────────────────────────────────────────────────

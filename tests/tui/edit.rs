@@ -1,4 +1,4 @@
-//! The open run, edited on the screen: every field is there, whatever is done to them makes sense, and nothing is lost.
+//! The scenario editor: every field is present, every edit is validated, and everything can be undone.
 
 use std::collections::BTreeSet;
 
@@ -25,7 +25,7 @@ fn row(app: &App) -> (String, Value) {
     (row.label.clone(), row.value.clone().or_else(|| row.default.clone()).unwrap_or_default())
 }
 
-/// To the row of that label, from the top.
+/// Moves to the first row with this label.
 fn go_to(app: &mut App, label: &str) {
     let at = edited(app).rows().iter().position(|row| row.label == label).unwrap_or_else(|| panic!("a row {label}"));
     press(app, "Home");
@@ -41,7 +41,7 @@ fn open(strategy: &str, fault: &str) -> App {
 }
 
 #[test]
-fn a_change_is_drawn_at_once_and_can_be_taken_back() {
+fn an_edit_applies_immediately_and_can_be_undone() {
     let mut app = open("naive-retry", "lost-ack");
     let before = (app.at(), app.trace().scenario().clone());
     go_to(&mut app, "key");
@@ -60,7 +60,7 @@ fn a_change_is_drawn_at_once_and_can_be_taken_back() {
 }
 
 #[test]
-fn a_page_in_the_editor_is_a_part_of_the_scenario() {
+fn page_keys_move_between_sections() {
     let mut app = open("naive-retry", "lost-ack");
     let parts = edited(&app).rows().iter().filter(|row| row.depth == 0).map(|row| row.label.clone());
     let parts: Vec<String> = parts.collect();
@@ -73,7 +73,7 @@ fn a_page_in_the_editor_is_a_part_of_the_scenario() {
 }
 
 #[test]
-fn a_value_is_typed_and_what_makes_no_sense_is_refused_with_what_is_allowed() {
+fn an_invalid_typed_value_is_rejected_with_the_allowed_range() {
     let mut app = open("naive-retry", "lost-ack");
     go_to(&mut app, "timeout");
     press(&mut app, "4 5 s Enter");
@@ -88,14 +88,14 @@ fn a_value_is_typed_and_what_makes_no_sense_is_refused_with_what_is_allowed() {
         press(&mut app, "Esc");
         assert_eq!((row(&app).1, &edited(&app).refused), ("45s".into(), &None), "the old value stands");
     }
-    // Letters are text while one types, and keys again afterwards.
+    // Letters are text while typing, and commands again afterwards.
     go_to(&mut app, "name");
     press(&mut app, "Enter q s Enter");
     assert_eq!((row(&app).1, app.screen), ("naive-retry-editedqs".into(), Screen::Edit));
 }
 
 #[test]
-fn a_text_that_is_full_takes_no_more_and_no_letter_is_a_key() {
+fn typing_stops_at_the_length_limit() {
     let mut app = open("naive-retry", "lost-ack");
     go_to(&mut app, "name");
     press(&mut app, "Enter");
@@ -106,7 +106,7 @@ fn a_text_that_is_full_takes_no_more_and_no_letter_is_a_key() {
 }
 
 #[test]
-fn faults_and_parts_come_and_go() {
+fn faults_and_optional_fields_can_be_added_and_removed() {
     let mut app = open("naive-retry", "none");
     for _ in 0..2 {
         go_to(&mut app, "add: call 1");
@@ -137,7 +137,7 @@ fn faults_and_parts_come_and_go() {
     go_to(&mut app, "add: an agent");
     press(&mut app, "Enter");
     assert_eq!(app.trace().agents().len(), 2);
-    // A preset of another name, and back.
+    // Switch to another preset and back.
     go_to(&mut app, "contract");
     press(&mut app, "→");
     assert_eq!(&*app.trace().scenario().contract.name, "stripe-v1");
@@ -146,7 +146,7 @@ fn faults_and_parts_come_and_go() {
 }
 
 #[test]
-fn what_is_edited_can_be_saved_and_a_seen_run_says_why_it_cannot_be_edited() {
+fn edits_can_be_saved_and_a_recorded_run_cannot_be_edited() {
     let mut app = open("naive-retry", "lost-ack");
     press(&mut app, "↓ → Ctrl-S");
     assert_eq!(app.take_save(), Some(Save::Scenario));
@@ -160,10 +160,10 @@ fn what_is_edited_can_be_saved_and_a_seen_run_says_why_it_cannot_be_edited() {
     let mut app = App::showing(trace, lesson, Look::default());
     press(&mut app, "i");
     assert_eq!(app.screen, Screen::Run);
-    assert!(matches!(&app.told, Some(Told::News(news)) if news.contains("seen, not simulated")));
+    assert!(matches!(&app.told, Some(Told::News(news)) if news.contains("was recorded")));
 }
 
-/// The names of all fields in a schema, but for those of the types that are left to a text editor.
+/// Collects a schema's field names, except those of the metadata types.
 fn named(schema: &Value, names: &mut BTreeSet<String>) {
     match schema {
         Value::Object(object) => {
@@ -182,11 +182,11 @@ fn named(schema: &Value, names: &mut BTreeSet<String>) {
 }
 
 #[test]
-fn every_field_of_the_file_form_has_a_row() {
+fn every_schema_field_has_a_row() {
     let schema = schemars::schema_for!(Scenario).to_value();
     let mut names = BTreeSet::new();
     named(&schema, &mut names);
-    // Whatever can be put anywhere is put there, to see what rows it has.
+    // Insert every possible object, to reach its nested rows.
     let first = Edit::new(&Scenario::presets().next().expect("a run"));
     let mut open: Vec<Value> = vec![json!(first.scenario())];
     let mut had = BTreeSet::new();
@@ -228,9 +228,9 @@ fn every_field_of_the_file_form_has_a_row() {
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(40))]
 
-    /// Whatever is done, the scenario can be read, its file gives the same, and all of it can be undone and done again.
+    /// After any edits, the scenario round-trips through JSON, and undo and redo restore every state.
     #[test]
-    fn nothing_that_is_done_loses_anything(
+    fn any_edits_round_trip_and_can_be_undone(
         case in 0_usize..25, deeds in proptest::collection::vec((0_u8..6, any::<prop::sample::Index>()), 1..25),
     ) {
         let first = gallery::cases().nth(case).expect("a case").1;
@@ -254,7 +254,7 @@ proptest! {
         while edit.undo() {}
         prop_assert_eq!(edit.scenario(), &first);
         prop_assert!(edit.rows().iter().all(|row| edit.former(row).is_none()), "nothing is marked as changed");
-        // What was undone before the last change is gone; the last state is there, or lies before what was undone.
+        // Redo must reach the last state.
         prop_assert_eq!(edit.changes(), 0);
         while edit.scenario() != &last {
             prop_assert!(edit.redo(), "it is lost");
@@ -263,7 +263,7 @@ proptest! {
 }
 
 #[test]
-fn what_is_told_gives_way_to_what_is_typed_and_text_can_be_pasted() {
+fn typing_clears_the_status_message_and_accepts_pastes() {
     let mut app = open("naive-retry", "lost-ack");
     go_to(&mut app, "timeout");
     app.saved(Ok("Saved as a scenario.".to_owned()));
@@ -276,14 +276,14 @@ fn what_is_told_gives_way_to_what_is_typed_and_text_can_be_pasted() {
     app.paste("45s\n");
     press(&mut app, "Enter");
     assert_eq!(app.trace().scenario().strategy.timeout, Span::secs(45));
-    // Elsewhere it is nothing.
+    // Outside text input, a paste is ignored.
     app.paste("q");
     assert_eq!(app.edit().expect("open").typed, None);
 }
 
-/// Though the editor was left, it is what takes the file in.
+/// The reload goes through the editor's history even if the editor is closed.
 #[test]
-fn a_saved_file_whose_run_is_too_long_is_told_of_wherever_it_is_seen() {
+fn reloading_a_run_over_the_event_limit_is_reported() {
     let mut app = open("naive-retry", "lost-ack");
     let before = app.trace().scenario().clone();
     let long = r#"{"strategy": {"key": "none", "verify": "none", "maxAttempts": 1000, "timeout": "1s", "backoff": "0s"},
@@ -298,11 +298,14 @@ fn a_saved_file_whose_run_is_too_long_is_told_of_wherever_it_is_seen() {
     assert!(!app.file_is_wrong);
 }
 
-/// A question hides what is to come of its own run.
+/// A question hides the future, but the editor must not.
 #[test]
-fn what_is_edited_after_a_question_is_seen_to_its_end() {
+fn the_editor_shows_the_future_after_a_question() {
     let mut app = open("naive-retry", "lost-ack");
-    press(&mut app, "Esc l PgDn");
+    press(&mut app, "Esc l");
+    while app.place() != retryscope::tui::keys::Place::Ask {
+        press(&mut app, "PgDn");
+    }
     assert!(!app.shows_future());
     press(&mut app, "Esc");
     assert!(!app.shows_future());
@@ -322,9 +325,9 @@ fn the_clock_stays_where_it_was_or_at_the_end_of_a_shorter_run() {
     assert!(app.at() < app.trace().end());
 }
 
-/// Somebody's own policy has no key but the digit of its place in the list, and no other way back to it.
+/// The selector is the only way back to a custom strategy.
 #[test]
-fn what_was_opened_stays_in_the_list_while_a_preset_is_edited() {
+fn a_custom_strategy_stays_listed_while_a_preset_is_edited() {
     let file = r#"{"strategy": {"name": "mine", "key": "none"}, "fault": "lost-ack", "contract": {"name": "ours", "keys": "ignored"}}"#;
     let mine = Scenario::from_json(file).expect("a scenario");
     let mut app = app("naive-retry", "lost-ack", Look::default());
@@ -342,9 +345,9 @@ fn what_was_opened_stays_in_the_list_while_a_preset_is_edited() {
     assert_eq!(*app.trace().scenario(), mine);
 }
 
-/// Whatever one goes on to: a part that is no preset stays one of its field's values, as it was and as it is.
+/// A custom value stays among the field's options.
 #[test]
-fn what_is_no_preset_is_come_back_to() {
+fn cycling_through_presets_returns_to_a_custom_value() {
     let file = r#"{"strategy": {"name": "mine", "key": "none", "maxAttempts": 7},
         "fault": [{"call": 1, "request": {"delay": "77s"}}], "contract": {"name": "ours", "keys": "ignored"}}"#;
     let mine = Scenario::from_json(file).expect("a scenario");
@@ -361,8 +364,8 @@ fn what_is_no_preset_is_come_back_to() {
     go_to(&mut app, "strategy");
     press(&mut app, "→");
     assert_eq!(*app.trace().scenario(), mine);
-    assert!(screen(&app).contains("There is no other value this way."), "{}", screen(&app));
-    // A preset that is changed in its place is one's own too, and takes no other's.
+    assert!(screen(&app).contains("No more values in this direction."), "{}", screen(&app));
+    // An edited preset becomes another custom value.
     press(&mut app, "←");
     let preset = row(&app).1["name"].as_str().expect("a name").to_owned();
     go_to(&mut app, "maxAttempts");

@@ -7,6 +7,7 @@ mod edit;
 mod lesson;
 mod maps;
 mod paint;
+mod run_screen;
 mod screens;
 mod seen;
 mod sizes;

@@ -1,11 +1,11 @@
-//! Keys pressed by their names, and the program painted onto a screen that is only a buffer.
+//! Helpers that press keys by name and render to a buffer.
 
 use std::sync::LazyLock;
 
 use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 use ratatui::backend::TestBackend;
 use ratatui::buffer::Buffer;
-use ratatui::layout::Rect;
+use ratatui::layout::{Position, Rect};
 use ratatui::style::Color;
 use ratatui::{Terminal, TerminalOptions, Viewport};
 use retryscope::lesson::Lesson;
@@ -17,26 +17,26 @@ use retryscope::tui::theme::rgb::{Rgb, rgb};
 use retryscope::tui::theme::{Look, Theme};
 use retryscope::tui::{ControlFlow, view};
 
-/// The program, opened on a run of two presets.
+/// Opens the run of a preset strategy and fault.
 pub(crate) fn app(strategy: &str, fault: &str, look: Look) -> App {
     let strategy = Strategy::preset(strategy).expect("a strategy");
     let fault = Fault::preset(fault).expect("a fault");
     open(&Scenario::new(strategy, fault), look)
 }
 
-/// The program, opened on the run that tells the most.
+/// Opens verify then retry under a late commit.
 pub(crate) fn opened() -> App {
     app("verify-then-retry", "late-commit", Look::default())
 }
 
-/// The program, opened on any scenario.
+/// Opens a scenario.
 pub(crate) fn open(scenario: &Scenario, look: Look) -> App {
-    // Read and checked once: thousands of programs are opened.
+    // Parsed once, because the tests create thousands of apps.
     static LESSON: LazyLock<Lesson> = LazyLock::new(Lesson::built_in);
     App::new(scenario, LessonState::new(LESSON.clone()), look).expect("a short run")
 }
 
-/// Presses keys one by one, each by the name that it has in the footer. Gives what the last wants of the loop.
+/// Presses space-separated keys and returns the control flow of the last.
 pub(crate) fn press(app: &mut App, names: &str) -> ControlFlow {
     names.split_whitespace().fold(ControlFlow::Continue, |_, name| app.key(key(name)))
 }
@@ -74,9 +74,9 @@ fn char_of(name: &str) -> char {
     chars.next().filter(|_| chars.next().is_none()).unwrap_or_else(|| panic!("no key is called {name}"))
 }
 
-/// The screen, so many columns by so many rows. Each that a test paints is held to what every screen promises.
+/// Renders the app and checks the invariants of every screen.
 pub(crate) fn paint(app: &App, (columns, rows): (u16, u16)) -> Buffer {
-    // The frame is what is looked at: it is not sent to any terminal.
+    // Only the frame's buffer is used, so the backend can be empty.
     let viewport = Viewport::Fixed(Rect::new(0, 0, columns, rows));
     let mut terminal = Terminal::with_options(TestBackend::new(0, 0), TerminalOptions { viewport }).expect("a buffer");
     view::draw(&mut terminal.get_frame(), app);
@@ -85,7 +85,7 @@ pub(crate) fn paint(app: &App, (columns, rows): (u16, u16)) -> Buffer {
     buffer
 }
 
-/// No cell holds what a terminal would act upon, none reaches beyond the edge, and each has the look that was asked for.
+/// Checks for control characters, overflow at the right edge, and violations of the theme.
 fn assert_sound(buffer: &Buffer, look: Look) {
     let painted = look.ground().bg.is_some();
     for (n, cell) in buffer.content.iter().enumerate() {
@@ -99,7 +99,7 @@ fn assert_sound(buffer: &Buffer, look: Look) {
         assert!(look.theme != Theme::Mono || (cell.fg, cell.bg) == (Color::Reset, Color::Reset), "{}", text(buffer));
         assert!(!painted || cell.bg != Color::Reset, "{:?}\n{}", look.theme, text(buffer));
     }
-    // Half a cell is a colour beside another, and no text.
+    // A half block shows two colours, not text.
     let signs = buffer.content.iter().filter(|cell| cell.symbol() != "▀");
     let mut colours: Vec<_> = signs.map(|cell| (cell.fg, cell.bg)).collect();
     colours.dedup();
@@ -109,7 +109,7 @@ fn assert_sound(buffer: &Buffer, look: Look) {
     }
 }
 
-/// How far two colours are apart, as WCAG 2 counts it: text needs 4.5.
+/// The WCAG 2 contrast ratio. Text needs 4.5.
 pub(crate) fn contrast(one: Rgb, other: Rgb) -> f64 {
     let [one, other] = [one, other].map(|Rgb(parts)| {
         let [r, g, b] = parts
@@ -120,7 +120,7 @@ pub(crate) fn contrast(one: Rgb, other: Rgb) -> f64 {
     one.max(other) / one.min(other)
 }
 
-/// A row as it is read, without the blanks at its end.
+/// A row's text without trailing spaces.
 pub(crate) fn row(buffer: &Buffer, y: u16) -> String {
     let mut text = String::new();
     let mut x = 0;
@@ -133,10 +133,10 @@ pub(crate) fn row(buffer: &Buffer, y: u16) -> String {
     text
 }
 
-/// The size that all is designed for.
+/// The standard terminal size.
 pub(crate) const SIZE: (u16, u16) = (80, 24);
 
-/// What is read on a screen of that size.
+/// The text of the screen at the standard size.
 pub(crate) fn screen(app: &App) -> String {
     text(&paint(app, SIZE))
 }
@@ -145,4 +145,18 @@ pub(crate) fn screen(app: &App) -> String {
 pub(crate) fn text(buffer: &Buffer) -> String {
     let rows: Vec<String> = (0..buffer.area.height).map(|y| row(buffer, y)).collect();
     rows.join("\n")
+}
+
+/// The position of the first occurrence of `needle` in a screen's text.
+pub(crate) fn find(screen: &str, needle: &str) -> Position {
+    let in_row = |(line, y): (&str, u16)| Some(Position::new(width(&line[..line.find(needle)?]).try_into().ok()?, y));
+    screen.lines().zip(0..).find_map(in_row).unwrap_or_else(|| panic!("no {needle:?} in\n{screen}"))
+}
+
+/// The rows inside the pane with this title.
+pub(crate) fn pane(buffer: &Buffer, title: &str) -> Vec<String> {
+    let corner = find(&text(buffer), &format!("╭ {title}"));
+    let columns = (corner.x + 1..buffer.area.width).take_while(|x| buffer[(*x, corner.y)].symbol() != "╮");
+    let rows = (corner.y + 1..buffer.area.height).take_while(|y| buffer[(corner.x, *y)].symbol() == "│");
+    rows.map(|y| columns.clone().map(|x| buffer[(x, y)].symbol()).collect::<String>().trim_end().to_owned()).collect()
 }

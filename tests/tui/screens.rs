@@ -1,7 +1,6 @@
-//! Screens as pictures: each fault at its telling instant, at three sizes, with its styles.
+//! Snapshots of each fault at its key moment, at three sizes, with styles.
 //!
-//! A picture that changed is read before it is accepted: `cargo insta review`, or compare the `.snap.new` file
-//! that the failed test leaves beside the old one.
+//! Read a changed snapshot before accepting it, with `cargo insta review` or by comparing the `.snap.new` file.
 
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
@@ -11,23 +10,23 @@ use ratatui::layout::Size;
 use ratatui::style::{Color, Modifier};
 use retryscope::model::{Scenario, Time};
 use retryscope::tui::app::{App, Overlay, Screen};
-use retryscope::tui::theme::rgb::{Rgb, rgb};
-use retryscope::tui::theme::{Glyph, Look, StyleRole, Theme};
+use retryscope::tui::theme::rgb::rgb;
+use retryscope::tui::theme::{Look, Theme};
 
-use crate::paint::{app, contrast, open, paint, press, screen, text};
+use crate::paint::{app, contrast, find, open, paint, press, screen, text};
 
-/// A low screen, the one that all is designed for, a roomy one.
+/// Small, standard and large.
 pub(crate) const SIZES: [(u16, u16); 3] = [(60, 18), (80, 24), (120, 40)];
 
-/// Each fault where it shows: strategy, fault, second.
-const TELLING: [(&str, &str, u64); 4] = [
-    // The answer is on its way back, and all is well.
+/// The key moment of each fault: strategy, fault, second.
+const KEY_MOMENTS: [(&str, &str, u64); 4] = [
+    // The response is in flight.
     ("naive-retry", "none", 3),
     // The second attempt charges again, and the agent cannot know.
     ("naive-retry", "lost-ack", 33),
     // The lookup has found nothing, and the late request is still on its way.
     ("verify-then-retry", "late-commit", 37),
-    // The copy arrives, and the service knows its key.
+    // The copy arrives and is deduplicated.
     ("pinned-intent-key", "redelivery", 3),
 ];
 
@@ -37,8 +36,7 @@ fn at(strategy: &str, fault: &str, second: u64, theme: Theme) -> App {
     app
 }
 
-/// The text, then a letter for the style of each cell, then what the letters mean. A dot is plain text, a
-/// blank a cell that shows nothing but the ground.
+/// The text, a map with one letter per style, and its legend. A dot is plain text and a space is empty.
 fn with_styles(buffer: &Buffer, look: Look) -> String {
     let ground = look.ground();
     let fg = ground.fg.unwrap_or(Color::Reset);
@@ -82,8 +80,8 @@ fn letter(cell: &Cell, ground: (Color, Color), legend: &mut Vec<String>) -> char
 }
 
 #[test]
-fn each_fault_at_its_telling_instant() {
-    for (strategy, fault, second) in TELLING {
+fn each_fault_at_its_key_moment() {
+    for (strategy, fault, second) in KEY_MOMENTS {
         let app = at(strategy, fault, second, Theme::Light);
         for (columns, rows) in SIZES {
             let name = format!("{fault}-{second}s-{columns}x{rows}-light");
@@ -93,21 +91,22 @@ fn each_fault_at_its_telling_instant() {
 }
 
 #[test]
-fn without_colours_bold_and_reverse_still_tell() {
+fn the_monochrome_theme_uses_bold_and_reverse() {
     let app = at("verify-then-retry", "late-commit", 90, Theme::Mono);
     insta::assert_snapshot!("late-commit-90s-80x24-mono", with_styles(&paint(&app, (80, 24)), app.look));
 }
 
-/// A projector blurs the dots of the band, of which three in four are set. WCAG 2 asks for 3.
+/// WCAG 2 requires a contrast of 4.5 for text.
 #[test]
-fn what_the_client_has_not_seen_stands_out_from_afar() {
+fn the_status_band_is_filled_and_legible() {
     for theme in [Theme::Light, Theme::Dark, Theme::HighContrast] {
-        let look = Look { theme, ..Look::default() };
-        assert_eq!(look.glyph(Glyph::Unseen), "▓");
-        let [dots, ground] =
-            [look.style(StyleRole::Unseen).fg, look.ground().bg].map(|colour| rgb(colour.unwrap()).unwrap());
-        let blurred = std::array::from_fn(|n| dots.0[n] / 4 * 3 + ground.0[n] / 4);
-        assert!(contrast(Rgb(blurred), ground) >= 3.0, "{theme:?}");
+        let buffer = paint(&at("naive-retry", "lost-ack", 35, theme), (80, 24));
+        let [report, ledger] = ["Reported: completed", "Ledger: 2 charges"].map(|status| find(&text(&buffer), status));
+        assert_eq!(report.y, ledger.y);
+        for cell in [&buffer[report], &buffer[ledger]] {
+            assert!(cell.modifier.contains(Modifier::REVERSED | Modifier::BOLD));
+            assert!(contrast(rgb(cell.fg).unwrap(), rgb(cell.bg).unwrap()) >= 4.5, "{theme:?}");
+        }
     }
 }
 
@@ -124,7 +123,7 @@ fn in_ascii() {
     let mut app = at("verify-then-retry", "late-commit", 37, Theme::Default);
     app.look.ascii = true;
     insta::assert_snapshot!("late-commit-37s-80x24-ascii", screen(&app));
-    // What is said on the command line as well.
+    // This text is shared with the command line and does not come from the theme.
     let mut app = crate::paint::app("exponential-backoff", "none", app.look);
     press(&mut app, "d");
     assert!(screen(&app).contains("x2 up to"));
@@ -143,9 +142,9 @@ fn the_summary_and_the_help() {
     }
 }
 
-/// Where e-mails are sent nobody is charged, on whatever screen.
+/// An email scenario never mentions payments.
 #[test]
-fn each_screen_speaks_of_what_the_tool_does() {
+fn every_screen_uses_the_effect_noun_of_the_scenario() {
     let email = Scenario::from_json(include_str!("../../assets/scenario-email.json")).expect("a scenario");
     let mut wrong = BTreeSet::new();
     let at_an_instant = ["u", "g d", "? →", "s g", "w ↓", "x Enter", "c f", "i"];

@@ -1,4 +1,4 @@
-//! Runs that were seen and not simulated: what nobody saw of them is told nowhere.
+//! Recorded and live runs: the screen never claims more than was observed.
 
 use std::time::Duration;
 
@@ -14,9 +14,9 @@ use retryscope::tui::lesson::LessonState;
 use retryscope::tui::live::Feed;
 use retryscope::tui::theme::Look;
 
-use crate::paint::{open, paint, press, row, text};
+use crate::paint::{find, open, paint, press, row, text};
 
-/// A browser's log: a call that was given up, and its service out of sight.
+/// A HAR file with one abandoned request and no data from the service.
 const BROWSER: &str = r#"{"log":{"entries":[{"startedDateTime":"2026-01-01T10:00:00Z","time":30000,
     "request":{"method":"POST","url":"https://shop.example/orders"},"response":{"status":0}}]}}"#;
 
@@ -27,7 +27,7 @@ fn imported(file: &str) -> App {
     App::showing(trace, LessonState::built_in(), Look::default())
 }
 
-/// Two calls of one task that were both charged, and given up.
+/// Two calls for one task that both committed and timed out.
 fn charged_twice() -> App {
     charged(2)
 }
@@ -42,7 +42,7 @@ fn charged(times: u64) -> App {
     imported(&(0..times).map(call).collect::<String>())
 }
 
-/// A lab that is in another run at each look, as long as there are any.
+/// A feed that starts a new run at each poll, until it has none left.
 #[derive(Debug)]
 struct Lab(Vec<Trace>);
 
@@ -64,17 +64,17 @@ impl Feed for Lab {
 }
 
 #[test]
-fn a_ledger_that_nobody_saw_is_not_called_empty() {
+fn an_unobserved_ledger_is_not_called_empty() {
     for (keys, right) in [
-        ("End", "not known: nobody saw the ledger"),
-        ("End w", "Nobody saw the ledger. What stands in it is not known"),
-        ("End c", "as it was seen                                   ? ledger not known"),
+        ("End", "Ledger: unknown, the ledger was not observed"),
+        ("End w", "The ledger was not observed, so"),
+        ("End c", "? ledger unknown"),
         ("End d", "Not known, nobody saw the ledger."),
-        // Nor is a promise of the service told that nobody has read, or a task with a blank for what it does not ask.
+        // An unknown contract and missing arguments are not invented either.
         ("End d", "Service    What it promises is not known."),
         ("End d", "Task       an effect, exactly once (seen, tool POST /orders)."),
-        ("End", "contract not known"),
-        ("End g", "The truth: not known, nobody saw the ledger."),
+        ("End", "contract unknown"),
+        ("End g", "Ledger: unknown"),
     ] {
         let mut app = imported(BROWSER);
         press(&mut app, keys);
@@ -82,41 +82,33 @@ fn a_ledger_that_nobody_saw_is_not_called_empty() {
         assert!(said.contains(right), "{keys}\n{said}");
         assert!(!said.contains("empty") && !said.contains("The world goes on"), "{keys}\n{said}");
     }
-    // In large letters as well, beside the time.
+    // The large view says so too.
     let mut app = imported(BROWSER);
     press(&mut app, "End g");
     let screen = paint(&app, (120, 40));
-    let figure = |y| row(&screen, y).chars().skip(47).collect::<String>() + "\n";
-    assert_snapshot!((2..9).map(figure).collect::<String>(), @r"
-                       █            ███
-                      ██             ██
-    █████    ████    █████           ██  ██ █████    ████   ██   ██ █████
-    ██  ██  ██  ██    ██             ██ ██  ██  ██  ██  ██  ██ █ ██ ██  ██
-    ██  ██  ██  ██    ██             ████   ██  ██  ██  ██  ███████ ██  ██
-    ██  ██  ██  ██    ██ █           ██ ██  ██  ██  ██  ██  ███████ ██  ██
-    ██  ██   ████      ██           ███  ██ ██  ██   ████    ██ ██  ██  ██
-    ");
+    let top = find(&text(&screen), "Ledger: unknown").y;
+    assert_snapshot!("unknown-ledger-large", (top..top + 5).map(|y| row(&screen, y) + "\n").collect::<String>());
 }
 
 #[test]
-fn the_keys_of_a_run_that_was_seen_are_those_that_do_something() {
+fn a_recorded_run_offers_only_available_keys() {
     let mut app = imported(BROWSER);
     for keys in ["", "?"] {
         press(&mut app, keys);
         let said = text(&paint(&app, (120, 40)));
-        assert!(said.contains("compare") || said.contains("beside simulated runs"), "{said}");
+        assert!(said.contains("compare"), "{said}");
         assert!(!said.contains("evidence"), "{said}");
     }
     for keys in ["Esc e", "s e"] {
         press(&mut app, keys);
         let said = text(&paint(&app, (120, 40)));
-        assert!(said.contains("This run was seen, not simulated"), "who knows the key is told why\n{said}");
+        assert!(said.contains("This run was recorded"), "who knows the key is told why\n{said}");
     }
 }
 
-/// A look at a case, at a challenge or at what the search found costs nobody the run that was open, nor its instant.
+/// Visiting a case, a challenge or a counterexample preserves the current run and its clock.
 #[test]
-fn the_run_that_was_open_is_there_again() {
+fn esc_restores_the_previous_run() {
     let own =
         r#"{"name": "mine", "strategy": "naive-retry", "fault": [{"call": 1, "response": "lose"}], "horizon": "2h"}"#;
     let own = Scenario::from_json(own).expect("a scenario");
@@ -124,7 +116,7 @@ fn the_run_that_was_open_is_there_again() {
         "o Enter ] Esc Esc",
         "j Enter → ↓ Enter Esc Esc",
         "e Enter ] Esc Esc",
-        // Also by the keys that open them, and one look from within another.
+        // Also with the screens' own keys, and nested.
         "o Enter o Esc",
         "j Enter j Esc",
         "o Enter e Enter Esc Esc Esc Esc",
@@ -134,7 +126,7 @@ fn the_run_that_was_open_is_there_again() {
         "o Enter l Esc Esc Esc",
     ] {
         let mut app = open(&own, Look::default());
-        // Another of the runs that one's own can be compared with.
+        // Move to another cell of the grid.
         press(&mut app, "f ] ] ]");
         let open = |app: &App| (app.trace().scenario().clone(), app.at(), app.grid().faults.clone(), app.future);
         let before = open(&app);
@@ -151,9 +143,9 @@ fn the_run_that_was_open_is_there_again() {
     }
 }
 
-/// Another terminal can begin a fresh ledger at any time, and more may have happened in that by the next look.
+/// Another terminal can reset the ledger, and the new run may grow before the next poll.
 #[test]
-fn why_is_asked_of_the_run_that_the_lab_is_in() {
+fn resetting_the_lab_closes_why() {
     let is_in = |fresh: &App, charges| {
         let mut app = charged_twice();
         app.go_live(Box::new(Lab(vec![fresh.trace().clone(), app.trace().clone()])));
@@ -166,9 +158,9 @@ fn why_is_asked_of_the_run_that_the_lab_is_in() {
     is_in(&charged(3), 3);
 }
 
-/// What the ledger holds by now may not hold any more when more has happened.
+/// The ledger may still change.
 #[test]
-fn of_a_run_that_goes_on_nothing_is_drawn_beyond_the_clock() {
+fn a_live_run_is_not_drawn_beyond_the_clock() {
     let scenario = Scenario::new(Strategy::presets()[0].clone(), Fault::presets()[1].clone());
     let mut live = Live::new(scenario, When::AsPlanned, 100);
     live.advance(Time::ZERO).request(AgentId::default(), None, Args::of("acme", 4_900), false).expect("there is room");
@@ -177,8 +169,8 @@ fn of_a_run_that_goes_on_nothing_is_drawn_beyond_the_clock() {
     app.go_live(Box::new(Lab(Vec::new())));
     let said = text(&paint(&app, (120, 40)));
     let column = |sign| said.lines().find_map(|row| row.chars().position(|c| c == sign)).expect("a clock");
-    let lane = |name| said.lines().find(|row| row.starts_with(name)).expect("a lane").chars().count();
-    assert!(said.contains("ch_1") && lane(" ledger").max(lane(" belief w")) <= column('▴') + 1, "{said}");
+    let lane = said.lines().find(|row| row.starts_with("│service")).expect("a lane");
+    assert!(lane.contains("ch_1━") && !lane.chars().skip(column('▴') + 1).any(|c| c == '━'), "{said}");
 }
 
 #[test]
@@ -194,7 +186,7 @@ fn the_keys_of_a_lab_do_what_they_say() {
     assert!(said.contains("struck by none"), "back and on again is where one was\n{said}");
 }
 
-/// In front of a service elsewhere, real clients may ask for any number of tasks in one run.
+/// Behind a reverse proxy, one run can contain any number of tasks.
 #[test]
 fn a_charge_for_each_of_two_tasks_is_not_called_wrong() {
     let scenario = Scenario::new(Strategy::presets()[0].clone(), Fault::presets()[0].clone());
@@ -219,24 +211,24 @@ fn a_charge_for_each_of_two_tasks_is_not_called_wrong() {
     }
 }
 
-/// What the lab's own service comes to for several customers, each of whom is one task.
+/// The mock service treats each customer as one task.
 #[test]
-fn the_screen_speaks_of_each_customer_as_a_task() {
+fn each_customer_counts_as_a_task() {
     let lost_first = r#"{"strategy": "naive-retry", "fault": [{"call": 1, "request": "lose"}]}"#;
     for (keys, says, advice) in [
         (
             &[("acme", "a"), ("acme", "a"), ("bolt", "b")][..],
-            ["2 charges for 2 tasks", "Each of its tasks: right."],
+            ["2 charges for 2 tasks", "Every task took effect exactly once."],
             "Nothing is wrong",
         ),
         (
             &[("bolt", "b"), ("acme", "a"), ("bolt", "c"), ("bolt", "d")],
-            ["3 charges: DUPLICATE", "The worst of its tasks: quiet"],
-            "The calls carried 3 different keys.",
+            ["3 charges for 2 tasks ✗ DUPLICATE", "Worst outcome of any task: quiet"],
+            "The requests had 3 different keys.",
         ),
         (
             &[("acme", "a"), ("bolt", "b")],
-            ["1 charge: MISSING", "The worst of its tasks: false success."],
+            ["1 charge ✗ MISSING", "Worst outcome of any task: false success."],
             "Outcome: false success.",
         ),
     ] {
@@ -253,17 +245,17 @@ fn the_screen_speaks_of_each_customer_as_a_task() {
         assert!(says.iter().all(|words| said.contains(words)), "{says:?}\n{said}");
         press(&mut app, "w");
         let said = text(&paint(&app, (160, 40)));
-        // The key of the other customer is none of them.
+        // The other customer's key is not counted.
         assert!(said.contains(advice), "{advice}\n{said}");
     }
 }
 
 #[test]
-fn a_duplicate_whose_report_nobody_heard_is_neither_quiet_nor_loud() {
+fn a_duplicate_without_an_observed_report_is_neither_quiet_nor_loud() {
     let mut app = charged_twice();
     press(&mut app, "End");
     let said = text(&paint(&app, (160, 40)));
-    for right in ["Outcome: duplicate; the report is not known.", "report not known", "2 effects: DUPLICATE"] {
+    for right in ["Outcome: duplicate; the report is not known.", "Reported: not observed", "2 effects ✗ DUPLICATE"] {
         assert!(said.contains(right), "{right}\n{said}");
     }
 }

@@ -1,5 +1,4 @@
-//! Every screen at every size, in every look and with every name: nothing panics, nothing runs over an edge or breaks a
-//! border. What is not said here is held by `paint`, which each screen goes through.
+//! Screens across sizes, themes and unusual names: no panic, overflow or broken border. `paint` checks the invariants.
 
 use ratatui::buffer::Buffer;
 use retryscope::model::task::{Args, Name};
@@ -11,8 +10,14 @@ use retryscope::tui::view::SIZE_MIN;
 
 use crate::paint::{self, opened, paint, press, text};
 
-/// Every screen, by the keys that lead to it from a run.
-const SCREENS: [&str; 39] = [
+/// The keys that open each screen from a run.
+const SCREENS: [&str; 45] = [
+    "3 4 C",
+    "s g",
+    "l n",
+    "l g n",
+    "l ] → → → → n",
+    "l ] ] ] ] ] ] ] ] → → n",
     "Home",
     "?",
     "? →",
@@ -54,9 +59,9 @@ const SCREENS: [&str; 39] = [
     "y",
 ];
 
-/// Where not all has room, no key stands without the attempt that it belongs to, and no instant without its charge.
+/// A key never appears without its attempt, nor an origin without its charge.
 #[test]
-fn what_is_told_of_a_thing_does_not_stand_without_it() {
+fn a_detail_line_never_appears_without_its_entry() {
     let mut app = paint::app("new-key-per-attempt", "lost-ack", Look::default());
     press(&mut app, "End");
     for rows in 14..40 {
@@ -70,7 +75,7 @@ fn what_is_told_of_a_thing_does_not_stand_without_it() {
     }
 }
 
-/// Large ones of an odd shape.
+/// Large sizes with extreme shapes.
 const ODD: [(u16, u16); 8] = [(1, 200), (500, 3), (300, 100), (44, 200), (500, 16), (43, 100), (200, 15), (200, 60)];
 
 /// Each size that the screens are designed for.
@@ -91,9 +96,9 @@ fn seconds(app: &mut App, secs: u64) {
     app.set_clock(Time::from_ms(secs * 1_000));
 }
 
-/// Sizes take turns, and so do looks: each screen has a tenth of the sizes, and every size is on a tenth of the screens.
+/// Each screen is rendered at a different tenth of the sizes, in rotating themes.
 #[test]
-fn every_screen_can_be_drawn_at_every_size_in_every_look() {
+fn every_screen_renders_at_sampled_sizes_and_in_every_theme() {
     let sizes = (0..=60).flat_map(|columns| (0..=40).map(move |rows| (columns, rows))).chain(ODD);
     let sizes: Vec<(u16, u16)> = sizes.collect();
     for (n, keys) in SCREENS.iter().enumerate() {
@@ -102,7 +107,7 @@ fn every_screen_can_be_drawn_at_every_size_in_every_look() {
         press(&mut app, keys);
         app.settle();
         for (m, size) in sizes.iter().enumerate() {
-            // Too small is too small on every screen.
+            // Below the minimum, all screens show the same message.
             let small = size.0 < SIZE_MIN.0 || size.1 < SIZE_MIN.1;
             if (n + m).is_multiple_of(if small { SCREENS.len() } else { 10 }) {
                 app.look = LOOKS[m % LOOKS.len()];
@@ -116,9 +121,9 @@ fn every_screen_can_be_drawn_at_every_size_in_every_look() {
     }
 }
 
-/// Sizes and looks take turns.
+/// Sizes and themes rotate.
 #[test]
-fn every_run_can_be_drawn_whenever_something_happens_and_after_it() {
+fn every_run_renders_at_and_after_each_event() {
     for (n, scenario) in Scenario::presets().chain(gallery::cases().map(|(_, case)| case)).enumerate() {
         let mut app = paint::open(&scenario, Look::default());
         let mut instants: Vec<Time> =
@@ -135,7 +140,7 @@ fn every_run_can_be_drawn_whenever_something_happens_and_after_it() {
     }
 }
 
-/// Where policies are compared, what tells them from each other stands beside their names.
+/// The Compare screen shows the settings that distinguish the strategies.
 #[test]
 fn each_policy_has_its_key_and_its_verify_at_every_width() {
     let mut app = opened();
@@ -153,39 +158,30 @@ fn each_policy_has_its_key_and_its_verify_at_every_width() {
             assert!(row.contains(policy.trim_start_matches("key ")), "{columns}x{rows}: {row}");
         }
         press(&mut app, "Esc");
-        press(&mut app, "s");
-        let said = text(&paint(&app, (columns, rows)));
-        let words = said.lines().map(|row| row.split_whitespace().collect::<Vec<_>>());
-        let policies: Vec<_> = words.skip_while(|row| row.first() != Some(&"key")).take(2).collect();
-        let right = [["key", "none", "none", "attempt", "intent"], ["verify", "none", "alike", "none", "none"]];
-        assert_eq!(policies, right, "{columns}x{rows}");
-        press(&mut app, "s");
     }
 }
 
-/// A time that has lost its last digit is another time.
+/// A truncated time would be misread.
 #[test]
-fn until_when_the_agent_pauses_is_told_whole_or_not_at_all() {
+fn the_backoff_deadline_is_never_truncated() {
     let mut app = paint::app("naive-retry", "lost-ack", Look::default());
     seconds(&mut app, 30);
     for columns in SIZE_MIN.0..=100 {
         let said = text(&paint(&app, (columns, 24)));
-        let row = said.lines().find(|row| row.starts_with("   pauses")).expect("a pause");
-        let pane = row.split('│').next().unwrap_or_default().trim();
-        assert!(["pauses", "pauses until 00:31"].contains(&pane), "{columns}: {pane}");
-        assert!(columns < 60 || pane.contains("until"), "{columns}: {said}");
-        let legend = said.lines().find(|row| row.contains("unseen")).expect("a legend");
-        assert!(columns < 60 || legend.contains("wrong"), "{columns}: {legend}");
+        let row = said.lines().find(|row| row.starts_with("│ backoff")).expect("a backoff");
+        let pane = row.split('│').nth(1).unwrap_or_default().trim();
+        assert!(["backoff", "backoff until 00:31"].contains(&pane), "{columns}: {pane}");
+        assert!(columns < 66 || pane.contains("until"), "{columns}: {said}");
     }
 }
 
-/// To the right and below.
+/// Both horizontally and vertically.
 #[test]
-fn what_has_no_room_ends_with_a_sign() {
+fn truncated_text_ends_with_an_ellipsis() {
     let mut app = paint::app("naive-retry", "lost-ack", Look::default());
     press(&mut app, "End");
     let said = text(&paint(&app, SIZE_MIN));
-    assert!(said.contains("nothing in fl…│") && said.contains("✗ quiet dupli…│"), "{said}");
+    assert!(said.contains("timed o…│"), "{said}");
     press(&mut app, "o End");
     let said = text(&paint(&app, SIZE_MIN));
     let last = said.lines().rev().nth(1).expect("a row");
@@ -203,13 +199,13 @@ fn too_small_says_so() {
     assert!(!text(&paint(&app, SIZE_MIN)).contains("Too small"));
 }
 
-/// A run in which every name that a file can give is this one.
+/// A run that uses this text for every name.
 fn named(name: &str) -> App {
     let strategy = Strategy { name: Text::new(name), ..Strategy::presets()[1].clone() };
     let fault = Fault { name: Text::new(name), ..Fault::presets()[2].clone() };
     let args = [("customer", name.into()), ("amountCents", 4_900.into())];
     let args = Args::new(args.map(|(key, value)| (key.to_owned(), value)).into_iter().collect()).expect("arguments");
-    // A task has to have a short name, counted as it is shown.
+    // A task's name has a length limit, which applies after escaping.
     let short: String = Text::new(if name.is_empty() { "x" } else { name }).chars().take(Name::LONGEST).collect();
     let task = Task { id: Name::new(&short).unwrap(), tool: Name::new(&short).unwrap(), args, effect: None };
     let scenario = Scenario { name: Text::new(name), task, ..Scenario::new(strategy, fault) };
@@ -237,19 +233,19 @@ fn hostile() -> Vec<String> {
     ]
 }
 
-/// What a screen's frame is drawn with, and where.
+/// The positions and symbols of the pane borders.
 fn frame(buffer: &Buffer) -> Vec<(u16, u16, String)> {
     let upper = (0..buffer.area.height).find(|y| paint::row(buffer, *y).contains("Agent ")).unwrap_or(0);
     let last = buffer.area.height - 1;
-    let lower = (0..buffer.area.height).find(|y| paint::row(buffer, *y).contains("Space and time")).unwrap_or(last);
+    let lower = (0..buffer.area.height).find(|y| paint::row(buffer, *y).contains("Timeline")).unwrap_or(last);
     let rows = upper..=lower.min(last);
     rows.flat_map(|y| (0..buffer.area.width).map(move |x| (x, y)))
         .map(|(x, y)| (x, y, buffer[(x, y)].symbol().to_owned()))
-        .filter(|(_, _, symbol)| ["│", "┬", "┴"].contains(&symbol.as_str()))
+        .filter(|(_, _, symbol)| ["│", "╭", "╮"].contains(&symbol.as_str()))
         .collect()
 }
 
-/// Where the summary's verdicts begin: in the grid, and below it that of the chosen run, before its names.
+/// The positions of the verdict glyphs in the summary.
 fn verdicts(buffer: &Buffer) -> Vec<(u16, u16)> {
     let cells = (0..buffer.area.height).flat_map(|y| (0..buffer.area.width).map(move |x| (x, y)));
     cells.filter(|at| ["✓", "✗"].contains(&buffer[*at].symbol())).collect()
@@ -273,7 +269,7 @@ fn no_name_breaks_a_border() {
         for (secs, size, borders) in &right {
             seconds(&mut app, *secs);
             let drawn = paint(&app, *size);
-            // A name can hold the very signs that borders are made of, so a border may not be missing.
+            // A name may contain border characters, so only missing borders count.
             let found: std::collections::HashSet<_> = frame(&drawn).into_iter().collect();
             let missing = borders.iter().find(|border| !found.contains(border));
             assert_eq!(missing, None, "{size:?} at {secs} s, named {:?}\n{}", cut(&name), text(&drawn));

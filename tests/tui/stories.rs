@@ -1,6 +1,6 @@
-//! Storyboards: keys, and between them what the screen says. Each reads as a flip-book.
+//! Storyboards: sequences of keys, with the screen after each.
 //!
-//! A frame of a story is the key, the clock, the sentence, and the feet of the panes: belief, report, charges.
+//! A frame consists of the key, the clock, the status band and the caption.
 
 use std::fmt::Write as _;
 use std::time::Duration;
@@ -11,22 +11,20 @@ use retryscope::tui::ControlFlow;
 use retryscope::tui::app::{App, Screen};
 use retryscope::tui::clock;
 
-use crate::paint::{SIZE, opened, paint, press, row, screen};
+use crate::paint::{SIZE, opened, paint, pane, press, row, screen};
 
-/// What is on screen, in a few lines.
+/// A two-line digest of the screen.
 fn frame(app: &App) -> String {
     let screen = paint(app, SIZE);
     let bar = row(&screen, 0).replace('─', " ");
     let bar: Vec<&str> = bar.split("  ").map(str::trim).filter(|part| !part.is_empty()).collect();
-    let foot = (1..SIZE.1).find(|y| row(&screen, *y).starts_with(" belief "));
-    let (Some(foot), [_, run, clock, state]) = (foot, bar.as_slice()) else {
+    let status = (1..SIZE.1).map(|y| row(&screen, y)).find(|row| row.contains("Reported: "));
+    let (Some(status), [_, run, clock, state]) = (status, bar.as_slice()) else {
         return if bar.is_empty() { "(nothing)".to_owned() } else { bar.join(", ") };
     };
-    let caption: Vec<String> = (1..4).map(|y| row(&screen, y).trim().to_owned()).collect();
-    let pane = |y, n| row(&screen, y).split('│').nth(n).unwrap_or_default().trim().to_owned();
-    let last = (foot..SIZE.1).find(|y| row(&screen, *y).contains("Space and time")).expect("a ladder") - 1;
-    let feet = [pane(foot, 0), pane(foot + 1, 0), pane(last, 2)].join(", ");
-    format!("{clock} {state}, {run}: {feet}\n{}", caption.join(" ").trim())
+    let words = |text: &str| text.replace(['─', '╰', '╯'], " ").split_whitespace().collect::<Vec<_>>().join(" ");
+    let caption: String = (4..7).map(|y| row(&screen, y)).collect();
+    format!("{clock} {state}, {run}: {}\n{}", words(&status), words(&caption))
 }
 
 /// Presses keys one by one, with the screen after each.
@@ -39,40 +37,35 @@ fn tell(app: &mut App, names: &str) -> String {
     story
 }
 
-/// The rows of the ladder.
 fn ladder(app: &App) -> String {
-    let screen = paint(app, SIZE);
-    let first = (0..SIZE.1).find(|y| row(&screen, *y).contains("Space and time")).expect("a ladder") + 1;
-    let last = (first..SIZE.1).find(|y| row(&screen, *y).contains("00:00")).expect("a scale");
-    (first..=last).map(|y| row(&screen, y) + "\n").collect()
+    pane(&paint(app, SIZE), "Timeline").join("\n")
 }
 
 #[test]
 fn why_verify_then_retry_charges_twice() {
     let mut app = opened();
     assert_snapshot!(frame(&app), @r"
-    00:00 ▮▮ paused, verify then retry × late-commit: belief waiting, report none yet, no charge yet
-    Attempt 1 starts with no key and waits 30 s at most. Right arrow steps, ] next event, space plays, ? help
+    00:00 ▮▮ paused, verify then retry × late-commit: Reported: nothing yet Ledger: no charge
+    Attempt 1 starts with no idempotency key and a 30 s timeout. → steps the clock, ] jumps to the next event.
     ");
     assert_snapshot!(tell(&mut app, "] ] ] ] ] ] ] ] ]"), @r"
-    ]       00:30 ▮▮ paused, verify then retry × late-commit: belief unknown, report none yet, no charge yet
-            Attempt 1 times out. The agent has seen no answer; it cannot know whether the charge was made. Request #1 is still on its way, and nobody waits for it.
-    ]       00:31 ▮▮ paused, verify then retry × late-commit: belief unknown, report none yet, no charge yet
-            Before it goes on, the agent looks for the charge of attempt 1: lookup #2 leaves. Request #1 is still on its way, and nobody waits for it.
-    ]       00:33 ▮▮ paused, verify then retry × late-commit: belief unknown, report none yet, no charge yet
-            The service looks in the ledger: no charge for acme and $49.00 is there now. Request #1 is still on its way, and nobody waits for it.
-    ]       00:35 ▮▮ paused, verify then retry × late-commit: belief unknown, report none yet, no charge yet
-            Attempt 2 starts with no key and waits 30 s at most. Request #1 is still on its way, and nobody waits for it.
-    ]       00:37 ▮▮ paused, verify then retry × late-commit: belief unknown, report none yet, 1 charge
-            The service charges acme $49.00 for request #4: ch_1. Request #1 is still on its way, and nobody waits for it.
-    ]       00:39 ▮▮ paused, verify then retry × late-commit: belief done: one charge, report completed 00:39, 1 charge
-            The agent reports: completed. Request #1 is still on its way, and nobody waits for it.
-    ]       01:30 ▮▮ paused, verify then retry × late-commit: belief wrong: one charge, report completed 00:39, 2 charges: DUPLICATE
-            The service charges acme $49.00 for request #1: ch_2. This is charge number 2. The agent believes in one charge; the ledger holds 2 charges. Answer #6 is still on its way, and nobody waits for it.
-    ]       01:32 ■ end, verify then retry × late-commit: belief wrong: one charge, report completed 00:39, 2 charges: DUPLICATE
-            The answer #6 reaches the agent, but nobody is waiting for it any more. Quiet duplicate: more than one charge, and the agent says that it completed.
-    ]       01:32 ■ end, verify then retry × late-commit: belief wrong: one charge, report completed 00:39, 2 charges: DUPLICATE
-            The answer #6 reaches the agent, but nobody is waiting for it any more. Quiet duplicate: more than one charge, and the agent says that it completed.
+    ]       00:30 ▮▮ paused, verify then retry × late-commit: Reported: nothing yet Ledger: no charge
+            Attempt 1 times out. With no response, the agent cannot know whether the charge was made. Request 1 is still in flight.
+    ]       00:31 ▮▮ paused, verify then retry × late-commit: Reported: nothing yet Ledger: no charge
+            The agent checks whether attempt 1 made the charge: it sends lookup 1. Request 1 is still in flight.
+    ]       00:33 ▮▮ paused, verify then retry × late-commit: Reported: nothing yet Ledger: no charge
+            The lookup reads the ledger and finds no charge for acme and $49.00. Request 1 is still in flight.
+    ]       00:35 ▮▮ paused, verify then retry × late-commit: Reported: nothing yet Ledger: no charge
+            Attempt 2 starts with no idempotency key and a 30 s timeout. Request 1 is still in flight.
+    ]       00:37 ▮▮ paused, verify then retry × late-commit: Reported: nothing yet Ledger: 1 charge
+            The service charges acme $49.00 for request 2: ch_1. Request 1 is still in flight.
+    ]       00:39 ▮▮ paused, verify then retry × late-commit: Reported: completed Ledger: 1 charge
+            The agent reports: completed. Request 1 is still in flight.
+    ]       01:30 ▮▮ paused, verify then retry × late-commit: Reported: completed Ledger: 2 charges ✗ DUPLICATE
+            The service charges acme $49.00 for request 1: ch_2. This is charge number 2. The agent believes there is one charge, but the ledger holds 2 charges. Response 1 is still in flight.
+    ]       01:32 ■ end, verify then retry × late-commit: Reported: completed Ledger: 2 charges ✗ DUPLICATE
+            Response 1 arrives, but the agent is no longer waiting for it. Quiet duplicate: more than one charge, but the agent reports success. End of the run: → opens the summary, Home rewinds.
+    ]       Summary of the 16 runs
     ");
 }
 
@@ -99,18 +92,18 @@ fn a_wrong_key_loses_nothing() {
     press(&mut app, "] ] ] ]");
     let before = frame(&app);
     assert_snapshot!(tell(&mut app, "1 Tab f F2 3 2"), @r"
-    1       00:35 ▮▮ paused, naive retry × late-commit: belief done: one charge, report completed 00:35, 1 charge
-            The agent reports: completed. Request #1 is still on its way, and nobody waits for it.
-    Tab     00:35 ▮▮ paused, verify then retry × late-commit: belief unknown, report none yet, no charge yet
-            Attempt 2 starts with no key and waits 30 s at most. Request #1 is still on its way, and nobody waits for it.
-    f       00:05 ■ end, verify then retry × redelivery: belief wrong: one charge, report completed 00:04, 2 charges: DUPLICATE
-            The answer #4 reaches the agent, but nobody is waiting for it any more. Quiet duplicate: more than one charge, and the agent says that it completed.
-    F2      00:35 ▮▮ paused, verify then retry × late-commit: belief unknown, report none yet, no charge yet
-            Attempt 2 starts with no key and waits 30 s at most. Request #1 is still on its way, and nobody waits for it.
-    3       00:35 ▮▮ paused, new key per attempt × late-commit: belief done: one charge, report completed 00:35, 1 charge
-            The agent reports: completed. Request #1 is still on its way, and nobody waits for it.
-    2       00:35 ▮▮ paused, verify then retry × late-commit: belief unknown, report none yet, no charge yet
-            Attempt 2 starts with no key and waits 30 s at most. Request #1 is still on its way, and nobody waits for it.
+    1       00:35 ▮▮ paused, naive retry × late-commit: Reported: completed Ledger: 1 charge
+            The agent reports: completed. Request 1 is still in flight.
+    Tab     00:35 ▮▮ paused, verify then retry × late-commit: Reported: nothing yet Ledger: no charge
+            Attempt 2 starts with no idempotency key and a 30 s timeout. Request 1 is still in flight.
+    f       00:05 ■ end, verify then retry × redelivery: Reported: completed Ledger: 2 charges ✗ DUPLICATE
+            Response 1 (copy) arrives, but the agent is no longer waiting for it. Quiet duplicate: more than one charge, but the agent reports success. End of the run: → opens the summary, Home rewinds.
+    F2      00:35 ▮▮ paused, verify then retry × late-commit: Reported: nothing yet Ledger: no charge
+            Attempt 2 starts with no idempotency key and a 30 s timeout. Request 1 is still in flight.
+    3       00:35 ▮▮ paused, new key per attempt × late-commit: Reported: completed Ledger: 1 charge
+            The agent reports: completed. Request 1 is still in flight.
+    2       00:35 ▮▮ paused, verify then retry × late-commit: Reported: nothing yet Ledger: no charge
+            Attempt 2 starts with no idempotency key and a 30 s timeout. Request 1 is still in flight.
     ");
     assert_eq!(frame(&app), before, "the same instant, though a run between was over sooner");
     press(&mut app, "k z # 7 9 8");
@@ -127,14 +120,14 @@ fn the_summary_opens_a_run() {
     press(&mut app, "s ↑ ← ← ←");
     assert_eq!((app.grid().choice.strategy, app.grid().choice.fault), (0, 1), "the choice stops at the edge");
     assert_snapshot!(tell(&mut app, "Enter s s s Esc"), @r"
-    Enter   00:00 ▮▮ paused, naive retry × lost-ack: belief waiting, report none yet, no charge yet
-            Attempt 1 starts with no key and waits 30 s at most. Right arrow steps, ] next event, space plays, ? help
-    s       the 16 runs, what is true, what was said
-    s       00:00 ▮▮ paused, naive retry × lost-ack: belief waiting, report none yet, no charge yet
-            Attempt 1 starts with no key and waits 30 s at most. Right arrow steps, ] next event, space plays, ? help
-    s       the 16 runs, what is true, what was said
-    Esc     00:00 ▮▮ paused, naive retry × lost-ack: belief waiting, report none yet, no charge yet
-            Attempt 1 starts with no key and waits 30 s at most. Right arrow steps, ] next event, space plays, ? help
+    Enter   00:00 ▮▮ paused, naive retry × lost-ack: Reported: nothing yet Ledger: no charge
+            Attempt 1 starts with no idempotency key and a 30 s timeout. → steps the clock. Esc returns to the summary.
+    s       Summary of the 16 runs
+    s       00:00 ▮▮ paused, naive retry × lost-ack: Reported: nothing yet Ledger: no charge
+            Attempt 1 starts with no idempotency key and a 30 s timeout. → steps the clock, ] jumps to the next event.
+    s       Summary of the 16 runs
+    Esc     00:00 ▮▮ paused, naive retry × lost-ack: Reported: nothing yet Ledger: no charge
+            Attempt 1 starts with no idempotency key and a 30 s timeout. → steps the clock, ] jumps to the next event.
     ");
 }
 
@@ -142,21 +135,21 @@ fn the_summary_opens_a_run() {
 fn help_closes_and_esc_never_quits() {
     let mut app = opened();
     assert_snapshot!(tell(&mut app, "? → s 3 Esc ? ? Esc Esc Esc"), @r"
-    ?       retryscope: keys, page 1 of 2, arrows turn, Esc closes
-    →       retryscope: keys, page 2 of 2, arrows turn, Esc closes
-    s       retryscope: keys, page 2 of 2, arrows turn, Esc closes
-    3       retryscope: keys, page 2 of 2, arrows turn, Esc closes
-    Esc     00:00 ▮▮ paused, verify then retry × late-commit: belief waiting, report none yet, no charge yet
-            Attempt 1 starts with no key and waits 30 s at most. Right arrow steps, ] next event, space plays, ? help
-    ?       retryscope: keys, page 1 of 2, arrows turn, Esc closes
-    ?       00:00 ▮▮ paused, verify then retry × late-commit: belief waiting, report none yet, no charge yet
-            Attempt 1 starts with no key and waits 30 s at most. Right arrow steps, ] next event, space plays, ? help
-    Esc     00:00 ▮▮ paused, verify then retry × late-commit: belief waiting, report none yet, no charge yet
-            Attempt 1 starts with no key and waits 30 s at most. Right arrow steps, ] next event, space plays, ? help
-    Esc     00:00 ▮▮ paused, verify then retry × late-commit: belief waiting, report none yet, no charge yet
-            Attempt 1 starts with no key and waits 30 s at most. Right arrow steps, ] next event, space plays, ? help
-    Esc     00:00 ▮▮ paused, verify then retry × late-commit: belief waiting, report none yet, no charge yet
-            Attempt 1 starts with no key and waits 30 s at most. Right arrow steps, ] next event, space plays, ? help
+    ?       Help, page 1 of 2, arrows turn, Esc closes
+    →       Help, page 2 of 2, arrows turn, Esc closes
+    s       Help, page 2 of 2, arrows turn, Esc closes
+    3       Help, page 2 of 2, arrows turn, Esc closes
+    Esc     00:00 ▮▮ paused, verify then retry × late-commit: Reported: nothing yet Ledger: no charge
+            Attempt 1 starts with no idempotency key and a 30 s timeout. → steps the clock, ] jumps to the next event.
+    ?       Help, page 1 of 2, arrows turn, Esc closes
+    ?       00:00 ▮▮ paused, verify then retry × late-commit: Reported: nothing yet Ledger: no charge
+            Attempt 1 starts with no idempotency key and a 30 s timeout. → steps the clock, ] jumps to the next event.
+    Esc     00:00 ▮▮ paused, verify then retry × late-commit: Reported: nothing yet Ledger: no charge
+            Attempt 1 starts with no idempotency key and a 30 s timeout. → steps the clock, ] jumps to the next event.
+    Esc     00:00 ▮▮ paused, verify then retry × late-commit: Reported: nothing yet Ledger: no charge
+            Attempt 1 starts with no idempotency key and a 30 s timeout. → steps the clock, ] jumps to the next event.
+    Esc     00:00 ▮▮ paused, verify then retry × late-commit: Reported: nothing yet Ledger: no charge
+            Attempt 1 starts with no idempotency key and a 30 s timeout. → steps the clock, ] jumps to the next event.
     ");
     assert_eq!(press(&mut app, "Esc"), ControlFlow::Continue);
     assert_eq!(app.at().as_ms(), 0, "keys under the help turn its pages and do nothing else");
@@ -168,23 +161,23 @@ fn a_blank_screen_wakes_and_does_nothing_else() {
     press(&mut app, "] ]");
     assert_snapshot!(tell(&mut app, ". → b 3 . Esc"), @r"
     .       (nothing)
-    →       00:31 ▮▮ paused, verify then retry × late-commit: belief unknown, report none yet, no charge yet
-            Before it goes on, the agent looks for the charge of attempt 1: lookup #2 leaves. Request #1 is still on its way, and nobody waits for it.
+    →       00:31 ▮▮ paused, verify then retry × late-commit: Reported: nothing yet Ledger: no charge
+            The agent checks whether attempt 1 made the charge: it sends lookup 1. Request 1 is still in flight.
     b       (nothing)
-    3       00:31 ▮▮ paused, verify then retry × late-commit: belief unknown, report none yet, no charge yet
-            Before it goes on, the agent looks for the charge of attempt 1: lookup #2 leaves. Request #1 is still on its way, and nobody waits for it.
+    3       00:31 ▮▮ paused, verify then retry × late-commit: Reported: nothing yet Ledger: no charge
+            The agent checks whether attempt 1 made the charge: it sends lookup 1. Request 1 is still in flight.
     .       (nothing)
-    Esc     00:31 ▮▮ paused, verify then retry × late-commit: belief unknown, report none yet, no charge yet
-            Before it goes on, the agent looks for the charge of attempt 1: lookup #2 leaves. Request #1 is still on its way, and nobody waits for it.
+    Esc     00:31 ▮▮ paused, verify then retry × late-commit: Reported: nothing yet Ledger: no charge
+            The agent checks whether attempt 1 made the charge: it sends lookup 1. Request 1 is still in flight.
     ");
     assert_eq!(press(&mut app, ". q"), ControlFlow::Quit(0), "it can still be left");
 }
 
 #[test]
-fn a_speed_that_is_chosen_while_the_clock_stands_is_said() {
+fn changing_speed_while_paused_shows_a_message() {
     let mut app = opened();
     press(&mut app, "+");
-    assert!(screen(&app).contains("Space plays 8 ticks a second."), "{}", screen(&app));
+    assert!(screen(&app).contains("Playback speed: 8 ticks per second."), "{}", screen(&app));
 }
 
 #[test]
@@ -241,64 +234,45 @@ fn the_future_is_hidden_and_shown() {
     }
     assert_snapshot!(story, @r"
     h
-     agent  1
-            ●
-            │
-     wire   │
-            │
-            │
-     ledger │
-     belief waiting
-            ▴00:00   ╵00:15   ╵00:30   ╵00:45   ╵01:00   ╵01:15   ╵01:30
-
+    agent   attempt 1────────────────────────────────────────────//───────────────
+            │ request 1 delayed
+            ╰▶
+            ·
+            ·
+    service ──//─────────────────────────────────────────────────//───────────────
     ]
-     agent  1─────────────────◷
-            ▀▀▀▀▀▀▄▄▄▄▄▖      │
-                       ▝▀▀▀▀▀▚●
-     wire                     │
-                              │
-                              │
-     ledger ──────────────────│
-     belief waiting···········unknown
-            ╵00:00   ╵00:15   ▴00:30   ╵00:45   ╵01:00   ╵01:15   ╵01:30
-
+    agent   1━timeout────────────────────────────────────────────//───────────────
+            │ request 1 delayed
+            ╰─────▶
+                  ·
+                  ·
+    service ──//─────────────────────────────────────────────────//───────────────
     ] ] ] ]
-     agent  1─────────────────◷◉╌2│
-            ▀▀▀▀▀▀▄▄▄▄▄▖      ⢸ ⢰▌│
-                       ▝▀▀▀▀▀▚▄▄▄▙●
-     wire                      ⡇⡇▐│
-                               ⢇⡇▐│
-                               ⢸  ●
-     ledger ───────────────────◉──ch_1
-     belief waiting···········unknown
-            ╵00:00   ╵00:15       ▴00:37        ╵01:00   ╵01:15   ╵01:30
-
+    agent   1━timeout··lookup━━━━━━━━━━━━━━attempt 2━━───────────//───────────────
+            │          │                   ▲│        ·
+            ╰──────────┼request 1 delayed──┼┼────────▶  response 2
+                       ╰lookup───╮╭no match╯╰────────╮╭▶
+                                 ▼│         request 2▼│
+    service ──//─────────────────lookup──────────────ch_1────────//───────────────
     End
-     agent  1─────────────────◷◉╌2─✓ completed                     │
-            ▀▀▀▀▀▀▄▄▄▄▄▖      ⢸ ⢰▌ ⡇                               ⡇
-                       ▝▀▀▀▀▀▚▄▄▄▙▄⠇                              ⢸│
-     wire                      ⡇⡇▐⢸▀▀▀▀▀▚▄▄▄▄▄▖                   ⢸│
-                               ⢇⡇▐⡸           ▝▀▀▀▀▀▄▄▄▄▄▖        ⡇│
-                               ⢸  ▌                      ▝▀▀▀▀▀▚▄▄▖│
-     ledger ───────────────────◉──ch_1━━━━━━━━━━━━━━━━━━━━━━━━━━━━ch_2█████████████
-     belief waiting···········?····done: one charge···············wrong: one charge
-            ╵00:00   ╵00:15   ╵00:30   ╵00:45   ╵01:00   ╵01:15    ▴01:32
-
+    agent   1━timeout··lookup━━━━━━━━━━━━━━attempt 2━━━━━━━━━━━✓ completed────────
+            │          │                   ▲│                  ▲               ▲
+            ╰──────────┼request 1 delayed──┼┼──────────────────┼─────╮         │
+                       ╰lookup───╮╭no match╯╰────────╮╭────────╯     │╭────────╯
+                                 ▼│         request 2▼│ response 2   ▼│ response 1
+    service ──//─────────────────lookup──────────────ch_1━━━━━━━━//━━ch_2━━━━━━━━━
     Home h
-     agent  1─────────────────◷◉╌2─✓ completed
-            ●⠉⠉⠒⠒⠒⠤⠤⠤⣀⣀⡀      ⢸ ⢰⡇ ⡇                               ⡇
-            │          ⠈⠉⠉⠑⠒⠒⠢⠼⡤⣸⣇⣀⠇                              ⢸
-     wire   │                  ⡇⡇⢸⢸⠉⠉⠉⠒⠒⠢⠤⠤⢄⣀⣀⡀                   ⢸
-            │                  ⢇⡇⢸⡸           ⠈⠉⠉⠒⠒⠒⠤⠤⠤⣀⣀⡀        ⡇
-            │                  ⢸  ⡇                      ⠈⠉⠉⠑⠒⠒⠢⠤⠤⡇
-     ledger │──────────────────◉──ch_1━━━━━━━━━━━━━━━━━━━━━━━━━━━━ch_2█████████████
-     belief waiting···········?····done: one charge···············wrong: one charge
-            ▴00:00   ╵00:15   ╵00:30   ╵00:45   ╵01:00   ╵01:15   ╵01:30
+    agent   1─timeout──lookup──────────────attempt 2───────────✓ completed────────
+            │          │                   ▲│                  ▲               ▲
+            ╰▶─────────┼request 1 delayed──┼┼──────────────────┼─────╮         │
+            ·          ╰lookup───╮╭no match╯╰────────╮╭────────╯     │╭────────╯
+            ·                    ▼│         request 2▼│ response 2   ▼│ response 1
+    service ──//─────────────────lookup──────────────ch_1────────//──ch_2─────────
     ");
 }
 
 #[test]
-fn themes_go_round() {
+fn themes_cycle() {
     let mut app = opened();
     let names: Vec<String> = (0..6)
         .map(|_| {
@@ -311,7 +285,7 @@ fn themes_go_round() {
 
 #[test]
 fn caps_lock_and_other_layouts() {
-    // The same story with the letters that the same keys give: caps lock, Cyrillic, Greek, and no letters at all.
+    // The same physical keys with caps lock, in Cyrillic, in Greek, and their letter-free aliases.
     let told = |names: &str| {
         let mut app = opened();
         let story: Vec<String> = names
@@ -332,12 +306,12 @@ fn caps_lock_and_other_layouts() {
     for quit in ["q", "Q", "й", "Й", "F10"] {
         assert!(told(quit)[0].starts_with("Quit(0)"), "{quit}");
     }
-    // The sign on the Q key of a Greek keyboard stands in what terminals reply as well.
+    // The Greek Q key types a semicolon, which also occurs in terminal replies.
     assert!(told(";")[0].starts_with("Continue"));
 }
 
 #[test]
-fn leaving() {
+fn quit_interrupt_and_suspend_work_on_every_screen() {
     for (name, wish) in
         [("q", ControlFlow::Quit(0)), ("Ctrl-C", ControlFlow::Quit(130)), ("Ctrl-Z", ControlFlow::Suspend)]
     {
@@ -349,29 +323,29 @@ fn leaving() {
     }
 }
 
-const KEYS: [&str; 50] = [
+const KEYS: [&str; 53] = [
     "→", "←", "↑", "↓", "]", "[", "PgUp", "PgDn", "Home", "End", "space", "+", "-", "1", "2", "3", "4", "5", "Tab",
     "f", "F", "h", "s", "t", ".", "b", "?", "Esc", "Enter", "F1", "F5", "w", "x", "c", "ъ", "Ctrl-Z", "p", "P", "0",
-    "m", "M", "o", "d", "k", "з", "π", "e", "r", "y", "z",
+    "m", "M", "o", "d", "k", "з", "π", "e", "r", "y", "z", "C", "g", ">",
 ];
 
 #[test]
 fn a_smaller_grid_keeps_the_choice_inside() {
     let mut app = opened();
-    // A case with a strategy of its own, then a strategy that has a name, then another contract.
+    // A case with a custom strategy, then a preset, then another contract.
     press(&mut app, "o PgDn [ Enter 1 p");
     assert_valid(&app);
 }
 
 #[test]
-fn back_among_the_questions_the_clock_stands_within_their_run() {
+fn returning_to_the_advice_clamps_the_clock() {
     let mut app = opened();
     press(&mut app, ". → ↓ y Enter s s Esc");
     assert_valid(&app);
 }
 
 #[test]
-fn back_from_other_runs_the_clock_stands_where_a_step_can_bring_it() {
+fn leaving_compare_snaps_the_clock_to_a_stop() {
     let mut app = opened();
     press(&mut app, "F5 o s m Esc f ↓ c ] Esc");
     assert_valid(&app);
@@ -385,7 +359,7 @@ fn a_case_that_plays_is_paused_on_the_way_back_to_the_list() {
     assert_valid(&app);
 }
 
-/// Whether the clock stands where a step can bring it, the choice in the grid, and all of it can be drawn.
+/// Checks that the clock is at a stop, the selection is in the grid, and the screen renders.
 fn assert_valid(app: &App) {
     let at = app.at();
     let on_screen = app.on_screen();
@@ -397,7 +371,7 @@ fn assert_valid(app: &App) {
     }
     assert_eq!(&app.grid().scenario(app.grid().chosen), app.trace().scenario());
     let is_seen = app.overlay.is_none() && matches!(app.screen, Screen::Run | Screen::WhatIf | Screen::Compare);
-    // An answer that is played out waits beneath what lies over it.
+    // An answer's playback is suspended under an overlay.
     assert!(!app.player.playing || is_seen || app.plays_out(), "it plays unseen");
     paint(app, SIZE);
 }
@@ -425,17 +399,17 @@ proptest! {
             press(&mut app, KEYS[name]);
         }
         press(&mut app, ". . Esc Esc");
-        // Back from whatever is open: from a case's run Esc leads to the list of cases first.
+        // From a case, Esc leads to the list first.
         while app.screen != Screen::Run || app.lesson().is_some() {
             press(&mut app, "Esc");
         }
-        // Who has just left the lesson is told so, until another key is pressed.
+        // Clear the hint that appears after leaving the lesson.
         press(&mut app, "h h");
         let began = screen(&app);
         let ahead = std::iter::successors(Some(app.at()), |at| {
             Some(clock::next_stop(&[app.trace()], *at)).filter(|next| next > at)
         });
-        // At the end a step forward goes nowhere, so there is none to take back.
+        // A step past the end would open the summary.
         let steps = steps.min(ahead.count() - 1);
         for name in std::iter::repeat_n("→", steps).chain(std::iter::repeat_n("←", steps)) {
             press(&mut app, name);

@@ -1,5 +1,4 @@
-//! What a frame and a key cost: counted in events and messages that are gone through, so that a noisy machine changes
-//! nothing. A run ten times as long must not cost ten times as much.
+//! The cost of a frame or a key must not grow with the run. It is counted in visited events, so it is deterministic.
 
 use retryscope::lab::engine::EVENTS_KEPT;
 use retryscope::model::fault::{Call, CallFault, Copies, RequestDelivery};
@@ -17,10 +16,10 @@ use retryscope::tui::view::SIZE_MIN;
 
 use crate::paint::{open, paint, press};
 
-/// The most events and messages that one frame may go through, on any screen, however long the run is.
+/// The most events and messages that one frame may visit.
 const FRAME_MAX: usize = 1_000;
 
-/// So many attempts that all time out, and all charge: eight events each.
+/// A run in which every attempt times out and commits, with eight events each.
 fn long(attempts: u32) -> Scenario {
     let mut strategy = Strategy::preset("naive-retry").expect("a preset");
     strategy.max_attempts = Attempts::new(attempts);
@@ -34,7 +33,7 @@ fn counted<T>(run: impl FnOnce() -> T) -> usize {
     work() - before
 }
 
-/// Each screen, by the keys that lead to it from a run.
+/// The keys that open each screen from a run.
 const SCREENS: [&str; 11] = ["", "u", "b", "d", "?", "s", "w", "w ↓", "x", "x Enter ↓", "c"];
 
 #[test]
@@ -44,7 +43,7 @@ fn a_frame_costs_the_same_however_long_the_run_is() {
             let mut app = open(&long(1_000), Look::default());
             app.set_clock(Time::from_ms(app.trace().end().as_ms() / 10 * share + 500));
             press(&mut app, keys);
-            // What is folded once is folded before the first frame is measured.
+            // Build the lazy index before measuring.
             paint(&app, (200, 60));
             for size in [SIZE_MIN, (80, 24), (120, 40), (200, 60)] {
                 let cost = counted(|| paint(&app, size));
@@ -68,7 +67,7 @@ fn a_step_of_the_clock_costs_the_same_however_long_the_run_is() {
     }
 }
 
-/// A run that real clients are still making: as many events as the lab keeps.
+/// A live run at the lab's event limit.
 #[derive(Debug)]
 struct Growing(Live);
 
@@ -85,7 +84,7 @@ impl Growing {
 
 impl Feed for Growing {
     fn catch_up(&mut self, trace: &mut Trace, _: &mut u32) -> Time {
-        // Something happens between any two looks.
+        // Every poll sees a new request.
         self.pay();
         trace.catch_up(self.0.trace());
         self.0.now()
@@ -101,7 +100,7 @@ impl Feed for Growing {
 }
 
 #[test]
-fn the_lab_is_alive_at_as_many_events_as_it_keeps() {
+fn the_lab_stays_responsive_at_its_event_limit() {
     let scenario = Scenario { network: Network { latency: Span::ZERO }, ..long(1) };
     let mut growing = Growing(Live::new(scenario.clone(), When::AsPlanned, EVENTS_KEPT));
     while growing.0.trace().recorded() < EVENTS_KEPT - 200 {
@@ -113,10 +112,10 @@ fn the_lab_is_alive_at_as_many_events_as_it_keeps() {
     let mut app = App::showing(trace, LessonState::built_in(), Look::default());
     app.go_live(Box::new(growing));
     paint(&app, (120, 40));
-    // Held in the middle of it, and why; and followed again.
+    // Freeze the view, open other screens, then follow again.
     for keys in ["", "space [ [ [", "] ]", "w", "↓", "w", "d", "d", "f", "space"] {
         let pressed = counted(|| press(&mut app, keys));
-        // To open why, the run is gone through once; nothing else is.
+        // Only opening Why may scan the whole run.
         let most = if keys == "w" { EVENTS_KEPT } else { 200 * keys.split(' ').count() };
         assert!(pressed <= most, "{keys:?}: {pressed}");
         for size in [(60, 18), (120, 40), (200, 60)] {
@@ -144,9 +143,9 @@ fn a_run_that_grows_folds_each_event_once() {
     assert_eq!(growing, whole);
 }
 
-/// Eight calls of a hundred copies each, all in flight at once, and five things that could become of each.
+/// Eight calls with a hundred copies each, all in flight at once.
 #[test]
-fn what_could_become_of_very_many_messages_is_not_run_for_all_of_them() {
+fn what_if_simulates_only_the_selected_message() {
     let mut scenario = long(8);
     let call = |n| CallFault {
         request: RequestDelivery::Copied { copies: Copies::new(100), apart: Span::secs(60) },
@@ -159,7 +158,7 @@ fn what_could_become_of_very_many_messages_is_not_run_for_all_of_them() {
     press(&mut app, "x");
     let what_if = app.analysis.what_if.as_mut().expect("it is open");
     assert!(what_if.messages.len() > 500, "{}", what_if.messages.len());
-    // The next is the last request itself, of which most can become.
+    // Tab will select the last original request, which has the most alternatives.
     let is_copy = |message: &Message| matches!(message.payload, Payload::Request { copy_of: Some(_), .. });
     what_if.message = what_if.messages.iter().rposition(|message| !is_copy(message)).expect("a request") - 1;
     let events = app.trace().events().len();
@@ -167,7 +166,7 @@ fn what_could_become_of_very_many_messages_is_not_run_for_all_of_them() {
     let what_if = app.analysis.what_if.as_ref().expect("it is open");
     assert_eq!(what_if.alternatives.as_ref().map(Vec::len), Ok(6));
     assert!(cost <= 6 * events, "{cost} of {events}");
-    // The changed run was not painted before.
+    // Build the changed run's lazy index first.
     paint(&app, (120, 40));
     let cost = counted(|| paint(&app, (120, 40)));
     assert!(cost <= FRAME_MAX, "{cost}");

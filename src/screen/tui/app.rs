@@ -6,10 +6,13 @@ mod browse;
 mod challenges;
 mod edit;
 mod evidence;
+mod files;
 mod lesson;
+mod navigation;
 mod observed;
 mod refusal;
 mod run;
+mod timing;
 
 use std::time::Duration;
 
@@ -17,16 +20,13 @@ use crossterm::event::{KeyCode, KeyEvent};
 use ratatui::layout::Size;
 
 use super::ControlFlow;
-use super::advising::Advising;
-use super::ballot;
 use super::choice::Way;
 use super::clock::{self, Player};
-use super::grid::{Cell, Grid};
+use super::grid::Grid;
 use super::keys::{self, Action, Place};
 use super::lesson::{LessonState, PageKind};
-use super::live::{self, Live};
-use super::maps::work::AnyTask;
-use super::maps::{self, Evidence, Tab};
+use super::live::Live;
+use super::maps::{Evidence, Tab};
 use super::theme::Look;
 use super::what_if::WhatIf;
 use crate::model::{Scenario, Time};
@@ -212,56 +212,6 @@ impl App {
         }
     }
 
-    /// Whether saving the scenario file reloads it. Lessons and challenges have their own runs.
-    pub fn follows_file(&self) -> bool {
-        matches!(self.mode, Mode::Free | Mode::Left) && !self.is_challenged()
-    }
-
-    /// Replaces the scenario, keeping the clock and the open screen. An invalid scenario leaves the run unchanged. The
-    /// editor can undo the reload.
-    pub fn reload(&mut self, scenario: Result<Scenario, String>) {
-        let scenario = match scenario {
-            Ok(scenario) => scenario,
-            Err(error) => {
-                self.file_is_wrong = true;
-                return self.told = Some(Told::Problem(format!("Not shown: {error}")));
-            }
-        };
-        let at = self.at;
-        let screen = self.screen;
-        let by = self.analysis.compare.as_ref().map(|compare| compare.by);
-        self.told = None;
-        self.opened_from.clear();
-        self.close_analysis();
-        let edited = self.analysis.edit.as_mut().filter(|edit| edit.scenario() == self.grid.open().scenario());
-        if let Some(edit) = edited {
-            edit.replace(scenario.clone());
-            self.grid.own[0] = scenario;
-            self.show_edited();
-            // Report the error even if the editor is closed.
-            let refused = self.edit().and_then(|edit| edit.refused.clone());
-            self.told = refused.map(|why| Told::Problem(format!("Not shown: {why}")));
-        } else {
-            self.open_anew(&scenario);
-        }
-        self.file_is_wrong = matches!(self.told, Some(Told::Problem(_)));
-        self.step(at.min(self.trace().end()));
-        match (screen, by) {
-            (Screen::Edit, _) if self.file_is_wrong => {}
-            (Screen::Edit, _) => self.tell("Reloaded the saved file. Press u to undo."),
-            (Screen::Why, _) => self.open_why(),
-            (Screen::WhatIf, _) => self.open_what_if(),
-            (Screen::Compare, Some(by)) => self.compare(self.grid.chosen, by),
-            _ => self.update_advice(),
-        }
-        self.update_evidence();
-    }
-
-    /// Sets the clock, clamped to the end of the run.
-    pub fn set_clock(&mut self, at: Time) {
-        self.at = at.min(self.end_of_run());
-    }
-
     pub fn place(&self) -> Place {
         match (self.lesson(), self.screen) {
             _ if matches!(self.overlay, Some(Overlay::Details(_))) => Place::Details,
@@ -409,149 +359,6 @@ impl App {
         self.told = Some(Told::News(news.to_owned()));
     }
 
-    // ── The clock ────────────────────────────────────────────────────────────────────────────────
-
-    fn step(&mut self, at: Time) {
-        self.player.pause();
-        self.at = at;
-        self.grid.clock = [at; 2];
-    }
-
-    fn play(&mut self) {
-        if !self.player.playing && self.at >= self.end_on_screen() {
-            self.step(Time::ZERO);
-        }
-        self.player.toggle();
-    }
-
-    // ── What is open ─────────────────────────────────────────────────────────────────────────────
-
-    fn open_overlay(&mut self, overlay: Overlay) {
-        // An answer's playback is only suspended. Stopping it would show the explanation at the wrong time.
-        if !self.plays_out() {
-            self.player.pause();
-        }
-        self.overlay = Some(overlay);
-    }
-
-    /// Leaves the lesson or closes the current screen.
-    fn close(&mut self) {
-        if self.mode == Mode::Lesson {
-            self.leave();
-            self.mode = Mode::Left;
-            // The title page shows the end of a run, where there is nothing left to step through.
-            if self.lesson.is_title_page() {
-                self.step(Time::ZERO);
-            }
-        } else if self.screen != Screen::Edit && self.opened_from.last().is_some_and(|before| before.over_page) {
-            self.resume();
-        } else {
-            self.screen = self.home();
-        }
-    }
-
-    /// The screen that closing returns to: the run, or the challenge that edits it.
-    fn home(&self) -> Screen {
-        let is_its_run = self.edit().is_some_and(|edit| edit.scenario() == self.trace().scenario());
-        if is_its_run && self.is_challenged() { Screen::Edit } else { Screen::Run }
-    }
-
-    /// Opens or closes a screen. If it is in the history, this also restores the run that was open then.
-    fn toggle(&mut self, screen: Screen) {
-        let over_page = self.lesson().is_some();
-        self.leave();
-        if over_page {
-            self.opened_from.push(Before { over_page, ..self.before(screen) });
-            self.screen = screen;
-        } else if let Some(place) = self.opened_from.iter().rposition(|before| before.screen == screen) {
-            self.opened_from.truncate(place + 1);
-            self.go_back();
-        } else if self.screen == screen {
-            self.close();
-        } else {
-            self.screen = screen;
-        }
-        self.update_advice();
-    }
-
-    fn toggle_summary(&mut self) {
-        self.toggle(Screen::Summary);
-        self.grid.choice = self.grid.chosen;
-    }
-
-    /// Switches to a cell's run, keeping the clock.
-    fn choose(&mut self, cell: Cell) {
-        self.player.pause();
-        if self.grid.run(cell).is_none() {
-            self.told = Some(Told::Problem(format!("This run cannot be shown: {TooManyEvents}.")));
-            return;
-        }
-        if cell.strategy != self.grid.chosen.strategy {
-            self.run.previous_strategy = Some(self.grid.strategies[self.grid.chosen.strategy].clone());
-        }
-        self.at = self.grid.choose(cell, self.at);
-    }
-
-    /// Opens a run from a list. Esc returns to the list and the previous run.
-    fn open_from_here(&mut self, scenario: &Scenario) {
-        let mut before = self.before(self.screen);
-        let cell = self.grid.cells().find(|cell| self.grid.scenario(*cell) == *scenario);
-        match cell {
-            Some(cell) if self.grid.is_under_own() => self.choose(cell),
-            _ => self.open_anew(scenario),
-        }
-        if self.screen == Screen::Advice {
-            // The questionnaire keeps its counterexample as the current run.
-            before.grid = self.grid.clone();
-        }
-        self.opened_from.push(before);
-        self.run.is_from_summary = false;
-        self.step(Time::ZERO);
-        self.screen = Screen::Run;
-    }
-
-    fn before(&self, screen: Screen) -> Before {
-        let grid = self.grid.clone();
-        let what_if = self.analysis.what_if.clone();
-        Before { over_page: false, screen, what_if, grid, at: self.at, future: self.future }
-    }
-
-    /// Restores the last history entry. Returns whether there was one.
-    fn go_back(&mut self) -> bool {
-        if self.opened_from.last().is_some_and(|before| before.over_page) {
-            self.resume();
-            return true;
-        }
-        let Some(Before { screen, what_if, grid, at, future, .. }) = self.opened_from.pop() else { return false };
-        self.grid = grid;
-        self.screen = screen;
-        self.future = future;
-        self.analysis.what_if = what_if;
-        self.step(at.min(self.end_on_screen()));
-        true
-    }
-
-    fn open_anew(&mut self, scenario: &Scenario) {
-        self.run = RunState::default();
-        match self.replace_run(Grid::new(scenario.clone())) {
-            Ok(()) => self.at = Time::ZERO,
-            Err(error) => self.told = Some(Told::Problem(format!("This run cannot be shown: {error}."))),
-        }
-    }
-
-    /// Replaces the grid, keeping the clock and any recorded run.
-    fn replace_run(&mut self, mut grid: Grid) -> Result<(), TooManyEvents> {
-        if !grid.shows_seen {
-            grid.run(grid.chosen).ok_or(TooManyEvents)?;
-        }
-        grid.seen = self.grid.seen.take();
-        self.grid = grid;
-        self.set_clock(self.at);
-        Ok(())
-    }
-
-    // ── What the loop tells the state, and asks of it ────────────────────────────────────────────
-
     pub fn key(&mut self, key: KeyEvent) -> ControlFlow {
         self.told = None;
         if self.types(&key) {
@@ -578,56 +385,5 @@ impl App {
     pub fn resized(&mut self, size: Size) {
         self.evidence.size = Some(size);
         self.update_evidence();
-    }
-
-    pub fn advance(&mut self, elapsed: Duration) {
-        self.talked += if self.talks() { elapsed } else { Duration::ZERO };
-        self.follow();
-        self.sync_phones();
-        self.tasks().for_each(AnyTask::poll);
-        if self.analysis.advising.as_mut().is_some_and(Advising::take_save) {
-            self.save = Some(Save::Advice);
-        }
-        let end = self.end_on_screen();
-        let until = self.player.until().unwrap_or(end).min(end);
-        if self.overlay.is_none() {
-            for _ in 0..self.player.pass(elapsed) {
-                self.at = clock::next_stop(&self.on_screen(), self.at).min(until);
-                if self.on_screen().iter().any(|trace| !trace.happening(self.at).is_empty()) && self.player.dwell() {
-                    break;
-                }
-            }
-            if self.at >= until {
-                self.player.pause();
-            }
-        }
-        self.advance_loop(elapsed);
-    }
-
-    pub fn wake(&self) -> Option<Duration> {
-        let page = self.turns_in().map(|left| left.min(Duration::from_secs(1)));
-        let advice = self.analysis.why.as_ref().and_then(|why| why.advice.as_ref());
-        let advises = self.advising().is_some_and(|advising| advising.told.is_running());
-        let works = self.evidence.is_running() || advises || advice.is_some_and(AnyTask::is_running);
-        let look = works.then_some(maps::work::POLL_EVERY);
-        let live = self.live.as_ref().map(|_| live::LOOK_EVERY);
-        let votes = self.place() == Place::Ask || self.overlay == Some(Overlay::Join);
-        let votes = (votes && self.analysis.phones.is_some()).then_some(ballot::LOOK_EVERY);
-        let step = if self.overlay.is_none() { self.player.wait() } else { None };
-        [step, page, look, live, votes].into_iter().flatten().min()
-    }
-
-    /// Takes the pending request to write a file.
-    pub fn take_save(&mut self) -> Option<Save> {
-        self.save.take()
-    }
-
-    /// Shows the result of writing a file.
-    pub fn saved(&mut self, went: Result<String, String>) {
-        match went {
-            Ok(message) if message.is_empty() => {}
-            Ok(message) => self.told = Some(Told::News(message)),
-            Err(problem) => self.told = Some(Told::Problem(problem)),
-        }
     }
 }

@@ -251,7 +251,7 @@ mod tests {
     }
 
     #[test]
-    fn what_the_scenario_brings_stays_whatever_is_chosen() {
+    fn a_custom_strategy_survives_a_change_of_contract() {
         let mine = Strategy { name: crate::model::Text::new("mine"), ..Strategy::presets()[1].clone() };
         let mut grid = Grid::new(Scenario { strategy: mine, ..base() });
         grid.chosen.strategy = 0;

@@ -366,7 +366,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_key_held_with_another_is_not_the_key_but_for_shift() {
+    fn modifiers_other_than_shift_change_the_key() {
         let meant = |c, modifiers| action(Place::Run, &KeyEvent::new(KeyCode::Char(c), modifiers));
         for modifiers in [KeyModifiers::CONTROL, KeyModifiers::ALT, KeyModifiers::SUPER] {
             assert_eq!(meant('q', modifiers), None, "{modifiers}");
@@ -417,7 +417,7 @@ mod tests {
     }
 
     #[test]
-    fn a_help_has_room_in_half_the_screen_that_all_is_designed_for() {
+    fn help_texts_fit_in_half_of_80_columns() {
         let long: Vec<&str> = TABLE
             .iter()
             .map(|binding| binding.help)

@@ -79,13 +79,17 @@ fn draw_history(frame: &mut Frame<'_>, area: Rect, scene: &Scene<'_>, agent: Age
         Done::Attempt(index) => {
             let attempt = world.attempt(index);
             let changed = changed_arguments(scene, &attempt, first_args);
-            let state = attempt_state(scene, &attempt, columns);
+
             if attempt.key.is_none() || key_rows == 0 {
+                let state = attempt_state(scene, &attempt, columns.saturating_sub(width(&changed)));
                 return [None, Some(state.fitting(StyleRole::Late, changed, columns).line())];
             }
             key_rows -= 1;
             let key = key(scene, index, columns.saturating_sub(width(&changed)).max(columns / 2));
-            [Some(key.fitting(StyleRole::Title, changed, columns).line()), Some(state.line())]
+            [
+                Some(key.fitting(StyleRole::Title, changed, columns).line()),
+                Some(attempt_state(scene, &attempt, columns).line()),
+            ]
         }
         Done::Lookup(index) => [None, Some(lookup(scene, &world.lookup(index), columns))],
         Done::Other(index) => [None, scene.trace.event(index).and_then(|event| other_event(scene, event, columns))],

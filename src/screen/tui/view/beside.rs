@@ -125,8 +125,8 @@ pub(super) fn draw_caption(
     if lines.len() > rows {
         lines = wrapped(look, StyleRole::Divergence, &format!("{alike}."), columns);
     }
-    let (role, text, more) = caption::of(scene);
-    let happened = wrapped(look, role, &format!("{name}: {text} {more}"), columns);
+    let caption::Caption { role, event, consequence } = caption::of(scene);
+    let happened = wrapped(look, role, &format!("{name}: {event} {consequence}"), columns);
     if lines.len() + happened.len() <= rows {
         lines.extend(happened);
     }

@@ -11,12 +11,19 @@ use crate::trace::world::{Doing, Gap};
 use crate::trace::{Belief, Kind, Snapshot, Trace, What, cause, story};
 use crate::tui::theme::StyleRole;
 
+pub(super) struct Caption {
+    pub(super) role: StyleRole,
+    pub(super) event: String,
+    /// The problem or the outcome, if any.
+    pub(super) consequence: String,
+}
+
 /// The caption at the current time.
-pub(super) fn of(scene: &Scene<'_>) -> (StyleRole, String, String) {
+pub(super) fn of(scene: &Scene<'_>) -> Caption {
     let (role, text, more) = of_instant(scene);
     let why =
         if role == StyleRole::Bad && was_seen(scene) { cause::why_again(scene.trace, &scene.world) } else { None };
-    (role, text, more.into_iter().chain(why).collect::<Vec<_>>().join(" "))
+    Caption { role, event: text, consequence: more.into_iter().chain(why).collect::<Vec<_>>().join(" ") }
 }
 
 /// A live clock moves on by itself, so for real clients a problem stays in the caption.
@@ -150,7 +157,7 @@ fn late(scene: &Scene<'_>) -> Option<String> {
 
 /// Wraps the caption. To fit `rows`, it drops the late message, then secondary events, then secondary problems.
 pub(super) fn lines(scene: &Scene<'_>, columns: usize, rows: usize) -> (StyleRole, Vec<String>) {
-    let (role, text, more) = of(scene);
+    let Caption { role, event: text, consequence: more } = of(scene);
     let late = late(scene).unwrap_or_default();
     let first = text.split_inclusive(". ").next().unwrap_or_default();
     let worst = more.split_once(", and ").map(|(worst, _)| format!("{worst}."));

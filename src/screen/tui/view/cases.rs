@@ -1,15 +1,5 @@
 //! The browser for the built-in cases: each incident with its source and outcome.
 //!
-//! ```text
-//! │ 25 reported incidents                                        kind: all │ bar
-//! │▸✗ Plain retry                     │ Plain retry                              │
-//! │ ✗ Pressed again                   │ ✗ quiet duplicate, 2 charges             │
-//! │ …                                 │ The paragraph …                          │
-//! │                                   │ Kinds: retry                             │
-//! │                                   │ Source: https://…                        │
-//! │ ↓ choose  Enter open  Tab kind  Esc back                                     │ footer
-//! ```
-//!
 //! In a narrow terminal, the list is above the description.
 
 use ratatui::Frame;

@@ -4,18 +4,22 @@ use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::style::Modifier;
 
-use super::lines::{Words, write};
+use super::layout::split;
+use super::lines::{Words, extent, write};
 use super::{Scene, list, pane};
 use crate::tui::app::App;
 use crate::tui::pseudocode::{self, Change, CodeLine};
 use crate::tui::theme::{Look, StyleRole};
+
+/// The width of the longest first line. Without a border, the title goes to its right.
+const FIRST_LINE_MAX: u16 = 40;
 
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, scene: &Scene<'_>) {
     let look = scene.look;
     let scenario = scene.trace.scenario();
     let previous = app.previous_strategy();
     let mut lines = pseudocode::diff(&scenario.strategy, previous, &scenario.task);
-    if lines.len() >= area.height.into() {
+    if lines.len() > area.height.into() {
         lines.retain(|line| line.change != Change::Removed);
     }
     let title = match previous {
@@ -24,16 +28,23 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, scene: &Scene<'
         }
         _ => "Code".to_owned(),
     };
-    // A line of code is worth more than the bottom border.
+    // A line of code is worth more than the border.
     let border = pane::Border { is_open: lines.len() + 2 > area.height.into(), ..pane::Border::new(look, &title) };
-    let inner = pane::padded(border.draw(frame, area), lines.len());
+    let inner = if lines.len() >= area.height.into() {
+        let [_, corner] = split(area, area.width.saturating_sub(extent(title.len() + 1)).max(FIRST_LINE_MAX));
+        write(frame, corner, &Words::new(look).say(StyleRole::Dim, title.clone()).line());
+        area
+    } else {
+        pane::padded(border.draw(frame, area), lines.len())
+    };
     let step = pseudocode::current_step(scene.trace, &scene.world);
     let current = lines.iter().position(|line| Some(line.step) == step);
     for (index, row) in list::window(current.unwrap_or(0), lines.len(), inner.height).zip(inner.rows()) {
         let is_current = current == Some(index);
-        write(frame, row, &Words::of_choice(look, is_current).and(highlight(look, &lines[index])).line());
+        let line = Words::of_choice(look, is_current).and(highlight(look, &lines[index])).line();
+        write(frame, row, &line);
         if is_current {
-            frame.buffer_mut().set_style(row, look.chosen());
+            frame.buffer_mut().set_style(split(row, extent(line.width() + 1))[0], look.chosen());
         }
     }
 }

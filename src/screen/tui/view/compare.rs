@@ -1,15 +1,4 @@
 //! The Compare screen: one timeline per run, on a shared axis.
-//!
-//! ```text
-//! │ compare: 4 strategies under late-commit                  00:37  ▮▮ paused │ bar
-//! │ They part at 00:31. …                                                     │ caption
-//! │ ▸1 naive retry          ✓ 1 charge  believes unknown  says nothing yet    │
-//! │  agent   1─────────◷·2───                                                 │ a row
-//! │  wire    ⠑⠒⠤⣀⡀      ⠱⡀⡜                                                   │
-//! │  ledger              ch_1━━                                               │
-//! │  …                                                                        │
-//! │        ╵00:00   ╵00:15                                                    │ the scale of all
-//! ```
 
 use ratatui::Frame;
 use ratatui::layout::{Constraint, Layout, Rect};

@@ -1,13 +1,4 @@
 //! The scenario editor: its fields, and a timeline that updates with each change.
-//!
-//! ```text
-//! │ edit  naive retry-edited × lost-ack      2 changes     00:10  ▮▮ paused │ bar
-//! │   strategy          naive-retry-edited │ agent   1───────◷─2──✓         │
-//! │ ▸   timeout         45s       was 30s  │ wire                           │
-//! │     maxAttempts     3                  │ ledger  ch_1                   │
-//! │ How long an attempt waits …            │                                │
-//! │ ✗ quiet duplicate, 2 charges           │                                │
-//! ```
 
 use ratatui::Frame;
 use ratatui::layout::{Constraint, Layout, Rect};

@@ -66,7 +66,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, row: Rect, app: &App) {
 fn entries(app: &App, screen: Rect) -> Vec<Entry> {
     let mut entries: Vec<Entry> = keys::at(app.place()).filter_map(|binding| entry(app, binding)).collect();
     if app.has_code() && !layout::has_code(screen, app) {
-        let label = if app.shows_code() { "timeline" } else { "code" };
+        let label = if app.shows_code() { "hide" } else { "code" };
         let rank = if app.lesson().is_some() || screen.width >= 80 { Rank::Core } else { Rank::Screen };
         entries.push(Entry { key: keys::CODE_KEYS[..1].to_owned(), label, rank });
     }

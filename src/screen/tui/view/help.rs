@@ -165,7 +165,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn no_sign_of_space_and_time_means_two_things() {
+    fn timeline_symbols_are_unambiguous() {
         for ascii in [false, true] {
             let mut shown = signs(Look { ascii, ..Look::default() });
             shown.truncate(shown.iter().position(|entry| entry.means == "Outcomes").expect("a heading"));

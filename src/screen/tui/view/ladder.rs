@@ -216,7 +216,10 @@ impl<'a> Painter<'a> {
         if let Some(at) = self.divergence {
             label(Glyph::Divergence, at, StyleRole::Divergence);
         }
-        for at in self.axis.fold_ends().chain(self.axis.marks().into_iter().map(|(_, at)| at)) {
+        for at in std::iter::once(Time::ZERO)
+            .chain(self.axis.fold_ends())
+            .chain(self.axis.marks().into_iter().map(|(_, at)| at))
+        {
             label(Glyph::Tick, at, StyleRole::Dim);
         }
     }

@@ -55,7 +55,7 @@ impl Heights {
             _ if has_code(screen, app) => u16::MAX,
             Medium::Page if app.lesson().is_some() => 0,
             Medium::Page => 2,
-            Medium::Terminal if app.is_observed() => 7,
+            Medium::Terminal if app.is_observed() => (screen.height / 5).clamp(5, 8),
             Medium::Terminal => 10,
         };
         let [mut top, mut panes, mut status, mut timeline] = [0; 4];
@@ -71,10 +71,12 @@ impl Heights {
         if is_large {
             grow(&mut status, 1 + if fits(screen, WITH_FULL_FONT) { FULL.height } else { QUARTER.height });
             grow(&mut timeline, 5);
-            grow(&mut top, top_max.min(7));
+            grow(&mut top, top_max.min(if app.lesson().is_some() { 7 } else { 5 }));
         }
         grow(&mut timeline, 8);
         grow(&mut top, top_max.min(7));
+        grow(&mut panes, 6);
+        grow(&mut timeline, if app.is_observed() { 11 } else { 0 });
         grow(&mut panes, 7);
         grow(&mut top, top_max.min(9));
         grow(&mut timeline, 9);

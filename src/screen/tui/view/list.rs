@@ -60,7 +60,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_choice_is_always_in_sight() {
+    fn the_selection_is_always_visible() {
         for (all, room) in (1..20).flat_map(|all| (0..25).map(move |room| (all, room))) {
             for choice in 0..all {
                 let window = window(choice, all, room);

@@ -46,15 +46,13 @@ pub(super) fn text(app: &App, scene: &Scene<'_>, columns: usize, screen_rows: u1
         text.add(Priority::Required, lab_instructions(app, columns));
     } else {
         // A constant height keeps the lines below from jumping as the clock steps.
-        lines.extend(hint(app).map(|hint| line(app, StyleRole::Key, &hint, columns)));
+        lines.extend(hint(app).map(|hint| line(app, StyleRole::Request, &hint, columns)));
         lines.resize(rows + usize::from(screen_rows >= 40), Line::default());
         text.add(Priority::Required, lines);
     }
-    text.add_space();
-    let warning = warning(app, columns);
-    let rows = rows - 1 - usize::from(warning.is_some() && rows > 2);
-    text.add(Priority::High, warning);
-    text.add(Priority::Low, parameter_lines(scene, columns, rows, " d: details"));
+    let rows = if screen_rows < 30 { 1 } else { 3 };
+    text.add(Priority::High, warning(app, columns));
+    text.add(Priority::Low, parameter_lines(scene, columns, rows, " d: more"));
     text
 }
 

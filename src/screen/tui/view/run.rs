@@ -37,6 +37,9 @@ const PANE_ROWS: usize = 9;
 /// The fewest rows of a timeline with a border and a scale.
 const BORDERED_TIMELINE_MIN: u16 = layout::TIMELINE_MIN + 2;
 
+/// The fewest rows of a table of calls.
+const CALLS_MIN: u16 = 3;
+
 /// The layout, with the text that was fitted into it.
 struct Composition {
     layout: RunLayout,
@@ -48,7 +51,8 @@ fn compose(area: Rect, app: &App, scene: &Scene<'_>) -> Composition {
     let mut text = narration::text(app, scene, layout::text_columns(area, app), area.height);
     let notes: Vec<_> = lesson::notes(app, columns_in(layout::content(area)), lesson::NOTE_ROWS).collect();
     let page_allows = |lesson: &LessonState| {
-        !lesson.is_quiz() && (lesson.page().kind == PageKind::Text || layout::has_code(area, app))
+        let has_own_choices = lesson.page().kind != PageKind::Text || lesson.is_title_page();
+        !lesson.is_quiz() && (!has_own_choices || layout::has_code(area, app))
     };
     let has_selectors = app.medium == Medium::Terminal && !app.is_observed() && app.lesson().is_none_or(page_allows);
     let demand = Demand { text_rows: text.required_rows(), note_rows: notes.len(), has_selectors };
@@ -112,7 +116,8 @@ fn draw_timeline(frame: &mut Frame<'_>, mut area: Rect, app: &App, scene: &Scene
         // The risk strip may take the rows of the timeline's border.
         let height = area.height - risk::rows(app, area.height + 2);
         risk::draw(frame, lower(area, height.into()), app, scene);
-        area = calls::draw(frame, Rect { height, ..area }, scene, BORDERED_TIMELINE_MIN + 2);
+        let kept = height.saturating_sub(CALLS_MIN).clamp(BORDERED_TIMELINE_MIN, BORDERED_TIMELINE_MIN + 2);
+        area = calls::draw(frame, Rect { height, ..area }, scene, kept);
     }
     if area.height < BORDERED_TIMELINE_MIN {
         return ladder::draw(frame, area, scene);

@@ -1,15 +1,4 @@
 //! The What if screen: other deliveries of a message, each with its outcome.
-//!
-//! ```text
-//! │ what if?  verify then retry × late-commit              00:10  ▮▮ paused │ bar
-//! │ [request #1 of 00:00] lookup #2 of 00:31                                │ messages, where there are several
-//! │ What if request #1…             ledger      report           differs at │
-//! │  arrives on time                ✓ 1 charge  completed        00:02      │ alternatives
-//! │ ▸is lost                        ✓ 1 charge  completed        01:30      │
-//! │ Alike until 01:30: …                                                    │ the present run and the changed one,
-//! │ as it is                        no charge  belief waiting               │ as runs are compared
-//! │ instead                         no charge  belief waiting               │
-//! ```
 
 use ratatui::Frame;
 use ratatui::layout::{Constraint, Layout, Rect};
@@ -122,12 +111,6 @@ fn alternative(look: Look, widths: (usize, usize), is_loud: bool, one: &Alternat
 }
 
 /// Draws a challenge's messages and the faults available for the selected one.
-///
-/// ```text
-/// │ [request #1 of 00:00] answer #2 of 00:02                                │ messages
-/// │▸✓ arrives on time                    is reset                           │
-/// │   is lost                            arrives late, after 90 s           │
-/// ```
 pub(super) fn draw_placing(frame: &mut Frame<'_>, area: Rect, app: &App, placing: &WhatIf) {
     let look = app.look;
     if area.is_empty() {

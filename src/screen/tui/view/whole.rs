@@ -1,11 +1,4 @@
 //! A preview of a whole run: its timeline above a list of its events.
-//!
-//! ```text
-//! │ agent   1────────◷◉╌2──✓ completed │
-//! │ …                                  │
-//! │ 00:00  Attempt 1 starts …          │
-//! │ 00:02  The service charges …       │
-//! ```
 
 use ratatui::Frame;
 use ratatui::layout::Rect;

@@ -1,16 +1,4 @@
 //! The Why screen: the causes of a charge, the smallest fix, and the timeline.
-//!
-//! ```text
-//! │ why?  verify then retry × late-commit                       01:32  ■ end │ bar
-//! │  ch_1 of 00:37  [ch_2 of 01:30]                                          │ charges
-//! │ ▸01:30   Charge ch_2      The service charges acme $49.00 for …          │
-//! │  00:33 ◂ Looked too early The service looked in the ledger at 00:33 …    │ chain
-//! │  …                                                                       │
-//! │ The smallest safe change that prevents the duplicate: …                  │ advice
-//! ├─ Timeline ─────────────────────────────────────────────────────────┤
-//! │                                                                          │ ladder
-//! │ ↓ link   Enter go there   …                                              │ footer
-//! ```
 
 use ratatui::Frame;
 use ratatui::layout::{Constraint, Layout, Rect};

@@ -188,6 +188,8 @@ impl Arrows {
         };
         if message.arrives_at().is_none() {
             after().or_else(above).or_else(below)
+        } else if route.role == StyleRole::Late && end - start > length {
+            inline().or_else(above).or_else(below)
         } else if end - start >= length / 2 {
             above().or_else(inline).or_else(below)
         } else if message.is_outbound() {

@@ -69,11 +69,11 @@ impl Axis {
         let folds = gaps.len() as u64;
         let unfolded = end.as_ms() - gaps.iter().map(length_ms).sum::<u64>();
 
-        // Messages get their width first, then the tail. The folds share a third of the rest.
+        // Messages get their width first, then the tail. The folds share part of the rest.
         let available = room.saturating_sub(folds * FOLD_COLUMNS);
         let spare = available.saturating_sub(unfolded * MESSAGE_COLUMNS / typical);
         let tail = spare.min(TAIL_MAX - TAIL_MIN);
-        let for_folds = if folds == 0 { 0 } else { (spare - tail) / 3 };
+        let for_folds = if folds == 0 { 0 } else { ((spare - tail) * 2 / 3).min(folds * room / 6) };
         let scale = Scale::fitting(Span::ms(unfolded), available - tail - for_folds);
         let left_over = (room - tail).saturating_sub(scale.dots(Span::ms(unfolded)) / 2);
         let fold_columns = left_over.checked_div(folds).unwrap_or(0);
@@ -254,7 +254,7 @@ mod tests {
     }
 
     #[test]
-    fn marks_stand_evenly_at_any_width() {
+    fn labels_are_evenly_spaced_at_any_width() {
         for columns in 24..200 {
             for end in [3, 10, 33, 39, 92, 601, 7_300] {
                 let axis = axis(&(0..=end).collect::<Vec<_>>(), columns);

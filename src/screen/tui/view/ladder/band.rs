@@ -206,7 +206,7 @@ mod tests {
     use crate::trace::Idle;
 
     #[test]
-    fn every_line_touches_both_shores_in_any_size() {
+    fn every_line_touches_both_lanes_at_any_size() {
         for (columns, rows) in [(1, 1), (7, 1), (30, 2), (190, 30)] {
             for scenario in Scenario::presets() {
                 let trace = simulate(&scenario).unwrap();

@@ -251,7 +251,7 @@ mod tests {
     use crate::sim::simulate;
 
     #[test]
-    fn every_word_is_whole() {
+    fn marks_never_overlap() {
         let few = Scenario::presets().map(|scenario| simulate(&scenario).unwrap());
         let many = [20, 100, 1_000].map(|attempts| {
             let strategy = Strategy {

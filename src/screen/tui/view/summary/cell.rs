@@ -40,7 +40,8 @@ pub(super) fn draw(frame: &mut Frame<'_>, mut area: Rect, app: &App, cell: Cell)
     let glyph = look.glyph(outcome.glyph);
     let counted = scenario.task.effect().counted_each(&counts);
     let mut ledger = vec![format!("{glyph} {counted}"), format!("{glyph}{counted}"), format!("{glyph} {number}")];
-    if kind != Kind::Right {
+    let has_verdict_row = area.height >= 3 && area.height % 2 == 1;
+    if kind != Kind::Right && !has_verdict_row {
         ledger.splice(..0, [outcome.word, outcome.short].map(|word| format!("{glyph} {counted}: {word}")));
     }
     let describe = |report: &Option<Report>| report.map_or_else(|| "nothing".to_owned(), |report| report.to_string());
@@ -49,7 +50,12 @@ pub(super) fn draw(frame: &mut Frame<'_>, mut area: Rect, app: &App, cell: Cell)
     let full = of_each(reports.into_iter());
     let report = [format!("reported: {full}"), full, short];
 
-    let area = lower(area, usize::from(area.height.saturating_sub(2) / 2));
+    area = lower(area, usize::from(area.height.saturating_sub(2) / 2));
+    if has_verdict_row {
+        let verdict = if kind == Kind::Right { "exactly once" } else { outcome.word };
+        centered(frame, area, &best_fit(look, &[verdict, outcome.short], columns), style(StyleRole::Dim));
+        area = lower(area, 1);
+    }
     centered(frame, area, &best_fit(look, &ledger, columns), style(outcome.role));
     centered(frame, lower(area, 1), &best_fit(look, &report, columns), style(StyleRole::Text));
 }

@@ -34,11 +34,12 @@ pub(super) fn text(app: &App, columns: usize, screen_rows: u16) -> TextBlock {
         let rows = if screen_rows < 30 { 4 } else { 8 };
         text.add(Priority::Required, contract(look, grid, columns, rows));
     } else if app.lesson().is_none() {
-        text.add(Priority::Low, contract(look, grid, columns, 2));
+        text.add(Priority::Low, contract(look, grid, columns, 1));
     }
     if app.lesson().is_none() {
         let reuse = grid.base.task.effect().say(&key_reuse(&grid.base.contract));
-        text.add(Priority::High, wrapped(look, StyleRole::Dim, &reuse, columns));
+        let priority = if screen_rows < 22 && grid.is_under_own() { Priority::Low } else { Priority::High };
+        text.add(priority, wrapped(look, StyleRole::Dim, &reuse, columns));
     }
     text.add(Priority::Required, lesson::notes(app, columns, lesson::NOTE_ROWS));
     text

@@ -6,7 +6,7 @@ use ratatui::Frame;
 use ratatui::layout::Rect;
 
 use super::cell;
-use crate::model::text::width;
+
 use crate::tui::app::App;
 use crate::tui::grid::{Cell, Grid};
 use crate::tui::theme::symbols::{DOWN, LEFT, RIGHT, UP};
@@ -16,7 +16,7 @@ use crate::tui::view::list;
 use crate::tui::view::pane::{Border, fill};
 
 /// Limits on the width of the fault names, with their margin.
-const NAMES_MIN: u16 = 11;
+const NAMES_MIN: u16 = 12;
 const NAMES_MAX: u16 = 24;
 /// Limits on the width of a column, with its left border.
 const COLUMN_MIN: u16 = 11;
@@ -46,13 +46,14 @@ pub(super) fn preferred_rows(grid: &Grid) -> u16 {
 }
 
 pub(super) fn width_max(grid: &Grid) -> u16 {
-    COLUMN_MAX.saturating_mul(extent(grid.strategies.len().max(4))).saturating_add(NAMES_MIN)
+    COLUMN_MAX.saturating_mul(extent(grid.strategies.len().max(4))).saturating_add(NAMES_MIN + 2)
 }
 
 impl Table {
     pub(super) fn new(area: Rect, grid: &Grid) -> Self {
-        let longest = grid.faults.iter().map(|fault| width(&fault.name)).max().unwrap_or(0);
-        let name_columns = extent(longest + 2).clamp(NAMES_MIN, (area.width / 5).clamp(NAMES_MIN + 1, NAMES_MAX));
+        // Only the full list of presets has long names.
+        let wanted = if grid.faults.len() > 5 { NAMES_MAX } else { NAMES_MIN + 1 };
+        let name_columns = (area.width / 5).clamp(NAMES_MIN, wanted);
         let across = area.width.saturating_sub(name_columns + 1);
         let strategies = list::window(grid.choice.strategy, grid.strategies.len(), across / COLUMN_MIN);
         let has_rules = area.height >= preferred_rows(grid);

@@ -1,0 +1,65 @@
+//! The state's side of file handling: reloading a saved scenario, and requests to write a file.
+
+use super::{App, Mode, Save, Screen, Told};
+use crate::model::Scenario;
+
+impl App {
+    /// Whether saving the scenario file reloads it. Lessons and challenges have their own runs.
+    pub fn follows_file(&self) -> bool {
+        matches!(self.mode, Mode::Free | Mode::Left) && !self.is_challenged()
+    }
+
+    /// Replaces the scenario, keeping the clock and the open screen. An invalid scenario leaves the run unchanged. The
+    /// editor can undo the reload.
+    pub fn reload(&mut self, scenario: Result<Scenario, String>) {
+        let scenario = match scenario {
+            Ok(scenario) => scenario,
+            Err(error) => {
+                self.file_is_wrong = true;
+                return self.told = Some(Told::Problem(format!("Not shown: {error}")));
+            }
+        };
+        let at = self.at;
+        let screen = self.screen;
+        let by = self.analysis.compare.as_ref().map(|compare| compare.by);
+        self.told = None;
+        self.opened_from.clear();
+        self.close_analysis();
+        let edited = self.analysis.edit.as_mut().filter(|edit| edit.scenario() == self.grid.open().scenario());
+        if let Some(edit) = edited {
+            edit.replace(scenario.clone());
+            self.grid.own[0] = scenario;
+            self.show_edited();
+            // Report the error even if the editor is closed.
+            let refused = self.edit().and_then(|edit| edit.refused.clone());
+            self.told = refused.map(|why| Told::Problem(format!("Not shown: {why}")));
+        } else {
+            self.open_anew(&scenario);
+        }
+        self.file_is_wrong = matches!(self.told, Some(Told::Problem(_)));
+        self.step(at.min(self.trace().end()));
+        match (screen, by) {
+            (Screen::Edit, _) if self.file_is_wrong => {}
+            (Screen::Edit, _) => self.tell("Reloaded the saved file. Press u to undo."),
+            (Screen::Why, _) => self.open_why(),
+            (Screen::WhatIf, _) => self.open_what_if(),
+            (Screen::Compare, Some(by)) => self.compare(self.grid.chosen, by),
+            _ => self.update_advice(),
+        }
+        self.update_evidence();
+    }
+
+    /// Takes the pending request to write a file.
+    pub fn take_save(&mut self) -> Option<Save> {
+        self.save.take()
+    }
+
+    /// Shows the result of writing a file.
+    pub fn saved(&mut self, went: Result<String, String>) {
+        match went {
+            Ok(message) if message.is_empty() => {}
+            Ok(message) => self.told = Some(Told::News(message)),
+            Err(problem) => self.told = Some(Told::Problem(problem)),
+        }
+    }
+}

@@ -1,0 +1,132 @@
+//! Opening and closing screens and runs, and the history that Esc unwinds.
+
+use super::{App, Before, Mode, Overlay, RunState, Screen, Told};
+use crate::model::{Scenario, Time};
+use crate::sim::TooManyEvents;
+use crate::tui::grid::{Cell, Grid};
+
+impl App {
+    pub(super) fn open_overlay(&mut self, overlay: Overlay) {
+        // An answer's playback is only suspended. Stopping it would show the explanation at the wrong time.
+        if !self.plays_out() {
+            self.player.pause();
+        }
+        self.overlay = Some(overlay);
+    }
+
+    /// Leaves the lesson or closes the current screen.
+    pub(super) fn close(&mut self) {
+        if self.mode == Mode::Lesson {
+            self.leave();
+            self.mode = Mode::Left;
+            // The title page shows the end of a run, where there is nothing left to step through.
+            if self.lesson.is_title_page() {
+                self.step(Time::ZERO);
+            }
+        } else if self.screen != Screen::Edit && self.opened_from.last().is_some_and(|before| before.over_page) {
+            self.resume();
+        } else {
+            self.screen = self.home();
+        }
+    }
+
+    /// The screen that closing returns to: the run, or the challenge that edits it.
+    pub(super) fn home(&self) -> Screen {
+        let is_its_run = self.edit().is_some_and(|edit| edit.scenario() == self.trace().scenario());
+        if is_its_run && self.is_challenged() { Screen::Edit } else { Screen::Run }
+    }
+
+    /// Opens or closes a screen. If it is in the history, this also restores the run that was open then.
+    pub(super) fn toggle(&mut self, screen: Screen) {
+        let over_page = self.lesson().is_some();
+        self.leave();
+        if over_page {
+            self.opened_from.push(Before { over_page, ..self.before(screen) });
+            self.screen = screen;
+        } else if let Some(place) = self.opened_from.iter().rposition(|before| before.screen == screen) {
+            self.opened_from.truncate(place + 1);
+            self.go_back();
+        } else if self.screen == screen {
+            self.close();
+        } else {
+            self.screen = screen;
+        }
+        self.update_advice();
+    }
+
+    pub(super) fn toggle_summary(&mut self) {
+        self.toggle(Screen::Summary);
+        self.grid.choice = self.grid.chosen;
+    }
+
+    /// Switches to a cell's run, keeping the clock.
+    pub(super) fn choose(&mut self, cell: Cell) {
+        self.player.pause();
+        if self.grid.run(cell).is_none() {
+            self.told = Some(Told::Problem(format!("This run cannot be shown: {TooManyEvents}.")));
+            return;
+        }
+        if cell.strategy != self.grid.chosen.strategy {
+            self.run.previous_strategy = Some(self.grid.strategies[self.grid.chosen.strategy].clone());
+        }
+        self.at = self.grid.choose(cell, self.at);
+    }
+
+    /// Opens a run from a list. Esc returns to the list and the previous run.
+    pub(super) fn open_from_here(&mut self, scenario: &Scenario) {
+        let mut before = self.before(self.screen);
+        let cell = self.grid.cells().find(|cell| self.grid.scenario(*cell) == *scenario);
+        match cell {
+            Some(cell) if self.grid.is_under_own() => self.choose(cell),
+            _ => self.open_anew(scenario),
+        }
+        if self.screen == Screen::Advice {
+            // The questionnaire keeps its counterexample as the current run.
+            before.grid = self.grid.clone();
+        }
+        self.opened_from.push(before);
+        self.run.is_from_summary = false;
+        self.step(Time::ZERO);
+        self.screen = Screen::Run;
+    }
+
+    pub(super) fn before(&self, screen: Screen) -> Before {
+        let grid = self.grid.clone();
+        let what_if = self.analysis.what_if.clone();
+        Before { over_page: false, screen, what_if, grid, at: self.at, future: self.future }
+    }
+
+    /// Restores the last history entry. Returns whether there was one.
+    pub(super) fn go_back(&mut self) -> bool {
+        if self.opened_from.last().is_some_and(|before| before.over_page) {
+            self.resume();
+            return true;
+        }
+        let Some(Before { screen, what_if, grid, at, future, .. }) = self.opened_from.pop() else { return false };
+        self.grid = grid;
+        self.screen = screen;
+        self.future = future;
+        self.analysis.what_if = what_if;
+        self.step(at.min(self.end_on_screen()));
+        true
+    }
+
+    pub(super) fn open_anew(&mut self, scenario: &Scenario) {
+        self.run = RunState::default();
+        match self.replace_run(Grid::new(scenario.clone())) {
+            Ok(()) => self.at = Time::ZERO,
+            Err(error) => self.told = Some(Told::Problem(format!("This run cannot be shown: {error}."))),
+        }
+    }
+
+    /// Replaces the grid, keeping the clock and any recorded run.
+    pub(super) fn replace_run(&mut self, mut grid: Grid) -> Result<(), TooManyEvents> {
+        if !grid.shows_seen {
+            grid.run(grid.chosen).ok_or(TooManyEvents)?;
+        }
+        grid.seen = self.grid.seen.take();
+        self.grid = grid;
+        self.set_clock(self.at);
+        Ok(())
+    }
+}

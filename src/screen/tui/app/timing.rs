@@ -1,0 +1,67 @@
+//! The clock, playback, and the timers that wake the event loop.
+
+use std::time::Duration;
+
+use super::{App, Overlay, Save};
+use crate::model::Time;
+use crate::tui::advising::Advising;
+use crate::tui::keys::Place;
+use crate::tui::maps::work::AnyTask;
+use crate::tui::{ballot, clock, live, maps};
+
+impl App {
+    /// Sets the clock, clamped to the end of the run.
+    pub fn set_clock(&mut self, at: Time) {
+        self.at = at.min(self.end_of_run());
+    }
+
+    pub(super) fn step(&mut self, at: Time) {
+        self.player.pause();
+        self.at = at;
+        self.grid.clock = [at; 2];
+    }
+
+    pub(super) fn play(&mut self) {
+        if !self.player.playing && self.at >= self.end_on_screen() {
+            self.step(Time::ZERO);
+        }
+        self.player.toggle();
+    }
+
+    pub fn advance(&mut self, elapsed: Duration) {
+        self.talked += if self.talks() { elapsed } else { Duration::ZERO };
+        self.follow();
+        self.sync_phones();
+        self.tasks().for_each(AnyTask::poll);
+        if self.analysis.advising.as_mut().is_some_and(Advising::take_save) {
+            self.save = Some(Save::Advice);
+        }
+        let end = self.end_on_screen();
+        let until = self.player.until().unwrap_or(end).min(end);
+        if self.overlay.is_none() {
+            for _ in 0..self.player.pass(elapsed) {
+                self.at = clock::next_stop(&self.on_screen(), self.at).min(until);
+                if self.on_screen().iter().any(|trace| !trace.happening(self.at).is_empty()) && self.player.dwell() {
+                    break;
+                }
+            }
+            if self.at >= until {
+                self.player.pause();
+            }
+        }
+        self.advance_loop(elapsed);
+    }
+
+    pub fn wake(&self) -> Option<Duration> {
+        let page = self.turns_in().map(|left| left.min(Duration::from_secs(1)));
+        let advice = self.analysis.why.as_ref().and_then(|why| why.advice.as_ref());
+        let advises = self.advising().is_some_and(|advising| advising.told.is_running());
+        let works = self.evidence.is_running() || advises || advice.is_some_and(AnyTask::is_running);
+        let look = works.then_some(maps::work::POLL_EVERY);
+        let live = self.live.as_ref().map(|_| live::LOOK_EVERY);
+        let votes = self.place() == Place::Ask || self.overlay == Some(Overlay::Join);
+        let votes = (votes && self.analysis.phones.is_some()).then_some(ballot::LOOK_EVERY);
+        let step = if self.overlay.is_none() { self.player.wait() } else { None };
+        [step, page, look, live, votes].into_iter().flatten().min()
+    }
+}
