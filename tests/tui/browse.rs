@@ -90,8 +90,11 @@ fn switching_contract_keeps_the_clock() {
     press(&mut app, "P P");
     assert_eq!(app.at(), Time::from_ms(33_000));
     let shown = screen(&app);
-    assert!(shown.contains("Contract 13 of 14, github-create-issue: Keys are ignored"), "{shown}");
-    assert!(shown.contains("2 charges ✗ DUPLICATE") && shown.contains("Warning: The strategy sends a key"), "{shown}");
+    assert!(shown.contains("Contract 13 of 14, github-create-issue: Idempotency keys are ignored"), "{shown}");
+    assert!(
+        shown.contains("2 charges ✗ DUPLICATE") && shown.contains("Warning: The strategy sends an idempotency key"),
+        "{shown}"
+    );
     press(&mut app, "0");
     assert!(screen(&app).contains("1 charge") && app.grid().is_under_own());
     press(&mut app, "]");
@@ -188,7 +191,7 @@ fn every_case_shows_its_sources_at_every_size() {
     }
 }
 
-// ── All of a run ─────────────────────────────────────────────────────────────────────────────────
+// ── Details ─────────────────────────────────────────────────────────────────────────────────
 
 #[test]
 fn the_details_list_all_parameters() {
@@ -260,11 +263,8 @@ fn two_agents_have_a_lane_and_a_verdict_each() {
 fn an_honest_unknown_is_shown_as_a_right_answer() {
     let app = at_end(&case("18"));
     let shown = screen(&app);
-    assert!(
-        shown.contains("Honest unknown: the agent does not know,\n and says so. That is a right answer."),
-        "{shown}"
-    );
-    assert!(shown.contains("◆ unknown: escalate") && !shown.contains("MISSING"), "{shown}");
+    assert!(shown.contains("Honest unknown: the agent reports that\n it does not know, which is correct."), "{shown}");
+    assert!(shown.contains("Reported: unknown: escalate") && !shown.contains("MISSING"), "{shown}");
     let mut app = app;
     press(&mut app, "s");
     assert!(screen(&app).contains("◆ honest unknown"), "{}", screen(&app));
@@ -297,7 +297,7 @@ fn changed_arguments_appear_next_to_the_key() {
     let shown = drifting("per-attempt");
     assert!(shown.contains("task-42-retry1    │") && shown.contains("retry2 $51.00│"), "{shown}");
     let shown = drifting("none");
-    assert!(shown.contains("2 ✓ ok: ch_2 $51.00"), "{shown}");
+    assert!(shown.contains("no key $51.00"), "{shown}");
     assert!(!screen(&at_end(&case("01"))).contains("key task-42  acme"), "where all ask for the same, nothing is said");
 }
 
@@ -331,7 +331,7 @@ fn calls_with_different_arguments_are_compared_in_a_table() {
 fn warnings_are_plain_and_long_numbers_end_in_an_ellipsis() {
     let app = open(&case("07"), Look::default());
     assert!(
-        screen(&app).contains(" Warning: The strategy sends a key, and the service ignores it."),
+        screen(&app).contains(" Warning: The strategy sends an idempotency key, but the service ignores it."),
         "{}",
         screen(&app)
     );
@@ -347,7 +347,7 @@ fn warnings_are_plain_and_long_numbers_end_in_an_ellipsis() {
     assert!(shown.contains("… d: more"), "{shown}");
 }
 
-// ── What is told, and what keys do ───────────────────────────────────────────────────────────────
+// ── Reloading and key hints ───────────────────────────────────────────────────────────────
 
 #[test]
 fn a_saved_file_is_shown_and_a_wrong_one_leaves_the_last_good_run() {
@@ -445,7 +445,7 @@ fn a_file_saved_during_a_lesson_is_announced_but_not_loaded() {
         terminal.draw(|frame| runtime.draw(frame)).expect("a buffer");
         text(terminal.backend().buffer())
     };
-    press("l PgDn");
+    press("l PgDn PgDn");
     save("18");
     let left = press("Esc");
     assert!(left.contains("The scenario file was saved meanwhile."), "{left}");
@@ -468,7 +468,7 @@ fn each_agent_and_task_has_its_own_outcome() {
     assert!(shown(&app, SIZE).contains("✗ 1 / 0 charges"), "{}", shown(&app, SIZE));
     let compared = shown(&app, (120, 40));
     assert!(compared.contains("1 / 0 charges") && compared.contains("beliefs ✗ done / wrong"), "{compared}");
-    assert!(compared.contains("reports completed / none") && compared.contains("reports completed\n"), "{compared}");
+    assert!(compared.contains("reported completed / none") && compared.contains("reported completed  "), "{compared}");
     press(&mut app, "Esc g Home");
     let large = shown(&app, (80, 24));
     assert!(large.contains("agent 1 waiting") && large.contains("agent 2 waiting"), "{large}");
@@ -521,7 +521,7 @@ fn long_values_are_shortened_visibly() {
     }
     let mut why = opened();
     press(&mut why, "End w ↓ ↓");
-    assert!(shown(&why, (44, 16)).contains("attempt 2 started at …"), "{}", shown(&why, (44, 16)));
+    assert!(shown(&why, (44, 16)).contains("attempt 2 started at        …"), "{}", shown(&why, (44, 16)));
     let large = shown(&own(serde_json::json!([]), 125_000_000, "lost-ack".into()), (60, 18));
     assert!(large.contains("ch_1 $1,250,000…") && !large.contains("no name"), "{large}");
 }

@@ -38,7 +38,7 @@ fn the_late_charge_is_explained_by_the_read_back_before_the_commit() {
     press(&mut app, "↓");
     assert_snapshot!("why", screen(&app));
     let flat = screen(&app).split_whitespace().collect::<Vec<_>>().join(" ");
-    assert!(flat.contains("the read-back came 57 s before the commit"), "{flat}");
+    assert!(flat.contains("the lookup ran 57 s before the commit"), "{flat}");
     assert!(flat.contains("smallest safe change that prevents the duplicate: key sent: a pinned intent key"), "{flat}");
     // The fix stays for every charge, and closing the screen cancels the search.
     press(&mut app, "→");
@@ -146,7 +146,10 @@ fn the_original_and_the_changed_run_share_the_clock() {
     let mut app = open("verify-then-retry", "late-commit", 1);
     press(&mut app, "/ →");
     assert_eq!(secs(&app), 2);
-    assert!(screen(&app).contains("Identical until 00:02: the changed run has its request arrive, this run does not."));
+    assert!(
+        text(&paint(&app, (100, 24)))
+            .contains("Identical until 00:02: the changed run has its request arrive, this run does not.")
+    );
     // The clock stops at the events of both runs: a response at 4 s and a timeout at 30 s.
     press(&mut app, "]");
     assert_eq!(secs(&app), 4);
@@ -167,7 +170,7 @@ fn what_if_covers_lookups_and_rewinds_to_the_last_message() {
     let mut app = open("verify-then-retry", "lost-ack", 32);
     press(&mut app, "x");
     let text = screen(&app);
-    assert!(text.contains("What if lookup 1") && text.contains("has its answer lost"), "{text}");
+    assert!(text.contains("What if lookup 1") && text.contains("has its response lost"), "{text}");
     press(&mut app, "Esc End x");
     assert!(screen(&app).contains("What if lookup result 1"), "{}", screen(&app));
     assert_eq!(secs(&app), 33, "and the clock with it");

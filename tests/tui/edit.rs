@@ -306,6 +306,9 @@ fn the_editor_shows_the_future_after_a_question() {
     while app.place() != retryscope::tui::keys::Place::Ask {
         press(&mut app, "PgDn");
     }
+    while app.player.playing {
+        app.advance(std::time::Duration::from_secs(1));
+    }
     assert!(!app.shows_future());
     press(&mut app, "Esc");
     assert!(!app.shows_future());

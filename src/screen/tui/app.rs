@@ -66,7 +66,7 @@ pub struct App {
     /// Whether the last saved version of the scenario file is invalid.
     pub file_is_wrong: bool,
     /// The navigation history that Esc unwinds, newest last.
-    opened_from: Vec<Before>,
+    opened_from: Vec<HistoryEntry>,
     save: Option<Save>,
     /// The source of new events, if the run is live.
     pub(super) live: Option<Live>,
@@ -74,7 +74,7 @@ pub struct App {
 
 /// A screen and its run, saved so that Esc can return to them.
 #[derive(Clone, Debug)]
-struct Before {
+struct HistoryEntry {
     /// Whether the screen was opened from a lesson page, which resumes when it closes.
     over_page: bool,
     screen: Screen,

@@ -44,13 +44,13 @@ pub fn stop_before(runs: &[&Trace], at: Time) -> Time {
 pub struct Player {
     pub playing: bool,
     speed: usize,
-    owed: Duration,
-    stretch: Option<Stretch>,
+    accumulated: Duration,
+    autoplay: Option<Autoplay>,
 }
 
 /// Automatic playback up to a given time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-struct Stretch {
+struct Autoplay {
     until: Time,
     /// In ticks per second.
     speed: u32,
@@ -62,7 +62,7 @@ struct Stretch {
 impl Default for Player {
     /// Paused, at 4 ticks per second.
     fn default() -> Self {
-        Self { playing: false, speed: 2, owed: Duration::ZERO, stretch: None }
+        Self { playing: false, speed: 2, accumulated: Duration::ZERO, autoplay: None }
     }
 }
 
@@ -71,25 +71,25 @@ impl Player {
     pub const SPEEDS: [u32; 6] = [1, 2, 4, 8, 16, 32];
 
     pub fn speed(&self) -> u32 {
-        self.stretch.map_or(Self::SPEEDS[self.speed], |stretch| stretch.speed)
+        self.autoplay.map_or(Self::SPEEDS[self.speed], |autoplay| autoplay.speed)
     }
 
     /// The time at which automatic playback stops.
     pub fn until(&self) -> Option<Time> {
-        self.stretch.map(|stretch| stretch.until)
+        self.autoplay.map(|autoplay| autoplay.until)
     }
 
     /// Plays up to `until` at the given speed, but at least 4 ticks per second, pausing for `dwells` at each event.
     pub fn play_until(&mut self, until: Time, ticks_a_second: u64, dwells: Duration) {
         let speed = u32::try_from(ticks_a_second).unwrap_or(u32::MAX).max(4);
-        let stretch = Some(Stretch { until, speed, dwells, left: Duration::ZERO });
-        *self = Self { playing: true, owed: Duration::ZERO, stretch, ..*self };
+        let autoplay = Some(Autoplay { until, speed, dwells, left: Duration::ZERO });
+        *self = Self { playing: true, accumulated: Duration::ZERO, autoplay, ..*self };
     }
 
     /// Starts the pause at an event. Returns false in normal playback, which does not pause.
     pub fn dwell(&mut self) -> bool {
-        self.stretch.iter_mut().for_each(|stretch| stretch.left = stretch.dwells);
-        self.stretch.is_some()
+        self.autoplay.iter_mut().for_each(|autoplay| autoplay.left = autoplay.dwells);
+        self.autoplay.is_some()
     }
 
     pub fn turn_speed(&mut self, way: Way) {
@@ -97,16 +97,16 @@ impl Player {
     }
 
     pub fn toggle(&mut self) {
-        *self = Self { playing: !self.playing, owed: Duration::ZERO, stretch: None, ..*self };
+        *self = Self { playing: !self.playing, accumulated: Duration::ZERO, autoplay: None, ..*self };
     }
 
     pub fn pause(&mut self) {
-        *self = Self { playing: false, owed: Duration::ZERO, stretch: None, ..*self };
+        *self = Self { playing: false, accumulated: Duration::ZERO, autoplay: None, ..*self };
     }
 
     pub fn wait(&self) -> Option<Duration> {
-        let left = self.stretch.map_or(Duration::ZERO, |stretch| stretch.left);
-        self.playing.then(|| left + self.step().saturating_sub(self.owed))
+        let left = self.autoplay.map_or(Duration::ZERO, |autoplay| autoplay.left);
+        self.playing.then(|| left + self.step().saturating_sub(self.accumulated))
     }
 
     /// Adds elapsed wall time and returns the number of steps due.
@@ -114,15 +114,15 @@ impl Player {
         if !self.playing {
             return 0;
         }
-        self.owed += elapsed;
-        if let Some(stretch) = &mut self.stretch {
-            let stood = elapsed.min(stretch.left);
-            stretch.left -= stood;
-            self.owed -= stood;
+        self.accumulated += elapsed;
+        if let Some(autoplay) = &mut self.autoplay {
+            let paused = elapsed.min(autoplay.left);
+            autoplay.left -= paused;
+            self.accumulated -= paused;
         }
         let mut due = 0;
-        while self.owed >= self.step() {
-            self.owed -= self.step();
+        while self.accumulated >= self.step() {
+            self.accumulated -= self.step();
             due += 1;
         }
         due

@@ -108,8 +108,8 @@ impl Edit {
             Value::Null => self.without(&row.pointer),
             value => self.with(&row.pointer, |place| *place = value),
         });
-        let found = first_that_makes_sense(tried);
-        self.take_found(found);
+        let found = first_valid(tried);
+        self.apply_result(found);
     }
 
     /// Starts text input with the current value, unless that is an object.
@@ -127,7 +127,7 @@ impl Edit {
         if found.is_ok() {
             self.typed = None;
         }
-        self.take_found(found);
+        self.apply_result(found);
         self.typed.is_none()
     }
 
@@ -138,7 +138,7 @@ impl Edit {
             return self.refused = Some("This field cannot be removed.".to_owned());
         }
         let found = self.without(&row.pointer);
-        self.take_found(found);
+        self.apply_result(found);
     }
 
     /// Returns whether there was a change to undo.
@@ -156,7 +156,7 @@ impl Edit {
             return false;
         };
         self.now = place;
-        self.show();
+        self.refresh_rows();
         true
     }
 
@@ -169,14 +169,14 @@ impl Edit {
                 none => *none = json!([numbered(sample, n)]),
             })
         });
-        let found = first_that_makes_sense(tried);
-        self.take_found(found);
+        let found = first_valid(tried);
+        self.apply_result(found);
     }
 
     /// Applies a valid scenario or records the error.
-    fn take_found(&mut self, found: Result<Scenario, String>) {
+    fn apply_result(&mut self, found: Result<Scenario, String>) {
         match found {
-            Ok(scenario) => self.take(scenario),
+            Ok(scenario) => self.apply(scenario),
             Err(why) => self.refused = Some(why),
         }
     }
@@ -193,13 +193,13 @@ impl Edit {
                 None => list.push(word.into()),
             }
         });
-        self.take_found(found);
+        self.apply_result(found);
     }
 
     /// The scenario with the value at `pointer` changed.
     fn with(&self, pointer: &str, change: impl FnOnce(&mut Value)) -> Result<Scenario, String> {
         let mut document = self.scenario().written_out();
-        if let Some(place) = place_of(&mut document, pointer) {
+        if let Some(place) = value_at(&mut document, pointer) {
             change(place);
         }
         self.read(document)
@@ -238,32 +238,32 @@ impl Edit {
     /// Replaces the fault plan without adding an undo step.
     pub fn show_under(&mut self, plan: FaultPlan) {
         self.history[self.now].fault.plan = plan;
-        self.show();
+        self.refresh_rows();
     }
 
     pub fn place(&mut self, plan: FaultPlan) {
         let mut scenario = self.scenario().clone();
         scenario.fault.plan = plan;
-        self.take(scenario);
+        self.apply(scenario);
     }
 
     /// Replaces the whole scenario as one undo step.
     pub fn replace(&mut self, scenario: Scenario) {
         self.typed = None;
         self.refused = None;
-        self.take(scenario);
+        self.apply(scenario);
     }
 
-    fn take(&mut self, scenario: Scenario) {
+    fn apply(&mut self, scenario: Scenario) {
         if scenario != *self.scenario() {
             self.now += 1;
             self.history.truncate(self.now);
             self.history.push(scenario);
-            self.show();
+            self.refresh_rows();
         }
     }
 
-    fn show(&mut self) {
+    fn refresh_rows(&mut self) {
         self.refused = None;
         self.rows = rows_of(&self.scenario().written_out(), self.part);
         self.cursor = self.cursor.min(self.rows.len() - 1);
@@ -310,7 +310,7 @@ fn preset(part: &str, name: &str) -> Value {
 }
 
 /// The first valid candidate, or else the first candidate's error.
-fn first_that_makes_sense(mut tried: impl Iterator<Item = Result<Scenario, String>>) -> Result<Scenario, String> {
+fn first_valid(mut tried: impl Iterator<Item = Result<Scenario, String>>) -> Result<Scenario, String> {
     let first = tried.next().unwrap_or_else(|| Err("No more values in this direction.".to_owned()));
     first.or_else(|refused| tried.find_map(Result::ok).ok_or(refused))
 }
@@ -331,7 +331,7 @@ fn numbered(sample: &Value, n: u64) -> Value {
 }
 
 /// The value at `pointer`, creating missing objects on the way.
-fn place_of<'a>(document: &'a mut Value, pointer: &str) -> Option<&'a mut Value> {
+fn value_at<'a>(document: &'a mut Value, pointer: &str) -> Option<&'a mut Value> {
     let mut place = document;
     for step in pointer.split('/').skip(1) {
         if place.is_null() {

@@ -71,7 +71,7 @@ impl Picture {
     /// Text with ANSI colours.
     pub fn ansi(&self) -> String {
         // Consecutive positions make the backend emit only one cursor move, which is then stripped.
-        let row = |y| written((0..).zip(self.cells(y)).map(|(x, (_, cell))| (x, 0, cell)));
+        let row = |y| encode((0..).zip(self.cells(y)).map(|(x, (_, cell))| (x, 0, cell)));
         let rows = (0..self.0.area.height).map(row);
         rows.map(|row| row.strip_prefix(HOME).unwrap_or(&row).to_owned() + "\n").collect()
     }
@@ -110,7 +110,7 @@ impl Canvas {
         let changed = before.diff(&self.shown.0);
         let mut update = if std::mem::take(&mut self.is_new) { CLEAR.to_owned() } else { String::new() };
         if !changed.is_empty() {
-            update += &written(changed.into_iter());
+            update += &encode(changed.into_iter());
         }
         before.reset();
         update
@@ -122,7 +122,7 @@ const CLEAR: &str = "\u{1b}[2J";
 const HOME: &str = "\u{1b}[1;1H";
 
 /// Encodes cells with the backend that the real terminal uses.
-fn written<'a>(cells: impl Iterator<Item = (u16, u16, &'a Cell)>) -> String {
+fn encode<'a>(cells: impl Iterator<Item = (u16, u16, &'a Cell)>) -> String {
     // Under `NO_COLOR`, crossterm would drop reverse and bold along with the colours. The theme handles that variable.
     crossterm::style::force_color_output(true);
     let mut bytes = Vec::new();

@@ -13,14 +13,14 @@ use super::theme::Look;
 use super::{ControlFlow, Program, view};
 use crate::model::Scenario;
 
-const LOOK_EVERY: Duration = Duration::from_millis(250);
+const FILE_POLL_INTERVAL: Duration = Duration::from_millis(250);
 /// How often the presenter's talk timer is updated.
-const TELL_EVERY: Duration = Duration::from_secs(1);
+const TIMER_INTERVAL: Duration = Duration::from_secs(1);
 
-struct Watched {
+struct WatchedFile {
     path: PathBuf,
     /// The modification time and size of the version last read.
-    seen: Option<(SystemTime, u64)>,
+    version: Option<(SystemTime, u64)>,
     /// Whether it changed during a lesson or challenge, and the user has yet to be notified.
     is_missed: bool,
     /// Reads the scenario, or returns an error message.
@@ -30,7 +30,7 @@ struct Watched {
 pub struct Runtime {
     app: App,
     presenter: Option<Presenter>,
-    file: Option<Watched>,
+    file: Option<WatchedFile>,
     /// Writes a file and returns a success or error message.
     export: fn(&App, Save) -> Result<String, String>,
 }
@@ -42,25 +42,25 @@ impl Runtime {
 
     pub fn telling(mut self, presenter: Option<Presenter>) -> Self {
         self.presenter = presenter;
-        self.tell();
+        self.update_presenter();
         self
     }
 
     /// Reloads the file whenever it is saved.
     pub fn watching(mut self, file: &Path, reload: fn(&Path) -> Result<Scenario, String>) -> Self {
-        self.file = Some(Watched { path: file.to_owned(), seen: stamp(file), is_missed: false, reload });
+        self.file = Some(WatchedFile { path: file.to_owned(), version: file_version(file), is_missed: false, reload });
         self
     }
 
     fn save(&mut self) {
         if let Some(save) = self.app.take_save() {
-            let went = (self.export)(&self.app, save);
-            self.app.saved(went);
+            let result = (self.export)(&self.app, save);
+            self.app.saved(result);
         }
     }
 
     /// Updates the presenter's notes. A failure disables them rather than ending the talk.
-    fn tell(&mut self) {
+    fn update_presenter(&mut self) {
         if let Some(presenter) = &mut self.presenter
             && presenter.tell(self.app.prompt()).is_err()
         {
@@ -77,7 +77,7 @@ impl Program for Runtime {
     fn key(&mut self, key: KeyEvent) -> ControlFlow {
         let flow = self.app.key(key);
         self.save();
-        self.tell();
+        self.update_presenter();
         flow
     }
 
@@ -86,7 +86,7 @@ impl Program for Runtime {
         if let Some(click) = view::click_at(screen, &self.app, at) {
             self.app.click(click);
             self.save();
-            self.tell();
+            self.update_presenter();
         }
         ControlFlow::Continue
     }
@@ -111,11 +111,11 @@ impl Program for Runtime {
         self.app.advance(elapsed);
         self.save();
         if let Some(file) = &mut self.file {
-            let now = stamp(&file.path);
+            let now = file_version(&file.path);
             let follows = self.app.follows_file();
             // Editors may remove the file briefly while saving.
-            if now.is_some() && now != file.seen {
-                file.seen = now;
+            if now.is_some() && now != file.version {
+                file.version = now;
                 file.is_missed = !follows;
                 if follows {
                     self.app.reload((file.reload)(&file.path));
@@ -125,17 +125,17 @@ impl Program for Runtime {
                 self.app.saved(Ok("The scenario file was saved meanwhile. Save it again to open it here.".to_owned()));
             }
         }
-        self.tell();
+        self.update_presenter();
     }
 
     fn wake(&self) -> Option<Duration> {
-        let file = self.file.as_ref().map(|_| LOOK_EVERY);
-        let talk = (self.presenter.is_some() && self.app.talks()).then_some(TELL_EVERY);
+        let file = self.file.as_ref().map(|_| FILE_POLL_INTERVAL);
+        let talk = (self.presenter.is_some() && self.app.talks()).then_some(TIMER_INTERVAL);
         [self.app.wake(), file, talk].into_iter().flatten().min()
     }
 }
 
-fn stamp(file: &Path) -> Option<(SystemTime, u64)> {
+fn file_version(file: &Path) -> Option<(SystemTime, u64)> {
     let found = std::fs::metadata(file).ok()?;
     Some((found.modified().ok()?, found.len()))
 }

@@ -2,7 +2,6 @@
 
 mod advising;
 mod agent;
-mod beside;
 mod calls;
 mod caption;
 mod cases;
@@ -10,8 +9,10 @@ mod challenges;
 pub(super) mod chrome;
 mod code;
 mod compare;
+mod comparison;
 mod details;
 mod edit;
+mod event_log;
 mod footer;
 mod help;
 mod in_flight;

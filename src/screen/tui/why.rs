@@ -51,7 +51,7 @@ impl Why {
             wrong,
             advice: (wrong.is_some() && trace.observed().is_none()).then(|| search(trace)),
             said: match trace.observed() {
-                Some(_) if world.is_duplicate() => Some(of_seen(trace)),
+                Some(_) if world.is_duplicate() => Some(advice_for_recording(trace)),
                 Some(seen) if wrong.is_none() && !seen.ledger_known => {
                     trace.half_known().map(|known| format!("{}.", capital(&known)))
                 }
@@ -96,7 +96,7 @@ impl Why {
 }
 
 /// Advice for a duplicate in a recorded run, based on the keys that the client sent.
-fn of_seen(trace: &Trace) -> String {
+fn advice_for_recording(trace: &Trace) -> String {
     let scenario = trace.scenario();
     let made = || trace.ledger().iter().filter(|charge| charge.nth > 0);
     let twice = made().rfind(|charge| charge.nth > 1).map(|charge| charge.task);

@@ -1,6 +1,6 @@
 //! Opening and closing screens and runs, and the history that Esc unwinds.
 
-use super::{App, Before, Mode, Overlay, RunState, Screen, Told};
+use super::{App, HistoryEntry, Mode, Overlay, RunState, Screen, Told};
 use crate::model::{Scenario, Time};
 use crate::sim::TooManyEvents;
 use crate::tui::grid::{Cell, Grid};
@@ -41,7 +41,7 @@ impl App {
         let over_page = self.lesson().is_some();
         self.leave();
         if over_page {
-            self.opened_from.push(Before { over_page, ..self.before(screen) });
+            self.opened_from.push(HistoryEntry { over_page, ..self.before(screen) });
             self.screen = screen;
         } else if let Some(place) = self.opened_from.iter().rposition(|before| before.screen == screen) {
             self.opened_from.truncate(place + 1);
@@ -90,10 +90,10 @@ impl App {
         self.screen = Screen::Run;
     }
 
-    pub(super) fn before(&self, screen: Screen) -> Before {
+    pub(super) fn before(&self, screen: Screen) -> HistoryEntry {
         let grid = self.grid.clone();
         let what_if = self.analysis.what_if.clone();
-        Before { over_page: false, screen, what_if, grid, at: self.at, future: self.future }
+        HistoryEntry { over_page: false, screen, what_if, grid, at: self.at, future: self.future }
     }
 
     /// Restores the last history entry. Returns whether there was one.
@@ -102,7 +102,7 @@ impl App {
             self.resume();
             return true;
         }
-        let Some(Before { screen, what_if, grid, at, future, .. }) = self.opened_from.pop() else { return false };
+        let Some(HistoryEntry { screen, what_if, grid, at, future, .. }) = self.opened_from.pop() else { return false };
         self.grid = grid;
         self.screen = screen;
         self.future = future;

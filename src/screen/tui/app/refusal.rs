@@ -30,7 +30,7 @@ impl App {
                 Some("Notes and the large view work in the lesson, a run and the summary. Esc goes back.")
             }
             None if matches!(action, Move(_) | Open) => self.lists_too_few(action),
-            None if self.is_observed() => self.refused_of_seen(action),
+            None if self.is_observed() => self.refused_for_recording(action),
             None => None,
         }
     }
@@ -54,7 +54,7 @@ impl App {
     }
 
     /// The reason if the action needs a simulated run.
-    fn refused_of_seen(&self, action: Action) -> Option<&'static str> {
+    fn refused_for_recording(&self, action: Action) -> Option<&'static str> {
         match action {
             // Opening another run would disconnect the view from the lab.
             Summary | Cases | Lesson | Notes | Compare | Evidence | Challenges | Advise if self.live.is_some() => {

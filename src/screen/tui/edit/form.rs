@@ -45,16 +45,17 @@ pub enum RowKind {
 }
 
 /// Metadata that does not affect the run, and so is not listed.
-const LEFT_TO_AN_EDITOR: [&str; 4] = ["/about", "/expect", "/name", "/contract/source"];
+const METADATA_FIELDS: [&str; 4] = ["/about", "/expect", "/name", "/contract/source"];
 
 /// These fields come first. The rest follow alphabetically.
-const FIRST: &str = "strategy fault contract network horizon seed others key verify maxAttempts timeout backoff";
+const LEADING_FIELDS: &str =
+    "strategy fault contract network horizon seed others key verify maxAttempts timeout backoff";
 
 /// The fields that identify a fault plan entry.
 pub(super) const NUMBERED: [&str; 3] = ["call", "lookup", "pause"];
 
 /// The maximum of an integer for which the schema gives none.
-const MOST: u64 = 1_000_000_000;
+const INTEGER_MAX: u64 = 1_000_000_000;
 
 pub fn rows(document: &Value) -> Vec<Row> {
     fields(&SCHEMA, document.as_object(), "", 0)
@@ -63,10 +64,11 @@ pub fn rows(document: &Value) -> Vec<Row> {
 fn fields(schema: &'static Value, object: Option<&Map<String, Value>>, pointer: &str, depth: usize) -> Vec<Row> {
     let mut rows = Vec::new();
     let mut properties: Vec<_> = schema["properties"].as_object().into_iter().flatten().collect();
-    properties.sort_by_key(|(name, _)| FIRST.split(' ').position(|first| first == *name).unwrap_or(usize::MAX));
+    properties
+        .sort_by_key(|(name, _)| LEADING_FIELDS.split(' ').position(|first| first == *name).unwrap_or(usize::MAX));
     for (name, property) in properties {
         let pointer = format!("{pointer}/{}", name.replace('~', "~0").replace('/', "~1"));
-        if LEFT_TO_AN_EDITOR.contains(&pointer.as_str()) {
+        if METADATA_FIELDS.contains(&pointer.as_str()) {
             continue;
         }
         let needed = schema["required"].as_array().is_some_and(|needed| needed.iter().any(|one| one == name));
@@ -150,7 +152,7 @@ fn accepts(form: &'static Value) -> Vec<ValueKind> {
         Some("boolean") => yes_or_no(),
         Some("integer") => {
             let bound = |name: &str, default| form[name].as_u64().unwrap_or(default);
-            vec![ValueKind::Number(bound("minimum", 0), bound("maximum", MOST))]
+            vec![ValueKind::Number(bound("minimum", 0), bound("maximum", INTEGER_MAX))]
         }
         Some("string") if is_span(form) => vec![ValueKind::Span],
         Some("string") => vec![ValueKind::Text],

@@ -17,11 +17,11 @@ const DAYS: [u64; 5] = [2, 7, 14, 30, 365];
 /// The initial value of a duration field.
 const FIRST_SPAN: &str = "30s";
 /// How many candidates are tried in one direction.
-const FAR: usize = 12;
+const CANDIDATES_MAX: usize = 12;
 
 /// Remembers the row's custom value, and offers the remembered values instead of the schema's initial one.
 pub(super) fn keep(own: &mut Vec<(String, Value)>, row: &mut Row) {
-    let kind_of = |value: &Value| row.accepts.iter().position(|kind| holds(kind, value));
+    let kind_of = |value: &Value| row.accepts.iter().position(|kind| is_of_kind(kind, value));
     if let Some(now) = row.value.clone().filter(|now| now.is_object() || now.is_array()) {
         let alike = |left: &Value| left["name"] == now["name"] && kind_of(left) == kind_of(&now);
         match own.iter_mut().find(|(pointer, left)| *pointer == row.pointer && alike(left)) {
@@ -31,7 +31,8 @@ pub(super) fn keep(own: &mut Vec<(String, Value)>, row: &mut Row) {
     }
     let here = own.iter().filter(|(pointer, _)| *pointer == row.pointer).map(|(_, left)| left);
     let offered = row.accepts.iter().flat_map(|kind| {
-        let own: Vec<_> = here.clone().filter(|left| holds(kind, left)).cloned().map(ValueKind::Composite).collect();
+        let own: Vec<_> =
+            here.clone().filter(|left| is_of_kind(kind, left)).cloned().map(ValueKind::Composite).collect();
         if own.is_empty() { vec![kind.clone()] } else { own }
     });
     row.accepts = offered.collect();
@@ -40,25 +41,26 @@ pub(super) fn keep(own: &mut Vec<(String, Value)>, row: &mut Row) {
 /// The candidates in one direction, nearest first. `null` removes the field.
 pub(super) fn ahead(row: &Row, way: Way) -> Vec<Value> {
     let now = row.value.as_ref().or(row.default.as_ref()).cloned().unwrap_or_default();
-    std::iter::successors(next(row, &now, way), |now| next(row, now, way)).take(FAR).collect()
+    std::iter::successors(next(row, &now, way), |now| next(row, now, way)).take(CANDIDATES_MAX).collect()
 }
 
 fn next(row: &Row, now: &Value, way: Way) -> Option<Value> {
     let may_be_absent = row.kind == RowKind::Optional && row.default.is_none();
     let is_it = |kind: &ValueKind| matches!(kind, ValueKind::Composite(own) if own == now);
-    let place = row.accepts.iter().position(is_it).or_else(|| row.accepts.iter().position(|kind| holds(kind, now)));
-    if let Some(within) = place.and_then(|place| moved(&row.accepts[place], now, way)) {
+    let place =
+        row.accepts.iter().position(is_it).or_else(|| row.accepts.iter().position(|kind| is_of_kind(kind, now)));
+    if let Some(within) = place.and_then(|place| next_of_kind(&row.accepts[place], now, way)) {
         return Some(within);
     }
     match (place, way) {
-        (Some(place), Way::Forward) => row.accepts.get(place + 1).map(entered),
-        (None, Way::Forward) => row.accepts.first().map(entered),
-        (Some(place @ 1..), Way::Back) => Some(entered(&row.accepts[place - 1])),
+        (Some(place), Way::Forward) => row.accepts.get(place + 1).map(initial_value),
+        (None, Way::Forward) => row.accepts.first().map(initial_value),
+        (Some(place @ 1..), Way::Back) => Some(initial_value(&row.accepts[place - 1])),
         (Some(_) | None, Way::Back) => (may_be_absent && !now.is_null()).then_some(Value::Null),
     }
 }
 
-fn holds(kind: &ValueKind, value: &Value) -> bool {
+fn is_of_kind(kind: &ValueKind, value: &Value) -> bool {
     match kind {
         ValueKind::Constant(word) => word == value,
         ValueKind::Number(..) => value.is_u64(),
@@ -73,7 +75,7 @@ fn holds(kind: &ValueKind, value: &Value) -> bool {
 }
 
 /// The next value of the same kind.
-fn moved(kind: &ValueKind, value: &Value, way: Way) -> Option<Value> {
+fn next_of_kind(kind: &ValueKind, value: &Value, way: Way) -> Option<Value> {
     match kind {
         ValueKind::Number(least, most) => {
             let now = value.as_u64()?;
@@ -94,7 +96,7 @@ fn moved(kind: &ValueKind, value: &Value, way: Way) -> Option<Value> {
 }
 
 /// The initial value of a kind.
-fn entered(kind: &ValueKind) -> Value {
+fn initial_value(kind: &ValueKind) -> Value {
     match kind {
         ValueKind::Constant(word) => word.clone(),
         ValueKind::Number(least, _) => (*least).into(),

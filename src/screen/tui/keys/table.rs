@@ -141,7 +141,7 @@ pub const TABLE: &[Binding] = &[
     row(&[WhatIf], "x /", Action::WhatIf, "back to the run", None),
     row(&[Lesson], "→ PgDn space Enter", Action::PageForward, "next page", Some("next")),
     row(&[Lesson], "← PgUp Backspace", Action::PageBack, "previous page", Some("back")),
-    row(&[Lesson], "]", Action::Chapter(Forward), "next chapter", None),
+    row(&[Lesson], "] m", Action::Chapter(Forward), "next chapter", None),
     row(&[Lesson], "[", Action::Chapter(Back), "previous chapter", None),
     row(&[Lesson], "Home", Action::FirstPage, "first page; twice: restart", None),
     row(&[Lesson], "a @", Action::Kiosk, "autoplay in a loop", None),

@@ -62,7 +62,13 @@ fn draw_history(frame: &mut Frame<'_>, area: Rect, scene: &Scene<'_>, agent: Age
     let rows = usize::from(area.height);
     let acts = scene.trace.acts(agent, world.at);
     let entries = acts.last().map_or(0, |last| last.told);
-    let keys = acts.last().map_or(0, |last| last.with_more);
+    // A missing key is spelled out only if every entry has two rows. A recording may simply not include keys.
+    let shows_missing = 2 * entries < rows && scene.trace.observed().is_none();
+    let keys = if shows_missing {
+        acts.iter().filter(|act| matches!(act.done, Done::Attempt(_))).count()
+    } else {
+        acts.last().map_or(0, |last| last.with_more)
+    };
     // Results come first. The newest keys get the remaining rows.
     let mut key_rows = match rows.checked_sub(entries) {
         Some(spare) => keys.min(spare),
@@ -80,7 +86,7 @@ fn draw_history(frame: &mut Frame<'_>, area: Rect, scene: &Scene<'_>, agent: Age
             let attempt = world.attempt(index);
             let changed = changed_arguments(scene, &attempt, first_args);
 
-            if attempt.key.is_none() || key_rows == 0 {
+            if (attempt.key.is_none() && !shows_missing) || key_rows == 0 {
                 let state = attempt_state(scene, &attempt, columns.saturating_sub(width(&changed)));
                 return [None, Some(state.fitting(StyleRole::Late, changed, columns).line())];
             }

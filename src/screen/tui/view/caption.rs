@@ -22,12 +22,12 @@ pub(super) struct Caption {
 pub(super) fn of(scene: &Scene<'_>) -> Caption {
     let (role, text, more) = of_instant(scene);
     let why =
-        if role == StyleRole::Bad && was_seen(scene) { cause::why_again(scene.trace, &scene.world) } else { None };
+        if role == StyleRole::Bad && is_recorded(scene) { cause::why_again(scene.trace, &scene.world) } else { None };
     Caption { role, event: text, consequence: more.into_iter().chain(why).collect::<Vec<_>>().join(" ") }
 }
 
 /// A live clock moves on by itself, so for real clients a problem stays in the caption.
-fn was_seen(scene: &Scene<'_>) -> bool {
+fn is_recorded(scene: &Scene<'_>) -> bool {
     scene.trace.observed().is_some()
 }
 
@@ -37,18 +37,18 @@ fn of_instant(scene: &Scene<'_>) -> (StyleRole, String, Option<String>) {
     let happening = trace.happening(world.at);
     let fresh = !happening.is_empty();
     // The client's last action is more informative than the end of the recording.
-    let ended = was_seen(scene) && happening.iter().all(|event| matches!(event.what, What::Ended { .. }));
+    let ended = is_recorded(scene) && happening.iter().all(|event| matches!(event.what, What::Ended { .. }));
     let text = match trace.event_before(world.at) {
         Some(last) if fresh && ended => story::headline(trace, last),
         _ if fresh => story::headline(trace, world.at),
-        _ => meanwhile(scene),
+        _ => between_events(scene),
     };
     if world.ended
         && fresh
-        && let Some(said) = trace.half_known()
+        && let Some(known) = trace.half_known()
     {
         let role = if world.is_duplicate() { StyleRole::Bad } else { StyleRole::Unknown };
-        (role, text, Some(format!("Outcome: {said}.")))
+        (role, text, Some(format!("Outcome: {known}.")))
     } else if world.ended && fresh {
         (looks(trace.worst()).role, text, Some(outcome(trace)))
     } else if let Some(agent) = turned_wrong(scene) {
@@ -65,7 +65,11 @@ fn outcome(trace: &Trace) -> String {
         [Kind::Right] if trace.has_more_tasks() => "Every task took effect exactly once.".to_owned(),
         [kind] if trace.has_more_tasks() => format!("Worst outcome of any task: {kind}."),
         [kind] => {
-            format!("{}: {}", capital(kind.words()), uncapital(&trace.scenario().task.effect().say(kind.meaning())))
+            format!(
+                "{}: {}",
+                capital(kind.words()),
+                lowercase_first(&trace.scenario().task.effect().say(kind.meaning()))
+            )
         }
         kinds => {
             let each = kinds.iter().zip(1..).map(|(kind, n)| format!("Agent {n}: {kind}."));
@@ -74,7 +78,7 @@ fn outcome(trace: &Trace) -> String {
     }
 }
 
-fn uncapital(text: &str) -> String {
+fn lowercase_first(text: &str) -> String {
     let mut chars = text.chars();
     chars.next().map_or_else(String::new, |first| first.to_lowercase().chain(chars).collect())
 }
@@ -85,7 +89,7 @@ fn turned_wrong(scene: &Scene<'_>) -> Option<AgentId> {
     let before = world.at.as_ms().checked_sub(1).map(|ms| Snapshot::at(scene.trace, Time::from_ms(ms)));
     let turned = |agent: &AgentId| {
         let was = before.as_ref().map(|before| before.gap_of(*agent));
-        world.gap_of(*agent) == Gap::Wrong && (was != Some(Gap::Wrong) || world.ended || was_seen(scene))
+        world.gap_of(*agent) == Gap::Wrong && (was != Some(Gap::Wrong) || world.ended || is_recorded(scene))
     };
     scene.trace.agents().find(turned)
 }
@@ -111,7 +115,7 @@ fn wrong(scene: &Scene<'_>, agent: AgentId) -> String {
 }
 
 /// Between events, describes the first agent that is still active.
-fn meanwhile(scene: &Scene<'_>) -> String {
+fn between_events(scene: &Scene<'_>) -> String {
     let trace = scene.trace;
     let world = &scene.world;
     let idle = |agent: &AgentId| matches!(world.doing_of(*agent), Doing::Reported | Doing::Nothing);
@@ -130,7 +134,7 @@ fn meanwhile(scene: &Scene<'_>) -> String {
             None => String::new(),
         },
         Doing::Down { until } => format!("{name} has crashed and restarts at {until}."),
-        Doing::Nothing if was_seen(scene) => {
+        Doing::Nothing if is_recorded(scene) => {
             trace.event_before(world.at).map_or_else(String::new, |last| story::headline(trace, last))
         }
         Doing::Nothing => String::new(),

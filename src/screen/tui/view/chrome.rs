@@ -19,7 +19,7 @@ const SIDE_BY_SIDE: u16 = 76;
 const LIST_MAX: u16 = 48;
 const LIST_ROWS: u16 = 6;
 /// The maximum height of a status message.
-const TOLD_ROWS: usize = 4;
+const MESSAGE_ROWS: usize = 4;
 
 /// Draws the title bar.
 pub(in crate::tui) fn bar(frame: &mut Frame<'_>, row: Rect, look: Look, mut left: &str, right: &str) {
@@ -40,12 +40,12 @@ pub(in crate::tui) fn bar(frame: &mut Frame<'_>, row: Rect, look: Look, mut left
 }
 
 /// Draws the title bar and the footer, and returns the area between them.
-pub(in crate::tui) fn page(frame: &mut Frame<'_>, area: Rect, app: &App, title: &str, says: &str) -> Rect {
+pub(in crate::tui) fn page(frame: &mut Frame<'_>, area: Rect, app: &App, title: &str, status: &str) -> Rect {
     let [top, body, keys] = parts(area, app);
     // The error message disappears at the next key, so the title keeps a reminder.
     let is_stale = app.file_is_wrong && app.lesson().is_none();
     let mark = if is_stale { format!("saved file not shown{GAP}") } else { String::new() };
-    bar(frame, top, app.look, &(mark + title), says);
+    bar(frame, top, app.look, &(mark + title), status);
     match told(app, area) {
         told if told.is_empty() => footer::draw(frame, keys, app),
         told => {
@@ -70,7 +70,7 @@ fn told(app: &App, area: Rect) -> Vec<Line<'static>> {
         Some(Told::News(text)) if !has_caption(app) => (StyleRole::Title, text),
         _ => return Vec::new(),
     };
-    styled(app.look, role, first(app.look, text, columns_in(area), TOLD_ROWS)).collect()
+    styled(app.look, role, first(app.look, text, columns_in(area), MESSAGE_ROWS)).collect()
 }
 
 fn has_caption(app: &App) -> bool {

@@ -6,7 +6,7 @@ use ratatui::layout::{Constraint, Layout, Rect};
 use super::ladder::Plan;
 use super::ladder::axis::Axis;
 use super::lines::{Words, extent};
-use super::{Scene, beside, chrome, ladder, lesson, list, run, write};
+use super::{Scene, chrome, comparison, ladder, lesson, list, run, write};
 use crate::sim::TooManyEvents;
 use crate::trace::Trace;
 use crate::tui::app::{App, Screen};
@@ -92,7 +92,7 @@ fn draw_caption(frame: &mut Frame<'_>, area: Rect, app: &App, runs: &Runs) {
         runs.rows.iter().filter_map(|row| Some((&*row.subject, row.trace.as_deref()?))).collect();
     let chosen = &runs.rows[runs.row];
     if let Some(trace) = &chosen.trace {
-        beside::draw_caption(frame, area, &shown, runs.parts, (&chosen.subject, &Scene::of(app, trace)));
+        comparison::draw_caption(frame, area, &shown, runs.parts, (&chosen.subject, &Scene::of(app, trace)));
     }
 }
 
@@ -115,7 +115,7 @@ fn draw_row(frame: &mut Frame<'_>, area: Rect, app: &App, runs: &Runs, n: usize,
         return write(frame, head, &words.cut(StyleRole::Bad, &format!("  {TooManyEvents}"), columns).line());
     };
     let scene = Scene::of(app, trace);
-    let state = beside::state(&scene, columns.saturating_sub(words.width()));
+    let state = comparison::state(&scene, columns.saturating_sub(words.width()));
     write(frame, head, &words.and(state).line());
     ladder::draw_planned(frame, chart, &scene, plan);
 }

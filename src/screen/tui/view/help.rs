@@ -24,20 +24,20 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, page: usize) {
     let rows = usize::from(inner.height).max(1);
     let parts = sections(app, area);
     // Use as many columns as fit without truncation.
-    let halves = (inner.width / COLUMN).clamp(1, 3);
-    let columns = if halves == 3 && parts.iter().all(|part| part.len() <= rows) {
+    let column_count = (inner.width / COLUMN).clamp(1, 3);
+    let columns = if column_count == 3 && parts.iter().all(|part| part.len() <= rows) {
         parts.into()
     } else {
         columns(parts.into_iter().flat_map(|part| std::iter::once(heading("")).chain(part)), rows)
     };
-    let pages: Vec<&[Vec<Entry>]> = columns.chunks(halves.into()).collect();
+    let pages: Vec<&[Vec<Entry>]> = columns.chunks(column_count.into()).collect();
     let page = page % pages.len().max(1);
     let closes = match pages.len() {
         0 | 1 => "Esc closes".to_owned(),
         all => format!("page {} of {all}, arrows turn, Esc closes", page + 1),
     };
     chrome::bar(frame, Rect { height: 1, ..area }, look, "Help", &closes);
-    let wide = inner.width / halves;
+    let wide = inner.width / column_count;
     for (n, column) in pages.get(page).copied().unwrap_or_default().iter().enumerate() {
         let x = inner.x + wide * extent(n);
         let lines = column.iter().map(|entry| entry.line(look, wide.into()));
@@ -72,11 +72,11 @@ fn sections(app: &App, screen: Rect) -> [Vec<Entry>; 3] {
     }
     global.extend([heading(""), heading("Conventions")]);
     global.extend(keys::RULES.iter().map(|(keys, meaning)| key(look, keys, meaning)));
-    [local, global, signs(look)]
+    [local, global, symbols(look)]
 }
 
-const fn heading(means: &'static str) -> Entry {
-    Entry { role: StyleRole::Title, label: String::new(), means }
+const fn heading(description: &'static str) -> Entry {
+    Entry { role: StyleRole::Title, label: String::new(), description }
 }
 
 /// Splits entries into columns. No column ends with a heading or starts with a blank line.
@@ -89,7 +89,7 @@ fn columns(entries: impl Iterator<Item = Entry>, rows: usize) -> Vec<Vec<Entry>>
             columns.push(Vec::new());
         }
         let column = columns.last_mut().expect("there is always a column");
-        if !column.is_empty() || !entry.means.is_empty() {
+        if !column.is_empty() || !entry.description.is_empty() {
             column.push(entry);
         }
     }
@@ -100,35 +100,35 @@ fn columns(entries: impl Iterator<Item = Entry>, rows: usize) -> Vec<Vec<Entry>>
 struct Entry {
     role: StyleRole,
     label: String,
-    means: &'static str,
+    description: &'static str,
 }
 
 impl Entry {
     fn line(&self, look: Look, columns: usize) -> Line<'static> {
         let words = Words::new(look);
         if self.label.is_empty() {
-            return words.say(self.role, self.means).line();
+            return words.say(self.role, self.description).line();
         }
         // Keep a space before the next column.
         let words = words.say(self.role, format!("{:>LABELS$}", self.label));
-        words.cut(StyleRole::Text, &format!(" {}", self.means), columns.saturating_sub(1)).line()
+        words.cut(StyleRole::Text, &format!(" {}", self.description), columns.saturating_sub(1)).line()
     }
 }
 
-fn key(look: Look, keys: &'static str, means: &'static str) -> Entry {
+fn key(look: Look, keys: &'static str, description: &'static str) -> Entry {
     // The first key, and as many aliases as fit.
     let label = keys
         .split(' ')
         .map(|key| keys::label(key, look.ascii).to_owned())
         .reduce(|label, key| if width(&label) + 1 + width(&key) <= LABELS { format!("{label} {key}") } else { label });
-    Entry { role: StyleRole::Key, label: label.unwrap_or_default(), means }
+    Entry { role: StyleRole::Key, label: label.unwrap_or_default(), description }
 }
 
 /// The symbols of the timeline and of the outcomes.
-fn signs(look: Look) -> Vec<Entry> {
-    let sign = |role, label: &str, means| Entry { role, label: label.to_owned(), means };
-    let glyph = |role, glyph, means| sign(role, look.glyph(glyph), means);
-    let mut signs = vec![
+fn symbols(look: Look) -> Vec<Entry> {
+    let sign = |role, label: &str, description| Entry { role, label: label.to_owned(), description };
+    let glyph = |role, glyph, description| sign(role, look.glyph(glyph), description);
+    let mut symbols = vec![
         sign(StyleRole::Title, "", "Symbols"),
         sign(StyleRole::Title, "1 2 3", "an attempt starts"),
         glyph(StyleRole::Unknown, Glyph::TimedOut, "timeout: outcome unknown"),
@@ -153,11 +153,11 @@ fn signs(look: Look) -> Vec<Entry> {
         sign(StyleRole::Text, "", ""),
         sign(StyleRole::Title, "", "Outcomes"),
     ];
-    signs.extend(Kind::ALL.into_iter().map(|kind| {
+    symbols.extend(Kind::ALL.into_iter().map(|kind| {
         let marks = looks(kind);
         glyph(marks.role, marks.glyph, kind.words())
     }));
-    signs
+    symbols
 }
 
 #[cfg(test)]
@@ -167,8 +167,8 @@ mod tests {
     #[test]
     fn timeline_symbols_are_unambiguous() {
         for ascii in [false, true] {
-            let mut shown = signs(Look { ascii, ..Look::default() });
-            shown.truncate(shown.iter().position(|entry| entry.means == "Outcomes").expect("a heading"));
+            let mut shown = symbols(Look { ascii, ..Look::default() });
+            shown.truncate(shown.iter().position(|entry| entry.description == "Outcomes").expect("a heading"));
             let mut labels: Vec<String> =
                 shown.into_iter().map(|entry| entry.label).filter(|label| !label.is_empty()).collect();
             labels.sort_unstable();

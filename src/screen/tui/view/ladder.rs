@@ -163,10 +163,13 @@ impl<'a> Painter<'a> {
             };
             self.put(frame, column, row, self.look.glyph(glyph), role);
         }
-        for (columns, _) in self.axis.folds() {
-            self.put(frame, middle(&columns), row, &self.look.glyph(Glyph::Fold).repeat(2), StyleRole::Dim);
+        let labels = labels::of(self.look, &lane.marks, self.chart.width);
+        for column in self.axis.folds().map(|(columns, _)| middle(&columns)) {
+            if labels.iter().all(|label| column + 2 <= label.column || label.end() <= column) {
+                self.put(frame, column, row, &self.look.glyph(Glyph::Fold).repeat(2), StyleRole::Dim);
+            }
         }
-        for label in labels::of(self.look, &lane.marks, self.chart.width) {
+        for label in labels {
             self.put(frame, label.column, row, &label.text, self.dimmed_if_future(label.mark.role, label.mark.at));
         }
     }

@@ -11,6 +11,9 @@ use crate::tui::app::{App, Medium};
 const WITH_CODE: Size = Size::new(120, 40);
 /// The smallest terminal in which the large view uses the full-size font.
 const WITH_FULL_FONT: Size = Size::new(196, 46);
+/// The width from which the Events pane is shown.
+const WITH_EVENTS: u16 = 186;
+const CODE_COLUMNS: u16 = 52;
 const WIDTH_MAX: u16 = 192;
 pub(super) const SELECTOR_ROWS: u16 = 2;
 /// A timeline needs a row each for the agent, the messages and the service.
@@ -20,8 +23,9 @@ pub(super) struct RunLayout {
     /// Empty if the text needs its rows.
     pub(super) selectors: Rect,
     pub(super) text: Rect,
-    /// The border around the text, and the Code pane beside it. Both are empty in a small terminal.
+    /// The border around the text, and the panes beside it. All are empty in a small terminal.
     pub(super) text_pane: Rect,
+    pub(super) events: Rect,
     pub(super) code: Rect,
     /// Agent, In flight and Ledger.
     pub(super) panes: [Rect; 3],
@@ -88,7 +92,7 @@ impl Heights {
         // A recorded run has a table of its calls below the timeline.
         grow(&mut timeline, if app.is_observed() { 17 } else { 0 });
         grow(&mut top, top_max.min(17));
-        grow(&mut panes, 14);
+        grow(&mut panes, 13);
         grow(&mut timeline, 13);
         Self { top, panes, status, timeline, spare }
     }
@@ -141,16 +145,16 @@ impl RunLayout {
         let has_selectors = demand.has_selectors && (has_code || needed + SELECTOR_ROWS <= top.height);
         let selectors = Rect { height: if has_selectors { SELECTOR_ROWS } else { 0 }, ..top };
         let below = lower(top, usize::from(selectors.height + u16::from(has_code && needed < top.height) * gap));
-        let [text_pane, code] = if has_code { beside_code(below) } else { [Rect::ZERO; 2] };
+        let [text_pane, events, code] = if has_code { top_panes(below) } else { [Rect::ZERO; 3] };
         let text = if has_code { text_pane.inner(Margin::new(2, 1)) } else { below.inner(Margin::new(1, 0)) };
-        Self { selectors, text, text_pane, code, panes: three_panes(panes), status, timeline, notes }
+        Self { selectors, text, text_pane, events, code, panes: three_panes(panes), status, timeline, notes }
     }
 }
 
 /// The width of the text, which is needed to wrap it before the rows are known.
 pub(super) fn text_columns(screen: Rect, app: &App) -> usize {
     let area = content(screen);
-    usize::from(if has_code(screen, app) { beside_code(area)[0].width - 4 } else { area.width.saturating_sub(2) })
+    usize::from(if has_code(screen, app) { top_panes(area)[0].width - 4 } else { area.width.saturating_sub(2) })
 }
 
 /// Whether the Code pane has a place of its own. The code of a real client is unknown.
@@ -167,8 +171,13 @@ const fn fits(screen: Rect, size: Size) -> bool {
     screen.width >= size.width && screen.height >= size.height
 }
 
-fn beside_code(area: Rect) -> [Rect; 2] {
-    split(area, area.width - area.width.div_ceil(3).max(52))
+/// The text, Events and Code panes. The Events pane is empty unless the area is very wide.
+fn top_panes(area: Rect) -> [Rect; 3] {
+    if area.width >= WITH_EVENTS {
+        return three_panes(area);
+    }
+    let [text, code] = split(area, area.width - area.width.div_ceil(3).max(CODE_COLUMNS));
+    [text, Rect::ZERO, code]
 }
 
 fn three_panes(area: Rect) -> [Rect; 3] {

@@ -79,7 +79,7 @@ pub(super) fn ending(text: &mut TextBlock, app: &App, columns: usize) {
     if !lesson.is_at_end() || app.medium == Medium::Page {
         return;
     }
-    text.add(Priority::High, score(app.look, &lesson.score(), columns));
+    text.add(Priority::Required, score(app.look, &lesson.score(), columns));
     text.add_space();
     for Link { key, label, .. } in lesson.links() {
         if let Some(binding) = keys::named(Place::Lesson, key) {

@@ -316,6 +316,12 @@ pub(super) fn centered(frame: &mut Frame<'_>, area: Rect, text: &str, style: Sty
     write(frame, Rect { x: area.x + margin, width: area.width - margin, ..area }, &Line::styled(text, style));
 }
 
+/// Like [`cut_key`], but to one of a few fixed lengths, so that a key looks the same in panes of similar width.
+pub(super) fn short_key(look: Look, key: &str, columns: usize) -> String {
+    let length = [width(key), 26, 16, 10].into_iter().find(|length| *length <= columns);
+    cut_key(look, key, length.unwrap_or(columns))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

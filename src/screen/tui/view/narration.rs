@@ -6,6 +6,7 @@ use super::lines::{self, styled, wrapped};
 use super::text_block::{Priority, TextBlock};
 use super::{Scene, caption, lesson, parameters};
 use crate::model::Time;
+use crate::model::text::width;
 use crate::tui::app::{App, Medium, Told};
 use crate::tui::lesson::PageKind;
 use crate::tui::theme::{Glyph, StyleRole};
@@ -96,8 +97,8 @@ fn hint(app: &App) -> Option<String> {
         _ if app.turns_back() => format!("{right} steps the clock. PgDn or F5 returns to the lesson."),
         at if at >= app.end_of_run() => format!("End of the run: {right} opens the summary, Home rewinds."),
         _ if app.returns_to_summary() => format!("{right} steps the clock. Esc returns to the summary."),
+        _ if app.lesson_state().begun => format!("{right} steps, ] jumps to the next event, l returns to the lesson."),
         Time::ZERO => format!("{right} steps the clock, ] jumps to the next event."),
-        _ if app.lesson_state().begun => "] jumps to the next event. F5 or l returns to the lesson.".to_owned(),
         _ => return None,
     })
 }
@@ -116,9 +117,17 @@ fn parameter_lines(scene: &Scene<'_>, columns: usize, rows: usize, more: &str) -
     let look = scene.look;
     let mut lines = parameters::lines(look, scene.trace, columns);
     if lines.len() > rows {
-        let last = format!("{} {}", lines[rows - 1], look.glyph(Glyph::Ellipsis));
-        lines.truncate(rows - 1);
-        lines.push(lines::cut(look, &last, columns.saturating_sub(more.len())) + more);
+        lines.truncate(rows);
+        let suffix = format!(" {}{more}", look.glyph(Glyph::Ellipsis));
+        let room = columns.saturating_sub(width(&suffix));
+        let separator = format!(" {} ", look.glyph(Glyph::Dot));
+        let mut last = lines[rows - 1].as_str();
+        while width(last) > room
+            && let Some((head, _)) = last.rsplit_once(&separator)
+        {
+            last = head;
+        }
+        lines[rows - 1] = lines::cut(look, last, room) + &suffix;
     }
     styled(look, StyleRole::Dim, lines).collect()
 }

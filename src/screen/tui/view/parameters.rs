@@ -12,7 +12,7 @@ use crate::tui::theme::{Glyph, Look};
 /// The fault, the basic parameters, then all non-default settings. A recorded client's own settings are unknown.
 pub(super) fn lines(look: Look, trace: &Trace, columns: usize) -> Vec<String> {
     let scenario = trace.scenario();
-    let seen = trace.observed().is_some();
+    let is_recorded = trace.observed().is_some();
     let Scenario { strategy, contract, .. } = scenario;
     let each_way = if columns < 70 { "" } else { " each way" };
     let usual = [
@@ -24,9 +24,9 @@ pub(super) fn lines(look: Look, trace: &Trace, columns: usize) -> Vec<String> {
     let knows = trace.knows_promise();
     let name = if knows { &*contract.name } else { "unknown" };
     let fault = std::iter::once(scenario.fault.plan.describe());
-    let promises = knows.then(|| of_contract(contract, scenario.task.effect())).into_iter().flatten();
-    let of_client = |parts: Vec<String>| if seen { Vec::new() } else { parts };
-    let parts = fault.chain(of_client(usual.into())).chain([format!("contract {name}")]).chain(promises);
+    let guarantees = knows.then(|| of_contract(contract, scenario.task.effect())).into_iter().flatten();
+    let of_client = |parts: Vec<String>| if is_recorded { Vec::new() } else { parts };
+    let parts = fault.chain(of_client(usual.into())).chain([format!("contract {name}")]).chain(guarantees);
     let parts = parts.chain(of_client(of_strategy(strategy))).chain(of_world(scenario));
     let dot = format!(" {} ", look.glyph(Glyph::Dot));
     let mut lines: Vec<String> = Vec::new();

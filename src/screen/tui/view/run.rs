@@ -20,7 +20,9 @@ use super::lines::{columns_in, lower, paragraph, write_all};
 use super::maps::risk;
 use super::pane::{self, Border};
 use super::text_block::TextBlock;
-use super::{Scene, agent, calls, chrome, code, in_flight, ladder, ledger, lesson, narration, selectors, status};
+use super::{
+    Scene, agent, calls, chrome, code, event_log, in_flight, ladder, ledger, lesson, narration, selectors, status,
+};
 use crate::lesson::Pane;
 use crate::trace::Trace;
 use crate::tui::app::{App, Click, Medium};
@@ -68,6 +70,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
     write_all(frame, layout.text, text.lines());
     if !layout.code.is_empty() {
         Border::new(app.look, narration::heading(app)).draw(frame, layout.text_pane);
+        event_log::draw(frame, layout.events, &scene);
         code::draw(frame, layout.code, app, &scene);
     }
     draw_panes(frame, &layout, app, &scene);

@@ -8,7 +8,7 @@ use crate::trace::{Key, MessageId, Snapshot, Trace, Verdict};
 use crate::tui::app::App;
 use crate::tui::lesson::PageKind;
 use crate::tui::theme::{Glyph, Look, StyleRole};
-use crate::tui::view::lines::{Words, best_fit, cut_key};
+use crate::tui::view::lines::{Words, best_fit, short_key};
 use crate::tui::view::outcome::believed;
 
 /// The input of every pane.
@@ -78,11 +78,11 @@ impl<'a> Scene<'a> {
         const HEADER: &str = "Idempotency-Key: ";
         let room = columns.saturating_sub(words.width());
         let Some(key) = key else {
-            return words.swatch(best_fit(self.look, &["no idempotency key", "no key"], room), self.look.code());
+            return words.say(StyleRole::Unseen, best_fit(self.look, &["no idempotency key", "no key"], room));
         };
         let key = self.trace.key_text(key);
         let label = if HEADER.len() + key.len() <= room { HEADER } else { "key " };
-        let key = cut_key(self.look, &key, room.saturating_sub(label.len()));
+        let key = short_key(self.look, &key, room.saturating_sub(label.len()));
         words.say(StyleRole::Text, label).swatch(key, self.look.code())
     }
 

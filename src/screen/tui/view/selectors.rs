@@ -17,6 +17,7 @@ use crate::tui::keys::Place;
 use crate::tui::theme::{Glyph, Look, StyleRole};
 
 const LABEL_COLUMNS: u16 = 10;
+const ALWAYS_LABELLED: u16 = 100;
 const NAME_MAX: usize = 28;
 /// The shortest length to which unselected names are cut before the list scrolls.
 const NAME_MIN: usize = 6;
@@ -69,7 +70,7 @@ fn items(area: Rect, app: &App) -> Vec<Item> {
     items
 }
 
-/// Lays out one selector. If it is too wide, it drops the label, or else shortens names, or else scrolls.
+/// Lays out one selector. If it is too wide, it drops the label, then shortens names, then scrolls.
 fn row(area: Rect, label: Words, choices: &[Choice], selected: usize) -> Vec<Item> {
     let look = label.look;
     let limit_of = |index, limit| if index == selected { NAME_MAX } else { limit };
@@ -79,7 +80,7 @@ fn row(area: Rect, label: Words, choices: &[Choice], selected: usize) -> Vec<Ite
     };
     let all = 0..choices.len();
     let full = columns(all.clone(), NAME_MAX);
-    let drops_label = full <= area.width && area.width < full + LABEL_COLUMNS;
+    let drops_label = area.width < (full + LABEL_COLUMNS).min(ALWAYS_LABELLED);
     let [label_area, mut rest] = layout::split(area, if drops_label { 0 } else { LABEL_COLUMNS });
     let limit = (NAME_MIN..=NAME_MAX).rev().find(|limit| columns(all.clone(), *limit) <= rest.width);
     let shown = if limit.is_some() {

@@ -58,12 +58,16 @@ fn compose(screen: Rect, app: &App) -> Composition {
     let has_preview = app.lesson().is_none() && !is_large && screen.height >= PREVIEW_FROM.max(2 * table_rows);
     let preview_rows = if has_preview { PREVIEW_ROWS } else { 0 };
     // Optional text gets the rows that the table can do without.
-    let text_rows = body.height.saturating_sub(table_rows + preview_rows).max(body.height / 3);
+    let text_rows = if is_large {
+        body.height.saturating_sub(2 * table_rows)
+    } else {
+        body.height.saturating_sub(table_rows + preview_rows).max(body.height / 3)
+    };
     below.fit(text_rows.saturating_sub(extent(above.required_rows())));
     above.fit(text_rows.saturating_sub(below.rows()));
 
     let room = body.height.saturating_sub(above.rows() + below.rows() + preview_rows);
-    let table_rows = Table::new(Rect { height: room, ..body }, app.grid()).height();
+    let table_rows = Table::new(Rect { height: room, ..body }, app.grid(), is_large).height();
     let mut rest = lower(body, usize::from(room.saturating_sub(table_rows) / 2));
     let mut take = |height: u16| {
         let area = Rect { height: height.min(rest.height), ..rest };
@@ -72,7 +76,7 @@ fn compose(screen: Rect, app: &App) -> Composition {
     };
     Composition {
         above: Placed { area: take(above.rows()), text: above },
-        table: Table::new(take(table_rows), app.grid()),
+        table: Table::new(take(table_rows), app.grid(), is_large),
         below: Placed { area: take(below.rows()), text: below },
         preview: take(preview_rows),
     }

@@ -5,7 +5,7 @@ use ratatui::layout::{Constraint, Layout, Rect};
 use ratatui::text::Line;
 
 use super::lines::{Words, columns_in, cut, extent, lower, paragraph, tabs, wrapped, write_all};
-use super::{beside, chrome, compare, list, run, write};
+use super::{chrome, compare, comparison, list, run, write};
 use crate::sim::alternatives::Alternative;
 use crate::trace::Message;
 use crate::tui::app::App;
@@ -13,9 +13,9 @@ use crate::tui::theme::{Glyph, Look, StyleRole};
 use crate::tui::what_if::WhatIf;
 
 /// The widths of the table's columns.
-const WORDS: usize = 26;
-const REPORT: usize = 18;
-const PARTS: usize = 10;
+const DELIVERY_COLUMNS: usize = 26;
+const REPORT_COLUMNS: usize = 18;
+const DIVERGENCE_COLUMNS: usize = 10;
 
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
     let Some(what_if) = &app.analysis.what_if else { return };
@@ -49,23 +49,23 @@ fn draw_list(frame: &mut Frame<'_>, area: Rect, app: &App, what_if: &WhatIf) {
     let asked = Words::new(look).cut(
         StyleRole::Title,
         &format!("What if {}", app.trace().message_label(message.id)),
-        WORDS - 2,
+        DELIVERY_COLUMNS - 2,
     );
     let asked = asked.glyph(StyleRole::Title, Glyph::Ellipsis);
     // The verdict is spelled out only if all other columns still fit.
     let counts = |loud, least: usize| {
-        let charges = all.iter().map(|one| beside::charges(look, &one.tally, &one.scenario, loud));
+        let charges = all.iter().map(|one| comparison::charges(look, &one.tally, &one.scenario, loud));
         charges.map(|words| words.width() + 2).fold(least, usize::max)
     };
     let quiet = counts(false, 12);
     let loud = counts(true, 23);
-    let is_loud = columns > WORDS + loud + REPORT + PARTS;
-    let widths = (columns, if is_loud { loud } else { quiet });
+    let with_verdict = columns > DELIVERY_COLUMNS + loud + REPORT_COLUMNS + DIVERGENCE_COLUMNS;
+    let widths = (columns, if with_verdict { loud } else { quiet });
     let ledger = Words::new(look).say(StyleRole::Dim, "ledger");
     let said = |text: &str| (StyleRole::Dim, text.to_owned());
     let head = row(widths, asked, ledger, &said("report"), said("differs at"));
     let rows = paragraph(frame, area, &[head.line()]);
-    let row = |n: usize, _| alternative(look, widths, is_loud, &all[n]);
+    let row = |n: usize, _| alternative(look, widths, with_verdict, &all[n]);
     list::draw(frame, rows, look, (what_if.alternative, all.len()), row);
 }
 
@@ -86,28 +86,28 @@ fn row(
     report: &(StyleRole, String),
     parts: (StyleRole, String),
 ) -> Words {
-    let column = WORDS + ledger;
-    let mut words = head.upto(WORDS).and(charges);
-    if columns > column + REPORT {
+    let column = DELIVERY_COLUMNS + ledger;
+    let mut words = head.upto(DELIVERY_COLUMNS).and(charges);
+    if columns > column + REPORT_COLUMNS {
         words = words.upto(column);
-        let end = words.width() + REPORT - 1;
+        let end = words.width() + REPORT_COLUMNS - 1;
         words = words.cut(report.0, &report.1, end);
     }
-    if columns > column + REPORT + PARTS {
-        words = words.upto(column + REPORT).say(parts.0, parts.1);
+    if columns > column + REPORT_COLUMNS + DIVERGENCE_COLUMNS {
+        words = words.upto(column + REPORT_COLUMNS).say(parts.0, parts.1);
     }
     words
 }
 
-fn alternative(look: Look, widths: (usize, usize), is_loud: bool, one: &Alternative) -> Words {
-    let head = Words::new(look).cut(StyleRole::Text, &one.words, WORDS - 1);
+fn alternative(look: Look, widths: (usize, usize), with_verdict: bool, one: &Alternative) -> Words {
+    let head = Words::new(look).cut(StyleRole::Text, &one.words, DELIVERY_COLUMNS - 1);
     let parts = match one.diverges_at {
         _ if one.is_present() => (StyleRole::Dim, "original".to_owned()),
         Some(at) => (StyleRole::Divergence, at.to_string()),
         None => (StyleRole::Dim, "never".to_owned()),
     };
-    let charges = beside::charges(look, &one.tally, &one.scenario, is_loud);
-    row(widths, head, charges, &beside::reports(&one.tally.said(&one.scenario)), parts)
+    let charges = comparison::charges(look, &one.tally, &one.scenario, with_verdict);
+    row(widths, head, charges, &comparison::reports(&one.tally.said(&one.scenario)), parts)
 }
 
 /// Draws a challenge's messages and the faults available for the selected one.

@@ -40,7 +40,8 @@ pub(in crate::tui::view) fn labels(trace: &Trace, message: &Message) -> Vec<Stri
         Payload::Request { copy_of: Some(_), .. } => vec![full, format!("copy of {number}"), "copy".to_owned()],
         Payload::Request { .. } => vec![full, format!("request {number}"), format!("req {number}")],
         Payload::Response { .. } if full.starts_with("response") => {
-            vec![full, format!("response {number}"), format!("resp {number}")]
+            let short = full.replace("response", "resp");
+            vec![full, short, format!("resp {number}")]
         }
         Payload::Lookup { .. } => vec!["lookup".to_owned()],
         Payload::Finding { .. } => vec!["lookup result".to_owned(), "result".to_owned()],
@@ -118,7 +119,7 @@ impl Arrows {
         let is_sent = message.sent_at <= now;
         let is_in_flight = is_sent && message.arrives_at().is_some_and(|at| now < at);
         let is_marked = scene.marked == Some(message.id);
-        let role = current_role(scene, route);
+        let role = if is_marked && !scene.look.is_plain() { StyleRole::Title } else { current_role(scene, route) };
         // The style of the part that the message has yet to cover; `None` hides it.
         let ahead = if is_in_flight && !is_marked { scene.future.then_some(StyleRole::Dim) } else { Some(role) };
         let tip = axis.column(now).min(end.saturating_sub(1)).max(start + 1).min(end);

@@ -160,7 +160,11 @@ impl Scale {
     /// The scale with the shortest round step whose labels fit.
     fn fitting(open: Span, columns: u64) -> Self {
         let wide = |step: u64| (columns * step).checked_div(open.as_ms()).unwrap_or(columns);
-        let mut steps = ROUND.into_iter().map(|step| Self { step: Span::ms(step), columns: wide(step) });
+        let shortest = if open >= Span::secs(3) { 1_000 } else { 0 };
+        let mut steps = ROUND
+            .into_iter()
+            .filter(|step| *step >= shortest)
+            .map(|step| Self { step: Span::ms(step), columns: wide(step) });
         let fitting = steps.find(|scale| scale.columns >= apart_min(scale.step, Time::ZERO + open));
         // If two labels do not fit, use the full width for one step.
         fitting.unwrap_or(Self { step: open, columns })

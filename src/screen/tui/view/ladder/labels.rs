@@ -12,7 +12,7 @@ pub(super) struct Label<'a> {
 }
 
 impl Label<'_> {
-    fn end(&self) -> u16 {
+    pub(super) fn end(&self) -> u16 {
         self.column + extent(width(&self.text))
     }
 }
@@ -27,7 +27,7 @@ pub(super) fn of(look: Look, marks: &[Mark], columns: u16) -> Vec<Label<'_>> {
     for index in order {
         let mark = &marks[index];
         let free_from = index.checked_sub(1).map_or(0, |previous| labels[previous].end() + 1);
-        let free_until = labels.get(index + 1).map_or(columns, |next| next.column.saturating_sub(1));
+        let free_until = labels[index + 1..].iter().map(|next| next.column.saturating_sub(1)).min().unwrap_or(columns);
         if free_until < free_from + extent("error".len()) {
             continue;
         }

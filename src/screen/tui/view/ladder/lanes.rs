@@ -63,7 +63,7 @@ impl Lane {
 
     /// Places marks, shifting them to avoid overlaps. A word that would be cut is dropped whole.
     fn mark(&mut self, axis: &Axis, mut marks: Vec<Mark>) {
-        marks.sort_by_key(|mark| mark.at);
+        marks.sort_by_key(|mark| (mark.at, mark.glyph != Some(Glyph::TimedOut)));
         let mut free = 0;
         for mark in &mut marks {
             // Keep the mark inside the right edge.
@@ -148,8 +148,12 @@ pub fn agent(trace: &Trace, agent: AgentId, axis: &Axis, until: Time) -> Lane {
     }
     if let Some((at, report)) = world.report_of(agent) {
         let (role, glyph) = reported(report);
-        let said = if matches!(report, Report::FailedBecause(_)) { Report::Failed } else { report };
-        marks.push(Mark { word: format!(" {said}"), ..Mark::sign(at, glyph, role) });
+        let status = match report {
+            Report::Completed => " completed",
+            Report::Failed | Report::FailedBecause(_) => " failed",
+            Report::UnknownEscalate => " unknown",
+        };
+        marks.push(Mark { word: status.to_owned(), ..Mark::sign(at, glyph, role) });
     }
     lane.mark(axis, marks);
     lane

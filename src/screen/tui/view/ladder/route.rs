@@ -5,7 +5,7 @@
 
 use super::axis::Axis;
 use crate::model::{Span, Time};
-use crate::trace::{Message, MessageId, Notice, Payload, Trace};
+use crate::trace::{Answer, Message, MessageId, Notice, Payload, Trace};
 use crate::tui::theme::StyleRole;
 
 /// How far an end may move right to avoid another message. A message that finds no free column is not drawn.
@@ -82,7 +82,8 @@ pub fn role(trace: &Trace, message: &Message) -> StyleRole {
         Payload::Request { copy_of: None, .. } | Payload::Response { .. } if is_late => StyleRole::Late,
         Payload::Request { .. } if message.agent.index() > 0 => StyleRole::Other,
         Payload::Request { .. } => StyleRole::Request,
-        Payload::Response { .. } => StyleRole::Response,
+        Payload::Response { answer: Answer::Success { .. }, .. } => StyleRole::Response,
+        Payload::Response { .. } => StyleRole::Bad,
         Payload::Notice { notice: Notice::Progress, .. } => StyleRole::Dim,
         Payload::Notice { notice: Notice::Cancel, .. } => StyleRole::Lost,
         Payload::Lookup { .. } | Payload::Finding { .. } | Payload::LookupFailed { .. } => StyleRole::Lookup,

@@ -13,7 +13,7 @@ use crate::tui::view::outcome::looks;
 use crate::tui::view::{layout, pane};
 
 /// The width that the text keeps next to a count in block letters.
-const TEXT_MIN: u16 = 12;
+const TEXT_MIN: u16 = 9;
 
 pub(super) fn draw(frame: &mut Frame<'_>, mut area: Rect, app: &App, cell: Cell) {
     let look = app.look;

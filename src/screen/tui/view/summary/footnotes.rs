@@ -8,6 +8,7 @@ use crate::sim::details::{key_reuse, sources};
 use crate::trace::Kind;
 use crate::tui::app::App;
 use crate::tui::grid::{Cell, Grid};
+use crate::tui::lesson::LessonState;
 use crate::tui::theme::{Look, StyleRole};
 use crate::tui::view::lesson;
 use crate::tui::view::lines::{Words, best_fit, cut, first, flow, styled, wrapped};
@@ -21,7 +22,8 @@ pub(super) fn text(app: &App, columns: usize, screen_rows: u16) -> TextBlock {
     let grid = app.grid();
     let mut text = TextBlock::default();
     text.add_space();
-    text.add(Priority::Required, totals(app, columns));
+    let is_last_page = app.lesson().is_some_and(LessonState::is_at_end);
+    text.add(if is_last_page { Priority::High } else { Priority::Required }, totals(app, columns));
     if app.lesson().is_some() {
         lesson::ending(&mut text, app, columns);
     } else {
@@ -38,7 +40,7 @@ pub(super) fn text(app: &App, columns: usize, screen_rows: u16) -> TextBlock {
     }
     if app.lesson().is_none() {
         let reuse = grid.base.task.effect().say(&key_reuse(&grid.base.contract));
-        let priority = if screen_rows < 22 && grid.is_under_own() { Priority::Low } else { Priority::High };
+        let priority = if grid.is_under_own() { Priority::Low } else { Priority::Required };
         text.add(priority, wrapped(look, StyleRole::Dim, &reuse, columns));
     }
     text.add(Priority::Required, lesson::notes(app, columns, lesson::NOTE_ROWS));

@@ -11,6 +11,7 @@ use crate::tui::app::App;
 use crate::tui::grid::{Cell, Grid};
 use crate::tui::theme::symbols::{DOWN, LEFT, RIGHT, UP};
 use crate::tui::theme::{Look, StyleRole};
+use crate::tui::view::letters::QUARTER;
 use crate::tui::view::lines::{Words, centered, cut, extent, first, lower, write};
 use crate::tui::view::list;
 use crate::tui::view::pane::{Border, fill};
@@ -50,18 +51,20 @@ pub(super) fn width_max(grid: &Grid) -> u16 {
 }
 
 impl Table {
-    pub(super) fn new(area: Rect, grid: &Grid) -> Self {
+    pub(super) fn new(area: Rect, grid: &Grid, is_large: bool) -> Self {
         // Only the full list of presets has long names.
         let wanted = if grid.faults.len() > 5 { NAMES_MAX } else { NAMES_MIN + 1 };
         let name_columns = (area.width / 5).clamp(NAMES_MIN, wanted);
-        let across = area.width.saturating_sub(name_columns + 1);
+        let across = area.width.saturating_sub(name_columns + u16::from(area.height >= preferred_rows(grid)));
         let strategies = list::window(grid.choice.strategy, grid.strategies.len(), across / COLUMN_MIN);
-        let has_rules = area.height >= preferred_rows(grid);
         let header_rows = header_rows(grid);
+        let rows_for = |pitch: u16| header_rows + pitch * extent(grid.faults.len());
+        let cell_rows = if is_large && area.height >= rows_for(QUARTER.height) { QUARTER.height } else { 2 };
+        let has_rules = area.height > rows_for(cell_rows + 1);
         let down = area.height.saturating_sub(header_rows + u16::from(has_rules));
         let faults = list::window(grid.choice.fault, grid.faults.len(), down);
         let column_pitch = (across / extent(strategies.len())).clamp(1, COLUMN_MAX);
-        let row_pitch = (down / extent(faults.len())).clamp(1, if has_rules { CELL_ROWS_MAX + 1 } else { 2 });
+        let row_pitch = (down / extent(faults.len())).clamp(1, if has_rules { CELL_ROWS_MAX + 1 } else { cell_rows });
         Self { area, strategies, faults, name_columns, header_rows, column_pitch, row_pitch, has_rules }
     }
 

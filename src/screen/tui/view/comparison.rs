@@ -17,8 +17,8 @@ pub(super) fn state(scene: &Scene<'_>, columns: usize) -> Words {
     let all: Vec<_> = scene.trace.agents().map(|agent| scene.believed(agent)).collect();
     // The style follows an agent that is wrong, or else one that is unsure.
     let of = |role| all.iter().find(|(one, ..)| *one == role);
-    let gravest = of(StyleRole::Bad).or_else(|| of(StyleRole::Unknown)).or(all.last());
-    let (role, glyph) = gravest.map_or((StyleRole::Dim, None), |(role, glyph, _)| (*role, *glyph));
+    let worst = of(StyleRole::Bad).or_else(|| of(StyleRole::Unknown)).or(all.last());
+    let (role, glyph) = worst.map_or((StyleRole::Dim, None), |(role, glyph, _)| (*role, *glyph));
     let beliefs = of_each(all.iter().map(|(.., word)| (*word).to_owned()));
     let charges = world.charged_each();
     let knows_ledger = scene.trace.unseen_ledger().is_none();
@@ -31,28 +31,32 @@ pub(super) fn state(scene: &Scene<'_>, columns: usize) -> Words {
     };
     let reports: Vec<Option<Report>> =
         scene.trace.agents().map(|agent| world.report_of(agent).map(|(_, report)| report)).collect();
-    let unsaid = if scene.misses_report() { "report unknown" } else { "no report yet" };
-    let told = |loud: bool, labels: bool, columns| {
+    let placeholder = if scene.misses_report() { "report unknown" } else { "no report yet" };
+    let build = |with_verdict: bool, labels: bool, columns| {
         let label = if all.len() == 1 { "belief " } else { "beliefs " };
-        let held = || counted(scene.counted(), wrong.filter(|wrong| loud && *wrong == Verdict::Duplicate));
+        let held = || counted(scene.counted(), wrong.filter(|wrong| with_verdict && *wrong == Verdict::Duplicate));
         let held = if knows_ledger { held() } else { "ledger unknown".to_owned() };
         let pieces = [
             piece(look, "", ledger_role, ledger_glyph, held),
-            piece(look, if labels { label } else { "" }, role, glyph, beliefs.clone()),
-            report(look, &reports, labels, unsaid),
+            report(look, &reports, labels, placeholder),
+            piece(look, label, role, glyph, beliefs.clone()),
         ];
         join(look, pieces, columns)
     };
-    // To save room, drop the verdict and the plural labels, then trailing parts.
-    let whole = told(true, true, usize::MAX);
-    if whole.width() <= columns { whole } else { told(false, all.len() == 1, columns) }
+    // To save room, drop the verdict and the label, then trailing parts.
+    let whole = build(true, true, usize::MAX);
+    if whole.width() <= columns {
+        whole
+    } else {
+        build(false, columns >= "x 2 charges  reported completed".len(), columns)
+    }
 }
 
 /// The final count per task, with the outcome's glyph and optionally the verdict.
-pub(super) fn charges(look: Look, tally: &Tally, scenario: &Scenario, loud: bool) -> Words {
+pub(super) fn charges(look: Look, tally: &Tally, scenario: &Scenario, with_verdict: bool) -> Words {
     let marks = looks(tally.worst(&Participants::new(scenario)));
     let verdicts = tally.by_task.iter().take(scenario.tasks().len()).map(|charges| Verdict::of((*charges).into()));
-    let wrong = verdicts.max().filter(|verdict| loud && *verdict != Verdict::ExactlyOnce);
+    let wrong = verdicts.max().filter(|verdict| with_verdict && *verdict != Verdict::ExactlyOnce);
     let counted = counted(scenario.task.effect().counted_each(&tally.charged_each(scenario)), wrong);
     piece(look, "", marks.role, Some(marks.glyph), counted)
 }
@@ -67,24 +71,24 @@ pub(super) fn reports(reports: &[Option<Report>]) -> (StyleRole, String) {
     if reports.iter().all(Option::is_none) {
         return (StyleRole::Dim, "none".to_owned());
     }
-    let said = |report: &Option<Report>| match report {
+    let describe = |report: &Option<Report>| match report {
         None => "none".to_owned(),
         Some(Report::FailedBecause(_)) => "failed".to_owned(),
         Some(report) => report.to_string(),
     };
     let has = |role: &StyleRole| reports.iter().flatten().any(|report| reported(*report).0 == *role);
-    let gravest = [StyleRole::Bad, StyleRole::Unknown, StyleRole::Honest].into_iter().find(has);
-    (gravest.unwrap_or(StyleRole::Good), of_each(reports.iter().map(said)))
+    let worst = [StyleRole::Bad, StyleRole::Unknown, StyleRole::Honest].into_iter().find(has);
+    (worst.unwrap_or(StyleRole::Good), of_each(reports.iter().map(describe)))
 }
 
 /// The agents' reports, or the placeholder if none has reported.
-fn report(look: Look, all: &[Option<Report>], has_label: bool, unsaid: &'static str) -> Words {
+fn report(look: Look, all: &[Option<Report>], has_label: bool, placeholder: &'static str) -> Words {
     if all.iter().all(Option::is_none) {
-        return Words::new(look).say(StyleRole::Dim, unsaid);
+        return Words::new(look).say(StyleRole::Dim, placeholder);
     }
-    let label = if all.len() == 1 { "report " } else { "reports " };
+
     let (role, text) = reports(all);
-    piece(look, if has_label { label } else { "" }, role, None, text)
+    piece(look, if has_label { "reported " } else { "" }, role, None, text)
 }
 
 /// A dim label, an optional glyph and a value.
@@ -120,10 +124,10 @@ pub(super) fn draw_caption(
     let look = scene.look;
     let columns = columns_in(area);
     let rows = usize::from(area.height);
-    let (alike, parted) = divergence_words(runs, parts, scene);
-    let mut lines = wrapped(look, StyleRole::Divergence, &format!("{alike}{parted}."), columns);
+    let (identical, difference) = describe_divergence(runs, parts, scene);
+    let mut lines = wrapped(look, StyleRole::Divergence, &format!("{identical}{difference}."), columns);
     if lines.len() > rows {
-        lines = wrapped(look, StyleRole::Divergence, &format!("{alike}."), columns);
+        lines = wrapped(look, StyleRole::Divergence, &format!("{identical}."), columns);
     }
     let caption::Caption { role, event, consequence } = caption::of(scene);
     let happened = wrapped(look, role, &format!("{name}: {event} {consequence}"), columns);
@@ -134,28 +138,28 @@ pub(super) fn draw_caption(
 }
 
 /// When the runs diverge, and how. A divergence in the hidden future is not mentioned.
-fn divergence_words(
+fn describe_divergence(
     runs: &[(&str, &Trace)],
     parts: Option<(usize, Divergence)>,
     scene: &Scene<'_>,
 ) -> (String, String) {
     let is_shown = |divergence: &Divergence| scene.future || divergence.at <= scene.world.at;
     let Some((place, divergence)) = parts.filter(|(_, divergence)| is_shown(divergence)) else {
-        let alike = if scene.future { "Identical to the end" } else { "Identical so far" };
-        return (alike.to_owned(), String::new());
+        let identical = if scene.future { "Identical to the end" } else { "Identical so far" };
+        return (identical.to_owned(), String::new());
     };
-    let parted = runs.first().zip(runs.get(place)).map(|((first_name, first), (name, other))| {
-        let said = |name: &str, trace: &Trace, event: Option<_>| match event {
+    let difference = runs.first().zip(runs.get(place)).map(|((first_name, first), (name, other))| {
+        let describe = |name: &str, trace: &Trace, event: Option<_>| match event {
             Some(event) if trace.agents().len() > 1 => {
                 format!("{name} {} ({})", story::in_short(trace, &event), event.agent)
             }
             Some(event) => format!("{name} {}", story::in_short(trace, &event)),
             None => format!("{name} does not"),
         };
-        let one = said(first_name, first, divergence.one);
-        let two = said(name, other, divergence.other);
+        let one = describe(first_name, first, divergence.one);
+        let two = describe(name, other, divergence.other);
         // The run that "does not" must come second.
         if divergence.one.is_some() { format!(": {one}, {two}") } else { format!(": {two}, {one}") }
     });
-    (format!("Identical until {}", divergence.at), parted.unwrap_or_default())
+    (format!("Identical until {}", divergence.at), difference.unwrap_or_default())
 }

@@ -69,9 +69,9 @@ fn an_unobserved_ledger_is_not_called_empty() {
         ("End", "Ledger: unknown, the ledger was not observed"),
         ("End w", "The ledger was not observed, so"),
         ("End c", "? ledger unknown"),
-        ("End d", "Not known, nobody saw the ledger."),
+        ("End d", "Not known, the ledger was not observed."),
         // An unknown contract and missing arguments are not invented either.
-        ("End d", "Service    What it promises is not known."),
+        ("End d", "Service    Its idempotency contract is unknown."),
         ("End d", "Task       an effect, exactly once (seen, tool POST /orders)."),
         ("End", "contract unknown"),
         ("End g", "Ledger: unknown"),
@@ -122,7 +122,7 @@ fn esc_restores_the_previous_run() {
         "o Enter e Enter Esc Esc Esc Esc",
         "j Enter o Enter Esc Esc Esc Esc",
         // The lesson has runs of its own.
-        "l → Esc Esc",
+        "l → → Esc Esc",
         "o Enter l Esc Esc Esc",
     ] {
         let mut app = open(&own, Look::default());
