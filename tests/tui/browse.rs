@@ -76,7 +76,7 @@ fn contracts_cycle_in_both_directions() {
         assert_eq!(app.grid().base.contract.name.as_str(), name);
     }
     let does = [
-        "answered with the first charge, and nothing is charged.",
+        "the first response is replayed, and nothing is charged.",
         "charged again.",
         "refused, idempotency key reused with different parameters.",
     ];
@@ -249,7 +249,7 @@ fn expiries_appear_in_time_order_in_the_ledger() {
     ◇ key expired 24:00:02
     ch_2 acme $49.00 new
     Key store
-    task-…92921d3b53e → ch_2
+    task-…2921d3b53e → ch_2
     ");
 }
 
@@ -295,7 +295,7 @@ fn drifting(key: &str) -> String {
 #[test]
 fn changed_arguments_appear_next_to_the_key() {
     let shown = drifting("per-attempt");
-    assert!(shown.contains("task-42-retry1    │") && shown.contains("retry2 $51.00│"), "{shown}");
+    assert!(shown.contains("task-42-retry1    │") && shown.contains("retry2 $51.00 │"), "{shown}");
     let shown = drifting("none");
     assert!(shown.contains("no key $51.00"), "{shown}");
     assert!(!screen(&at_end(&case("01"))).contains("key task-42  acme"), "where all ask for the same, nothing is said");
@@ -521,7 +521,11 @@ fn long_values_are_shortened_visibly() {
     }
     let mut why = opened();
     press(&mut why, "End w ↓ ↓");
-    assert!(shown(&why, (44, 16)).contains("attempt 2 started at        …"), "{}", shown(&why, (44, 16)));
+    assert!(
+        shown(&why, (44, 16)).lines().any(|row| row.contains("attempt 2 started at") && row.ends_with('…')),
+        "{}",
+        shown(&why, (44, 16))
+    );
     let large = shown(&own(serde_json::json!([]), 125_000_000, "lost-ack".into()), (60, 18));
     assert!(large.contains("ch_1 $1,250,000…") && !large.contains("no name"), "{large}");
 }

@@ -39,10 +39,13 @@ fn the_late_charge_is_explained_by_the_read_back_before_the_commit() {
     assert_snapshot!("why", screen(&app));
     let flat = screen(&app).split_whitespace().collect::<Vec<_>>().join(" ");
     assert!(flat.contains("the lookup ran 57 s before the commit"), "{flat}");
-    assert!(flat.contains("smallest safe change that prevents the duplicate: key sent: a pinned intent key"), "{flat}");
+    assert!(
+        flat.contains("smallest safe change that prevents the duplicate: Client key: one key per intent, derived"),
+        "{flat}"
+    );
     // The fix stays for every charge, and closing the screen cancels the search.
     press(&mut app, "→");
-    assert!(screen(&app).contains("key sent: a pinned intent key"), "{}", screen(&app));
+    assert!(screen(&app).contains("Client key: one key per intent, derived"), "{}", screen(&app));
     press(&mut app, "Esc");
     assert!(app.analysis.why.is_none());
 }

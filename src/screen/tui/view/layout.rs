@@ -14,7 +14,7 @@ const WITH_FULL_FONT: Size = Size::new(196, 46);
 /// The width from which the Events pane is shown.
 const WITH_EVENTS: u16 = 186;
 const CODE_COLUMNS: u16 = 52;
-const WIDTH_MAX: u16 = 192;
+const WIDTH_MAX: u16 = 196;
 pub(super) const SELECTOR_ROWS: u16 = 2;
 /// A timeline needs a row each for the agent, the messages and the service.
 pub(super) const TIMELINE_MIN: u16 = 3;

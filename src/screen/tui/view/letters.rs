@@ -39,5 +39,7 @@ pub(super) fn is_supported(text: &str) -> bool {
 }
 
 fn bitmap(character: char) -> Option<[u8; 8]> {
+    // The font's slashed zero reads as an 8 from a distance.
+    let character = if character == '0' { 'O' } else { character };
     BASIC_FONTS.get(character).or_else(|| LATIN_FONTS.get(character)).or_else(|| GREEK_FONTS.get(character))
 }

@@ -23,7 +23,8 @@ pub(super) fn lines(look: Look, trace: &Trace, columns: usize) -> Vec<String> {
     ];
     let knows = trace.knows_promise();
     let name = if knows { &*contract.name } else { "unknown" };
-    let fault = std::iter::once(scenario.fault.plan.describe());
+    let plan = &scenario.fault.plan;
+    let fault = (!is_recorded || !plan.is_empty()).then(|| plan.describe()).into_iter();
     let guarantees = knows.then(|| of_contract(contract, scenario.task.effect())).into_iter().flatten();
     let of_client = |parts: Vec<String>| if is_recorded { Vec::new() } else { parts };
     let parts = fault.chain(of_client(usual.into())).chain([format!("contract {name}")]).chain(guarantees);

@@ -177,8 +177,7 @@ impl Arrows {
         let beside = |row| {
             // The label may overhang the track, if most of it is next to it.
             let overhanging = (start.saturating_sub(length / 3)..=start + 1).rev();
-            let mut columns =
-                std::iter::once(start + 2).chain(overhanging).chain(start + 3..end.saturating_sub(length));
+            let mut columns = std::iter::once(start + 2).chain(overhanging).chain([start + 3]);
             columns.find_map(|column| free(Some(column), row))
         };
         let above = || beside(track.checked_sub(1));

@@ -38,7 +38,15 @@ pub(super) fn routes<'a>(trace: &'a Trace, axis: &Axis, rows: u16, until: Time) 
             let free = (wanted..=last.min(wanted + SHIFT_MAX)).find(|column| !is_taken[usize::from(*column)]);
             free.or(is_faulty.then_some(wanted))
         };
-        let Some(start) = free_column(axis.column(message.sent_at)) else { continue };
+        // The network makes a copy, not the agent, so its line branches off the original's.
+        let original = match message.payload {
+            Payload::Request { copy_of: Some(id), .. } => {
+                routes.iter().rfind(|route| route.message.id == id && route.message.sent_at == message.sent_at)
+            }
+            _ => None,
+        };
+        let start = original.map(|route| route.start).or_else(|| free_column(axis.column(message.sent_at)));
+        let Some(start) = start else { continue };
         let end = if let Some(arrival) = message.arrives_at() {
             let Some(end) = free_column(axis.column(arrival).max(start)) else { continue };
             is_taken[usize::from(end)] = true;
@@ -59,15 +67,16 @@ pub(super) fn routes<'a>(trace: &'a Trace, axis: &Axis, rows: u16, until: Time) 
     routes
 }
 
-/// Prefers a free row, then one that leaves room for the arrowheads, then the middle. Delayed messages stay above it.
+/// Prefers a free row, then one that leaves room for arrowheads and labels, then the middle (higher if delayed).
 fn choose_track(free_from: &[u16], start: u16, message: &Message, role: StyleRole) -> u16 {
     let rows = u16::try_from(free_from.len()).unwrap_or(u16::MAX);
     let preferred = if role == StyleRole::Late { rows / 4 } else { rows / 2 };
     let arrowhead_row = if message.is_outbound() { rows - 1 } else { 0 };
     let cost = |row: &u16| {
-        let is_busy = free_from[usize::from(*row)] > start;
+        let is_busy = |row: u16| free_from.get(usize::from(row)).is_some_and(|free| *free > start);
+        let is_cramped = rows > 5 && (is_busy(row.saturating_sub(1)) || is_busy(row + 1));
         let is_edge = *row == 0 || *row == rows - 1;
-        (is_busy, *row == arrowhead_row, is_edge && rows > 3, row.abs_diff(preferred))
+        (is_busy(*row), *row == arrowhead_row, is_edge && rows > 3, is_cramped, row.abs_diff(preferred))
     };
     (0..rows).min_by_key(cost).unwrap_or(0)
 }
