@@ -24,6 +24,8 @@ fn each_defect_fails_its_check() {
         (Quirk::ForgetsOnHangUp, "disconnect", "duplicate"),
         (Quirk::StuckOnHangUp, "disconnect", "stuck-key"),
         (Quirk::IgnoresBody, "changed-body", "wrong-replay"),
+        (Quirk::RollsBackOnHangUp, "disconnect", "lost-write"),
+        (Quirk::LeaksInRefusal, "user-scope", "wrong-replay"),
         (Quirk::BodyInKey, "changed-body", "duplicate"),
         (Quirk::FingerprintsTracing, "volatile-headers", "retry-fails"),
         (Quirk::SharedByUsers, "user-scope", "wrong-replay"),

@@ -106,7 +106,7 @@ fn a_reset_restores_the_command_line_fault_and_clears_an_armed_one() {
 #[test]
 fn plans_and_later_faults_can_be_armed() {
     let lab = Lab::start(&[]);
-    let plan = r#"{"fault":[{"call":1,"response":"lost"},{"call":2,"response":"lost"}]}"#;
+    let plan = r#"{"fault":[{"call":1,"response":"lose"},{"call":2,"response":"lose"}]}"#;
     assert_eq!(lab.post("fault", plan).0, 200);
     lab.pay("ann", Some("a"));
     lab.assert_result(true, 1, 3);
@@ -123,7 +123,7 @@ fn an_untested_run_does_not_pass() {
     lab.pay("acme", None);
     lab.post("fault", r#"{"fault":"lost-ack"}"#);
     lab.assert_result(false, 1, 1);
-    lab.post("reset", r#"{"fault":[{"call":2,"response":"lost"}]}"#);
+    lab.post("reset", r#"{"fault":[{"call":2,"response":"lose"}]}"#);
     lab.pay("acme", None);
     assert_eq!(lab.result()["failure"], "the fault was never injected, so nothing was tested");
 }

@@ -23,6 +23,10 @@ pub(crate) enum Quirk {
     NoLock,
     ForgetsOnHangUp,
     StuckOnHangUp,
+    /// Rolls back the row, but keeps the stored response.
+    RollsBackOnHangUp,
+    /// Shares keys between users, and refuses a repeat by quoting the stored response.
+    LeaksInRefusal,
     IgnoresBody,
     BodyInKey,
     KeyedByPayload,
@@ -200,7 +204,11 @@ impl Service {
         let slot = [
             if self.has(Quirk::KeyedByPayload) { &body } else { key },
             if self.has(Quirk::BodyInKey) { &body } else { "" },
-            if self.has(Quirk::SharedByUsers) { "" } else { request.header("authorization") },
+            if self.has(Quirk::SharedByUsers) || self.has(Quirk::LeaksInRefusal) {
+                ""
+            } else {
+                request.header("authorization")
+            },
             if self.has(Quirk::SharedByRoutes) { "" } else { &request.path },
         ]
         .join("|");
@@ -212,6 +220,9 @@ impl Service {
         let response = self.handle(request);
         let failed = response.status >= 400;
         let hung_up = has_hung_up(stream);
+        if hung_up && self.has(Quirk::RollsBackOnHangUp) {
+            self.rows.lock().retain(|row| row.key != key);
+        }
         if (failed && self.has(Quirk::StuckOnError)) || (hung_up && self.has(Quirk::StuckOnHangUp)) {
             // The lock stays.
         } else if failed || (hung_up && self.has(Quirk::ForgetsOnHangUp)) {
@@ -251,6 +262,11 @@ impl Service {
         for quirk in &self.quirks {
             match quirk {
                 Quirk::RefusesRepeats => return error(409, "already done"),
+                Quirk::LeaksInRefusal => {
+                    let mut refusal = error(409, "already done");
+                    refusal.body["original"] = stored.body;
+                    return refusal;
+                }
                 Quirk::WritesOnReplay => self.write(request),
                 Quirk::WritesLateOnReplay => self.write_later(request, Duration::from_millis(300)),
                 Quirk::LosesLocation => stored.headers.clear(),
@@ -267,8 +283,9 @@ impl Service {
     fn handle(self: &Arc<Self>, request: &Request) -> Response {
         static NEXT_ID: AtomicU64 = AtomicU64::new(1);
         // Timing defects get a window that stays open under CPU load.
-        let is_timed =
-            [Quirk::NoLock, Quirk::ForgetsOnHangUp, Quirk::StuckOnHangUp].iter().any(|quirk| self.has(*quirk));
+        let is_timed = [Quirk::NoLock, Quirk::ForgetsOnHangUp, Quirk::StuckOnHangUp, Quirk::RollsBackOnHangUp]
+            .iter()
+            .any(|quirk| self.has(*quirk));
         thread::sleep(Duration::from_millis(if is_timed { 200 } else { 10 }));
         let item = &request.body["item"];
         if item == "boom" {

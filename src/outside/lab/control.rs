@@ -7,15 +7,14 @@ use std::net::IpAddr;
 
 use hyper::body::Incoming;
 use hyper::{Request, Response, StatusCode};
+use serde::Deserialize;
 use serde::de::DeserializeOwned;
-use serde::{Deserialize, Deserializer};
 use serde_json::{Value, json};
 
 pub(super) use self::suite::{Suite, SuiteResult};
 use super::api::{BODY_BYTES_MAX, Reply, into_reply, read_body};
 use super::engine::Engine;
 use super::faults;
-use crate::model::by_name::Preset as _;
 use crate::model::{Fault, json};
 
 const PREFIX: &str = "/retryscope/";
@@ -30,24 +29,21 @@ enum Command {
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 struct ResetBody {
-    #[serde(default)]
-    fault: Option<FaultField>,
+    #[serde(default, deserialize_with = "crate::model::by_name::present")]
+    fault: Option<Fault>,
 }
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 struct FaultBody {
-    fault: FaultField,
+    fault: Fault,
 }
 
-/// The name of a lab fault, or a plan as in a scenario file.
-struct FaultField(Fault);
-
-impl<'de> Deserialize<'de> for FaultField {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        let names: Vec<_> = faults::names().collect();
-        json::preset_or::<D, Fault, Fault>(deserializer, &names, Fault::OTHERWISE, faults::named).map(Self)
-    }
+/// A fault given by name. The lab has names that scenario files do not.
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct NamedBody {
+    fault: String,
 }
 
 struct ControlError {
@@ -120,9 +116,12 @@ async fn parse(request: Request<Incoming>) -> Result<Command, ControlError> {
             format!("{name}: query parameters are not supported; use the JSON body"),
         ));
     }
-    Ok(match &head.uri.path()[PREFIX.len()..] {
-        "reset" => Command::Reset(parse_body::<ResetBody>(&body)?.fault.map(|field| field.0)),
-        "fault" => Command::Arm(parse_body::<FaultBody>(&body)?.fault.0),
+    let named = parse_body::<NamedBody>(&body).ok().and_then(|body| faults::named(&body.fault));
+    Ok(match (&head.uri.path()[PREFIX.len()..], named) {
+        ("reset", Some(fault)) => Command::Reset(Some(fault)),
+        ("reset", None) => Command::Reset(parse_body::<ResetBody>(&body)?.fault),
+        ("fault", Some(fault)) => Command::Arm(fault),
+        ("fault", None) => Command::Arm(parse_body::<FaultBody>(&body)?.fault),
         _ => Command::Result,
     })
 }

@@ -60,7 +60,7 @@ impl Check {
             Self::NewKey => 2,
             Self::ChangedBody | Self::UserScope | Self::RouteScope => 3,
             Self::Replay | Self::VolatileHeaders | Self::AfterError | Self::Retention | Self::Restart => 1 + RETRIES,
-            Self::Disconnect => 3 * (1 + RETRIES),
+            Self::Disconnect => 3 * (1 + RETRIES) + 1,
             Self::Concurrent => ROUNDS * (COPIES + RETRIES),
         }
     }
@@ -70,7 +70,7 @@ impl Check {
         let text = match self {
             Self::Replay => "a request, then a retry",
             Self::Concurrent => &format!("{ROUNDS} rounds of {COPIES} simultaneous copies, each followed by a retry"),
-            Self::Disconnect => "3 abandoned requests, each followed by a retry",
+            Self::Disconnect => "3 abandoned requests, each with a retry; a plain one if they have no effect",
             Self::ChangedBody => "a request, then --other-data with the same key and with a new key",
             Self::NewKey => "one payload under two keys",
             Self::VolatileHeaders => "a request, then a retry with new tracing headers",

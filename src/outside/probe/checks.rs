@@ -9,7 +9,7 @@ use super::catalog::ROUNDS;
 use super::runner::{POLL_INTERVAL, Runner};
 use super::target::{Target, duration};
 use super::template::{Operation, Request};
-use super::trial::{Exchange, Observations, Role};
+use super::trial::{Exchange, Observations, Role, Trial};
 use super::wire::Delivery;
 use super::{Check, Error, judge, key};
 
@@ -120,11 +120,16 @@ impl Runner<'_> {
             let request = self.new_request();
             self.send(role, &request, delivery).await;
             // Long enough for the service to notice the hang-up, and short enough to overlap its handler.
-            sleep(latency / 8).await;
+            sleep((latency / 8).min(Duration::from_millis(5))).await;
             self.retry(&request, self.lock_wait(), |_| false).await;
             // The abandoned handler may still be running.
             sleep(latency).await;
             self.finish_trial(Check::Disconnect, 1).await;
+            if self.observations.of(Check::Disconnect).last().and_then(Trial::counted) == Some(0) {
+                // A control tells a lost write from a count that has stopped rising.
+                self.send(Role::Control, &self.new_request(), Delivery::Whole).await;
+                return self.finish(Check::Disconnect).await;
+            }
             if judge::check(Check::Disconnect, &self.observations).status.fails() {
                 return;
             }

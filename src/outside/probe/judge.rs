@@ -103,7 +103,7 @@ impl Judge<'_> {
         match check {
             Check::Replay => self.replay(),
             Check::Concurrent => self.concurrent(),
-            Check::Disconnect => self.disconnect(),
+            Check::Disconnect => self.disconnect(control),
             Check::VolatileHeaders => self.later_retry("with new tracing headers"),
             Check::Retention => self.later_retry("after the wait"),
             Check::Restart => self.later_retry("after the restart"),

@@ -61,9 +61,11 @@ enum Phase {
 }
 
 fn build(check: Check, finding: &Finding, trial: &Trial, observations: &Observations) -> Trace {
-    let name = format!("probe {check}");
+    let mut scenario = scenario("", trial.first());
+// The run screen's title is "source × fault".
+scenario.fault.name = Text::new(&check.to_string());
     let mut builder = Builder {
-        trace: Trace::new(Arc::new(scenario(&name, trial.first()))),
+        trace: Trace::new(Arc::new(scenario)),
         trial,
         effects: attribute_effects(trial, observations.counting),
         keys: BTreeMap::new(),
@@ -92,7 +94,7 @@ fn build(check: Check, finding: &Finding, trial: &Trial, observations: &Observat
         promise_known: false,
         tasks_missing: (finding.defect == Some(Defect::WrongReplay)).into(),
         notes: vec![Text::new(&format!("{check}: {}: {}.", finding.status, finding.summary)), Text::new(ESTIMATES)],
-        ..Observed::whole(Text::new(&name))
+        ..Observed::whole(Text::new("probe"))
     });
     builder.trace
 }

@@ -19,6 +19,8 @@ pub(super) const POLL_INTERVAL: Duration = Duration::from_millis(25);
 const FIRST_EFFECT_WAIT: Duration = Duration::from_secs(2);
 /// The least wait for a later effect that a response has promised.
 const EFFECT_WAIT: Duration = Duration::from_millis(500);
+/// The least wait for all simultaneous copies to connect.
+const BARRIER_WAIT: Duration = Duration::from_millis(200);
 /// The least delay assumed for a service that answers 202.
 const QUEUE_LAG: Duration = Duration::from_millis(50);
 
@@ -59,7 +61,8 @@ impl<'a> Runner<'a> {
 
     /// Sends copies on separate connections and releases their last bytes together.
     pub(super) async fn send_copies(&mut self, request: &Request) {
-        let delivery = Delivery::Together(Arc::new(Barrier::new(COPIES)));
+        let patience = BARRIER_WAIT + self.observations.latency;
+        let delivery = Delivery::Together { barrier: Arc::new(Barrier::new(COPIES)), patience };
         let mut copies = JoinSet::new();
         for _ in 0..COPIES {
             copies.spawn(wire::send(request.clone(), delivery.clone(), self.target.timeout()));

@@ -86,7 +86,7 @@ pub(super) enum Role {
     OtherBody,
     OtherUser,
     OtherUrl,
-    /// A changed request under a fresh key, to show that it is valid on its own.
+    /// A request under a fresh key, to show that it is valid and that its effect is counted.
     Control,
 }
 

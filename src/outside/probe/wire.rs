@@ -15,18 +15,20 @@ use super::redact::Redactor;
 use super::template::Request;
 use super::trial::{Ending, Reply};
 use crate::evidence::{self, fields};
-use crate::lab::client::{self, ClientError, Stream};
+use crate::lab::client::{self, Client, ClientError, Stream};
 use crate::lab::encoding;
 
 const RESPONSE_BYTES_MAX: usize = 8 * 1024 * 1024;
-/// A single-threaded server cannot accept every copy while the first is incomplete, so the wait for the others is limited.
-const BARRIER_TIMEOUT: Duration = Duration::from_millis(500);
 
 #[derive(Clone)]
 pub(super) enum Delivery {
     Whole,
-    /// Holds back the last byte until every copy has sent the rest.
-    Together(Arc<Barrier>),
+    /// Holds back the last byte until every copy has sent the rest, or for at most `patience`: a single-threaded
+    /// server cannot accept every copy while the first is incomplete.
+    Together {
+        barrier: Arc<Barrier>,
+        patience: Duration,
+    },
     /// Sends the request, waits this long, and closes the connection without reading.
     Abandon(Duration),
     /// The same, after only half of the body.
@@ -59,11 +61,11 @@ async fn transfer(
     let bytes = serialize(&request.http);
     let held_back = match delivery {
         Delivery::Whole | Delivery::Abandon(_) => 0,
-        Delivery::Together(_) => 1,
+        Delivery::Together { .. } => 1,
         Delivery::Truncate(_) => request.http.body().len().div_ceil(2),
     };
     let (start, rest) = bytes.split_at(bytes.len() - held_back);
-    let mut stream = request.client.connect().await?;
+    let mut stream = connect(&request.client, &delivery).await?;
     // A server may respond and close before it has read everything, so a failed write is still followed by a read.
     let mut write = async |part: &[u8]| {
         *sent = Instant::now();
@@ -73,8 +75,8 @@ async fn transfer(
     write(start).await;
     match delivery {
         Delivery::Whole => {}
-        Delivery::Together(barrier) => {
-            _ = timeout(BARRIER_TIMEOUT, barrier.wait()).await;
+        Delivery::Together { barrier, patience } => {
+            _ = timeout(patience, barrier.wait()).await;
             write(rest).await;
         }
         Delivery::Abandon(wait) | Delivery::Truncate(wait) => {
@@ -83,6 +85,16 @@ async fn transfer(
         }
     }
     read_response(request, stream).await.map(Some)
+}
+
+/// A copy that finds the listen backlog full reconnects once the others are released. TCP would wait a second.
+async fn connect(client: &Client, delivery: &Delivery) -> Result<Box<dyn Stream>, ClientError> {
+    if let Delivery::Together { patience, .. } = delivery
+        && let Ok(connected) = timeout(*patience * 3 / 2, client.connect()).await
+    {
+        return connected;
+    }
+    client.connect().await
 }
 
 /// hyper decides for itself when to write, so the probe serialises its own requests.

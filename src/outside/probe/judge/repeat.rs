@@ -3,7 +3,7 @@
 use super::{Defect, Finding, Judge, NEEDS_COUNT, NO_EFFECT, Rule, fail, pass, unknown, warn};
 use crate::evidence;
 use crate::probe::catalog::{COPIES, ROUNDS};
-use crate::probe::trial::{Ending, Exchange, Reply, Role};
+use crate::probe::trial::{Ending, Exchange, Reply, Role, Trial};
 
 const DUPLICATES_UNTESTED: &str = "the key is not stuck, but duplicates were not tested: that needs --count";
 
@@ -60,7 +60,7 @@ impl Judge<'_> {
         Ok(pass(format!("1 effect in each of {ROUNDS} rounds of {COPIES} simultaneous copies")))
     }
 
-    pub(super) fn disconnect(&self) -> Rule<Finding> {
+    pub(super) fn disconnect(&self, control: Option<&Trial>) -> Rule<Finding> {
         self.no_duplicate()?;
         self.accepts_new_operations()?;
         let retry = self.trial.last();
@@ -74,7 +74,7 @@ impl Judge<'_> {
         let saw_key = self.trial.exchanges.iter().any(Exchange::is_marked_replay);
         Ok(match self.effects {
             Some(0) if retry.is_refused() => self.stuck(),
-            Some(0) if saw_key && self.ids_are_unique() => {
+            Some(0) if control.and_then(Trial::counted) > Some(0) => {
                 fail(Defect::LostWrite, "the retry succeeded, with no effect")
             }
             Some(0) => unknown(NO_EFFECT),

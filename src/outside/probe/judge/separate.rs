@@ -1,6 +1,7 @@
 //! Checks in which a request is a separate operation, so it must not get an earlier one's response.
 
 use super::{Defect, Finding, Judge, NEEDS_COUNT, NO_EFFECT, Rule, fail, pass, unknown, warn};
+use crate::probe::Check;
 use crate::probe::trial::Trial;
 
 /// How the service handled a changed request under a used key.
@@ -64,9 +65,12 @@ impl Judge<'_> {
     /// `other` is the part of the request that changed.
     pub(super) fn scope(&self, other: &str, option: &str, control: Option<&Trial>) -> Rule<Finding> {
         let status = self.trial.last().brief();
+        let original = self.original()?;
+        let reveals_id = self.trial.last().reply().is_some_and(|reply| self.is_same_result(reply, original));
         Ok(match self.reuse(option, control)? {
             Reuse::Replayed => fail(Defect::WrongReplay, format!("another {other} got the first {other}'s response")),
             Reuse::Executed => pass(format!("the same key is a new operation for another {other}")),
+            Reuse::Refused if reveals_id => warn(format!("another {other} is refused, but sees the first result's id")),
             Reuse::Refused => pass(format!("the same key is refused with {status} for another {other}")),
             Reuse::Failed => warn(format!("no replay, but the same key got {status} for another {other}")),
         })
@@ -77,8 +81,13 @@ impl Judge<'_> {
         let second = self.trial.last();
         let has_effect = self.effects > Some(1);
         if let Some(reply) = second.reply() {
-            // Separate tables can issue the same id, so an id alone does not prove a replay.
-            let is_copy = self.is_same_result(reply, original) && reply.has_same_content(original);
+            // Separate tables can issue the same id. An id alone does not prove a replay, and a new effect disproves one,
+            // unless this service writes on replays too.
+            let writes_on_replay =
+                self.observations.of(Check::Replay).iter().any(|trial| self.observations.effects(trial) > Some(1));
+            let has_content = reply.has_same_content(original)
+                || (!original.excerpt.is_empty() && reply.excerpt.contains(&original.excerpt));
+            let is_copy = has_content && self.is_same_result(reply, original) && (!has_effect || writes_on_replay);
             if is_copy || (reply.is_marked_replay && reply.is_success()) {
                 return Ok(Reuse::Replayed);
             }
