@@ -107,6 +107,12 @@ fn correct_variations_pass_and_harmless_deviations_warn() {
 }
 
 #[test]
+fn a_lock_that_looks_like_a_handler_error_does_not_pass() {
+    let run = probe(&Service::start(&[Quirk::StuckOnError, Quirk::LockIs500]), &[DATA, COUNT, OPTIONAL]);
+    assert_eq!(run.check("after-error")["status"], "warn", "{}", run.summary());
+}
+
+#[test]
 fn a_correct_service_passes_without_a_count() {
     in_parallel([&[][..], &[Quirk::NoReplayMarker], &[Quirk::RefusesRepeats]], |quirks| {
         let run = probe(&Service::start(quirks), &[DATA, OPTIONAL]);

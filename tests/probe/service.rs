@@ -43,6 +43,7 @@ pub(crate) enum Quirk {
     RefusesRepeats,
     RequiresKey,
     WaitsForLock,
+    LockIs500,
     NoReplayMarker,
     ConstantResponse,
     Queued,
@@ -253,7 +254,7 @@ impl Service {
             match known.response {
                 Some(stored) => return Some(self.replay(stored, request)),
                 None if self.has(Quirk::WaitsForLock) => thread::sleep(Duration::from_millis(5)),
-                None => return Some(error(409, "in progress")),
+                None => return Some(error(if self.has(Quirk::LockIs500) { 500 } else { 409 }, "in progress")),
             }
         }
     }

@@ -62,8 +62,8 @@ enum Phase {
 
 fn build(check: Check, finding: &Finding, trial: &Trial, observations: &Observations) -> Trace {
     let mut scenario = scenario("", trial.first());
-// The run screen's title is "source × fault".
-scenario.fault.name = Text::new(&check.to_string());
+    // The run screen's title is "source × fault".
+    scenario.fault.name = Text::new(&check.to_string());
     let mut builder = Builder {
         trace: Trace::new(Arc::new(scenario)),
         trial,

@@ -100,6 +100,10 @@ impl Judge<'_> {
         }
         let has_same_error =
             retry.reply().zip(first.reply()).is_some_and(|(reply, error)| reply.has_same_content(error));
+        let has_other_error = retry
+            .reply()
+            .zip(first.reply())
+            .is_some_and(|(reply, error)| !reply.is_success() && !reply.is_marked_replay && !reply.resembles(error));
         let failed_again = (has_same_error && retry.is_marked_replay())
             || (retry.status() == first.status() && !matches!(retry.ending, Ending::TimedOut))
             || retry.status().is_some_and(|status| status >= 500 && status != 503);
@@ -109,6 +113,9 @@ impl Judge<'_> {
         Ok(match self.effects {
             Some(0) if retry.success().is_some() => fail(Defect::LostWrite, "the retry succeeded, with no effect"),
             None if !retry.is_marked_replay() => warn(DUPLICATES_UNTESTED),
+            _ if has_other_error => {
+                warn("no duplicate, but the retry got a different error; check that it is not a lock")
+            }
             _ if matches!(first.status(), Some(400 | 401 | 403 | 404 | 413 | 415 | 422)) => {
                 warn(format!("--failing-data got {}, so it may not have reached the handler", first.brief()))
             }
