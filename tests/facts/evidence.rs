@@ -53,7 +53,7 @@ fn an_unsafe_policy_gets_the_smallest_counterexample_as_a_file_and_status_1() {
     let run = retryscope(&["run", "--scenario", &file, "--format", "json"]);
     let run: Value = serde_json::from_slice(&run.stdout).unwrap();
     assert_eq!((&run["verdict"], &run["outcome"]), (&"duplicate".into(), &found["counterexample"]["outcome"]));
-    refused(&args, "it is there already");
+    refused(&args, "already exists");
     assert_eq!(retryscope(&[&args[..], &["--force"]].concat()).status.code(), Some(1));
     std::fs::remove_file(&file).unwrap();
 }

@@ -48,7 +48,7 @@ fn rows_with(app: &mut App, part: &str) -> String {
 }
 
 #[test]
-fn each_tab_as_a_picture() {
+fn each_tab_matches_its_snapshots() {
     let mut app = opened();
     press(&mut app, "e");
     for tab in Tab::ALL {
@@ -56,14 +56,9 @@ fn each_tab_as_a_picture() {
             let screen = at(&mut app, size);
             assert_snapshot!(format!("{tab:?}-{}x{}", size.0, size.1).to_lowercase(), text(&screen));
         }
-        let sizes: &[_] = if tab == Tab::Map { &[] } else { &[(120, 40), (200, 60)] };
-        for &size in sizes {
-            let screen = paint(&app, size);
-            assert!(gap(&screen) <= GAP_MAX, "{}", text(&screen));
-        }
         press(&mut app, "Tab");
     }
-    assert_eq!(app.evidence.tab, Tab::Search, "round and round");
+    assert_eq!(app.evidence.tab, Tab::Search, "the tabs wrap around");
 }
 
 #[test]
@@ -74,7 +69,7 @@ fn in_ascii() {
 }
 
 #[test]
-fn the_point_of_no_return_below_the_ladder() {
+fn the_risk_lane_follows_the_run() {
     let mut app = opened();
     app.resized(Size::new(80, 24));
     press(&mut app, "r ] ] ]");
@@ -88,11 +83,11 @@ fn the_point_of_no_return_below_the_ladder() {
         })
         .collect();
     assert_snapshot!(along.join("\n"), @r"
-    95 % of plans (not of likelihood) end in a duplicate from here: 472 of 496.
-    97 % of plans (not of likelihood) end in a duplicate from here: 70 of 72.
-    97 % of plans (not of likelihood) end in a duplicate from here: 31 of 32.
-    Nothing else can happen any more: a duplicate.
-    Nothing else can happen any more: a duplicate.
+    95 % of plans (not a probability) end in a duplicate from here: 472 of 496.
+    97 % of plans (not a probability) end in a duplicate from here: 70 of 72.
+    97 % of plans (not a probability) end in a duplicate from here: 31 of 32.
+    The outcome is final: a duplicate.
+    The outcome is final: a duplicate.
     ");
     press(&mut app, "r");
     assert!(!screen(&app).contains("\n risk "), "the key hides it again");
@@ -106,15 +101,15 @@ fn the_certificate_has_its_bounds() {
         |app: &mut App| ["None of", "Searched: at most", "Every fault"].map(|part| rows_with(app, part)).join("\n");
     assert_snapshot!(certificate(&mut app), @r"
     ✓ None of 9,393 fault plans ends in a duplicate, or a false success.
-    Searched: at most 4 calls and 3 faults; each one of request-lost,
-    Every fault plan within these bounds was run, but for 396 plans that come to
+    Searched: at most 4 calls and 3 faults; fault kinds: request-lost,
+    Every fault plan within these bounds was run, except 396 redundant plans. More
     ");
     assert!(!screen(&app).contains("Enter open"), "there is no run to open");
     press(&mut app, "- - ]");
     assert_snapshot!(certificate(&mut app), @r"
     ✓ None of 26 fault plans ends in a duplicate, or a false success.
-    Searched: at most 5 calls and 1 fault; each one of request-lost, request-late,
-    Every fault plan within these bounds was run. Beyond them this says nothing:
+    Searched: at most 5 calls and 1 fault; fault kinds: request-lost,
+    Every fault plan within these bounds was run. More calls, more faults or other
     ");
     // Something else is forbidden: an honest unknown becomes the counterexample.
     press(&mut app, "+ + F");
@@ -221,15 +216,15 @@ fn a_policy_too_large_to_search_is_not_judged() {
     scenario.strategy.max_attempts = Attempts::new(1_000);
     let mut app = open(&scenario, Look::default());
     press(&mut app, "y");
-    assert!(rows_with(&mut app, "Not judged").contains("found runs so long"));
+    assert!(rows_with(&mut app, "Not checked").contains("too long to search"));
 }
 
 #[test]
-fn advice_that_is_saved_before_it_is_known_says_when_it_will_be() {
+fn saving_advice_waits_for_the_search() {
     let mut app = opened();
     paint::press(&mut app, "y Ctrl-S");
     let shown = text(&paint(&app, (60, 18)));
-    assert!(shown.contains("It is saved when that is done."), "{shown}");
+    assert!(shown.contains("Searching fault plans, then saving."), "{shown}");
     assert_eq!(app.take_save(), None);
     app.settle();
     app.advance(Duration::ZERO);
@@ -258,22 +253,22 @@ fn the_cursor_moves_over_the_map_and_enter_opens_its_run() {
         story.push(rows_with(&mut app, "client timeout "));
     }
     assert_snapshot!(story.join("\n"), @r"
-    ✗ quiet duplicate: client timeout 30 s, commit lateness 90 s
-    ✗ quiet duplicate: client timeout 30 s, commit lateness 45 s
-    ✓ right: client timeout 48 s, commit lateness 45 s
-    ✓ right: client timeout 48 s, commit lateness 30 s
-    ✓ right: client timeout 48 s, commit lateness 0 s
-    ✗ quiet duplicate: client timeout 30 s, commit lateness 90 s
+    ✗ quiet duplicate: client timeout 30 s, commit delay 90 s
+    ✗ quiet duplicate: client timeout 30 s, commit delay 45 s
+    ✓ right: client timeout 48 s, commit delay 45 s
+    ✓ right: client timeout 48 s, commit delay 30 s
+    ✓ right: client timeout 48 s, commit delay 0 s
+    ✗ quiet duplicate: client timeout 30 s, commit delay 90 s
     ");
     press(&mut app, "Enter");
     assert_eq!((app.screen, app.at()), (Screen::Run, Time::ZERO));
     assert!(app.trace().scenario().name.is_empty(), "the own point is the open run itself");
     press(&mut app, "e ↓ ↓ → Enter");
-    assert_eq!(app.trace().scenario().name.as_str(), "client timeout 32 s, commit lateness 60 s");
+    assert_eq!(app.trace().scenario().name.as_str(), "client timeout 32 s, commit delay 60 s");
     assert_eq!(app.trace().scenario().strategy.timeout.as_ms(), 32_000);
     // On return the cursor is on the newly opened run.
     press(&mut app, "e");
-    assert_snapshot!(rows_with(&mut app, "client timeout 32 s"), @r"✗ quiet duplicate: client timeout 32 s, commit lateness 60 s");
+    assert_snapshot!(rows_with(&mut app, "client timeout 32 s"), @r"✗ quiet duplicate: client timeout 32 s, commit delay 60 s");
 }
 
 #[test]
@@ -281,7 +276,7 @@ fn other_numbers_make_another_map() {
     let mut app = opened();
     press(&mut app, "e 2 x");
     let first = app.evidence.heat.parameters;
-    assert_snapshot!(rows_with(&mut app, "Y axis"), @r"Upward: commit lateness. Across: answer lateness.");
+    assert_snapshot!(rows_with(&mut app, "Y axis"), @r"Y axis: commit delay. X axis: response delay.");
     press(&mut app, "X");
     assert_ne!(app.evidence.heat.parameters, first);
     for _ in 0..PARAMETERS.len() {
@@ -325,15 +320,15 @@ fn policies_page_by_page_and_the_same_whichever_is_first() {
         (15..18).map(|y| row(&screen, y).trim().to_owned()).collect::<Vec<_>>().join("\n")
     };
     assert_snapshot!(foot(&mut app), @r"
-    no key, look-alike: quiet duplicate, where call 1: the request arrives twice,
-    0 s apart.
-    Under 14 contracts: unsafe in 13, never works in 1.
+    no key, look-alike: quiet duplicate if call 1: the request arrives twice, 0 s
+    apart.
+    Under 14 contracts: unsafe in 11, never works in 3.
     ");
     press(&mut app, "↓ ↓ ↓ ↓");
     assert_snapshot!(foot(&mut app), @r"
     key per intent, look-alike: no duplicate and no false success in 562 plans.
     Under 14 contracts: safe in 12, unsafe in 2.
-    Bounds: at most 3 calls and 2 faults; each one of request-lost, request-late,
+    Bounds: at most 3 calls and 2 faults; fault kinds: request-lost, request-late,
     ");
     // A safe policy opens as a run under the open run's own fault, an unsafe one as its counterexample.
     press(&mut app, "Enter");
@@ -419,7 +414,7 @@ fn finer_cells_are_offered_where_there_are_colours() {
         press(&mut app, "e 2");
         assert_eq!(text(&at(&mut app, (80, 24))).contains("z finer"), offered);
         press(&mut app, "z");
-        assert_eq!(text(&at(&mut app, (80, 24))).contains("Only a screen with colours"), !offered);
+        assert_eq!(text(&at(&mut app, (80, 24))).contains("needs colours"), !offered);
     }
 }
 
@@ -458,11 +453,10 @@ fn gap(screen: &Buffer) -> usize {
     rows.split(|empty| !empty).map(<[bool]>::len).max().unwrap_or(0)
 }
 
-/// The snapshot test checks the same for the evidence tabs.
 #[test]
 fn a_large_screen_is_used() {
     let mut empty = Vec::new();
-    for keys in ["Home", "s", "o", "w", "x", "x Enter", "c", "i", "j", "j Enter", "y", "d"] {
+    for keys in ["Home", "s", "o", "w", "x", "x Enter", "c", "i", "j", "j Enter", "y", "d", "e", "e 3", "e 4"] {
         let mut app = opened();
         press(&mut app, "] ]");
         press(&mut app, keys);
