@@ -16,10 +16,11 @@ use crate::report::json;
 use crate::trace::record;
 
 const EXAMPLES: &str = r#"Examples:
-  retryscope probe http://127.0.0.1:3000/orders -d '{"item":"book"}' --count 'GET /orders'
-  retryscope probe http://127.0.0.1:3000/orders -d @order.json -H @headers.txt --dry-run
+  retryscope probe http://localhost:3000/orders -d '{"item":"book"}' --dry-run
+  retryscope probe http://localhost:3000/orders -d @a.json --count 'GET /orders'
 
 The probe makes real writes and does not undo them.
+
 Exit status: 0 passed; 1 a check failed or is unknown; 2 bad input, or the first request failed."#;
 
 /// The exit status after Ctrl-C: 128 + SIGINT.
