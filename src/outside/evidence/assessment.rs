@@ -23,7 +23,8 @@ pub enum Source {
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
 pub enum Doubt {
-    #[strum(to_string = "The responses do not show how many writes happened. Pass --count to ask the service.")]
+    #[strum(to_string = "The responses do not show how many writes happened. Pass --count, --count-command or, for \
+        MCP, --count-tool.")]
     Uncounted,
     #[strum(to_string = "A request failed for the client and a different one followed, which may be a retry or a new \
         task. Pass --key with a field that stays the same across retries, such as an order number.")]
@@ -60,6 +61,8 @@ pub enum Remark {
     #[strum(to_string = "A request that followed a success was treated as a repeat of the same task. If it is a \
         separate task, pass --key with a field that tells them apart.")]
     RepeatAfterSuccess,
+    #[strum(to_string = "Routes that never changed the count were treated as reads. --match excludes them.")]
+    ReadOnlyRoute,
 }
 
 /// The evidence about a whole run.

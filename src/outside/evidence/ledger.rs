@@ -47,6 +47,8 @@ struct Delivery {
     response: Response,
     relation: Relation,
     has_effect: bool,
+    /// Whether another task's delivery ran between the same two idle counts.
+    overlaps: bool,
 }
 
 /// How a response relates to the earlier ones.
@@ -93,6 +95,7 @@ pub struct Ledger {
     writers: HashSet<Fingerprint>,
     /// The key and essence of each task that took effect in an earlier run against the same service.
     earlier: HashSet<Fingerprint>,
+    interim_calls: HashSet<usize>,
     is_settled: bool,
     new_effects: Vec<Effect>,
     doubts: BTreeSet<Doubt>,
@@ -134,7 +137,10 @@ impl Ledger {
 
     /// Records that a fault touched a call.
     pub fn mark_tested(&mut self, call: usize) {
-        self.tasks.all[self.tasks.calls[call].task].is_tested = true;
+        // A fault in a round that only asks for input has not tested the write.
+        if !self.interim_calls.contains(&call) {
+            self.tasks.all[self.tasks.calls[call].task].is_tested = true;
+        }
     }
 
     /// Records that the user's settling time has passed, so that no further effects are expected.
@@ -152,7 +158,14 @@ impl Ledger {
         let id = self.deliveries.len();
         let task = self.tasks.calls[call].task;
         let response = Response::new(Outcome::Ambiguous);
-        self.deliveries.push(Delivery { call, task, response, relation: Relation::Unknown, has_effect: false });
+        self.deliveries.push(Delivery {
+            call,
+            task,
+            response,
+            relation: Relation::Unknown,
+            has_effect: false,
+            overlaps: false,
+        });
         self.accounts[task].deliveries.push(id);
         self.join_batch(id);
         self.in_flight += 1;
@@ -164,6 +177,9 @@ impl Ledger {
         self.in_flight -= 1;
         self.deliveries[id].response = response;
         self.deliveries[id].relation = self.relate(id);
+        if response.outcome == Outcome::Interim {
+            self.interim_calls.insert(self.deliveries[id].call);
+        }
         match self.counting {
             Counting::Total => self.attribute_after(id, total),
             Counting::Responses => self.infer_effect(id),

@@ -5,7 +5,7 @@
 //! 1. both have the same task name (`--key`, or the mock's customer); or, without a name,
 //! 2. key, route and payload are the same, volatile fields aside; or
 //! 3. route and payload are exactly the same, whatever the key; or
-//! 4. the key is the same, and the earlier task has so far only failed for its client.
+//! 4. only free text differs under the same key, and the client has had no success yet.
 //!
 //! Anything else starts a new task. The assessment decides whether that task may have been a retry after all.
 
@@ -19,23 +19,30 @@ pub(super) struct Task {
     /// The identity of its first call.
     pub identity: Identity,
     pub first_call: usize,
-    /// Whether the client has received a success.
-    pub is_acknowledged: bool,
+    /// The number of successes that the client has received.
+    successes: u32,
     /// Whether a fault touched any of its calls.
     pub is_tested: bool,
     /// Whether the client sent it again after a success, with no key or name to show that it is a repeat.
     pub is_repeated_after_success: bool,
-    waiting_calls: u32,
+}
+
+impl Task {
+    pub(super) const fn is_acknowledged(&self) -> bool {
+        self.successes > 0
+    }
 }
 
 #[derive(Debug)]
 pub(super) struct Call {
     pub task: usize,
     pub key: Option<Fingerprint>,
-    /// Whether its arguments differ so much from the first call's that it may be another order.
-    pub is_changed: bool,
-    /// `None` while the client waits.
-    pub succeeded: Option<bool>,
+    /// Whether it carries the idempotency key of its task's first call.
+    pub has_same_key: bool,
+    /// Whether its essential arguments differ from the first call's.
+    is_changed: bool,
+    follows_success: bool,
+    has_ended: bool,
 }
 
 #[derive(Debug, Default)]
@@ -63,29 +70,32 @@ impl Tasks {
             self.all.push(Task {
                 identity: *identity,
                 first_call: self.calls.len(),
-                is_acknowledged: false,
+                successes: 0,
                 is_tested: false,
                 is_repeated_after_success: false,
-                waiting_calls: 0,
             });
         }
         let task = &mut self.all[index];
-        task.waiting_calls += 1;
         let has_same_key = identity.key.is_some() && identity.key == task.identity.key;
         let is_linked = has_same_key || identity.is_named_by_user();
-        task.is_repeated_after_success |= task.is_acknowledged && !is_linked;
+        task.is_repeated_after_success |= task.is_acknowledged() && !is_linked;
         let has_same_payload = identity.payload.stable == task.identity.payload.stable;
         self.is_inferred |= !(identity.is_named_by_user() || (has_same_key && has_same_payload));
 
-        // A name vouches for a changed retry, but a client has no reason to retry after a success.
-        let is_vouched_for = identity.name.is_some() && !task.is_acknowledged;
-        let is_changed = identity.essence() != task.identity.essence() && !is_vouched_for;
+        let is_changed = identity.essence() != task.identity.essence();
         let key = identity.deduplication_key();
         if let Some(key) = key {
             let usage = self.keys.entry(key).or_insert(KeyUse { first_task: index, is_shared: false });
             usage.is_shared |= usage.first_task != index;
         }
-        self.calls.push(Call { task: index, key, is_changed, succeeded: None });
+        self.calls.push(Call {
+            task: index,
+            key,
+            has_same_key,
+            is_changed,
+            follows_success: task.is_acknowledged(),
+            has_ended: false,
+        });
         index
     }
 
@@ -97,12 +107,9 @@ impl Tasks {
         }
         let by_request = key.map(|key| Fingerprint::of(("request", caller, route, key, payload.stable)));
         let by_payload = Some(Fingerprint::of(("payload", caller, route, payload.exact)));
-        let by_key = key.map(|key| Fingerprint::of(("key", caller, operation, key)));
+        let by_key = key.map(|key| Fingerprint::of(("key", caller, key, identity.essence())));
         let find = |entry: Option<Fingerprint>| self.index.get(&entry?).copied();
-        let is_being_retried = |index: &usize| {
-            let task = &self.all[*index];
-            !task.is_acknowledged && (task.waiting_calls == 0 || task.identity.essence() == identity.essence())
-        };
+        let is_being_retried = |index: &usize| !self.all[*index].is_acknowledged();
         let found = find(by_request).or_else(|| find(by_payload)).or_else(|| find(by_key).filter(is_being_retried));
         let index = found.unwrap_or(next);
         self.index.extend([by_request, by_payload, by_key].into_iter().flatten().map(|entry| (entry, index)));
@@ -111,11 +118,22 @@ impl Tasks {
 
     /// Records how a call ended for its client. Only the first ending counts.
     pub(super) fn end_call(&mut self, call: usize, succeeded: bool) {
-        let Some(call) = self.calls.get_mut(call).filter(|call| call.succeeded.is_none()) else { return };
-        call.succeeded = Some(succeeded);
+        let Some(call) = self.calls.get_mut(call).filter(|call| !call.has_ended) else { return };
+        call.has_ended = true;
         let task = &mut self.all[call.task];
-        task.waiting_calls -= 1;
-        task.is_acknowledged |= succeeded;
+        task.successes += u32::from(succeeded);
+    }
+
+    /// Whether a call that joined a task may be a different order.
+    pub(super) fn may_be_other_order(&self, call: &Call) -> bool {
+        // A name vouches for a changed retry, but a client that retries needs only one success.
+        let task = &self.all[call.task];
+        call.is_changed && (call.follows_success || task.successes > 1)
+    }
+
+    /// Whether an earlier task used the same key.
+    pub(super) fn reuses_key(&self, task: usize) -> bool {
+        self.all[task].identity.deduplication_key().is_some_and(|key| self.keys[&key].first_task != task)
     }
 
     /// Whether another task uses the same key, so that the service may confuse the two.

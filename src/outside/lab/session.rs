@@ -42,6 +42,8 @@ pub struct SessionOptions {
 /// The time limit for draining a client's requests. A lab without free file descriptors would never finish.
 const DRAIN_TIMEOUT: Duration = Duration::from_secs(10);
 
+const CUT_OFF: &str = "The lab stopped the client before it finished, so it might still have retried.";
+
 /// Records termination signals instead of exiting.
 #[derive(Clone, Debug)]
 pub struct Signals(Arc<AtomicUsize>);
@@ -229,9 +231,8 @@ fn stop_client(mut child: Child, engine: &Engine, url: &str, hurry: &AtomicBool)
     let reported = has_reported(engine);
     match status {
         Some(status) if !reported => engine.report(child.report(status)),
-        None if !reported => {
-            engine.warn_unknown("The lab stopped the client before it finished, so it might still have retried.");
-        }
+        None if !reported && engine.inspect(|live, _| live.calls()) == 0 => engine.warn(CUT_OFF),
+        None if !reported => engine.warn_unknown(CUT_OFF),
         _ => {}
     }
     child.end(hurry);

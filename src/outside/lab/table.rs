@@ -6,13 +6,11 @@ use std::fmt::Write as _;
 use super::engine::InvalidRequests;
 use super::result::{LabResult, NOT_KNOWN, seconds};
 use super::summary::RunSummary;
-use crate::model::text::{fit, width, wrap};
+use crate::model::text::{fit, width};
 use crate::report::json::pretty;
 use crate::report::junit::{self, Case, Found};
 use crate::report::markdown::cell;
 use crate::trace::{Kind, Verdict};
-
-const COLUMNS: usize = 80;
 
 /// Fits 80 columns unless a fault has a long name. Failed runs start with `!`.
 pub fn text(client: &str, runs: &[RunSummary]) -> String {
@@ -20,7 +18,7 @@ pub fn text(client: &str, runs: &[RunSummary]) -> String {
     let name_width = names.iter().map(|name| width(name)).max().unwrap_or(0).max(13);
     let mut out = format!("{client}\n\n");
     for warning in warnings(runs) {
-        _ = writeln!(out, "{}\n", wrap(&warning, COLUMNS).join("\n"));
+        _ = writeln!(out, "{warning}\n");
     }
     _ = writeln!(out, "  {:<name_width$} charges  report     outcome         attempts  keys         time", "fault");
     for (run, name) in runs.iter().zip(names) {

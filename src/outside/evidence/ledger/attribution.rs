@@ -68,7 +68,9 @@ impl Ledger {
 
     /// Whether a delivery may still take effect, so that the final count should wait.
     pub fn may_grow(&self) -> bool {
-        self.attribution.is_asynchronous || self.deliveries.iter().any(Delivery::may_hide_effect)
+        let is_open =
+            |delivery: &Delivery| delivery.may_hide_effect() || delivery.response.outcome == Outcome::Ambiguous;
+        self.attribution.is_asynchronous || self.deliveries.iter().any(is_open)
     }
 
     /// Whether a delivery was accepted and has not taken effect.
@@ -134,6 +136,9 @@ impl Ledger {
             let last_effective = || self.deliveries.iter().rposition(|delivery| delivery.has_effect);
             self.assign(candidate.or_else(last_effective).unwrap_or(self.deliveries.len() - 1));
         }
+        for delivery in &mut self.deliveries[self.attribution.batch_start..] {
+            delivery.overlaps = self.attribution.is_mixed;
+        }
         self.attribution.batch_start = self.deliveries.len();
         self.attribution.is_mixed = false;
     }
@@ -187,8 +192,12 @@ impl Ledger {
         let Delivery { task, response, .. } = self.deliveries[id];
         let operation = self.operation(task);
         let Attribution { batch_start, is_mixed, is_asynchronous, .. } = self.attribution;
-        if self.claim(id) == Claim::Unproven && !self.writers.is_empty() {
-            // A slow write by this request, or a second effect of an operation that is known to write.
+        let may_be_anothers_second = match self.claim(id) {
+            Claim::Unproven => !self.writers.is_empty(),
+            Claim::Coincident => is_mixed || is_asynchronous,
+            _ => false,
+        };
+        if may_be_anothers_second && self.accounts[task].effects == 0 {
             self.doubts.insert(Doubt::Attribution);
         }
         if id >= batch_start && !is_mixed && !is_asynchronous {

@@ -8,8 +8,10 @@ use crate::trace::Verdict;
 
 /// The reading of a task without an effect.
 enum Absence {
-    /// It writes nothing, or it is an attempt at another task.
-    Harmless,
+    /// It is an attempt at another task.
+    Retried,
+    /// Its route writes nothing that is counted.
+    ReadOnly,
     Missing,
     /// Missing, because it received another task's response.
     Swallowed,
@@ -29,18 +31,21 @@ enum Link {
     Request,
     /// The same key and a similar payload, as after refreshing a token.
     Key,
+    /// The same caller, operation and key, with any payload.
+    CallerAndKey,
 }
 
 impl Link {
-    const ALL: [Self; 5] = [Self::Caller, Self::Payload, Self::CallerAndPayload, Self::Request, Self::Key];
+    const TO_SUCCESSOR: [Self; 5] = [Self::Caller, Self::Payload, Self::CallerAndPayload, Self::Request, Self::Key];
 
     fn of(self, identity: &Identity) -> Option<Fingerprint> {
         let shared = match self {
             Self::Caller => Fingerprint::of((identity.caller, identity.operation)),
+            Self::CallerAndKey => Fingerprint::of((identity.caller, identity.operation, identity.name, identity.key?)),
             Self::Payload => identity.essence(),
             Self::CallerAndPayload => Fingerprint::of((identity.caller, identity.essence())),
             Self::Request => Fingerprint::of((identity.caller, identity.route, identity.payload.exact)),
-            Self::Key => Fingerprint::of((identity.deduplication_key()?, identity.essence())),
+            Self::Key => Fingerprint::of((identity.deduplication_key()?, identity.name, identity.essence())),
         };
         Some(Fingerprint::of((self, shared)))
     }
@@ -52,6 +57,8 @@ struct Judge<'a> {
     last_effective: HashMap<Fingerprint, usize>,
     /// The key links of tasks that took effect without their client learning of it.
     unacknowledged: HashSet<Fingerprint>,
+    /// The links of tasks that failed under a fault. Their retries count as tested.
+    faulted: HashSet<Fingerprint>,
     /// The operations that succeeded at least once.
     successful: HashSet<Fingerprint>,
 }
@@ -89,12 +96,17 @@ impl Ledger {
 
 impl<'a> Judge<'a> {
     fn new(ledger: &'a Ledger) -> Self {
-        let mut judge =
-            Self { ledger, last_effective: HashMap::new(), unacknowledged: HashSet::new(), successful: HashSet::new() };
+        let mut judge = Self {
+            ledger,
+            last_effective: HashMap::new(),
+            unacknowledged: HashSet::new(),
+            faulted: HashSet::new(),
+            successful: HashSet::new(),
+        };
         // Only the links of failed tasks are ever looked up.
-        let links = |identity: &'a Identity| Link::ALL.into_iter().filter_map(|link| link.of(identity));
+        let links = |identity: &'a Identity| Link::TO_SUCCESSOR.into_iter().filter_map(|link| link.of(identity));
         for (index, (task, account)) in ledger.tasks.all.iter().zip(&ledger.accounts).enumerate() {
-            if account.first_success.is_some() || task.is_acknowledged {
+            if account.first_success.is_some() || task.is_acknowledged() {
                 judge.successful.insert(task.identity.operation);
             }
             if account.effects > 0 && !judge.last_effective.is_empty() {
@@ -102,12 +114,16 @@ impl<'a> Judge<'a> {
                     judge.last_effective.entry(link).and_modify(|last| *last = index);
                 }
             }
-            if !task.is_acknowledged {
+            if !task.is_acknowledged() {
                 for link in links(&task.identity) {
                     judge.last_effective.entry(link).or_insert(0);
                 }
+                if task.is_tested {
+                    judge.faulted.extend(links(&task.identity));
+                }
                 if account.effects > 0 {
                     judge.unacknowledged.extend(Link::Key.of(&task.identity));
+                    judge.unacknowledged.extend(Link::CallerAndKey.of(&task.identity));
                 }
             }
         }
@@ -120,7 +136,7 @@ impl<'a> Judge<'a> {
         if effects > 0 {
             assessment.effective += 1;
             assessment.doubts.extend(self.doubt_about_effects(index));
-            if !task.is_acknowledged && self.may_have_been_retried(index) {
+            if !task.is_acknowledged() && self.may_have_been_retried(index) {
                 assessment.doubts.insert(Doubt::PossibleRetry);
             }
             if effects > 1 && task.is_repeated_after_success {
@@ -128,7 +144,11 @@ impl<'a> Judge<'a> {
             }
         } else {
             match self.explain_absence(index) {
-                Absence::Harmless => return,
+                Absence::Retried => return,
+                Absence::ReadOnly => {
+                    assessment.remarks.insert(Remark::ReadOnlyRoute);
+                    return;
+                }
                 Absence::Missing => assessment.missing += 1,
                 Absence::Swallowed => {
                     assessment.missing += 1;
@@ -137,7 +157,8 @@ impl<'a> Judge<'a> {
                 Absence::Unknown(doubt) => _ = assessment.doubts.insert(doubt),
             }
         }
-        if !task.is_tested {
+        let retry_link = if task.identity.name.is_some() { Link::Key } else { Link::CallerAndPayload };
+        if !task.is_tested && !retry_link.of(&task.identity).is_some_and(|link| self.faulted.contains(&link)) {
             assessment.untested.push(task.first_call);
         }
     }
@@ -195,13 +216,22 @@ impl<'a> Judge<'a> {
             return Absence::Unknown(Doubt::Unsettled);
         }
         if Link::Key.of(&task.identity).is_some_and(|link| self.unacknowledged.contains(&link)) {
-            return Absence::Harmless;
+            return self.explain_key_link(index);
         }
-        if task.is_acknowledged || ledger.accounts[index].first_success.is_some() {
+        if Link::CallerAndKey.of(&task.identity).is_some_and(|link| self.unacknowledged.contains(&link)) {
+            return Absence::Unknown(Doubt::PossibleRetry);
+        }
+        if task.is_acknowledged() || ledger.accounts[index].first_success.is_some() {
             self.explain_empty_success(index)
         } else {
             self.explain_failure(index)
         }
+    }
+
+    /// The same key and payload under other credentials is a refreshed token, or another user whose key collides.
+    fn explain_key_link(&self, task: usize) -> Absence {
+        let is_named = self.ledger.tasks.all[task].identity.is_named_by_user();
+        if is_named { Absence::Retried } else { Absence::Unknown(Doubt::PossibleRetry) }
     }
 
     /// Whether an operation succeeds without changing the count while others change it, like a login.
@@ -220,7 +250,7 @@ impl<'a> Judge<'a> {
         let starts_with_replay =
             self.deliveries(task).next().is_some_and(|first| first.response.outcome == Outcome::Replay);
         if self.is_read_only(task) && !starts_with_replay && !is_foreign {
-            Absence::Harmless
+            if self.ledger.tasks.reuses_key(task) { Absence::Unknown(Doubt::Attribution) } else { Absence::ReadOnly }
         } else if self.ledger.counting == Counting::PerCall {
             if shares_key { Absence::Swallowed } else { Absence::Missing }
         } else if (shares_key || is_foreign) && !self.ledger.writers.is_empty() {
@@ -237,11 +267,14 @@ impl<'a> Judge<'a> {
         let was_challenged = self.deliveries(task).last().is_some_and(|last| {
             last.response.outcome == Outcome::Interim || matches!(last.response.status, Some(401 | 403))
         });
-        let was_resent = self.has_successor(task, Link::Key)
-            || (was_challenged && self.has_successor(task, Link::Payload))
+        let was_resent = (was_challenged && self.has_successor(task, Link::Payload))
             || (!is_named && self.has_successor(task, Link::CallerAndPayload));
-        if was_resent || self.is_read_only(task) {
-            Absence::Harmless
+        if was_resent {
+            Absence::Retried
+        } else if self.has_successor(task, Link::Key) {
+            self.explain_key_link(task)
+        } else if self.is_read_only(task) {
+            Absence::ReadOnly
         } else if self.may_have_been_retried(task) {
             Absence::Unknown(Doubt::PossibleRetry)
         } else {
@@ -251,7 +284,7 @@ impl<'a> Judge<'a> {
 
     fn check_run(&self, doubts: &mut BTreeSet<Doubt>) {
         let Ledger { tasks, accounts, .. } = self.ledger;
-        if tasks.calls.iter().any(|call| call.is_changed && accounts[call.task].effects == 1) {
+        if tasks.calls.iter().any(|call| tasks.may_be_other_order(call) && accounts[call.task].effects == 1) {
             doubts.insert(Doubt::ChangedPayload);
         }
         if self.may_be_misattributed() {
@@ -262,11 +295,19 @@ impl<'a> Judge<'a> {
     /// Whether an effect that was guessed to be one task's first could be another task's second.
     fn may_be_misattributed(&self) -> bool {
         let ledger = self.ledger;
-        let rivals: HashSet<usize> = (ledger.deliveries.iter())
-            .filter(|delivery| delivery.may_hide_effect() && delivery.relation != Relation::Repeat)
-            .map(|delivery| delivery.task)
-            .filter(|task| ledger.accounts[*task].effects > 0)
-            .collect();
+        let is_open_repeat = |delivery: &&Delivery| {
+            let has_effect = ledger.accounts[delivery.task].effects > 0;
+            has_effect && delivery.may_hide_effect() && delivery.relation != Relation::Repeat
+        };
+        let repeats = || ledger.deliveries.iter().filter(is_open_repeat);
+        // Nothing suggests that such a repeat was deduplicated, so it may make up for another task's lost write.
+        if repeats().any(|repeat| {
+            let is_unkeyed = !ledger.tasks.calls[repeat.call].has_same_key;
+            repeat.overlaps && is_unkeyed && repeat.response.outcome == Outcome::Success
+        }) {
+            return true;
+        }
+        let rivals: HashSet<usize> = repeats().map(|repeat| repeat.task).collect();
         let rival_operations: HashSet<Fingerprint> = rivals.iter().map(|task| ledger.operation(*task)).collect();
         ledger.accounts.iter().enumerate().filter(|(_, account)| account.is_guessed).any(|(task, account)| {
             let operation = ledger.operation(task);
