@@ -1,4 +1,5 @@
-//! The lab beside a bare server of the same stack, and what its proxy adds: requests a second and latency, in one run.
+//! Compares the lab's throughput with a bare server on the same stack, and measures the proxy's added latency and the
+//! evidence ledger's scaling.
 //!
 //! `cargo bench --bench lab`
 
@@ -16,6 +17,7 @@ use hyper::server::conn::http1;
 use hyper::service::service_fn;
 use hyper::{Request, Response};
 use hyper_util::rt::{TokioIo, TokioTimer};
+use retryscope::evidence::{self, Counting, Identity, Ledger, Outcome};
 use retryscope::lab::Lab;
 use retryscope::lab::engine::Setup;
 use retryscope::lab::upstream::{Pattern, Upstream};
@@ -26,7 +28,7 @@ const CLIENTS: usize = 16;
 const ROUND: Duration = Duration::from_secs(2);
 const ROUNDS: usize = 5;
 const BODY: &str = r#"{"customer":"acme","amountCents":4900}"#;
-const ANSWER: &str = r#"{"amountCents":4900,"atMs":1000,"customer":"acme","id":"ch_1000","idempotencyKey":null}"#;
+const RESPONSE: &str = r#"{"amountCents":4900,"atMs":1000,"customer":"acme","id":"ch_1000","idempotencyKey":null}"#;
 
 fn main() {
     // `cargo test --benches` only asks whether it builds.
@@ -37,9 +39,9 @@ fn main() {
     let mut of_bare = Vec::new();
     let mut of_lab = Vec::new();
     for _ in 0..ROUNDS {
-        // Side by side in time, so that whatever else the machine does strikes both.
-        of_bare.push(requests_a_second(bare));
-        of_lab.push(requests_a_second(Lab::open(any_port(), setup(), None).expect("a port").address));
+        // Alternate, so that other load on the machine affects both.
+        of_bare.push(throughput(bare));
+        of_lab.push(throughput(Lab::open(any_port(), setup(), None).expect("a port").address));
     }
     let bare_rate = median(&mut of_bare);
     let lab_rate = median(&mut of_lab);
@@ -50,13 +52,37 @@ fn main() {
         let address = format!("http://{bare}").parse().expect("an address");
         Lab::open(any_port(), setup(), Some(Upstream { address, struck, count: None, key: None })).expect("a port")
     };
-    let struck = upstream("POST /charges");
+    let matched = upstream("POST /charges");
     let passing = upstream("POST /nothing");
     let direct = latency(bare);
-    for (name, lab) in [("struck", &struck), ("passing", &passing)] {
+    for (name, lab) in [("matched", &matched), ("passing", &passing)] {
         let through = latency(lab.address);
         println!("proxy, {name:<8} adds {:>4} us to {} us", through.saturating_sub(direct), direct);
     }
+    let [small, large] = [100_000, 1_000_000].map(ledger_time);
+    println!("ledger, 1,000,000 calls: {large:.2?}, {:.1} times that of 100,000", large.div_duration_f64(small));
+}
+
+/// Judges a counted run in which every task loses its first response and is replayed.
+fn ledger_time(calls: usize) -> Duration {
+    let started = Instant::now();
+    let mut ledger = Ledger::new(Counting::Total);
+    ledger.record_count(0);
+    for call in 0..calls {
+        let order = call / 2;
+        let is_retry = call % 2 == 1;
+        let body = serde_json::json!({ "id": order });
+        ledger.add_call(&Identity::new("POST /orders", &body).with_key(Some(&order.to_string())));
+        let delivery = ledger.start_delivery(call);
+        ledger.finish_delivery(
+            delivery,
+            evidence::Response::new(Outcome::Success).with_body(&body),
+            Some(order as u64 + 1),
+        );
+        ledger.end_call(call, is_retry);
+    }
+    assert_eq!(ledger.assess().effective, calls / 2);
+    started.elapsed()
 }
 
 fn any_port() -> SocketAddr {
@@ -69,7 +95,7 @@ fn setup() -> Setup {
     Setup::new(scenario)
 }
 
-/// Reads the body and answers what the lab does, on the same stack and as many threads.
+/// Reads the request and sends a fixed response, on one thread like the lab.
 fn bare_server() -> SocketAddr {
     let listener = std::net::TcpListener::bind(any_port()).expect("a port");
     listener.set_nonblocking(true).expect("a listener");
@@ -94,7 +120,7 @@ fn bare_server() -> SocketAddr {
 async fn answer(request: Request<Incoming>) -> Result<Response<Full<Bytes>>, Infallible> {
     _ = request.into_body().collect().await;
     let answer = Response::builder().status(201).header("content-type", "application/json");
-    Ok(answer.body(Full::new(Bytes::from_static(ANSWER.as_bytes()))).expect("an answer"))
+    Ok(answer.body(Full::new(Bytes::from_static(RESPONSE.as_bytes()))).expect("a response"))
 }
 
 /// A client that keeps its connection.
@@ -114,7 +140,7 @@ impl Client {
     }
 
     fn pay(&mut self) {
-        self.stream.get_mut().write_all(&self.request).expect("it takes the request");
+        self.stream.get_mut().write_all(&self.request).expect("the request is sent");
         let mut length = 0;
         loop {
             self.line.clear();
@@ -131,7 +157,7 @@ impl Client {
     }
 }
 
-fn requests_a_second(address: SocketAddr) -> f64 {
+fn throughput(address: SocketAddr) -> f64 {
     let over = Arc::new(AtomicBool::new(false));
     let paid = Arc::new(AtomicU64::new(0));
     let mut clients: Vec<Client> = (0..CLIENTS).map(|_| Client::connect(address)).collect();

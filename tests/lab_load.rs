@@ -1,4 +1,4 @@
-//! The lab under load, and under what no client should send: bounded, clear, and exact all the same.
+//! The lab under load: resources stay bounded and counts stay exact.
 
 use std::io::{BufRead, BufReader, ErrorKind, Read, Write};
 use std::net::{Ipv4Addr, SocketAddr, TcpStream};
@@ -16,9 +16,8 @@ use retryscope::model::task::Args;
 use retryscope::model::{Contract, Fault, Scenario, Span, Strategy};
 use retryscope::room::Room;
 use retryscope::sim::live::{ARGS_BYTES_MAX, FaultSchedule, KEYS_MAX};
-use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 
-/// Far longer than anything here takes: a test that waits so long has failed.
+/// A timeout that only a failing test reaches.
 const PATIENCE: Duration = Duration::from_secs(120);
 const ACME: &str = r#"{"customer":"acme","amountCents":4900}"#;
 
@@ -33,12 +32,12 @@ fn open(setup: Setup) -> Lab {
 }
 
 fn connect(address: SocketAddr) -> TcpStream {
-    let stream = TcpStream::connect(address).expect("the lab serves");
+    let stream = TcpStream::connect(address).expect("a connection");
     stream.set_read_timeout(Some(PATIENCE)).expect("a timeout");
     stream
 }
 
-/// Pays for an order of its own; the status, or none where the connection was reset.
+/// Pays for one order. Returns the status, or `None` after a reset.
 fn pay(lab: &Lab, order: usize, key: Option<&str>) -> Option<u16> {
     let body = format!(r#"{{"customer":"acme","amountCents":4900,"order":{order}}}"#);
     let key = key.map_or_else(String::new, |key| format!("idempotency-key: {key}\r\n"));
@@ -60,7 +59,7 @@ fn charges(lab: &Lab) -> usize {
 }
 
 #[test]
-fn clients_with_an_intent_each_are_charged_once_each_however_answers_are_lost() {
+fn keyed_clients_are_charged_once_each_despite_lost_responses() {
     const CLIENTS: usize = 100;
     for contract in Contract::all() {
         let lost = Setup { when: FaultSchedule::Every(3), ..setup("lost-ack", contract.clone()) };
@@ -72,7 +71,7 @@ fn clients_with_an_intent_each_are_charged_once_each_however_answers_are_lost() 
                 let lab = &lab;
                 let sent = &sent;
                 scope.spawn(move || {
-                    // It asks again until it is told anything, with the key of its order.
+                    // Retry with the order's key until a response arrives.
                     let asks = || sent.fetch_add(1, Ordering::Relaxed) < 100 * CLIENTS;
                     while asks() && pay(lab, order, Some(&format!("order-{order}"))).is_none() {}
                 });
@@ -85,32 +84,32 @@ fn clients_with_an_intent_each_are_charged_once_each_however_answers_are_lost() 
             Keys::Refused => 0,
             Keys::Ignored => sent,
         };
-        assert!(sent > CLIENTS, "answers were lost");
+        assert!(sent > CLIENTS, "responses were lost");
         assert_eq!((charges(&lab), lab.engine.inspect(|live, _| live.calls())), (promised, sent), "{}", contract.name);
     }
 }
 
 #[test]
-fn a_thousand_at_once_are_all_served() {
+fn a_thousand_concurrent_clients_are_served() {
     let lab = open(setup("none", Contract::default()));
     let head =
         format!("POST /charges HTTP/1.1\r\nhost: lab\r\nconnection: close\r\ncontent-length: {}\r\n\r\n", ACME.len());
     let mut all: Vec<TcpStream> = (0..1_000).map(|_| connect(lab.address)).collect();
-    // All of them are half done before one is whole.
+    // Every request is partly sent before any is complete.
     for part in [&head, ACME] {
         for stream in &mut all {
-            stream.write_all(part.as_bytes()).expect("it takes it");
+            stream.write_all(part.as_bytes()).expect("the bytes are sent");
         }
     }
     assert!(all.into_iter().all(|stream| status(stream) == Some(201)));
     assert_eq!(charges(&lab), 1_000);
 }
 
-/// Neither the lab nor a room of phones: who comes last is heard, and who waits for an answer is not sent away.
+/// In the lab and the voting room alike, a new client is served and a waiting one stays connected.
 #[test]
-fn whoever_says_nothing_keeps_nobody_out() {
-    let files = getrlimit(Resource::Nofile);
-    setrlimit(Resource::Nofile, Rlimit { current: files.maximum, ..files }).expect("both ends of each are here");
+fn idle_connections_do_not_lock_others_out() {
+    // This process holds both ends of each connection.
+    retryscope_platform::net::raise_open_file_limit(16_384);
     let lab = open(Setup { lost: LossMode::Hold, ..setup("lost-ack", Contract::default()) });
     let room = Room::open(SocketAddr::from((Ipv4Addr::LOCALHOST, 0))).expect("a free port");
     let mut waits = connect(lab.address);
@@ -122,7 +121,7 @@ fn whoever_says_nothing_keeps_nobody_out() {
     for address in [lab.address, room.address()] {
         let silent: Vec<TcpStream> = (0..2_100).map(|_| connect(address)).collect();
         let mut last = connect(address);
-        last.write_all(b"GET / HTTP/1.1\r\nhost: here\r\n\r\n").expect("it takes it");
+        last.write_all(b"GET / HTTP/1.1\r\nhost: here\r\n\r\n").expect("the bytes are sent");
         assert_eq!(status(last), Some(200));
         assert_eq!((&silent[0]).read(&mut [0]).ok(), Some(0), "the first made room");
     }
@@ -150,7 +149,7 @@ fn large_heads_from_many_are_refused_and_others_are_served() {
     assert_eq!(charges(&lab), 20);
 }
 
-/// What this process holds, in MB, where the machine says so.
+/// The memory of this process in MB, if the system reports it.
 fn held_mb() -> Option<u64> {
     let status = std::fs::read_to_string("/proc/self/status").ok()?;
     let line = status.lines().find_map(|line| line.strip_prefix("VmRSS:"))?;
@@ -158,7 +157,7 @@ fn held_mb() -> Option<u64> {
 }
 
 #[test]
-fn keys_and_arguments_without_end_are_taken_up_to_a_bound() {
+fn distinct_keys_and_arguments_are_bounded() {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().expect("a runtime");
     let engine = Engine::new(setup("none", Contract::default()));
     let before = held_mb();
@@ -167,9 +166,9 @@ fn keys_and_arguments_without_end_are_taken_up_to_a_bound() {
         matches!(came, Ok(Some(_)))
     };
     let acme = || Args::of("acme", 4_900);
-    assert!(KEYS_MAX >= 100_000 && (0..KEYS_MAX).all(|n| asked(n, acme())), "so many are taken");
+    assert!(KEYS_MAX >= 100_000 && (0..KEYS_MAX).all(|n| asked(n, acme())), "keys up to the limit are accepted");
     assert!(!asked(KEYS_MAX, acme()), "one more is refused");
-    assert!(asked(0, acme()), "a repeat is none");
+    assert!(asked(0, acme()), "a known key is still accepted");
     assert_eq!(engine.inspect(|live, _| live.charges().len()), KEYS_MAX);
     let grown = held_mb().zip(before).map_or(0, |(now, before)| now.saturating_sub(before));
     assert!(grown < 500, "{grown} MB");

@@ -1,5 +1,4 @@
-//! The simulator and the live run decide alike: every run again, with its client outside, comes to the same ledger
-//! and the same answers.
+//! Live runs. Replaying a simulated client against one must give the same ledger and responses.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -24,20 +23,20 @@ use retryscope::tui::live::Feed;
 use retryscope::tui::picture::Picture;
 use retryscope::tui::theme::Look;
 
-/// What a lookup brought.
+/// The result of a lookup.
 type Finding = Result<Option<ChargeId>, &'static str>;
 
-/// What the world looks like from both ends: charges, answers to calls, findings, answers to nobody.
+/// The charges, responses and lookup results of a run.
 #[derive(Debug, Default, PartialEq, Eq)]
-struct Seen {
+struct Observations {
     ledger: Vec<(Time, Option<String>)>,
     answers: Vec<(Time, u32, Answer)>,
     findings: Vec<(Time, u32, Finding)>,
     to_nobody: usize,
 }
 
-fn seen_in(trace: &Trace) -> Seen {
-    let mut seen = Seen::default();
+fn observations_of(trace: &Trace) -> Observations {
+    let mut seen = Observations::default();
     for event in trace.events() {
         match event.what {
             What::Committed { key, .. } => seen.ledger.push((event.at, key.map(|key| trace.key_text(key)))),
@@ -63,7 +62,7 @@ fn lookup_number(trace: &Trace, lookup: MessageId) -> u32 {
     }
 }
 
-/// What is known of a simulated client as its run goes by.
+/// A simulated client's state during the replay.
 #[derive(Clone, Copy, Default)]
 struct Client {
     awaits: Option<u32>,
@@ -73,8 +72,8 @@ struct Client {
     began_at: Option<Time>,
 }
 
-/// Sends to a live run what the clients of a simulated run send, when they send it.
-fn replayed(scenario: &Scenario, trace: &Trace) -> (Live, Seen) {
+/// Replays a simulated run's client messages into a live run.
+fn replayed(scenario: &Scenario, trace: &Trace) -> (Live, Observations) {
     let mut live = Live::new(scenario.clone(), When::AsPlanned, 100_000);
     let mut clients: BTreeMap<AgentId, Client> = BTreeMap::new();
     let mut last_report = Time::ZERO;
@@ -117,7 +116,7 @@ fn replayed(scenario: &Scenario, trace: &Trace) -> (Live, Seen) {
         }
     }
     live.finish(last_report + scenario.horizon);
-    let mut out = Seen::default();
+    let mut out = Observations::default();
     while let Some(outgoing) = live.take_outgoing() {
         match outgoing {
             Outgoing::Answer { at, call, answer } => out.answers.push((at, call, answer)),
@@ -140,24 +139,24 @@ fn strategy_of(scenario: &Scenario, agent: AgentId) -> &Strategy {
     other.unwrap_or(&scenario.strategy)
 }
 
-/// Whether a run is the same both ways.
+/// Asserts that simulation and replay agree.
 fn agrees(scenario: &Scenario) {
     let trace = simulate(scenario).expect("a short run");
     let (live, out) = replayed(scenario, &trace);
-    let one = seen_in(&trace);
-    let other = seen_in(live.trace());
+    let one = observations_of(&trace);
+    let other = observations_of(live.trace());
     let name = format!(
         "{} under {} with {} {}",
         scenario.strategy.name, scenario.fault.name, scenario.contract.name, scenario.name
     );
     assert_eq!(one, other, "{name}");
-    assert_eq!((&out.answers, &out.findings), (&one.answers, &one.findings), "{name}: what went out");
+    assert_eq!((&out.answers, &out.findings), (&one.answers, &one.findings), "{name}: outgoing messages");
     let ledger: Vec<Time> = live.charges().iter().map(|entry| entry.at).collect();
     assert_eq!(ledger, one.ledger.iter().map(|(at, _)| *at).collect::<Vec<_>>(), "{name}: the count");
 }
 
 #[test]
-fn every_named_run_is_the_same_with_its_client_outside() {
+fn every_preset_run_is_the_same_with_an_external_client() {
     let mut runs = 0;
     for contract in Contract::all() {
         for fault in Fault::all() {
@@ -171,7 +170,7 @@ fn every_named_run_is_the_same_with_its_client_outside() {
 }
 
 #[test]
-fn every_shipped_case_is_the_same_with_its_client_outside() {
+fn every_shipped_case_is_the_same_with_an_external_client() {
     for (_, scenario) in gallery::cases() {
         agrees(&scenario);
     }
@@ -182,7 +181,7 @@ fn args_of(scenario: &Scenario) -> retryscope::model::task::Args {
 }
 
 #[test]
-fn what_never_comes_is_told_once_it_is_certain() {
+fn a_loss_is_emitted_once_no_response_can_arrive() {
     let strategy = Strategy::presets()[0].clone();
     for (fault, lost) in [("none", 0), ("lost-ack", 1), ("lost-request", 1), ("service-crash", 1), ("redelivery", 0)] {
         let scenario = Scenario::new(strategy.clone(), Fault::preset(fault).expect("a preset"));
@@ -193,7 +192,7 @@ fn what_never_comes_is_told_once_it_is_certain() {
         let told = told.filter(|outgoing| matches!(outgoing, Outgoing::Lost { call: 1 })).count();
         assert_eq!(told, lost, "{fault}");
     }
-    // While a queue may deliver it again, nothing is certain. A lookup is lost on its way there or back.
+    // A response may still arrive while a queue can redeliver the request.
     let call = Outgoing::Lost { call: 1 };
     let lookup = Outgoing::LookupLost { lookup: MessageId::from_index(0) };
     for (fault, at, expected) in [
@@ -221,7 +220,7 @@ fn what_never_comes_is_told_once_it_is_certain() {
 }
 
 #[test]
-fn a_fault_strikes_every_so_manieth_call_or_the_one_that_it_is_armed_for() {
+fn faults_follow_the_schedule_or_the_armed_fault() {
     let strategy = Strategy::presets()[0].clone();
     let scenario = Scenario::new(strategy, Fault::preset("lost-ack").expect("a preset"));
     let lost = |live: &mut Live| {
@@ -238,7 +237,7 @@ fn a_fault_strikes_every_so_manieth_call_or_the_one_that_it_is_armed_for() {
     let mut every = live(When::Every(4));
     assert_eq!(lost(&mut every), [4, 8, 12]);
     let named: Vec<u32> = every.trace().scenario().fault.plan.calls.iter().map(|fault| fault.call.get()).collect();
-    assert_eq!(named, [4, 8, 12], "the plan names what was struck");
+    assert_eq!(named, [4, 8, 12], "the plan lists the injected faults");
     assert_eq!(lost(&mut live(When::Chance(1.0))).len(), 12);
     assert_eq!(lost(&mut live(When::Chance(0.0))).len(), 0);
     let mut long = Live::new(scenario.clone(), When::Every(1), 10_000);
@@ -246,7 +245,7 @@ fn a_fault_strikes_every_so_manieth_call_or_the_one_that_it_is_armed_for() {
         long.advance(Time::from_ms(n)).request(AgentId::default(), None, args_of(&scenario), false).expect("room");
     }
     let struck = serde_json::to_string(long.trace().scenario()).unwrap();
-    Scenario::from_json(&struck).expect("however many calls were struck, what was saved can be opened");
+    Scenario::from_json(&struck).expect("a readable scenario");
     let some = lost(&mut live(When::Chance(0.5)));
     assert!((1..12).contains(&some.len()), "{some:?}");
     assert_eq!(lost(&mut live(When::Chance(0.5))), some, "the same seed, the same calls");
@@ -260,8 +259,8 @@ fn a_fault_strikes_every_so_manieth_call_or_the_one_that_it_is_armed_for() {
     assert_eq!(other.charges().len(), 13);
     fresh.arm(Fault::presets()[0].clone());
     let mut spared = live(When::AsPlanned).armed_as(&fresh);
-    assert_eq!(lost(&mut spared), [0; 0], "nothing strikes the call that was planned to be struck");
-    assert_eq!(spared.trace().scenario().fault, Fault::presets()[0], "and the run is called so");
+    assert_eq!(lost(&mut spared), [0; 0], "arming none overrides the plan");
+    assert_eq!(spared.trace().scenario().fault, Fault::presets()[0], "the run is renamed");
 }
 
 /// A run that is looked at long after its last event.
@@ -307,7 +306,7 @@ fn the_screen_says_why_a_client_was_charged_twice_and_goes_on_saying_so() {
         app
     };
     insta::assert_snapshot!(Picture::of(&open(), (80, 24)).text());
-    // No key puts another run in the place of the one that grows, nor what Enter then opens.
+    // No key replaces the live run, even when followed by Enter.
     for binding in keys::at(open().place()) {
         let mut app = open();
         for action in [Some(binding.action), Some(Action::Open), None] {
@@ -320,7 +319,7 @@ fn the_screen_says_why_a_client_was_charged_twice_and_goes_on_saying_so() {
 }
 
 #[test]
-fn the_ledger_counts_on_when_the_trace_is_full() {
+fn charges_are_counted_after_the_trace_is_full() {
     let scenario = Scenario::new(Strategy::presets()[0].clone(), Fault::presets()[0].clone());
     let mut live = Live::new(scenario.clone(), When::AsPlanned, 50);
     for n in 0..1_000 {
@@ -333,13 +332,13 @@ fn the_ledger_counts_on_when_the_trace_is_full() {
     }
     live.advance(Time::from_ms(50_000)).report(AgentId::default(), Report::Completed);
     live.finish(Time::from_ms(60_000));
-    assert!(live.trace().tally().reports[0].is_some(), "what the agent reports is kept all the same");
+    assert!(live.trace().tally().reports[0].is_some(), "the report is still kept");
     assert_eq!((live.charges().len(), live.keys(), live.calls()), (1_000, 1_000, 1_000));
     assert_eq!((live.lookups(), live.replays()), (1_001, 0));
     assert!(live.trace().events().len() <= 52 && live.events_let_go() > 4_000);
 }
 
-/// One key twice, a call without, and a charge that stood there before.
+/// Two calls with one key, one without, and a pre-existing charge.
 fn busy() -> (Live, [retryscope::model::task::Args; 2]) {
     let text = r#"{"strategy": "naive-retry", "fault": "none",
                    "contract": {"reads": {"byKey": true}, "ledger": [{"customer": "acme", "amountCents": 4900}]}}"#;
@@ -358,7 +357,7 @@ fn busy() -> (Live, [retryscope::model::task::Args; 2]) {
 }
 
 #[test]
-fn a_charge_without_a_customer_is_nobodys() {
+fn a_charge_without_a_customer_matches_no_customer() {
     let (mut live, [acme, _]) = busy();
     let mut nobodys = acme.map().clone();
     nobodys.remove("customer");
@@ -368,7 +367,7 @@ fn a_charge_without_a_customer_is_nobodys() {
     assert_eq!(found(&mut live, 40_000, &Query::Customer(String::new())), Found::default());
 }
 
-/// What a client finds that looks at a time, in ms.
+/// The result of a lookup at `at` ms.
 fn found(live: &mut Live, at: u64, query: &Query) -> Found {
     live.advance(Time::from_ms(at)).look(AgentId::default(), query).expect("room");
     live.advance(Time::from_ms(at + 5_000));
@@ -388,7 +387,7 @@ fn a_lookup_finds_what_the_list_shows() {
         (Query::Customer("nobody".into()), &[]),
         (Query::Like(acme.clone(), Time::ZERO), &[1, 2]),
         (Query::Like(bo.clone(), Time::ZERO), &[3]),
-        // What stood there before was made at no time that a client could ask for.
+        // A pre-existing charge has no time to filter by.
         (Query::Like(acme.clone(), ms(1)), &[2]),
         (Query::Like(acme.clone(), ms(3_000)), &[2]),
         (Query::Like(acme, ms(3_001)), &[]),
@@ -408,7 +407,7 @@ fn a_lookup_finds_what_the_list_shows() {
         let Found { count, first } = found(&mut live, 30_000 + 10_000 * n as u64, &query);
         assert_eq!(first.iter().map(|id| id.number()).collect::<Vec<_>>(), listed, "{query:?}");
         assert_eq!(count, listed.len());
-        // What is told of it is what the client was told.
+        // The trace shows the result that the client received.
         let told = live.trace().messages().next_back().expect("an answer").payload;
         let Payload::Finding { found, more, .. } = told else { panic!("{told:?}") };
         assert_eq!((found, more), (first.first().copied(), listed.len() > 1), "{query:?}");
@@ -416,7 +415,7 @@ fn a_lookup_finds_what_the_list_shows() {
 }
 
 #[test]
-fn whoever_is_told_of_both_charges_believes_in_both() {
+fn a_lookup_that_finds_both_charges_updates_the_belief() {
     let scenario = Scenario::new(Strategy::presets()[0].clone(), Fault::presets()[1].clone());
     let agent = AgentId::default();
     let at = Time::from_ms;
@@ -429,24 +428,24 @@ fn whoever_is_told_of_both_charges_believes_in_both() {
         let call = live.advance(at(n)).request(agent, None, args_of(&scenario), false).expect("room");
         live.advance(at(n + 5_000)).hang_up(call);
     }
-    assert_eq!(believes(&live), (2, "one charge".to_owned(), Gap::Wrong), "the answer to the first was lost");
+    assert_eq!(believes(&live), (2, "one charge".to_owned(), Gap::Wrong), "the first response was lost");
     let mut looked = live;
     looked.look(agent, &Query::All).expect("room");
     looked.advance(at(20_000));
     assert_eq!(believes(&looked), (2, "more than one charge".to_owned(), Gap::None));
     let told = sentence(looked.trace(), looked.trace().events().last().expect("an event"));
     assert_eq!(told, "The agent learns that ch_1 is in the ledger, and that it is not the only one.");
-    // How the client goes about it is not known.
+    // The client's retry policy is unknown.
     let details = details::of(looked.trace(), true);
     assert!(
-        details.contains(&("Seen", "a client from outside. This run was not simulated.".to_owned())),
+        details.contains(&("Observed", "an external client. This run was not simulated.".to_owned())),
         "{details:?}"
     );
     assert!(details.iter().all(|(heading, _)| *heading != "Strategy"), "{details:?}");
 }
 
 #[test]
-fn what_a_live_run_counts() {
+fn calls_keys_and_lookups_are_counted() {
     let (mut live, _) = busy();
     let lookup = live.advance(Time::from_ms(20_000)).look(AgentId::default(), &Query::Key("b".into())).expect("room");
     assert_eq!((live.calls(), live.calls_keyed(), live.keys()), (3, 2, 1));
@@ -463,8 +462,8 @@ fn what_a_live_run_counts() {
 }
 
 #[test]
-fn a_run_ends_when_nothing_is_under_way_or_when_nobody_waits_any_longer() {
-    // The answer is back at 4 s.
+fn a_run_ends_when_idle_or_at_the_horizon() {
+    // The response arrives at 4 s.
     for (horizon, ended, under_way) in [(3, 3, 1), (60, 4, 0)] {
         let scenario = Scenario::new(Strategy::presets()[0].clone(), Fault::presets()[0].clone());
         let mut live = Live::new(scenario.clone(), When::AsPlanned, 1_000);
@@ -476,13 +475,13 @@ fn a_run_ends_when_nothing_is_under_way_or_when_nobody_waits_any_longer() {
 }
 
 #[test]
-fn what_a_live_run_takes_is_said() {
-    let said = "the run is over or full; allowed: 1000000 calls in all, 20000 messages under way at once, 100000 different keys, 32 MB of different arguments";
+fn the_capacity_error_lists_the_limits() {
+    let said = "the run has ended or is full; limits: 1000000 calls, 20000 messages in flight, 100000 distinct keys, 32 MB of distinct arguments";
     assert_eq!(Full.to_string(), said);
 }
 
 #[test]
-fn a_client_that_comes_back_for_a_lost_answer_gets_it_once() {
+fn a_lost_response_is_resent_once() {
     let scenario = Scenario::new(Strategy::presets()[0].clone(), Fault::preset("lost-ack").expect("a preset"));
     let mut live = Live::new(scenario.clone(), When::AsPlanned, 1_000);
     let secs = |secs: u64| Time::from_ms(secs * 1_000);
@@ -493,7 +492,7 @@ fn a_client_that_comes_back_for_a_lost_answer_gets_it_once() {
     assert!(live.advance(secs(10)).answer_again(1) && !live.advance(secs(11)).answer_again(1));
     let answers = std::iter::from_fn(|| live.take_outgoing()).filter(|out| matches!(out, Outgoing::Answer { .. }));
     assert_eq!(answers.count(), 1);
-    // To cancel undoes nothing, and the service hears of it as long as somebody waits.
+    // A cancellation undoes nothing, and is only sent while the call is open.
     live.advance(secs(12)).cancel(1);
     live.advance(secs(20)).request(AgentId::default(), None, args_of(&scenario), false).expect("room");
     live.advance(secs(21)).cancel(2);
@@ -506,7 +505,7 @@ fn a_client_that_comes_back_for_a_lost_answer_gets_it_once() {
 }
 
 #[test]
-fn a_copy_of_a_run_takes_up_all_that_is_new() {
+fn a_trace_copy_catches_up() {
     let (mut live, [acme, _]) = busy();
     let mut copy = live.trace().clone();
     live.arm(Fault::preset("lost-ack").expect("a preset"));
@@ -525,7 +524,7 @@ fn a_copy_of_a_run_takes_up_all_that_is_new() {
 
 /// A scenario has few different arguments; clients from outside bring any number.
 #[test]
-fn of_many_different_tasks_each_finds_its_own_charge() {
+fn each_of_many_tasks_finds_its_own_charge() {
     let (mut live, _) = busy();
     while live.take_outgoing().is_some() {}
     let args = |n: u64| retryscope::model::task::Args::of("carl", n);
@@ -536,17 +535,17 @@ fn of_many_different_tasks_each_finds_its_own_charge() {
     }
     for n in 1..=40 {
         let found = found(&mut live, 40_000 + 10_000 * n, &Query::Like(args(n), Time::ZERO));
-        // Three stood there before.
+        // Three charges existed before.
         assert_eq!(found.first, [ChargeId::from_index(2 + u32::try_from(n).expect("few"))]);
     }
 }
 
 #[test]
-fn a_live_run_takes_so_much_and_no_more() {
+fn a_live_run_enforces_its_limits() {
     let scenario = Scenario::new(Strategy::presets()[0].clone(), Fault::presets()[0].clone());
     let agent = AgentId::default();
     let secs = |secs: u64| Time::from_ms(secs * 1_000);
-    // All but the last thousand have arrived, and are worked on elsewhere.
+    // All but the last thousand have reached the upstream.
     let mut live = Live::new(scenario.clone(), When::AsPlanned, 0).served_elsewhere(false);
     for n in 0..20_000 {
         live.advance(secs(n / 1_000 * 3)).request(agent, None, args_of(&scenario), false).expect("room");
@@ -564,7 +563,7 @@ fn a_live_run_takes_so_much_and_no_more() {
 }
 
 #[test]
-fn what_puts_the_ledger_in_doubt_does_so_however_much_was_said_before() {
+fn the_verdict_becomes_unknown_even_past_the_warning_limit() {
     let scenario = Scenario::new(Strategy::presets()[0].clone(), Fault::presets()[0].clone());
     let mut live = Live::new(scenario, When::AsPlanned, 0);
     (0..100).for_each(|n| live.mind(&n.to_string(), false));
@@ -573,9 +572,9 @@ fn what_puts_the_ledger_in_doubt_does_so_however_much_was_said_before() {
     assert!(!live.trace().knows_ledger());
 }
 
-/// The second request is the first again: the charge that is counted late is of the third.
+/// The second request repeats the first, so the late effect belongs to the third.
 #[test]
-fn what_is_counted_late_is_no_second_charge_of_a_key_where_another_waits_for_its_first() {
+fn a_late_effect_goes_to_the_task_that_has_none() {
     let scenario = Scenario::new(Strategy::presets()[0].clone(), Fault::presets()[0].clone());
     let scenario = Scenario { network: Network { latency: Span::ZERO }, ..scenario };
     let mut live = Live::new(scenario, When::AsPlanned, 1_000).served_elsewhere(true);
@@ -594,9 +593,8 @@ fn what_is_counted_late_is_no_second_charge_of_a_key_where_another_waits_for_its
     assert_eq!(live.charged_each(), [1, 1]);
 }
 
-/// What the service elsewhere is asked, and what its client is told, as it goes by.
 #[test]
-fn a_service_elsewhere_works_on_each_request_and_its_answer_goes_back() {
+fn requests_are_forwarded_and_responses_returned() {
     let scenario = Scenario::new(Strategy::presets()[0].clone(), Fault::presets()[0].clone());
     let mut live = Live::new(scenario.clone(), When::AsPlanned, 1_000).served_elsewhere(false);
     let agent = AgentId::default();
@@ -609,7 +607,7 @@ fn a_service_elsewhere_works_on_each_request_and_its_answer_goes_back() {
         [Outgoing::InHand { .. }, Outgoing::Work { request, .. }] => *request,
         other => panic!("{other:?}"),
     };
-    // The key, how many charges the service makes, and of which its answer tells: where it makes nothing, of none but its key's.
+    // The key, the number of effects, and the charge in the response (0 for none).
     for (call, (key, made, charge)) in
         (1..).zip([(Some("a"), 1, 1), (Some("b"), 1, 2), (Some("a"), 0, 1), (None, 0, 0), (None, 2, 4)])
     {
@@ -623,7 +621,7 @@ fn a_service_elsewhere_works_on_each_request_and_its_answer_goes_back() {
         let expected = [Outgoing::Answer { at: secs(at + 7), call, answer }, Outgoing::Over { call }];
         assert_eq!(told(&mut live, at + 9), expected, "{key:?}");
     }
-    // Two at once. The client of the first hangs up: that is over once the answer has come to nobody.
+    // Two concurrent calls. The first client disconnects; its call completes when the response arrives.
     live.advance(secs(100)).request(agent, None, args_of(&scenario), false).expect("room");
     let first = work(&told(&mut live, 102));
     live.advance(secs(102)).request(agent, None, args_of(&scenario), false).expect("room");
@@ -634,7 +632,7 @@ fn a_service_elsewhere_works_on_each_request_and_its_answer_goes_back() {
     assert_eq!(told(&mut live, 107), []);
     assert_eq!(told(&mut live, 108), [Outgoing::Over { call: 6 }]);
     assert_eq!((live.at_work(), live.waiting()), (1, 1));
-    // The client of an answer that is lost waits on, until it hangs up.
+    // After a lost response, the client waits until it disconnects.
     let lossy = Scenario { fault: Fault::preset("lost-ack").expect("a preset"), ..scenario.clone() };
     let mut live = Live::new(lossy, When::AsPlanned, 1_000).served_elsewhere(false);
     live.advance(secs(0)).request(agent, None, args_of(&scenario), false).expect("room");
@@ -643,7 +641,7 @@ fn a_service_elsewhere_works_on_each_request_and_its_answer_goes_back() {
     assert_eq!(told(&mut live, 9), [Outgoing::Lost { call: 1 }]);
     live.advance(secs(30)).hang_up(1);
     assert_eq!(told(&mut live, 30), [Outgoing::Over { call: 1 }]);
-    // What the service refuses is refused.
+    // An upstream rejection reaches the client.
     live.advance(secs(40)).request(agent, None, args_of(&scenario), false).expect("room");
     let request = work(&told(&mut live, 42));
     assert!(live.advance(secs(42)).served(request, Some(0), Served::Refused(Refusal::KeyReused)));

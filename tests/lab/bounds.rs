@@ -1,5 +1,4 @@
-//! What the lab does with clients that misbehave. Tests begin in the order of their names: while the lab's patience is waited
-//! out here, all others run.
+//! Misbehaving clients. Tests start in name order, so the others run while these wait for timeouts.
 
 use std::io::{ErrorKind, Read, Write};
 use std::net::TcpStream;
@@ -12,12 +11,12 @@ use crate::service::{ACME, pay};
 use crate::wire::{charges, connect, exchange, open, request, setup};
 
 #[test]
-fn what_no_client_should_send_is_refused_and_the_lab_serves_on() {
+fn invalid_requests_are_refused_and_the_lab_keeps_serving() {
     let lab = open(setup("none"));
     let long = "x".repeat(1_000_000);
     let cases: Vec<(Vec<u8>, &[u16])> = vec![
         (request("POST", "/charges", &format!("x: {long}\r\n"), ACME), &[431]),
-        // Little enough to be read, and more than is taken; and as much as is taken.
+        // Just above and just below the limit.
         (request("POST", "/charges", &format!("x: {}\r\n", &long[..66_000]), ACME), &[431]),
         (request("GET", "/charges?customer=acme", &format!("x: {}\r\n", &long[..65_000]), ""), &[200]),
         (request("POST", "/charges", "", &long), &[413]),
@@ -26,7 +25,7 @@ fn what_no_client_should_send_is_refused_and_the_lab_serves_on() {
         (b"POST /charges HTTP/1.1\r\nhost: lab\r\ntransfer-encoding: chunked\r\n\r\nzz\r\n".to_vec(), &[400]),
         (request("POST", "/charges", "", "{"), &[400]),
         (request("POST", "/charges", "", r#"{"customer":"acme","amountCents":0}"#), &[400]),
-        // Answered with all charges, it would look as if there were one of that amount.
+        // Ignoring the filter would suggest that a matching charge exists.
         (request("GET", "/charges?amountCents=4900", "", ""), &[400]),
         (request("POST", "/charges", "", r#"{"customer":"acme","customer":"b","amountCents":1}"#), &[400]),
         (request("POST", "/charges", &format!("idempotency-key: {}\r\n", "k".repeat(256)), ACME), &[400]),
@@ -42,26 +41,25 @@ fn what_no_client_should_send_is_refused_and_the_lab_serves_on() {
             Err(error) => assert!(bytes.len() > 100_000, "{shown}: {error}"),
         }
     }
-    // Each of these but the two that are no POST, whoever refused it.
+    // Every case except the GET and DELETE requests.
     let refused = lab.engine.refused();
     assert_eq!(refused.requests, 12, "{refused:?}");
     assert_eq!((pay(&lab, None, ACME).status, charges(&lab)), (201, 1));
 }
 
 #[test]
-fn what_never_ends_is_ended_and_nobody_else_waits() {
+fn stalled_requests_time_out_without_blocking_others() {
     let lab = open(setup("none"));
     let sends = |text: &str| {
         let mut stream = connect(&lab);
-        write!(stream, "POST /charges HTTP/1.1\r\nhost: lab\r\n{text}").expect("it takes it");
+        write!(stream, "POST /charges HTTP/1.1\r\nhost: lab\r\n{text}").expect("the bytes are sent");
         stream
     };
-    // Until it is closed, however that is.
-    let hears = |mut stream: TcpStream| {
-        let mut said = Vec::new();
-        let ended = stream.read_to_end(&mut said).map_err(|error| error.kind());
-        assert!(ended != Err(ErrorKind::WouldBlock), "it is not waited for");
-        String::from_utf8(said).expect("text")
+    let read_until_closed = |mut stream: TcpStream| {
+        let mut received = Vec::new();
+        let ended = stream.read_to_end(&mut received).map_err(|error| error.kind());
+        assert!(ended != Err(ErrorKind::WouldBlock), "the lab must close it");
+        String::from_utf8(received).expect("text")
     };
     let head_stops = sends("x: ");
     let body_stops = sends("content-length: 100\r\n\r\n{");
@@ -76,8 +74,8 @@ fn what_never_ends_is_ended_and_nobody_else_waits() {
     let taken = (0..100_000).take_while(|_| endless.write_all(chunk.as_bytes()).is_ok()).count();
     assert!(taken < 100_000, "at most {BODY_BYTES_MAX} bytes are read");
     assert_eq!(pay(&lab, None, ACME).status, 201, "meanwhile others are served");
-    assert!(hears(body_stops).starts_with("HTTP/1.1 408"));
-    assert_eq!(hears(head_stops), "");
+    assert!(read_until_closed(body_stops).starts_with("HTTP/1.1 408"));
+    assert_eq!(read_until_closed(head_stops), "");
     dripping.join().expect("no panic");
     assert_eq!(pay(&lab, None, ACME).status, 201);
 }

@@ -1,4 +1,4 @@
-//! A lab on a free port, and requests to it as bytes.
+//! Starts labs and sends them raw HTTP requests.
 
 use std::io::{Read, Write};
 use std::net::{Ipv4Addr, SocketAddr, TcpStream};
@@ -8,14 +8,15 @@ use std::time::{Duration, Instant};
 use retryscope::lab::Lab;
 use retryscope::lab::engine::Setup;
 use retryscope::model::scenario::Network;
-use retryscope::model::{Fault, Scenario, Span, Strategy};
+use retryscope::model::{Scenario, Span, Strategy};
 use serde_json::Value;
 
-/// Far longer than anything here takes: a test that waits so long has failed.
+/// A timeout that only a failing test reaches.
 pub(crate) const PATIENCE: Duration = Duration::from_secs(60);
 
 pub(crate) fn setup(fault: &str) -> Setup {
-    let scenario = Scenario::new(Strategy::presets()[0].clone(), Fault::preset(fault).expect("a preset"));
+    let scenario =
+        Scenario::new(Strategy::presets()[0].clone(), retryscope::lab::faults::named(fault).expect("a preset"));
     Setup::new(Scenario { network: Network { latency: Span::ZERO }, ..scenario })
 }
 
@@ -32,22 +33,22 @@ pub(crate) fn charged_each(lab: &Lab) -> Vec<u32> {
     lab.engine.inspect(|live, _| live.charged_each().to_vec())
 }
 
-/// Waits until something is so.
-pub(crate) fn until(lab: &Lab, is_so: impl Fn(&Lab) -> bool) {
+/// Waits until a condition holds.
+pub(crate) fn until(lab: &Lab, condition: impl Fn(&Lab) -> bool) {
     let began = Instant::now();
-    while !is_so(lab) {
-        assert!(began.elapsed() < PATIENCE, "it never came about");
-        thread::yield_now();
+    while !condition(lab) {
+        assert!(began.elapsed() < PATIENCE, "timed out");
+        thread::sleep(Duration::from_millis(1));
     }
 }
 
 pub(crate) fn connect(lab: &Lab) -> TcpStream {
-    let stream = TcpStream::connect(lab.address).expect("the lab serves");
+    let stream = TcpStream::connect(lab.address).expect("a connection");
     stream.set_read_timeout(Some(PATIENCE)).expect("a timeout");
     stream
 }
 
-/// What an answer says: its status, its head in small letters, and its body, also as JSON where it is some.
+/// A response: status, lower-case head, and the body as text and as JSON.
 #[derive(Debug)]
 pub(crate) struct Answer {
     pub(crate) status: u16,
@@ -56,7 +57,7 @@ pub(crate) struct Answer {
     pub(crate) body: Value,
 }
 
-/// Sends bytes and reads the answer to its end.
+/// Sends a request and reads the whole response.
 pub(crate) fn exchange(lab: &Lab, bytes: &[u8]) -> std::io::Result<Answer> {
     let mut stream = connect(lab);
     stream.write_all(bytes)?;

@@ -1,0 +1,89 @@
+//! Compares the lab's verdict with the service's own count, over generated services and clients.
+//!
+//! `RETRYSCOPE_CASES` sets the number of combinations and `RETRYSCOPE_SEED` the first seed.
+
+mod case;
+mod client;
+mod service;
+
+use self::case::{Case, Defect, Worker};
+use self::service::Service;
+use super::*;
+
+const QUICK_CASES: u64 = 200;
+const THREADS: usize = 4;
+
+struct Comparison {
+    case: Case,
+    /// The service's own count for each task.
+    effects: Vec<u32>,
+    summary: RunSummary,
+}
+
+impl Comparison {
+    fn run(seed: u64) -> Self {
+        let case = Case::generate(seed);
+        let service = Arc::new(Service::new(case));
+        let handler = Arc::clone(&service);
+        let server = serve(move |request, stream| handler.handle(request, stream));
+        let mut options = Options::default();
+        options.key = case.key_option.map(str::to_owned);
+        // The generated workers run on counts rather than on a clock, so there is nothing to wait for.
+        options.settle = Some(Duration::ZERO);
+        let count = case.count.map(|request| Count::new(request, "").expect("a count"));
+        let lab = open_proxy(&server.url(), count, Setup { when: case.schedule, ..setup(case.fault) }, options);
+        client::run(&case, &lab, &service);
+        let summary = finish(&lab);
+        Self { case, effects: service.final_effects(), summary }
+    }
+
+    fn truth(&self) -> Verdict {
+        self.effects.iter().copied().map(Verdict::of).max().expect("a task")
+    }
+
+    fn violation(&self) -> Option<&'static str> {
+        let Self { case, effects, summary: RunSummary { result, doubts, .. } } = self;
+        let is_correct = case.defect == Defect::None && case.worker == Worker::Synchronous;
+        let is_observed = case.count.is_some() && case.key_option.is_some();
+        match result.verdict {
+            _ if result.trouble.is_some() => Some("error"),
+            Some(Verdict::ExactlyOnce) if self.truth() != Verdict::ExactlyOnce => Some("false pass"),
+            Some(Verdict::Duplicate) if self.truth() != Verdict::Duplicate => Some("false duplicate"),
+            Some(Verdict::Missing) if !effects.contains(&0) => Some("false missing"),
+            None if is_correct && is_observed => Some("needless unknown"),
+            None if doubts.is_empty() => Some("unknown without a remedy"),
+            _ if case.count.is_some() && result.charges > effects.iter().sum::<u32>() as usize => Some("overcount"),
+            _ => None,
+        }
+    }
+}
+
+#[test]
+fn verdicts_agree_with_the_services_own_count() {
+    let setting = |name, default| env::var(name).map_or(default, |value| value.parse().expect("a number"));
+    let first = setting("RETRYSCOPE_SEED", 0);
+    let cases = setting("RETRYSCOPE_CASES", QUICK_CASES);
+    let comparisons: Vec<Comparison> = thread::scope(|scope| {
+        let share =
+            |index| (first..first + cases).skip(index).step_by(THREADS).map(Comparison::run).collect::<Vec<_>>();
+        let workers: Vec<_> = (0..THREADS).map(|index| scope.spawn(move || share(index))).collect();
+        workers.into_iter().flat_map(|worker| worker.join().expect("no panic")).collect()
+    });
+    let mut matrix = BTreeMap::<_, u32>::new();
+    let mut violations = BTreeMap::<_, u32>::new();
+    for comparison in &comparisons {
+        let Comparison { case, effects, summary } = comparison;
+        *matrix.entry((comparison.truth(), summary.result.verdict)).or_default() += 1;
+        if let Some(violation) = comparison.violation() {
+            *violations.entry(violation).or_default() += 1;
+            println!("{violation}: effects {effects:?}, {case:?}\n  {}", summary.result.line());
+        }
+    }
+    for ((truth, verdict), count) in &matrix {
+        println!("service {:<12} lab {:<12} {count:>5}", truth.name(), verdict.map_or("unknown", Verdict::name));
+    }
+    assert!(violations.is_empty(), "violations: {violations:?}");
+    for verdict in [Verdict::ExactlyOnce, Verdict::Missing, Verdict::Duplicate] {
+        assert!(cases < QUICK_CASES || matrix.contains_key(&(verdict, Some(verdict))), "no case was {verdict:?}");
+    }
+}
