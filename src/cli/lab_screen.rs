@@ -52,7 +52,7 @@ impl Feed for LabFeed {
         let session = self.session.borrow();
         let address = format!("The lab serves on {}", session.url);
         if let Some(left) = session.engine.countdown() {
-            return format!("{address}   delayed request arrives in {} s", left.as_ms().div_ceil(1000));
+            return format!("{address} (delayed request arrives in {} s)", left.as_ms().div_ceil(1000));
         }
         let is_mock = session.engine.inspect(|live, _| live.trace().knows_promise());
         match session.last_client_line() {

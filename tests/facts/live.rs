@@ -501,7 +501,7 @@ fn a_lost_response_is_resent_once() {
     let cancelled = notices.next().expect("the second").id;
     assert_eq!((notices.count(), live.charges().len()), (0, 2));
     let said = alternatives(live.trace(), cancelled).expect_err("it is the client's own").to_string();
-    assert_eq!(said, "No fault plan can name this message: nothing else can become of it.");
+    assert_eq!(said, "Faults cannot be injected into this message.");
 }
 
 #[test]

@@ -93,8 +93,8 @@ pub fn new_file(path: &Path, text: &str) -> io::Result<File> {
 /// The message for a failure to create a file.
 pub fn problem(path: &Path, error: &io::Error) -> String {
     let reason = match error.kind() {
-        io::ErrorKind::AlreadyExists => "it is there already; allowed: a file that is not".to_owned(),
-        io::ErrorKind::InvalidInput => "found what is no file's name, allowed: one, such as ./-".to_owned(),
+        io::ErrorKind::AlreadyExists => "the file already exists; choose another name".to_owned(),
+        io::ErrorKind::InvalidInput => "not a valid file name; for a file named -, write ./-".to_owned(),
         _ => format!("it cannot be written: {}", self::reason(error)),
     };
     format!("{}: {reason}", Text::new(&path.to_string_lossy()))

@@ -58,11 +58,11 @@ pub fn listen(address: SocketAddr) -> io::Result<StdListener> {
 /// Serves the proxy if there is one, otherwise the mock service.
 pub(crate) async fn serve(listener: StdListener, engine: Engine, proxy: Option<Arc<Proxy>>) -> io::Result<Infallible> {
     let mock = Mock::new(engine.clone());
-    accept(listener, |stream, _, asked| {
+    accept(listener, |stream, _, has_request| {
         let engine = engine.clone();
         let mock = mock.clone();
         let proxy = proxy.clone();
-        async move { connection(stream, &asked, &engine, &mock, proxy.as_ref()).await }
+        async move { connection(stream, &has_request, &engine, &mock, proxy.as_ref()).await }
     })
     .await
 }
@@ -79,15 +79,15 @@ pub async fn accept<S: Future<Output = ()> + Send + 'static>(
         let accepted = listener.accept().await;
         open.retain(|(served, _)| !served.is_finished());
         if (accepted.is_err() || open.len() >= CONNECTIONS_MAX)
-            && let Some(silent) = open.iter().position(|(_, asked)| !asked.load(Ordering::Relaxed))
+            && let Some(idle) = open.iter().position(|(_, has_request)| !has_request.load(Ordering::Relaxed))
         {
-            open.remove(silent).0.abort();
+            open.remove(idle).0.abort();
         }
         match accepted {
             Ok((stream, _)) if open.len() >= CONNECTIONS_MAX => _ = stream.try_write(TOO_MANY),
             Ok((stream, from)) => {
-                let asked = Arc::<AtomicBool>::default();
-                open.push((tokio::spawn(serve(stream, from, Arc::clone(&asked))), asked));
+                let has_request = Arc::<AtomicBool>::default();
+                open.push((tokio::spawn(serve(stream, from, Arc::clone(&has_request))), has_request));
             }
             // Out of file descriptors: wait for a connection to close.
             Err(_) => tokio::time::sleep(Duration::from_millis(10)).await,
@@ -121,12 +121,18 @@ impl AsyncRead for DeferredEof {
     }
 }
 
-async fn connection(stream: TcpStream, asked: &AtomicBool, engine: &Engine, mock: &Mock, proxy: Option<&Arc<Proxy>>) {
+async fn connection(
+    stream: TcpStream,
+    has_request: &AtomicBool,
+    engine: &Engine,
+    mock: &Mock,
+    proxy: Option<&Arc<Proxy>>,
+) {
     _ = stream.set_nodelay(true);
     let peer = stream.peer_addr().ok().map(|address| address.ip());
     let tunnel = &Tunnel::default();
     let service = service_fn(|request| {
-        asked.store(true, Ordering::Relaxed);
+        has_request.store(true, Ordering::Relaxed);
         Box::pin(async move {
             if head_bytes(&request) > HEAD_BYTES_MAX {
                 engine.note_refused(TOO_LONG);
@@ -153,24 +159,28 @@ async fn connection(stream: TcpStream, asked: &AtomicBool, engine: &Engine, mock
     let (DeferredEof { stream, .. }, to) = parts.io.into_inner().into_inner();
     let Ok(mut stream) = stream.reunite(to) else { return };
     match ended {
-        // A handler's error asks for a TCP reset.
-        Err(error) if error.is_user() => _ = stream.set_zero_linger(),
-        // hyper has already responded to malformed requests.
-        Err(error) if error.is_parse_too_large() => engine.note_refused(TOO_LONG),
-        Err(error) if error.is_parse() => {
-            engine.note_refused(&format!("invalid request ({error}); expected HTTP/1.1 without TLS"));
-        }
-        Err(_) => {}
         Ok(()) => {
             tunnel.run(&mut stream, &parts.read_buf).await;
             _ = tokio::io::AsyncWriteExt::shutdown(&mut stream).await;
         }
+        Err(error) => handle_error(&error, &stream, engine),
+    }
+}
+
+/// A handler's error asks for a TCP reset. hyper has already responded to a malformed request.
+fn handle_error(error: &hyper::Error, stream: &TcpStream, engine: &Engine) {
+    if error.is_user() {
+        _ = stream.set_zero_linger();
+    } else if error.is_parse_too_large() {
+        engine.note_refused(TOO_LONG);
+    } else if error.is_parse() {
+        engine.note_refused(&format!("invalid request ({error}); expected HTTP/1.1 without TLS"));
     }
 }
 
 /// The size of a request head. hyper's own limit is approximate, because its buffer grows in steps.
 fn head_bytes(request: &Request<Body>) -> usize {
-    let of_target = request.uri().path_and_query().map_or(0, |target| target.as_str().len());
+    let target_bytes = request.uri().path_and_query().map_or(0, |target| target.as_str().len());
     // A colon, a space and the end of the line.
-    request.headers().iter().fold(of_target, |sum, (name, value)| sum + name.as_str().len() + value.len() + 4)
+    request.headers().iter().fold(target_bytes, |sum, (name, value)| sum + name.as_str().len() + value.len() + 4)
 }

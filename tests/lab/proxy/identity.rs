@@ -221,3 +221,16 @@ fn a_different_payload_under_the_key_of_a_failed_request_is_unknown() {
         assert_eq!((summary.result.charges, summary.doubts), (orders, vec![Doubt::PossibleRetry]));
     }
 }
+
+#[test]
+fn a_late_request_that_gets_its_changed_retrys_replay_is_not_missing() {
+    let shop = Shop::open();
+    let lab = in_front_of(shop.address, "POST /*", Count::new("GET /orders", "/data").ok(), setup("late-commit"));
+    let [first, retry] = ["one", "two"].map(|body| request("POST", "/orders", "idempotency-key: a\r\n", body));
+    let mut stream = connect(&lab);
+    stream.write_all(&first).expect("the request is sent");
+    until(&lab, |lab| lab.engine.inspect(|live, _| live.waiting()) == 1);
+    drop(stream);
+    exchange(&lab, &retry).expect("a response");
+    assert_eq!(finish(&lab).doubts, [Doubt::PossibleRetry]);
+}

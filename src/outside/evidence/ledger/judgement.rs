@@ -36,7 +36,8 @@ enum Link {
 }
 
 impl Link {
-    const TO_SUCCESSOR: [Self; 5] = [Self::Caller, Self::Payload, Self::CallerAndPayload, Self::Request, Self::Key];
+    const ALL: [Self; 6] =
+        [Self::Caller, Self::Payload, Self::CallerAndPayload, Self::Request, Self::Key, Self::CallerAndKey];
 
     fn of(self, identity: &Identity) -> Option<Fingerprint> {
         let shared = match self {
@@ -104,7 +105,7 @@ impl<'a> Judge<'a> {
             successful: HashSet::new(),
         };
         // Only the links of failed tasks are ever looked up.
-        let links = |identity: &'a Identity| Link::TO_SUCCESSOR.into_iter().filter_map(|link| link.of(identity));
+        let links = |identity: &'a Identity| Link::ALL.into_iter().filter_map(|link| link.of(identity));
         for (index, (task, account)) in ledger.tasks.all.iter().zip(&ledger.accounts).enumerate() {
             if account.first_success.is_some() || task.is_acknowledged() {
                 judge.successful.insert(task.identity.operation);
@@ -249,7 +250,13 @@ impl<'a> Judge<'a> {
         let shares_key = self.ledger.tasks.shares_key(task);
         let starts_with_replay =
             self.deliveries(task).next().is_some_and(|first| first.response.outcome == Outcome::Replay);
-        if self.is_read_only(task) && !starts_with_replay && !is_foreign {
+        // A late request receives the replay of its own retry.
+        let has_failed = !self.ledger.tasks.all[task].is_acknowledged();
+        if has_failed && self.has_successor(task, Link::Key) {
+            self.explain_key_link(task)
+        } else if has_failed && self.has_successor(task, Link::CallerAndKey) {
+            Absence::Unknown(Doubt::PossibleRetry)
+        } else if self.is_read_only(task) && !starts_with_replay && !is_foreign {
             if self.ledger.tasks.reuses_key(task) { Absence::Unknown(Doubt::Attribution) } else { Absence::ReadOnly }
         } else if self.ledger.counting == Counting::PerCall {
             if shares_key { Absence::Swallowed } else { Absence::Missing }
