@@ -34,6 +34,7 @@ impl Task {
 }
 
 #[derive(Debug)]
+#[expect(clippy::struct_excessive_bools, reason = "independent facts, not states")]
 pub(super) struct Call {
     pub task: usize,
     pub key: Option<Fingerprint>,

@@ -30,8 +30,8 @@ fn only_a_trusted_current_certificate_for_the_host_is_accepted() {
     const CA: IsCa = IsCa::Ca(BasicConstraints::Unconstrained);
     let [key, ca_key] = [(); 2].map(|()| KeyPair::generate().expect("a key"));
     let ca = params("ca", CA).self_signed(&ca_key).expect("a certificate");
-    let issuer = Issuer::new(params("ca", CA), ca_key);
-    let issued = params("127.0.0.1", IsCa::NoCa).signed_by(&key, &issuer).expect("a certificate");
+    let authority = Issuer::new(params("ca", CA), ca_key);
+    let issued = params("127.0.0.1", IsCa::NoCa).signed_by(&key, &authority).expect("a certificate");
     let mut expired = params("127.0.0.1", CA);
     expired.not_after = rcgen::date_time_ymd(2001, 1, 1);
     let [self_signed, other_host, expired] = [params("127.0.0.1", CA), params("other", CA), expired]
