@@ -120,12 +120,9 @@ impl LabResult {
                         notes.push(warning);
                     }
                 }
-                if tasks > 1 && assessment.identity == Source::Inferred {
-                    notes.push(Text::new(if live.trace().knows_promise() {
-                        TASKS_BY_CUSTOMER
-                    } else {
-                        TASKS_BY_PAYLOAD
-                    }));
+                let groups_by_customer = live.trace().knows_promise() && engine.options().key.is_none();
+                if tasks > 1 && (groups_by_customer || assessment.identity == Source::Inferred) {
+                    notes.push(Text::new(if groups_by_customer { TASKS_BY_CUSTOMER } else { TASKS_BY_PAYLOAD }));
                 }
             }
             if !live.trace().knows_ledger() && verdict != Some(Verdict::Duplicate) {
