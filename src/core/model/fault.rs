@@ -51,7 +51,7 @@ pub struct CallFault {
     pub request: RequestDelivery,
     /// How the service handles it. Errors and crashes apply each time it is processed; 503 and 429 apply each time it
     /// arrives.
-    #[serde(default, skip_serializing_if = "is_usual")]
+    #[serde(default, deserialize_with = "file::null_as_default", skip_serializing_if = "is_usual")]
     #[cfg_attr(feature = "schema", schemars(!skip_serializing_if))]
     pub service: ServiceOutcome,
     /// How each response to it is delivered.
@@ -72,7 +72,7 @@ pub struct LookupFault {
     #[cfg_attr(feature = "schema", schemars(!skip_serializing_if))]
     pub request: MessageDelivery,
     /// How the service handles it.
-    #[serde(default, skip_serializing_if = "is_usual")]
+    #[serde(default, deserialize_with = "file::null_as_default", skip_serializing_if = "is_usual")]
     #[cfg_attr(feature = "schema", schemars(!skip_serializing_if))]
     pub service: LookupOutcome,
     /// How its result is delivered.

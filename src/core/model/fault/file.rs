@@ -22,7 +22,34 @@ enum Entry {
     Down {
         #[serde(deserialize_with = "outage")]
         down: Outage,
+        #[serde(default, rename = "request")]
+        _request: NoFault,
+        #[serde(default, rename = "service")]
+        _service: NoFault,
+        #[serde(default, rename = "response")]
+        _response: NoFault,
     },
+}
+
+/// A call's field in an outage entry. Older files may have these, as long as they inject nothing.
+#[derive(Default)]
+struct NoFault;
+
+impl<'de> Deserialize<'de> for NoFault {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        let value = serde_json::Value::deserialize(deserializer)?;
+        if value.is_null() || value == "deliver" {
+            return Ok(Self);
+        }
+        Err(de::Error::custom("not allowed in a \"down\" entry; move it to a \"call\" or \"lookup\" entry"))
+    }
+}
+
+/// Older files may have `"service": null` for no fault.
+pub(super) fn null_as_default<'de, D: Deserializer<'de>, T: Deserialize<'de> + Default>(
+    deserializer: D,
+) -> Result<T, D::Error> {
+    Option::deserialize(deserializer).map(Option::unwrap_or_default)
 }
 
 fn outage<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Outage, D::Error> {
@@ -57,7 +84,7 @@ impl<'de> Deserialize<'de> for FaultPlan {
                 Entry::Call(fault) => all.calls.push(fault),
                 Entry::Lookup(fault) => all.lookups.push(fault),
                 Entry::Pause(plan) => all.pauses.push(plan),
-                Entry::Down { down } => all.outages.push(down),
+                Entry::Down { down, .. } => all.outages.push(down),
             }
         }
         Ok(all)
