@@ -1,5 +1,6 @@
 //! The non-interactive commands: each reads its input, simulates, and passes the result to [`report`].
 
+use std::io::{self, BufRead};
 use std::path::{Path, PathBuf};
 
 use serde_json::{Map, Value};
@@ -14,6 +15,7 @@ use crate::model::{Scenario, Text, gallery, key};
 use crate::report;
 use crate::report::check::Checked;
 use crate::sim::{key_reuse_under, simulate};
+use crate::trace::Trace;
 
 /// `summary`: runs every selected strategy under every selected fault (16 runs by default). The strategy and fault of
 /// `own` are added, and its other settings apply to all runs.
@@ -55,11 +57,10 @@ pub fn run(which: &Which, format: Format) -> Result<u8, Failure> {
     print(&text).map(|()| 0)
 }
 
-/// `check`: prints a line a file, and fails where a run is not as its file expects or, where it expects nothing, not
-/// `exactly-once`; `strict`: or there is anything to warn of. Where any file cannot be used, all that cannot are told, and
-/// no verdict.
+/// `check`: prints one line per scenario or record, and fails unless each meets its expectations. With `strict`,
+/// warnings fail too. If any file is unreadable, reports all such files and gives no verdict.
 pub fn check(files: &[PathBuf], strict: bool, format: CiFormat) -> Result<u8, Failure> {
-    let all = input::all(files, |file| Ok(Checked::of(input::shown(file), input::run(file)?, strict)))?;
+    let all = input::all(files, |file| Ok(Checked::of(input::shown(file), run_to_check(file)?, strict)))?;
     let text = match format {
         CiFormat::Text => all.iter().map(Checked::text).collect(),
         CiFormat::Json => files.iter().zip(&all).map(|(file, checked)| checked.json(&file.to_string_lossy())).collect(),
@@ -71,14 +72,30 @@ pub fn check(files: &[PathBuf], strict: bool, format: CiFormat) -> Result<u8, Fa
     print(&text).map(|()| u8::from(!all.iter().all(Checked::passed)))
 }
 
-/// `lesson check`: prints what is wrong with a lesson, and fails where anything is.
+/// Reads a record, or simulates a scenario.
+fn run_to_check(file: &Path) -> Result<Trace, String> {
+    let is_record = if file == Path::new("-") {
+        // Standard input can only be read once, so peek at its buffer.
+        io::stdin().lock().fill_buf().is_ok_and(|start| start.starts_with(br#"{"run""#))
+    } else {
+        input::kind(file) == Kind::Record
+    };
+    if is_record { input::record(file) } else { input::run(file) }
+}
+
+/// `lesson check`: fails on errors. Advice on style is only a warning.
 pub fn lesson_check(file: &Path) -> Result<u8, Failure> {
-    match lesson::from_str(&input::text(file)?) {
+    let text = input::text(file)?;
+    match lesson::from_str(&text) {
         Ok(lesson) => {
-            let [chapters, beats] = [lesson.chapters.len(), lesson.beats.len()];
+            for warning in lesson::warnings(&text) {
+                warn(&format!("{}: {warning}", input::shown(file)));
+            }
+            let chapters = lesson.chapters.len();
+            let beats = lesson.beats.len();
             let questions = lesson.beats.iter().filter(|beat| beat.question.is_some()).count();
             let all = format!("chapters={chapters}, beats={beats}, questions={questions}");
-            print(&format!("{}: nothing is wrong, {all}\n", input::shown(file))).map(|()| 0)
+            print(&format!("{}: valid, {all}\n", input::shown(file))).map(|()| 0)
         }
         Err(errors) => print(&(input::in_a(Kind::Lesson, file, errors) + "\n")).map(|()| 1),
     }

@@ -122,7 +122,12 @@ impl Trace {
     }
 
     /// One clause for each unmet expectation. Without `expect`, every task must take effect exactly once.
+    ///
+    /// An observed run only meets an expectation that its evidence proves.
     pub fn amiss(&self) -> Vec<String> {
+        if let Some(reason) = self.missing_evidence() {
+            return vec![reason];
+        }
         let agents = self.of_agents();
         let tasks = self.of_tasks();
         let Some(expect) = &self.scenario().expect else {
@@ -147,7 +152,34 @@ impl Trace {
         amiss.extend(
             wrong.map(|(agent, kind, must)| format!("the outcome of {} is {kind}, expected {must}", agent.whose())),
         );
+        amiss.extend(self.total_charges_hint(&tasks));
         amiss
+    }
+
+    /// Why an observed run cannot be compared with its expectations, if it cannot.
+    fn missing_evidence(&self) -> Option<String> {
+        if let Some(reason) = self.unseen_ledger() {
+            return Some(format!("the verdict is unknown: {reason}"));
+        }
+        let expect = self.scenario().expect.as_ref()?;
+        if self.misses_report() {
+            return Some(format!("the client's report was not observed, expected {}", expect.outcome));
+        }
+        let expects_counts = expect.charges.is_some() || !expect.tasks.is_empty();
+        (expects_counts && !self.knows_ledger()).then(|| "the exact number of charges is unknown".to_owned())
+    }
+
+    /// Older files give `expect.charges` as a total over all tasks. If that total matches, says how to update the file.
+    fn total_charges_hint(&self, tasks: &[OfTask<'_>]) -> Option<String> {
+        let expected = self.scenario().expect.as_ref()?.charges?.get();
+        let total: u32 = tasks.iter().map(|task| task.charges).sum();
+        if total != expected || tasks.iter().all(|task| task.charges == expected) {
+            return None;
+        }
+        let by_task: serde_json::Value = tasks.iter().map(|task| (&**task.id, task.charges)).collect();
+        Some(format!(
+            "expect.charges is per task, not a total: replace \"charges\": {expected} with \"tasks\": {by_task}"
+        ))
     }
 
     /// The scenario's warnings, followed by those that need the finished run.

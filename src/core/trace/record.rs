@@ -31,6 +31,8 @@ pub const VERSION: u32 = 1;
 pub const LINES_MAX: usize = 1_200_000;
 /// The latest allowed event time. This exceeds any simulated or imported run.
 pub const TIME_MAX: Time = Time::from_ms(10_000 * Span::MAX.as_ms());
+/// The note added to a run whose last line is incomplete.
+const TRUNCATED: &str = "The record is truncated in the middle of a line: later events are missing.";
 
 #[derive(Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
@@ -104,6 +106,12 @@ fn write(out: &mut String, line: &Line) {
     _ = writeln!(out, "{text}");
 }
 
+/// Whether a record was read to the end of its run. Otherwise later effects may be missing from it.
+pub fn is_complete(trace: &Trace) -> bool {
+    let mut notes = trace.observed().into_iter().flat_map(|observed| &observed.notes);
+    trace.has_ended() && notes.all(|note| note.as_str() != TRUNCATED)
+}
+
 /// Serializes a whole trace.
 pub fn to_text(trace: &Trace) -> String {
     Writer::default().lines(trace)
@@ -164,8 +172,7 @@ impl Reader {
     pub fn last_line(&mut self, text: &str) -> Result<(), Errors> {
         let Err(errors) = self.line(text) else { return Ok(()) };
         let Some(trace) = &mut self.trace else { return Err(errors) };
-        let breaks_off = "The record is truncated in the middle of a line: later events are missing.";
-        trace.amend(|observed| observed.notes.push(Text::new(breaks_off)));
+        trace.amend(|observed| observed.notes.push(Text::new(TRUNCATED)));
         Ok(())
     }
 

@@ -6,8 +6,8 @@ use super::json::{self, RunForm};
 use super::junit::{Case, Found, suite};
 use super::shown;
 use crate::model::Text;
-use crate::trace::Trace;
 use crate::trace::judgement::OfAgent;
+use crate::trace::{Kind, Trace, record};
 
 /// The result of checking one file.
 #[derive(Clone, Debug)]
@@ -22,9 +22,23 @@ pub struct Checked {
 
 impl Checked {
     /// Checks a run. With `strict`, warnings are failures.
-    pub fn of(file: Text, run: Trace, strict: bool) -> Self {
-        let mut why = run.amiss();
-        let warnings = run.all_warnings();
+    pub fn of(file: Text, mut run: Trace, strict: bool) -> Self {
+        let mut why = Vec::new();
+        if !record::is_complete(&run) {
+            why.push("the record stops before the end of the run".to_owned());
+            run.amend(|observed| observed.ledger_known = false);
+        }
+        why.extend(run.amiss());
+        let mut warnings = run.all_warnings();
+        if let Some(observed) = run.observed() {
+            // The notes name the option that would settle an unknown verdict.
+            if run.unseen_ledger().is_some() {
+                why.extend(observed.notes.iter().map(|note| note.trim_end_matches('.').to_owned()));
+            }
+            if run.scenario().expect.is_none() && run.worst() == Kind::FalseFailure {
+                warnings.push("The client reported failure, but its task took effect.".to_owned());
+            }
+        }
         if strict {
             why.extend(warnings.iter().map(|warning| format!("--strict: {}", warning.trim_end_matches('.'))));
         }
@@ -40,10 +54,12 @@ impl Checked {
         let agents = self.run.of_agents();
         let tasks = self.run.of_tasks();
         let tasks: Vec<String> = match tasks.as_slice() {
+            _ if self.run.unseen_ledger().is_some() => vec!["verdict unknown".to_owned()],
             [one] => vec![one.counted()],
             several => several.iter().map(|task| format!("{}: {}", shown(task.id), task.counted())).collect(),
         };
         let said = |agent: &OfAgent<'_>| match agents.len() {
+            1 if self.run.misses_report() => "no report observed".to_owned(),
             1 => format!("agent reported: {}", agent.flagged()),
             _ => format!("{} reported: {}", agent.whose(), agent.flagged()),
         };
