@@ -6,6 +6,7 @@
 mod args;
 pub mod by_name;
 pub mod contract;
+mod deprecated;
 pub mod draw;
 pub mod effect;
 pub mod fault;
@@ -23,6 +24,8 @@ pub mod text;
 pub mod time;
 
 pub use contract::Contract;
+#[allow(deprecated, reason = "kept at its released path")]
+pub use deprecated::cast;
 pub use effect::Effect;
 pub use fault::{Fault, FaultPlan};
 pub use participants::{AgentId, ArgsId, Participants, TaskId};

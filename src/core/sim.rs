@@ -4,6 +4,7 @@
 
 mod agent;
 pub mod alternatives;
+mod deprecated;
 pub mod details;
 mod harness;
 pub mod live;
@@ -12,6 +13,8 @@ mod queue;
 mod service;
 mod store;
 
+#[allow(deprecated, reason = "kept at its released path")]
+pub use deprecated::{Prepared, key_reuse, remedy};
 pub use store::{KeyReuse, key_reuse_under};
 
 use std::sync::Arc;

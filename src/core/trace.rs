@@ -4,6 +4,7 @@
 //! Every view is a pure function of a trace and a time. A live trace can grow between views.
 
 pub mod cause;
+mod deprecated;
 pub mod divergence;
 pub mod event;
 pub mod feed;
@@ -22,6 +23,8 @@ pub mod timeline;
 pub mod world;
 
 pub use cause::Link;
+#[allow(deprecated, reason = "kept at its released path")]
+pub use deprecated::{Fate, Outcome, Parting, first_parting, parting};
 pub use divergence::{Divergence, divergence, first_divergence};
 pub use event::{
     Answer, ChargeId, Delivery, Event, Key, KeyId, Message, MessageId, Notice, Payload, Recorder, Refusal, Report, What,

@@ -3,6 +3,7 @@
 mod advise;
 mod boundaries;
 mod clients;
+mod deprecated;
 mod effects;
 mod evidence;
 mod export;

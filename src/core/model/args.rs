@@ -102,9 +102,10 @@ impl From<Fields> for Args {
     }
 }
 
+/// An amount in cents, from 1 to [`Args::AMOUNT_MAX`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(transparent)]
-struct Cents(u64);
+pub struct Cents(pub(super) u64);
 
 schema!(Cents, |_| schemars::json_schema!({ "type": "integer", "minimum": 1, "maximum": Args::AMOUNT_MAX }));
 

@@ -13,6 +13,7 @@ mod delivery;
 mod delivery_form;
 mod file;
 
+pub use super::deprecated::{LookupFate, RequestFate, ResponseFate, ServiceFate};
 pub use delivery::{Copies, LookupOutcome, MessageDelivery, RequestDelivery, ServiceOutcome};
 pub use delivery_form::DelayFields;
 
@@ -108,7 +109,7 @@ pub struct Pause {
 }
 
 /// How an outage appears to a client.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum OutageAnswer {

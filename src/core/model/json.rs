@@ -30,11 +30,14 @@
 //! [RFC 7493]: https://www.rfc-editor.org/rfc/rfc7493
 
 mod de;
+mod deprecated;
 mod document;
 mod error;
 mod forms;
 
 pub use de::described;
+#[allow(deprecated, reason = "kept at its released path")]
+pub use deprecated::{Kind, Member, Node, Number, parse};
 pub use document::{BYTES_MAX, DEPTH_MAX, Document, WHOLE_MAX, utf8};
 pub use error::{Error, Errors, one_of, quote};
 pub use forms::{preset_or, text, text_or, whole};

@@ -10,6 +10,9 @@
 use serde_json::Value;
 use sha2::{Digest, Sha256};
 
+#[allow(deprecated, reason = "kept at its released path")]
+pub use super::deprecated::{Fingerprint, args_from_str};
+
 /// The first 12 hex digits of SHA-256.
 pub fn fingerprint(bytes: &[u8]) -> String {
     hex(&Sha256::digest(bytes)[..6])

@@ -55,7 +55,7 @@ pub fn exactness(error: f64) -> Option<String> {
 }
 
 /// A whole number from `MIN` to `MAX`, both included.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
 #[serde(transparent)]
 pub struct WholeNumber<const MIN: u32, const MAX: u32>(u32);
 

@@ -13,7 +13,7 @@ use super::time::Time;
 use super::{Scenario, key};
 
 /// An agent's index in the scenario, from 0.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct AgentId(pub(crate) u8);
 
@@ -34,7 +34,7 @@ impl std::fmt::Display for AgentId {
 }
 
 /// A task's index, from 0, in order of first appearance.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct TaskId(pub(crate) u32);
 
@@ -46,7 +46,7 @@ impl TaskId {
 }
 
 /// The index of a set of arguments (original or drifted), from 0.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct ArgsId(pub(crate) u32);
 
@@ -218,14 +218,14 @@ impl<'a> Participants<'a> {
 }
 
 /// Tasks, arguments and agents, each indexed by id.
-struct Numbered<'a> {
+pub(super) struct Numbered<'a> {
     tasks: Vec<&'a Task>,
-    args: Vec<(TaskId, Args)>,
+    pub(super) args: Vec<(TaskId, Args)>,
     agents: Vec<AgentSpec<'a>>,
 }
 
 impl<'a> Numbered<'a> {
-    fn of(scenario: &'a Scenario) -> Self {
+    pub(super) fn of(scenario: &'a Scenario) -> Self {
         let mut all = Self { tasks: Vec::new(), args: Vec::new(), agents: Vec::new() };
         for (task, strategy, starts_at) in scenario.players().take(Scenario::AGENTS_MAX) {
             let task_id = TaskId(number(place(&mut all.tasks, |known| known.id == task.id, || task)));

@@ -14,6 +14,7 @@ mod backoff;
 mod retry_on;
 mod words;
 
+pub use super::deprecated::OnRefused;
 pub use backoff::{Backoff, Factor, Jitter};
 pub use retry_on::{RetryOn, Trouble};
 
@@ -100,7 +101,7 @@ pub struct Strategy {
 pub type Attempts = WholeNumber<1, 1_000>;
 
 /// Which idempotency key an attempt carries.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum KeyPolicy {
@@ -117,7 +118,7 @@ pub enum KeyPolicy {
 }
 
 /// How the agent checks for an existing charge before it retries.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum Verify {
@@ -140,7 +141,7 @@ impl Verify {
 }
 
 /// The agent's action after an unsuccessful attempt.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 #[cfg_attr(feature = "schema", schemars(transform = both_words_for_failing))]
@@ -158,7 +159,7 @@ pub enum Reaction {
 }
 
 /// The status to report when no attempts are left.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 #[cfg_attr(feature = "schema", schemars(transform = both_words_for_failing))]
@@ -174,7 +175,7 @@ pub enum OnExhausted {
 }
 
 /// How the client caches successes.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum Memo {
@@ -241,7 +242,7 @@ pub struct Crash {
 }
 
 /// Whether state survives a crash.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum Survival {

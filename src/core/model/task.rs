@@ -4,6 +4,7 @@ use serde::{Deserialize, Deserializer, Serialize};
 
 pub use super::args::{Args, money, payee};
 use super::by_name::{present, schema};
+pub use super::deprecated::Cents;
 use super::effect::Effect;
 use super::text::Text;
 
@@ -32,7 +33,7 @@ impl Task {
 }
 
 /// A task id or tool name: sanitised text of 1 to [`Name::LONGEST`] characters.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
 #[serde(transparent)]
 pub struct Name(Text);
 

@@ -36,7 +36,7 @@ pub fn reason(error: &io::Error, thing: &str, to_do: &str) -> String {
 }
 
 /// Text that is safe to print: every character is visible or a plain space.
-#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(from = "String")]
 #[cfg_attr(feature = "schema", schemars(inline, description = ""))]

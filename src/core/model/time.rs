@@ -11,13 +11,13 @@ use super::json::{self, quote};
 use super::number::thousands;
 
 /// An instant of a run: milliseconds since its start.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct Time(u64);
 
 /// A length of time in milliseconds, from 0 to [`Span::MAX`]. Written as a whole number and a unit:
 /// `250ms`, `90s`, `15m`, `24h`.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Span(u64);
 
 /// Duration units and their lengths in milliseconds.

@@ -23,7 +23,7 @@ pub struct Link {
 }
 
 /// The role of a [`Link`] in its chain.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Kind {
     /// The service committed the charge.
     Charge,

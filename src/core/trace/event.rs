@@ -231,6 +231,7 @@ macro_rules! service_event {
     };
 }
 
+pub use super::deprecated::Fate;
 pub use {agent_event, any_event, attempt_event, ledger_event, service_event, wire_event};
 
 /// Defines 1-based id types and their display formats.
@@ -238,7 +239,7 @@ macro_rules! numbers {
     ($($(#[$doc:meta])* $name:ident: $shown:literal;)+) => {
         $(
             $(#[$doc])*
-            #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+            #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
             #[serde(transparent)]
             pub struct $name(WholeNumber<1, { u32::MAX }>);
 
@@ -435,14 +436,14 @@ pub enum Refusal {
 }
 
 /// The index of a real client's idempotency key, from 0.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct KeyId(pub(crate) u32);
 
 index!(KeyId);
 
 /// A compact reference to an idempotency key. [`super::Trace::key_text`] gives its text.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", rename_all_fields = "camelCase", deny_unknown_fields)]
 pub enum Key {
     /// The intent key of a task with these arguments.

@@ -3,12 +3,14 @@
 use serde::Serialize;
 use strum::IntoStaticStr;
 
+#[allow(deprecated, reason = "kept at its released path")]
+pub use super::deprecated::Outcome;
 use super::event::{Event, Recorder, Report, What, agent_event, any_event, service_event};
 pub use crate::model::kind::Kind;
 use crate::model::{AgentId, Participants, Scenario, TaskId, Time};
 
 /// How often a task took effect, ordered from best to worst.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, IntoStaticStr, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, IntoStaticStr, Serialize)]
 #[strum(serialize_all = "kebab-case", const_into_str)]
 #[serde(rename_all = "kebab-case")]
 pub enum Verdict {

@@ -2,7 +2,7 @@
 
 use super::state::State;
 use super::timeline::Timeline;
-use super::world::{Attempt, Belief, Charge, Doing, Gap, Lookup, OnWire};
+pub use super::world::{Attempt, Belief, Charge, Doing, Gap, Lookup, OnWire};
 use super::{Report, Trace};
 use crate::model::{AgentId, Time};
 
@@ -21,6 +21,8 @@ pub struct Snapshot<'a> {
     pub ledger: &'a [Charge],
     /// Whether the run has ended.
     pub ended: bool,
+    /// The number of events applied.
+    pub(super) events: usize,
     timeline: &'a Timeline,
     state: State,
 }
@@ -28,15 +30,20 @@ pub struct Snapshot<'a> {
 impl<'a> Snapshot<'a> {
     /// The state of `trace` at time `at`.
     pub fn at(trace: &'a Trace, at: Time) -> Self {
+        Self::after(trace, trace.log.until(at), at)
+    }
+
+    pub(super) fn after(trace: &'a Trace, events: usize, at: Time) -> Self {
         let log = &trace.log;
         let timeline = trace.timeline();
-        let state = timeline.state(log, log.until(at));
+        let state = timeline.state(log, events);
         Self {
             at,
             report: state.agents[0].report,
             wire: state.wire(log),
             ledger: &timeline.ledger[..state.charges],
             ended: state.ended,
+            events,
             timeline,
             state,
         }

@@ -11,7 +11,7 @@ use crate::model::text::capital;
 use crate::model::{Effect, Span, Time};
 
 /// The party that an event is attributed to.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, IntoStaticStr)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, IntoStaticStr)]
 #[strum(serialize_all = "lowercase", const_into_str)]
 pub enum Who {
     /// The agent or its transport.

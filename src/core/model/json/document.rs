@@ -216,12 +216,12 @@ impl<'a> Source<'a> {
 /// [`Document::parse`] validates the syntax before anything else.
 const SEEN_TO: &str = "the syntax was already validated";
 
-fn items(raw: &RawValue) -> Vec<&RawValue> {
+pub(super) fn items(raw: &RawValue) -> Vec<&RawValue> {
     serde_json::from_str(raw.get()).expect(SEEN_TO)
 }
 
 /// The raw fields of an object, including duplicates.
-fn members(raw: &RawValue) -> Vec<(&RawValue, &RawValue)> {
+pub(super) fn members(raw: &RawValue) -> Vec<(&RawValue, &RawValue)> {
     struct Pairs;
     impl<'de> Visitor<'de> for Pairs {
         type Value = Vec<(&'de RawValue, &'de RawValue)>;
@@ -274,7 +274,7 @@ pub fn utf8(bytes: Vec<u8>) -> Result<String, Error> {
 }
 
 /// Line and column of a byte in a text, the column in characters.
-fn place(text: &str, offset: usize) -> (usize, usize) {
+pub(super) fn place(text: &str, offset: usize) -> (usize, usize) {
     let before = &text[..char_start(text, offset)];
     let line_start = before.rfind('\n').map_or(0, |newline| newline + 1);
     (before.matches('\n').count() + 1, before[line_start..].chars().count() + 1)

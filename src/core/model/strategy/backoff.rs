@@ -10,7 +10,7 @@ use crate::model::number::WholeNumber;
 use crate::model::time::Span;
 
 /// Exponential backoff with optional jitter. Written as an object, or as a duration for a fixed delay.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct Backoff {
     /// The first delay.
     pub first: Span,
@@ -26,7 +26,7 @@ pub struct Backoff {
 pub type Factor = WholeNumber<1, 10>;
 
 /// How a delay is randomised ("Exponential Backoff And Jitter", AWS Architecture Blog, 2015).
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum Jitter {

@@ -1,0 +1,300 @@
+//! Finds the smallest strategy change that makes one run correct.
+//!
+//! Tries every change of one field, then of two. Results are ranked by outcome, by the number of other faults they
+//! survive, by report time, and finally by field order.
+
+use crate::model::strategy::{Attempts, Backoff, KeyPolicy, Memo, OnExhausted, Reaction, Strategy, Survival, Verify};
+use crate::model::{Fault, Scenario, Span, Time};
+use crate::sim::{Prepared, Simulator, TooManyEvents, simulate};
+use crate::trace::{Kind, Outcome, Tally, Trace, What};
+
+/// A change to one field of a strategy.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Change {
+    /// Sets `key`.
+    Key(KeyPolicy),
+    /// Sets `verify`.
+    Verify(Verify),
+    /// Sets `maxAttempts`.
+    MaxAttempts(Attempts),
+    /// Sets `timeout`.
+    Timeout(Span),
+    /// Sets `backoff`.
+    Backoff(Span),
+    /// Sets `verifyAfter`.
+    VerifyAfter(Span),
+    /// Sets `onRefused`.
+    OnRefused(Reaction),
+    /// Sets `onTimeout`.
+    OnTimeout(Reaction),
+    /// Sets `onServerError`.
+    OnServerError(Reaction),
+    /// Sets `onUnverified`.
+    OnUnverified(Reaction),
+    /// Sets `onExhausted`.
+    OnExhausted(OnExhausted),
+    /// Sets `memo`.
+    Memo(Memo),
+    /// Sets `transport.repeatsKey`.
+    TransportRepeatsKey(bool),
+    /// Sets `crash.key`.
+    CrashKey(Survival),
+    /// Sets `crash.progress`.
+    CrashProgress(Survival),
+}
+
+/// A set of changes that makes the run correct.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Remedy {
+    /// At most one change per field.
+    pub changes: Vec<Change>,
+    /// The worst resulting outcome of any agent.
+    pub kind: Kind,
+    /// The result for the first agent.
+    pub outcome: Outcome,
+    /// The number of given faults under which the changed strategy is right.
+    pub holds_under: usize,
+}
+
+/// The result of [`search`].
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Search {
+    /// The number of candidates tried.
+    pub tried: usize,
+    /// The number of fields changed: 1, or 2 if no single change worked.
+    pub fields: usize,
+    /// The number of faults that each remedy was also tested under.
+    pub faults: usize,
+    /// The remedies, best first.
+    pub remedies: Vec<Remedy>,
+}
+
+/// The maximum number of values tried for a duration.
+const SPANS_MAX: usize = 16;
+
+/// Searches for remedies and tests each under `faults`. Fails if the unchanged run has too many events.
+pub fn search(scenario: &Scenario, faults: &[Fault]) -> Result<Search, TooManyEvents> {
+    let trace = simulate(scenario)?;
+    let changes = candidates(&trace);
+    let mut trial = Trial { simulator: Simulator::default(), scenario, faults };
+    let singles: Vec<Vec<Change>> = changes.iter().map(|change| vec![*change]).collect();
+    let remedies = trial.all(&singles);
+    if !remedies.is_empty() {
+        return Ok(Search { tried: singles.len(), fields: 1, faults: faults.len(), remedies });
+    }
+    let pairs: Vec<Vec<Change>> = changes
+        .iter()
+        .enumerate()
+        .flat_map(|(n, first)| changes[n + 1..].iter().map(move |second| vec![*first, *second]))
+        .filter(|pair| pair[0].field() != pair[1].field())
+        .collect();
+    let remedies = trial.all(&pairs);
+    Ok(Search { tried: singles.len() + pairs.len(), fields: 2, faults: faults.len(), remedies })
+}
+
+struct Trial<'a> {
+    simulator: Simulator,
+    scenario: &'a Scenario,
+    faults: &'a [Fault],
+}
+
+impl Trial<'_> {
+    /// The candidates that work, best first.
+    fn all(&mut self, sets: &[Vec<Change>]) -> Vec<Remedy> {
+        let mut remedies: Vec<Remedy> = sets.iter().filter_map(|changes| self.one(changes)).collect();
+        // The sort is stable, so ties stay in field order.
+        remedies.sort_by_key(|remedy| {
+            let reported_at = remedy.outcome.report.map(|(at, _)| at);
+            (remedy.kind, std::cmp::Reverse(remedy.holds_under), reported_at)
+        });
+        remedies
+    }
+
+    fn one(&mut self, changes: &[Change]) -> Option<Remedy> {
+        let mut other = self.scenario.clone();
+        for change in changes {
+            change.apply(&mut other.strategy);
+        }
+        // Skip invalid combinations.
+        other.check().ok()?;
+        let prepared = Prepared::new(&other);
+        let tally = self.simulator.count(&other).ok()?;
+        let kind = tally.worst(prepared.cast());
+        // An honest unknown does no harm, so it counts as a remedy.
+        if kind > Kind::HonestUnknown {
+            return None;
+        }
+        let mut holds_under = 0;
+        for fault in self.faults {
+            let mut tally = Tally::default();
+            let ended = self.simulator.run_under(&prepared, &fault.plan, other.seed, &mut tally);
+            holds_under += usize::from(ended.is_ok() && tally.worst(prepared.cast()) == Kind::Right);
+        }
+        Some(Remedy { changes: changes.to_vec(), kind, outcome: tally.outcome(), holds_under })
+    }
+}
+
+impl Change {
+    /// The field's name in a scenario file.
+    pub const fn field(self) -> &'static str {
+        match self {
+            Self::Key(_) => "key",
+            Self::Verify(_) => "verify",
+            Self::MaxAttempts(_) => "maxAttempts",
+            Self::Timeout(_) => "timeout",
+            Self::Backoff(_) => "backoff",
+            Self::VerifyAfter(_) => "verifyAfter",
+            Self::OnTimeout(_) => "onTimeout",
+            Self::OnServerError(_) => "onServerError",
+            Self::OnUnverified(_) => "onUnverified",
+            Self::OnRefused(_) => "onRefused",
+            Self::OnExhausted(_) => "onExhausted",
+            Self::Memo(_) => "memo",
+            Self::TransportRepeatsKey(_) => "transport.repeatsKey",
+            Self::CrashKey(_) => "crash.key",
+            Self::CrashProgress(_) => "crash.progress",
+        }
+    }
+
+    /// Applies the change.
+    pub fn apply(self, strategy: &mut Strategy) {
+        match self {
+            Self::Key(key) => strategy.key = key,
+            Self::Verify(verify) => strategy.verify = verify,
+            Self::MaxAttempts(attempts) => strategy.max_attempts = attempts,
+            Self::Timeout(timeout) => strategy.timeout = timeout,
+            Self::Backoff(pause) => strategy.backoff = Backoff::fixed(pause),
+            Self::VerifyAfter(span) => strategy.verify_after = span,
+            Self::OnTimeout(reaction) => strategy.on_timeout = reaction,
+            Self::OnServerError(reaction) => strategy.on_server_error = reaction,
+            Self::OnUnverified(reaction) => strategy.on_unverified = reaction,
+            Self::OnRefused(reaction) => strategy.on_refused = reaction,
+            Self::OnExhausted(report) => strategy.on_exhausted = report,
+            Self::Memo(memo) => strategy.memo = memo,
+            Self::TransportRepeatsKey(repeats) => {
+                strategy.transport.iter_mut().for_each(|transport| transport.repeats_key = repeats);
+            }
+            Self::CrashKey(kept) => strategy.crash.iter_mut().for_each(|crash| crash.key = kept),
+            Self::CrashProgress(kept) => strategy.crash.iter_mut().for_each(|crash| crash.progress = kept),
+        }
+    }
+
+    fn value(self) -> serde_json::Value {
+        match self {
+            Self::Key(key) => serde_json::json!(key),
+            Self::Verify(verify) => serde_json::json!(verify),
+            Self::MaxAttempts(attempts) => serde_json::json!(attempts),
+            Self::Timeout(span) | Self::Backoff(span) | Self::VerifyAfter(span) => serde_json::json!(span),
+            Self::OnRefused(reaction)
+            | Self::OnTimeout(reaction)
+            | Self::OnServerError(reaction)
+            | Self::OnUnverified(reaction) => serde_json::json!(reaction),
+            Self::OnExhausted(report) => serde_json::json!(report),
+            Self::Memo(memo) => serde_json::json!(memo),
+            Self::TransportRepeatsKey(repeats) => serde_json::json!(repeats),
+            Self::CrashKey(kept) | Self::CrashProgress(kept) => serde_json::json!(kept),
+        }
+    }
+}
+
+/// Formats as `key: per-intent`.
+impl std::fmt::Display for Change {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        let value = self.value();
+        match value.as_str() {
+            Some(word) => write!(f, "{}: {word}", self.field()),
+            None => write!(f, "{}: {value}", self.field()),
+        }
+    }
+}
+
+/// Every single-field change to try.
+fn candidates(trace: &Trace) -> Vec<Change> {
+    let strategy = &trace.scenario().strategy;
+    let attempts = strategy.max_attempts.get();
+    let attempts = [1, 2, attempts.saturating_sub(1), attempts + 1, attempts.saturating_mul(2)];
+    let mut changes: Vec<Change> = Vec::new();
+    // Longer-lived keys come first, so that they win ties.
+    let keys = [KeyPolicy::PerIntent, KeyPolicy::PerRun, KeyPolicy::AfterFirst, KeyPolicy::PerAttempt, KeyPolicy::None];
+    let reactions = [Reaction::Retry, Reaction::Fail, Reaction::Escalate];
+    changes.extend(keys.map(Change::Key));
+    let verify = [Verify::ByKey, Verify::LookAlikeSince, Verify::LookAlike, Verify::None];
+    changes.extend(verify.map(Change::Verify));
+    changes.extend(attempts.iter().filter_map(|n| Attempts::try_from(u64::from(*n)).ok()).map(Change::MaxAttempts));
+    changes.extend(timeouts(trace).into_iter().map(Change::Timeout));
+    changes.extend(backoffs(trace).into_iter().map(Change::Backoff));
+    changes.extend(verify_afters(trace).into_iter().map(Change::VerifyAfter));
+    changes.extend(reactions.map(Change::OnRefused));
+    changes.extend([OnExhausted::Failed, OnExhausted::Escalate].map(Change::OnExhausted));
+    changes.extend(reactions.map(Change::OnTimeout));
+    changes.extend(reactions.map(Change::OnServerError));
+    changes.extend(reactions.map(Change::OnUnverified));
+    changes.extend([Memo::ByTask, Memo::ByArguments].map(Change::Memo));
+    changes.extend([true, false].map(Change::TransportRepeatsKey));
+    changes.extend([Survival::Kept, Survival::Lost].map(Change::CrashKey));
+    changes.extend([Survival::Kept, Survival::Lost].map(Change::CrashProgress));
+    // Drop no-ops and repeats.
+    let mut tried: Vec<Change> = Vec::new();
+    for change in changes {
+        let mut other = strategy.clone();
+        change.apply(&mut other);
+        if other != *strategy && !tried.contains(&change) {
+            tried.push(change);
+        }
+    }
+    tried
+}
+
+/// Half and double the timeout, and just long enough for each arrival.
+fn timeouts(trace: &Trace) -> Vec<Span> {
+    let timeout = trace.scenario().strategy.timeout.as_ms();
+    let starts: Vec<Time> = instants(trace, |what| matches!(what, What::AttemptStarted { .. })).collect();
+    let answers = instants(trace, |what| matches!(what, What::Arrived(_) | What::ArrivedToNobody(_)));
+    let waits = answers.flat_map(|at| starts.iter().filter(move |start| **start < at).map(move |start| at - *start));
+    sensible([Span::ms(timeout / 2), Span::ms(timeout.saturating_mul(2))].into_iter().chain(waits))
+        .into_iter()
+        .filter(|span| *span > Span::ZERO)
+        .collect()
+}
+
+/// Zero, double, and delays that line the next message up with each late commit.
+fn backoffs(trace: &Trace) -> Vec<Span> {
+    let scenario = trace.scenario();
+    let backoff = scenario.strategy.backoff.first.as_ms();
+    let timeouts: Vec<Time> = instants(trace, |what| matches!(what, What::TimedOut { .. })).collect();
+    let charges = instants(trace, |what| matches!(what, What::Committed { .. }));
+    let pauses = charges.flat_map(|at| {
+        let latency = scenario.network.latency;
+        let after = timeouts.iter().filter(move |out| **out < at);
+        after.flat_map(move |out| [at.back(latency).since(*out), at - *out])
+    });
+    sensible([Span::ZERO, Span::ms(backoff.saturating_mul(2))].into_iter().chain(pauses))
+}
+
+/// Waits that make a lookup arrive exactly at a commit.
+fn verify_afters(trace: &Trace) -> Vec<Span> {
+    let latency = trace.scenario().network.latency;
+    let starts: Vec<Time> = instants(trace, |what| matches!(what, What::AttemptStarted { .. })).collect();
+    let charges = instants(trace, |what| matches!(what, What::Committed { .. }));
+    let waits = charges.flat_map(|at| {
+        starts.iter().filter(move |start| **start < at).map(move |start| at.back(latency).since(*start))
+    });
+    sensible(waits)
+}
+
+fn instants(trace: &Trace, is: impl Fn(What) -> bool) -> impl Iterator<Item = Time> {
+    trace.events().iter().filter(move |event| is(event.what)).map(|event| event.at)
+}
+
+/// Sorts, deduplicates and limits the candidate durations.
+fn sensible(spans: impl Iterator<Item = Span>) -> Vec<Span> {
+    let mut spans: Vec<Span> = spans.filter(|span| *span <= Span::MAX).collect();
+    spans.sort_unstable();
+    spans.dedup();
+    // Keep an evenly spaced sample.
+    let last = spans.len().saturating_sub(1);
+    if spans.len() > SPANS_MAX {
+        spans = (0..SPANS_MAX).map(|n| spans[n * last / (SPANS_MAX - 1)]).collect();
+    }
+    spans
+}

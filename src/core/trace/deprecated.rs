@@ -1,0 +1,118 @@
+//! Names and entry points from earlier releases, re-exported at their original paths.
+#![allow(deprecated, reason = "these items refer to each other")]
+
+use std::ops::Deref;
+use std::sync::LazyLock;
+
+use super::world::Gap;
+use super::{Event, Kind, Report, Snapshot, Tally, Trace, Verdict};
+use crate::model::{Scenario, Time};
+
+#[deprecated(note = "renamed")]
+pub use super::{
+    Delivery as Fate,
+    divergence::{Divergence as Parting, first_divergence as first_parting},
+};
+
+/// The earlier name of [`divergence`](mod@super::divergence).
+#[deprecated(note = "use `trace::divergence`")]
+pub mod parting {
+    pub use crate::trace::divergence::{
+        Divergence as Parting, divergence as parting, first_divergence as first_parting,
+    };
+}
+pub use parting::parting;
+
+/// The result for the first agent and its task.
+#[deprecated(note = "use `Trace::verdict` and `Trace::worst`")]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Outcome {
+    /// The number of charges for the task.
+    pub charges: u32,
+    /// The time and status of the agent's report.
+    pub report: Option<(Time, Report)>,
+}
+
+impl Outcome {
+    /// The verdict for the task.
+    pub const fn verdict(&self) -> Verdict {
+        Verdict::of(self.charges)
+    }
+
+    /// The verdict combined with the report.
+    pub fn kind(&self) -> Kind {
+        Kind::of(self.verdict(), self.report.map(|(_, report)| report))
+    }
+
+    /// Whether this is a duplicate that was reported as completed.
+    pub fn is_quiet(&self) -> bool {
+        self.kind() == Kind::QuietDuplicate
+    }
+}
+
+impl Tally {
+    /// The result for the first agent and its task.
+    #[deprecated(note = "use `verdict` and `report`")]
+    pub fn outcome(&self) -> Outcome {
+        Outcome { charges: u32::from(self.by_task[0]), report: self.report() }
+    }
+}
+
+/// Keeps `Tally::of(&trace)` compiling now that [`Tally::of`] takes events. Prefer [`Trace::events`].
+impl Deref for Trace {
+    type Target = [Event];
+
+    fn deref(&self) -> &[Event] {
+        self.events()
+    }
+}
+
+impl Trace {
+    /// The events after `after`, up to and including `until`.
+    #[deprecated(note = "use `during`")]
+    pub fn between(&self, after: Option<Time>, until: Time) -> &[Event] {
+        let events = self.during(Time::ZERO, until);
+        &events[events.partition_point(|event| Some(event.at) <= after)..]
+    }
+}
+
+static EMPTY: LazyLock<Trace> = LazyLock::new(|| Trace::new(Scenario::presets().next().expect("a preset").into()));
+
+impl<'a> Snapshot<'a> {
+    /// The state before the first event of any run.
+    #[deprecated(note = "use `Snapshot::at`")]
+    pub fn before() -> Self {
+        Self::at(&EMPTY, Time::ZERO)
+    }
+
+    /// Advances by `event`, which must be the next event of `trace`.
+    #[deprecated(note = "use `Snapshot::at`")]
+    pub fn apply(&mut self, trace: &'a Trace, event: &Event) {
+        *self = Self::after(trace, self.events + 1, event.at);
+    }
+
+    /// The largest gap of any agent.
+    #[deprecated(note = "use `gap_of`")]
+    pub fn gap(&self) -> Gap {
+        self.attempts().map(|attempt| self.gap_of(attempt.agent)).max().unwrap_or(Gap::None)
+    }
+}
+
+impl Gap {
+    /// The periods with a constant gap, as `(start, end, gap)`.
+    #[deprecated(note = "use `Trace::books`")]
+    pub fn stretches(trace: &Trace) -> Vec<(Time, Time, Self)> {
+        let mut stretches = Vec::new();
+        let mut start = Time::ZERO;
+        let mut gap = Self::None;
+        for &(at, status) in trace.books(trace.end()) {
+            if status.gap != gap {
+                stretches.push((start, at, gap));
+                start = at;
+                gap = status.gap;
+            }
+        }
+        stretches.push((start, trace.end(), gap));
+        stretches
+    }
+}
