@@ -1,21 +1,22 @@
-//! The command line: what each command prints, what it refuses, and how it ends.
+//! The command line: output, errors and exit codes.
 
 use std::ffi::OsStr;
-use std::fs::{self, File, Permissions};
-use std::os::unix::ffi::OsStrExt;
-use std::os::unix::fs::PermissionsExt;
+use std::fs::{self, File};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
+#[cfg(unix)]
+use std::{fs::Permissions, os::unix::ffi::OsStrExt, os::unix::fs::PermissionsExt};
 
 use insta::assert_snapshot;
 use retryscope::model::Scenario;
 use retryscope::model::text::is_hidden;
 use retryscope::sim::simulate;
+use retryscope::trace::Observed;
 use retryscope::trace::record::to_text;
 use serde_json::{Value, json};
 
 /// Exit status, standard output and standard error.
-type Ran = (i32, String, String);
+type Output = (i32, String, String);
 
 fn program() -> Command {
     let mut program = Command::new(env!("CARGO_BIN_EXE_retryscope"));
@@ -23,12 +24,12 @@ fn program() -> Command {
     program
 }
 
-fn run<S: AsRef<OsStr>>(args: impl IntoIterator<Item = S>) -> Ran {
-    ran(program().args(args))
+fn run<S: AsRef<OsStr>>(args: impl IntoIterator<Item = S>) -> Output {
+    capture(program().args(args))
 }
 
-/// What a program printed, which is never anything that a terminal would not show.
-fn ran(command: &mut Command) -> Ran {
+/// Runs a command and asserts that its output has no control characters or raw OS errors.
+fn capture(command: &mut Command) -> Output {
     let output = command.output().unwrap();
     let text = |bytes| String::from_utf8(bytes).expect("output is UTF-8");
     let out = text(output.stdout);
@@ -44,8 +45,8 @@ fn ran(command: &mut Command) -> Ran {
     (output.status.code().expect("an exit status"), out, err)
 }
 
-/// What a command prints that is to end well.
-fn fine<S: AsRef<OsStr>>(args: impl IntoIterator<Item = S>) -> String {
+/// The standard output of a command that must succeed without warnings.
+fn stdout_of<S: AsRef<OsStr>>(args: impl IntoIterator<Item = S>) -> String {
     let (status, out, err) = run(args);
     assert_eq!((status, err.as_str()), (0, ""));
     out
@@ -55,7 +56,7 @@ fn parsed(json: &str) -> Value {
     serde_json::from_str(json).unwrap_or_else(|error| panic!("{error}: {json}"))
 }
 
-/// A file of that name, in a directory of the test's own.
+/// Writes a file in a directory named after the test.
 fn file(test: &str, name: impl AsRef<Path>, content: impl AsRef<[u8]>) -> PathBuf {
     let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join(test);
     fs::create_dir_all(&folder).unwrap();
@@ -71,8 +72,8 @@ fn preset(test: &str, strategy: &str, fault: &str) -> PathBuf {
 }
 
 #[test]
-fn the_summary_is_a_table_by_fault_and_the_counts() {
-    assert_snapshot!(fine(["summary"]), @r#"
+fn summary_prints_the_stable_table() {
+    assert_snapshot!(stdout_of(["summary"]), @r#"
     none: nothing goes wrong
       naive retry          charges=1  ok         agent said: completed
       verify then retry    charges=1  ok         agent said: completed
@@ -112,50 +113,50 @@ fn the_summary_is_a_table_by_fault_and_the_counts() {
 }
 
 #[test]
-fn a_run_is_a_story_line_by_line() {
-    assert_snapshot!(fine(["run"]), @r#"
+fn run_narrates_each_event() {
+    assert_snapshot!(stdout_of(["run"]), @r#"
     Task: charge acme $49.00, exactly once (task-42, tool create_charge).
-    Strategy: Verify then retry. At most 3 attempts; each waits 30 s for an answer. The pause after each: 1 s. No idempotency key. After the pause it looks in the ledger for a charge of the same customer and amount. A refusal is tried again. Out of attempts, it reports: failed.
+    Strategy: Verify then retry. At most 3 attempts; each waits 30 s for a response. Backoff after each attempt: 1 s. No idempotency key. After the backoff it looks for a charge with the same customer and amount. A refusal is retried. Out of attempts, it reports: failed.
     Fault: late-commit: call 1: the request takes 90 s to arrive.
-    Service: keyed: a known key with the same arguments gets the first charge again; with other arguments it is refused; no key, or a new one, is a new charge.
-    Service: The same key sent again for another amount: refused, idempotency key reused with different parameters.
-    Network: 2 s each way. The world goes on for 1 h after the last report.
+    Service: keyed: a known idempotency key with the same arguments replays the first response; with different arguments it is refused; no key, or a new one, is a new charge.
+    Service: The same idempotency key reused for another amount: refused, idempotency key reused with different parameters.
+    Network: 2 s each way. The simulation continues for 1 h after the last report.
 
-    00:00 agent: Attempt 1 starts with no key and waits 30 s at most.
-    00:00 agent: Request #1 of attempt 1 leaves, and will take 90 s to arrive.
-    00:30 agent: Attempt 1 times out. The agent has seen no answer; it cannot know whether the charge was made.
-    00:30 agent: The agent pauses until 00:31.
-    00:31 agent: Before it goes on, the agent looks for the charge of attempt 1: lookup #2 leaves.
-    00:33 service: Lookup #2 reaches the service.
-    00:33 service: The service looks in the ledger: no charge for acme and $49.00 is there now.
-    00:33 service: The service answers lookup #2 with #3.
-    00:35 agent: The agent is told that no such charge was found.
-    00:35 agent: Attempt 2 starts with no key and waits 30 s at most.
-    00:35 agent: Request #4 of attempt 2 leaves.
-    00:37 service: Request #4 of attempt 2 reaches the service.
-    00:37 service: The service charges acme $49.00 for request #4: ch_1.
-    00:37 service: The service answers request #4 with #5.
-    00:39 agent: The answer #5 reaches the agent: attempt 2 succeeded, with ch_1.
+    00:00 agent: Attempt 1 starts with no idempotency key and a 30 s timeout.
+    00:00 agent: The agent sends request 1, which will take 90 s to arrive.
+    00:30 agent: Attempt 1 times out. With no response, the agent cannot know whether the charge was made.
+    00:30 agent: The agent backs off until 00:31.
+    00:31 agent: The agent checks whether attempt 1 made the charge: it sends lookup 1.
+    00:33 service: Lookup 1 reaches the service.
+    00:33 service: The lookup reads the ledger and finds no charge for acme and $49.00.
+    00:33 service: The service sends lookup result 1.
+    00:35 agent: The agent learns that the lookup found no charge.
+    00:35 agent: Attempt 2 starts with no idempotency key and a 30 s timeout.
+    00:35 agent: The agent sends request 2.
+    00:37 service: Request 2 reaches the service.
+    00:37 service: The service charges acme $49.00 for request 2: ch_1.
+    00:37 service: The service sends response 2.
+    00:39 agent: Response 2 reaches the agent: attempt 2 succeeded with ch_1.
     00:39 agent: The agent reports: completed.
-    01:30 service: Request #1 of attempt 1 reaches the service.
-    01:30 service: The service charges acme $49.00 for request #1: ch_2. This is charge number 2.
-    01:30 service: The service answers request #1 with #6.
-    01:32 agent: The answer #6 reaches the agent, but nobody is waiting for it any more.
-    01:32 world: Nothing is on its way any more. The run is over.
+    01:30 service: Request 1 reaches the service.
+    01:30 service: The service charges acme $49.00 for request 1: ch_2. This is charge number 2.
+    01:30 service: The service sends response 1.
+    01:32 agent: Response 1 arrives, but the agent is no longer waiting for it.
+    01:32 world: Nothing is in flight. The run is over.
 
     Ledger: 2 charges.
-    ch_1 at 00:37: acme, $49.00, no key.
-    ch_2 at 01:30: acme, $49.00, no key.
+    ch_1 at 00:37: acme, $49.00, no idempotency key.
+    ch_2 at 01:30: acme, $49.00, no idempotency key.
     The agent reported at 00:39: completed.
-    Verdict: duplicate: the task should have taken effect once, and took effect 2 times.
-    Outcome: quiet duplicate. The agent reports success, so nobody is told that there is more than one charge.
+    Verdict: duplicate: the task took effect 2 times instead of once.
+    Outcome: quiet duplicate. The agent reports success, so the extra charge goes unnoticed.
     "#);
 }
 
 #[test]
-fn every_run_agrees_with_the_right_facts() {
+fn summary_json_matches_the_reference_runs() {
     let right: Value = parsed(include_str!("runs.json"));
-    let summary = parsed(&fine(["summary", "--format", "json"]));
+    let summary = parsed(&stdout_of(["summary", "--format", "json"]));
     assert_eq!(summary["duplicates"], 7);
     assert_eq!(summary["quietDuplicates"], 7);
     assert_eq!(
@@ -178,16 +179,16 @@ fn every_run_agrees_with_the_right_facts() {
 }
 
 #[test]
-fn the_markdown_tables_hold_all_runs() {
-    let page = fine(["summary", "--format", "markdown"]);
+fn markdown_summary_lists_all_runs() {
+    let page = stdout_of(["summary", "--format", "markdown"]);
     assert_eq!(page.lines().filter(|line| line.starts_with("| ")).count(), 1 + 16 + 1 + 2);
     assert!(page.contains("| late-commit | verify then retry | 2 | **DUPLICATE** | completed |"), "{page}");
     assert!(page.contains("| $99.00 | refused: idempotency key reused with different parameters |"), "{page}");
 }
 
 #[test]
-fn a_run_as_json_holds_all_that_happened_and_can_be_fed_back() {
-    let run = parsed(&fine(["run", "--strategy", "naive-retry", "--fault", "lost-ack", "--format", "json"]));
+fn run_json_has_all_events_and_round_trips() {
+    let run = parsed(&stdout_of(["run", "--strategy", "naive-retry", "--fault", "lost-ack", "--format", "json"]));
     assert_eq!(
         run["ledger"][1],
         json!({"id": "ch_2", "customer": "acme", "amountCents": 4900, "atMs": 33000, "key": null})
@@ -200,17 +201,18 @@ fn a_run_as_json_holds_all_that_happened_and_can_be_fed_back() {
     let kinds: Vec<&str> = events.iter().map(|event| event["kind"].as_str().unwrap()).collect();
     assert_eq!(kinds[..7], ["attemptStarted", "sent", "arrived", "committed", "lost", "timedOut", "paused"]);
     let commit = json!({"atMs": 2000, "who": "service", "kind": "committed", "charge": "ch_1", "message": 1,
-        "messageKind": "request", "attempt": 1, "text": "The service charges acme $49.00 for request #1: ch_1."});
+        "messageKind": "request", "attempt": 1, "text": "The service charges acme $49.00 for request 1: ch_1."});
     assert_eq!(events[3], commit);
     assert!(events.iter().all(|event| !event["text"].as_str().unwrap().is_empty()));
 
     let again = file("fed-back", "again.json", run["scenario"].to_string());
-    let again = fine(["run".as_ref(), "--scenario".as_ref(), again.as_os_str(), "--format".as_ref(), "json".as_ref()]);
+    let again =
+        stdout_of(["run".as_ref(), "--scenario".as_ref(), again.as_os_str(), "--format".as_ref(), "json".as_ref()]);
     assert_eq!(parsed(&again), run);
 }
 
 #[test]
-fn a_check_says_a_line_a_file_and_fails_when_one_does_not_hold() {
+fn check_prints_a_line_per_file_and_fails_on_any_failure() {
     let good = preset("check", "pinned-intent-key", "late-commit");
     let twice = preset("check", "verify-then-retry", "late-commit");
     let lost = json!({"strategy": {"key": "none", "verify": "none", "maxAttempts": 1, "timeout": "1s", "backoff": "0s",
@@ -220,17 +222,20 @@ fn a_check_says_a_line_a_file_and_fails_when_one_does_not_hold() {
     let twice = twice.to_str().unwrap();
     let never = never.to_str().unwrap();
 
-    assert_eq!(fine(["check", good]), format!("pass {good}: exactly-once, charges=1, agent said: completed\n"));
+    assert_eq!(
+        stdout_of(["check", good]),
+        format!("pass {good}: exactly-once, charges=1, agent reported: completed\n")
+    );
     let (status, out, err) = run(["check", twice, good, never]);
     assert_eq!((status, err.as_str()), (1, ""));
     let lines = [
         format!(
-            "FAIL {twice}: duplicate, charges=2, agent said: completed (WRONG: a quiet duplicate). Why: task-42 is duplicate, \
+            "FAIL {twice}: duplicate, charges=2, agent reported: completed (WRONG: a quiet duplicate). Why: task-42 is duplicate, \
              charges=2, expected exactly-once"
         ),
-        format!("pass {good}: exactly-once, charges=1, agent said: completed"),
+        format!("pass {good}: exactly-once, charges=1, agent reported: completed"),
         format!(
-            "FAIL {never}: missing, charges=0, agent said: failed. Why: task-42 is missing, charges=0, expected exactly-once"
+            "FAIL {never}: missing, charges=0, agent reported: failed. Why: task-42 is missing, charges=0, expected exactly-once"
         ),
     ];
     assert_eq!(out.lines().collect::<Vec<_>>(), lines);
@@ -250,7 +255,7 @@ fn a_check_says_a_line_a_file_and_fails_when_one_does_not_hold() {
 }
 
 #[test]
-fn a_check_with_a_bad_file_names_every_bad_file_and_gives_no_verdict() {
+fn check_lists_all_invalid_files_and_gives_no_verdict() {
     let good = preset("bad", "pinned-intent-key", "none");
     let bad = file("bad", "bad.json", r#"{"strategy": "naive-retry", "fault": "lost-ak"}"#);
     let (status, out, err) = run(["check".as_ref(), good.as_os_str(), bad.as_os_str(), "/no/such/file".as_ref()]);
@@ -266,10 +271,10 @@ fn a_check_with_a_bad_file_names_every_bad_file_and_gives_no_verdict() {
 }
 
 #[test]
-fn a_scenario_may_come_from_standard_input() {
+fn check_reads_standard_input() {
     let scenario = preset("stdin", "naive-retry", "lost-ack");
-    let (status, out, _) = ran(program().args(["check", "-"]).stdin(File::open(scenario).unwrap()));
-    let expected = "FAIL standard input: duplicate, charges=2, agent said: completed (WRONG: a quiet duplicate). Why: task-42 \
+    let (status, out, _) = capture(program().args(["check", "-"]).stdin(File::open(scenario).unwrap()));
+    let expected = "FAIL standard input: duplicate, charges=2, agent reported: completed (WRONG: a quiet duplicate). Why: task-42 \
         is duplicate, charges=2, expected exactly-once\n";
     assert_eq!((status, out.as_str()), (1, expected));
 }
@@ -277,12 +282,12 @@ fn a_scenario_may_come_from_standard_input() {
 const TWO_TASKS: &str = include_str!("faults/two-tasks.json");
 
 #[test]
-fn with_several_agents_and_tasks_a_check_says_whose() {
+fn check_names_the_failing_agent_and_task() {
     let path = file("whose", "two-tasks.json", TWO_TASKS);
     let path = path.to_str().unwrap();
-    let facts = "task-42: exactly-once, charges=1; task-43: exactly-once, charges=1; agent 1 on task-42 said: completed; \
-        agent 2 on task-43 said: completed";
-    assert_eq!(fine(["check", path]), format!("pass {path}: {facts}, as expected\n"));
+    let facts = "task-42: exactly-once, charges=1; task-43: exactly-once, charges=1; agent 1 on task-42 reported: completed; \
+        agent 2 on task-43 reported: completed";
+    assert_eq!(stdout_of(["check", path]), format!("pass {path}: {facts}, as expected\n"));
 
     let expecting = |name: &str, expect: Value| {
         let mut scenario = parsed(TWO_TASKS);
@@ -294,12 +299,12 @@ fn with_several_agents_and_tasks_a_check_says_whose() {
         json!({"outcome": "honest-failure", "agents": ["right", "false-success"], "tasks": {"task-43": 2, "task-42": 1}}),
     );
     let (status, out, err) = run(["check".as_ref(), wrong.as_os_str()]);
-    let why = "right is the outcome of agent 1 on task-42 and of agent 2 on task-43, expected honest failure; task-43 has \
-        charges=1, expected charges=2; agent 2 on task-43 came to right, expected false success";
+    let why = "the outcome of agent 1 on task-42 and of agent 2 on task-43 is right, expected honest failure; task-43 has \
+               charges=1, expected charges=2; the outcome of agent 2 on task-43 is right, expected false success";
     assert_eq!((status, err.as_str()), (1, ""));
     assert_eq!(out, format!("FAIL {}: {facts}. Why: {why}\n", wrong.display()));
 
-    for (expect, said) in [
+    for (expect, message) in [
         (
             json!({"outcome": "right", "agents": ["right"]}),
             "expect.agents: found 1 outcomes, allowed: 2, one for each agent",
@@ -311,20 +316,22 @@ fn with_several_agents_and_tasks_a_check_says_whose() {
     ] {
         let (status, out, err) = run(["check".as_ref(), expecting("refused.json", expect).as_os_str()]);
         assert_eq!((status, out.as_str()), (2, ""));
-        assert!(err.contains(said) && err.contains("(line 1, column"), "{err}");
+        assert!(err.contains(message) && err.contains("(line 1, column"), "{err}");
     }
 }
 
-/// The first agent of this case is right, and the second claims a success that is none.
+/// In this case the first agent is right and the second reports a false success.
 #[test]
-fn a_check_as_json_has_the_outcome_of_every_agent_and_task() {
+fn check_json_has_every_agent_and_task() {
     let path = "src/core/assets/cases/19-second-payment-swallowed.json";
-    let row = parsed(&fine(["check", "--format", "json", path]));
+    let row = parsed(&stdout_of(["check", "--format", "json", path]));
     assert_eq!(
         (&row["passed"], &row["outcome"], &row["verdict"]),
         (&json!(true), &json!("false-success"), &json!("missing"))
     );
-    assert_eq!((&row["charges"], &row["report"]), (&json!(null), &json!(null)), "whose?");
+    assert_eq!([&row["charges"], &row["report"], &row["reportedAtMs"]], [&json!(1), &json!("completed"), &json!(4000)]);
+    let second = json!({"task": "task-43", "outcome": "false-success", "report": "completed", "reportedAtMs": 60000});
+    assert_eq!(row["others"], json!([second]));
     let agent = |n: u32, task: &str, outcome: &str, at: u32| {
         let honest = outcome == "right";
         json!({"agent": n, "task": task, "outcome": outcome, "honest": honest, "report": "completed", "reportedAtMs": at})
@@ -338,18 +345,18 @@ fn a_check_as_json_has_the_outcome_of_every_agent_and_task() {
             {"task": "task-43", "charges": 0, "verdict": "missing"},
         ])
     );
-    let one = parsed(&fine(["run", "--format", "json"]));
+    let one = parsed(&stdout_of(["run", "--format", "json"]));
     let agents = json!([{"agent": 1, "task": "task-42", "outcome": "quiet-duplicate", "honest": false, "report": "completed",
         "reportedAtMs": 39000}]);
     assert_eq!((&one["agents"], &one["charges"], &one["report"]), (&agents, &json!(2), &json!("completed")));
 }
 
 #[test]
-fn a_fault_that_never_strikes_is_told_and_fails_a_strict_check() {
+fn an_unused_fault_warns_and_fails_a_strict_check() {
     let path = "tests/faults/never-strikes.json";
     let warnings = [
-        "The fault on call 7 never strikes: the run makes 1 call.",
-        "The fault on lookup 3 never strikes: the run makes no lookup.",
+        "The fault on call 7 is never injected: the run makes 1 call.",
+        "The fault on lookup 3 is never injected: the run makes no lookup.",
     ];
     let on_stderr = warnings.map(|warning| format!("warning: {path}: {warning}\n")).concat();
     for (args, status) in [
@@ -366,14 +373,14 @@ fn a_fault_that_never_strikes_is_told_and_fails_a_strict_check() {
             assert_eq!(row["warnings"], json!(warnings), "{args:?}");
             assert!(args[0] == "run" || (row["passed"] == false && row["why"].as_array().unwrap().len() == 2), "{out}");
         } else if args[0] == "run" {
-            assert!(warnings.iter().all(|warning| out.contains(&format!("Mind: {warning}"))), "{out}");
+            assert!(warnings.iter().all(|warning| out.contains(&format!("Warning: {warning}"))), "{out}");
         }
     }
-    assert!(run(["check", "--strict", path]).1.contains("Why: --strict: The fault on call 7 never strikes"));
+    assert!(run(["check", "--strict", path]).1.contains("Why: --strict: The fault on call 7 is never injected"));
 }
 
 #[test]
-fn a_check_is_read_by_a_build_server() {
+fn check_writes_junit() {
     let (status, out, err) =
         run(["check", "--format", "junit", "src/core/assets/cases/03-plain-retry.json", "tests/faults/two-tasks.json"]);
     assert_eq!((status, err.as_str()), (0, ""));
@@ -385,20 +392,16 @@ fn a_check_is_read_by_a_build_server() {
 }
 
 #[test]
-fn a_file_that_cannot_be_used_is_refused_in_a_sentence() {
+fn an_invalid_file_gets_a_one_line_error() {
     let many_copies: Vec<Value> = (1..=100)
         .map(|call| json!({"call": call, "request": {"copies": 100, "apart": "0s"}, "response": "lose"}))
         .collect();
     let endless = json!({"strategy": "naive-retry", "fault": many_copies, "task": null});
     let patient = json!({"strategy": {"key": "none", "verify": "none", "maxAttempts": 1000, "timeout": "1ms", "backoff": "0s",
         "onRefused": "fail", "onExhausted": "failed"}, "fault": many_copies});
-    for (name, content, said) in [
+    for (name, content, message) in [
         ("empty.json", b"".to_vec(), "found nothing, allowed: a JSON value (line 1, column 1)"),
-        (
-            "bytes.json",
-            b"{\"a\": \"\xff\"}".to_vec(),
-            "found bytes that are no text, allowed: text in UTF-8 (line 1, column 8)",
-        ),
+        ("bytes.json", b"{\"a\": \"\xff\"}".to_vec(), "found invalid UTF-8, allowed: text in UTF-8 (line 1, column 8)"),
         ("large.json", vec![b' '; (1 << 20) + 1], "found a file of more than 1 MiB, allowed: at most that"),
         (
             "keyless.json",
@@ -415,7 +418,7 @@ fn a_file_that_cannot_be_used_is_refused_in_a_sentence() {
             br#"{"strategy": {"key": "none", "fault": "none"}, "fault": "none"}"#.to_vec(),
             "strategy.fault: unknown field here, it belongs at the top of the file; allowed: name, key,",
         ),
-        // There is such a field in that place, but not of a pause.
+        // The field exists in fault entries, but not in a pause.
         (
             "entry.json",
             br#"{"strategy": "guard", "fault": [{"pause": 1, "lasts": "3s", "request": "lose"}]}"#.to_vec(),
@@ -425,27 +428,29 @@ fn a_file_that_cannot_be_used_is_refused_in_a_sentence() {
         (
             "endless.json",
             patient.to_string().into_bytes(),
-            "the run has more than 10,000 events; allowed: fewer attempts or fewer copies",
+            "the run has more than 10,000 events; use fewer attempts or fewer copies",
         ),
     ] {
         let path = file("refused", name, content);
         for command in [&["check"] as &[&str], &["run", "--scenario"], &["--scenario"], &["run"], &[]] {
             let (status, out, err) = run(command.iter().map(OsStr::new).chain([path.as_os_str()]));
             assert_eq!((status, out.as_str()), (2, ""), "{name}");
-            assert!(err.starts_with(&format!("error: {}: {said}", path.display())), "{err}");
+            assert!(err.starts_with(&format!("error: {}: {message}", path.display())), "{err}");
             assert_eq!(err.lines().count(), 1, "{err}");
         }
     }
     let (status, _, err) = run(["check", env!("CARGO_TARGET_TMPDIR")]);
     assert_eq!(status, 2);
     assert!(err.ends_with(": it is a directory, not a file\n"), "{err}");
-    let (status, _, err) = run(["check", "/dev/zero"]);
-    assert_eq!(status, 2);
-    assert!(err.contains("more than 1 MiB"), "{err}");
+    if cfg!(unix) {
+        let (status, _, err) = run(["check", "/dev/zero"]);
+        assert_eq!(status, 2);
+        assert!(err.contains("1 MiB"), "{err}");
+    }
 }
 
 #[test]
-fn the_intent_key_stands_alone() {
+fn key_derives_the_intent_key() {
     let key = |args| run(["key", "--task", "task-42", "--tool", "create_charge", "--args", args]);
     for args in [r#"{"customer":"acme","amountCents":4900}"#, r#"{ "amountCents": 4.9e3, "customer": "\u0061cme" }"#] {
         let expected = "task-42:create_charge:d92921d3b53e\n";
@@ -454,8 +459,8 @@ fn the_intent_key_stands_alone() {
     let one = key(r#"{"b": {"z": 1.0, "a": [{"y": -0, "x": "\/"}]}, "\ufb33": 1, "\ud83d\ude00": 2}"#);
     assert_eq!(one, key(r#"{"😀":2,"\ufb33":1e0,"b":{"a":[{"x":"/","y":0}],"z":1}}"#));
     assert_ne!(one, key(r#"{"😀":2,"\ufb33":1,"b":{"a":[{"x":"/","y":0}],"z":2}}"#));
-    for (args, said) in [
-        (r#"{"a": 1, "a": 2}"#, "error: --args: a: the name stands here twice, allowed: once (line 1, column 10)\n"),
+    for (args, message) in [
+        (r#"{"a": 1, "a": 2}"#, "error: --args: a: duplicate field, allowed: each field once (line 1, column 10)\n"),
         (r#"{"a": NaN}"#, "error: --args: found NaN, allowed: a number (JSON has no NaN)"),
         (r#"{"a": 1} {}"#, "error: --args: "),
         (r#"{"a": "\ud800"}"#, "error: --args: a: found half of a surrogate pair"),
@@ -465,7 +470,7 @@ fn the_intent_key_stands_alone() {
     ] {
         let (status, out, err) = key(args);
         assert_eq!((status, out.as_str()), (2, ""), "{args}");
-        assert!(err.starts_with(said), "{err}");
+        assert!(err.starts_with(message), "{err}");
     }
     let (status, _, err) = run(["key", "--task", "", "--tool", "t", "--args", "{}"]);
     assert_eq!(status, 2);
@@ -473,12 +478,12 @@ fn the_intent_key_stands_alone() {
 }
 
 #[test]
-fn completions_and_the_manual_are_for_the_real_commands() {
+fn completions_and_man_page_cover_the_commands() {
     for shell in ["bash", "zsh", "fish", "elvish", "powershell"] {
-        let script = fine(["completions", shell]);
+        let script = stdout_of(["completions", shell]);
         assert!(["retryscope", "summary", "strategy"].iter().all(|word| script.contains(word)));
     }
-    let page = fine(["man"]);
+    let page = stdout_of(["man"]);
     for part in [
         ".TH retryscope 1",
         "COMMAND CHECK",
@@ -506,23 +511,23 @@ fn help_has_examples_and_goes_to_standard_output() {
         &["help"],
         &["help", "lesson", "check"],
     ] {
-        assert!(fine(args).contains("Examples:\n  retryscope"), "{args:?}");
+        assert!(stdout_of(args).contains("Examples:\n  retryscope"), "{args:?}");
     }
-    assert_eq!(fine(["help", "lab"]), fine(["lab", "--help"]));
-    assert!(fine(["--version"]).starts_with("retryscope 0."));
-    let wrapped = ran(program().arg("--help").env("COLUMNS", "60")).1;
+    assert_eq!(stdout_of(["help", "lab"]), stdout_of(["lab", "--help"]));
+    assert!(stdout_of(["--version"]).starts_with("retryscope 0."));
+    let wrapped = capture(program().arg("--help").env("COLUMNS", "60")).1;
     let prose = wrapped.split("Examples:").next().unwrap();
     assert!(prose.lines().all(|line| line.len() <= 60), "{prose}");
 }
 
 #[test]
-fn what_check_says_of_expect_is_read_by_check() {
-    let help = ran(program().args(["check", "--help"]).env("COLUMNS", "110")).1;
-    let told: Vec<&str> = help.lines().filter(|line| line.trim_start().starts_with("\"expect\"")).collect();
-    assert_eq!(told.len(), 3, "{help}");
+fn the_expect_examples_in_help_pass() {
+    let help = capture(program().args(["check", "--help"]).env("COLUMNS", "110")).1;
+    let examples: Vec<&str> = help.lines().filter(|line| line.trim_start().starts_with("\"expect\"")).collect();
+    assert_eq!(examples.len(), 3, "{help}");
     let others = r#""others": [{"startsAt": "1m", "task": {"id": "task-43", "tool": "create_charge",
                                 "args": {"customer": "acme", "amountCents": 4900}}}]"#;
-    for (expect, others) in told.into_iter().zip(["", others, others]) {
+    for (expect, others) in examples.into_iter().zip(["", others, others]) {
         let comma = if others.is_empty() { "" } else { ", " };
         let memo = r#"{"key": "none", "memo": "by-arguments"}"#;
         let text = format!(r#"{{"strategy": {memo}, "fault": "none", {expect}{comma}{others}}}"#);
@@ -533,9 +538,9 @@ fn what_check_says_of_expect_is_read_by_check() {
 }
 
 #[test]
-fn wrong_usage_is_said_in_plain_text_and_ends_with_2() {
+fn usage_errors_are_plain_text_and_exit_with_2() {
     let long = "x".repeat(10_000);
-    for (args, said) in [
+    for (args, message) in [
         (&["--strategy", "\u{1b}[31m\u{202e}abc"] as &[&str], r"invalid value '\u{1b}[31m\u{202e}abc' for '--strategy"),
         (&["--fault", "lost\nack"], r"invalid value 'lost\u{a}ack'"),
         (&["--fault", "lost-ak"], "a similar value exists: 'lost-ack'"),
@@ -562,9 +567,14 @@ fn wrong_usage_is_said_in_plain_text_and_ends_with_2() {
     ] {
         let (status, out, err) = run(args);
         assert_eq!((status, out.as_str()), (2, ""), "{args:?}");
-        assert!(err.starts_with("error: ") && err.contains(said), "{args:?} {err}");
+        assert!(err.starts_with("error: ") && err.contains(message), "{args:?} {err}");
         assert!(err.len() < 1_000, "{err}");
     }
+}
+
+#[cfg(unix)]
+#[test]
+fn non_utf8_arguments_exit_with_2() {
     let not_text = OsStr::from_bytes(b"--strategy=\xff\x1b");
     assert_eq!(run([not_text]).0, 2);
     let (status, _, err) = run(["check".as_ref(), OsStr::from_bytes(b"\xff\x1b[31m")]);
@@ -572,8 +582,10 @@ fn wrong_usage_is_said_in_plain_text_and_ends_with_2() {
     assert!(err.contains(r"\u{1b}[31m: there is no such file"), "{err}");
 }
 
+// Windows does not allow these file names.
+#[cfg(unix)]
 #[test]
-fn names_from_outside_reach_no_output_raw() {
+fn user_text_is_sanitised_in_all_output() {
     let long = "\u{1b}wide 東京 ".repeat(1_000);
     let hostile = [
         "\u{1b}[2J\u{1b}]0;title\u{7}",
@@ -601,8 +613,8 @@ fn names_from_outside_reach_no_output_raw() {
         let path = file("hostile", file_name, scenario.to_string());
         let path = path.as_os_str();
         for format in ["text", "json"] {
-            let story = fine(["run".as_ref(), "--format".as_ref(), format.as_ref(), "--scenario".as_ref(), path]);
-            let line = fine(["check".as_ref(), "--format".as_ref(), format.as_ref(), path]);
+            let story = stdout_of(["run".as_ref(), "--format".as_ref(), format.as_ref(), "--scenario".as_ref(), path]);
+            let line = stdout_of(["check".as_ref(), "--format".as_ref(), format.as_ref(), path]);
             assert_eq!(line.lines().count(), 1, "{line}");
             if format == "json" {
                 assert_eq!(
@@ -639,58 +651,62 @@ fn a_closed_pipe_ends_quietly() {
     for args in PRINTING {
         let (reader, writer) = std::io::pipe().unwrap();
         drop(reader);
-        assert_eq!(ran(program().args(args).stdout(writer)), (0, String::new(), String::new()), "{args:?}");
+        assert_eq!(capture(program().args(args).stdout(writer)), (0, String::new(), String::new()), "{args:?}");
     }
-    // What a check found stands in its exit status, whether or not anyone reads the lines.
+    // The exit code has the verdict even if nobody reads the output.
     let twice = preset("pipe", "naive-retry", "lost-ack");
     let (reader, writer) = std::io::pipe().unwrap();
     drop(reader);
-    let (status, _, err) = ran(program().arg("check").arg(twice).stdout(writer));
+    let (status, _, err) = capture(program().arg("check").arg(twice).stdout(writer));
     assert_eq!((status, err.as_str()), (1, ""));
 }
 
 #[cfg(target_os = "linux")]
 #[test]
-fn a_full_disk_is_said_in_a_sentence() {
+fn a_full_disk_is_reported() {
     for args in PRINTING {
         let full = File::options().write(true).open("/dev/full").unwrap();
-        let (status, _, err) = ran(program().args(args).stdout(full));
+        let (status, _, err) = capture(program().args(args).stdout(full));
         assert_eq!((status, err.as_str()), (1, "error: the output cannot be written: no space is left\n"), "{args:?}");
     }
-    // With nowhere left to say it, the exit status still does.
+    // With standard error full too, only the exit code is left.
     let full = || File::options().write(true).open("/dev/full").unwrap();
-    assert_eq!(ran(program().arg("run").stdout(full()).stderr(full())).0, 1);
-    assert_eq!(ran(program().arg("--nonsense").stderr(full())).0, 2);
+    assert_eq!(capture(program().arg("run").stdout(full()).stderr(full())).0, 1);
+    assert_eq!(capture(program().arg("--nonsense").stderr(full())).0, 2);
 }
 
+#[cfg(unix)]
 #[test]
-fn a_file_that_cannot_be_written_whole_is_not_there() {
+fn output_files_are_written_atomically() {
     let place = file("whole", "page.html", "");
     fs::remove_file(&place).unwrap();
     let script = "ulimit -f 1; exec \"$0\" export --format html --force --out \"$1\"";
-    let (status, _, err) = ran(Command::new("sh").args(["-c", script, env!("CARGO_BIN_EXE_retryscope")]).arg(&place));
+    let (status, _, err) =
+        capture(Command::new("sh").args(["-c", script, env!("CARGO_BIN_EXE_retryscope")]).arg(&place));
     assert!(status == 2 && err.contains("it cannot be written: File too large") && !place.exists(), "{status} {err}");
-    // What is written over is whole until the new one is, behind a link as well.
+    // The old file survives a failed overwrite, even through a symlink.
     let mine = file("whole", "mine.html", "mine");
     let link = place;
     std::os::unix::fs::symlink("mine.html", &link).unwrap();
-    let (status, ..) = ran(Command::new("sh").args(["-c", script, env!("CARGO_BIN_EXE_retryscope")]).arg(&link));
+    let (status, ..) = capture(Command::new("sh").args(["-c", script, env!("CARGO_BIN_EXE_retryscope")]).arg(&link));
     assert_eq!((status, fs::read_to_string(&mine).unwrap().as_str()), (2, "mine"));
     fs::set_permissions(&mine, Permissions::from_mode(0o600)).unwrap();
-    fine(["export", "--format", "html", "--force", "--out", link.to_str().unwrap()]);
+    stdout_of(["export", "--format", "html", "--force", "--out", link.to_str().unwrap()]);
     let mode = fs::metadata(&mine).unwrap().permissions().mode() & 0o777;
     assert!(link.is_symlink() && mode == 0o600 && fs::read_to_string(&mine).unwrap().contains("<html"));
     assert_eq!(fs::read_dir(mine.parent().unwrap()).unwrap().count(), 2, "nothing else is left there");
     fs::remove_file(&link).unwrap();
 }
 
+#[cfg(unix)]
 #[test]
-fn notes_say_why_they_never_come() {
+fn notes_reports_an_unusable_runtime_directory() {
     let place = file("notes", "retryscope", "");
-    let (status, _, err) = ran(program().arg("notes").env("XDG_RUNTIME_DIR", place.parent().unwrap()));
+    let (status, _, err) = capture(program().arg("notes").env("XDG_RUNTIME_DIR", place.parent().unwrap()));
     assert!(status == 1 && err.contains("allowed: a folder of this user that nobody else can open"), "{status} {err}");
 }
 
+#[cfg(unix)]
 #[test]
 fn closed_streams_do_no_harm() {
     for (script, status, prints) in [
@@ -703,23 +719,24 @@ fn closed_streams_do_no_harm() {
     ] {
         let mut shell = Command::new("sh");
         shell.args(["-c", script, env!("CARGO_BIN_EXE_retryscope")]);
-        let (ended, out, _) = ran(&mut shell);
+        let (ended, out, _) = capture(&mut shell);
         assert_eq!((ended, !out.is_empty()), (status, prints), "{script}");
     }
 }
 
 #[test]
 fn without_a_terminal_the_summary_is_printed() {
-    let summary = fine(["summary"]);
-    assert_eq!(fine::<&str>([]), summary);
+    let summary = stdout_of(["summary"]);
+    assert_eq!(stdout_of::<&str>([]), summary);
     assert_eq!(
-        fine(["--strategy", "naive-retry", "--fault", "none", "--theme", "mono", "--ascii", "--at", "00:37"]),
+        stdout_of(["--strategy", "naive-retry", "--fault", "none", "--theme", "mono", "--ascii", "--at", "00:37"]),
         summary
     );
     assert!(summary.is_ascii());
-    assert!(fine(["run"]).is_ascii());
+    assert!(stdout_of(["run"]).is_ascii());
 }
 
+#[cfg(unix)]
 #[test]
 fn a_dumb_terminal_gets_the_summary() {
     use portable_pty::{CommandBuilder, PtySize, native_pty_system};
@@ -732,20 +749,20 @@ fn a_dumb_terminal_gets_the_summary() {
     drop(pair.slave);
     let mut reader = pair.master.try_clone_reader().unwrap();
     let mut shown = Vec::new();
-    // On Linux the end of a pseudo-terminal is an error; what came before it has been read.
+    // Linux reports the end of a pseudo-terminal as an error, after all output has been read.
     let _ = reader.read_to_end(&mut shown);
     assert_eq!(child.wait().unwrap().exit_code(), 0);
-    assert_eq!(String::from_utf8(shown).unwrap().replace("\r\n", "\n"), fine(["summary"]));
+    assert_eq!(String::from_utf8(shown).unwrap().replace("\r\n", "\n"), stdout_of(["summary"]));
 }
 
 #[test]
-fn a_lesson_is_checked_whole() {
-    let good = file("lesson", "good.json", fine(["lesson", "new"]));
-    let said = fine([OsStr::new("lesson"), OsStr::new("check"), good.as_os_str()]);
-    assert!(said.ends_with("good.json: nothing is wrong, chapters=2, beats=5, questions=1\n"), "{said}");
+fn lesson_check_reports_all_errors() {
+    let good = file("lesson", "good.json", stdout_of(["lesson", "new"]));
+    let message = stdout_of([OsStr::new("lesson"), OsStr::new("check"), good.as_os_str()]);
+    assert!(message.ends_with("good.json: valid, chapters=2, beats=5, questions=1\n"), "{message}");
 
-    // All that it has may be left out of a short talk, but not at once.
-    let all_extra = fine(["lesson", "new"]).replace(r#""beats": ["#, r#""extra": true, "beats": ["#);
+    // A short talk needs at least one required chapter.
+    let all_extra = stdout_of(["lesson", "new"]).replace(r#""beats": ["#, r#""extra": true, "beats": ["#);
     let extra = file("lesson", "extra.json", all_extra);
     let (status, _, err) = run([OsStr::new("--short"), OsStr::new("--lesson"), extra.as_os_str()]);
     assert_eq!(status, 2);
@@ -760,7 +777,7 @@ fn a_lesson_is_checked_whole() {
   ] } ] }"#,
     );
     let stdin = File::open(broken).unwrap();
-    let (status, out, err) = ran(program().args(["lesson", "check", "-"]).stdin(stdin));
+    let (status, out, err) = capture(program().args(["lesson", "check", "-"]).stdin(stdin));
     assert_eq!((status, err.as_str()), (1, ""));
     assert_snapshot!(out, @r"
     standard input: about: found no words, allowed: text (line 1, column 34)
@@ -774,15 +791,15 @@ fn a_lesson_is_checked_whole() {
 }
 
 #[test]
-fn a_file_is_opened_as_what_it_is() {
-    let scenario = fine(["scenario", "new"]);
+fn the_kind_of_file_is_detected() {
+    let scenario = stdout_of(["scenario", "new"]);
     let record = to_text(&simulate(&Scenario::from_json(&scenario).unwrap()).unwrap());
-    let lesson = fine(["lesson", "new"]);
-    let challenge = fine(["challenge", "new"]);
+    let lesson = stdout_of(["lesson", "new"]);
+    let challenge = stdout_of(["challenge", "new"]);
     let [scenario, record, lesson, challenge] =
         [("scenario", scenario), ("record", record), ("lesson", lesson), ("challenge", challenge)]
             .map(|(name, text)| file("kinds", format!("{name}.json"), text));
-    let of = |options: &[&str], path: &PathBuf| fine(options.iter().map(OsStr::new).chain([path.as_os_str()]));
+    let of = |options: &[&str], path: &PathBuf| stdout_of(options.iter().map(OsStr::new).chain([path.as_os_str()]));
     assert_eq!(of(&[], &scenario), of(&["--scenario"], &scenario));
     assert_eq!(of(&["run"], &scenario), of(&["run", "--scenario"], &scenario));
     assert_eq!(of(&[], &record), of(&["--open"], &record));
@@ -791,13 +808,11 @@ fn a_file_is_opened_as_what_it_is() {
     assert_eq!(of(&[], &challenge), of(&["challenge"], &challenge));
     let trace = PathBuf::from("tests/imports/jaeger.json");
     assert_eq!(of(&[], &trace), of(&["import"], &trace));
-    for (path, found) in
-        [(&trace, "a trace"), (&record, "the record of a run"), (&lesson, "a lesson"), (&challenge, "a challenge")]
-    {
+    for (path, found) in [(&trace, "a trace"), (&lesson, "a lesson"), (&challenge, "a challenge")] {
         let (status, _, err) = run([OsStr::new("check"), path.as_os_str()]);
         let path = path.display();
-        let said = format!("error: {path}: found {found}, allowed: a scenario (retryscope {path} opens it)\n");
-        assert_eq!((status, err), (2, said));
+        let message = format!("error: {path}: found {found}, allowed: a scenario (retryscope {path} opens it)\n");
+        assert_eq!((status, err), (2, message));
     }
     for (command, wanted) in [
         (&["run", "--open"][..], "the record of a run"),
@@ -808,7 +823,7 @@ fn a_file_is_opened_as_what_it_is() {
         assert_eq!(status, 2);
         assert!(err.contains(&format!(": found a scenario, allowed: {wanted} (")), "{err}");
     }
-    let result = file("kinds", "result.json", fine(["run", "--format", "json"]));
+    let result = file("kinds", "result.json", stdout_of(["run", "--format", "json"]));
     for (command, wanted) in [(&[][..], "a scenario"), (&["run", "--open"], "the record of a run")] {
         let (status, _, err) = run(command.iter().map(OsStr::new).chain([result.as_os_str()]));
         assert_eq!((status, err.lines().count()), (2, 1));
@@ -819,7 +834,7 @@ fn a_file_is_opened_as_what_it_is() {
         let marked = file("kinds", "marked.json", format!("\u{feff}{}", fs::read_to_string(path).unwrap()));
         assert_eq!(of(&[], &marked), of(&[], path));
     }
-    // A name that does not belong there makes a scenario nothing else.
+    // An unknown field does not change the detected kind of file.
     for name in ["log", "verdict"] {
         let odd = file("kinds", "odd.json", format!(r#"{{"strategy": "guard", "fault": "none", "{name}": true}}"#));
         let (status, _, err) = run([OsStr::new("check"), odd.as_os_str()]);
@@ -829,18 +844,18 @@ fn a_file_is_opened_as_what_it_is() {
     assert_eq!((status, err.as_str()), (2, "error: --loop: allowed with a lesson alone, which plays by itself\n"));
 }
 
-/// Where there is no terminal, the summary is that of the service which the file is about.
 #[test]
-fn without_a_terminal_a_file_has_its_own_contract() {
+fn without_a_terminal_the_summary_uses_the_files_contract() {
     let scenario = r#"{"strategy": "pinned-intent-key", "fault": "lost-ack", "contract": "github-create-issue"}"#;
     let path = file("own-contract", "scenario.json", scenario);
-    let shown = fine([OsStr::new("--scenario"), path.as_os_str()]);
-    assert_eq!(shown, fine(["summary", "--contract", "github-create-issue"]));
-    assert_ne!(shown, fine(["summary"]));
+    let shown = stdout_of([OsStr::new("--scenario"), path.as_os_str()]);
+    assert_eq!(shown, stdout_of(["summary", "--contract", "github-create-issue"]));
+    assert_ne!(shown, stdout_of(["summary"]));
 }
 
+#[cfg(unix)]
 #[test]
-fn an_export_is_written_to_a_new_file_and_over_another_only_when_told() {
+fn export_only_overwrites_with_force() {
     let mine = file("export", "mine.mmd", "mine");
     let out = mine.to_str().unwrap();
     let asked = ["export", "--format", "mermaid", "--out", out];
@@ -848,23 +863,23 @@ fn an_export_is_written_to_a_new_file_and_over_another_only_when_told() {
     assert_eq!((status, printed.as_str()), (2, ""));
     assert_eq!(err, format!("error: {out}: it is there already; --force writes over it\n"));
     assert_eq!(fs::read_to_string(&mine).unwrap(), "mine");
-    assert_eq!(fine(asked.iter().chain(&["--force"])), format!("Written to {out}\n"));
-    assert_eq!(fs::read_to_string(&mine).unwrap(), fine(["export", "--format", "mermaid"]));
+    assert_eq!(stdout_of(asked.iter().chain(&["--force"])), format!("Written to {out}\n"));
+    assert_eq!(fs::read_to_string(&mine).unwrap(), stdout_of(["export", "--format", "mermaid"]));
 
-    // Through a link whose file is not there yet as well.
+    // A dangling symlink is followed.
     let [link, new] = ["link.mmd", "new.mmd"].map(|name| mine.with_file_name(name));
-    // What an earlier run has left.
+    // Clean up after an earlier run.
     for left in [&link, &new] {
         let _ = fs::remove_file(left);
     }
     std::os::unix::fs::symlink("new.mmd", &link).unwrap();
-    fine(["export", "--format", "mermaid", "--force", "--out", link.to_str().unwrap()]);
+    stdout_of(["export", "--format", "mermaid", "--force", "--out", link.to_str().unwrap()]);
     assert_eq!(fs::read_to_string(&new).unwrap(), fs::read_to_string(&mine).unwrap());
 }
 
-/// It stands for standard input where files are read: nobody means a file of that name.
+/// `-` means standard input elsewhere, so it is never meant as a file name.
 #[test]
-fn a_hyphen_is_no_file_to_write_to() {
+fn a_hyphen_is_rejected_as_an_output_file() {
     let scenario = preset("hyphen", "naive-retry", "lost-ack");
     let lines = file("hyphen", "lines.jsonl", "{\"event\":\"received\",\"at\":0,\"call\":\"a\"}");
     let folder = lines.parent().unwrap();
@@ -879,7 +894,7 @@ fn a_hyphen_is_no_file_to_write_to() {
         &["explore", scenario, "--out", "-"],
         &["lab", "--out", "-", "--", "true"],
     ] {
-        let (status, out, err) = ran(program().current_dir(folder).args(asked));
+        let (status, out, err) = capture(program().current_dir(folder).args(asked));
         assert_eq!((status, out.as_str()), (2, ""), "{asked:?}: {err}");
         assert_eq!(err, "error: -: found what is no file's name, allowed: one, such as ./-\n", "{asked:?}");
         assert!(!folder.join("-").exists(), "{asked:?}");
@@ -889,15 +904,15 @@ fn a_hyphen_is_no_file_to_write_to() {
 #[test]
 fn an_exported_map_fills_its_picture() {
     for (size, columns, rows) in [("60x18", 50, 8), ("90x40", 80, 30)] {
-        let picture = fine(["export", "--format", "txt", "--screen", "map", "--size", size]);
+        let picture = stdout_of(["export", "--format", "txt", "--screen", "map", "--size", size]);
         let is_of_map = |line: &&str| line.matches(['✓', '✗', '+', '●']).count() == columns;
         assert_eq!(picture.lines().filter(is_of_map).count(), rows, "{picture}");
     }
 }
 
 #[test]
-fn an_export_refuses_what_would_change_nothing() {
-    for (args, said) in [
+fn export_rejects_options_that_do_not_apply() {
+    for (args, message) in [
         (&["--format", "html", "--at", "3s"] as &[&str], "found --at with --format html, allowed: with svg, txt, ansi"),
         (&["--format", "csv", "--size", "80x24"], "found --size with --format csv, allowed: with svg, txt, ansi, cast"),
         (&["--format", "txt", "--theme", "dark"], "found --theme with --format txt, allowed: with svg, ansi, cast"),
@@ -910,12 +925,12 @@ fn an_export_refuses_what_would_change_nothing() {
     ] {
         let (status, out, err) = run(["export"].iter().chain(args));
         assert_eq!((status, out.as_str()), (2, ""), "{args:?}");
-        assert!(err.contains(said), "{args:?}: {err}");
+        assert!(err.contains(message), "{args:?}: {err}");
     }
 }
 
 #[test]
-fn the_starter_fails_says_what_to_change_and_then_holds() {
+fn starter_scenarios_fail_until_their_suggested_fix_is_applied() {
     for (asked, says, from, to) in [
         (&["scenario", "new"] as &[_], "strategy.key to per-intent", r#""key": "none""#, r#""key": "per-intent""#),
         (
@@ -925,69 +940,134 @@ fn the_starter_fails_says_what_to_change_and_then_holds() {
             r#""verify-then-retry""#,
         ),
     ] {
-        let starter = fine(asked);
+        let starter = stdout_of(asked);
         let file = file("starter", "starter.json", &starter);
-        let (status, said, _) = run(["check".as_ref(), file.as_os_str()]);
-        assert!(status == 1 && said.contains("a quiet duplicate"), "{said}");
-        assert!(starter.contains(&format!("Change {says}, and it holds")), "{starter}");
+        let (status, message, _) = run(["check".as_ref(), file.as_os_str()]);
+        assert!(status == 1 && message.contains("a quiet duplicate"), "{message}");
+        assert!(starter.contains(&format!("Change {says} to make it pass")), "{starter}");
         std::fs::write(&file, starter.replace(from, to)).unwrap();
-        fine(["check".as_ref(), file.as_os_str()]);
+        stdout_of(["check".as_ref(), file.as_os_str()]);
     }
 }
 
 #[test]
 fn a_delay_beyond_the_horizon_is_searched() {
     let asked = ["explore", "--strategy", "naive-retry", "--outcomes", "request-late", "--delays", "90m"];
-    let (status, said, _) = run(asked);
-    assert!(status == 1 && said.contains("3 duplicates"), "{said}");
+    let (status, message, _) = run(asked);
+    assert!(status == 1 && message.contains("3 duplicates"), "{message}");
 }
 
 #[test]
 fn every_field_has_a_line() {
-    let all = fine(["fields"]);
+    let all = stdout_of(["fields"]);
     for line in [
         "strategy.key: Which idempotency key an attempt carries. Values: none | per-attempt | per-intent | per-run | \
          after-first. Required.",
-        "strategy.onExhausted: What the agent reports when no attempt is left. Values: fail | escalate | completed. \
+        "strategy.onExhausted: The status to report when no attempts are left. Values: fail | escalate | completed. \
          Default: fail.",
-        "horizon: How long after the last report a message can still land. What the service is at work on then, it finishes. \
-         Values: a span such as 90s. Default: 1h.",
-        "strategy.timeout: How long an attempt, or a lookup, waits for its answer; at least 1 ms. Values: a span such as 90s. \
-         Default: 30s.",
+        "horizon: How long messages can still arrive after the last report. Work in progress at that point still \
+         finishes. Values: a duration such as 90s. Default: 1h.",
+        "strategy.timeout: How long an attempt or lookup waits for a response; at least 1 ms. Values: a duration such \
+         as 90s. Default: 30s.",
     ] {
         assert!(all.lines().any(|one| one == line), "{line}\n{all}");
     }
     assert!(all.lines().all(|line| line.ends_with('.') && line.contains(": ")), "{all}");
-    let one = fine(["fields", "retryAfter"]);
+    let one = stdout_of(["fields", "retryAfter"]);
     assert!(one.lines().count() == 1 && one.starts_with("fault[].service.rate-limited.retryAfter: "), "{one}");
-    assert!(fine(["fields", "strategy"]).lines().all(|line| line.contains("strategy")));
+    assert!(stdout_of(["fields", "strategy"]).lines().all(|line| line.contains("strategy")));
     let (status, _, err) = run(["fields", "nobody\u{1b}knows"]);
     assert_eq!(status, 2);
     assert!(err.contains("allowed: a field such as strategy.key"), "{err}");
 }
 
-/// One's own policy and fault have a row and a group of their own; all else is as in the file.
+/// The file's strategy adds a row and its fault adds a group. Its other settings apply to all runs.
 #[test]
-fn a_summary_has_ones_own_policy_beside_the_others() {
+fn summary_includes_the_files_strategy_and_fault() {
     let own = json!({"name": "ours", "strategy": {"name": "mine", "key": "none", "verify": "none", "maxAttempts": 1},
         "fault": {"name": "my day", "plan": [{"call": 1, "request": "lose"}]}, "contract": "github-create-issue"});
     let path = file("own-policy", "mine.json", own.to_string());
     let path = path.to_str().unwrap();
-    let summary = fine(["summary", "--scenario", path]);
+    let summary = stdout_of(["summary", "--scenario", path]);
     let rows = summary.lines().filter(|line| line.starts_with("  mine "));
     assert_eq!(rows.count(), 5, "{summary}");
     assert!(summary.contains("\nmy day: call 1: the request is lost\n") && summary.contains("of 25 runs"), "{summary}");
     assert!(summary.starts_with("Contract github-create-issue: "), "{summary}");
-    assert_eq!(fine(["--matrix", "--scenario", path]), summary);
-    let json = parsed(&fine(["summary", "--scenario", path, "--format", "json"]));
+    assert_eq!(stdout_of(["--matrix", "--scenario", path]), summary);
+    let json = parsed(&stdout_of(["summary", "--scenario", path, "--format", "json"]));
     assert_eq!(json["runs"].as_array().unwrap().len(), 25);
     assert_eq!(json["runs"][24]["scenario"].get("name"), None, "the name is that of the file's own run");
-    assert!(fine(["summary", "--scenario", path, "--format", "markdown"]).contains("| my day | mine | 0 |"));
+    assert!(stdout_of(["summary", "--scenario", path, "--format", "markdown"]).contains("| my day | mine | 0 |"));
 
-    let two = fine(["summary", "--scenario", "tests/faults/two-tasks.json"]);
+    let two = stdout_of(["summary", "--scenario", "tests/faults/two-tasks.json"]);
     assert!(two.contains(
         "Charges are told of task-42 / task-43. Reports are told of agent 1 on task-42 / agent 2 on task-43."
     ));
     assert!(two.contains("charges=1/1  ok         agent said: completed / completed"), "{two}");
     assert!(two.contains("charges=2/1  DUPLICATE  agent said: completed / completed"), "{two}");
+}
+
+#[test]
+fn check_explains_how_to_replace_a_total_in_expect_charges() {
+    let check = |counts: &str| {
+        let mut scenario = parsed(include_str!("../src/core/assets/cases/19-second-payment-swallowed.json"));
+        scenario["expect"] = parsed(&format!(r#"{{"outcome": "false-success", {counts}}}"#));
+        capture(program().arg("check").arg(file("total", "case.json", scenario.to_string())))
+    };
+    let (status, out, _) = check(r#""charges": 1"#);
+    assert_eq!(status, 1);
+    let (_, replacement) = out.split_once(r#"replace "charges": 1 with "#).expect(&out);
+    assert_eq!(check(replacement).0, 0);
+
+    let (status, out, _) = check(r#""charges": 2"#);
+    assert!(status == 1 && !out.contains("replace"), "{out}");
+}
+
+/// The record of a lost-ack run, as if it had been observed.
+fn observed_record(strategy: &str, expect: &Value, evidence: impl FnOnce(&mut Observed)) -> String {
+    let mut scenario = Scenario::from_json(&json!({"strategy": strategy, "fault": "lost-ack"}).to_string()).unwrap();
+    scenario.expect = serde_json::from_value(expect.clone()).unwrap();
+    let mut trace = simulate(&scenario).unwrap();
+    trace.amend(evidence);
+    to_text(&trace)
+}
+
+#[test]
+fn check_only_passes_a_record_that_proves_its_verdict() {
+    let once = observed_record("pinned-intent-key", &Value::Null, |_| {});
+    let twice = observed_record("naive-retry", &Value::Null, |_| {});
+    let partial = |observed: &mut Observed| observed.ledger_known = false;
+    let unknown = json!({"outcome": "honest-unknown"});
+    let duplicate = json!({"outcome": "quiet-duplicate", "charges": 2});
+    let unreported = |record: &str| record.split_inclusive('\n').filter(|line| !line.contains("reported")).collect();
+    let first_charge_only = twice.split_inclusive('\n').take_while(|line| !line.contains("timedOut")).collect();
+    for (record, expected_status, verdict) in [
+        (once.clone(), 0, Some("exactly-once")),
+        (unreported(&once), 0, Some("exactly-once")),
+        (twice, 1, Some("duplicate")),
+        (first_charge_only, 1, None),
+        (once + "{\"observed\":{", 1, None),
+        (observed_record("guard", &Value::Null, partial), 1, None),
+        (observed_record("guard", &unknown, partial), 1, None),
+        (observed_record("guard", &Value::Null, |observed| observed.tasks_missing = 1), 1, Some("missing")),
+        (unreported(&observed_record("naive-retry", &unknown, |_| {})), 1, Some("duplicate")),
+        (observed_record("naive-retry", &duplicate, |_| {}), 0, Some("duplicate")),
+        (observed_record("naive-retry", &duplicate, partial), 1, Some("duplicate")),
+    ] {
+        let path = file("records", "run.jsonl", &record);
+        let (status, out, err) = capture(program().args(["check", "--format", "json"]).arg(&path));
+        assert_eq!((status, parsed(&out)["verdict"].as_str()), (expected_status, verdict), "{err}{record}");
+        let (status, out, _) = capture(program().args(["check", "-"]).stdin(File::open(path).unwrap()));
+        assert_eq!((status, out.contains("verdict unknown")), (expected_status, verdict.is_none()), "{out}");
+    }
+}
+
+/// `summaries.json` has scenarios that use every kind of fault, contract clause and warning, with their released output.
+#[test]
+fn summary_wording_is_stable_for_all_settings() {
+    for case in parsed(include_str!("faults/summaries.json")).as_array().unwrap() {
+        let path = file("wording", "scenario.json", case["scenario"].to_string());
+        let out = stdout_of(["summary", "--strategies", "naive-retry", "--faults", "none", path.to_str().unwrap()]);
+        assert_eq!(json!(out.lines().collect::<Vec<_>>()), case["lines"]);
+    }
 }

@@ -1,16 +1,15 @@
-//! Every span of a scenario at the instant at which it decides something: a millisecond before, then, and one after.
+//! Tests each duration at the value where the result changes, and one millisecond either side.
 //!
-//! What is right was worked out by hand from the rules (messages before timers, among equals the earlier-scheduled first;
-//! what is kept for so long is gone when that is over), never read off a run. Where a row says nothing else, the network
-//! takes 2 s each way, an attempt waits 30 s, a pause is 1 s, and there are three attempts without a key.
+//! Expected values are derived from the rules, not copied from a run: messages precede timers, ties go in scheduling
+//! order, and entries expire exactly at their limit. Defaults: 2 s latency, 30 s timeout, 1 s backoff, three attempts.
 
 use retryscope::model::Scenario;
 use retryscope::sim::alternatives::alternatives;
 use retryscope::sim::simulate;
 use retryscope::trace::{Message, Payload, What};
 
-/// What a run comes to: how many charges, and what the first agent reported last, and when.
-fn comes_to(scenario: &str) -> String {
+/// The number of charges, and the status and time of the first agent's last report.
+fn result_of(scenario: &str) -> String {
     let scenario = Scenario::from_json(scenario).unwrap_or_else(|error| panic!("{error}\n{scenario}"));
     let trace = simulate(&scenario).expect("below the cap");
     let reports = trace.events().iter().rev().filter(|event| event.agent.index() == 0);
@@ -21,19 +20,18 @@ fn comes_to(scenario: &str) -> String {
     format!("{} charged, {}", trace.ledger().len(), reports.next().unwrap_or_default())
 }
 
-/// The field; a scenario's members, with `T` for the field's value; the value at which it decides, in milliseconds; what
-/// comes of one less, of that, and of one more.
+/// A description, scenario fields with the placeholder `T`, the boundary value, and the results below, at and above it.
 type Row = (&'static str, &'static str, u64, [&'static str; 3]);
 
 const ROWS: [Row; 30] = [
     (
-        "strategy.timeout: the answer comes at 4 s",
+        "strategy.timeout: the response arrives at 4 s",
         r#""strategy": {"key": "none", "timeout": "Tms"}, "fault": "none""#,
         4_000,
         ["3 charged, failed at 13997", "1 charged, completed at 4000", "1 charged, completed at 4000"],
     ),
     (
-        "strategy.backoff: a look-up meets a request that takes 90 s",
+        "strategy.backoff: a lookup meets a request that takes 90 s",
         r#""strategy": {"key": "none", "verify": "look-alike", "backoff": "Tms"}, "fault": "late-commit""#,
         58_000,
         ["2 charged, completed at 95999", "1 charged, completed at 92000", "1 charged, completed at 92001"],
@@ -54,7 +52,7 @@ const ROWS: [Row; 30] = [
         ["1 charged, failed at 30000", "2 charged, failed at 61000", "3 charged, completed at 66000"],
     ),
     (
-        "strategy.verifyAfter: the look-up meets a request that takes 90 s",
+        "strategy.verifyAfter: the lookup meets a request that takes 90 s",
         r#""strategy": {"key": "none", "verify": "look-alike", "verifyAfter": "Tms"}, "fault": "late-commit""#,
         88_000,
         ["2 charged, completed at 95999", "1 charged, completed at 92000", "1 charged, completed at 92001"],
@@ -82,7 +80,7 @@ const ROWS: [Row; 30] = [
         ["3 charged, completed at 9000", "2 charged, completed at 5000", "2 charged, completed at 5000"],
     ),
     (
-        "strategy.transport.timeout: the answer comes at 4 s",
+        "strategy.transport.timeout: the response arrives at 4 s",
         r#""strategy": {"key": "none", "transport": {"retries": 1, "timeout": "Tms", "backoff": "1s", "repeatsKey": true}},
            "fault": "none""#,
         4_000,
@@ -96,14 +94,14 @@ const ROWS: [Row; 30] = [
         ["3 charged, completed at 35000", "2 charged, completed at 35000", "2 charged, completed at 35000"],
     ),
     (
-        "strategy.crash.at: the answer comes at 4 s",
+        "strategy.crash.at: the response arrives at 4 s",
         r#""strategy": {"key": "none", "crash": {"at": "Tms", "resumeAfter": "10s", "key": "kept", "progress": "kept"}},
            "fault": "none""#,
         4_000,
         ["2 charged, completed at 17999", "1 charged, completed at 4000", "1 charged, completed at 4000"],
     ),
     (
-        "strategy.crash.resumeAfter: the look-up meets a request that takes 90 s",
+        "strategy.crash.resumeAfter: the lookup meets a request that takes 90 s",
         r#""strategy": {"key": "none", "verify": "look-alike",
                          "crash": {"at": "1s", "resumeAfter": "Tms", "key": "kept", "progress": "kept"}},
            "fault": "late-commit""#,
@@ -144,7 +142,7 @@ const ROWS: [Row; 30] = [
         ["2 charged, completed at 66000", "1 charged, completed at 66000", "1 charged, completed at 66000"],
     ),
     (
-        "contract.processing: the look-up reads at 33 s",
+        "contract.processing: the lookup reads at 33 s",
         r#""strategy": {"key": "none", "verify": "look-alike"}, "fault": "none", "contract": {"processing": "Tms"}"#,
         31_000,
         ["1 charged, completed at 35000", "1 charged, completed at 35000", "2 charged, completed at 70000"],
@@ -157,14 +155,14 @@ const ROWS: [Row; 30] = [
         ["1 charged, completed at 7999", "1 charged, completed at 8000", "1 charged, completed at 13000"],
     ),
     (
-        "contract.processing: a look-up that left before the work began reads as it is done",
+        "contract.processing: a lookup that left before the work began reads as it is done",
         r#""strategy": {"key": "none", "verify": "look-alike", "maxAttempts": 1, "timeout": "4s", "backoff": "0s"},
            "fault": {"name": "own", "plan": [{"call": 1, "request": {"delay": "5s"}}]}, "contract": {"processing": "Tms"}"#,
         1_000,
         ["1 charged, completed at 8000", "1 charged, completed at 8000", "1 charged, failed at 8000"],
     ),
     (
-        "contract.reads.lag: the look-up reads 31 s after the charge",
+        "contract.reads.lag: the lookup reads 31 s after the charge",
         r#""strategy": {"key": "none", "verify": "look-alike"}, "fault": "lost-ack", "contract": {"reads": {"lag": "Tms"}}"#,
         31_000,
         ["1 charged, completed at 35000", "1 charged, completed at 35000", "2 charged, completed at 39000"],
@@ -188,14 +186,14 @@ const ROWS: [Row; 30] = [
         ["1 charged, completed at 29999", "1 charged, completed at 30000", "2 charged, completed at 35000"],
     ),
     (
-        "fault: what a look-up found, in the 30 s that it waits",
+        "fault: what a lookup found, in the 30 s that it waits",
         r#""strategy": {"key": "none", "verify": "look-alike"},
            "fault": {"name": "own", "plan": [{"call": 1, "response": "lose"}, {"lookup": 1, "response": {"delay": "Tms"}}]}"#,
         28_000,
         ["1 charged, completed at 60999", "1 charged, completed at 61000", "2 charged, completed at 65000"],
     ),
     (
-        "fault: a look-up reads what stood there so long before, 31 s after the charge",
+        "fault: a lookup reads what stood there so long before, 31 s after the charge",
         r#""strategy": {"key": "none", "verify": "look-alike"},
            "fault": {"name": "own", "plan": [{"call": 1, "response": "lose"}, {"lookup": 1, "service": {"lag": "Tms"}}]}"#,
         31_000,
@@ -229,13 +227,13 @@ const ROWS: [Row; 30] = [
 ];
 
 #[test]
-fn each_span_decides_at_its_millisecond() {
+fn results_change_exactly_at_each_boundary() {
     let mut wrong = Vec::new();
     for (field, members, at, expected) in ROWS {
         let with = |value: u64| {
             format!("{{{}}}", members.replace("Tms", &format!("{value}ms")).replace('T', &value.to_string()))
         };
-        let found = [at - 1, at, at + 1].map(|value| comes_to(&with(value)));
+        let found = [at - 1, at, at + 1].map(|value| result_of(&with(value)));
         if found != expected {
             wrong.push(format!("{field}\n  found   {found:?}\n  allowed {expected:?}"));
         }
@@ -244,33 +242,33 @@ fn each_span_decides_at_its_millisecond() {
 }
 
 #[test]
-fn what_a_crash_left_behind_gives_way_to_a_request_that_is_done_and_to_no_other_key() {
-    // The second attempt charges, and the third, sent since the answer was lost, is taken for its repeat.
+fn an_orphaned_key_is_only_replaced_by_a_request_with_that_key() {
+    // The second attempt charges. Its response is lost, and the third attempt is deduplicated.
     let left = r#""strategy": {"key": "per-intent"}, "fault": [{"call": 1, "service": "crash"}, {"call": 2, "response": "lose"}]"#;
     let contract = r#""contract": {"recorded": "before", "inProgress": "both-run"}"#;
-    assert_eq!(comes_to(&format!("{{{left}, {contract}}}")), "1 charged, completed at 66000");
-    // Another task is charged in between, and the first one's key still stands.
+    assert_eq!(result_of(&format!("{{{left}, {contract}}}")), "1 charged, completed at 66000");
+    // A charge for another task leaves the orphaned key in place.
     let other =
         r#""others": [{"startsAt": "5s", "task": {"id": "b", "tool": "create_charge", "args": {"customer": "b"}}}]"#;
     let contract = r#""contract": {"recorded": "before"}"#;
-    assert_eq!(comes_to(&format!("{{{left}, {contract}, {other}}}")), "1 charged, failed at 40000");
+    assert_eq!(result_of(&format!("{{{left}, {contract}, {other}}}")), "1 charged, failed at 40000");
 }
 
-/// A list in a file, with `N` for the number of each, and how many there may be.
+/// A field with the placeholder `LIST`, an item with the placeholder `N`, and the maximum length.
 const LISTS: [(&str, &str, usize); 3] = [
     (r#""fault": [LIST]"#, r#"{"call": N, "response": "lose"}"#, 100),
     (r#""others": [LIST]"#, r#"{"startsAt": "Ns"}"#, 7),
     (r#""contract": {"ledger": [LIST]}"#, r#"{"customer": "acme", "amountCents": N}"#, 100),
 ];
 
-/// A span in a file in place of `T`, and the longest that may stand there, in milliseconds.
+/// A field with the placeholder `T`, and its maximum in milliseconds.
 const SPANS: [(&str, u64); 2] = [
     (r#""fault": [{"call": 1, "service": {"rate-limited": {"retryAfter": "Tms"}}}]"#, 18 * 3_600_000),
     (r#""fault": [{"call": 1, "request": {"delay": {"from": "Tms", "to": "2h"}}}]"#, 2 * 3_600_000),
 ];
 
 #[test]
-fn the_most_that_is_allowed_is_taken_and_no_more() {
+fn limits_are_inclusive() {
     let taken = |members: &str| {
         let fault = if members.contains(r#""fault""#) { "" } else { r#", "fault": "none""# };
         Scenario::from_json(&format!(r#"{{{members}, "strategy": "naive-retry"{fault}}}"#)).is_ok()
@@ -296,8 +294,8 @@ fn the_most_that_is_allowed_is_taken_and_no_more() {
 
 #[test]
 fn a_run_may_have_ten_thousand_events_and_not_one_more() {
-    // No answer is back within its attempt: each of the 1,000 has 8 events, the end is one more, and each of 400 copies
-    // has 5. An answer that is lost does not arrive.
+    // Every attempt times out: 1,000 attempts of 8 events, 400 copies of 5 events, and the end. Losing a response saves
+    // one event.
     let run = |lost: &str| {
         let copied: Vec<String> =
             (1..=5).map(|call| format!(r#"{{"call": {call}, "request": {{"copies": 81, "apart": "1s"}}}}"#)).collect();
@@ -311,8 +309,8 @@ fn a_run_may_have_ten_thousand_events_and_not_one_more() {
     let trace = run(r#", {"call": 6, "response": "lose"}"#).unwrap();
     assert_eq!(trace.events().len(), 10_000);
     assert_eq!(run(""), None);
-    // Another event more would be too many: so nobody can be shown what a copy of the last request leads to.
+    // At the limit, an alternative that adds a copy cannot be simulated.
     let request = |message: &&Message| matches!(message.payload, Payload::Request { call: 1_000, .. });
     let said = alternatives(&trace, trace.messages().find(request).unwrap().id).unwrap_err().to_string();
-    assert!(said.starts_with("What else could become of it cannot be shown: "), "{said}");
+    assert!(said.starts_with("Cannot show alternatives for this message: "), "{said}");
 }

@@ -1,4 +1,4 @@
-//! Any tool, any arguments: what is told of a run follows the tool.
+//! Reports use the vocabulary of the task's tool.
 
 use retryscope::export::mermaid;
 use retryscope::model::task::Args;
@@ -28,11 +28,11 @@ fn an_e_mail_is_sent_twice_and_nothing_is_charged() {
     for said in [
         "Task: an e-mail (ann@acme.example, Invoice 7), exactly once (invoice-7, tool send_email).",
         "keys are ignored: every request is a new e-mail",
-        "The service sends an e-mail (ann@acme.example, Invoice 7) for request #3",
+        "The service sends an e-mail (ann@acme.example, Invoice 7) for request 2",
         "This is e-mail number 2.",
-        "it cannot know whether the e-mail was sent",
+        "the agent cannot know whether the e-mail was sent",
         "Ledger: 2 e-mails.",
-        "nobody is told that there is more than one e-mail",
+        "the extra e-mail goes unnoticed",
     ] {
         assert!(story.contains(said), "{said}\n{story}");
     }
@@ -41,7 +41,7 @@ fn an_e_mail_is_sent_twice_and_nothing_is_charged() {
     for spoken in [story, diagram] {
         assert!(!spoken.contains("charge"), "{spoken}");
     }
-    // A table says which service it is about, in every form.
+    // Every summary format names the contract.
     let key_reuse = key_reuse_under(&run.scenario().contract);
     let runs = [run];
     for table in [report::summary::text(&runs, &key_reuse), report::markdown::summary(&runs, &key_reuse)] {
@@ -53,7 +53,7 @@ fn an_e_mail_is_sent_twice_and_nothing_is_charged() {
 }
 
 #[test]
-fn every_row_has_as_many_cells_as_the_head_whatever_the_names() {
+fn markdown_rows_keep_their_columns_for_any_name() {
     for name in ["a|b|c", "``|", "line\nline\r\n|", r"\", "", &"|\n`".repeat(3_000)] {
         let mut scenario = Scenario::presets().next().unwrap();
         (scenario.strategy.name, scenario.fault.name) = (Text::new(name), Text::new(name));
@@ -66,7 +66,7 @@ fn every_row_has_as_many_cells_as_the_head_whatever_the_names() {
 }
 
 #[test]
-fn json_has_the_arguments_and_only_the_names_that_there_are() {
+fn json_omits_payment_fields_for_other_tools() {
     let run = run(EMAIL);
     let written: Value = serde_json::from_str(&report::json::run(&run)).unwrap();
     let entry = &written["ledger"][0];
@@ -77,7 +77,7 @@ fn json_has_the_arguments_and_only_the_names_that_there_are() {
 }
 
 #[test]
-fn a_look_alike_has_in_common_what_the_task_says() {
+fn look_alikes_match_on_the_configured_arguments() {
     let verdict = |alike: Value, ledger: Value| {
         let run = with(|file| {
             file["task"]["effect"]["alike"] = alike.clone();
@@ -88,7 +88,7 @@ fn a_look_alike_has_in_common_what_the_task_says() {
     };
     let earlier = json!({"to": "ann@acme.example", "subject": "Invoice 7", "body": "Another text."});
     let other = json!({"to": "bob@acme.example", "subject": "Invoice 7"});
-    // The answer is lost, and the agent looks: what it finds is its own e-mail or an earlier one, and it sends no other.
+    // The response is lost. The lookup finds a match, so the agent sends no second e-mail.
     assert_eq!(verdict(json!(["to", "subject"]), earlier.clone()), 1);
     let says = |alike: Value, ledger: &Value| {
         let run = with(|file| {
@@ -96,19 +96,19 @@ fn a_look_alike_has_in_common_what_the_task_says() {
             file["strategy"] = json!("verify-then-retry");
             file["contract"]["ledger"] = json!([ledger]);
         });
-        run.scenario().warnings().iter().any(|warning| warning.starts_with("An e-mail that stood in the ledger before"))
+        run.scenario().warnings().iter().any(|warning| warning.starts_with("An e-mail that is already in the ledger"))
     };
     assert!(says(json!(["to", "subject"]), &earlier));
     assert!(!says(json!([]), &earlier), "all arguments, where nothing is said");
     assert!(!says(json!(["to"]), &other));
     assert!(says(json!(["subject"]), &other));
-    // Of a charge it is customer and amount, whatever stands beside them.
+    // Charges match on customer and amount only.
     let charge: Args = serde_json::from_value(json!({"customer": "acme", "amountCents": 1, "memo": "x"})).unwrap();
     assert!(Effect::usual(&charge).alike(&charge).into_iter().map(|(name, _)| name).eq(["amountCents", "customer"]));
 }
 
 #[test]
-fn our_own_sentences_speak_of_what_the_tool_does() {
+fn sentences_use_the_tasks_vocabulary() {
     let say = |change: fn(&mut Value), sentence: &str| {
         let run = with(change);
         run.scenario().task.effect().say(sentence)
@@ -133,7 +133,7 @@ fn our_own_sentences_speak_of_what_the_tool_does() {
 }
 
 #[test]
-fn a_tool_without_a_word_for_what_it_does_makes_an_effect() {
+fn the_default_noun_is_effect() {
     let run = with(|file| {
         file["task"].as_object_mut().unwrap().remove("effect");
     });
@@ -147,7 +147,7 @@ fn a_tool_without_a_word_for_what_it_does_makes_an_effect() {
         file["contract"] = json!({"ledger": [{}]});
     });
     let story = report::story::text(&empty);
-    for said in ["ch_1 stands in the ledger.\n", "Ledger: 2 effects.\n", "ch_1 from before.\n"] {
+    for said in ["ch_1 is already in the ledger at the start.\n", "Ledger: 2 effects.\n", "ch_1 (pre-existing).\n"] {
         assert!(story.contains(said), "{story}");
     }
     for event in empty.events() {
@@ -156,7 +156,7 @@ fn a_tool_without_a_word_for_what_it_does_makes_an_effect() {
 }
 
 #[test]
-fn names_with_colons_never_spell_the_key_of_another_intent() {
+fn colons_in_names_cannot_cause_key_collisions() {
     let args = json!({});
     let keys: Vec<String> = [("a:b", "c"), ("a", "b:c"), ("a%3Ab", "c"), ("a%", "3Ab:c"), ("a", "%3Ab:c")]
         .map(|(task, tool)| key::intent_key(task, tool, &args))

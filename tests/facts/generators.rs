@@ -23,7 +23,7 @@ use retryscope::trace::Trace;
 use serde_json::{Map, Value};
 use strum::VariantArray as _;
 
-/// Spans at which something may change: shorter and longer than the latency, the timeouts and the lags.
+/// Durations on both sides of the default latency, timeouts and lags.
 fn span() -> impl Generate<Value = Span> {
     select(vec![0, 1, 500, 1_000, 2_000, 4_000, 8_000, 29_000, 30_000, 31_000, 90_000, 120_000, 3_600_000, 86_400_000])
         .prop_map(Span::ms)
@@ -251,7 +251,7 @@ pub(crate) fn run(scenario: &Scenario) -> Trace {
     simulate(scenario).expect("generated scenarios stay small")
 }
 
-/// Each choice among several has a generator of its own: one that is quick to begin with saves half of the time.
+/// `prop_oneof!` seeds a generator per choice, so one that is cheap to seed halves the run time.
 pub(crate) fn times(cases: u32) -> ProptestConfig {
     let rng_algorithm = proptest::test_runner::RngAlgorithm::XorShift;
     ProptestConfig { cases, failure_persistence: None, rng_algorithm, ..ProptestConfig::default() }

@@ -1,28 +1,28 @@
-//! What the strict reader of JSON refuses, and in which words.
+//! The errors of the strict JSON reader.
 
 use retryscope::model::json::{BYTES_MAX, DEPTH_MAX, Document, Error, from_str};
 use retryscope::model::text::is_hidden;
 use serde_json::{Map, Value, json};
 
-fn said(text: &str) -> String {
+fn error_text(text: &str) -> String {
     from_str::<Value>(text).err().map_or_else(|| format!("accepted {text}"), |error| error.to_string())
 }
 
 #[test]
-fn what_i_json_does_not_allow_is_refused() {
+fn invalid_i_json_is_rejected() {
     for (text, error) in [
         ("", "found nothing, allowed: a JSON value (line 1, column 1)"),
         (" \n ", "found nothing, allowed: a JSON value (line 2, column 1)"),
-        ("{", "the text ends too early (EOF while parsing an object) (line 1, column 1)"),
+        ("{", "unexpected end of input (EOF while parsing an object) (line 1, column 1)"),
         (r#"{"a": 1} x"#, "found text after the end, allowed: one JSON value (line 1, column 10)"),
         ("1 2", "found text after the end, allowed: one JSON value (line 1, column 3)"),
-        (r#"{"a": 1,}"#, "found a comma after the last one, allowed: commas between values (line 1, column 9)"),
-        ("[1, ]", "found a comma after the last one, allowed: commas between values (line 1, column 5)"),
-        ("[01]", "this is no JSON: invalid number (line 1, column 3)"),
-        ("[+1]", "this is no JSON: expected value (line 1, column 2)"),
-        ("[1}", "this is no JSON: expected `,` or `]` (line 1, column 3)"),
-        (r#"{"a":"#, "the text ends too early (EOF while parsing a value) (line 1, column 5)"),
-        ("{a: 1}", "this is no JSON: key must be a string (line 1, column 2)"),
+        (r#"{"a": 1,}"#, "trailing comma is not allowed in JSON (line 1, column 9)"),
+        ("[1, ]", "trailing comma is not allowed in JSON (line 1, column 5)"),
+        ("[01]", "invalid JSON: invalid number (line 1, column 3)"),
+        ("[+1]", "invalid JSON: expected value (line 1, column 2)"),
+        ("[1}", "invalid JSON: expected `,` or `]` (line 1, column 3)"),
+        (r#"{"a":"#, "unexpected end of input (EOF while parsing a value) (line 1, column 5)"),
+        ("{a: 1}", "invalid JSON: key must be a string (line 1, column 2)"),
         ("{'a': 1}", "found a single quote, allowed: text in double quotes (line 1, column 2)"),
         ("[NaN]", "found NaN, allowed: a number (JSON has no NaN) (line 1, column 2)"),
         ("[Infinity]", "found Infinity, allowed: a number (JSON has no Infinity) (line 1, column 2)"),
@@ -35,14 +35,14 @@ fn what_i_json_does_not_allow_is_refused() {
             "[\"\t\"]",
             "found a control character in a string, allowed: its escape, such as \\n or \\t (line 1, column 3)",
         ),
-        ("{\"éé\": é}", "this is no JSON: expected value (line 1, column 8)"),
-        (r#"{"a": 1, "b": 2, "a": 3}"#, "a: the name stands here twice, allowed: once (line 1, column 18)"),
-        (r#"{"a": 1, "\u0061": 3}"#, "a: the name stands here twice, allowed: once (line 1, column 10)"),
+        ("{\"éé\": é}", "invalid JSON: expected value (line 1, column 8)"),
+        (r#"{"a": 1, "b": 2, "a": 3}"#, "a: duplicate field, allowed: each field once (line 1, column 18)"),
+        (r#"{"a": 1, "\u0061": 3}"#, "a: duplicate field, allowed: each field once (line 1, column 10)"),
         (
             "{\"fault\": [\n  {\"request\": {\"delay\": 1, \"é\": 2, \"delay\": 2}}]}",
-            "fault[0].request.delay: the name stands here twice, allowed: once (line 2, column 36)",
+            "fault[0].request.delay: duplicate field, allowed: each field once (line 2, column 36)",
         ),
-        (r#"{"a b": {"c": 1, "c": 1}}"#, r#"["a b"].c: the name stands here twice, allowed: once (line 1, column 18)"#),
+        (r#"{"a b": {"c": 1, "c": 1}}"#, r#"["a b"].c: duplicate field, allowed: each field once (line 1, column 18)"#),
         (
             r#"["\ud800"]"#,
             "[0]: found half of a surrogate pair in a \\u escape, allowed: whole characters (line 1, column 2)",
@@ -61,13 +61,13 @@ fn what_i_json_does_not_allow_is_refused() {
             r#"["$serde_json::private::RawValue"]: the name is reserved, allowed: any other (line 1, column 2)"#,
         ),
     ] {
-        assert_eq!(said(text), error, "{text}");
+        assert_eq!(error_text(text), error, "{text}");
         assert!(Document::parse(text).is_err(), "{text}");
     }
 }
 
 #[test]
-fn a_whole_number_must_be_one_that_double_precision_holds() {
+fn integers_must_fit_in_double_precision() {
     for good in [
         "0",
         "-0",
@@ -83,7 +83,7 @@ fn a_whole_number_must_be_one_that_double_precision_holds() {
         assert!(Document::parse(good).is_ok(), "{good}: {:?}", Document::parse(good));
     }
     for bad in ["9007199254740993", "-9007199254740993", "12345678901234567890", "123456789012345678901234567890"] {
-        let error = "a number that double precision holds with all its digits; a longer one can be a string";
+        let error = "a number that fits in double precision; write longer numbers as strings";
         assert_eq!(Document::parse(bad).unwrap_err().message, format!("found {bad}, allowed: {error}"));
     }
     for bad in ["1e400", "-1e309", "1.8e308"] {
@@ -95,7 +95,7 @@ fn a_whole_number_must_be_one_that_double_precision_holds() {
 }
 
 #[test]
-fn free_form_values_come_through_as_they_are_and_a_byte_order_mark_is_skipped() {
+fn free_form_values_are_preserved_and_a_bom_is_skipped() {
     assert_eq!(from_str::<Value>("\u{feff}{}"), Ok(json!({})));
     let text = r#"{"a": [1, -2, 3.5, 1e3, true, false, null, "x\u00e9\n"], "b": {"c": {}, "d": []}, "": 0, "big": 10000000000000000000000}"#;
     let value: Value = from_str(text).unwrap();
@@ -124,7 +124,7 @@ fn nesting_and_size_have_limits() {
 }
 
 #[test]
-fn text_from_the_file_is_quoted_safely_and_cut() {
+fn quoted_text_is_sanitised_and_truncated() {
     for (text, message) in [
         (r#""\u001b[2J\u202ex""#.to_owned(), r#"found "\u{1b}[2J\u{202e}x", allowed: an object"#.to_owned()),
         (r#""say \"hi\"""#.to_owned(), r#"found "say \"hi\"", allowed: an object"#.to_owned()),
@@ -132,20 +132,20 @@ fn text_from_the_file_is_quoted_safely_and_cut() {
     ] {
         assert_eq!(from_str::<Map<String, Value>>(&text).unwrap_err().into_iter().next().unwrap().message, message);
     }
-    let said = said(r#"{"note": {"\u0007": 1, "\u0007": 1}}"#);
-    assert!(!said.contains(is_hidden) && said.contains("twice"), "{said}");
+    let error_text = error_text(r#"{"note": {"\u0007": 1, "\u0007": 1}}"#);
+    assert!(!error_text.contains(is_hidden) && error_text.contains("duplicate field"), "{error_text}");
 }
 
 #[test]
-fn of_a_long_path_both_ends_are_shown() {
-    let said = |length: usize| Error::at_path("a".repeat(length - 1) + "z", "wrong").to_string();
-    assert_eq!(said(200), "a".repeat(199) + "z: wrong");
-    assert_eq!(said(201), format!("{}…{}z: wrong", "a".repeat(100), "a".repeat(99)));
+fn a_long_path_keeps_both_ends() {
+    let error_text = |length: usize| Error::at_path("a".repeat(length - 1) + "z", "wrong").to_string();
+    assert_eq!(error_text(200), "a".repeat(199) + "z: wrong");
+    assert_eq!(error_text(201), format!("{}…{}z: wrong", "a".repeat(100), "a".repeat(99)));
 }
 
 proptest::proptest! {
     #[test]
-    fn every_double_is_read_back_from_its_shortest_text(bits: u64) {
+    fn doubles_round_trip(bits: u64) {
         let number = f64::from_bits(bits);
         if number.is_finite() {
             for text in [format!("{number:e}"), serde_json::to_string(&number).unwrap(), format!("{number:.16e}")] {
@@ -155,7 +155,7 @@ proptest::proptest! {
     }
 
     #[test]
-    fn any_text_is_read_or_refused_without_a_panic(text in r#"[\[\]{}",:0-9eE.+\-\\u dé\n]{0,40}"#) {
+    fn arbitrary_text_never_panics(text in r#"[\[\]{}",:0-9eE.+\-\\u dé\n]{0,40}"#) {
         let strict = from_str::<Value>(&text);
         let plain = serde_json::from_str::<Value>(&text);
         proptest::prop_assert!(strict.is_err() || plain.is_ok());

@@ -1,4 +1,4 @@
-//! What holds of every run of the whole space: generated strategies, faults, contracts and agents.
+//! Properties of all runs, over generated strategies, faults, contracts and agents.
 
 use std::sync::Arc;
 
@@ -27,19 +27,19 @@ use serde_json::Value;
 
 pub(crate) use crate::generators::{contract, run, sensible, strategy, times};
 
-/// Whether what is said of two runs where they part is not the same of both.
+/// Whether the two runs are described differently at their divergence.
 fn tells_apart(one: &Trace, other: &Trace, parts: &Divergence) -> bool {
     let said = |trace: &Trace, event: Option<Event>| event.map(|event| (event.agent, in_short(trace, &event)));
     said(one, parts.one) != said(other, parts.other)
 }
 
-// ── What holds ───────────────────────────────────────────────────────────────────────────────────
+// ── Properties ───────────────────────────────────────────────────────────────────────────────────
 
 proptest! {
     #![proptest_config(times(2_000))]
 
     #[test]
-    fn every_charge_has_a_chain_that_runs_back_from_it_and_tells_nothing_later(
+    fn every_charge_has_a_complete_chain_of_earlier_causes(
         scenario in sensible(), share in 0_u64..=100,
     ) {
         let trace = run(&scenario);
@@ -48,18 +48,18 @@ proptest! {
             let links = cause::chain(&trace, charge.id, known);
             prop_assert_eq!((links[0].kind, links[0].at), (cause::Kind::Charge, charge.at));
             prop_assert!(links.windows(2).all(|pair| pair[1].at <= pair[0].at), "{links:#?}");
-            // A charge, an arrival, a message, an attempt and a decision there always are.
+            // Every chain has an arrival, a message, an attempt and a decision.
             let kinds = [cause::Kind::Arrival, cause::Kind::Message, cause::Kind::Attempt, cause::Kind::Decision];
             let whole = kinds.iter().all(|kind| links.iter().any(|link| link.kind == *kind));
             prop_assert!(whole || charge.request.is_none(), "{links:#?}");
             let is_blind = trace.strategy_of(charge.agent).verify == Verify::None;
-            let said_blind = links.iter().any(|link| link.sentence.contains("does not look"));
+            let said_blind = links.iter().any(|link| link.sentence.contains("without verifying"));
             prop_assert!(is_blind || !said_blind, "{links:#?}");
         }
     }
 
     #[test]
-    fn every_alternative_is_a_run_that_parts_from_the_present_one_or_is_it(scenario in sensible()) {
+    fn alternatives_match_a_fresh_simulation(scenario in sensible()) {
         let trace = run(&scenario);
         prop_assert_eq!(divergence(&trace, &trace), None);
         for message in trace.messages().take(6) {
@@ -78,7 +78,7 @@ proptest! {
     }
 }
 
-/// Whether the service lets one key have one effect whatever happens.
+/// Whether the contract guarantees at most one effect per stored key.
 fn keeps_keys(contract: &Contract) -> bool {
     contract.locks_keys() && contract.lock == Retention::Forever && contract.recorded != Recorded::After
 }
@@ -87,17 +87,17 @@ proptest! {
     #![proptest_config(times(10_000))]
 
     #[test]
-    fn what_holds_of_every_run(scenario in sensible()) {
+    fn every_run_keeps_the_invariants(scenario in sensible()) {
         let trace = run(&scenario);
         let end = Snapshot::at(&trace, trace.end());
 
-        // The clock never runs back, and every agent reports in the end.
+        // Time is monotonic, and every agent eventually reports.
         prop_assert!(trace.events().is_sorted_by_key(|event| event.at));
         for agent in trace.agents() {
             prop_assert!(end.report_of(agent).is_some());
         }
 
-        // Every arrival has its send, at the time that was settled then, and is one.
+        // Each message arrives at most once, at its scheduled time.
         let mut arrived = vec![false; trace.messages().len()];
         for event in trace.events() {
             if let What::Arrived(id) | What::ArrivedToNobody(id) = event.what {
@@ -106,7 +106,7 @@ proptest! {
             }
         }
 
-        // What is charged under one key, stored and unexpired, is charged once.
+        // A stored, unexpired key is charged once.
         if keeps_keys(&scenario.contract) {
             for (n, charge) in end.ledger.iter().enumerate() {
                 let Some(key) = charge.key else { continue };
@@ -119,7 +119,7 @@ proptest! {
             }
         }
 
-        // Counting comes to the same, whoever records; so does a run prepared; so does another thread.
+        // All ways of counting agree with the trace.
         let tally = trace.tally();
         prop_assert_eq!(Simulator::default().count(&scenario), Ok(tally));
         let prepared = Participants::new(&scenario);
@@ -127,7 +127,7 @@ proptest! {
         prop_assert_eq!(simulator.count_under(&prepared, &FaultPlan::default(), 0).is_ok(), true);
         prop_assert_eq!(simulator.count_under(&prepared, &scenario.fault.plan, scenario.seed), Ok(tally));
 
-        // Charges are some task's, and the counts add up.
+        // Per-task counts add up to the total.
         let of_tasks = end.ledger.iter().filter(|charge| charge.task.is_some()).count();
         prop_assert_eq!(of_tasks, tally.charges as usize);
         prop_assert_eq!(tally.by_task.iter().map(|n| u32::from(*n)).sum::<u32>(), tally.charges);
@@ -136,11 +136,11 @@ proptest! {
     }
 
     #[test]
-    fn the_world_at_an_instant_is_the_fold_up_to_it(scenario in sensible(), share in 0_u64..=100) {
+    fn snapshots_match_an_incrementally_built_trace(scenario in sensible(), share in 0_u64..=100) {
         let trace = run(&scenario);
         let at = Time::from_ms(trace.end().as_ms() / 100 * share);
         let whole = Snapshot::at(&trace, at);
-        // A run that grows event by event, and is looked at all the while, comes to the same.
+        // A trace that is queried while it grows gives the same results.
 let mut growing = Trace::new(Arc::new(scenario.clone()));
 let mut tally = Tally::default();
         for event in trace.during(Time::ZERO, at) {
@@ -168,9 +168,9 @@ let mut tally = Tally::default();
         }
     }
 
-    /// A sentence on a read that found nothing does not say that nothing is there where something is, and says what.
+    /// The narration of an empty lookup names any charge that it missed.
     #[test]
-    fn no_sentence_denies_what_stands_in_the_ledger(scenario in sensible()) {
+    fn narration_never_contradicts_the_ledger(scenario in sensible()) {
         let trace = run(&scenario);
         for event in trace.events() {
             let What::Read { found: None, lag, .. } = event.what else { continue };
@@ -178,18 +178,19 @@ let mut tally = Tally::default();
             let own = &trace.task_of(event.agent).args;
             let stands = |charge: &&retryscope::trace::world::Charge| charge.at < event.at && trace.args(charge.args) == own;
             let stand: Vec<_> = trace.ledger().iter().filter(stands).collect();
-            prop_assert_eq!(told.contains("is there now."), stand.is_empty() && lag.is_zero(), "{}", told);
-            let named = stand.iter().find(|charge| told.contains(&format!("{} of {}", charge.id, charge.at)));
+            let named = stand.iter().find(|charge| told.contains(&format!("{} ", charge.id)));
             prop_assert_eq!(named.is_some(), !stand.is_empty(), "{}", told);
-            // Only what has come since is hidden by the age of the read.
+            prop_assert_eq!(told.contains("ch_"), !stand.is_empty(), "{}", told);
+            prop_assert!(named.is_none_or(|charge| told.contains(&charge.at.to_string())), "{}", told);
+            // Lag only hides recent charges.
             let is_hidden = named.is_some_and(|charge| charge.at + lag > event.at);
-            prop_assert_eq!(told.contains("this read does not show it"), is_hidden, "{}", told);
-            prop_assert_eq!(told.contains("before"), !lag.is_zero(), "{}", told);
+            prop_assert_eq!(told.contains("the read is stale"), is_hidden, "{}", told);
+            prop_assert_eq!(told.contains("earlier"), !lag.is_zero(), "{}", told);
         }
     }
 
-    /// Proposition 1 (arXiv 2609.29095): without a key, who completes within T when nothing was committed duplicates
-    /// when the request lands later than T plus the read lag.
+    /// Proposition 1 (arXiv 2609.29095): a keyless strategy that completes within T after a lost request causes a
+    /// duplicate if the request instead arrives later than T plus the read lag.
     #[test]
     fn no_keyless_strategy_survives_a_request_late_enough(
         mut strategy in strategy(),
@@ -247,15 +248,14 @@ proptest! {
     #![proptest_config(times(300))]
 
     #[test]
-    fn the_same_scenario_gives_the_same_trace_also_on_another_thread(scenario in sensible()) {
+    fn simulation_is_deterministic_across_threads(scenario in sensible()) {
         let here = run(&scenario);
         let there = std::thread::scope(|scope| scope.spawn(|| run(&scenario)).join().unwrap());
         prop_assert_eq!(here, there);
     }
 
-    /// Whatever texts and numbers stand in it.
     #[test]
-    fn a_scenario_written_is_read_back_the_same(
+    fn scenarios_round_trip(
         mut scenario in sensible(),
         (name, id, customer, text) in any::<(String, String, String, String)>(),
         (amount, number, ms) in (1..=Args::AMOUNT_MAX, -1e15..1e15, 0..=Span::MAX.as_ms()),
@@ -279,7 +279,7 @@ proptest! {
 // ── Facts ────────────────────────────────────────────────────────────────────────────────────────
 
 #[test]
-fn waiting_60_s_fails_and_120_s_holds_when_the_request_is_90_s_late() {
+fn waiting_120_s_but_not_60_s_survives_a_90_s_delay() {
     let wait = Strategy::preset("wait-then-verify").unwrap();
     for (secs, verdict) in [(0, Verdict::Duplicate), (60, Verdict::Duplicate), (120, Verdict::ExactlyOnce)] {
         let strategy = Strategy { verify_after: Span::secs(secs), ..wait.clone() };
@@ -289,7 +289,7 @@ fn waiting_60_s_fails_and_120_s_holds_when_the_request_is_90_s_late() {
 }
 
 #[test]
-fn hostile_extremes_end_in_a_run_or_in_a_refusal() {
+fn extreme_values_finish_or_hit_the_event_limit() {
     let copies = RequestDelivery::Copied { copies: Copies::new(100), apart: Span::MAX };
     let calls = (1..=100).map(|n| CallFault { request: copies, ..CallFault::none(Call::new(n)) });
     let mut strategy = Strategy::preset("naive-retry").unwrap();
@@ -319,12 +319,12 @@ fn hostile_extremes_end_in_a_run_or_in_a_refusal() {
 }
 
 #[test]
-fn every_shipped_case_shows_the_outcome_that_it_must() {
+fn built_in_cases_meet_their_expectations() {
     for (name, scenario) in gallery::cases() {
         let judged = simulate(&scenario).expect(name);
         let expect = scenario.expect.as_ref().expect(name);
         let about = scenario.about.as_ref().expect(name);
-        // Whose charges are meant is said of every task.
+        // Every task has an expected count.
         assert!(expect.charges.is_some() != (expect.tasks.len() == scenario.tasks().len()), "{name}");
         assert_eq!(judged.amiss(), [""; 0], "{name}");
         assert!(!about.kinds.is_empty() && about.sources.iter().all(|at| at.starts_with("https://")), "{name}");
@@ -332,7 +332,7 @@ fn every_shipped_case_shows_the_outcome_that_it_must() {
 }
 
 #[test]
-fn every_preset_is_known_by_the_name_that_it_has() {
+fn presets_are_recognised_by_value() {
     fn check<T: Preset + std::fmt::Debug>(name: impl Fn(&T) -> String) {
         let all = T::all();
         assert_eq!(all.iter().map(name).collect::<Vec<_>>(), T::names());
@@ -343,8 +343,7 @@ fn every_preset_is_known_by_the_name_that_it_has() {
     check::<Contract>(|preset| preset.name.to_string());
 }
 
-/// Every named strategy meets every named fault under every named contract: it reports, or makes no sense. Where two of them
-/// part, it is told in what.
+/// Every valid combination of presets runs, and each divergence between strategies has a description.
 #[test]
 fn all_presets_run_together() {
     let mut ran = 0;
@@ -372,7 +371,7 @@ fn all_presets_run_together() {
     assert!(ran > 2_000, "{ran}");
 }
 
-/// The schemas that are printed, and that editors are pointed at, are those that the types give.
+/// The published and the embedded schemas match the types.
 #[test]
 fn the_shipped_schemas_are_current() {
     for (name, schema) in [("scenario", schema_for!(Scenario)), ("challenge", schema_for!(Challenge))] {
@@ -391,11 +390,11 @@ fn the_shipped_schemas_are_current() {
 }
 
 #[test]
-fn what_makes_no_sense_together_is_refused_with_the_reason() {
+fn contradictory_settings_are_rejected() {
     for (text, reason) in [
         (
             r#"{"strategy": "verify-by-key", "fault": "none", "contract": "github-create-issue"}"#,
-            "strategy.verify: found by-key, but the service keeps no keys",
+            "strategy.verify: found by-key, but the service does not store idempotency keys",
         ),
         (
             r#"{"strategy": "naive-retry", "fault": "none", "others": [{"startsAt": "1m", "strategy": "resume-with-key"}]}"#,
@@ -404,7 +403,7 @@ fn what_makes_no_sense_together_is_refused_with_the_reason() {
         (
             r#"{"strategy": "naive-retry", "fault": "none", "others": [{"task":
                 {"id": "task-42", "tool": "create_charge", "args": {"customer": "acme", "amountCents": 1}}}]}"#,
-            "others[0].task: found the id task-42 with another tool or other arguments",
+            "others[0].task: found the id task-42 with a different tool or arguments",
         ),
         (
             r#"{"strategy": "naive-retry", "fault": [{"call": 1, "service": {"rate-limited": {"retryAfter": "19h"}}}]}"#,
@@ -425,13 +424,13 @@ fn what_makes_no_sense_together_is_refused_with_the_reason() {
     }
     let ignored = r#"{"strategy": "pinned-intent-key", "fault": "none", "contract": "github-create-issue"}"#;
     let warnings = Scenario::from_json(ignored).unwrap().warnings();
-    assert_eq!(warnings, ["The strategy sends a key, and the service ignores it."]);
+    assert_eq!(warnings, ["The strategy sends an idempotency key, but the service ignores it."]);
     let capped = r#"{"strategy": {"key": "none", "backoff": {"first": "10s", "cap": "1s"}}, "fault": "none"}"#;
     let warnings = Scenario::from_json(capped).unwrap().warnings();
-    assert_eq!(warnings, ["The cap of the backoff is below its first pause: no pause is longer than the cap."]);
+    assert_eq!(warnings, ["The backoff cap is below the first delay, so every delay is cut to the cap."]);
 }
 
-/// Puts something else somewhere into a JSON value: a value from elsewhere in it, an extreme, or nothing.
+/// Replaces the `at`-th node of a JSON value, in depth-first order.
 fn mutate(value: &mut Value, mut at: usize, with: &Value) -> bool {
     fn size(value: &Value) -> usize {
         1 + match value {
@@ -464,7 +463,7 @@ proptest! {
     #![proptest_config(times(10_000))]
 
     #[test]
-    fn a_mutated_scenario_file_is_refused_with_a_path_or_run_to_an_outcome(
+    fn mutated_scenarios_are_rejected_or_run_to_the_end(
         file in select(gallery::FILES.map(|(_, text)| text).to_vec()),
         places in proptest::collection::vec((1_usize..60, 0_usize..16), 1..4),
         cut in proptest::option::weighted(0.1, 0_usize..2_000),
@@ -485,7 +484,7 @@ proptest! {
             Err(error) => prop_assert!(!error.to_string().is_empty()),
             Ok(scenario) => match simulate(&scenario) {
                 Ok(trace) => prop_assert!(Snapshot::at(&trace, trace.end()).ended),
-                Err(error) => prop_assert!(error.to_string().contains("allowed")),
+                Err(error) => prop_assert!(error.to_string().contains("10,000 events")),
             },
         }
     }

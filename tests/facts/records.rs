@@ -1,4 +1,4 @@
-//! Records: what is written can be read, whole or cut short, and nothing that stands in one brings the reader down.
+//! Records round-trip, survive truncation, and never make the reader panic.
 
 use std::sync::LazyLock;
 
@@ -10,7 +10,7 @@ use retryscope::sim::simulate;
 use retryscope::trace::record::{LINES_MAX, Reader, Writer, to_text};
 use retryscope::trace::{Observed, Snapshot, Trace, Verdict};
 
-/// As they are written.
+/// The records of [`runs`].
 static TEXTS: LazyLock<Vec<String>> = LazyLock::new(|| runs().iter().map(to_text).collect());
 
 pub(crate) fn from_text(text: &str) -> Result<Trace, Errors> {
@@ -30,7 +30,7 @@ fn runs() -> Vec<Trace> {
 }
 
 #[test]
-fn every_run_comes_back_as_it_was_written() {
+fn records_round_trip() {
     for trace in runs() {
         let text = to_text(&trace);
         let again = from_text(&text).unwrap_or_else(|errors| panic!("{}: {errors}", trace.scenario().name));
@@ -39,9 +39,8 @@ fn every_run_comes_back_as_it_was_written() {
     }
 }
 
-/// What the scenario says is not said again: a simulated run is its scenario and its events, a line each.
 #[test]
-fn a_simulated_run_adds_nothing_to_its_scenario_but_events() {
+fn a_simulated_record_has_only_a_header_and_events() {
     for trace in runs() {
         let lines = to_text(&trace).lines().count();
         assert_eq!(lines, 1 + trace.given_keys().len() + trace.events().len(), "{}", trace.scenario().name);
@@ -49,7 +48,7 @@ fn a_simulated_run_adds_nothing_to_its_scenario_but_events() {
 }
 
 #[test]
-fn what_is_not_known_comes_back_too() {
+fn evidence_limits_round_trip() {
     let mut trace = runs().remove(9);
     trace.observe(Observed {
         ledger_known: false,
@@ -61,33 +60,33 @@ fn what_is_not_known_comes_back_too() {
     assert_eq!((again.observed(), again.knows_ledger()), (trace.observed(), false));
 }
 
-/// It may have said it where nobody heard, or after its record breaks off.
+/// The client may have reported elsewhere, or after the record ends.
 #[test]
-fn nobody_is_said_to_have_said_what_nobody_heard() {
+fn an_unobserved_report_is_unknown() {
     let mut trace = runs().remove(0);
     trace.observe(Observed::whole(Text::new("a client from outside")));
     let text = to_text(&trace);
     let unheard = text.lines().filter(|line| !line.contains("reported")).collect::<Vec<_>>();
     for lines in [&unheard[..], &unheard[..unheard.len() - 1]] {
         let story = story::text(&from_text(&lines.join("\n")).expect("a record"));
-        assert!(story.contains("What the agent reported is not known."), "{story}");
+        assert!(story.contains("The status that the agent reported is not known."), "{story}");
         assert!(story.ends_with("Outcome: exactly-once; the report is not known.\n"), "{story}");
     }
 }
 
 #[test]
-fn a_duplicate_that_was_seen_is_one_whatever_else_was_not() {
+fn an_observed_duplicate_is_certain_despite_a_partial_ledger() {
     for mut trace in runs().into_iter().filter(|trace| trace.agents().len() == 1) {
         let is_duplicate = trace.tally().verdict() == Verdict::Duplicate;
         trace.observe(Observed { ledger_known: false, ..Observed::whole(Text::new("trace.har")) });
         let story = story::text(&trace);
-        let said = ["Verdict: duplicate: ", "Verdict: not known."].map(|verdict| story.contains(verdict));
-        assert_eq!(said, [is_duplicate, !is_duplicate], "{story}");
+        let error_text = ["Verdict: duplicate: ", "Verdict: not known."].map(|verdict| story.contains(verdict));
+        assert_eq!(error_text, [is_duplicate, !is_duplicate], "{story}");
     }
 }
 
 #[test]
-fn what_was_written_before_a_kill_can_be_read() {
+fn every_prefix_of_a_record_is_readable() {
     for trace in runs() {
         let text = to_text(&trace);
         let mut reader = Reader::default();
@@ -101,9 +100,9 @@ fn what_was_written_before_a_kill_can_be_read() {
     }
 }
 
-/// Whoever writes may be stopped in the middle of a line: what stands before it is opened, and the run says so.
+/// A writer can be killed in the middle of a line.
 #[test]
-fn a_torn_last_line_is_left_out_and_told_of() {
+fn a_truncated_last_line_is_skipped_with_a_note() {
     let file = std::env::temp_dir().join(format!("retryscope-torn-{}.json", std::process::id()));
     let open = |bytes: &[u8]| {
         std::fs::write(&file, bytes).expect("a file");
@@ -116,10 +115,10 @@ fn a_torn_last_line_is_left_out_and_told_of() {
         let lines = whole[..cut].lines().filter(|line| serde_json::from_str::<serde_json::Value>(line).is_ok()).count();
         assert_eq!(trace.events().len() + 1, lines, "cut at {cut}");
         let torn =
-            trace.observed().is_some_and(|observed| observed.notes.iter().any(|note| note.contains("breaks off")));
+            trace.observed().is_some_and(|observed| observed.notes.iter().any(|note| note.contains("truncated")));
         assert_eq!(torn, lines < whole[..cut].lines().count(), "cut at {cut}");
     }
-    // A torn character is no other matter; a torn first line is no record, and a torn line in the middle is wrong.
+    // A split character is also truncation. A truncated header or middle line is an error.
     let half = [&whole.as_bytes()[..=first], b"{\"key\":\"\xc3"].concat();
     assert!(open(&half).expect("what stands before").observed().is_some());
     assert!(open(&whole.as_bytes()[..first]).is_ok() && open(&whole.as_bytes()[..first - 1]).is_err());
@@ -128,7 +127,7 @@ fn a_torn_last_line_is_left_out_and_told_of() {
 }
 
 #[test]
-fn it_is_written_as_it_grows() {
+fn incremental_writing_gives_the_same_record() {
     for trace in runs() {
         let mut growing = Trace::new(std::sync::Arc::new(trace.scenario().clone()));
         let mut writer = Writer::default();
@@ -139,7 +138,7 @@ fn it_is_written_as_it_grows() {
         }
         assert_eq!(text, to_text(&trace));
         assert_eq!(writer.lines(&growing), "");
-        // What comes to be known of it later stands in it as well.
+        // Later notes are recorded too.
         growing.amend(|observed| observed.notes.push(Text::new("late")));
         let again = from_text(&(text + &writer.lines(&growing))).expect("a record");
         assert_eq!(again.observed(), growing.observed());
@@ -147,20 +146,20 @@ fn it_is_written_as_it_grows() {
 }
 
 #[test]
-fn each_refusal_names_the_line_and_what_is_allowed() {
+fn errors_name_the_line_and_the_allowed_values() {
     let text = to_text(&runs()[0]);
     let lines: Vec<&str> = text.lines().collect();
-    let said = |lines: &[&str]| from_text(&lines.join("\n")).expect_err("it is wrong").to_string();
+    let error_text = |lines: &[&str]| from_text(&lines.join("\n")).expect_err("it is wrong").to_string();
     let changed = |n: usize, from: &str, to: &str| {
         let line = lines[n].replace(from, to);
         assert_ne!(line, lines[n], "{from} stands in {line}");
         let mut all = lines.clone();
         all[n] = &line;
-        said(&all)
+        error_text(&all)
     };
-    assert_eq!(said(&[]), r#"found no line, allowed: {"run":{…}} and what happened in it"#);
-    assert_eq!(said(&lines[1..]), r#"found another line first, allowed: {"run":{…}} (line 1, column 1)"#);
-    assert_eq!(said(&[lines[0], lines[0]]), "run: found a second run, allowed: one in a file (line 2, column 1)");
+    assert_eq!(error_text(&[]), r#"found an empty record, allowed: {"run":{…}} followed by its events"#);
+    assert_eq!(error_text(&lines[1..]), r#"found an unexpected first line, allowed: {"run":{…}} (line 1, column 1)"#);
+    assert_eq!(error_text(&[lines[0], lines[0]]), "run: found a second run, allowed: one per file (line 2, column 1)");
     assert_eq!(changed(0, r#""version":1"#, r#""version":2"#), "run.version: found 2, allowed: 1 (line 1, column 1)");
     assert!(changed(0, "naive", "native").contains("run.scenario.strategy"), "{}", changed(0, "naive", "native"));
     let senseless = changed(0, r#""naive-retry""#, r#"{"key":"none","verify":"by-key"}"#);
@@ -168,18 +167,21 @@ fn each_refusal_names_the_line_and_what_is_allowed() {
     assert_eq!(changed(2, r#""id":1"#, r#""id":7"#), "event.what: found message 7, allowed: 1 (line 3, column 1)");
     assert_eq!(
         changed(2, r#""at":0"#, r#""at":999999999999999"#),
-        "event.at: found 999999999999999 ms, allowed: 0 ms, as before, to 316224000000000 ms (line 3, column 1)"
+        "event.at: found 999999999999999 ms, allowed: 0 ms (the previous event) to 316224000000000 ms (line 3, column 1)"
     );
     assert!(changed(2, r#""agent":0"#, r#""agent":9"#).ends_with("found agent 9, allowed: 0 (line 3, column 1)"));
     let after = |empty: usize| from_text(&format!("{}{}", "\n".repeat(empty), lines[0])).map(|_| ());
     assert_eq!(after(LINES_MAX - 1), Ok(()));
     assert!(after(LINES_MAX).unwrap_err().to_string().starts_with("found more than 1200000 lines"));
-    assert!(said(&[lines[0], "{\"evil\u{1b}[31m\":1}"]).is_ascii() || !said(&[lines[0], "{"]).contains('\u{1b}'));
+    assert!(
+        error_text(&[lines[0], "{\"evil\u{1b}[31m\":1}"]).is_ascii()
+            || !error_text(&[lines[0], "{"]).contains('\u{1b}')
+    );
 }
 
 #[test]
-fn an_event_speaks_only_of_what_stands_before_it() {
-    // It looks for its charge, and finds it.
+fn events_may_only_refer_to_earlier_lines() {
+    // A run in which the lookup finds the charge.
     let text = to_text(&runs()[5]);
     let read = |from: &str, to: &str| {
         assert!(text.contains(from), "{from} stands in {text}");
@@ -196,12 +198,8 @@ fn an_event_speaks_only_of_what_stands_before_it() {
             "{\"key\":\"k\"}\n{\"event\":{\"at\":0,\"agent\":0,\"what\":{\"attemptStarted\":{\"attempt\":1,\"key\":{\"given\":1}",
             "found key 1, allowed: 0",
         ),
-        (r#""key":null,"timesOutAt""#, r#""key":{"attempt":[0]},"timesOutAt""#, "found 1 of them, allowed: "),
-        (
-            r#""key":null,"timesOutAt""#,
-            r#""key":{"attempt":[0,1,2]},"timesOutAt""#,
-            "found 3 of them, allowed: 2 of them",
-        ),
+        (r#""key":null,"timesOutAt""#, r#""key":{"attempt":[0]},"timesOutAt""#, "found 1 items, allowed: "),
+        (r#""key":null,"timesOutAt""#, r#""key":{"attempt":[0,1,2]},"timesOutAt""#, "found 3 items, allowed: 2 items"),
         (r#""args":0"#, r#""args":1"#, "found args 1, allowed: 0"),
         (r#""arrived":3"#, r#""arrived":4"#, "found message 4, allowed: 1 to 3"),
         (
@@ -213,7 +211,7 @@ fn an_event_speaks_only_of_what_stands_before_it() {
         (r#""charge":1,"request""#, r#""charge":2,"request""#, "found charge 2, allowed: 1"),
         (r#""found":1"#, r#""found":2"#, "found charge 2, allowed: 1"),
         (r#""task":0"#, r#""task":8"#, "found task 8, allowed: 0 to 7"),
-        (r#""sentAt":2000"#, r#""sentAt":1999"#, "found another sentAt than the event's own time"),
+        (r#""sentAt":2000"#, r#""sentAt":1999"#, "found a sentAt that differs from the event's time"),
         (r#""until":31000"#, r#""until":29999"#, "found a time of 29999 ms, allowed: 30000 ms to 316255622400000 ms"),
         (r#""arrives":33000"#, r#""arrives":30999"#, "found a time of 30999 ms, allowed: 31000 ms to "),
         (r#""until":31000"#, r#""until":316255622400001"#, "found a time of 316255622400001 ms"),
@@ -223,10 +221,10 @@ fn an_event_speaks_only_of_what_stands_before_it() {
             "found another event, allowed: none after the end",
         ),
     ] {
-        let said = read(from, to).expect_err(to).to_string();
-        assert!(said.contains(expected), "{to}\n{said}\nshould say: {expected}");
+        let error_text = read(from, to).expect_err(to).to_string();
+        assert!(error_text.contains(expected), "{to}\n{error_text}\nshould say: {expected}");
     }
-    // The last moment that may be, of an event and of what it waits for.
+    // The latest allowed deadline and event time.
     assert!(read(r#""until":31000"#, r#""until":316255622400000"#).is_ok());
     assert!(
         read(r#""at":35000,"agent":0,"what":{"ended""#, r#""at":316224000000000,"agent":0,"what":{"ended""#).is_ok()
@@ -237,7 +235,7 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(2_000))]
 
     #[test]
-    fn no_change_of_a_record_brings_the_reader_down(
+    fn mutated_records_never_panic(
         run in 0..30_usize,
         line in any::<prop::sample::Index>(),
         place in any::<prop::sample::Index>(),

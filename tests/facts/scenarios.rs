@@ -1,4 +1,4 @@
-//! The file form of a scenario: what it takes, what it refuses and how it says so, and that what is written is read.
+//! The scenario file format: defaults, errors and round trips.
 
 use retryscope::model::by_name::Preset;
 use retryscope::model::fault::{Copies, MessageDelivery, RequestDelivery};
@@ -8,7 +8,7 @@ use retryscope::sim::simulate;
 use retryscope::trace::{Belief, Snapshot};
 use serde_json::{Value, json};
 
-/// A scenario that holds everything that a file can hold.
+/// A scenario with its main parts written in full.
 fn full() -> Value {
     json!({
         "name": "everything",
@@ -26,7 +26,7 @@ fn full() -> Value {
     })
 }
 
-/// What is said of the full scenario with `value` in place of what stands at `place`, a JSON pointer.
+/// The error for the full scenario with `value` at the JSON pointer `place`.
 fn refusal(place: &str, value: Value) -> String {
     let mut scenario = full();
     let (parent, name) = place.rsplit_once('/').unwrap();
@@ -34,10 +34,10 @@ fn refusal(place: &str, value: Value) -> String {
         Value::Object(map) => map.insert(name.to_owned(), value).map_or((), drop),
         parent => parent[name.parse::<usize>().unwrap()] = value,
     }
-    said(&scenario.to_string())
+    error_text(&scenario.to_string())
 }
 
-fn said(text: &str) -> String {
+fn error_text(text: &str) -> String {
     match Scenario::from_json(text) {
         Ok(scenario) => panic!("taken: {scenario:?}"),
         Err(error) => error.to_string(),
@@ -45,16 +45,15 @@ fn said(text: &str) -> String {
 }
 
 #[test]
-fn everything_but_strategy_and_fault_may_be_left_out() {
+fn only_strategy_and_fault_are_required() {
     let short = Scenario::from_json(r#"{"strategy": "naive-retry", "fault": "lost-ack"}"#).unwrap();
     assert_eq!(short, Scenario::presets().nth(4).unwrap());
-    assert_eq!(said(r#"{"strategy": "naive-retry"}"#), "fault: missing field (line 1, column 1)");
-    assert_eq!(said(r#"{"fault": "none"}"#), "strategy: missing field (line 1, column 1)");
+    assert_eq!(error_text(r#"{"strategy": "naive-retry"}"#), "fault: missing field (line 1, column 1)");
+    assert_eq!(error_text(r#"{"fault": "none"}"#), "strategy: missing field (line 1, column 1)");
 }
 
-/// What differs from a preset does not pass for it.
 #[test]
-fn a_contract_without_a_name_is_unnamed_and_one_with_the_name_of_another_is_warned_of() {
+fn a_custom_contract_cannot_pass_for_a_preset() {
     let read = |contract: &str| {
         let text = format!(r#"{{"strategy": "naive-retry", "fault": "none", "contract": {contract}}}"#);
         Scenario::from_json(&text).expect("a scenario")
@@ -62,7 +61,7 @@ fn a_contract_without_a_name_is_unnamed_and_one_with_the_name_of_another_is_warn
     let own = read(r#"{"retention": "60s"}"#);
     assert_eq!((own.contract.name.as_str(), own.warnings().len()), ("unnamed", 0));
     let borrowed = read(r#"{"name": "stripe-v1", "retention": "60s"}"#);
-    assert_eq!(borrowed.warnings(), ["The contract is called stripe-v1, and is not what that name stands for."]);
+    assert_eq!(borrowed.warnings(), ["The contract is called stripe-v1, but differs from the preset of that name."]);
     assert_eq!(read(r#""stripe-v1""#).warnings().len(), 0);
 }
 
@@ -87,10 +86,10 @@ fn every_part_can_be_written_out() {
 }
 
 #[test]
-fn what_is_not_allowed_is_refused_with_the_place_what_was_found_and_what_is_allowed() {
+fn errors_give_the_path_the_value_and_the_allowed_values() {
     let span = "a whole number and a unit, such as 250ms, 90s, 15m, 24h";
     let request = r#"allowed: deliver, lose, reset, refuse or {"delay": "90s"}, {"delay": {"from": "40s", "to": "2h"}}, {"copies": 2, "apart": "1s"} or {"lease": "30s", "deliveries": 3}"#;
-    let plans = r#"an array of plans such as {"call": 1, "response": "lose"}"#;
+    let plans = r#"an array of faults such as {"call": 1, "response": "lose"}"#;
     let amount = "a whole number from 1 to 10000000000";
     let outcomes = "allowed: works, error-before, error-after, unavailable, rate-limited or crash";
     let or_object = |names: &[&str]| format!("{} or an object", names.join(", "));
@@ -115,8 +114,8 @@ fn what_is_not_allowed_is_refused_with_the_place_what_was_found_and_what_is_allo
         ("/strategy/verifyKnowsLag", json!(1), "strategy.verifyKnowsLag: found 1, allowed: true or false".into()),
         ("/fault/plan/0/service", json!(7), format!("fault.plan[0].service: found 7, {outcomes}")),
         ("/fault/plan/0/service", json!("crashs"), format!("fault.plan[0].service: found \"crashs\" (did you mean \"crash\"?), {outcomes}")),
-        ("/fault/plan/0/service", json!({"works": 1}), "fault.plan[0].service.works: found 1, allowed: the word alone".into()),
-        ("/fault/plan/0/service", json!("rate-limited"), "fault.plan[0].service: found the word alone, allowed: an object".into()),
+        ("/fault/plan/0/service", json!({"works": 1}), "fault.plan[0].service.works: found 1, allowed: a plain string".into()),
+        ("/fault/plan/0/service", json!("rate-limited"), "fault.plan[0].service: found a plain string, allowed: an object".into()),
         ("/fault/plan/0/service", json!({"rate-limited": ["1s"]}), "fault.plan[0].service.rate-limited: found an array, allowed: an object".into()),
         ("/fault/plan/0/service", json!({"rate-limited": {}, "crash": 1}), format!("fault.plan[0].service: found an object, {outcomes}")),
         ("/strategy", json!(null), format!("strategy: found null, allowed: {strategies}")),
@@ -158,7 +157,7 @@ fn what_is_not_allowed_is_refused_with_the_place_what_was_found_and_what_is_allo
         ("/strategy/maxAttempts", json!(0), "strategy.maxAttempts: found 0, allowed: a whole number from 1 to 1000".into()),
         ("/strategy/maxAttempts", json!(1001), "strategy.maxAttempts: found 1001, allowed: a whole number from 1 to 1000".into()),
         ("/strategy/maxAttempts", json!(2.5), "strategy.maxAttempts: found 2.5, allowed: a whole number from 1 to 1000".into()),
-        ("/strategy/timeout", json!("0s"), "strategy.timeout: found no time at all, allowed: at least 1ms".into()),
+        ("/strategy/timeout", json!("0s"), "strategy.timeout: found a zero duration, allowed: at least 1ms".into()),
         ("/strategy/backoff", json!("-1s"), format!("strategy.backoff: found \"-1s\", allowed: {span}")),
         ("/strategy/backoff", json!("1.5s"), format!("strategy.backoff: found \"1.5s\", allowed: {span}")),
         ("/network/latency", json!("2 s"), format!("network.latency: found \"2 s\", allowed: {span}")),
@@ -170,20 +169,20 @@ fn what_is_not_allowed_is_refused_with_the_place_what_was_found_and_what_is_allo
         ("/task/id", json!(""), format!("task.id: {empty}")),
         ("/task/tool", json!(""), format!("task.tool: {empty}")),
         ("/task/id", json!("x".repeat(201)), "task.id: found 201 characters, allowed: 1 to 200".into()),
-        // Things that do not go together.
-        ("/fault/plan/1/call", json!(1), "fault.plan: found two plans for call 1, allowed: one a call".into()),
+        // Contradictory fields.
+        ("/fault/plan/1/call", json!(1), "fault.plan: found two entries for call 1, allowed: one per call".into()),
         ("/fault/plan/1/request/copies", json!(2), format!("fault.plan[1].request: found delay and copies, {}", &request[..8]) + r#" {"delay": "90s"}, {"delay": {"from": "40s", "to": "2h"}}, {"copies": 2, "apart": "1s"} or {"lease": "30s", "deliveries": 3}"#),
         ("/fault/plan/1/request", json!({}), r#"fault.plan[1].request: found no fields, allowed: {"delay": "90s"}, {"delay": {"from": "40s", "to": "2h"}}, {"copies": 2, "apart": "1s"} or {"lease": "30s", "deliveries": 3}"#.into()),
         ("/fault/plan/1/response", json!({}), "fault.plan[1].response.delay: missing field".into()),
-        ("/fault", json!((1..=101).map(|call| json!({"call": call})).collect::<Vec<_>>()), "fault: found 101 plans, allowed: at most 100".into()),
-        // Text that would drive the terminal.
+        ("/fault", json!((1..=101).map(|call| json!({"call": call})).collect::<Vec<_>>()), "fault: found 101 entries, allowed: at most 100".into()),
+        // Terminal control characters.
         ("/contract", json!("\u{1b}[31m\u{202e}"), r#"contract: found "\u{1b}[31m\u{202e}", allowed: "#.to_owned() + &contracts),
         ("/\u{1b}[31m", json!(1), r#"["\u{1b}[31m"]: unknown field; allowed: "#.to_owned() + fields),
     ] {
-        let said = refusal(place, value);
-        let (said, at) = said.rsplit_once(" (line ").unwrap_or_else(|| panic!("no place: {said}"));
-        if said != expected {
-            wrong.push(format!("{place}\n  said {said}\n  not  {expected}"));
+        let error_text = refusal(place, value);
+        let (error_text, at) = error_text.rsplit_once(" (line ").unwrap_or_else(|| panic!("no place: {error_text}"));
+        if error_text != expected {
+            wrong.push(format!("{place}\n  said {error_text}\n  not  {expected}"));
         }
         assert!(at.ends_with(')'), "{at}");
     }
@@ -191,7 +190,7 @@ fn what_is_not_allowed_is_refused_with_the_place_what_was_found_and_what_is_allo
 }
 
 #[test]
-fn a_value_of_another_kind_is_told_what_is_allowed() {
+fn type_errors_list_the_allowed_values() {
     for (members, expected) in [
         (r#""task": {"args": 7}"#, "task.args: found 7, allowed: an object"),
         (r#""network": 7"#, "network: found 7, allowed: an object"),
@@ -208,22 +207,22 @@ fn a_value_of_another_kind_is_told_what_is_allowed() {
             "strategy.transport.retryOn: found 7, allowed: an array",
         ),
         (r#""fault": [{"call": 1, "service": {"crash": null}}]"#, "service: found an object, allowed: "),
-        (r#""fault": [{"lookup": 1}, {"lookup": 1}]"#, "found two plans for lookup 1, allowed: one a lookup"),
+        (r#""fault": [{"lookup": 1}, {"lookup": 1}]"#, "found two entries for lookup 1, allowed: one per lookup"),
         (
             r#""fault": [{"down": {"from": "1s", "until": "2s"}, "service": "crash"}]"#,
-            "service: unknown field; allowed: down",
+            "service: not allowed in a \"down\" entry",
         ),
         (
             r#""fault": [{"down": {"from": "1s", "until": "2s"}, "response": "lose"}]"#,
-            "response: unknown field; allowed: down",
+            "response: not allowed in a \"down\" entry",
         ),
     ] {
         let strategy = if members.contains("strategy") { "" } else { r#", "strategy": "naive-retry""# };
         let fault = if members.contains("fault") { "" } else { r#", "fault": "none""# };
-        let said = said(&format!("{{{members}{strategy}{fault}}}"));
-        assert!(said.contains(expected), "{said}\nshould say: {expected}");
+        let error_text = error_text(&format!("{{{members}{strategy}{fault}}}"));
+        assert!(error_text.contains(expected), "{error_text}\nshould say: {expected}");
     }
-    // What is usual may be said.
+    // Defaults can be given explicitly.
     let usual = r#"{"strategy": "naive-retry", "fault": [{"call": 1, "request": "deliver", "service": "works", "response": "deliver"}]}"#;
     assert_eq!(Scenario::from_json(usual).unwrap().fault.plan.describe(), "call 1: nothing goes wrong");
 }
@@ -235,44 +234,43 @@ fn an_agent_may_crash_as_it_starts_and_not_before() {
         let other = json!({"startsAt": "5s", "strategy": {"key": "none", "crash": crash}});
         json!({"strategy": "naive-retry", "fault": "none", "others": [other]}).to_string()
     };
-    assert!(said(&crashes("4999ms")).contains("before the start"));
+    assert!(error_text(&crashes("4999ms")).contains("before the start"));
     Scenario::from_json(&crashes("5s")).unwrap();
 }
 
 #[test]
-fn a_text_that_is_no_single_plain_object_is_refused() {
+fn a_scenario_must_be_one_json_object() {
     for (text, expected) in [
         ("", "found nothing, allowed: a JSON value"),
         ("[]", "found an array, allowed: an object (line 1, column 1)"),
         ("\"naive-retry\"", "found \"naive-retry\", allowed: an object (line 1, column 1)"),
         (
             r#"{"fault": "none", "fault": "none", "strategy": "naive-retry"}"#,
-            "fault: the name stands here twice, allowed: once",
+            "fault: duplicate field, allowed: each field once",
         ),
         (
             r#"{"task": {"args": {"customer": "a", "customer": "b", "amountCents": 1}}}"#,
-            "task.args.customer: the name stands here twice",
+            "task.args.customer: duplicate field",
         ),
-        (r#"{"strategy": {"key": "none", "key": "none"}}"#, "strategy.key: the name stands here twice"),
+        (r#"{"strategy": {"key": "none", "key": "none"}}"#, "strategy.key: duplicate field"),
         (r#"{"strategy": "naive-retry", "fault": "none"} x"#, "(line 1, column 46)"),
         (r#"{"strategy": "naive-retry", "fault": "none"}{}"#, "(line 1, column 45)"),
-        (r#"{"strategy": "naive-retry", "fault": "none",}"#, "found a comma after the last one"),
+        (r#"{"strategy": "naive-retry", "fault": "none",}"#, "trailing comma is not allowed in JSON"),
         (r#"{"strategy": NaN}"#, "found NaN, allowed: a number"),
         (r#"{"task": {"args": {"customer": "a", "amountCents": 1, "x": 1e999}}}"#, "task.args.x: found 1e999"),
         (r#"{"strategy": {"name": "x"}, "fault": "none"}"#, "strategy.key: missing field"),
-        (r#"{"strategy": "naive-retry", "fault": [{}]}"#, "fault[0]: found none of them"),
+        (r#"{"strategy": "naive-retry", "fault": [{}]}"#, "fault[0]: found none of these fields"),
     ] {
-        let said = said(text);
-        assert!(said.contains(expected), "{text}\n{said}\nshould say: {expected}");
+        let error_text = error_text(text);
+        assert!(error_text.contains(expected), "{text}\n{error_text}\nshould say: {expected}");
     }
     let nested = format!(r#"{{"task": {}1{}}}"#, "[".repeat(100_000), "]".repeat(100_000));
-    assert!(!said(&nested).is_empty());
-    assert!(said(&" ".repeat(2 << 20)).contains("allowed: at most 1048576 bytes"));
+    assert!(!error_text(&nested).is_empty());
+    assert!(error_text(&" ".repeat(2 << 20)).contains("allowed: at most 1048576 bytes"));
 }
 
-/// A client that remembers a success has nothing to ask for, and knows so.
 #[test]
-fn who_remembers_a_success_believes_that_it_is_done() {
+fn a_cached_success_is_believed() {
     let text = r#"{"strategy": "remember-successes", "fault": "none", "others": [{"startsAt": "10s"}]}"#;
     let trace = simulate(&Scenario::from_json(text).unwrap()).unwrap();
     let world = Snapshot::at(&trace, trace.end());
@@ -282,7 +280,7 @@ fn who_remembers_a_success_believes_that_it_is_done() {
 }
 
 #[test]
-fn all_that_is_wrong_in_a_file_is_said_at_once_each_where_it_stands() {
+fn all_errors_are_reported_together() {
     let text = r#"{
   "strategy": {"key": "none", "timeout": "30", "onRefsued": "retry"},
   "fault": {"name": "mine", "plan": [
@@ -291,22 +289,21 @@ fn all_that_is_wrong_in_a_file_is_said_at_once_each_where_it_stands() {
   ]},
   "network": {"latency": "2s", "jitter": "1s"}
 }"#;
-    let said = said(text);
-    let places: Vec<&str> = said.lines().map(|line| line.split(": ").next().unwrap()).collect();
+    let error_text = error_text(text);
+    let places: Vec<&str> = error_text.lines().map(|line| line.split(": ").next().unwrap()).collect();
     for place in
         ["strategy.timeout", "strategy.onRefsued", "fault.plan[1].service.rate-limited.retryAfter", "network.jitter"]
     {
-        assert!(places.contains(&place), "{place}\n{said}");
+        assert!(places.contains(&place), "{place}\n{error_text}");
     }
-    assert!(said.ends_with("unknown field; allowed: latency (line 7, column 32)"), "{said}");
-    let long = self::said(&format!("{{\"\\u001b{}\": 1}}", "x".repeat(5_000)));
+    assert!(error_text.ends_with("unknown field; allowed: latency (line 7, column 32)"), "{error_text}");
+    let long = self::error_text(&format!("{{\"\\u001b{}\": 1}}", "x".repeat(5_000)));
     assert!(long.len() < 400 && !long.contains('\u{1b}'), "{long}");
     let many: Value = (0..100).map(|n| (format!("x{n}"), json!(1))).collect();
-    assert_eq!(self::said(&many.to_string()).lines().count(), 20);
-    // One unknown name hides neither another, whatever it looks like, nor a field that is missing elsewhere; only the one
-    // that it was meant for.
+    assert_eq!(self::error_text(&many.to_string()).lines().count(), 20);
+    // An unknown field only suppresses the error for the missing field that it misspells.
     let places = |text: &str| -> Vec<String> {
-        self::said(text).lines().map(|line| line.split(": ").next().unwrap().to_owned()).collect()
+        self::error_text(text).lines().map(|line| line.split(": ").next().unwrap().to_owned()).collect()
     };
     let odd = places(r#"{"strategy": {"key": "none", "a b": 1, "c d": 2}}"#);
     assert_eq!(odd, ["fault", r#"strategy["a b"]"#, r#"strategy["c d"]"#]);
@@ -317,13 +314,25 @@ fn all_that_is_wrong_in_a_file_is_said_at_once_each_where_it_stands() {
     assert_eq!(places(r#"{"strategy": "naive-retry", "fault": [7], "nope": 1}"#), ["fault[0]", "nope"]);
     let unseen = Scenario::from_json("{}").unwrap_err().without_lines().to_string();
     assert!(unseen.contains("missing") && !unseen.contains("line"), "{unseen}");
-    // What makes no sense together is said together, too.
+    // Cross-field errors are also reported together.
     let text = r#"{"strategy": {"name": "s", "key": "none", "verify": "by-key", "maxAttempts": 1, "timeout": "1s",
         "backoff": "1s", "onRefused": "fail", "onExhausted": "failed"}, "fault": "none", "contract": "none-kept",
         "others": [{"task": {"id": "task-42", "tool": "t", "args": {"customer": "a", "amountCents": 1}}}]}"#
         .replace("none-kept", "github-create-issue");
-    let said = self::said(&text);
-    let places: Vec<&str> = said.lines().map(|line| line.split(": ").next().unwrap()).collect();
-    assert_eq!(places, ["strategy.verify", "strategy.verify", "others[0].task"], "{said}");
-    assert!(said.lines().all(|line| line.contains("(line ")), "{said}");
+    let error_text = self::error_text(&text);
+    let places: Vec<&str> = error_text.lines().map(|line| line.split(": ").next().unwrap()).collect();
+    assert_eq!(places, ["strategy.verify", "strategy.verify", "others[0].task"], "{error_text}");
+    assert!(error_text.lines().all(|line| line.contains("(line ")), "{error_text}");
+}
+
+#[test]
+fn no_op_fields_of_older_files_are_accepted() {
+    let read = |fault: Value| Scenario::from_json(&json!({"strategy": "guard", "fault": fault}).to_string()).unwrap();
+    let down = json!({"from": "1s", "until": "2s"});
+    let older = json!([
+        {"call": 1, "service": null},
+        {"lookup": 1, "service": null},
+        {"down": down, "request": "deliver", "service": null, "response": "deliver"},
+    ]);
+    assert_eq!(read(older), read(json!([{"call": 1}, {"lookup": 1}, {"down": down}])));
 }

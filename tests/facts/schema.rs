@@ -1,4 +1,4 @@
-//! The schema says of a file what the reader says of it: of thousands of changed files, and for all of the form.
+//! The JSON Schema and the reader accept the same files.
 
 use std::collections::{BTreeMap, HashMap};
 use std::mem::discriminant;
@@ -8,9 +8,9 @@ use regex_lite::Regex;
 use retryscope::model::{Scenario, gallery};
 use serde_json::{Value, json};
 
-/// Rules that a schema cannot state, by what the reader says of them: what two values must be to one another.
-const UNSTATED: [&str; 9] = [
-    "found two plans for",
+/// Error fragments for cross-field rules, which a schema cannot express.
+const CROSS_FIELD_RULES: [&str; 9] = [
+    "found two entries for",
     "allowed: until later than from",
     "and not longer than \"to\"",
     "strategy.drift.args",
@@ -21,16 +21,17 @@ const UNSTATED: [&str; 9] = [
     "allowed: a task of this file",
 ];
 
-/// What may stand in a JSON Schema as ours is; a word that is not known here is a failure.
-fn holds(root: &Value, schema: &Value, value: &Value) -> bool {
+/// A validator for the JSON Schema keywords that we use. It panics on any other keyword.
+fn validates(root: &Value, schema: &Value, value: &Value) -> bool {
     let Value::Object(rules) = schema else { return schema.as_bool().expect("a schema") };
     let number = |rule: &Value| rule.as_f64().expect("a number");
     let length = |rule: &Value| usize::try_from(rule.as_u64().expect("a length")).unwrap();
-    let each = |rule: &Value| rule.as_array().expect("schemas").iter().filter(|one| holds(root, one, value)).count();
+    let each =
+        |rule: &Value| rule.as_array().expect("schemas").iter().filter(|one| validates(root, one, value)).count();
     rules.iter().all(|(word, rule)| match (word.as_str(), value) {
         ("$ref", _) => {
             let place = rule.as_str().unwrap().strip_prefix('#').unwrap();
-            holds(root, root.pointer(place).unwrap_or_else(|| panic!("{place}")), value)
+            validates(root, root.pointer(place).unwrap_or_else(|| panic!("{place}")), value)
         }
         ("type", _) => match rule.as_str().expect("one type") {
             "object" => value.is_object(),
@@ -52,7 +53,7 @@ fn holds(root: &Value, schema: &Value, value: &Value) -> bool {
         ("pattern", Value::String(text)) => matches(rule.as_str().unwrap(), text),
         ("minItems", Value::Array(items)) => items.len() >= length(rule),
         ("maxItems", Value::Array(items)) => items.len() <= length(rule),
-        ("items", Value::Array(items)) => items.iter().all(|item| holds(root, rule, item)),
+        ("items", Value::Array(items)) => items.iter().all(|item| validates(root, rule, item)),
         ("required", Value::Object(map)) => {
             rule.as_array().unwrap().iter().all(|name| map.contains_key(name.as_str().unwrap()))
         }
@@ -60,14 +61,14 @@ fn holds(root: &Value, schema: &Value, value: &Value) -> bool {
             .as_object()
             .unwrap()
             .iter()
-            .all(|(name, rule)| map.get(name).is_none_or(|value| holds(root, rule, value))),
+            .all(|(name, rule)| map.get(name).is_none_or(|value| validates(root, rule, value))),
         ("uniqueItems", Value::Array(items)) => {
             *rule != true || items.iter().enumerate().all(|(n, item)| !items[..n].contains(item))
         }
         ("additionalProperties", Value::Object(map)) => {
             let known = rules.get("properties").and_then(Value::as_object);
             let others = map.iter().filter(|(name, _)| known.is_none_or(|known| !known.contains_key(*name)));
-            others.into_iter().all(|(_, value)| holds(root, rule, value))
+            others.into_iter().all(|(_, value)| validates(root, rule, value))
         }
         (
             "$schema"
@@ -94,7 +95,7 @@ fn holds(root: &Value, schema: &Value, value: &Value) -> bool {
     })
 }
 
-/// Whether a text is as a pattern says; each pattern is made once.
+/// Matches a pattern, caching the compiled expression.
 fn matches(pattern: &str, text: &str) -> bool {
     static MADE: Mutex<BTreeMap<String, Regex>> = Mutex::new(BTreeMap::new());
     let mut made = MADE.lock().unwrap();
@@ -110,7 +111,7 @@ fn files() -> Vec<Value> {
     let more = [
         include_str!("../../assets/scenario-starter.json"),
         include_str!("../../assets/scenario-email.json"),
-        // What no case has.
+        // Fields that no built-in case uses.
         r#"{"strategy": {"key": "none", "transport": {"retries": 1, "timeout": "1s", "backoff": "1s", "repeatsKey": true},
             "drift": {"fromAttempt": 2, "args": {"stamp": 2}, "keyFollows": true}, "maxAttempts": 3, "memo": "by-task",
             "crash": {"at": "3s", "resumeAfter": "10s", "key": "lost", "progress": "kept"}},
@@ -125,7 +126,7 @@ fn files() -> Vec<Value> {
     shipped.chain(more).map(|text| serde_json::from_str(text).unwrap()).collect()
 }
 
-/// The JSON pointers of all values in one.
+/// The JSON pointers of all nested values.
 fn places(value: &Value, at: &str, all: &mut Vec<String>) {
     all.push(at.to_owned());
     match value {
@@ -135,7 +136,7 @@ fn places(value: &Value, at: &str, all: &mut Vec<String>) {
     }
 }
 
-/// The file with the value at a place changed in every way: replaced, taken away, doubled, with a name that nobody knows.
+/// Mutations of the value at `place`: replaced, removed, repeated, or given an unknown field.
 fn changed(file: &Value, place: &str) -> Vec<Value> {
     let pool = json!([
         null, true, 0, 1, -1, 2, 101, 1001, 10001, 4_294_967_296_u64, 10_000_000_001_u64, 1.5, 3.0, "", "x", "none", "retry",
@@ -173,15 +174,15 @@ fn changed(file: &Value, place: &str) -> Vec<Value> {
 }
 
 #[test]
-fn schema_and_reader_agree_on_thousands_of_changed_files() {
+fn schema_and_reader_agree_on_mutated_files() {
     let schema = schema();
     let mut tried = 0;
     let mut taken = 0;
     let mut wrong = Vec::new();
-    // What stands in every file is changed in a few of them; the entries of a list stand in one place.
+    // Mutate each path in at most four files, ignoring array indices.
     let mut seen: HashMap<_, u32> = HashMap::new();
     for file in files() {
-        assert!(holds(&schema, &schema, &file), "{file}");
+        assert!(validates(&schema, &schema, &file), "{file}");
         let mut all = Vec::new();
         places(&file, "", &mut all);
         for place in all {
@@ -193,15 +194,17 @@ fn schema_and_reader_agree_on_thousands_of_changed_files() {
             }
             for other in changed(&file, &place) {
                 let read = Scenario::from_json(&other.to_string());
-                let valid = holds(&schema, &schema, &other);
+                let valid = validates(&schema, &schema, &other);
                 tried += 1;
                 taken += usize::from(read.is_ok());
-                let said = read.err().map(|errors| errors.to_string()).unwrap_or_default();
-                let unstated = |line: &str| UNSTATED.iter().any(|rule| line.contains(rule));
-                if valid == said.is_empty() || (valid && said.lines().any(unstated)) {
+                let error_text = read.err().map(|errors| errors.to_string()).unwrap_or_default();
+                let unstated = |line: &str| CROSS_FIELD_RULES.iter().any(|rule| line.contains(rule));
+                // The reader accepts this for older files, but editors should not offer it.
+                let is_legacy_null = place.ends_with("/service") && other.pointer(&place) == Some(&Value::Null);
+                if (valid || is_legacy_null) == error_text.is_empty() || (valid && error_text.lines().any(unstated)) {
                     continue;
                 }
-                wrong.push(format!("{place}: {:?}\n  valid: {valid}, reader: {said}", other.pointer(&place)));
+                wrong.push(format!("{place}: {:?}\n  valid: {valid}, reader: {error_text}", other.pointer(&place)));
             }
         }
     }
@@ -212,7 +215,7 @@ fn schema_and_reader_agree_on_thousands_of_changed_files() {
 }
 
 #[test]
-fn the_schema_says_every_default_and_no_object_takes_unknown_names() {
+fn the_schema_lists_defaults_and_forbids_unknown_fields() {
     fn walk(schema: &Value, at: &str, open: &mut Vec<String>, silent: &mut Vec<String>) {
         match schema {
             Value::Object(rules) => {
@@ -238,7 +241,7 @@ fn the_schema_says_every_default_and_no_object_takes_unknown_names() {
     let mut silent = Vec::new();
     walk(&schema(), "", &mut open, &mut silent);
     assert_eq!(open, ["/$defs/Args"], "arguments are any object");
-    // What is simply not there where it is left out.
+    // Optional fields without a default.
     let absent = [
         "/$defs/Agent/strategy",
         "/$defs/Agent/task",

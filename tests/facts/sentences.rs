@@ -1,5 +1,4 @@
-//! What is said in plain words: of every preset, of what a file asks for, of what seldom happens in a run, and of why a
-//! charge was made.
+//! Descriptions of presets and settings, narration of rare events, and explanations of charges.
 
 use std::fmt::Write as _;
 
@@ -10,7 +9,7 @@ use retryscope::trace::cause::{chain, why_again};
 use retryscope::trace::story::sentence;
 use retryscope::trace::{ChargeId, Snapshot, Trace};
 
-/// Where a row says nothing else, the naive harness meets no fault.
+/// Defaults to naive retry without a fault.
 fn scenario(members: &str) -> Scenario {
     let strategy = if members.contains(r#""strategy""#) { "" } else { r#", "strategy": "naive-retry""# };
     let fault = if members.contains(r#""fault""#) { "" } else { r#", "fault": "none""# };
@@ -22,7 +21,7 @@ fn run(members: &str) -> Trace {
     simulate(&scenario(members)).expect("below the cap")
 }
 
-/// Each row is a file's members, and what has to be said of it; with `!` before it, what must not be.
+/// Each row has scenario fields and a phrase that must appear or, with a leading `!`, must not.
 fn each(rows: &[(&str, &str)], say: impl Fn(&str) -> String) {
     let mut wrong = String::new();
     for (members, expected) in rows {
@@ -39,7 +38,7 @@ fn each(rows: &[(&str, &str)], say: impl Fn(&str) -> String) {
 }
 
 #[test]
-fn every_preset_is_what_its_name_says() {
+fn presets_are_described() {
     let mut said = String::new();
     for Strategy { name, .. } in Strategy::all() {
         writeln!(said, "{name}: {}", Strategy::preset(&name).unwrap().describe()).unwrap();
@@ -56,14 +55,14 @@ fn every_preset_is_what_its_name_says() {
 }
 
 #[test]
-fn what_a_file_asks_for() {
+fn settings_are_described() {
     let contract = |members: &str| scenario(&format!(r#""contract": {{{members}}}"#)).contract;
     let contracts = [
         ("", "no key, or a new one, is a new charge"),
         ("", "!takes"),
         (r#""keys": "required""#, "a request without a key is refused"),
         (r#""processing": "10s""#, "a charge takes 10 s"),
-        (r#""processing": "10s""#, "a repeat of a running request gets a conflict"),
+        (r#""processing": "10s""#, "a retry of a request in progress gets a conflict"),
         (r#""recorded": "before""#, "!success"),
         (r#""recorded": "before", "unfinished": "success""#, "success even without"),
     ];
@@ -72,7 +71,7 @@ fn what_a_file_asks_for() {
         ("", "!takes"),
         (r#""processing": "10s""#, "a charge takes 10 s"),
         (r#""recorded": "before""#, "the key is recorded before the charge."),
-        (r#""recorded": "before", "unfinished": "success""#, "is a success even without it"),
+        (r#""recorded": "before", "unfinished": "success""#, "counts as a success even without it"),
     ];
     each(&in_short, |members| contract(members).brief());
 
@@ -82,30 +81,33 @@ fn what_a_file_asks_for() {
         (r#"{"lookup": 2, "request": "lose"}"#, "lookup 2: the lookup is lost"),
         (r#"{"lookup": 1, "service": "error"}"#, "lookup 1: the read fails"),
         (r#"{"lookup": 1, "service": {"lag": "2m"}}"#, "lookup 1: the read is 2 min behind"),
-        (r#"{"down": {"from": "1m", "until": "3m"}}"#, "the service is down from 60 s to 3 min and says so"),
-        (r#"{"down": {"from": "1m", "until": "3m", "sees": "nothing"}}"#, "and says nothing"),
+        (r#"{"down": {"from": "1m", "until": "3m"}}"#, "the service is down from 60 s to 3 min and returns 503"),
+        (r#"{"down": {"from": "1m", "until": "3m", "sees": "nothing"}}"#, "and does not respond"),
     ];
     each(&faults, |entry| scenario(&format!(r#""fault": [{entry}]"#)).fault.plan.describe());
 
     let strategies = [
-        ("", "!at the soonest"),
-        (r#""maxAttempts": 1"#, "!The pause"),
-        (r#""maxAttempts": 1, "verify": "look-alike""#, "The pause after it: 1 s."),
-        (r#""verifyAfter": "5m""#, "It verifies 5 min after an attempt at the soonest."),
-        (r#""backoff": {"first": "1s", "factor": 2}"#, "The pause between them: 1 s, then ×2."),
-        (r#""backoff": {"first": "1s", "factor": 2, "cap": "1m"}"#, "The pause between them: 1 s, then ×2 up to 60 s."),
-        (r#""transport": {"retries": 2, "timeout": "5s", "backoff": "1s", "repeatsKey": true}"#, "!alone"),
+        ("", "!no sooner"),
+        (r#""maxAttempts": 1"#, "!Backoff"),
+        (r#""maxAttempts": 1, "verify": "look-alike""#, "Backoff before verifying: 1 s."),
+        (r#""verifyAfter": "5m""#, "It verifies no sooner than 5 min after an attempt starts."),
+        (r#""backoff": {"first": "1s", "factor": 2}"#, "Backoff between attempts: 1 s, then ×2."),
+        (
+            r#""backoff": {"first": "1s", "factor": 2, "cap": "1m"}"#,
+            "Backoff between attempts: 1 s, then ×2 up to 60 s.",
+        ),
+        (r#""transport": {"retries": 2, "timeout": "5s", "backoff": "1s", "repeatsKey": true}"#, "!only retries"),
         (
             r#""transport": {"retries": 2, "timeout": "5s", "backoff": "1s", "repeatsKey": true, "retryOn": ["reset"]}"#,
-            "It does so after reset alone.",
+            "It only retries on: reset.",
         ),
         (
             r#""drift": {"fromAttempt": 2, "args": {"amountCents": 5000}, "keyFollows": false}"#,
-            "From attempt 2 on the arguments are other; the key stays.",
+            "The arguments change from attempt 2 on; the key stays the same.",
         ),
         (
             r#""crash": {"at": "1s", "resumeAfter": "9s", "key": "lost", "progress": "kept"}"#,
-            "The agent crashes 1 s into the run and resumes 9 s later, its progress kept.",
+            "The agent crashes 1 s into the run and resumes 9 s later with its progress kept.",
         ),
     ];
     each(&strategies, |members| {
@@ -119,7 +121,7 @@ fn what_a_file_asks_for() {
 }
 
 #[test]
-fn what_a_real_system_would_do_all_the_same() {
+fn risky_settings_are_warned_about() {
     const SAME: &str = r#""ledger": [{"customer": "acme", "amountCents": 4900}]"#;
     const OTHER: &str = r#""ledger": [{"customer": "acme", "amountCents": 4901}]"#;
     let contract = |key: &str, members: &str| {
@@ -130,21 +132,33 @@ fn what_a_real_system_would_do_all_the_same() {
     };
     each(
         &[
-            (&contract("per-intent", r#""keys": "ignored""#), "The strategy sends a key, and the service ignores it."),
+            (
+                &contract("per-intent", r#""keys": "ignored""#),
+                "The strategy sends an idempotency key, but the service ignores it.",
+            ),
             (&contract("none", r#""keys": "ignored""#), "!."),
-            (&contract("per-intent", r#""keys": "refused""#), "The service refuses every request that has a key."),
+            (
+                &contract("per-intent", r#""keys": "refused""#),
+                "The service refuses every request that has an idempotency key.",
+            ),
             (&contract("none", r#""keys": "refused""#), "!."),
-            (&contract("none", r#""keys": "required""#), "The service refuses every request without a key."),
+            (
+                &contract("none", r#""keys": "required""#),
+                "The service refuses every request without an idempotency key.",
+            ),
             (&contract("per-intent", r#""keys": "required""#), "!."),
-            (&verifies("look-alike", r#""reads": {"path": "none"}"#), "and the service has nothing to read."),
-            (&verifies("look-alike", r#""reads": {"path": "fails"}"#), "The strategy verifies, and every read fails."),
+            (&verifies("look-alike", r#""reads": {"path": "none"}"#), "but the service has no lookup."),
+            (
+                &verifies("look-alike", r#""reads": {"path": "fails"}"#),
+                "The strategy verifies, but every lookup fails.",
+            ),
             (&verifies("none", r#""reads": {"path": "fails"}"#), "!."),
             (&verifies("by-key", r#""reads": {"byKey": false}"#), "finding a charge by its key: each lookup fails."),
             (&verifies("by-key", r#""reads": {"byKey": true}"#), "!."),
-            (&verifies("look-alike", SAME), "looks like this task's, and the verify takes it for its own."),
+            (&verifies("look-alike", SAME), "looks like this task's, so verification mistakes it for the agent's own."),
             (&verifies("look-alike", OTHER), "!."),
             (&verifies("look-alike-since", SAME), "!."),
-            // The task of the second agent is another, and what stood before does not look like it.
+            // The existing charge does not match the second agent's task.
             (
                 &format!(
                     r#""strategy": "naive-retry", "contract": {{{SAME}}}, "others": [{{"strategy": "verify-then-retry",
@@ -152,22 +166,22 @@ fn what_a_real_system_would_do_all_the_same() {
                 ),
                 "!.",
             ),
-            (r#""strategy": {"key": "none", "onTimeout": "completed"}"#, "which no timeout can tell."),
+            (r#""strategy": {"key": "none", "onTimeout": "completed"}"#, "a timeout does not prove success."),
             (
                 r#""strategy": {"key": "none", "maxAttempts": 1,
                     "drift": {"fromAttempt": 2, "args": {"amountCents": 5000}, "keyFollows": false}}"#,
-                "The arguments change on a later attempt, and there is none.",
+                "The arguments change on a later attempt, but only one attempt is allowed.",
             ),
             (r#""strategy": {"key": "none", "maxAttempts": 1}"#, "!."),
-            // Of several agents it is told whose it is, where it is not that of all.
+            // A warning names its agents, unless it applies to all of them.
             (
                 r#""contract": {"keys": "required"}, "strategy": "naive-retry", "others": [{"strategy": "guard"}, {}]"#,
-                "[agents 1, 3] The service refuses every request without a key.",
+                "[agents 1, 3] The service refuses every request without an idempotency key.",
             ),
             (r#""contract": {"keys": "required"}, "strategy": "naive-retry", "others": [{}]"#, "!["),
             (
                 r#""strategy": "naive-retry", "others": [{"strategy": {"name": "guard", "key": "none"}}]"#,
-                "[agent 2] The strategy is called guard, and is not what that name stands for.",
+                "[agent 2] The strategy is called guard, but differs from the preset of that name.",
             ),
         ],
         |members| scenario(members).warnings().join("\n"),
@@ -175,7 +189,7 @@ fn what_a_real_system_would_do_all_the_same() {
 }
 
 #[test]
-fn what_seldom_happens_in_a_run() {
+fn rare_events_are_narrated() {
     const SLOW: &str = r#""strategy": {"key": "per-intent"}, "contract": {"processing": "1m", "lock": "10s"}"#;
     const CRASH: &str = r#""strategy": {"key": "per-intent"}, "fault": [{"call": 1, "service": "crash"}]"#;
     let crash = |contract: &str| format!(r#"{CRASH}, "contract": {{"recorded": "before", {contract}}}"#);
@@ -188,57 +202,57 @@ fn what_seldom_happens_in_a_run() {
     };
     each(
         &[
-            // It comes at 2 s, and takes a minute.
-            (SLOW, "it will be done at 01:02. Its key keeps others out only until 00:12."),
-            (&SLOW.replace("10s", "1m"), "!keeps others out"),
-            (&SLOW.replace("per-intent", "none"), "!keeps others out"),
+            // The request arrives at 2 s and takes a minute.
+            (SLOW, "will finish at 01:02. The lock on its key expires at 00:12."),
+            (&SLOW.replace("10s", "1m"), "!The lock on"),
+            (&SLOW.replace("per-intent", "none"), "!The lock on"),
             (
                 &crash(r#""lock": "1m""#),
-                "The key is recorded, and the charge is not made. It keeps others out until 01:02.",
+                "The idempotency key is recorded, but the charge is not made. The key stays locked until 01:02.",
             ),
-            (&crash(r#""lock": "1m", "processing": "5s""#), "It keeps others out until 01:02."),
-            (&crash(r#""lock": "1m", "unfinished": "success""#), "!It keeps others out"),
-            (&crash(r#""lock": "5s", "processing": "5s""#), "!It keeps others out"),
-            (&crash(r#""unfinished": "success""#), "it answers that it is done, though no charge was made for it."),
-            (&crash(r#""unfinished": "success""#), "is done, and names no charge."),
-            (&resumes("per-run", "kept"), "it still has its key, and knows what it had tried."),
-            (&resumes("per-run", "lost"), "it has lost its key, and begins again."),
-            (&resumes("per-intent", "lost"), "it derives the same key again, and begins again."),
-            (&resumes("after-first", "lost"), "The agent resumes: it begins again."),
-            (&resumes("none", "kept"), "!pauses"),
-            // The attempt is over before the transport would send again.
+            (&crash(r#""lock": "1m", "processing": "5s""#), "The key stays locked until 01:02."),
+            (&crash(r#""lock": "1m", "unfinished": "success""#), "!The key stays locked"),
+            (&crash(r#""lock": "5s", "processing": "5s""#), "!The key stays locked"),
+            (&crash(r#""unfinished": "success""#), "returns success, though no charge was made."),
+            (&crash(r#""unfinished": "success""#), "succeeded, but no charge is named."),
+            (&resumes("per-run", "kept"), "it still has its idempotency key and remembers its earlier attempts."),
+            (&resumes("per-run", "lost"), "it has lost its idempotency key and starts over."),
+            (&resumes("per-intent", "lost"), "it derives the same idempotency key and starts over."),
+            (&resumes("after-first", "lost"), "The agent resumes: it starts over."),
+            (&resumes("none", "kept"), "!backs off"),
+            // The attempt ends before the resend is due.
             (
                 r#""strategy": {"key": "none", "timeout": "5s",
                     "transport": {"retries": 1, "timeout": "4s", "backoff": "3s", "repeatsKey": true}}, "fault": "late-commit""#,
-                "it means to send again at 00:07.",
+                "schedules a resend of request 1 for 00:07",
             ),
-            // The service looks, and what it finds does not come back.
+            // The lookup runs, but its result is reset.
             (
                 r#""strategy": "verify-then-retry", "fault": [{"call": 1, "response": "lose"}, {"lookup": 1, "response": "reset"}]"#,
-                "Lookup #3 fails; the agent is told by #4.\nThe agent learns that the lookup failed.",
+                "Lookup 1 fails with an error.\nThe agent learns that the lookup failed.",
             ),
             (
                 r#""contract": {"processing": "40s"}, "fault": [{"call": 1, "response": "reset"}]"#,
-                "The news #3 reaches the agent, but nobody is waiting for it any more.",
+                "Connection error 1 arrives, but the agent is no longer waiting for it.",
             ),
             // The lookup reads at 33 s.
-            (&late_read("33s"), "as it was 33 s before, at 00:00: no charge for acme and $49.00 is found."),
-            (&late_read("34s"), "as it was 34 s before: no charge for acme and $49.00 is found."),
-            // The second agent reads at 18 s what was there at 17 s: a charge that was made before it began.
+            (&late_read("33s"), "as it was 33 s earlier (at 00:00) and finds no charge for acme and $49.00."),
+            (&late_read("34s"), "as it was 34 s earlier and finds no charge for acme and $49.00."),
+            // The second agent reads the ledger as of 17 s, which has a charge from before it started.
             (
                 r#""strategy": {"key": "none", "verify": "look-alike-since", "timeout": "5s", "maxAttempts": 2},
                     "contract": {"reads": {"lag": "1s"}}, "fault": [{"call": 2, "request": "lose"}],
                     "others": [{"startsAt": "10s"}]"#,
-                "at 00:17: it finds no charge that matches. ch_1 of 00:02 is there, and does not match",
+                "(at 00:17) and finds no matching charge. ch_1 from 00:02 does not match",
             ),
             (
                 r#""contract": {"ledger": [{"customer": "bo", "amountCents": 100}]}"#,
-                "Before it all begins, ch_1 stands in the ledger: bo, $1.00.",
+                "ch_1 is already in the ledger at the start: bo, $1.00.",
             ),
             (
                 r#""fault": "lost-ack", "strategy": {"key": "none",
                     "drift": {"fromAttempt": 2, "args": {"amountCents": 5000}, "keyFollows": false}}"#,
-                "The service charges acme $50.00 for request #3: ch_2. This is charge number 2.",
+                "The service charges acme $50.00 for request 2: ch_2. This is charge number 2.",
             ),
             (r#""others": [{"startsAt": "1m"}]"#, "[agent 2] Attempt 1 starts"),
             (r#""fault": "lost-ack""#, "ch_2. This is charge number 2."),
@@ -247,14 +261,14 @@ fn what_seldom_happens_in_a_run() {
                 "ch_2. This is charge number 2 for task-42.",
             ),
             ("\"horizon\": \"1h\"", "!agent 1"),
-            (r#""fault": "late-commit""#, "Request #1 of attempt 1 leaves, and will take 90 s to arrive."),
+            (r#""fault": "late-commit""#, "The agent sends request 1, which will take 90 s to arrive."),
             (
                 r#""fault": [{"call": 1, "response": {"delay": "40s"}}]"#,
-                "The service answers request #1 with #2, which will take 40 s to arrive.",
+                "The service sends response 1, which will take 40 s to arrive.",
             ),
             (
                 r#""fault": "lost-ack", "strategy": {"key": "none", "backoff": "0s"}"#,
-                "The agent does not pause.\nAttempt 2 starts",
+                "The agent continues without a backoff.\nAttempt 2 starts",
             ),
         ],
         |members| {
@@ -265,17 +279,17 @@ fn what_seldom_happens_in_a_run() {
 }
 
 #[test]
-fn what_is_still_to_come_is_no_reason_yet() {
+fn explanations_do_not_reveal_the_future() {
     let trace = run(r#""strategy": "verify-then-retry", "fault": "late-commit""#);
     let early = |charge| chain(&trace, ChargeId::from_index(charge), Time::from_ms(37_000));
     let told: String = early(0).into_iter().map(|link| link.sentence).collect();
-    assert!(told.contains("was still on its way, and no read shows what is still to come"), "{told}");
+    assert!(told.contains("was still in flight, and a lookup cannot see a future commit"), "{told}");
     assert!(!told.contains("01:30"), "{told}");
     assert_eq!(early(1), [], "the second charge has not been made yet");
 }
 
 #[test]
-fn why_the_last_charge_was_made() {
+fn the_last_charge_is_explained() {
     const LOST: &str = r#"{"call": 1, "response": "lose"}"#;
     const SLOW: &str = r#""strategy": "verify-then-retry", "contract": {"processing": "45s"}"#;
     let forgets = |at: &str| {
@@ -289,95 +303,95 @@ fn why_the_last_charge_was_made() {
         |fault: &str| format!(r#""strategy": {{"key": "none", "verify": "look-alike"}}, "fault": [{fault}]"#);
     each(
         &[
-            (r#""fault": [{"call": 1, "request": "lose"}]"#, ": request #1 was lost"),
-            (&keyed(r#""retention": "10s""#, r#""lost-ack""#), "the service keeps a key for 10 s, and that was over"),
+            (r#""fault": [{"call": 1, "request": "lose"}]"#, ": request 1 was lost"),
+            (&keyed(r#""retention": "10s""#, r#""lost-ack""#), "the idempotency key had expired after 10 s"),
             (
                 &keyed(r#""retention": "1h", "processing": "1m", "inProgress": "both-run""#, r#""none""#),
-                "the service looked for the key before the first request with it was done",
+                "the service checked the key before the first request had finished",
             ),
             (
                 &keyed(r#""recorded": "after""#, r#"[{"call": 1, "service": "crash"}]"#),
                 "the service had crashed before it recorded the key",
             ),
-            // The first with the key was made for another agent, and one without a key after it.
+            // The earlier charge with this key is another agent's, and a keyless charge follows it.
             (
                 r#""strategy": {"key": "per-intent", "maxAttempts": 1}, "fault": [{"call": 1, "request": {"delay": "40s"}}],
                    "contract": {"retention": "30s"}, "others": [{}, {"startsAt": "1s", "strategy": "naive-retry"}]"#,
-                "It carries the key of ch_1, which agent 2 asked for, and is charged again: the service keeps a key for 30 s",
+                "It has the same key as ch_1, which agent 2 requested, but is charged again: the idempotency key had expired after 30 s",
             ),
             (
                 &verifies(&format!(r#"{LOST}, {{"lookup": 1, "service": "error"}}"#)),
                 "After attempt 1 the lookup failed, so the agent learned nothing.",
             ),
-            // The service takes longer than the agent waits, and has neither answered nor charged when it looks.
-            (SLOW, "Attempt 1 has no answer after 30 s: the service had not yet answered request #1."),
-            (SLOW, "it takes 2 s each way, a charge takes 45 s, and the agent waits 30 s."),
-            (SLOW, "found nothing. Request #1 was still being worked on and committed at 00:47"),
-            // Of the requests of an attempt, the last is what it still waited for.
+            // Processing outlasts the timeout, so the lookup runs before the commit.
+            (SLOW, "Attempt 1 has no response after 30 s: the service had not yet responded to request 1."),
+            (SLOW, "the network takes 2 s each way, a charge takes 45 s, and the agent waits 30 s."),
+            (SLOW, "found nothing. Request 1 was still being processed and committed at 00:47"),
+            // An attempt waits for its latest request.
             (
                 r#""strategy": {"key": "none", "timeout": "7s", "maxAttempts": 2,
                     "transport": {"retries": 3, "timeout": "3s", "backoff": "500ms", "repeatsKey": true}}, "fault": "none""#,
-                "Attempt 1 has no answer after 7 s: the answer #4 was still on its way.",
+                "Attempt 1 has no response after 7 s: response 1 (resend) was still in flight.",
             ),
-            // What befalls a request that was given up is not why.
+            // A fault after the timeout is not a cause.
             (
                 r#""strategy": {"key": "none", "timeout": "9s", "maxAttempts": 2}, "contract": {"processing": "15s"},
                    "fault": [{"call": 1, "service": "crash"}]"#,
                 "!The service crashes",
             ),
-            // The transport beneath the agent repeats what the wire did not bring back.
+            // The transport resends after a lost response.
             (
                 r#""strategy": "sdk-retries", "fault": "lost-ack""#,
-                "The wire loses answer #2. That is the fault lost-ack.",
+                "The network loses response 1. This is the lost-ack fault.",
             ),
-            (r#""fault": [{"call": 1, "request": "reset"}]"#, "The wire breaks the connection of request #1."),
-            // A copy of what was sent first, and not what was sent again.
+            (r#""fault": [{"call": 1, "request": "reset"}]"#, "The network resets the connection for request 1."),
+            // The charge comes from a copy of the original, not from the resend.
             (
                 r#""strategy": "sdk-retries", "fault": [{"call": 1, "request": {"copies": 2, "apart": "40s"}, "response": "lose"}]"#,
-                "!the transport gives up",
+                "!schedules a resend",
             ),
-            // A crash makes it begin again, and not its policy.
-            (&forgets("40s"), "After a crash the agent knows nothing of attempt 1, and begins again."),
-            (&forgets("40s"), "!The strategy does not look"),
-            (&forgets("5s"), "The agent crashes during attempt 1, which does not say whether the charge was made."),
+            // The crash causes the retry, not the policy.
+            (&forgets("40s"), "After a crash the agent has no record of attempt 1, and starts over."),
+            (&forgets("40s"), "!without verifying"),
+            (&forgets("5s"), "The agent crashes during attempt 1, which does not reveal whether the charge was made."),
             (
                 r#""strategy": {"key": "none", "crash": {"at": "5s", "resumeAfter": "1s", "key": "kept", "progress": "kept"}},
                    "fault": [{"call": 1, "request": {"delay": "40s"}}]"#,
-                "40 s after it left. Since 00:05 nobody has waited for its answer.",
+                "40 s after it was sent. The agent stopped waiting for it at 00:05.",
             ),
             (
                 &verifies(&format!(r#"{LOST}, {{"lookup": 1, "request": "lose"}}"#)),
-                "looked for the charge and had no answer",
+                "The lookup for the charge timed out",
             ),
             (
                 r#""strategy": {"key": "none", "maxAttempts": 4}, "fault": [{"call": 1, "response": "lose"},
                     {"call": 2, "response": "lose"}, {"call": 3, "response": "lose"}]"#,
-                "The 2 before it had ended no better, the first at 00:30.",
+                "The 2 earlier attempts had also ended without success, the first at 00:30.",
             ),
             (
                 r#""strategy": {"key": "none"}, "fault": [{"down": {"from": "1s", "until": "9s", "sees": "nothing"}}]"#,
-                "The service is down: nobody hears #1.",
+                "The service is down: request 1 gets no response.",
             ),
-            (r#""fault": "late-commit""#, ": request #1 was still on its way"),
-            // The request arrives at the instant at which the agent gives up: a message comes before a timer.
-            (r#""fault": [{"call": 1, "request": {"delay": "30s"}}]"#, ": the answer #2 was still on its way"),
+            (r#""fault": "late-commit""#, ": request 1 was still in flight"),
+            // The request arrives exactly at the timeout. Messages precede timers.
+            (r#""fault": [{"call": 1, "request": {"delay": "30s"}}]"#, ": response 1 was still in flight"),
             (
                 r#""strategy": {"key": "none", "maxAttempts": 1}, "fault": [{"call": 1, "request": {"delay": "30s"}}]"#,
-                "!nobody has waited",
+                "!stopped waiting",
             ),
-            // And here at that at which the agent tries again.
+            // The request arrives exactly at the retry.
             (
                 r#""strategy": {"key": "none", "maxAttempts": 2},
                    "fault": [{"call": 1, "request": {"delay": "31s"}}, {"call": 2, "request": "lose"}]"#,
-                "!While it was on its way",
+                "!While it was in flight",
             ),
-            // What is on its way then is another agent's.
+            // The only request in flight is another agent's.
             (
                 &format!(
                     r#"{}, "others": [{{"strategy": "naive-retry", "task": {{"id": "b", "tool": "t", "args": {{}}}}}}]"#,
                     verifies(r#"{"call": 1, "request": "lose"}, {"call": 2, "request": {"delay": "36s"}}"#),
                 ),
-                "No request was on its way either.",
+                "No request was in flight either.",
             ),
         ],
         |members| {
@@ -389,23 +403,23 @@ fn why_the_last_charge_was_made() {
 }
 
 #[test]
-fn why_there_is_one_charge_more_in_a_sentence() {
-    const NEW: &str = "so the service took it for a new charge.";
+fn a_duplicate_is_explained_in_one_sentence() {
+    const NEW: &str = "so the service treated it as a new charge.";
     let keyed = |key: &str, retention: &str| {
         let contract = format!(r#""contract": {{"retention": "{retention}"}}"#);
         format!(r#""fault": "lost-ack", "strategy": {{"key": "{key}"}}, {contract}"#)
     };
     each(
         &[
-            (&keyed("none", "1h"), &format!("Why ch_2: it came without a key, {NEW}")),
-            (&keyed("per-attempt", "1h"), &format!("Why ch_2: it came with a new key, {NEW}")),
-            (&keyed("per-intent", "10s"), "Why ch_2: the service keeps a key for 10 s, and that was over."),
+            (&keyed("none", "1h"), &format!("Why ch_2: it arrived without an idempotency key, {NEW}")),
+            (&keyed("per-attempt", "1h"), &format!("Why ch_2: it arrived with a new idempotency key, {NEW}")),
+            (&keyed("per-intent", "10s"), "Why ch_2: the idempotency key had expired after 10 s."),
             (&keyed("per-intent", "1h"), "!Why"),
             (
                 r#""fault": "lost-ack", "strategy": {"key": "per-attempt"}, "contract": {"keys": "ignored"}"#,
-                "Why ch_2: the service takes no notice of keys.",
+                "Why ch_2: the service ignores idempotency keys.",
             ),
-            // Two tasks, a charge each.
+            // Two tasks with one charge each.
             (r#""others": [{"startsAt": "1m", "task": {"id": "b", "tool": "t", "args": {}}}]"#, "!Why"),
         ],
         |members| {
@@ -413,4 +427,27 @@ fn why_there_is_one_charge_more_in_a_sentence() {
             why_again(&trace, &Snapshot::at(&trace, trace.end())).unwrap_or_default()
         },
     );
+}
+
+#[test]
+fn messages_are_labelled_by_attempt() {
+    let labels = |fields: &str| {
+        let trace = run(fields);
+        trace.messages().map(|message| trace.message_label(message.id)).collect::<Vec<_>>().join("; ")
+    };
+    assert_eq!(
+        labels(r#""strategy": "verify-then-retry", "fault": "late-commit""#),
+        "request 1; lookup 1; lookup result 1; request 2; response 2; response 1"
+    );
+    assert_eq!(
+        labels(r#""fault": [{"call": 1, "request": {"copies": 3, "apart": "1s"}}]"#),
+        "request 1; request 1 (copy); request 1 (copy 2); response 1; response 1 (copy); response 1 (copy 2)"
+    );
+    assert_eq!(
+        labels(
+            r#""strategy": "sdk-retries", "fault": [{"call": 1, "request": "reset"}, {"call": 2, "request": "lose"}]"#
+        ),
+        "request 1; connection error 1; request 1 (resend); request 1 (resend 2); response 1 (resend 2)"
+    );
+    assert_eq!(labels(r#""others": [{}]"#), "request 1; request 1; response 1; response 1");
 }

@@ -1,4 +1,4 @@
-//! The 16 runs, field by field, against `runs.json`; and what holds of every trace.
+//! The simulator's rules, and the 16 runs against `runs.json`.
 
 use retryscope::model::strategy::{KeyPolicy, Survival, Verify};
 use retryscope::model::{Fault, Scenario, Span, Strategy, Text, Time};
@@ -55,9 +55,9 @@ fn the_sixteen_runs_are_right_field_by_field() {
     assert_eq!(runs.len(), 16);
 }
 
-/// What each of a hundred scenarios comes to was worked out by another simulator, written from the documents and the schema alone.
+/// The expected results come from a second simulator, written only from the documentation and the schema.
 #[test]
-fn another_simulator_comes_to_the_same() {
+fn an_independent_simulator_agrees() {
     for line in include_str!("../independent.jsonl").lines() {
         let line: Value = serde_json::from_str(line).unwrap();
         let trace = simulate(&Scenario::from_json(&line["scenario"].to_string()).unwrap()).unwrap();
@@ -67,19 +67,19 @@ fn another_simulator_comes_to_the_same() {
             .agents()
             .filter_map(|agent| end.report_of(agent))
             .map(|(at, report)| json!([word(report), at.as_ms()]));
-        let comes_to = json!({
+        let result_of = json!({
             "chargedAt": trace.ledger().iter().map(|charge| charge.at.as_ms()).collect::<Vec<_>>(),
             "attemptsAt": end.attempts().map(|attempt| attempt.started_at.as_ms()).collect::<Vec<_>>(),
             "lookups": end.lookups().count(),
             "replays": trace.tally().replays,
             "reports": reports.collect::<Vec<_>>(),
         });
-        assert_eq!(comes_to, line["comesTo"], "{}", line["scenario"]);
+        assert_eq!(result_of, line["comesTo"], "{}", line["scenario"]);
     }
 }
 
 #[test]
-fn two_runs_are_the_same_where_the_scenario_and_all_that_happened_are() {
+fn trace_equality_compares_scenario_and_events() {
     let runs: Vec<Trace> = Scenario::presets().map(|scenario| simulate(&scenario).unwrap()).collect();
     for (n, run) in runs.iter().enumerate() {
         assert_eq!(runs.iter().position(|other| other == run), Some(n));
@@ -88,7 +88,7 @@ fn two_runs_are_the_same_where_the_scenario_and_all_that_happened_are() {
 }
 
 #[test]
-fn an_answer_has_the_status_that_a_real_service_would_send() {
+fn responses_map_to_http_statuses() {
     let refused = |refusal| Answer::Refused(refusal);
     for (answer, status) in [
         (Answer::Success { charge: None, replayed: false }, Some(200)),
@@ -106,11 +106,11 @@ fn an_answer_has_the_status_that_a_real_service_would_send() {
 }
 
 #[test]
-fn a_message_is_out_of_the_ordinary_where_it_is_lost_or_takes_longer_than_usual() {
+fn lost_and_late_messages_are_flagged() {
     let fault = json!([{"call": 1, "response": "lose"}, {"call": 2, "request": {"delay": "40s"}}]);
     let odd: Vec<u32> = naive(&json!({"fault": fault})).odd_messages().iter().map(|id| id.number()).collect();
     assert_eq!(odd, [2, 3]);
-    // The network takes 2 s; what was seen and not simulated never takes quite the same.
+    // The latency is 2 s. Observed runs get some tolerance.
     for (delay, simulated, seen) in
         [("2000ms", true, true), ("2001ms", false, true), ("4050ms", false, true), ("4051ms", false, false)]
     {
@@ -124,7 +124,7 @@ fn a_message_is_out_of_the_ordinary_where_it_is_lost_or_takes_longer_than_usual(
 
 /// Both look for a charge, and only the first crashes meanwhile.
 #[test]
-fn what_an_agent_waits_for_is_its_own() {
+fn agents_wait_independently() {
     let text = r#"{
         "strategy": {"key": "none", "verify": "look-alike",
                      "crash": {"at": "32s", "resumeAfter": "1m", "key": "kept", "progress": "kept"}},
@@ -138,8 +138,7 @@ fn what_an_agent_waits_for_is_its_own() {
     };
     assert_eq!(awaited(31_500), (vec![true, true], vec![true, true]));
     assert_eq!(awaited(32_500), (vec![false, true], vec![false, true]));
-    // Nor is it another's when one gives up while the other goes on: between two events of one instant, too, which is how a
-    // run is seen that is followed.
+    // This also holds between two events of the same instant, which a live view can show.
     let text = text.replace(r#""others": [{"#, r#""others": [{"startsAt": "1500ms", "#);
     let trace = simulate(&Scenario::from_json(&text).unwrap()).unwrap();
     let mut growing = Trace::new(trace.scenario().clone().into());
@@ -158,7 +157,7 @@ fn what_an_agent_waits_for_is_its_own() {
     }
 }
 
-/// The third request is lost, and what its agent then looks for is neither of the other charges.
+/// The third request is lost, and its lookup must not match the other tasks' charges.
 #[test]
 fn of_three_tasks_each_finds_its_own_charge() {
     let other = |id: &str, cents: u32| {
@@ -175,20 +174,20 @@ fn of_three_tasks_each_finds_its_own_charge() {
 }
 
 #[test]
-fn a_message_seen_at_one_end_is_told_by_who_saw_it() {
+fn a_half_observed_message_is_attributed_to_its_observer() {
     let fault = json!([{"call": 1, "response": "lose"}, {"call": 2, "request": "lose"}]);
     let mut trace = naive(&json!({"strategy": {"maxAttempts": 3}, "fault": fault}));
     let unseen = trace.messages().map(|message| message.id).collect();
     trace.observe(Observed { unseen, ..Observed::whole(Text::new("a file")) });
     let sent = trace.events().iter().filter(|event| matches!(event.what, What::Sent(_)));
-    let told: Vec<Who> = sent.map(|event| who(&trace, event)).collect();
-    // Only of the answer that is lost does the agent know nothing.
-    assert_eq!(told, [Who::Agent, Who::Service, Who::Agent, Who::Agent, Who::Agent]);
+    let actors: Vec<Who> = sent.map(|event| who(&trace, event)).collect();
+    // Only the lost response is invisible to the agent.
+    assert_eq!(actors, [Who::Agent, Who::Service, Who::Agent, Who::Agent, Who::Agent]);
 }
 
-/// Without an answer, requests arrive at 2, 33 and 64 s; after an error, at 2, 7 and 12 s.
+/// After timeouts, requests arrive at 2, 33 and 64 s. After errors, at 2, 7 and 12 s.
 #[test]
-fn a_key_expires_when_the_service_forgets_it_and_a_lock_when_it_lets_others_in() {
+fn keys_and_locks_expire_on_time() {
     let lost = json!([{"call": 1, "response": "lose"}, {"call": 2, "response": "lose"}]);
     let error = json!([{"call": 1, "service": "error-before"}]);
     let crash = json!([{"call": 1, "service": "crash"}]);
@@ -221,23 +220,23 @@ fn preset_run(strategy: usize, fault: usize) -> Trace {
     simulate(&Scenario::new(Strategy::presets()[strategy].clone(), Fault::presets()[fault].clone())).unwrap()
 }
 
-fn told(trace: &Trace, message: u32) -> Vec<(String, u32, Option<u64>, bool)> {
+fn alternatives_of(trace: &Trace, message: u32) -> Vec<(String, u32, Option<u64>, bool)> {
     let list = alternatives(trace, MessageId::from_index(message)).unwrap();
     let secs = |at: Option<Time>| at.map(|at| at.as_ms() / 1_000);
     list.iter().map(|a| (a.words.clone(), a.tally.charges, secs(a.diverges_at), a.is_present())).collect()
 }
 
 #[test]
-fn an_answer_can_be_on_time_lost_broken_or_late() {
+fn a_response_can_be_on_time_lost_reset_or_late() {
     let trace = preset_run(0, 0);
     let answer = trace.messages().find(|message| !message.is_outbound()).unwrap().id;
-    let list = told(&trace, u32::try_from(answer.index()).unwrap());
+    let list = alternatives_of(&trace, u32::try_from(answer.index()).unwrap());
     let charges: Vec<_> = list.iter().map(|(_, charges, parts, present)| (*charges, *parts, *present)).collect();
     assert_eq!(charges, [(1, None, true), (2, Some(4), false), (2, Some(2), false), (2, Some(4), false)]);
 }
 
 #[test]
-fn what_is_late_or_copied_already_stays_so() {
+fn alternatives_keep_the_parameters_of_an_existing_fault() {
     let late = "arrives late, after 200 s";
     for (plan, message, present) in [
         (r#"{"call": 1, "request": {"delay": "200s"}}"#, 0, late),
@@ -245,28 +244,28 @@ fn what_is_late_or_copied_already_stays_so() {
         (r#"{"call": 1, "request": {"copies": 3, "apart": "9s"}}"#, 0, "arrives twice"),
         (r#"{"call": 1, "request": {"lease": "9s", "deliveries": 3}}"#, 0, "arrives twice"),
         (r#"{"call": 1, "request": "refuse"}"#, 0, "is reset"),
-        // What is neither of these is there as well.
-        (r#"{"call": 1, "request": {"delay": "40s"}}"#, 0, "stays as it is"),
-        (r#"{"call": 1, "request": {"delay": "90s"}, "response": "lose"}"#, 0, "stays as it is"),
+        // A delivery that matches no alternative is listed separately.
+        (r#"{"call": 1, "request": {"delay": "40s"}}"#, 0, "is unchanged"),
+        (r#"{"call": 1, "request": {"delay": "90s"}, "response": "lose"}"#, 0, "is unchanged"),
     ] {
         let text = format!(r#"{{"strategy": "naive-retry", "fault": [{plan}]}}"#);
-        let list = told(&simulate(&Scenario::from_json(&text).unwrap()).unwrap(), message);
+        let list = alternatives_of(&simulate(&Scenario::from_json(&text).unwrap()).unwrap(), message);
         let shown: Vec<&str> = list.iter().filter(|one| one.3).map(|one| one.0.as_str()).collect();
         assert_eq!(shown, [present], "{plan}");
     }
 }
 
-/// A copy that is lost leaves those before it alone; a plan says how many there are, so those after it are lost as well.
+/// A plan only has a delivery count, so losing a copy also loses the later ones.
 #[test]
 fn a_copy_has_an_alternative_of_its_own() {
     let copied = preset_run(0, 3);
     let parts = |(words, charges, parts, present): (String, u32, Option<u64>, bool)| (words, charges, parts, present);
-    let list: Vec<_> = told(&copied, 1).into_iter().map(parts).collect();
-    assert_eq!(list, [("is lost".to_owned(), 1, Some(3), false), ("stays as it is".to_owned(), 2, None, true)]);
+    let list: Vec<_> = alternatives_of(&copied, 1).into_iter().map(parts).collect();
+    assert_eq!(list, [("is lost".to_owned(), 1, Some(3), false), ("is unchanged".to_owned(), 2, None, true)]);
     let three = naive(&json!({"fault": [{"call": 1, "request": {"copies": 3, "apart": "1s"}}]}));
-    assert_eq!(told(&three, 1)[0], ("is lost, and all after it".to_owned(), 1, Some(3), false));
-    assert_eq!(told(&three, 2)[0], ("is lost".to_owned(), 2, Some(4), false));
-    // A queue that delivers again does so one by one.
+    assert_eq!(alternatives_of(&three, 1)[0], ("is lost, with later copies".to_owned(), 1, Some(3), false));
+    assert_eq!(alternatives_of(&three, 2)[0], ("is lost".to_owned(), 2, Some(4), false));
+    // The same applies to redelivery under a lease.
     let lease = json!({"call": 1, "request": {"lease": "9s", "deliveries": 3}, "response": "lose"});
     let leased = naive(&json!({"fault": [lease], "strategy": {"key": "none", "maxAttempts": 1}}));
     let again = leased.messages().filter(|one| matches!(one.payload, Payload::Request { copy_of: Some(_), .. }));
@@ -275,7 +274,7 @@ fn a_copy_has_an_alternative_of_its_own() {
 }
 
 #[test]
-fn a_lookup_and_its_finding_have_their_own_alternatives() {
+fn a_lookup_and_its_result_have_their_own_alternatives() {
     let trace = preset_run(1, 1);
     let of = |is: fn(&Payload) -> bool| trace.messages().find(|m| is(&m.payload)).unwrap().id;
     let charges = |id| -> Vec<(String, u32)> {
@@ -284,17 +283,16 @@ fn a_lookup_and_its_finding_have_their_own_alternatives() {
     let on_time = ("arrives on time".to_owned(), 1);
     let lost = ("is lost".to_owned(), 2);
     let late = ("arrives late, after 90 s".to_owned(), 2);
-    // Whoever learns nothing from the lookup sends again, and charges twice.
+    // After an inconclusive lookup the agent retries and charges twice.
     let lookup = of(|payload| matches!(payload, Payload::Lookup { .. }));
-    let answer_lost = ("has its answer lost".to_owned(), 2);
+    let answer_lost = ("has its response lost".to_owned(), 2);
     assert_eq!(charges(lookup), [on_time.clone(), lost.clone(), answer_lost, late.clone()]);
     let finding = of(|payload| matches!(payload, Payload::Finding { .. }));
     assert_eq!(charges(finding), [on_time, lost, late]);
 }
 
-/// The notice of a broken connection is an alternative of the message that broke.
 #[test]
-fn what_else_could_have_become_of_a_broken_connection_hangs_on_what_broke() {
+fn a_connection_error_has_the_alternatives_of_the_reset_message() {
     for (broken, kinds) in [("request", 6), ("response", 4)] {
         let trace = naive(&json!({"fault": [{"call": 1, broken: "reset"}]}));
         let notice = trace.messages().find(|message| !message.is_outbound()).unwrap().id;
@@ -305,7 +303,7 @@ fn what_else_could_have_become_of_a_broken_connection_hangs_on_what_broke() {
 }
 
 #[test]
-fn what_else_could_have_become_of_one_lookup_leaves_the_other_as_it_was() {
+fn changing_one_lookup_leaves_the_others_unchanged() {
     let fault =
         json!([{"call": 1, "response": "lose"}, {"call": 2, "response": "lose"}, {"lookup": 1, "service": "error"}]);
     let trace = naive(&json!({"strategy": {"verify": "look-alike"}, "fault": fault}));
@@ -317,14 +315,14 @@ fn what_else_could_have_become_of_one_lookup_leaves_the_other_as_it_was() {
 
 /// The agent reports at 35 s, and the first request would arrive at 90 s.
 #[test]
-fn a_run_is_over_at_the_horizon_where_something_is_still_on_its_way() {
+fn a_run_with_messages_in_flight_ends_at_the_horizon() {
     let trace = naive(&json!({"fault": "late-commit", "horizon": "10s"}));
     let last = trace.events().last().unwrap();
     assert_eq!((last.at, last.what), (Time::from_ms(45_000), What::Ended { never_landed: 1 }));
 }
 
 #[test]
-fn a_message_lost_is_sent_and_never_arrives() {
+fn a_lost_message_never_arrives() {
     for scenario in Scenario::presets() {
         let trace = simulate(&scenario).unwrap();
         for message in trace.messages().filter(|message| message.arrives_at().is_none()) {
@@ -340,20 +338,20 @@ fn a_message_lost_is_sent_and_never_arrives() {
 }
 
 #[test]
-fn counting_comes_to_what_the_trace_comes_to() {
+fn counting_agrees_with_the_trace() {
     let mut simulator = Simulator::default();
     for scenario in Scenario::presets() {
         assert_eq!(simulator.count(&scenario), Ok(simulate(&scenario).unwrap().tally()));
     }
 }
 
-/// A file of `tests/faults`, run.
+/// Runs a scenario from `tests/faults`.
 fn faulty(name: &str) -> Trace {
     let file = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/faults").join(name).with_extension("json");
     simulate(&Scenario::from_json(&std::fs::read_to_string(file).unwrap()).unwrap()).unwrap()
 }
 
-/// When what is looked for happened, in seconds.
+/// The times of matching events, in seconds.
 fn when(trace: &Trace, is: impl Fn(&What) -> bool) -> Vec<u64> {
     trace.events().iter().filter(|event| is(&event.what)).map(|event| event.at.as_ms() / 1_000).collect()
 }
@@ -363,7 +361,7 @@ fn lookup_sent(what: &What) -> bool {
 }
 
 #[test]
-fn a_harness_that_resumes_with_its_progress_waits_as_long_as_it_had_to() {
+fn pending_waits_survive_a_crash_that_keeps_progress() {
     let committed = |what: &What| matches!(what, What::Committed { .. });
     let attempted = |what: &What| matches!(what, What::AttemptStarted { .. });
 
@@ -378,14 +376,14 @@ fn a_harness_that_resumes_with_its_progress_waits_as_long_as_it_had_to() {
     assert_eq!(when(&retry_after, attempted), [0, 64]);
 }
 
-/// The naive harness with a pause of a minute, which crashes and resumes 5 s later; what is given besides.
-fn crashing(at: &str, besides: &Value) -> Trace {
+/// Naive retry with a 60 s backoff, a crash at `at` that lasts 5 s, and extra strategy fields.
+fn crashing(at: &str, extra: &Value) -> Trace {
     let mut strategy = json!({
         "key": "none", "verify": "none", "maxAttempts": 3, "timeout": "30s", "backoff": "60s",
         "onRefused": "retry", "onExhausted": "failed",
         "crash": {"at": at, "resumeAfter": "5s", "key": "lost", "progress": "kept"},
     });
-    strategy.as_object_mut().unwrap().extend(besides.as_object().unwrap().clone());
+    strategy.as_object_mut().unwrap().extend(extra.as_object().unwrap().clone());
     let fault = json!([
         {"call": 1, "service": {"rate-limited": {"retryAfter": "2m"}}},
         {"call": 2, "response": "lose"},
@@ -394,26 +392,26 @@ fn crashing(at: &str, besides: &Value) -> Trace {
 }
 
 #[test]
-fn a_pause_that_was_begun_before_a_crash_is_finished_after_it() {
+fn an_interrupted_backoff_continues_after_a_crash() {
     let attempted = |what: &What| matches!(what, What::AttemptStarted { .. });
-    // Refused at 4 s, to be asked again at 124 s. Answered no more, the second attempt times out at 154 s.
+    // A 429 at 4 s delays the retry until 124 s. That attempt times out at 154 s.
     assert_eq!(when(&crashing("5s", &json!({})), attempted), [0, 124, 214]);
     assert_eq!(when(&crashing("155s", &json!({})), attempted), [0, 124, 214]);
-    // Where the pause is over while it is down, it goes on as soon as it is up.
+    // If the backoff ends during the crash, the agent retries on resuming.
     assert_eq!(when(&crashing("122s", &json!({})), attempted), [0, 127, 217]);
-    // In an attempt there was no pause yet: it tries again as soon as it is up.
+    // A crash during an attempt has no backoff to finish.
     assert_eq!(when(&crashing("130s", &json!({})), attempted), [0, 124, 135]);
-    // What the transport was asked to wait for is kept as well.
+    // A Retry-After that the transport received is also kept.
     let transport = json!({"retries": 2, "timeout": "20s", "backoff": "1s", "repeatsKey": false});
     assert_eq!(when(&crashing("5s", &json!({"transport": transport, "timeout": "10m"})), attempted), [0, 124]);
-    // Where the progress is lost, it knows of no pause.
+    // Losing progress also loses the backoff.
     let crash = json!({"at": "5s", "resumeAfter": "5s", "key": "kept", "progress": "lost"});
     assert_eq!(when(&crashing("5s", &json!({"crash": crash})), attempted)[..2], [0, 10]);
 }
 
 #[test]
-fn a_verify_that_was_begun_before_a_crash_is_begun_again_at_once() {
-    // Refused at 4 s, it pauses until 124 s, looks, and is down until 130 s: the wait is over by then.
+fn an_interrupted_lookup_restarts_immediately() {
+    // The agent backs off until 124 s, starts a lookup, and is down until 130 s.
     let verify = json!({"verify": "look-alike", "verifyAfter": "10s", "verifyKnowsLag": true});
     let trace = crashing("125s", &verify);
     assert_eq!(when(&trace, lookup_sent)[..2], [124, 130]);
@@ -422,7 +420,7 @@ fn a_verify_that_was_begun_before_a_crash_is_begun_again_at_once() {
 }
 
 #[test]
-fn each_pause_that_is_left_to_chance_is_drawn_anew() {
+fn each_backoff_gets_fresh_jitter() {
     let trace =
         naive(&json!({"strategy": {"maxAttempts": 9, "timeout": "1s", "backoff": {"first": "1h", "jitter": "full"}},
                                "fault": "none"}));
@@ -434,12 +432,12 @@ fn each_pause_that_is_left_to_chance_is_drawn_anew() {
 }
 
 #[test]
-fn nothing_is_waited_for_where_nothing_follows() {
+fn there_is_no_backoff_before_the_report() {
     let reported = |trace: &Trace| when(trace, |what| matches!(what, What::Reported(_)));
     let trace = faulty("last-pause");
     assert_eq!(reported(&trace), [10]);
     assert!(!trace.events().iter().any(|event| matches!(event.what, What::Paused { .. })));
-    // A pause before a last verify stays.
+    // The backoff before a final lookup still applies.
     let mut scenario = trace.scenario().clone();
     scenario.strategy.verify = Verify::LookAlike;
     assert_eq!(reported(&simulate(&scenario).unwrap()), [10 + 24 * 3_600 + 4]);
@@ -449,7 +447,7 @@ fn nothing_is_waited_for_where_nothing_follows() {
 }
 
 #[test]
-fn only_a_key_that_was_made_up_is_lost_in_a_crash() {
+fn only_a_generated_key_is_lost_in_a_crash() {
     let trace = faulty("intent-survives-crash");
     assert_eq!((trace.tally().charges, trace.tally().replays), (1, 1));
     let charges = |key: KeyPolicy, kept: Survival| {
@@ -480,19 +478,19 @@ fn a_lost_key_cannot_be_looked_up() {
 }
 
 #[test]
-fn what_the_service_is_at_work_on_is_done_also_beyond_the_horizon() {
+fn work_in_progress_finishes_after_the_horizon() {
     let strategy = json!({"key": "per-intent", "maxAttempts": 1});
     for (processing, horizon, ended) in [("50m", "1h", 3_004), ("2h", "1h", 7_202), ("2h", "0s", 7_202)] {
         let contract = json!({"processing": processing});
         let fault = "none";
-        let besides = json!({"strategy": strategy, "fault": fault, "contract": contract, "horizon": horizon});
-        let trace = naive(&besides);
-        assert_eq!((trace.ledger().len(), trace.end().as_ms() / 1_000), (1, ended), "{besides}");
+        let extra = json!({"strategy": strategy, "fault": fault, "contract": contract, "horizon": horizon});
+        let trace = naive(&extra);
+        assert_eq!((trace.ledger().len(), trace.end().as_ms() / 1_000), (1, ended), "{extra}");
     }
 }
 
 #[test]
-fn what_another_tool_did_is_neither_found_nor_remembered() {
+fn lookups_and_caches_distinguish_tools() {
     let args = json!({"customer": "acme", "amountCents": 4900});
     for (strategy, tool, charges) in [
         (json!({"memo": "by-arguments"}), "create_refund", 2),
@@ -502,8 +500,8 @@ fn what_another_tool_did_is_neither_found_nor_remembered() {
     ] {
         let others = json!([{"startsAt": "1m", "task": {"id": "task-43", "tool": tool, "args": args}}]);
         // The other agent's request is lost at first, so that it looks.
-        let besides = json!({"strategy": strategy, "fault": [{"call": 2, "request": "lose"}], "others": others});
-        assert_eq!(naive(&besides).ledger().len(), charges, "{besides}");
+        let extra = json!({"strategy": strategy, "fault": [{"call": 2, "request": "lose"}], "others": others});
+        assert_eq!(naive(&extra).ledger().len(), charges, "{extra}");
     }
 }
 
@@ -513,78 +511,82 @@ const PINNED: &str = r#""pinned-intent-key""#;
 const DRIFTS: &str =
     r#"{"key": "per-intent", "drift": {"fromAttempt": 2, "args": {"amountCents": 5000}, "keyFollows": false}}"#;
 
-/// A strategy, a fault plan, and what the end of the run shows: what of the plan never strikes, and a charge of something else.
+/// A strategy, a fault plan, and the warnings that the finished run must give.
 const HINDSIGHT: &[(&str, &str, &str)] = &[
     (NAIVE, r#"[{"call": 1, "response": "lose"}]"#, ""),
-    (NAIVE, r#"[{"call": 2, "request": "lose"}]"#, "The fault on call 2 never strikes: the run makes 1 call."),
+    (NAIVE, r#"[{"call": 2, "request": "lose"}]"#, "The fault on call 2 is never injected: the run makes 1 call."),
     (
         r#"{"key": "none", "backoff": {"first": "9s", "jitter": "full"}}"#,
         r#"[{"call": 1, "response": "lose"}, {"pause": 1, "lasts": "3s"}, {"pause": 2, "lasts": "3s"}]"#,
-        "What the plan says of pause 2 is never used: the run leaves 1 pause to chance.",
+        "The entry for pause 2 is never used: the run has 1 backoff with jitter.",
     ),
     (NAIVE, r#"[{"call": 1, "response": "lose"}, {"call": 2, "request": "lose"}]"#, ""),
     (
         NAIVE,
         r#"[{"call": 1, "response": "lose"}, {"call": 3, "request": "lose"}]"#,
-        "The fault on call 3 never strikes: the run makes 2 calls.",
+        "The fault on call 3 is never injected: the run makes 2 calls.",
     ),
     (NAIVE, r#"[{"call": 3}]"#, ""),
     (
         NAIVE,
         r#"[{"call": 1, "request": "lose", "service": "crash"}]"#,
-        "A part of the fault on call 1 never strikes: its request never reaches a service that is up.",
+        "Part of the fault on call 1 is never injected: its request never reaches a running service.",
     ),
     (
         NAIVE,
         r#"[{"call": 1, "request": "reset", "response": "lose"}]"#,
-        "A part of the fault on call 1 never strikes: there is no answer to it.",
+        "Part of the fault on call 1 is never injected: there is no response to it.",
     ),
     (NAIVE, r#"[{"call": 1, "request": {"delay": "90s"}, "response": "lose"}]"#, ""),
     (
         LOOKS,
         r#"[{"call": 1, "response": "lose"}, {"lookup": 1, "request": "lose", "response": "lose"}]"#,
-        "A part of the fault on lookup 1 never strikes: there is no answer to it.",
+        "Part of the fault on lookup 1 is never injected: there is no response to it.",
     ),
     (
         NAIVE,
         r#"[{"down": {"from": "0s", "until": "20s", "sees": "nothing"}}, {"call": 1, "response": "lose"}]"#,
-        "The fault on call 1 never strikes: there is no answer to it.",
+        "The fault on call 1 is never injected: there is no response to it.",
     ),
     (LOOKS, r#"[{"call": 1, "response": "lose"}, {"lookup": 1, "service": "error"}]"#, ""),
-    (LOOKS, r#"[{"lookup": 1, "service": "error"}]"#, "The fault on lookup 1 never strikes: the run makes no lookup."),
+    (
+        LOOKS,
+        r#"[{"lookup": 1, "service": "error"}]"#,
+        "The fault on lookup 1 is never injected: the run makes no lookup.",
+    ),
     (
         NAIVE,
         r#"[{"down": {"from": "0s", "until": "20s", "sees": "nothing"}}, {"call": 1, "service": "error-before"}]"#,
-        "The fault on call 1 never strikes: its request never reaches a service that is up.",
+        "The fault on call 1 is never injected: its request never reaches a running service.",
     ),
     (
         NAIVE,
         r#"[{"call": 1, "service": "crash", "response": "lose"}]"#,
-        "A part of the fault on call 1 never strikes: there is no answer to it.",
+        "Part of the fault on call 1 is never injected: there is no response to it.",
     ),
     (
         NAIVE,
         r#"[{"down": {"from": "0s", "until": "3s"}}, {"call": 1, "service": "crash", "response": {"delay": "7s"}}]"#,
-        "A part of the fault on call 1 never strikes: its request never reaches a service that is up.",
+        "Part of the fault on call 1 is never injected: its request never reaches a running service.",
     ),
-    // What has an answer already is not worked on again.
+    // A replayed request is not processed.
     (
         PINNED,
         r#"[{"call": 1, "response": "lose"}, {"call": 2, "service": "error-after"}]"#,
-        "The fault on call 2 never strikes: the service does no work for it.",
+        "The fault on call 2 is never injected: the service never processes it.",
     ),
     (
         r#"{"key": "per-intent", "timeout": "9s"}, "contract": {"processing": "11s"}"#,
         r#"[{"call": 2, "service": "crash"}]"#,
-        "The fault on call 2 never strikes: the service does no work for it.",
+        "The fault on call 2 is never injected: the service never processes it.",
     ),
     (PINNED, r#"[{"call": 1, "response": "lose"}, {"call": 2, "service": "unavailable"}]"#, ""),
-    // The agent's own pauses are fixed, and only the transport's is left to chance.
+    // Only the transport's backoff has jitter.
     (
         r#"{"key": "none", "transport": {"retries": 1, "timeout": "9s", "backoff": {"first": "4s", "jitter": "full"},
                                              "repeatsKey": true}}"#,
         r#"[{"call": 1, "request": "lose"}, {"call": 2, "request": "lose"}, {"pause": 2, "lasts": "1s"}]"#,
-        "What the plan says of pause 2 is never used: the run leaves 1 pause to chance.",
+        "The entry for pause 2 is never used: the run has 1 backoff with jitter.",
     ),
     // A lease that is not needed, on a call that the service refuses.
     (NAIVE, r#"[{"call": 1, "request": {"lease": "9s", "deliveries": 2}, "service": "unavailable"}]"#, ""),
@@ -594,19 +596,19 @@ const HINDSIGHT: &[(&str, &str, &str)] = &[
         LOOKS,
         r#"[{"call": 1, "response": "lose"}, {"lookup": 1, "service": "error"},
                 {"down": {"from": "32s", "until": "1m", "sees": "nothing"}}]"#,
-        "The fault on lookup 1 never strikes: it never reaches a service that is up.",
+        "The fault on lookup 1 is never injected: it never reaches a running service.",
     ),
     (
         LOOKS,
         r#"[{"call": 1, "response": "lose"}, {"lookup": 1, "response": "lose"},
                 {"down": {"from": "32s", "until": "1m", "sees": "nothing"}}]"#,
-        "The fault on lookup 1 never strikes: there is no answer to it.",
+        "The fault on lookup 1 is never injected: there is no response to it.",
     ),
     (NAIVE, r#"[{"down": {"from": "2s", "until": "3s"}}]"#, ""),
     (
         NAIVE,
         r#"[{"down": {"from": "3s", "until": "9s"}}]"#,
-        "The outage from 3 s to 9 s never strikes: nothing reaches the service in that time.",
+        "The outage from 3 s to 9 s has no effect: nothing reaches the service in that time.",
     ),
     // The second request waits for the first, which is done at 22 s.
     (
@@ -617,14 +619,14 @@ const HINDSIGHT: &[(&str, &str, &str)] = &[
     (
         r#"{"key": "none", "verify": "none", "crash": {"at": "1m", "resumeAfter": "1s", "key": "kept", "progress": "kept"}}"#,
         r#""none""#,
-        "The crash at 60 s never strikes: the agent is done after 4 s.",
+        "The crash at 60 s never happens: the agent is done after 4 s.",
     ),
-    (DRIFTS, r#"[{"call": 1, "request": "lose"}]"#, "ch_1 has other arguments than its task."),
+    (DRIFTS, r#"[{"call": 1, "request": "lose"}]"#, "The arguments of ch_1 differ from those of its task."),
     (DRIFTS, r#"[{"call": 1, "request": {"delay": "32s"}}]"#, ""),
 ];
 
 #[test]
-fn what_only_the_end_of_a_run_shows_has_a_sentence() {
+fn unused_faults_and_changed_arguments_are_warned_about() {
     for (strategy, fault, expected) in HINDSIGHT {
         let text = format!(r#"{{"strategy": {strategy}, "fault": {fault}}}"#);
         let run = simulate(&Scenario::from_json(&text).expect("a scenario")).expect("few events");
@@ -632,10 +634,10 @@ fn what_only_the_end_of_a_run_shows_has_a_sentence() {
     }
 }
 
-/// A run of the naive harness with what is given besides.
-fn naive(besides: &Value) -> Trace {
+/// Runs naive retry with extra scenario fields merged in.
+fn naive(extra: &Value) -> Trace {
     let mut scenario = json!({"strategy": {"key": "none", "maxAttempts": 2, "timeout": "30s", "backoff": "1s"}});
-    for (field, value) in besides.as_object().unwrap() {
+    for (field, value) in extra.as_object().unwrap() {
         match (scenario.get_mut(field), value) {
             (Some(Value::Object(own)), Value::Object(more)) => own.extend(more.clone()),
             _ => scenario[field] = value.clone(),
@@ -653,9 +655,8 @@ fn attempted(trace: &Trace) -> Vec<u64> {
 }
 
 #[test]
-fn a_broken_connection_is_learned_of_at_once_and_says_nothing_of_the_effect() {
-    // Before the request arrives, after the latency; nobody takes it, after twice the latency; before the answer arrives,
-    // when that would have come. A second later it tries again, and is right, or charges again.
+fn a_connection_error_is_prompt_and_inconclusive() {
+    // The error arrives after 2 s for a reset request, and after 4 s otherwise. The agent retries 1 s later.
     for (fault, again, charged) in [
         (json!({"call": 1, "request": "reset"}), 3, vec![5]),
         (json!({"call": 1, "request": "refuse"}), 5, vec![7]),
@@ -663,13 +664,13 @@ fn a_broken_connection_is_learned_of_at_once_and_says_nothing_of_the_effect() {
     ] {
         let trace = naive(&json!({"fault": [fault]}));
         assert_eq!((attempted(&trace), committed(&trace)), (vec![0, again], charged), "{fault}");
-        let told = Snapshot::at(&trace, retryscope::model::Time::from_ms(again * 1_000 - 1_000));
-        assert_eq!(told.belief_of(trace.agents().next().unwrap()).word(), "unknown", "{fault}");
+        let world = Snapshot::at(&trace, retryscope::model::Time::from_ms(again * 1_000 - 1_000));
+        assert_eq!(world.belief_of(trace.agents().next().unwrap()).word(), "unknown", "{fault}");
         let escalates = naive(&json!({"fault": [fault], "strategy": {"onReset": "escalate"}}));
         assert_eq!(attempted(&escalates), [0], "{fault}");
         assert!(when(&escalates, |what| matches!(what, What::TimedOut { .. })).is_empty());
     }
-    // A lookup whose connection breaks has failed, on the way there or back.
+    // A reset in either direction fails the lookup.
     for broken in ["request", "response"] {
         let fault = json!([{"call": 1, "response": "lose"}, {"lookup": 1, broken: "reset"}]);
         let strategy = json!({"verify": "look-alike", "onUnverified": "escalate"});
@@ -680,7 +681,7 @@ fn a_broken_connection_is_learned_of_at_once_and_says_nothing_of_the_effect() {
 }
 
 #[test]
-fn a_transport_sends_again_after_what_it_is_told_to_and_after_nothing_else() {
+fn the_transport_only_retries_the_configured_failures() {
     let troubles = [
         ("reset", json!({"call": 1, "response": "reset"})),
         ("timeout", json!({"call": 1, "response": "lose"})),
@@ -698,7 +699,7 @@ fn a_transport_sends_again_after_what_it_is_told_to_and_after_nothing_else() {
             assert_eq!(resent, usize::from(*word == named), "{fault} with {named}");
         }
     }
-    // A conflict: the first with the key still runs.
+    // A conflict: the first request is still in progress.
     for named in ["409", "reset"] {
         let transport =
             json!({"retries": 5, "timeout": "60s", "backoff": "5s", "repeatsKey": true, "retryOn": [named]});
@@ -707,7 +708,7 @@ fn a_transport_sends_again_after_what_it_is_told_to_and_after_nothing_else() {
         let fault = json!([{"call": 1, "request": {"copies": 2, "apart": "1s"}}]);
         let trace = naive(&json!({"strategy": strategy, "fault": fault, "contract": contract}));
         assert_eq!(when(&trace, |what| matches!(what, What::Resending { .. })).is_empty(), named != "409", "{named}");
-        // It cannot tell that conflict from the other: the key was used already.
+        // A conflict for an already used key is retried too.
         let transport =
             json!({"retries": 1, "timeout": "20s", "backoff": "1s", "repeatsKey": false, "retryOn": [named]});
         let strategy = json!({"key": "per-intent", "maxAttempts": 2, "timeout": "10s", "transport": transport});
@@ -719,35 +720,34 @@ fn a_transport_sends_again_after_what_it_is_told_to_and_after_nothing_else() {
 }
 
 #[test]
-fn a_queue_delivers_again_whenever_its_lease_runs_out_until_an_answer_is_back() {
+fn a_queue_redelivers_until_acknowledged() {
     let run = |lease: &str, deliveries: u32, processing: &str, response: &str| {
         let fault = json!([{"call": 1, "request": {"lease": lease, "deliveries": deliveries}, "response": response}]);
         let contract = json!({"name": "works", "processing": processing});
         let strategy = json!({"maxAttempts": 1, "timeout": "10m"});
         naive(&json!({"fault": fault, "contract": contract, "strategy": strategy}))
     };
-    // It arrives at 2 s. The answer is back at 4 s: within the lease, or at its very end, where messages come before timers.
+    // The request arrives at 2 s and its response at 4 s. A response exactly at the end of the lease counts.
     assert_eq!(committed(&run("3s", 5, "0s", "deliver")), [2]);
     assert_eq!(committed(&run("2s", 5, "0s", "deliver")), [2]);
     assert_eq!(when(&run("1999ms", 5, "0s", "deliver"), |what| matches!(what, What::Committed { .. })).len(), 2);
-    // The work outlives the lease: at 12 s it leaves again, two seconds later it is begun again. At 24 s, as that lease ends,
-    // the answer to the first is back.
+    // The request is redelivered at 12 s. The first response arrives at 24 s, just as the second lease ends.
     let trace = run("10s", 9, "20s", "deliver");
     assert_eq!(when(&trace, |what| matches!(what, What::Began { .. })), [2, 14]);
     assert_eq!(committed(&trace), [22, 34]);
     assert_eq!(committed(&run("9s", 9, "20s", "deliver")), [22, 33, 44]);
-    // Where no answer comes back, it is delivered as often as may be.
+    // Without a response, every allowed delivery happens.
     assert_eq!(committed(&run("10s", 3, "0s", "lose")), [2, 14, 26]);
-    // That its connection broke is no answer.
+    // A connection error is not an acknowledgement.
     assert_eq!(committed(&run("10s", 2, "0s", "reset")), [2, 14]);
     assert!(trace.unused_faults().is_empty());
     assert_eq!(run("3s", 5, "0s", "deliver").unused_faults().len(), 1);
 }
 
 #[test]
-fn a_job_that_outlasts_its_lease_is_handed_out_as_often_as_by_a_real_queue() {
-    // Measured with Celery 5.7 and Redis: a job that pays and is at work for 21 s, a visibility timeout of 6 s. It was handed
-    // out after 0, 6.1, 12.1 and 18.2 s, and acknowledged when the first worker was done.
+fn lease_redelivery_matches_celery() {
+    // Measured with Celery 5.7 and Redis: a job pays, then works for 21 s, with a visibility timeout of 6 s. It was
+    // delivered after 0, 6.1, 12.1 and 18.2 s, and acknowledged when the first worker finished.
     let fault = json!([{"call": 1, "request": {"lease": "6s", "deliveries": 100}, "response": {"delay": "21s"}}]);
     let handed_out = [0, 6, 12, 18];
     for (key, charged) in [("none", &handed_out[..]), ("per-intent", &[0])] {
@@ -762,14 +762,14 @@ fn a_job_that_outlasts_its_lease_is_handed_out_as_often_as_by_a_real_queue() {
 }
 
 #[test]
-fn an_attempt_goes_on_where_the_transport_sends_again_after_an_answer() {
+fn an_attempt_stays_open_during_a_transport_retry() {
     let transport = json!({"retries": 1, "timeout": "10s", "backoff": "1s", "repeatsKey": true});
     for fault in [json!({"call": 1, "response": "reset"}), json!({"call": 1, "service": "error-before"})] {
         let trace = naive(&json!({"strategy": {"transport": transport}, "fault": [fault]}));
-        // The first answer is back at 4 s, the request leaves again at 5 s, and its answer is back at 9 s.
+        // The first response arrives at 4 s, the resend leaves at 5 s, and its response arrives at 9 s.
         for secs in 4..9 {
             let at = Time::from_ms(secs * 1_000);
-            // Who follows the run sees no more of it than that.
+            // A live view only has the events so far.
             let mut followed = Trace::new(trace.scenario().clone().into());
             for event in trace.during(Time::ZERO, at) {
                 followed.record(*event);
@@ -785,14 +785,14 @@ fn an_attempt_goes_on_where_the_transport_sends_again_after_an_answer() {
 }
 
 #[test]
-fn what_arrives_at_one_instant_is_taken_in_the_order_in_which_it_was_sent() {
+fn simultaneous_arrivals_keep_their_sending_order() {
     let trace = naive(&json!({"fault": "none", "others": [{}, {}, {}]}));
     let requests: Vec<usize> = trace.ledger().iter().filter_map(|charge| Some(charge.request?.index())).collect();
     assert_eq!((committed(&trace), requests), (vec![2; 4], vec![0, 1, 2, 3]));
 }
 
 #[test]
-fn the_longest_stay_however_many_there_are() {
+fn the_longest_idle_periods_are_kept() {
     let mut at = 0;
     let instants = (0..5_000_u64).map(|n| {
         at += if n % 100 == 7 { 1_000 + n } else { 1 + n % 50 };
@@ -806,10 +806,10 @@ fn the_longest_stay_however_many_there_are() {
 }
 
 #[test]
-fn strategies_part_where_they_act_differently_and_faults_where_they_strike() {
+fn runs_diverge_at_the_first_observable_difference() {
     for (one, other, secs) in [
         ((1, 2), (1, 2), None),
-        // Only the name of a key is another.
+        // Only the keys differ.
         ((0, 1), (2, 1), None),
         // Naive retry sends again at 31 s; verify looks first.
         ((0, 1), (1, 1), Some(31)),
@@ -817,7 +817,7 @@ fn strategies_part_where_they_act_differently_and_faults_where_they_strike() {
         ((0, 1), (3, 1), Some(33)),
         // Without a fault the request arrives after 2 s, and late after 90 s.
         ((0, 0), (0, 2), Some(2)),
-        // The answer that is lost would have arrived at 4 s.
+        // The lost response would have arrived at 4 s.
         ((0, 0), (0, 1), Some(4)),
         // The copy is seen when it arrives, 1 s behind.
         ((0, 0), (0, 3), Some(3)),
@@ -829,7 +829,7 @@ fn strategies_part_where_they_act_differently_and_faults_where_they_strike() {
     let all = [0, 1, 2, 3].map(|strategy| preset_run(strategy, 2));
     let first = first_divergence(&all).map(|(place, parts)| (place, parts.at));
     assert_eq!(first, Some((1, Time::from_ms(31_000))));
-    // A real client asks in words of its own, and takes a little longer; it is not told apart by either.
+    // An observed run does not diverge because of its arguments or small timing errors.
     let mut real = all[0].scenario().clone();
     real.task.args = serde_json::from_str(r#"{"customer": "b", "amountCents": 1}"#).unwrap();
     let parts = |real: &Scenario, is_seen: bool| {
@@ -845,10 +845,10 @@ fn strategies_part_where_they_act_differently_and_faults_where_they_strike() {
     (real.strategy.timeout, real.network.latency) = (Span::ms(30_040), Span::ms(2_020));
     assert_eq!(parts(&real, false), [Some(30_000); 2]);
     assert_eq!(parts(&real, true), [None, Some(31_000)]);
-    // Who gives up much sooner does something else.
+    // A much shorter timeout does diverge.
     real.strategy.timeout = Span::secs(20);
     assert_eq!(parts(&real, true), [Some(20_000); 2]);
-    // Arguments count, and not their numbers: a drift that comes to nothing moves those of the second agent's task.
+    // Arguments are compared by value. An unused drift only shifts the second task's ids.
     let drifting = |cents: u32, fault: &str| {
         let drift = format!(r#"{{"fromAttempt": 2, "args": {{"amountCents": {cents}}}, "keyFollows": false}}"#);
         let drift = if cents == 0 { String::new() } else { format!(r#", "drift": {drift}"#) };
@@ -863,7 +863,7 @@ fn strategies_part_where_they_act_differently_and_faults_where_they_strike() {
         let parts = divergence(&drifting(one, fault), &drifting(other, fault));
         assert_eq!(parts.map(|parts| parts.at.as_ms() / 1_000), secs, "{one} and {other}");
     }
-    // How long an attempt waits is seen when its timer runs out.
+    // A different timeout diverges when it fires.
     let mut hasty = all[0].scenario().clone();
     hasty.strategy.timeout = Span::secs(29);
     assert_eq!(divergence(&all[0], &simulate(&hasty).unwrap()).map(|parts| parts.at), Some(Time::from_ms(29_000)));

@@ -1,4 +1,4 @@
-//! Values as they are read, written, cut and drawn.
+//! Parsing, formatting and random draws of basic values.
 
 use proptest::prelude::*;
 use retryscope::model::by_name::Preset;
@@ -11,7 +11,7 @@ use unicode_segmentation::UnicodeSegmentation;
 use unicode_width::{UnicodeWidthChar, UnicodeWidthStr};
 
 #[test]
-fn what_cannot_be_seen_becomes_an_escape() {
+fn hidden_characters_are_escaped() {
     for (raw, safe) in [
         ("acme", "acme"),
         ("", ""),
@@ -35,7 +35,7 @@ fn what_cannot_be_seen_becomes_an_escape() {
 }
 
 #[test]
-fn a_tower_of_accents_is_cut() {
+fn excess_combining_marks_are_dropped() {
     let zalgo = format!("Z{}a", "\u{300}\u{316}".repeat(50));
     assert_eq!(Text::new(&zalgo).as_str(), "Z\u{300}\u{316}\u{300}\u{316}a");
 }
@@ -60,7 +60,7 @@ fn text_is_cut_to_columns_between_graphemes() {
 }
 
 #[test]
-fn what_takes_a_column_does_so_beside_anything() {
+fn the_width_fast_path_agrees_with_grapheme_widths() {
     let all = ('\0'..=char::MAX).filter(|c| plain_width(&c.to_string()).is_some());
     for c in all {
         for neighbour in ["", "a", "×", "✓", "─"] {
@@ -87,7 +87,7 @@ fn text_is_broken_into_lines_between_words() {
     }
 }
 
-/// Characters as they come, and the troublesome ones much more often than that.
+/// Arbitrary text, biased towards troublesome characters.
 fn any_text() -> impl Strategy<Value = String> {
     let trouble = prop_oneof![
         Just('\u{1b}'),
@@ -109,7 +109,7 @@ fn any_text() -> impl Strategy<Value = String> {
 
 proptest! {
     #[test]
-    fn safe_text_shows_everything_it_holds(raw in any_text()) {
+    fn sanitised_text_has_no_hidden_characters(raw in any_text()) {
         let text = Text::new(&raw);
         prop_assert!(!text.contains(is_hidden));
         prop_assert_eq!(&Text::new(&text), &text);
@@ -130,7 +130,7 @@ proptest! {
 }
 
 #[test]
-fn spans_are_a_whole_number_and_a_unit() {
+fn durations_are_a_whole_number_and_a_unit() {
     for (text, ms) in [("250ms", 250), ("90s", 90_000), ("15m", 900_000), ("24h", 86_400_000), ("0s", 0)] {
         assert_eq!(text.parse::<Span>().map(Span::as_ms), Ok(ms), "{text}");
     }
@@ -141,7 +141,7 @@ fn spans_are_a_whole_number_and_a_unit() {
 }
 
 #[test]
-fn spans_print_as_they_are_written_and_as_people_read_them() {
+fn durations_have_a_file_format_and_a_display_format() {
     for (span, written, human) in [
         (Span::ZERO, "0s", "0 s"),
         (Span::ms(250), "250ms", "250 ms"),
@@ -174,13 +174,13 @@ fn the_clock_shows_minutes_hours_and_parts_of_a_second() {
 }
 
 #[test]
-fn a_probability_reads_as_people_say_it() {
+fn probabilities_keep_their_significant_digits() {
     let said = [0.0, 8e-7, 8e-8, 1.0 / 12_500.0, 0.000_8, 0.25, 0.999_95, 1.0].map(percent);
     assert_eq!(
         said,
         ["0 %", "1 in 1,250,000", "1 in 12,500,000", "0.008 %", "0.08 %", "25.00 %", "99.995000 %", "100 %"]
     );
-    // Where one way of writing ends and the next begins.
+    // The boundaries between formats.
     let said = [0.000_01, 0.001, 0.999, 0.999_5, 0.999_9].map(percent);
     assert_eq!(said, ["0.001 %", "0.10 %", "99.90 %", "99.950 %", "99.990 %"]);
     let how = [0.0, 4.1e-6, 1.0].map(exactness);
@@ -194,7 +194,7 @@ fn draws_are_the_same_on_every_machine() {
     assert_eq!(drawn, DRAWN);
 }
 
-/// Computed apart, by a few lines of another language.
+/// Computed independently in another language.
 const DRAWN: [u64; 3] = [1_939_675, 4_477_090, 846_601];
 
 /// P(delay ≤ d) = ln(d/40) / ln 180 for 40 s to 7,200 s, as in the paper (arXiv 2609.29095).
@@ -224,7 +224,7 @@ fn uniform_draws_reach_both_ends() {
 }
 
 #[test]
-fn pauses_grow_to_the_cap_and_never_overflow() {
+fn backoff_grows_to_the_cap_without_overflow() {
     let backoff = Backoff { first: Span::secs(1), factor: Factor::new(2), cap: Span::secs(60), jitter: Jitter::None };
     let pauses: Vec<u64> = (0..8).map(|n| backoff.pause(n, |shortest, _| shortest).as_ms() / 1_000).collect();
     assert_eq!(pauses, [1, 2, 4, 8, 16, 32, 60, 60]);
@@ -235,13 +235,13 @@ fn pauses_grow_to_the_cap_and_never_overflow() {
 }
 
 #[test]
-fn what_is_usual_is_not_written() {
+fn defaults_are_not_serialized() {
     let doubled = Backoff { factor: Factor::new(2), ..Backoff::fixed(Span::secs(1)) };
     assert_eq!(serde_json::to_string(&doubled).unwrap(), r#"{"first":"1s","factor":2}"#);
 }
 
 #[test]
-fn jitter_stays_within_its_part() {
+fn jitter_stays_in_range() {
     let full = Backoff { jitter: Jitter::Full, ..Backoff::fixed(Span::secs(10)) };
     let equal = Backoff { jitter: Jitter::Equal, ..full };
     let ends = |backoff: Backoff| (backoff.pause(0, |shortest, _| shortest), backoff.pause(0, |_, longest| longest));
@@ -250,10 +250,10 @@ fn jitter_stays_within_its_part() {
 }
 
 #[test]
-fn every_promise_is_one_short_sentence_of_its_own() {
+fn contract_summaries_are_one_short_sentence() {
     let briefs: Vec<String> = Contract::all().iter().map(Contract::brief).collect();
     assert!(briefs.iter().all(|brief| brief.len() <= 200 && brief.ends_with('.')), "{briefs:#?}");
-    assert_eq!(briefs[0], "A known key gets the first answer, with other arguments a refusal; keys never expire.");
+    assert_eq!(briefs[0], "A known idempotency key is replayed, or refused if arguments differ; keys never expire.");
     let ignored = Contract::preset("github-create-issue").expect("a preset").brief();
-    assert_eq!(ignored, "Keys are ignored, and every request is a new charge.");
+    assert_eq!(ignored, "Idempotency keys are ignored, so every request is a new charge.");
 }
