@@ -122,10 +122,7 @@ fn a_trace_can_be_folded_and_compared() {
         world.apply(&trace, event);
     }
     assert_eq!((world.ledger.len(), world.gap(), world.ended), (2, Gap::Wrong, true));
-    assert_eq!(
-        Gap::stretches(&trace),
-        [(at(0), at(2), Gap::None), (at(2), at(35), Gap::Unseen), (at(35), at(35), Gap::Wrong)]
-    );
+    assert_eq!(Gap::stretches(&trace), [(at(2), at(35), Gap::Unseen), (at(35), at(35), Gap::Wrong)]);
 
     let pinned = run("pinned-intent-key", "lost-ack");
     let found: parting::Parting = parting(&trace, &pinned).unwrap();

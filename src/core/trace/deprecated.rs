@@ -99,7 +99,7 @@ impl<'a> Snapshot<'a> {
 }
 
 impl Gap {
-    /// The periods with a constant gap, as `(start, end, gap)`.
+    /// The periods with a gap, as `(start, end, gap)`.
     #[deprecated(note = "use `Trace::books`")]
     pub fn stretches(trace: &Trace) -> Vec<(Time, Time, Self)> {
         let mut stretches = Vec::new();
@@ -113,6 +113,7 @@ impl Gap {
             }
         }
         stretches.push((start, trace.end(), gap));
+        stretches.retain(|(_, _, gap)| *gap != Self::None);
         stretches
     }
 }
