@@ -25,7 +25,7 @@ pub mod time;
 
 pub use contract::Contract;
 #[allow(deprecated, reason = "kept at its released path")]
-pub use deprecated::cast;
+pub use deprecated::{Span, cast};
 pub use effect::Effect;
 pub use fault::{Fault, FaultPlan};
 pub use participants::{AgentId, ArgsId, Participants, TaskId};
@@ -33,4 +33,4 @@ pub use scenario::Scenario;
 pub use strategy::Strategy;
 pub use task::Task;
 pub use text::Text;
-pub use time::{Span, TICK, Time};
+pub use time::{SimDuration, TICK, Time};

@@ -21,13 +21,13 @@ use std::sync::Arc;
 
 use crate::model::number::thousands;
 use crate::model::participants::{AgentSpec, ArgsClasses};
-use crate::model::{AgentId, ArgsId, FaultPlan, Participants, Scenario, Span, TaskId, Time};
+use crate::model::{AgentId, ArgsId, FaultPlan, Participants, Scenario, SimDuration, TaskId, Time};
 use crate::trace::{Event, Recorder, Tally, Trace, What};
 use agent::Agent;
 use queue::{LookupQuery, PendingCall, Queue};
 use store::Store;
 
-/// The maximum number of events in a run. Together with [`Span::MAX`], this bounds memory and prevents clock overflow.
+/// The maximum number of events in a run. Together with [`SimDuration::MAX`], this bounds memory and prevents clock overflow.
 pub const EVENTS_MAX: u32 = 10_000;
 
 /// A run had more than [`EVENTS_MAX`] events, and was stopped.
@@ -90,8 +90,8 @@ pub struct Simulator {
 pub(crate) struct DrawnPause {
     /// The index of the event that starts it.
     pub(crate) event: u32,
-    pub(crate) shortest: Span,
-    pub(crate) longest: Span,
+    pub(crate) shortest: SimDuration,
+    pub(crate) longest: SimDuration,
 }
 
 impl Simulator {

@@ -41,7 +41,9 @@ use std::sync::{Arc, OnceLock};
 use crate::model::fault::RequestDelivery;
 use crate::model::participants::{self, NamedArgs};
 use crate::model::task::Args;
-use crate::model::{AgentId, ArgsId, Effect, Fault, Participants, Scenario, Span, Strategy, Task, TaskId, Text, Time};
+use crate::model::{
+    AgentId, ArgsId, Effect, Fault, Participants, Scenario, SimDuration, Strategy, Task, TaskId, Text, Time,
+};
 pub use log::work;
 use log::{Log, count_work};
 use timeline::Timeline;
@@ -76,7 +78,7 @@ impl PartialEq for Trace {
 }
 
 /// An observed message is on time if it takes at most twice the latency plus this margin.
-const JITTER: Span = Span::ms(50);
+const JITTER: SimDuration = SimDuration::ms(50);
 
 impl Trace {
     /// An empty trace. Add events through [`Recorder`].
@@ -186,7 +188,7 @@ impl Trace {
     }
 
     /// The request's lease, if the fault plan delivers it through a queue.
-    pub fn lease_of(&self, request: &Message) -> Option<Span> {
+    pub fn lease_of(&self, request: &Message) -> Option<SimDuration> {
         let Payload::Request { call, .. } = request.payload else { return None };
         match self.scenario.fault.plan.call(call)?.request {
             RequestDelivery::Leased { lease, .. } => Some(lease),

@@ -17,20 +17,20 @@ use retryscope::model::strategy::{
     Verify,
 };
 use retryscope::model::task::{Args, Name};
-use retryscope::model::{Fault, Scenario, Span, Strategy, Task, Text};
+use retryscope::model::{Fault, Scenario, SimDuration, Strategy, Task, Text};
 use retryscope::sim::simulate;
 use retryscope::trace::Trace;
 use serde_json::{Map, Value};
 use strum::VariantArray as _;
 
 /// Durations on both sides of the default latency, timeouts and lags.
-fn span() -> impl Generate<Value = Span> {
+fn span() -> impl Generate<Value = SimDuration> {
     select(vec![0, 1, 500, 1_000, 2_000, 4_000, 8_000, 29_000, 30_000, 31_000, 90_000, 120_000, 3_600_000, 86_400_000])
-        .prop_map(Span::ms)
+        .prop_map(SimDuration::ms)
 }
 
-fn some_time() -> impl Generate<Value = Span> {
-    span().prop_map(|span| span.max(Span::ms(1)))
+fn some_time() -> impl Generate<Value = SimDuration> {
+    span().prop_map(|span| span.max(SimDuration::ms(1)))
 }
 
 fn reaction() -> impl Generate<Value = Reaction> {
@@ -114,7 +114,7 @@ fn request() -> impl Generate<Value = RequestDelivery> {
         3 => Just(RequestDelivery::Once(MessageDelivery::Delivered)),
         2 => Just(RequestDelivery::Once(MessageDelivery::Lost)),
         2 => span().prop_map(|by| RequestDelivery::Once(MessageDelivery::Delayed(by))),
-        1 => Just(RequestDelivery::Once(MessageDelivery::Drawn { from: Span::secs(40), to: Span::secs(7_200) })),
+        1 => Just(RequestDelivery::Once(MessageDelivery::Drawn { from: SimDuration::secs(40), to: SimDuration::secs(7_200) })),
         2 => (2_u32..=4, span()).prop_map(|(copies, apart)| RequestDelivery::Copied { copies: Copies::new(copies), apart }),
         2 => (2_u32..=4, some_time()).prop_map(|(n, lease)| RequestDelivery::Leased { lease, deliveries: Copies::new(n) }),
         1 => Just(RequestDelivery::Once(MessageDelivery::Reset)),
@@ -127,7 +127,7 @@ fn response() -> impl Generate<Value = MessageDelivery> {
         3 => Just(MessageDelivery::Delivered),
         2 => Just(MessageDelivery::Lost),
         2 => span().prop_map(MessageDelivery::Delayed),
-        1 => Just(MessageDelivery::Drawn { from: Span::secs(40), to: Span::secs(7_200) }),
+        1 => Just(MessageDelivery::Drawn { from: SimDuration::secs(40), to: SimDuration::secs(7_200) }),
         1 => Just(MessageDelivery::Reset),
     ]
 }
@@ -138,7 +138,7 @@ fn service() -> impl Generate<Value = ServiceOutcome> {
         1 => Just(ServiceOutcome::ErrorBefore),
         1 => Just(ServiceOutcome::ErrorAfter),
         1 => Just(ServiceOutcome::Unavailable),
-        1 => Just(ServiceOutcome::RateLimited { retry_after: Span::secs(20) }),
+        1 => Just(ServiceOutcome::RateLimited { retry_after: SimDuration::secs(20) }),
         1 => Just(ServiceOutcome::Crash),
     ]
 }
@@ -187,9 +187,9 @@ prop_compose! {
         stores in select(vec![Stores::Successes, Stores::Everything]),
         repeat in select(vec![Repeat::Replay, Repeat::Conflict]),
         recorded in select(vec![Recorded::WithEffect, Recorded::Before, Recorded::After]),
-        processing in prop_oneof![Just(Span::ZERO), span()],
+        processing in prop_oneof![Just(SimDuration::ZERO), span()],
         (path, lag, by_key) in (select(vec![ReadPath::Works, ReadPath::Works, ReadPath::Fails, ReadPath::None]),
-            prop_oneof![Just(Span::ZERO), span()], any::<bool>()),
+            prop_oneof![Just(SimDuration::ZERO), span()], any::<bool>()),
         prior in any::<bool>(),
     ) -> Contract {
         let prior = prior.then(|| serde_json::from_str(r#"{"customer": "acme", "amountCents": 4900}"#).unwrap());

@@ -14,7 +14,7 @@ use retryscope::model::json::from_str;
 use retryscope::model::number::WholeNumber;
 use retryscope::model::strategy::{Attempts, Backoff, Jitter, KeyPolicy, RetryOn, Survival, Transport, Verify};
 use retryscope::model::task::{Args, Name};
-use retryscope::model::{Fault, Participants, Scenario, Span, Strategy, Text, Time};
+use retryscope::model::{Fault, Participants, Scenario, SimDuration, Strategy, Text, Time};
 use retryscope::sim::alternatives::alternatives;
 use retryscope::sim::{EVENTS_MAX, Simulator, simulate};
 use retryscope::trace::story::in_short;
@@ -210,9 +210,9 @@ let mut tally = Tally::default();
         if lost.charges == 0 {
             return Ok(());
         }
-        let late = Span::ms(at.as_ms()) + scenario.contract.reads.lag + Span::ms(1);
+        let late = SimDuration::ms(at.as_ms()) + scenario.contract.reads.lag + SimDuration::ms(1);
         scenario.fault.plan.calls[0].request = RequestDelivery::Once(MessageDelivery::Delayed(late));
-        scenario.horizon = Span::MAX;
+        scenario.horizon = SimDuration::MAX;
         let kind = run(&scenario).worst();
         prop_assert_eq!(kind, Kind::QuietDuplicate);
     }
@@ -258,7 +258,7 @@ proptest! {
     fn scenarios_round_trip(
         mut scenario in sensible(),
         (name, id, customer, text) in any::<(String, String, String, String)>(),
-        (amount, number, ms) in (1..=Args::AMOUNT_MAX, -1e15..1e15, 0..=Span::MAX.as_ms()),
+        (amount, number, ms) in (1..=Args::AMOUNT_MAX, -1e15..1e15, 0..=SimDuration::MAX.as_ms()),
     ) {
         let plain = |text: String| -> Value { text.chars().filter(|c| u32::from(*c) & 0xFFFE != 0xFFFE).collect::<String>().into() };
         let args = serde_json::json!({
@@ -269,7 +269,7 @@ proptest! {
         scenario.strategy.name = Text::new(&name);
         scenario.fault.name = Text::new(&name);
         scenario.name = Text::new(&name);
-        scenario.horizon = Span::ms(ms);
+        scenario.horizon = SimDuration::ms(ms);
         let text = serde_json::to_string(&scenario).unwrap();
         let back = Scenario::from_json(&text).map_err(|error| TestCaseError::fail(format!("{error}: {text}")))?;
         prop_assert_eq!(back, scenario);
@@ -282,7 +282,7 @@ proptest! {
 fn waiting_120_s_but_not_60_s_survives_a_90_s_delay() {
     let wait = Strategy::preset("wait-then-verify").unwrap();
     for (secs, verdict) in [(0, Verdict::Duplicate), (60, Verdict::Duplicate), (120, Verdict::ExactlyOnce)] {
-        let strategy = Strategy { verify_after: Span::secs(secs), ..wait.clone() };
+        let strategy = Strategy { verify_after: SimDuration::secs(secs), ..wait.clone() };
         let tally = run(&Scenario::new(strategy, Fault::preset("late-commit").unwrap())).tally();
         assert_eq!(tally.verdict(), verdict, "{secs} s");
     }
@@ -290,25 +290,30 @@ fn waiting_120_s_but_not_60_s_survives_a_90_s_delay() {
 
 #[test]
 fn extreme_values_finish_or_hit_the_event_limit() {
-    let copies = RequestDelivery::Copied { copies: Copies::new(100), apart: Span::MAX };
+    let copies = RequestDelivery::Copied { copies: Copies::new(100), apart: SimDuration::MAX };
     let calls = (1..=100).map(|n| CallFault { request: copies, ..CallFault::none(Call::new(n)) });
     let mut strategy = Strategy::preset("naive-retry").unwrap();
     strategy.max_attempts = Attempts::new(1_000);
-    strategy.timeout = Span::ms(1);
-    strategy.backoff = Backoff { first: Span::MAX, factor: WholeNumber::new(10), cap: Span::MAX, jitter: Jitter::Full };
+    strategy.timeout = SimDuration::ms(1);
+    strategy.backoff =
+        Backoff { first: SimDuration::MAX, factor: WholeNumber::new(10), cap: SimDuration::MAX, jitter: Jitter::Full };
     strategy.transport = Some(Transport {
         retries: WholeNumber::new(100),
-        timeout: Span::ms(1),
-        backoff: Backoff::fixed(Span::ZERO),
+        timeout: SimDuration::ms(1),
+        backoff: Backoff::fixed(SimDuration::ZERO),
         repeats_key: true,
         retry_on: RetryOn::ALL,
     });
     let plan = FaultPlan { calls: calls.collect(), ..FaultPlan::default() };
     let fault = Fault { name: Text::new("hostile"), plan };
     let mut scenario = Scenario::new(strategy, fault);
-    scenario.horizon = Span::MAX;
+    scenario.horizon = SimDuration::MAX;
     scenario.contract.in_progress = InProgress::Wait;
-    for (timeout, processing) in [(Span::ms(1), Span::ZERO), (Span::ms(1), Span::MAX), (Span::MAX, Span::MAX)] {
+    for (timeout, processing) in [
+        (SimDuration::ms(1), SimDuration::ZERO),
+        (SimDuration::ms(1), SimDuration::MAX),
+        (SimDuration::MAX, SimDuration::MAX),
+    ] {
         scenario.strategy.timeout = timeout;
         scenario.contract.processing = processing;
         match simulate(&scenario) {

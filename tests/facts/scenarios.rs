@@ -3,7 +3,7 @@
 use retryscope::model::by_name::Preset;
 use retryscope::model::fault::{Copies, MessageDelivery, RequestDelivery};
 use retryscope::model::strategy::KeyPolicy;
-use retryscope::model::{Contract, Fault, Scenario, Span, Strategy};
+use retryscope::model::{Contract, Fault, Scenario, SimDuration, Strategy};
 use retryscope::sim::simulate;
 use retryscope::trace::{Belief, Snapshot};
 use serde_json::{Value, json};
@@ -73,9 +73,12 @@ fn every_part_can_be_written_out() {
     assert_eq!(scenario.fault.of_call(1), (RequestDelivery::Once(MessageDelivery::Lost), MessageDelivery::Delivered));
     assert_eq!(
         scenario.fault.of_call(2),
-        (RequestDelivery::Once(MessageDelivery::Delayed(Span::secs(90))), MessageDelivery::Delayed(Span::secs(40)))
+        (
+            RequestDelivery::Once(MessageDelivery::Delayed(SimDuration::secs(90))),
+            MessageDelivery::Delayed(SimDuration::secs(40))
+        )
     );
-    let copied = RequestDelivery::Copied { copies: Copies::new(3), apart: Span::secs(1) };
+    let copied = RequestDelivery::Copied { copies: Copies::new(3), apart: SimDuration::secs(1) };
     assert_eq!(scenario.fault.of_call(3), (copied, MessageDelivery::Lost));
     assert_eq!(serde_json::to_value(&scenario).unwrap(), full());
 

@@ -1,7 +1,7 @@
 //! The simulator's rules, and the 16 runs against `runs.json`.
 
 use retryscope::model::strategy::{KeyPolicy, Survival, Verify};
-use retryscope::model::{Fault, Scenario, Span, Strategy, Text, Time};
+use retryscope::model::{Fault, Scenario, SimDuration, Strategy, Text, Time};
 use retryscope::sim::alternatives::alternatives;
 use retryscope::sim::{Simulator, simulate};
 use retryscope::trace::story::{Who, who};
@@ -842,11 +842,11 @@ fn runs_diverge_at_the_first_observable_difference() {
     assert_eq!(parts(&real, false), [Some(0); 2]);
     assert_eq!(parts(&real, true), [None, Some(31_000)]);
     real.task = all[0].scenario().task.clone();
-    (real.strategy.timeout, real.network.latency) = (Span::ms(30_040), Span::ms(2_020));
+    (real.strategy.timeout, real.network.latency) = (SimDuration::ms(30_040), SimDuration::ms(2_020));
     assert_eq!(parts(&real, false), [Some(30_000); 2]);
     assert_eq!(parts(&real, true), [None, Some(31_000)]);
     // A much shorter timeout does diverge.
-    real.strategy.timeout = Span::secs(20);
+    real.strategy.timeout = SimDuration::secs(20);
     assert_eq!(parts(&real, true), [Some(20_000); 2]);
     // Arguments are compared by value. An unused drift only shifts the second task's ids.
     let drifting = |cents: u32, fault: &str| {
@@ -865,6 +865,6 @@ fn runs_diverge_at_the_first_observable_difference() {
     }
     // A different timeout diverges when it fires.
     let mut hasty = all[0].scenario().clone();
-    hasty.strategy.timeout = Span::secs(29);
+    hasty.strategy.timeout = SimDuration::secs(29);
     assert_eq!(divergence(&all[0], &simulate(&hasty).unwrap()).map(|parts| parts.at), Some(Time::from_ms(29_000)));
 }

@@ -6,7 +6,7 @@ use retryscope::model::draw::{Stream, bits, log_uniform, uniform};
 use retryscope::model::number::{exactness, percent};
 use retryscope::model::strategy::{Backoff, Factor, Jitter};
 use retryscope::model::text::{fit, is_hidden, plain_width, width, wrap};
-use retryscope::model::{Contract, Span, Text, Time};
+use retryscope::model::{Contract, SimDuration, Text, Time};
 use unicode_segmentation::UnicodeSegmentation;
 use unicode_width::{UnicodeWidthChar, UnicodeWidthStr};
 
@@ -132,27 +132,27 @@ proptest! {
 #[test]
 fn durations_are_a_whole_number_and_a_unit() {
     for (text, ms) in [("250ms", 250), ("90s", 90_000), ("15m", 900_000), ("24h", 86_400_000), ("0s", 0)] {
-        assert_eq!(text.parse::<Span>().map(Span::as_ms), Ok(ms), "{text}");
+        assert_eq!(text.parse::<SimDuration>().map(SimDuration::as_ms), Ok(ms), "{text}");
     }
     for text in ["", "s", "30", "30 s", "-1s", "1.5s", "30sec", "1d", "٣s", "99999999999999999999h", "8785h"] {
-        assert!(text.parse::<Span>().is_err(), "{text}");
+        assert!(text.parse::<SimDuration>().is_err(), "{text}");
     }
-    assert_eq!("8784h".parse(), Ok(Span::MAX));
+    assert_eq!("8784h".parse(), Ok(SimDuration::MAX));
 }
 
 #[test]
 fn durations_have_a_file_format_and_a_display_format() {
     for (span, written, human) in [
-        (Span::ZERO, "0s", "0 s"),
-        (Span::ms(250), "250ms", "250 ms"),
-        (Span::ms(1_250), "1250ms", "1.25 s"),
-        (Span::ms(1_939_675), "1939675ms", "1,939.675 s"),
-        (Span::ms(1_000_007), "1000007ms", "1,000.007 s"),
-        (Span::secs(1_939), "1939s", "1,939 s"),
-        (Span::secs(60), "1m", "60 s"),
-        (Span::secs(90), "90s", "90 s"),
-        (Span::secs(120), "2m", "2 min"),
-        (Span::hours(24), "24h", "24 h"),
+        (SimDuration::ZERO, "0s", "0 s"),
+        (SimDuration::ms(250), "250ms", "250 ms"),
+        (SimDuration::ms(1_250), "1250ms", "1.25 s"),
+        (SimDuration::ms(1_939_675), "1939675ms", "1,939.675 s"),
+        (SimDuration::ms(1_000_007), "1000007ms", "1,000.007 s"),
+        (SimDuration::secs(1_939), "1939s", "1,939 s"),
+        (SimDuration::secs(60), "1m", "60 s"),
+        (SimDuration::secs(90), "90s", "90 s"),
+        (SimDuration::secs(120), "2m", "2 min"),
+        (SimDuration::hours(24), "24h", "24 h"),
     ] {
         assert_eq!((span.to_string().as_str(), span.human().as_str()), (written, human));
         assert_eq!(written.parse(), Ok(span));
@@ -189,8 +189,9 @@ fn probabilities_keep_their_significant_digits() {
 
 #[test]
 fn draws_are_the_same_on_every_machine() {
-    let drawn: Vec<u64> =
-        (1..=3).map(|n| log_uniform(bits(7, Stream::Request, n), Span::secs(40), Span::secs(7_200)).as_ms()).collect();
+    let drawn: Vec<u64> = (1..=3)
+        .map(|n| log_uniform(bits(7, Stream::Request, n), SimDuration::secs(40), SimDuration::secs(7_200)).as_ms())
+        .collect();
     assert_eq!(drawn, DRAWN);
 }
 
@@ -204,7 +205,9 @@ fn the_heavy_tail_matches_its_closed_form() {
     const DRAWS: u64 = 100_000;
     for seed in [0, 1, 42] {
         let drawn: Vec<u64> = (1..=DRAWS)
-            .map(|n| log_uniform(bits(seed, Stream::Request, n), Span::secs(40), Span::secs(7_200)).as_ms())
+            .map(|n| {
+                log_uniform(bits(seed, Stream::Request, n), SimDuration::secs(40), SimDuration::secs(7_200)).as_ms()
+            })
             .collect();
         assert!(drawn.iter().all(|ms| (40_000..=7_200_000).contains(ms)));
         for secs in [60_u64, 300, 900, 3_600] {
@@ -218,35 +221,41 @@ fn the_heavy_tail_matches_its_closed_form() {
 
 #[test]
 fn uniform_draws_reach_both_ends() {
-    assert_eq!(uniform(0, Span::ms(9)), Span::ZERO);
-    assert_eq!(uniform(u64::MAX, Span::ms(9)), Span::ms(9));
-    assert_eq!(uniform(u64::MAX, Span::MAX), Span::MAX);
+    assert_eq!(uniform(0, SimDuration::ms(9)), SimDuration::ZERO);
+    assert_eq!(uniform(u64::MAX, SimDuration::ms(9)), SimDuration::ms(9));
+    assert_eq!(uniform(u64::MAX, SimDuration::MAX), SimDuration::MAX);
 }
 
 #[test]
 fn backoff_grows_to_the_cap_without_overflow() {
-    let backoff = Backoff { first: Span::secs(1), factor: Factor::new(2), cap: Span::secs(60), jitter: Jitter::None };
+    let backoff = Backoff {
+        first: SimDuration::secs(1),
+        factor: Factor::new(2),
+        cap: SimDuration::secs(60),
+        jitter: Jitter::None,
+    };
     let pauses: Vec<u64> = (0..8).map(|n| backoff.pause(n, |shortest, _| shortest).as_ms() / 1_000).collect();
     assert_eq!(pauses, [1, 2, 4, 8, 16, 32, 60, 60]);
-    let hostile = Backoff { first: Span::MAX, factor: Factor::new(10), cap: Span::MAX, jitter: Jitter::Equal };
+    let hostile =
+        Backoff { first: SimDuration::MAX, factor: Factor::new(10), cap: SimDuration::MAX, jitter: Jitter::Equal };
     for n in [0, 1, 63, 64, 1_000, u32::MAX] {
-        assert!(hostile.pause(n, |_, longest| longest) <= Span::MAX);
+        assert!(hostile.pause(n, |_, longest| longest) <= SimDuration::MAX);
     }
 }
 
 #[test]
 fn defaults_are_not_serialized() {
-    let doubled = Backoff { factor: Factor::new(2), ..Backoff::fixed(Span::secs(1)) };
+    let doubled = Backoff { factor: Factor::new(2), ..Backoff::fixed(SimDuration::secs(1)) };
     assert_eq!(serde_json::to_string(&doubled).unwrap(), r#"{"first":"1s","factor":2}"#);
 }
 
 #[test]
 fn jitter_stays_in_range() {
-    let full = Backoff { jitter: Jitter::Full, ..Backoff::fixed(Span::secs(10)) };
+    let full = Backoff { jitter: Jitter::Full, ..Backoff::fixed(SimDuration::secs(10)) };
     let equal = Backoff { jitter: Jitter::Equal, ..full };
     let ends = |backoff: Backoff| (backoff.pause(0, |shortest, _| shortest), backoff.pause(0, |_, longest| longest));
-    assert_eq!(ends(full), (Span::ZERO, Span::secs(10)));
-    assert_eq!(ends(equal), (Span::secs(5), Span::secs(10)));
+    assert_eq!(ends(full), (SimDuration::ZERO, SimDuration::secs(10)));
+    assert_eq!(ends(equal), (SimDuration::secs(5), SimDuration::secs(10)));
 }
 
 #[test]

@@ -99,10 +99,13 @@ impl<T: Preset + schemars::JsonSchema> schemars::JsonSchema for Named<T> {
 /// Implements `JsonSchema` by hand.
 macro_rules! schema {
     ($type:ident, |$generator:pat_param| $schema:expr) => {
+        schema!($type as stringify!($type), |$generator| $schema);
+    };
+    ($type:ident as $name:expr, |$generator:pat_param| $schema:expr) => {
         #[cfg(feature = "schema")]
         impl schemars::JsonSchema for $type {
             fn schema_name() -> std::borrow::Cow<'static, str> {
-                stringify!($type).into()
+                $name.into()
             }
 
             fn json_schema($generator: &mut schemars::SchemaGenerator) -> schemars::Schema {

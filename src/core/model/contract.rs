@@ -10,7 +10,7 @@ use super::effect::Effect;
 use super::json;
 use super::task::Args;
 use super::text::Text;
-use super::time::Span;
+use super::time::SimDuration;
 
 mod words;
 
@@ -64,7 +64,7 @@ pub struct Contract {
     /// Processing time before the charge is committed.
     #[serde(default, skip_serializing_if = "is_usual")]
     #[cfg_attr(feature = "schema", schemars(!skip_serializing_if))]
-    pub processing: Span,
+    pub processing: SimDuration,
     /// How lookups behave.
     #[serde(default, skip_serializing_if = "is_usual")]
     #[cfg_attr(feature = "schema", schemars(!skip_serializing_if))]
@@ -102,7 +102,7 @@ pub enum Retention {
     #[default]
     Forever,
     /// Expires after this duration. A later request counts as new.
-    For(Span),
+    For(SimDuration),
 }
 
 /// The response to a known key with different arguments.
@@ -193,7 +193,7 @@ pub struct Reads {
     /// How far reads lag behind the ledger.
     #[serde(skip_serializing_if = "is_usual")]
     #[cfg_attr(feature = "schema", schemars(!skip_serializing_if))]
-    pub lag: Span,
+    pub lag: SimDuration,
     /// Whether a charge can be looked up by its idempotency key.
     #[serde(skip_serializing_if = "is_usual")]
     #[cfg_attr(feature = "schema", schemars(!skip_serializing_if))]
@@ -279,7 +279,7 @@ impl Contract {
 
 impl Retention {
     /// The duration, or `None` for `forever`.
-    pub const fn limit(self) -> Option<Span> {
+    pub const fn limit(self) -> Option<SimDuration> {
         match self {
             Self::Forever => None,
             Self::For(kept) => Some(kept),
@@ -287,7 +287,7 @@ impl Retention {
     }
 
     /// Whether an entry is still valid at age `after`. It expires exactly at the limit.
-    pub fn holds(self, after: Span) -> bool {
+    pub fn holds(self, after: SimDuration) -> bool {
         self.limit().is_none_or(|kept| after < kept)
     }
 }
@@ -303,7 +303,7 @@ impl Serialize for Retention {
 
 impl<'de> Deserialize<'de> for Retention {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        json::text(deserializer, &format!("forever, or {}", Span::FORM), |text| match text {
+        json::text(deserializer, &format!("forever, or {}", SimDuration::FORM), |text| match text {
             "forever" => Ok(Self::Forever),
             span => span.parse().map(Self::For),
         })
@@ -311,7 +311,7 @@ impl<'de> Deserialize<'de> for Retention {
 }
 
 schema!(Retention, |generator| {
-    let span = generator.subschema_for::<Span>();
+    let span = generator.subschema_for::<SimDuration>();
     schemars::json_schema!({ "anyOf": [{ "const": "forever" }, span] })
 });
 

@@ -11,10 +11,14 @@ use super::draw::Stream;
 use super::fault::{CallFault, MessageDelivery, RequestDelivery, ServiceOutcome};
 use super::participants::AgentSpec;
 use super::strategy::{Backoff, KeyPolicy};
-use super::{AgentId, ArgsId, Contract, Fault, FaultPlan, Participants, Scenario, Span, Strategy, Text, json, key};
+use super::{
+    AgentId, ArgsId, Contract, Fault, FaultPlan, Participants, Scenario, SimDuration, Strategy, Text, json, key,
+};
 
 #[deprecated(note = "amounts are plain `u64` cents")]
 pub use super::args::Cents;
+#[deprecated(note = "renamed")]
+pub use super::time::SimDuration as Span;
 #[deprecated(note = "renamed")]
 pub use super::{
     fault::{
@@ -209,7 +213,7 @@ impl Contract {
 impl Scenario {
     /// The longest `Retry-After`.
     #[deprecated(note = "use `ServiceOutcome::RETRY_AFTER_MAX`")]
-    pub const RETRY_AFTER_MAX: Span = ServiceOutcome::RETRY_AFTER_MAX;
+    pub const RETRY_AFTER_MAX: SimDuration = ServiceOutcome::RETRY_AFTER_MAX;
 }
 
 #[expect(non_upper_case_globals, non_snake_case, reason = "these were enum variants")]
@@ -223,7 +227,7 @@ impl RequestDelivery {
 
     /// The request is delayed.
     #[deprecated(note = "use `Once`")]
-    pub const fn Delayed(delay: Span) -> Self {
+    pub const fn Delayed(delay: SimDuration) -> Self {
         Self::Once(MessageDelivery::Delayed(delay))
     }
 }
@@ -287,8 +291,8 @@ impl From<Vec<CallFault>> for FaultPlan {
     }
 }
 
-impl From<Span> for Backoff {
-    fn from(delay: Span) -> Self {
+impl From<SimDuration> for Backoff {
+    fn from(delay: SimDuration) -> Self {
         Self::fixed(delay)
     }
 }

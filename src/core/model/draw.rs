@@ -1,6 +1,6 @@
 //! Deterministic randomness: the same seed, stream and number give the same draw on every machine.
 
-use super::time::Span;
+use super::time::SimDuration;
 
 /// The purpose of a draw. Streams are independent of one another.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -41,10 +41,10 @@ const fn mix(mut z: u64) -> u64 {
 }
 
 /// A uniformly distributed duration from zero to `longest`, inclusive.
-pub const fn uniform(bits: u64, longest: Span) -> Span {
+pub const fn uniform(bits: u64, longest: SimDuration) -> SimDuration {
     // The high half of the product (Lemire 2019): the bias is below one in 2^64 / longest.
     let wide = (bits as u128) * (longest.as_ms() as u128 + 1);
-    Span::ms((wide >> 64) as u64)
+    SimDuration::ms((wide >> 64) as u64)
 }
 
 /// A number from 0 up to but not including 1.
@@ -61,9 +61,9 @@ pub fn share(bits: u64) -> f64 {
     clippy::cast_sign_loss,
     reason = "spans are below 2^53 ms, and the result lies between them"
 )]
-pub fn log_uniform(bits: u64, from: Span, to: Span) -> Span {
+pub fn log_uniform(bits: u64, from: SimDuration, to: SimDuration) -> SimDuration {
     let low = from.as_ms().max(1);
     let high = to.as_ms().max(1);
     let drawn = low as f64 * libm::exp(share(bits) * libm::log(high as f64 / low as f64));
-    Span::ms((drawn as u64).clamp(low.min(high), high.max(low)))
+    SimDuration::ms((drawn as u64).clamp(low.min(high), high.max(low)))
 }

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use super::by_name::{Preset, is_usual, presets};
 use super::number::{WholeNumber, place};
 use super::text::Text;
-use super::time::{Span, Time};
+use super::time::{SimDuration, Time};
 
 mod delivery;
 mod delivery_form;
@@ -88,9 +88,9 @@ pub struct LookupFault {
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Outage {
     /// When the outage starts, from the start of the run.
-    pub from: Span,
+    pub from: SimDuration,
     /// When the service is up again.
-    pub until: Span,
+    pub until: SimDuration,
     /// How the outage appears to a client.
     #[serde(default, skip_serializing_if = "is_usual")]
     #[cfg_attr(feature = "schema", schemars(!skip_serializing_if))]
@@ -105,7 +105,7 @@ pub struct Pause {
     /// The number of the jittered delay, from 1 in starting order across all agents.
     pub pause: Call,
     /// Its length, clamped to the range that the strategy allows.
-    pub lasts: Span,
+    pub lasts: SimDuration,
 }
 
 /// How an outage appears to a client.
@@ -177,7 +177,7 @@ impl FaultPlan {
     }
 
     /// The fixed length of jittered delay number `pause`, or `None` if it is random.
-    pub fn pause(&self, pause: u32) -> Option<Span> {
+    pub fn pause(&self, pause: u32) -> Option<SimDuration> {
         self.pauses.iter().find(|plan| plan.pause.get() == pause).map(|plan| plan.lasts)
     }
 

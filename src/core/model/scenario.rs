@@ -14,7 +14,7 @@ use super::number::WholeNumber;
 use super::strategy::{Jitter, Strategy};
 use super::task::Task;
 use super::text::Text;
-use super::time::Span;
+use super::time::SimDuration;
 
 mod check;
 
@@ -49,7 +49,7 @@ pub struct Scenario {
     pub network: Network,
     /// How long messages can still arrive after the last report. Work in progress at that point still finishes.
     #[serde(default = "usual_horizon")]
-    pub horizon: Span,
+    pub horizon: SimDuration,
     /// Random seed, for jitter and random delays.
     #[serde(default, skip_serializing_if = "is_usual")]
     #[cfg_attr(feature = "schema", schemars(!skip_serializing_if, range(max = 4_294_967_295_u32)))]
@@ -127,7 +127,7 @@ impl Expect {
 pub struct Agent {
     /// When it starts, counted from the start of the run.
     #[serde(default)]
-    pub starts_at: Span,
+    pub starts_at: SimDuration,
     /// Its task. Defaults to the first agent's. Tasks with the same id must be identical.
     #[serde(default, deserialize_with = "present", skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "schema", schemars(with = "Task"))]
@@ -144,23 +144,23 @@ pub struct Agent {
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Network {
     /// One-way latency of every message.
-    pub latency: Span,
+    pub latency: SimDuration,
 }
 
-const fn usual_horizon() -> Span {
+const fn usual_horizon() -> SimDuration {
     Scenario::HORIZON
 }
 
 impl Default for Network {
     /// 2 s each way, so that a message can be seen crossing.
     fn default() -> Self {
-        Self { latency: Span::secs(2) }
+        Self { latency: SimDuration::secs(2) }
     }
 }
 
 impl Scenario {
     /// The default [`Scenario::horizon`].
-    pub const HORIZON: Span = Span::hours(1);
+    pub const HORIZON: SimDuration = SimDuration::hours(1);
     /// The maximum number of agents, including the first.
     pub const AGENTS_MAX: usize = 8;
     /// The JSON Schema of scenario files. A test generates it from these types, so builds do not need `schemars`.
@@ -184,7 +184,7 @@ impl Scenario {
     }
 
     /// A copy whose horizon is long enough for a message delayed by `latest` to arrive.
-    pub fn reaching(&self, latest: Span) -> Self {
+    pub fn reaching(&self, latest: SimDuration) -> Self {
         Self { horizon: self.horizon.max(latest), ..self.clone() }
     }
 
@@ -211,15 +211,15 @@ impl Scenario {
     }
 
     /// The task, strategy and start time of agent `n`, from 0. Panics if there is no such agent.
-    pub fn player(&self, n: usize) -> (&Task, &Strategy, Span) {
+    pub fn player(&self, n: usize) -> (&Task, &Strategy, SimDuration) {
         let other = n.checked_sub(1).map(|n| &self.others[n]);
         let task = other.and_then(|other| other.task.as_ref()).unwrap_or(&self.task);
         let strategy = other.and_then(|other| other.strategy.as_ref()).unwrap_or(&self.strategy);
-        (task, strategy, other.map_or(Span::ZERO, |other| other.starts_at))
+        (task, strategy, other.map_or(SimDuration::ZERO, |other| other.starts_at))
     }
 
     /// The task, strategy and start time of each agent.
-    pub fn players(&self) -> impl Iterator<Item = (&Task, &Strategy, Span)> {
+    pub fn players(&self) -> impl Iterator<Item = (&Task, &Strategy, SimDuration)> {
         (0..=self.others.len()).map(|n| self.player(n))
     }
 

@@ -8,7 +8,7 @@ use serde_json::{Map, Value};
 use super::by_name::{Preset, is_usual, present, presets, unnamed};
 use super::number::WholeNumber;
 use super::text::Text;
-use super::time::Span;
+use super::time::SimDuration;
 
 mod backoff;
 mod retry_on;
@@ -35,9 +35,9 @@ pub struct Strategy {
     #[serde(default = "three")]
     pub max_attempts: Attempts,
     /// How long an attempt or lookup waits for a response; at least 1 ms.
-    #[serde(default = "patience", deserialize_with = "Span::deserialize_nonzero")]
-    #[cfg_attr(feature = "schema", schemars(schema_with = "Span::schema_nonzero"))]
-    pub timeout: Span,
+    #[serde(default = "patience", deserialize_with = "SimDuration::deserialize_nonzero")]
+    #[cfg_attr(feature = "schema", schemars(schema_with = "SimDuration::schema_nonzero"))]
+    pub timeout: SimDuration,
     /// The delay after an unsuccessful attempt, before verifying or retrying.
     #[serde(default = "a_second")]
     pub backoff: Backoff,
@@ -74,7 +74,7 @@ pub struct Strategy {
     /// The minimum time from the start of an attempt to its lookup.
     #[serde(default, skip_serializing_if = "is_usual")]
     #[cfg_attr(feature = "schema", schemars(!skip_serializing_if))]
-    pub verify_after: Span,
+    pub verify_after: SimDuration,
     /// Whether to also wait for the contract's read lag before a lookup.
     #[serde(default, skip_serializing_if = "is_usual")]
     #[cfg_attr(feature = "schema", schemars(!skip_serializing_if))]
@@ -196,9 +196,9 @@ pub struct Transport {
     /// The maximum number of resends per attempt.
     pub retries: WholeNumber<0, 100>,
     /// The timeout of each request; at least 1 ms. The attempt's timeout still applies.
-    #[serde(deserialize_with = "Span::deserialize_nonzero")]
-    #[cfg_attr(feature = "schema", schemars(schema_with = "Span::schema_nonzero"))]
-    pub timeout: Span,
+    #[serde(deserialize_with = "SimDuration::deserialize_nonzero")]
+    #[cfg_attr(feature = "schema", schemars(schema_with = "SimDuration::schema_nonzero"))]
+    pub timeout: SimDuration,
     /// The delay before a resend.
     pub backoff: Backoff,
     /// Whether a resend carries the original idempotency key. Otherwise it has no key.
@@ -229,9 +229,9 @@ pub struct Drift {
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Crash {
     /// When it crashes, from the start of the run. A crash after the report only matters if progress is lost.
-    pub at: Span,
+    pub at: SimDuration,
     /// How long it is down.
-    pub resume_after: Span,
+    pub resume_after: SimDuration,
     /// Whether a generated (`per-run`) key survives. A lost key is replaced by a new one. Derived keys (`per-intent`,
     /// `after-first`) are never lost.
     pub key: Survival,
@@ -264,12 +264,12 @@ const fn three() -> Attempts {
     Attempts::new(3)
 }
 
-const fn patience() -> Span {
-    Span::secs(30)
+const fn patience() -> SimDuration {
+    SimDuration::secs(30)
 }
 
 const fn a_second() -> Backoff {
-    Backoff::fixed(Span::secs(1))
+    Backoff::fixed(SimDuration::secs(1))
 }
 
 impl Preset for Strategy {

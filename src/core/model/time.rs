@@ -7,6 +7,7 @@ use std::str::FromStr;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use super::by_name::schema;
+pub use super::deprecated::Span;
 use super::json::{self, quote};
 use super::number::thousands;
 
@@ -15,16 +16,16 @@ use super::number::thousands;
 #[serde(transparent)]
 pub struct Time(u64);
 
-/// A length of time in milliseconds, from 0 to [`Span::MAX`]. Written as a whole number and a unit:
+/// A length of time in milliseconds, from 0 to [`SimDuration::MAX`]. Written as a whole number and a unit:
 /// `250ms`, `90s`, `15m`, `24h`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct Span(u64);
+pub struct SimDuration(u64);
 
 /// Duration units and their lengths in milliseconds.
 const UNITS: [(&str, u64); 4] = [("h", 3_600_000), ("m", 60_000), ("s", 1_000), ("ms", 1)];
 
 /// One step of the clock on screen.
-pub const TICK: Span = Span::secs(1);
+pub const TICK: SimDuration = SimDuration::secs(1);
 
 impl Time {
     /// The start of a run.
@@ -41,17 +42,17 @@ impl Time {
     }
 
     /// The time elapsed since `earlier`, saturating at zero.
-    pub const fn since(self, earlier: Self) -> Span {
-        Span(self.0.saturating_sub(earlier.0))
+    pub const fn since(self, earlier: Self) -> SimDuration {
+        SimDuration(self.0.saturating_sub(earlier.0))
     }
 
     /// The instant `span` earlier, saturating at the start.
-    pub const fn back(self, span: Span) -> Self {
+    pub const fn back(self, span: SimDuration) -> Self {
         Self(self.0.saturating_sub(span.0))
     }
 }
 
-impl Span {
+impl SimDuration {
     /// No time.
     pub const ZERO: Self = Self(0);
     /// The longest duration in a scenario: 366 days. Adding one per event of a run cannot overflow.
@@ -132,14 +133,14 @@ impl Span {
     }
 }
 
-impl Add<Span> for Time {
+impl Add<SimDuration> for Time {
     type Output = Self;
-    fn add(self, span: Span) -> Self {
+    fn add(self, span: SimDuration) -> Self {
         Self(self.0 + span.0)
     }
 }
 
-impl Add for Span {
+impl Add for SimDuration {
     type Output = Self;
     fn add(self, other: Self) -> Self {
         Self(self.0 + other.0)
@@ -147,9 +148,9 @@ impl Add for Span {
 }
 
 impl Sub for Time {
-    type Output = Span;
-    fn sub(self, earlier: Self) -> Span {
-        Span(self.0 - earlier.0)
+    type Output = SimDuration;
+    fn sub(self, earlier: Self) -> SimDuration {
+        SimDuration(self.0 - earlier.0)
     }
 }
 
@@ -167,7 +168,7 @@ impl fmt::Display for Time {
     }
 }
 
-impl fmt::Display for Span {
+impl fmt::Display for SimDuration {
     /// As in a scenario file: `90s`, `250ms`, `1h`.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let (number, unit) = self.in_largest_unit(60);
@@ -175,7 +176,7 @@ impl fmt::Display for Span {
     }
 }
 
-impl FromStr for Span {
+impl FromStr for SimDuration {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Self, String> {
@@ -197,11 +198,11 @@ impl FromStr for Time {
     /// Parses a clock such as `00:37`, `1:00:35` or `00:37.250`, or an offset such as `37s`.
     fn from_str(text: &str) -> Result<Self, String> {
         let span = if text.contains(':') { read_clock(text) } else { text.parse().ok() };
-        span.filter(|span| *span <= Span::MAX).map(|span| Self(span.0)).ok_or_else(|| {
+        span.filter(|span| *span <= SimDuration::MAX).map(|span| Self(span.0)).ok_or_else(|| {
             let found = quote(text);
             format!(
                 "found {found}, allowed: a clock such as 00:37 or 1:00:35, or a time such as 37s, up to {}",
-                Span::MAX
+                SimDuration::MAX
             )
         })
     }
@@ -229,7 +230,7 @@ fn positive_up_to(max: u64) -> String {
 }
 
 /// Parses `[h:]m:s[.mmm]`. Every part except the first must be below 60.
-fn read_clock(text: &str) -> Option<Span> {
+fn read_clock(text: &str) -> Option<SimDuration> {
     let number = |digits: &str| -> Option<u64> {
         let plain = (1..=4).contains(&digits.len()) && digits.bytes().all(|b| b.is_ascii_digit());
         if plain { digits.parse().ok() } else { None }
@@ -242,19 +243,19 @@ fn read_clock(text: &str) -> Option<Span> {
     let parts: Vec<u64> = clock.split(':').map(number).collect::<Option<_>>()?;
     let sixties = parts.iter().skip(1).all(|part| *part < 60);
     let secs = parts.iter().fold(0, |sum, part| sum * 60 + part);
-    ((2..=3).contains(&parts.len()) && sixties).then(|| Span::ms(secs * 1_000 + ms))
+    ((2..=3).contains(&parts.len()) && sixties).then(|| SimDuration::ms(secs * 1_000 + ms))
 }
 
-impl Serialize for Span {
+impl Serialize for SimDuration {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         serializer.collect_str(self)
     }
 }
 
-impl<'de> Deserialize<'de> for Span {
+impl<'de> Deserialize<'de> for SimDuration {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         json::text(deserializer, Self::FORM, str::parse)
     }
 }
 
-schema!(Span, |_| Self::schema_of(0, Self::MAX));
+schema!(SimDuration as "Span", |_| Self::schema_of(0, Self::MAX));

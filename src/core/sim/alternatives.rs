@@ -11,7 +11,7 @@ use super::{Simulator, TooManyEvents};
 use crate::model::by_name::Preset;
 use crate::model::fault::{Call, CallFault, Copies, LookupFault, MessageDelivery, RequestDelivery};
 use crate::model::text::Text;
-use crate::model::{AgentId, Fault, FaultPlan, Scenario, Span, Time};
+use crate::model::{AgentId, Fault, FaultPlan, Scenario, SimDuration, Time};
 use crate::trace::divergence::parts_at;
 use crate::trace::{Delivery, Message, MessageId, Payload, Tally, Trace};
 
@@ -147,7 +147,7 @@ impl Handle {
     }
 
     /// Applies the alternative to `plan` and describes it. `None` if the plan cannot express it.
-    fn change(self, plan: &mut FaultPlan, kind: AlternativeKind, late: Span) -> Option<String> {
+    fn change(self, plan: &mut FaultPlan, kind: AlternativeKind, late: SimDuration) -> Option<String> {
         let once = |request| if let RequestDelivery::Once(one) = request { one } else { MessageDelivery::Delivered };
         let answer = |response: &mut MessageDelivery| {
             *response = kind.of_answer(*response, late);
@@ -209,11 +209,11 @@ impl AlternativeKind {
     }
 
     /// The new delivery of a request and its responses. An existing fault of the same kind keeps its parameters.
-    fn of_request(self, present: RequestDelivery, late: Span) -> (RequestDelivery, MessageDelivery) {
+    fn of_request(self, present: RequestDelivery, late: SimDuration) -> (RequestDelivery, MessageDelivery) {
         let request = match (self, present) {
             (Self::Twice, RequestDelivery::Copied { .. } | RequestDelivery::Leased { .. })
             | (Self::Reset, RequestDelivery::Refused) => present,
-            (Self::Twice, _) => RequestDelivery::Copied { copies: Copies::new(2), apart: Span::secs(1) },
+            (Self::Twice, _) => RequestDelivery::Copied { copies: Copies::new(2), apart: SimDuration::secs(1) },
             (Self::AnswerLost, _) => RequestDelivery::default(),
             (_, RequestDelivery::Once(one)) => RequestDelivery::Once(self.of_answer(one, late)),
             _ => RequestDelivery::Once(self.of_answer(MessageDelivery::Delivered, late)),
@@ -222,7 +222,7 @@ impl AlternativeKind {
     }
 
     /// The new delivery of a single message. An existing delay is never shortened.
-    fn of_answer(self, present: MessageDelivery, late: Span) -> MessageDelivery {
+    fn of_answer(self, present: MessageDelivery, late: SimDuration) -> MessageDelivery {
         match (self, present) {
             (Self::Lost | Self::AnswerLost, _) => MessageDelivery::Lost,
             (Self::Reset, _) => MessageDelivery::Reset,
@@ -235,9 +235,9 @@ impl AlternativeKind {
 }
 
 /// Three times the timeout (as in `late-commit`) or the latency, whichever is longer.
-fn late(trace: &Trace, agent: AgentId) -> Span {
+fn late(trace: &Trace, agent: AgentId) -> SimDuration {
     let usual = trace.strategy_of(agent).timeout.max(trace.scenario().network.latency);
-    Span::ms(usual.as_ms().saturating_mul(3)).min(Span::MAX)
+    SimDuration::ms(usual.as_ms().saturating_mul(3)).min(SimDuration::MAX)
 }
 
 /// Names the plan after the preset it equals, or "changed".

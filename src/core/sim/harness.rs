@@ -7,7 +7,7 @@ use crate::model::contract::ReadPath;
 use crate::model::draw::{self, Stream};
 use crate::model::participants::AgentSpec;
 use crate::model::strategy::{KeyPolicy, Memo, OnExhausted, Reaction, Survival, Trouble, Verify};
-use crate::model::{Span, Time};
+use crate::model::{SimDuration, Time};
 use crate::trace::{Answer, Key, MessageId, Recorder, Refusal, Report, What};
 
 impl<R: Recorder> Run<'_, R> {
@@ -20,7 +20,7 @@ impl<R: Recorder> Run<'_, R> {
         match self.agent.doing {
             Doing::Starting => self.start_attempt(),
             Doing::Attempting(_) | Doing::Resending if self.now >= self.attempt_ends_at() => self.time_out(),
-            Doing::Attempting(call) if self.may_resend(Trouble::Timeout) => self.resend(call, Span::ZERO),
+            Doing::Attempting(call) if self.may_resend(Trouble::Timeout) => self.resend(call, SimDuration::ZERO),
             Doing::Attempting(_) => self.time_out(),
             Doing::Resending => self.send_again(),
             Doing::Pausing => self.verify_or_go_on(),
@@ -136,7 +136,7 @@ impl<R: Recorder> Run<'_, R> {
 
     /// Abandons a call and schedules its resend.
     #[cold]
-    fn resend(&mut self, call: u32, at_least: Span) {
+    fn resend(&mut self, call: u32, at_least: SimDuration) {
         let (Some(transport), resent) = (self.spec.strategy.transport.as_ref(), self.agent.resent) else { return };
         let draw = |shortest, longest| self.draw_pause((Stream::Resend, u64::from(call)), shortest, longest);
         let pause = transport.backoff.pause(resent, draw);
@@ -168,7 +168,7 @@ impl<R: Recorder> Run<'_, R> {
 
     /// Backs off, unless only the report is left.
     #[inline]
-    fn pause(&mut self, at_least: Span) {
+    fn pause(&mut self, at_least: SimDuration) {
         let strategy = self.spec.strategy;
         let nth = self.agent.nth();
         if strategy.ends_after(nth) {
@@ -183,11 +183,16 @@ impl<R: Recorder> Run<'_, R> {
 
     /// A jittered delay: fixed by the fault plan, or else random.
     #[cold]
-    fn draw_pause(&mut self, (stream, number): (Stream, u64), shortest: Span, longest: Span) -> Span {
+    fn draw_pause(
+        &mut self,
+        (stream, number): (Stream, u64),
+        shortest: SimDuration,
+        longest: SimDuration,
+    ) -> SimDuration {
         self.state.drawn.push(DrawnPause { event: self.events, shortest, longest });
         let nth = u32::try_from(self.state.drawn.len()).unwrap_or(u32::MAX);
         let drawn = || {
-            let chance = Span::ms(longest.as_ms() - shortest.as_ms());
+            let chance = SimDuration::ms(longest.as_ms() - shortest.as_ms());
             shortest + draw::uniform(draw::bits(self.seed, stream, number), chance)
         };
         self.faults.pause(nth).map_or_else(drawn, |lasts| lasts.clamp(shortest, longest))
@@ -336,9 +341,9 @@ impl<R: Recorder> Run<'_, R> {
 }
 
 /// The `Retry-After` delay, or zero.
-fn asked_to_wait(refusal: Option<Refusal>) -> Span {
+fn asked_to_wait(refusal: Option<Refusal>) -> SimDuration {
     match refusal {
-        Some(Refusal::RateLimited { retry_after_s }) => Span::secs(u64::from(retry_after_s)),
-        _ => Span::ZERO,
+        Some(Refusal::RateLimited { retry_after_s }) => SimDuration::secs(u64::from(retry_after_s)),
+        _ => SimDuration::ZERO,
     }
 }

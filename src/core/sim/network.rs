@@ -4,7 +4,7 @@ use super::Run;
 use super::queue::{Due, Looked, LookupQuery, Pending, PendingCall};
 use crate::model::draw::{self, Stream};
 use crate::model::fault::{MessageDelivery, RequestDelivery};
-use crate::model::{AgentId, Span};
+use crate::model::{AgentId, SimDuration};
 use crate::trace::{Answer, Delivery, Message, MessageId, Payload, Recorder, What};
 
 impl<R: Recorder> Run<'_, R> {
@@ -111,7 +111,7 @@ impl<R: Recorder> Run<'_, R> {
         let original = self.send(agent, request(None), first, Pending::Request(call));
         match delivery {
             RequestDelivery::Copied { copies, apart } => {
-                let mut behind = Span::ZERO;
+                let mut behind = SimDuration::ZERO;
                 for _ in 1..copies.get() {
                     behind = behind + apart;
                     let delivery = Delivery::Arrives(on_time + behind);
@@ -184,7 +184,7 @@ impl<R: Recorder> Run<'_, R> {
     }
 
     #[cold]
-    fn drawn(&self, stream: Stream, number: u32, from: Span, to: Span) -> Delivery {
+    fn drawn(&self, stream: Stream, number: u32, from: SimDuration, to: SimDuration) -> Delivery {
         let delay = draw::log_uniform(draw::bits(self.seed, stream, u64::from(number)), from, to);
         Delivery::Arrives(self.now + delay)
     }

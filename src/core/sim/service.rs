@@ -5,7 +5,7 @@ use super::queue::{Due, Looked, LookupQuery, Pending, PendingCall};
 use super::store::{Entry, Row, Ruling, State};
 use crate::model::contract::{ReadPath, Recorded, Stores};
 use crate::model::fault::{LookupOutcome, OutageAnswer, ServiceOutcome};
-use crate::model::{AgentId, Span};
+use crate::model::{AgentId, SimDuration};
 use crate::trace::{Answer, ChargeId, Key, MessageId, Recorder, Refusal, What};
 
 impl<R: Recorder> Run<'_, R> {
@@ -29,7 +29,7 @@ impl<R: Recorder> Run<'_, R> {
             }
             let fingerprint = self.classes.of(pending.args).fingerprint;
             match self.state.store.rule(&self.scenario.contract, self.now, pending.key, fingerprint) {
-                Ruling::Run if self.scenario.contract.processing == Span::ZERO => {}
+                Ruling::Run if self.scenario.contract.processing == SimDuration::ZERO => {}
                 Ruling::Run => return self.begin(agent, request, call),
                 Ruling::Replay(charge) => {
                     self.record(agent, What::Replayed { charge, request });
@@ -180,7 +180,7 @@ impl<R: Recorder> Run<'_, R> {
     }
 
     /// How far behind the ledger a lookup reads.
-    pub(super) fn lag_of(&self, number: u32) -> Span {
+    pub(super) fn lag_of(&self, number: u32) -> SimDuration {
         match self.lookup_outcome(number) {
             LookupOutcome::Lag(lag) => lag,
             _ => self.scenario.contract.reads.lag,

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use super::queue::LookupQuery;
 use crate::model::contract::{Contract, InProgress, Keys, Mismatch, Repeat, Retention, Unfinished};
 use crate::model::participants::ArgsClasses;
-use crate::model::{Span, Time};
+use crate::model::{SimDuration, Time};
 use crate::trace::{Answer, ChargeId, Key, MessageId, Refusal};
 
 #[derive(Debug, Default)]
@@ -195,7 +195,7 @@ impl Store {
     }
 
     /// The number of charges visible to a read that lags by `lag`.
-    pub(super) fn seen(&self, now: Time, lag: Span) -> u32 {
+    pub(super) fn seen(&self, now: Time, lag: SimDuration) -> u32 {
         let seen = self.charges.partition_point(|row| row.at.is_none_or(|at| at + lag <= now));
         u32::try_from(seen).unwrap_or(u32::MAX)
     }

@@ -7,7 +7,7 @@ use super::world::{Attempt, AttemptEnd, Charge, Lookup, LookupEnd};
 use super::{Answer, ChargeId, Event, Message, Payload, Snapshot, Trace, What};
 use crate::model::contract::{InProgress, Keys, Recorded, Retention};
 use crate::model::text::capital;
-use crate::model::{AgentId, Effect, Span, Time};
+use crate::model::{AgentId, Effect, SimDuration, Time};
 
 /// One step in a chain of causes.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -208,7 +208,7 @@ impl<'a> Chain<'a> {
         // With processing time, the arrival precedes the commit.
         let arrived_at = message.arrives_at().unwrap_or(self.made_at).min(self.made_at);
         let took = match arrived_at - message.sent_at {
-            Span::ZERO => "immediately".to_owned(),
+            SimDuration::ZERO => "immediately".to_owned(),
             took => format!("{} after it was sent", took.human()),
         };
         let label = capital(&self.trace.message_label(message.id));
@@ -440,7 +440,7 @@ impl<'a> Chain<'a> {
             let latency = self.trace.scenario().network.latency;
             let processing = self.trace.scenario().contract.processing;
             let works = match processing {
-                Span::ZERO => String::new(),
+                SimDuration::ZERO => String::new(),
                 works => format!(", {} takes {}", self.effect().one(), works.human()),
             };
             let latency = latency.human();

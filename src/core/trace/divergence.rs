@@ -3,7 +3,7 @@
 use super::event::{ledger_event, service_event};
 use super::{Answer, Delivery, Event, Message, MessageId, Payload, Trace, What};
 use crate::model::task::Args;
-use crate::model::{AgentId, ArgsId, Span, Time};
+use crate::model::{AgentId, ArgsId, SimDuration, Time};
 
 /// The first difference between two runs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -107,14 +107,14 @@ fn from_what_was_seen(one: &Trace, other: &Trace) -> Option<Divergence> {
             last = [one.at, other.at];
             continue;
         }
-        let then = |event: &Event| is_near(event.at.since(at), Span::ZERO);
+        let then = |event: &Event| is_near(event.at.since(at), SimDuration::ZERO);
         let [one, other] = next.map(|next| next.map(|(event, _)| event).filter(then));
         return Some(Divergence { at, one, other });
     }
 }
 
 /// Whether two intervals match, allowing 250 ms for process start-up and 5 % for the importer's rounding.
-const fn is_near(one: Span, other: Span) -> bool {
+const fn is_near(one: SimDuration, other: SimDuration) -> bool {
     let one = one.as_ms();
     let other = other.as_ms();
     one.abs_diff(other) <= 250 + (one + other) / 40
@@ -194,7 +194,7 @@ pub(crate) fn seen(event: &Event, payload: impl Fn(MessageId) -> Payload) -> Opt
         }
         // The client cannot see how stale a read is.
         What::Read { lag, .. } => {
-            *lag = Span::ZERO;
+            *lag = SimDuration::ZERO;
             None
         }
         What::Arrived(id) | What::ArrivedToNobody(id) | What::Unheard { message: id } => {

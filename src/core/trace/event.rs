@@ -5,7 +5,7 @@ use strum::{Display, IntoStaticStr};
 
 use crate::model::number::WholeNumber;
 use crate::model::participants::index;
-use crate::model::{AgentId, ArgsId, Span, TaskId, Time};
+use crate::model::{AgentId, ArgsId, SimDuration, TaskId, Time};
 
 /// One thing that happened in a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -124,8 +124,8 @@ pub enum What {
         /// The first matching charge.
         found: Option<ChargeId>,
         /// How stale the read is.
-        #[serde(default, skip_serializing_if = "Span::is_zero")]
-        lag: Span,
+        #[serde(default, skip_serializing_if = "SimDuration::is_zero")]
+        lag: SimDuration,
     },
     /// The service returns an error for a lookup.
     ReadFailed {

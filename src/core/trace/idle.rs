@@ -63,6 +63,6 @@ impl Idle {
     }
 }
 
-fn rank(stretch: &(Time, Time)) -> (crate::model::Span, Time) {
+fn rank(stretch: &(Time, Time)) -> (crate::model::SimDuration, Time) {
     (stretch.1 - stretch.0, stretch.0)
 }

@@ -23,14 +23,14 @@ use super::{Observed, Recorder, Trace};
 use crate::model::json::{self, Errors};
 use crate::model::participants::arguments;
 use crate::model::task::Args;
-use crate::model::{AgentId, ArgsId, Fault, Scenario, Span, Text, Time};
+use crate::model::{AgentId, ArgsId, Fault, Scenario, SimDuration, Text, Time};
 
 /// The only supported format version.
 pub const VERSION: u32 = 1;
 /// The maximum number of lines. This exceeds what the lab can write.
 pub const LINES_MAX: usize = 1_200_000;
 /// The latest allowed event time. This exceeds any simulated or imported run.
-pub const TIME_MAX: Time = Time::from_ms(10_000 * Span::MAX.as_ms());
+pub const TIME_MAX: Time = Time::from_ms(10_000 * SimDuration::MAX.as_ms());
 /// The note added to a run whose last line is incomplete.
 const TRUNCATED: &str = "The record is truncated in the middle of a line: later events are missing.";
 
@@ -335,7 +335,7 @@ impl Known<'_> {
 fn later(at: Option<Time>, now: Time) -> Checked {
     // The last allowed event can schedule something up to the longest duration ahead.
     let from = now.as_ms();
-    let to = (TIME_MAX + Span::MAX).as_ms();
+    let to = (TIME_MAX + SimDuration::MAX).as_ms();
     match at.map(Time::as_ms).filter(|at| !(from..=to).contains(at)) {
         Some(at) => Err(format!("found a time of {at} ms, allowed: {from} ms to {to} ms")),
         None => Ok(()),

@@ -8,7 +8,7 @@ use crate::model::contract::{Retention, Unfinished};
 use crate::model::strategy::{KeyPolicy, Memo};
 use crate::model::task::Args;
 use crate::model::text::capital;
-use crate::model::{Effect, Span, Time};
+use crate::model::{Effect, SimDuration, Time};
 
 /// The party that an event is attributed to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, IntoStaticStr)]
@@ -170,7 +170,7 @@ pub(super) fn plain(trace: &Trace, event: &Event) -> String {
 }
 
 /// Narrates a lookup's read, including any charge that it missed.
-fn read(trace: &Trace, event: &Event, found: Option<ChargeId>, lag: Span) -> String {
+fn read(trace: &Trace, event: &Event, found: Option<ChargeId>, lag: SimDuration) -> String {
     let task = trace.task_of(event.agent);
     let noun = &task.effect().noun;
     let words = |args: &Args| task.effect().shown(args).join(" and ");

@@ -12,7 +12,7 @@ use super::outcome::Tally;
 use super::state::{End, State};
 use super::world::{Attempt, Belief, Charge, Gap, Lookup};
 use crate::model::contract::{Contract, Retention, Stores, Unfinished};
-use crate::model::{ArgsId, Span, TaskId, Time};
+use crate::model::{ArgsId, SimDuration, TaskId, Time};
 
 /// The number of events between checkpoints.
 const KEPT_EVERY: usize = 64;
@@ -101,7 +101,7 @@ impl Timeline {
     }
 
     /// Processes the events added since the previous call.
-    pub(super) fn catch_up(&mut self, log: &Log, contract: &Contract, latency: Span) {
+    pub(super) fn catch_up(&mut self, log: &Log, contract: &Contract, latency: SimDuration) {
         while let Some(event) = log.events.get(self.folded) {
             count_work(1);
             self.now.apply(log, event, |ends| match ends {
@@ -137,7 +137,7 @@ impl Timeline {
         state
     }
 
-    fn list(&mut self, log: &Log, event: &Event, contract: &Contract, latency: Span) {
+    fn list(&mut self, log: &Log, event: &Event, contract: &Contract, latency: SimDuration) {
         let at = event.at;
         let agent = event.agent;
         let place = self.folded;

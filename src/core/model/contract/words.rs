@@ -2,7 +2,7 @@
 
 use super::{Contract, InProgress, Keys, Mismatch, ReadPath, Recorded, Repeat, Stores, Unfinished};
 use crate::model::text::capital;
-use crate::model::time::Span;
+use crate::model::time::SimDuration;
 
 impl Contract {
     /// The full description, as clauses separated by semicolons.
@@ -30,12 +30,12 @@ impl Contract {
             ),
             Keys::Stored | Keys::Required => self.say_keys(&mut say),
         }
-        if self.processing > Span::ZERO {
+        if self.processing > SimDuration::ZERO {
             let takes = format!("a charge takes {}", self.processing.human());
             say(&format!("{takes} to make"), &takes);
         }
         match (self.reads.path, self.reads.lag) {
-            (ReadPath::Works, Span::ZERO) => {}
+            (ReadPath::Works, SimDuration::ZERO) => {}
             (ReadPath::Works, lag) => {
                 let sees = format!("lookups lag {} behind the ledger", lag.human());
                 say(&sees, &sees);
@@ -92,9 +92,9 @@ impl Contract {
             InProgress::Wait => ("waits for it", "a concurrent retry waits"),
             InProgress::BothRun => ("runs concurrently", "a concurrent retry runs too"),
         };
-        let runs = self.processing > Span::ZERO;
+        let runs = self.processing > SimDuration::ZERO;
         say(&if runs { format!("a retry of a request in progress {full}") } else { String::new() }, short);
-        if let Some(locked) = self.lock.limit().map(Span::human) {
+        if let Some(locked) = self.lock.limit().map(SimDuration::human) {
             say(
                 &format!("a request in progress locks its key for {locked}, after which a retry runs"),
                 &format!("a request in progress locks its key for {locked}"),

@@ -6,7 +6,7 @@ use crate::model::contract::{Contract, Keys, ReadPath};
 use crate::model::json::{Error, Errors, quote};
 use crate::model::participants::AgentId;
 use crate::model::strategy::{KeyPolicy, Reaction, Strategy, Verify};
-use crate::model::{Span, Task};
+use crate::model::{SimDuration, Task};
 
 impl Scenario {
     /// Rejects contradictory settings and exceeded limits.
@@ -58,7 +58,7 @@ impl Scenario {
         place: &str,
         (strategy, own): (&Strategy, bool),
         task: &Task,
-        starts_at: Span,
+        starts_at: SimDuration,
     ) {
         // Report an inherited strategy's errors only once, for the first agent.
         if strategy.verify == Verify::ByKey && own {

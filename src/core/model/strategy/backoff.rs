@@ -7,17 +7,17 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use crate::model::by_name::{is_usual, schema};
 use crate::model::json;
 use crate::model::number::WholeNumber;
-use crate::model::time::Span;
+use crate::model::time::SimDuration;
 
 /// Exponential backoff with optional jitter. Written as an object, or as a duration for a fixed delay.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct Backoff {
     /// The first delay.
-    pub first: Span,
+    pub first: SimDuration,
     /// The multiplier from one delay to the next.
     pub factor: Factor,
     /// The maximum delay.
-    pub cap: Span,
+    pub cap: SimDuration,
     /// How each delay is randomised.
     pub jitter: Jitter,
 }
@@ -41,22 +41,22 @@ pub enum Jitter {
 
 impl Backoff {
     /// A constant delay.
-    pub const fn fixed(pause: Span) -> Self {
-        Self { first: pause, factor: Factor::new(1), cap: Span::MAX, jitter: Jitter::None }
+    pub const fn fixed(pause: SimDuration) -> Self {
+        Self { first: pause, factor: Factor::new(1), cap: SimDuration::MAX, jitter: Jitter::None }
     }
 
     /// The delay after failure `nth` (from 0), never above the cap. With jitter, `choose(shortest, longest)` picks it.
     #[inline]
-    pub fn pause(&self, nth: u32, choose: impl FnOnce(Span, Span) -> Span) -> Span {
+    pub fn pause(&self, nth: u32, choose: impl FnOnce(SimDuration, SimDuration) -> SimDuration) -> SimDuration {
         if self.factor.get() == 1 && self.jitter == Jitter::None {
             return self.first.min(self.cap);
         }
         let grown = u64::from(self.factor.get()).checked_pow(nth).and_then(|by| self.first.as_ms().checked_mul(by));
-        let whole = grown.map_or(self.cap, |ms| Span::ms(ms).min(self.cap));
+        let whole = grown.map_or(self.cap, |ms| SimDuration::ms(ms).min(self.cap));
         match self.jitter {
             Jitter::None => whole,
-            Jitter::Full => choose(Span::ZERO, whole),
-            Jitter::Equal => choose(Span::ms(whole.as_ms() / 2), whole),
+            Jitter::Full => choose(SimDuration::ZERO, whole),
+            Jitter::Equal => choose(SimDuration::ms(whole.as_ms() / 2), whole),
         }
     }
 
@@ -65,7 +65,7 @@ impl Backoff {
         let first = self.first.min(self.cap).human();
         let mut words = match self.factor.get() {
             1 => first,
-            factor if self.cap == Span::MAX => format!("{first}, then ×{factor}"),
+            factor if self.cap == SimDuration::MAX => format!("{first}, then ×{factor}"),
             factor => format!("{first}, then ×{factor} up to {}", self.cap.human()),
         };
         match self.jitter {
@@ -89,14 +89,14 @@ impl fmt::Display for Backoff {
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 struct Fields {
     /// The first delay.
-    first: Span,
+    first: SimDuration,
     /// The multiplier from one delay to the next.
     #[serde(default = "same")]
     factor: Factor,
     /// The maximum delay.
     #[serde(default = "longest", skip_serializing_if = "is_longest")]
     #[cfg_attr(feature = "schema", schemars(!skip_serializing_if))]
-    cap: Span,
+    cap: SimDuration,
     /// How each delay is randomised.
     #[serde(default, skip_serializing_if = "is_usual")]
     #[cfg_attr(feature = "schema", schemars(!skip_serializing_if))]
@@ -107,13 +107,13 @@ const fn same() -> Factor {
     Factor::new(1)
 }
 
-const fn longest() -> Span {
-    Span::MAX
+const fn longest() -> SimDuration {
+    SimDuration::MAX
 }
 
 #[expect(clippy::trivially_copy_pass_by_ref, reason = "serde requires a reference")]
-fn is_longest(span: &Span) -> bool {
-    *span == Span::MAX
+fn is_longest(span: &SimDuration) -> bool {
+    *span == SimDuration::MAX
 }
 
 impl Serialize for Backoff {
@@ -134,13 +134,13 @@ impl From<Fields> for Backoff {
 
 impl<'de> Deserialize<'de> for Backoff {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        let allowed = format!(r#"{}, or {{"first": "1s", "factor": 2, "cap": "60s"}}"#, Span::FORM);
+        let allowed = format!(r#"{}, or {{"first": "1s", "factor": 2, "cap": "60s"}}"#, SimDuration::FORM);
         json::text_or::<D, Self, Fields>(deserializer, &allowed, |text| text.parse().map(Self::fixed))
     }
 }
 
 schema!(Backoff, |generator| {
-    let span = generator.subschema_for::<Span>();
+    let span = generator.subschema_for::<SimDuration>();
     let fields = generator.subschema_for::<Fields>();
     schemars::json_schema!({ "anyOf": [span, fields] })
 });

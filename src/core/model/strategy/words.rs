@@ -2,7 +2,7 @@
 
 use super::{Crash, KeyPolicy, Memo, OnExhausted, Reaction, RetryOn, Strategy, Survival, Transport, Verify};
 use crate::model::number::thousands;
-use crate::model::time::Span;
+use crate::model::time::SimDuration;
 
 /// A short phrase, a one-word table label, and a full sentence.
 type Told = (&'static str, &'static str, &'static str);
@@ -132,7 +132,7 @@ impl Strategy {
         ];
         let ending = |(what, reaction): (&str, Reaction)| Some(format!("{what} ends the task as {}.", reaction.end()?));
         let mut more: Vec<String> = reactions.into_iter().filter_map(ending).collect();
-        if self.verify_after > Span::ZERO {
+        if self.verify_after > SimDuration::ZERO {
             more.push(format!("It verifies no sooner than {} after an attempt starts.", self.verify_after.human()));
         }
         if self.verify_knows_lag {

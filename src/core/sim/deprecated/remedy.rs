@@ -4,7 +4,7 @@
 //! survive, by report time, and finally by field order.
 
 use crate::model::strategy::{Attempts, Backoff, KeyPolicy, Memo, OnExhausted, Reaction, Strategy, Survival, Verify};
-use crate::model::{Fault, Scenario, Span, Time};
+use crate::model::{Fault, Scenario, SimDuration, Time};
 use crate::sim::{Prepared, Simulator, TooManyEvents, simulate};
 use crate::trace::{Kind, Outcome, Tally, Trace, What};
 
@@ -18,11 +18,11 @@ pub enum Change {
     /// Sets `maxAttempts`.
     MaxAttempts(Attempts),
     /// Sets `timeout`.
-    Timeout(Span),
+    Timeout(SimDuration),
     /// Sets `backoff`.
-    Backoff(Span),
+    Backoff(SimDuration),
     /// Sets `verifyAfter`.
-    VerifyAfter(Span),
+    VerifyAfter(SimDuration),
     /// Sets `onRefused`.
     OnRefused(Reaction),
     /// Sets `onTimeout`.
@@ -246,19 +246,19 @@ fn candidates(trace: &Trace) -> Vec<Change> {
 }
 
 /// Half and double the timeout, and just long enough for each arrival.
-fn timeouts(trace: &Trace) -> Vec<Span> {
+fn timeouts(trace: &Trace) -> Vec<SimDuration> {
     let timeout = trace.scenario().strategy.timeout.as_ms();
     let starts: Vec<Time> = instants(trace, |what| matches!(what, What::AttemptStarted { .. })).collect();
     let answers = instants(trace, |what| matches!(what, What::Arrived(_) | What::ArrivedToNobody(_)));
     let waits = answers.flat_map(|at| starts.iter().filter(move |start| **start < at).map(move |start| at - *start));
-    sensible([Span::ms(timeout / 2), Span::ms(timeout.saturating_mul(2))].into_iter().chain(waits))
+    sensible([SimDuration::ms(timeout / 2), SimDuration::ms(timeout.saturating_mul(2))].into_iter().chain(waits))
         .into_iter()
-        .filter(|span| *span > Span::ZERO)
+        .filter(|span| *span > SimDuration::ZERO)
         .collect()
 }
 
 /// Zero, double, and delays that line the next message up with each late commit.
-fn backoffs(trace: &Trace) -> Vec<Span> {
+fn backoffs(trace: &Trace) -> Vec<SimDuration> {
     let scenario = trace.scenario();
     let backoff = scenario.strategy.backoff.first.as_ms();
     let timeouts: Vec<Time> = instants(trace, |what| matches!(what, What::TimedOut { .. })).collect();
@@ -268,11 +268,11 @@ fn backoffs(trace: &Trace) -> Vec<Span> {
         let after = timeouts.iter().filter(move |out| **out < at);
         after.flat_map(move |out| [at.back(latency).since(*out), at - *out])
     });
-    sensible([Span::ZERO, Span::ms(backoff.saturating_mul(2))].into_iter().chain(pauses))
+    sensible([SimDuration::ZERO, SimDuration::ms(backoff.saturating_mul(2))].into_iter().chain(pauses))
 }
 
 /// Waits that make a lookup arrive exactly at a commit.
-fn verify_afters(trace: &Trace) -> Vec<Span> {
+fn verify_afters(trace: &Trace) -> Vec<SimDuration> {
     let latency = trace.scenario().network.latency;
     let starts: Vec<Time> = instants(trace, |what| matches!(what, What::AttemptStarted { .. })).collect();
     let charges = instants(trace, |what| matches!(what, What::Committed { .. }));
@@ -287,8 +287,8 @@ fn instants(trace: &Trace, is: impl Fn(What) -> bool) -> impl Iterator<Item = Ti
 }
 
 /// Sorts, deduplicates and limits the candidate durations.
-fn sensible(spans: impl Iterator<Item = Span>) -> Vec<Span> {
-    let mut spans: Vec<Span> = spans.filter(|span| *span <= Span::MAX).collect();
+fn sensible(spans: impl Iterator<Item = SimDuration>) -> Vec<SimDuration> {
+    let mut spans: Vec<SimDuration> = spans.filter(|span| *span <= SimDuration::MAX).collect();
     spans.sort_unstable();
     spans.dedup();
     // Keep an evenly spaced sample.
