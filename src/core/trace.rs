@@ -31,7 +31,7 @@ pub use event::{
 };
 pub use idle::Idle;
 pub use observed::Observed;
-pub use outcome::{Kind, Tally, Verdict};
+pub use outcome::{Kind, OutcomeKind, Tally, Verdict};
 pub use snapshot::Snapshot;
 pub use timeline::{Act, Books, Done, Expiry};
 pub use world::Belief;
@@ -456,17 +456,17 @@ impl Trace {
     }
 
     /// Each agent's outcome. If the evidence is incomplete, all are honest unknowns.
-    pub fn kinds(&self) -> Vec<Kind> {
+    pub fn kinds(&self) -> Vec<OutcomeKind> {
         if self.half_known().is_some() {
-            return self.agents().map(|_| Kind::HonestUnknown).collect();
+            return self.agents().map(|_| OutcomeKind::HonestUnknown).collect();
         }
         let tally = self.tally();
         self.agents().map(|agent| tally.kind_of(agent, self.task_id_of(agent))).collect()
     }
 
     /// The worst outcome of any agent.
-    pub fn worst(&self) -> Kind {
-        self.kinds().into_iter().max().unwrap_or(Kind::HonestUnknown)
+    pub fn worst(&self) -> OutcomeKind {
+        self.kinds().into_iter().max().unwrap_or(OutcomeKind::HonestUnknown)
     }
 }
 

@@ -19,7 +19,7 @@ use retryscope::sim::alternatives::alternatives;
 use retryscope::sim::{EVENTS_MAX, Simulator, simulate};
 use retryscope::trace::story::in_short;
 use retryscope::trace::{
-    Divergence, Event, Kind, Message, Payload, Recorder, Report, Snapshot, Tally, Trace, Verdict, What, cause,
+    Divergence, Event, Message, OutcomeKind, Payload, Recorder, Report, Snapshot, Tally, Trace, Verdict, What, cause,
     divergence,
 };
 use schemars::schema_for;
@@ -46,10 +46,10 @@ proptest! {
         let known = Time::from_ms(trace.end().as_ms() * share / 100);
         for charge in Snapshot::at(&trace, known).ledger.iter().copied() {
             let links = cause::chain(&trace, charge.id, known);
-            prop_assert_eq!((links[0].kind, links[0].at), (cause::Kind::Charge, charge.at));
+            prop_assert_eq!((links[0].kind, links[0].at), (cause::LinkKind::Charge, charge.at));
             prop_assert!(links.windows(2).all(|pair| pair[1].at <= pair[0].at), "{links:#?}");
             // Every chain has an arrival, a message, an attempt and a decision.
-            let kinds = [cause::Kind::Arrival, cause::Kind::Message, cause::Kind::Attempt, cause::Kind::Decision];
+            let kinds = [cause::LinkKind::Arrival, cause::LinkKind::Message, cause::LinkKind::Attempt, cause::LinkKind::Decision];
             let whole = kinds.iter().all(|kind| links.iter().any(|link| link.kind == *kind));
             prop_assert!(whole || charge.request.is_none(), "{links:#?}");
             let is_blind = trace.strategy_of(charge.agent).verify == Verify::None;
@@ -214,7 +214,7 @@ let mut tally = Tally::default();
         scenario.fault.plan.calls[0].request = RequestDelivery::Once(MessageDelivery::Delayed(late));
         scenario.horizon = SimDuration::MAX;
         let kind = run(&scenario).worst();
-        prop_assert_eq!(kind, Kind::QuietDuplicate);
+        prop_assert_eq!(kind, OutcomeKind::QuietDuplicate);
     }
 
     /// Proposition 2: a stable key from the first attempt on, stored and unexpired, gives at most one effect.

@@ -7,7 +7,7 @@ use retryscope::sim::{Simulator, simulate};
 use retryscope::trace::story::{Who, who};
 use retryscope::trace::world::{Attempt, AttemptEnd, Doing, LookupEnd};
 use retryscope::trace::{
-    Answer, Expiry, Idle, Kind, MessageId, Observed, Payload, Recorder, Refusal, Report, Snapshot, Trace, What,
+    Answer, Expiry, Idle, MessageId, Observed, OutcomeKind, Payload, Recorder, Refusal, Report, Snapshot, Trace, What,
     divergence, first_divergence,
 };
 use serde_json::{Value, json};
@@ -29,7 +29,7 @@ fn facts(trace: &Trace) -> Value {
         "strategy": &*trace.scenario().strategy.name,
         "charges": tally.charges,
         "verdict": tally.verdict().name(),
-        "quiet": trace.worst() == Kind::QuietDuplicate,
+        "quiet": trace.worst() == OutcomeKind::QuietDuplicate,
         "report": report.to_string(),
         "reportedAtMs": reported_at.as_ms(),
         "ledger": end.ledger.iter().map(|c| json!({"id": c.id.to_string(), "atMs": c.at.as_ms()})).collect::<Vec<_>>(),

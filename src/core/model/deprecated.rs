@@ -18,6 +18,8 @@ use super::{
 #[deprecated(note = "amounts are plain `u64` cents")]
 pub use super::args::Cents;
 #[deprecated(note = "renamed")]
+pub use super::kind::OutcomeKind as Kind;
+#[deprecated(note = "renamed")]
 pub use super::time::SimDuration as Span;
 #[deprecated(note = "renamed")]
 pub use super::{

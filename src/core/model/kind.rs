@@ -1,5 +1,6 @@
 //! The seven outcomes of a run.
 
+pub use super::deprecated::Kind;
 use serde::{Deserialize, Serialize};
 use strum::{IntoStaticStr, VariantArray};
 
@@ -7,10 +8,10 @@ use strum::{IntoStaticStr, VariantArray};
 #[derive(
     Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, IntoStaticStr, VariantArray,
 )]
-#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "Kind"))]
 #[serde(rename_all = "kebab-case")]
 #[strum(serialize_all = "kebab-case", const_into_str)]
-pub enum Kind {
+pub enum OutcomeKind {
     /// One charge, and the agent reports success.
     Right,
     /// At most one charge, and the agent reports that it does not know.
@@ -27,7 +28,7 @@ pub enum Kind {
     QuietDuplicate,
 }
 
-impl Kind {
+impl OutcomeKind {
     /// All outcomes, from best to worst.
     pub const ALL: [Self; Self::VARIANTS.len()] = *Self::VARIANTS.first_chunk().unwrap();
 
@@ -65,7 +66,7 @@ impl Kind {
     }
 }
 
-impl std::fmt::Display for Kind {
+impl std::fmt::Display for OutcomeKind {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.pad(self.words())
     }

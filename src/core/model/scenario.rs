@@ -9,7 +9,7 @@ use super::by_name::{self, is_usual, present};
 use super::contract::Contract;
 use super::fault::Fault;
 use super::json;
-use super::kind::Kind;
+use super::kind::OutcomeKind;
 use super::number::WholeNumber;
 use super::strategy::{Jitter, Strategy};
 use super::task::Task;
@@ -94,7 +94,7 @@ pub type Charges = WholeNumber<0, { u32::MAX }>;
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Expect {
     /// The worst outcome of any agent.
-    pub outcome: Kind,
+    pub outcome: OutcomeKind,
     /// The number of charges that each task must have.
     #[serde(default, deserialize_with = "present", skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "schema", schemars(with = "Charges"))]
@@ -102,7 +102,7 @@ pub struct Expect {
     /// The outcome of each agent: the first agent, then `others` in order.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[cfg_attr(feature = "schema", schemars(!skip_serializing_if, length(max = 8)))]
-    pub agents: Vec<Kind>,
+    pub agents: Vec<OutcomeKind>,
     /// The number of charges by task id.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     #[cfg_attr(feature = "schema", schemars(!skip_serializing_if))]

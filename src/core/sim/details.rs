@@ -3,7 +3,7 @@
 use crate::model::text::{capital, shown};
 use crate::model::{Contract, Scenario};
 use crate::sim::{KeyReuse, key_reuse_under};
-use crate::trace::{Answer, Kind, Trace};
+use crate::trace::{Answer, OutcomeKind, Trace};
 
 /// A heading and its text. An empty heading continues the previous paragraph.
 pub type Paragraph = (&'static str, String);
@@ -53,8 +53,9 @@ fn outcome(trace: &Trace) -> String {
     if let Some(said) = trace.half_known() {
         return capital(&said) + ".";
     }
-    let of_one =
-        |kind: Kind| format!("{}. {}", capital(kind.words()), trace.scenario().task.effect().say(kind.meaning()));
+    let of_one = |kind: OutcomeKind| {
+        format!("{}. {}", capital(kind.words()), trace.scenario().task.effect().say(kind.meaning()))
+    };
     match trace.kinds().as_slice() {
         [kind] => of_one(*kind),
         kinds => {

@@ -2,6 +2,7 @@
 //!
 //! An explanation only uses events up to a given instant, so it never reveals the future.
 
+pub use super::deprecated::Kind;
 use super::story::{key_words, plain, with_key};
 use super::world::{Attempt, AttemptEnd, Charge, Lookup, LookupEnd};
 use super::{Answer, ChargeId, Event, Message, Payload, Snapshot, Trace, What};
@@ -15,7 +16,7 @@ pub struct Link {
     /// When it happened.
     pub at: Time,
     /// Its role in the chain.
-    pub kind: Kind,
+    pub kind: LinkKind,
     /// A title of up to three words.
     pub title: String,
     /// An explanation of one to three sentences.
@@ -24,7 +25,7 @@ pub struct Link {
 
 /// The role of a [`Link`] in its chain.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub enum Kind {
+pub enum LinkKind {
     /// The service committed the charge.
     Charge,
     /// The request reached the service.
@@ -130,7 +131,7 @@ struct Chain<'a> {
 }
 
 impl<'a> Chain<'a> {
-    fn link(&mut self, at: Time, kind: Kind, title: impl Into<String>, sentence: impl Into<String>) {
+    fn link(&mut self, at: Time, kind: LinkKind, title: impl Into<String>, sentence: impl Into<String>) {
         self.links.push(Link { at, kind, title: title.into(), sentence: sentence.into() });
     }
 
@@ -160,7 +161,7 @@ impl<'a> Chain<'a> {
             }
             None => "It was in the ledger before the run began.".to_owned(),
         };
-        self.link(charge.at, Kind::Charge, format!("{} {}", capital(&self.effect().noun), charge.id), sentence);
+        self.link(charge.at, LinkKind::Charge, format!("{} {}", capital(&self.effect().noun), charge.id), sentence);
     }
 
     fn not_recognised(&self, charge: &Charge) -> String {
@@ -224,24 +225,24 @@ impl<'a> Chain<'a> {
             Some((at, AttemptEnd::Answered(_))) => format!(" The agent already had a response at {at}."),
             None => String::new(),
         };
-        self.link(arrived_at, Kind::Arrival, "Arrival", format!("{label} reaches the service, {took}.{waited}"));
+        self.link(arrived_at, LinkKind::Arrival, "Arrival", format!("{label} reaches the service, {took}.{waited}"));
         if let Some(given_up) = given_up
             && let Some(Attempt { number, started_at: at, .. }) = self.attempt(number.saturating_add(1))
             && at < arrived_at
         {
             let sentence = format!("While it was in flight, the agent retried: attempt {number} started at {at}.");
-            self.link(at, Kind::Attempt, format!("Attempt {number}"), sentence);
+            self.link(at, LinkKind::Attempt, format!("Attempt {number}"), sentence);
             self.decided_to_repeat(&given_up);
         }
         let sentence = format!("{label} was sent at {}, for attempt {number}.", message.sent_at);
-        self.link(message.sent_at, Kind::Message, format!("Request {number}"), sentence);
+        self.link(message.sent_at, LinkKind::Message, format!("Request {number}"), sentence);
         if let Some(attempt) = attempt {
             // An earlier request in the same attempt means that the transport resent this one.
             let first = copy_of.map_or(message, |first| self.trace.message(first));
             if let Some(given_up) = self.requests_of(&attempt).take_while(|other| other.id < first.id).last() {
                 let mut meanwhile = self.own(given_up.sent_at, first.sent_at);
                 if let Some(event) = meanwhile.rfind(|event| matches!(event.what, What::Resending { .. })) {
-                    self.link(event.at, Kind::Decision, "Transport retry", plain(self.trace, event));
+                    self.link(event.at, LinkKind::Decision, "Transport retry", plain(self.trace, event));
                     self.kept_from_answer(given_up, event.at);
                 }
             }
@@ -255,7 +256,7 @@ impl<'a> Chain<'a> {
         let number = attempt.number;
         let at = attempt.started_at;
         let sentence = format!("Attempt {number} starts with {}.", with_key(self.trace, attempt.key));
-        self.link(at, Kind::Attempt, format!("Attempt {number}"), sentence);
+        self.link(at, LinkKind::Attempt, format!("Attempt {number}"), sentence);
         let Some(before) = self.attempt(number.saturating_sub(1)) else {
             let task = self.trace.task_of(self.agent);
             let whose = match self.agent.index() {
@@ -264,7 +265,7 @@ impl<'a> Chain<'a> {
             };
             let (tool, _) = self.trace.asked_of(self.agent);
             let sentence = format!("It is the first attempt{whose}: {} needs one {tool} call.", task.id);
-            return self.link(at, Kind::Decision, "The task", sentence);
+            return self.link(at, LinkKind::Decision, "The task", sentence);
         };
         self.decided_to_repeat(&before);
         if let Some((request, (ended_at, _))) = self.requests_of(&before).last().zip(before.ended) {
@@ -288,13 +289,13 @@ impl<'a> Chain<'a> {
         let is_unread = |event: &&Event| matches!(event.what, What::NothingToRead { attempt } if attempt == number);
         let unread = self.own(attempt.started_at, until).find(is_unread);
         if let Some(event) = unread {
-            self.link(event.at, Kind::Decision, "No lookup", plain(self.trace, event));
+            self.link(event.at, LinkKind::Decision, "No lookup", plain(self.trace, event));
         }
         let forgets = |event: &&Event| matches!(event.what, What::HarnessResumed { progress_kept: false, .. });
         let forgot = self.own(attempt.started_at, until).find(forgets);
         if let Some(event) = forgot {
             let sentence = format!("After a crash the agent has no record of attempt {number}, and starts over.");
-            self.link(event.at, Kind::Decision, "Restarted", sentence);
+            self.link(event.at, LinkKind::Decision, "Restarted", sentence);
         }
         let unsaid = format!("which does not reveal whether the {} was {}", self.effect().noun, self.effect().made());
         let Some((at, end)) = attempt.ended else { return };
@@ -318,7 +319,7 @@ impl<'a> Chain<'a> {
             }
             AttemptEnd::Abandoned => ("Crashed", format!("The agent crashes during attempt {number}, {unsaid}.")),
             AttemptEnd::Answered(Answer::Success { .. }) => {
-                return self.link(at, Kind::Decision, "Done", format!("Attempt {number} had succeeded."));
+                return self.link(at, LinkKind::Decision, "Done", format!("Attempt {number} had succeeded."));
             }
         };
         // Earlier attempts are only summarised.
@@ -332,7 +333,7 @@ impl<'a> Chain<'a> {
             }
             (None, _) => String::new(),
         };
-        self.link(at, Kind::Decision, title, sentence + &before);
+        self.link(at, LinkKind::Decision, title, sentence + &before);
     }
 
     /// Adds a lookup that failed to prevent the retry.
@@ -366,7 +367,7 @@ impl<'a> Chain<'a> {
             }
             LookupEnd::Found(Some(_)) | LookupEnd::Abandoned => return,
         };
-        self.link(at, Kind::Decision, title, sentence);
+        self.link(at, LinkKind::Decision, title, sentence);
     }
 
     /// Explains a lookup that ran before the commit.
@@ -448,7 +449,7 @@ impl<'a> Chain<'a> {
             let sentence = format!(
                 "The timeout is too short: the network takes {latency} each way{works}, and the agent waits {waits}."
             );
-            self.link(request.sent_at, Kind::Fault, "No fault", sentence);
+            self.link(request.sent_at, LinkKind::Fault, "No fault", sentence);
         }
     }
 
@@ -460,7 +461,7 @@ impl<'a> Chain<'a> {
             _ => false,
         });
         if let Some(event) = struck {
-            self.link(event.at, Kind::Fault, "The fault", plain(self.trace, event));
+            self.link(event.at, LinkKind::Fault, "The fault", plain(self.trace, event));
         }
         struck.is_some()
     }
@@ -471,7 +472,7 @@ impl<'a> Chain<'a> {
         let name = &self.trace.scenario().fault.name;
         self.link(
             message.sent_at,
-            Kind::Fault,
+            LinkKind::Fault,
             "The fault",
             format!("The network {strike}. This is the {name} fault."),
         );

@@ -5,7 +5,7 @@ use std::ops::Deref;
 use std::sync::LazyLock;
 
 use super::world::Gap;
-use super::{Event, Kind, Report, Snapshot, Tally, Trace, Verdict};
+use super::{Event, OutcomeKind, Report, Snapshot, Tally, Trace, Verdict};
 use crate::model::{Scenario, Time};
 
 #[deprecated(note = "renamed")]
@@ -21,6 +21,8 @@ pub mod parting {
         Divergence as Parting, divergence as parting, first_divergence as first_parting,
     };
 }
+#[deprecated(note = "renamed")]
+pub use super::cause::LinkKind as Kind;
 pub use parting::parting;
 
 /// The result for the first agent and its task.
@@ -40,13 +42,13 @@ impl Outcome {
     }
 
     /// The verdict combined with the report.
-    pub fn kind(&self) -> Kind {
-        Kind::of(self.verdict(), self.report.map(|(_, report)| report))
+    pub fn kind(&self) -> OutcomeKind {
+        OutcomeKind::of(self.verdict(), self.report.map(|(_, report)| report))
     }
 
     /// Whether this is a duplicate that was reported as completed.
     pub fn is_quiet(&self) -> bool {
-        self.kind() == Kind::QuietDuplicate
+        self.kind() == OutcomeKind::QuietDuplicate
     }
 }
 

@@ -1,6 +1,6 @@
 //! Results per agent and per task, and their comparison with the scenario's expectations.
 
-use super::{Kind, Report, Snapshot, Trace, Verdict};
+use super::{OutcomeKind, Report, Snapshot, Trace, Verdict};
 use crate::model::task::Name;
 use crate::model::text::shown;
 use crate::model::{AgentId, Time};
@@ -13,7 +13,7 @@ pub struct OfAgent<'a> {
     /// The id of its task.
     pub task: &'a Name,
     /// Its outcome, if both the ledger and the report are known.
-    pub kind: Option<Kind>,
+    pub kind: Option<OutcomeKind>,
     /// The time and status of its report.
     pub report: Option<(Time, Report)>,
 }
@@ -74,7 +74,7 @@ impl Trace {
 
     /// Whether any agent reports success though its task took effect more than once.
     pub fn is_quiet(&self) -> bool {
-        self.kinds().contains(&Kind::QuietDuplicate)
+        self.kinds().contains(&OutcomeKind::QuietDuplicate)
     }
 
     /// Each agent's result, in scenario order.

@@ -7,6 +7,7 @@ use strum::IntoStaticStr;
 pub use super::deprecated::Outcome;
 use super::event::{Event, Recorder, Report, What, agent_event, any_event, service_event};
 pub use crate::model::kind::Kind;
+pub use crate::model::kind::OutcomeKind;
 use crate::model::{AgentId, Participants, Scenario, TaskId, Time};
 
 /// How often a task took effect, ordered from best to worst.
@@ -111,22 +112,22 @@ impl Tally {
     }
 
     /// The outcome for an agent that works on `task`.
-    pub fn kind_of(&self, agent: AgentId, task: TaskId) -> Kind {
-        Kind::of(self.verdict_of(task), self.reports[agent.index()])
+    pub fn kind_of(&self, agent: AgentId, task: TaskId) -> OutcomeKind {
+        OutcomeKind::of(self.verdict_of(task), self.reports[agent.index()])
     }
 
     /// Each agent's outcome, in scenario order.
-    pub fn kinds(&self, participants: &Participants<'_>) -> impl Iterator<Item = Kind> {
+    pub fn kinds(&self, participants: &Participants<'_>) -> impl Iterator<Item = OutcomeKind> {
         participants.agents().zip(0..).map(|(spec, n)| self.kind_of(AgentId(n), spec.task))
     }
 
     /// The worst outcome of any agent.
-    pub fn worst(&self, participants: &Participants<'_>) -> Kind {
-        self.kinds(participants).max().unwrap_or(Kind::HonestUnknown)
+    pub fn worst(&self, participants: &Participants<'_>) -> OutcomeKind {
+        self.kinds(participants).max().unwrap_or(OutcomeKind::HonestUnknown)
     }
 }
 
-impl Kind {
+impl OutcomeKind {
     /// Combines a verdict and a report. A missing report counts as unknown.
     pub const fn of(verdict: Verdict, report: Option<Report>) -> Self {
         match (verdict, report) {

@@ -7,7 +7,7 @@ use super::junit::{Case, Found, suite};
 use super::shown;
 use crate::model::Text;
 use crate::trace::judgement::OfAgent;
-use crate::trace::{Kind, Trace, record};
+use crate::trace::{OutcomeKind, Trace, record};
 
 /// The result of checking one file.
 #[derive(Clone, Debug)]
@@ -35,7 +35,7 @@ impl Checked {
             if run.unseen_ledger().is_some() {
                 why.extend(observed.notes.iter().map(|note| note.trim_end_matches('.').to_owned()));
             }
-            if run.scenario().expect.is_none() && run.worst() == Kind::FalseFailure {
+            if run.scenario().expect.is_none() && run.worst() == OutcomeKind::FalseFailure {
                 warnings.push("The client reported failure, but its task took effect.".to_owned());
             }
         }

@@ -14,7 +14,9 @@ use crate::trace::event::{agent_event, service_event, wire_event};
 use crate::trace::judgement::{OfAgent, OfTask};
 use crate::trace::story::{Who, sentence, who};
 use crate::trace::world::{Charge, LookupEnd};
-use crate::trace::{Answer, Delivery, Event, Key, Kind, Message, MessageId, Notice, Payload, Snapshot, Trace, What};
+use crate::trace::{
+    Answer, Delivery, Event, Key, Message, MessageId, Notice, OutcomeKind, Payload, Snapshot, Trace, What,
+};
 
 /// One run, with all its events: `retryscope run --format json`.
 pub fn run(run: &Trace) -> String {
@@ -171,8 +173,8 @@ impl<'a> RunForm<'a> {
 }
 
 /// An object with one value per outcome.
-pub(super) fn by_name<T: Into<Value>>(of: impl Fn(Kind) -> T) -> Value {
-    Kind::ALL.into_iter().map(|kind| (kind.name(), of(kind))).collect()
+pub(super) fn by_name<T: Into<Value>>(of: impl Fn(OutcomeKind) -> T) -> Value {
+    OutcomeKind::ALL.into_iter().map(|kind| (kind.name(), of(kind))).collect()
 }
 
 /// The charges of the first task. An observed run lists one task, which stands for all of them.
@@ -194,7 +196,7 @@ fn with(mut form: Value, name: &str, value: impl Into<Value>) -> Value {
 
 fn other_agent_json(agent: &OfAgent<'_>) -> Value {
     json!({
-        "task": agent.task, "outcome": agent.kind.map(Kind::name),
+        "task": agent.task, "outcome": agent.kind.map(OutcomeKind::name),
         "report": agent.report.map(|(_, report)| report.to_string()), "reportedAtMs": agent.report.map(|(at, _)| at),
     })
 }
@@ -202,7 +204,7 @@ fn other_agent_json(agent: &OfAgent<'_>) -> Value {
 fn agent_form(agent: &OfAgent<'_>) -> Value {
     let mut fields = other_agent_json(agent);
     fields["agent"] = agent.number.into();
-    fields["honest"] = agent.kind.map(Kind::is_honest).into();
+    fields["honest"] = agent.kind.map(OutcomeKind::is_honest).into();
     fields
 }
 

@@ -11,7 +11,7 @@ use crate::sim::details;
 use crate::trace::judgement::OfAgent;
 use crate::trace::story::{sentence, who};
 use crate::trace::world::Charge;
-use crate::trace::{Event, Kind, Trace, Verdict};
+use crate::trace::{Event, OutcomeKind, Trace, Verdict};
 
 /// The settings, the events and the result.
 pub fn text(run: &Trace) -> String {
@@ -84,13 +84,13 @@ fn ending(out: &mut impl Write, run: &Trace) -> fmt::Result {
         return writeln!(out, "Outcome: {said}.");
     }
     let kinds = agents.iter().filter_map(|agent| Some((agent, agent.kind?)));
-    for (agent, kind) in kinds.filter(|(_, kind)| agents.len() > 1 || *kind != Kind::Right) {
+    for (agent, kind) in kinds.filter(|(_, kind)| agents.len() > 1 || *kind != OutcomeKind::Right) {
         let whose = match agents.len() {
             1 if run.has_more_tasks() => " of the worst task".to_owned(),
             1 => String::new(),
             _ => format!(" of {}", agent.whose()),
         };
-        let meaning = if kind == Kind::QuietDuplicate {
+        let meaning = if kind == OutcomeKind::QuietDuplicate {
             format!("The agent reports success, so the extra {} goes unnoticed.", effect.noun)
         } else {
             effect.say(kind.meaning())

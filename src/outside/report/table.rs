@@ -7,7 +7,7 @@ use serde_json::json;
 use super::json::{by_name, pretty};
 use super::written;
 use crate::search::table::{PLANS, Row};
-use crate::trace::Kind;
+use crate::trace::OutcomeKind;
 
 const PREFACE: &str = "\
 # 1,296 fault plans for every named strategy under every named contract
@@ -32,15 +32,15 @@ pub fn markdown(rows: &[Row]) -> String {
             if strategy != Some(&row.strategy) {
                 strategy = Some(&row.strategy);
                 writeln!(out, "\n## {}\n", row.strategy)?;
-                writeln!(out, "| contract | distinct |{}", Kind::ALL.map(|kind| format!(" {kind} |")).concat())?;
-                writeln!(out, "|---|--:|{}", "--:|".repeat(Kind::ALL.len()))?;
+                writeln!(out, "| contract | distinct |{}", OutcomeKind::ALL.map(|kind| format!(" {kind} |")).concat())?;
+                writeln!(out, "|---|--:|{}", "--:|".repeat(OutcomeKind::ALL.len()))?;
             }
             write!(out, "| {} |", row.contract)?;
             match row.counts {
-                None => write!(out, " – |{}", " – |".repeat(Kind::ALL.len()))?,
+                None => write!(out, " – |{}", " – |".repeat(OutcomeKind::ALL.len()))?,
                 Some(counts) => {
                     write!(out, " {} |", row.distinct)?;
-                    Kind::ALL.iter().try_for_each(|kind| write!(out, " {} |", counts.of(*kind)))?;
+                    OutcomeKind::ALL.iter().try_for_each(|kind| write!(out, " {} |", counts.of(*kind)))?;
                 }
             }
             writeln!(out)?;

@@ -6,7 +6,7 @@
 use crate::model::strategy::{Attempts, Backoff, KeyPolicy, Memo, OnExhausted, Reaction, Strategy, Survival, Verify};
 use crate::model::{Fault, Scenario, SimDuration, Time};
 use crate::sim::{Prepared, Simulator, TooManyEvents, simulate};
-use crate::trace::{Kind, Outcome, Tally, Trace, What};
+use crate::trace::{Outcome, OutcomeKind, Tally, Trace, What};
 
 /// A change to one field of a strategy.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -49,7 +49,7 @@ pub struct Remedy {
     /// At most one change per field.
     pub changes: Vec<Change>,
     /// The worst resulting outcome of any agent.
-    pub kind: Kind,
+    pub kind: OutcomeKind,
     /// The result for the first agent.
     pub outcome: Outcome,
     /// The number of given faults under which the changed strategy is right.
@@ -121,14 +121,14 @@ impl Trial<'_> {
         let tally = self.simulator.count(&other).ok()?;
         let kind = tally.worst(prepared.cast());
         // An honest unknown does no harm, so it counts as a remedy.
-        if kind > Kind::HonestUnknown {
+        if kind > OutcomeKind::HonestUnknown {
             return None;
         }
         let mut holds_under = 0;
         for fault in self.faults {
             let mut tally = Tally::default();
             let ended = self.simulator.run_under(&prepared, &fault.plan, other.seed, &mut tally);
-            holds_under += usize::from(ended.is_ok() && tally.worst(prepared.cast()) == Kind::Right);
+            holds_under += usize::from(ended.is_ok() && tally.worst(prepared.cast()) == OutcomeKind::Right);
         }
         Some(Remedy { changes: changes.to_vec(), kind, outcome: tally.outcome(), holds_under })
     }
