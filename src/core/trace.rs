@@ -335,7 +335,7 @@ impl Trace {
 
     /// An agent's task.
     pub fn task_of(&self, agent: AgentId) -> &Task {
-        self.scenario.player(agent.index()).0
+        self.scenario.agent_settings(agent.index()).0
     }
 
     /// Whether a real client was charged for more tasks than the scenario lists.
@@ -367,7 +367,7 @@ impl Trace {
 
     /// An agent's retry strategy.
     pub fn strategy_of(&self, agent: AgentId) -> &Strategy {
-        self.scenario.player(agent.index()).1
+        self.scenario.agent_settings(agent.index()).1
     }
 
     /// The arguments with this id.

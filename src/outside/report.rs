@@ -55,7 +55,7 @@ fn terms(runs: &[Trace]) -> Vec<String> {
     let contract = &run.scenario().contract;
     let mut lines = Vec::new();
     if *contract != Contract::default() {
-        let promise = run.scenario().task.effect().say(&stable_wording::contract(contract));
+        let promise = run.scenario().task.effect().reword(&stable_wording::contract(contract));
         lines.push(format!("Contract {}: {promise}.", contract.name));
     }
     if let Some(source) = &contract.source {
@@ -79,7 +79,7 @@ fn totals(runs: &[Trace]) -> Vec<String> {
         .filter(|kind| *kind != OutcomeKind::Right && *kind != OutcomeKind::QuietDuplicate)
     {
         let mut of_kind = runs.iter().filter(|run| run.worst() == kind);
-        let first = of_kind.next().map(|run| run.scenario().task.effect().say(total(kind)));
+        let first = of_kind.next().map(|run| run.scenario().task.effect().reword(total(kind)));
         lines.extend(first.map(|said| format!("{said}: {}", 1 + of_kind.count())));
     }
     let policy =

@@ -104,14 +104,16 @@ fn look_alikes_match_on_the_configured_arguments() {
     assert!(says(json!(["subject"]), &other));
     // Charges match on customer and amount only.
     let charge: Args = serde_json::from_value(json!({"customer": "acme", "amountCents": 1, "memo": "x"})).unwrap();
-    assert!(Effect::usual(&charge).alike(&charge).into_iter().map(|(name, _)| name).eq(["amountCents", "customer"]));
+    assert!(
+        Effect::default_for(&charge).alike(&charge).into_iter().map(|(name, _)| name).eq(["amountCents", "customer"])
+    );
 }
 
 #[test]
 fn sentences_use_the_tasks_vocabulary() {
     let say = |change: fn(&mut Value), sentence: &str| {
         let run = with(change);
-        run.scenario().task.effect().say(sentence)
+        run.scenario().task.effect().reword(sentence)
     };
     let all_alike = |file: &mut Value| drop(file["task"]["effect"].as_object_mut().unwrap().remove("alike"));
     let sentence = "A charge of the same customer and amount is there: two charges, and nothing is charged.";

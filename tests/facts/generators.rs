@@ -4,17 +4,18 @@ use proptest::prelude::*;
 use proptest::sample::{select, subsequence};
 use proptest::strategy::Strategy as Generate;
 use retryscope::model::contract::{
-    Contract, InProgress, Keys, Mismatch, ReadPath, Reads, Recorded, Repeat, Retention, Stores, Unfinished,
+    Contract, InProgress, KeyRecording, Keys, Mismatch, ReadPath, Reads, Repeat, Retention, StoredOutcomes,
+    UnfinishedKey,
 };
 use retryscope::model::fault::{
-    Call, CallFault, Copies, FaultPlan, LookupFault, LookupOutcome, MessageDelivery, Outage, OutageAnswer, Pause,
+    Call, CallFault, Copies, FaultPlan, LookupFault, LookupOutcome, MessageDelivery, Outage, OutageResponse, Pause,
     RequestDelivery, ServiceOutcome,
 };
 use retryscope::model::number::WholeNumber;
 use retryscope::model::scenario::Agent;
 use retryscope::model::strategy::{
-    Attempts, Backoff, Crash, Drift, Jitter, KeyPolicy, Memo, OnExhausted, Reaction, Survival, Transport, Trouble,
-    Verify,
+    Attempts, Backoff, Crash, Drift, Jitter, KeyPolicy, OnExhausted, Reaction, RetryTrigger, SuccessCache, Survival,
+    Transport, Verify,
 };
 use retryscope::model::task::{Args, Name};
 use retryscope::model::{Fault, Scenario, SimDuration, Strategy, Task, Text};
@@ -73,8 +74,8 @@ prop_compose! {
         (timeout, backoff, verify_after, verify_knows_lag) in (some_time(), backoff(), span(), any::<bool>()),
         [on_refused, on_timeout, on_server_error, on_reset, on_conflict, on_unavailable, on_unverified] in reactions(),
         on_exhausted in select(vec![OnExhausted::Failed, OnExhausted::Escalate, OnExhausted::Completed]),
-        memo in select(vec![Memo::None, Memo::ByTask, Memo::ByArguments]),
-        transport in proptest::option::of((0_u32..=3, some_time(), backoff(), any::<bool>(), subsequence(Trouble::VARIANTS, 0..=5))),
+        memo in select(vec![SuccessCache::None, SuccessCache::ByTask, SuccessCache::ByArguments]),
+        transport in proptest::option::of((0_u32..=3, some_time(), backoff(), any::<bool>(), subsequence(RetryTrigger::VARIANTS, 0..=5))),
         drift in proptest::option::weighted(0.2, (2_u32..=3, any::<bool>(), any::<bool>())),
         crash in proptest::option::weighted(0.2, (span(), span(), survival(), survival())),
     ) -> Strategy {
@@ -162,7 +163,7 @@ prop_compose! {
         let outages = outage.into_iter().map(|(from, long, silent)| Outage {
             from,
             until: from + long,
-            sees: if silent { OutageAnswer::Nothing } else { OutageAnswer::Unavailable },
+            sees: if silent { OutageResponse::Nothing } else { OutageResponse::Unavailable },
         });
         let pauses = pauses.into_iter().zip(1..).map(|(lasts, n)| Pause { pause: Call::new(n), lasts });
         FaultPlan {
@@ -182,11 +183,11 @@ prop_compose! {
         (in_progress, lock, unfinished) in (
             select(vec![InProgress::Conflict, InProgress::Wait, InProgress::BothRun]),
             prop_oneof![Just(Retention::Forever), span().prop_map(Retention::For)],
-            select(vec![Unfinished::InProgress, Unfinished::Success]),
+            select(vec![UnfinishedKey::InProgress, UnfinishedKey::Success]),
         ),
-        stores in select(vec![Stores::Successes, Stores::Everything]),
+        stores in select(vec![StoredOutcomes::Successes, StoredOutcomes::Everything]),
         repeat in select(vec![Repeat::Replay, Repeat::Conflict]),
-        recorded in select(vec![Recorded::WithEffect, Recorded::Before, Recorded::After]),
+        recorded in select(vec![KeyRecording::WithEffect, KeyRecording::Before, KeyRecording::After]),
         processing in prop_oneof![Just(SimDuration::ZERO), span()],
         (path, lag, by_key) in (select(vec![ReadPath::Works, ReadPath::Works, ReadPath::Fails, ReadPath::None]),
             prop_oneof![Just(SimDuration::ZERO), span()], any::<bool>()),

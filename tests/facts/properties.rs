@@ -7,7 +7,7 @@ use proptest::sample::select;
 use proptest::strategy::Strategy as _;
 use retryscope::challenge::Challenge;
 use retryscope::model::by_name::Preset;
-use retryscope::model::contract::{Contract, InProgress, Keys, Recorded, Retention};
+use retryscope::model::contract::{Contract, InProgress, KeyRecording, Keys, Retention};
 use retryscope::model::fault::{Call, CallFault, Copies, FaultPlan, MessageDelivery, RequestDelivery};
 use retryscope::model::gallery;
 use retryscope::model::json::from_str;
@@ -80,7 +80,7 @@ proptest! {
 
 /// Whether the contract guarantees at most one effect per stored key.
 fn keeps_keys(contract: &Contract) -> bool {
-    contract.locks_keys() && contract.lock == Retention::Forever && contract.recorded != Recorded::After
+    contract.locks_keys() && contract.lock == Retention::Forever && contract.recorded != KeyRecording::After
 }
 
 proptest! {
@@ -225,7 +225,7 @@ let mut tally = Tally::default();
         contract.retention = Retention::Forever;
         contract.lock = Retention::Forever;
         contract.in_progress = if contract.in_progress == InProgress::BothRun { InProgress::Wait } else { contract.in_progress };
-        contract.recorded = if contract.recorded == Recorded::After { Recorded::Before } else { contract.recorded };
+        contract.recorded = if contract.recorded == KeyRecording::After { KeyRecording::Before } else { contract.recorded };
         let others = scenario.others.iter_mut().filter_map(|other| other.strategy.as_mut());
         for strategy in std::iter::once(&mut scenario.strategy).chain(others) {
             strategy.key = KeyPolicy::PerIntent;

@@ -5,14 +5,14 @@ use std::sync::LazyLock;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use super::by_name::{Preset, is_usual, present, presets, schema, unnamed};
-pub use super::deprecated::Cents;
+pub use super::deprecated::{Cents, Prior, Recorded, Stores, Unfinished};
 use super::effect::Effect;
 use super::json;
 use super::task::Args;
 use super::text::Text;
 use super::time::SimDuration;
 
-mod words;
+mod describe;
 
 /// How the service handles idempotency keys, how long it takes, and which lookups it offers.
 ///
@@ -48,11 +48,11 @@ pub struct Contract {
     /// How a key is treated if a crash left it without an effect. Only applies if `recorded` is `before`.
     #[serde(default, skip_serializing_if = "is_usual")]
     #[cfg_attr(feature = "schema", schemars(!skip_serializing_if))]
-    pub unfinished: Unfinished,
+    pub unfinished: UnfinishedKey,
     /// Which outcomes are stored under the key.
     #[serde(default, skip_serializing_if = "is_usual")]
     #[cfg_attr(feature = "schema", schemars(!skip_serializing_if))]
-    pub stores: Stores,
+    pub stores: StoredOutcomes,
     /// The response to a repeat of a finished request.
     #[serde(default, skip_serializing_if = "is_usual")]
     #[cfg_attr(feature = "schema", schemars(!skip_serializing_if))]
@@ -60,7 +60,7 @@ pub struct Contract {
     /// When the key is stored, relative to the effect. This matters if the service crashes between the two.
     #[serde(default, skip_serializing_if = "is_usual")]
     #[cfg_attr(feature = "schema", schemars(!skip_serializing_if))]
-    pub recorded: Recorded,
+    pub recorded: KeyRecording,
     /// Processing time before the charge is committed.
     #[serde(default, skip_serializing_if = "is_usual")]
     #[cfg_attr(feature = "schema", schemars(!skip_serializing_if))]
@@ -72,7 +72,7 @@ pub struct Contract {
     /// Charges that are already in the ledger when the run starts.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[cfg_attr(feature = "schema", schemars(!skip_serializing_if, length(max = 100)))]
-    pub ledger: Vec<Prior>,
+    pub ledger: Vec<PriorCharge>,
     /// The documentation that this contract is based on.
     #[serde(default, deserialize_with = "present", skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "schema", schemars(with = "Source"))]
@@ -133,9 +133,9 @@ pub enum InProgress {
 
 /// How a key is treated if a crash left it without an effect.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "Unfinished"))]
 #[serde(rename_all = "kebab-case")]
-pub enum Unfinished {
+pub enum UnfinishedKey {
     /// As if its first request were still in progress.
     #[default]
     InProgress,
@@ -145,9 +145,9 @@ pub enum Unfinished {
 
 /// Which outcomes are stored under the key.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
-#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "Stores"))]
 #[serde(rename_all = "kebab-case")]
-pub enum Stores {
+pub enum StoredOutcomes {
     /// Only successes. A failed request can be retried.
     #[default]
     Successes,
@@ -169,9 +169,9 @@ pub enum Repeat {
 
 /// When the key is recorded.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
-#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "Recorded"))]
 #[serde(rename_all = "kebab-case")]
-pub enum Recorded {
+pub enum KeyRecording {
     /// In one transaction with the effect. After a crash there is neither.
     #[default]
     WithEffect,
@@ -216,9 +216,9 @@ pub enum ReadPath {
 
 /// The arguments of a charge that exists before the run and belongs to no task.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "Prior"))]
 #[serde(transparent)]
-pub struct Prior(pub Args);
+pub struct PriorCharge(pub Args);
 
 /// The documentation that a contract is based on.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -315,7 +315,7 @@ schema!(Retention, |generator| {
     schemars::json_schema!({ "anyOf": [{ "const": "forever" }, span] })
 });
 
-impl Prior {
+impl PriorCharge {
     /// Whether a look-alike lookup for `args` would match this charge.
     pub fn looks_like(&self, args: &Args, effect: &Effect) -> bool {
         effect.alike(&self.0) == effect.alike(args)

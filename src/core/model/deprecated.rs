@@ -1,6 +1,8 @@
 //! Names and entry points from earlier releases, re-exported at their original paths.
 #![allow(deprecated, reason = "these items refer to each other")]
 
+mod renamed;
+
 use std::fmt;
 
 use serde_json::{Map, Value};
@@ -18,7 +20,15 @@ use super::{
 #[deprecated(note = "amounts are plain `u64` cents")]
 pub use super::args::Cents;
 #[deprecated(note = "renamed")]
+pub use super::contract::{
+    KeyRecording as Recorded, PriorCharge as Prior, StoredOutcomes as Stores, UnfinishedKey as Unfinished,
+};
+#[deprecated(note = "renamed")]
+pub use super::fault::OutageResponse as OutageAnswer;
+#[deprecated(note = "renamed")]
 pub use super::kind::OutcomeKind as Kind;
+#[deprecated(note = "renamed")]
+pub use super::strategy::{RetryTrigger as Trouble, SuccessCache as Memo};
 #[deprecated(note = "renamed")]
 pub use super::time::SimDuration as Span;
 #[deprecated(note = "renamed")]
@@ -34,7 +44,7 @@ pub use super::{
 #[deprecated(note = "use `model::participants`")]
 pub mod cast {
     use crate::model::Scenario;
-    use crate::model::participants::{self, Numbered};
+    use crate::model::participants::{self, IdTable};
     pub use crate::model::participants::{AgentId, AgentSpec as Role, ArgsId, Participants as Cast, TaskId};
     use crate::model::task::Args;
 
@@ -49,7 +59,7 @@ pub mod cast {
 
     /// Each set of arguments with its task and intent key, indexed by [`ArgsId`].
     pub fn arguments(scenario: &Scenario) -> Vec<(TaskId, Args, String)> {
-        let keyed = Numbered::of(scenario).args.into_iter().zip(participants::arguments(scenario));
+        let keyed = IdTable::of(scenario).args.into_iter().zip(participants::arguments(scenario));
         keyed.map(|((task, args), named)| (task, args, named.key().to_owned())).collect()
     }
 }

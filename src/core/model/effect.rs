@@ -60,7 +60,7 @@ impl Effect {
     }
 
     /// The default vocabulary: "charge" if the arguments have an amount, otherwise "effect".
-    pub fn usual(args: &Args) -> &'static Self {
+    pub fn default_for(args: &Args) -> &'static Self {
         if args.amount_cents().is_some() { &CHARGE } else { &EFFECT }
     }
 
@@ -128,7 +128,7 @@ impl Effect {
     }
 
     /// The displayed arguments as a sentence suffix, such as `: acme, $49.00`. Empty if there are none.
-    pub fn in_detail(&self, args: &Args) -> String {
+    pub fn args_suffix(&self, args: &Args) -> String {
         let shown = self.shown(args).join(", ");
         if shown.is_empty() { shown } else { format!(": {shown}") }
     }
@@ -158,7 +158,7 @@ impl Effect {
     }
 
     /// Rewrites a built-in sentence about charges in this vocabulary. Do not pass user text.
-    pub fn say(&self, sentence: &str) -> String {
+    pub fn reword(&self, sentence: &str) -> String {
         if self.is_charge() && self.alike.is_empty() {
             return sentence.to_owned();
         }

@@ -10,12 +10,12 @@ use super::text::Text;
 use super::time::{SimDuration, Time};
 
 mod delivery;
-mod delivery_form;
+mod delivery_serde;
 mod file;
 
-pub use super::deprecated::{LookupFate, RequestFate, ResponseFate, ServiceFate};
+pub use super::deprecated::{LookupFate, OutageAnswer, RequestFate, ResponseFate, ServiceFate};
 pub use delivery::{Copies, LookupOutcome, MessageDelivery, RequestDelivery, ServiceOutcome};
-pub use delivery_form::DelayFields;
+pub use delivery_serde::DelayFields;
 
 /// A named fault plan.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -94,7 +94,7 @@ pub struct Outage {
     /// How the outage appears to a client.
     #[serde(default, skip_serializing_if = "is_usual")]
     #[cfg_attr(feature = "schema", schemars(!skip_serializing_if))]
-    pub sees: OutageAnswer,
+    pub sees: OutageResponse,
 }
 
 /// Fixes the length of one jittered backoff delay. This does not count as a fault, because the strategy allows it.
@@ -110,9 +110,9 @@ pub struct Pause {
 
 /// How an outage appears to a client.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
-#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "OutageAnswer"))]
 #[serde(rename_all = "kebab-case")]
-pub enum OutageAnswer {
+pub enum OutageResponse {
     /// HTTP 503: a definite refusal.
     #[default]
     Unavailable,
@@ -183,7 +183,7 @@ impl FaultPlan {
 
     /// How the service appears to clients at `at`, or `None` if it is up.
     #[inline]
-    pub fn outage(&self, at: Time) -> Option<OutageAnswer> {
+    pub fn outage(&self, at: Time) -> Option<OutageResponse> {
         let ms = at.as_ms();
         let down = |outage: &&Outage| (outage.from.as_ms()..outage.until.as_ms()).contains(&ms);
         self.outages.iter().find(down).map(|outage| outage.sees)
@@ -248,15 +248,15 @@ impl Fault {
 
 impl CallFault {
     fn describe(&self) -> String {
-        let clauses = [self.request.words("request"), self.service.words(), self.response.words("response")];
-        in_words(format!("call {}", self.call), clauses)
+        let clauses = [self.request.describe("request"), self.service.describe(), self.response.describe("response")];
+        describe_entry(format!("call {}", self.call), clauses)
     }
 }
 
 impl LookupFault {
     fn describe(&self) -> String {
-        let clauses = [self.request.words("lookup"), self.service.words(), self.response.words("result")];
-        in_words(format!("lookup {}", self.lookup), clauses)
+        let clauses = [self.request.describe("lookup"), self.service.describe(), self.response.describe("result")];
+        describe_entry(format!("lookup {}", self.lookup), clauses)
     }
 }
 
@@ -269,14 +269,14 @@ impl Pause {
 impl Outage {
     fn describe(&self) -> String {
         let sees = match self.sees {
-            OutageAnswer::Unavailable => "returns 503",
-            OutageAnswer::Nothing => "does not respond",
+            OutageResponse::Unavailable => "returns 503",
+            OutageResponse::Nothing => "does not respond",
         };
         format!("the service is down from {} to {} and {sees}", self.from.human(), self.until.human())
     }
 }
 
-fn in_words(what: String, clauses: [Option<String>; 3]) -> String {
+fn describe_entry(what: String, clauses: [Option<String>; 3]) -> String {
     let clauses: Vec<String> = clauses.into_iter().flatten().collect();
     if clauses.is_empty() { what + ": nothing goes wrong" } else { what + ": " + &clauses.join(", ") }
 }

@@ -33,14 +33,14 @@ mod de;
 mod deprecated;
 mod document;
 mod error;
-mod forms;
+mod helpers;
 
 pub use de::described;
 #[allow(deprecated, reason = "kept at its released path")]
 pub use deprecated::{Kind, Member, Node, Number, parse};
 pub use document::{BYTES_MAX, DEPTH_MAX, Document, WHOLE_MAX, utf8};
 pub use error::{Error, Errors, one_of, quote};
-pub use forms::{preset_or, text, text_or, whole};
+pub use helpers::{preset_or, text, text_or, whole};
 
 use serde::de::DeserializeOwned;
 use serde_json::Value;

@@ -43,7 +43,7 @@ impl OutcomeKind {
     }
 
     /// The display name and its explanation.
-    const fn told(self) -> (&'static str, &'static str) {
+    const fn wording(self) -> (&'static str, &'static str) {
         match self {
             Self::Right => ("right", "One charge, and the agent reports success."),
             Self::HonestUnknown => ("honest unknown", "The agent reports that it does not know, which is correct."),
@@ -57,12 +57,12 @@ impl OutcomeKind {
 
     /// The display name, such as `quiet duplicate`.
     pub const fn words(self) -> &'static str {
-        self.told().0
+        self.wording().0
     }
 
     /// A one-sentence explanation.
     pub const fn meaning(self) -> &'static str {
-        self.told().1
+        self.wording().1
     }
 }
 

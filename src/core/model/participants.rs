@@ -57,11 +57,11 @@ pub struct Participants<'a> {
     pub scenario: &'a Scenario,
     first_agent: AgentSpec<'a>,
     /// `None` in the common case (one agent, no drift, an empty ledger), which avoids allocating.
-    more: Option<Box<More<'a>>>,
+    more: Option<Box<Extended<'a>>>,
 }
 
 #[derive(Clone, Debug)]
-struct More<'a> {
+struct Extended<'a> {
     others: Vec<AgentSpec<'a>>,
     classes: ArgsClasses,
     /// For each pre-existing charge, the [`ArgsClass::look_alike`] class that it matches.
@@ -161,7 +161,7 @@ impl<'a> Participants<'a> {
 
     #[cold]
     fn numbered(scenario: &'a Scenario) -> Self {
-        let Numbered { tasks, args, mut agents } = Numbered::of(scenario);
+        let IdTable { tasks, args, mut agents } = IdTable::of(scenario);
         let first_agent = agents.remove(0);
         let class = |(task, own): &(TaskId, Args)| {
             let task = tasks[task.index()];
@@ -175,12 +175,12 @@ impl<'a> Participants<'a> {
             ArgsClass { look_alike, fingerprint: first(&|other| other == own) }
         };
         let classes = ArgsClasses { classes: args.iter().map(class).collect(), customers: Vec::new() };
-        let like = |prior: &super::contract::Prior| {
+        let like = |prior: &super::contract::PriorCharge| {
             let like = |(task, own): &(TaskId, Args)| prior.looks_like(own, tasks[task.index()].effect());
             args.iter().position(like).map(number)
         };
         let priors = scenario.contract.ledger.iter().map(like).collect();
-        Self { scenario, first_agent, more: Some(Box::new(More { others: agents, classes, priors })) }
+        Self { scenario, first_agent, more: Some(Box::new(Extended { others: agents, classes, priors })) }
     }
 
     /// All agents, in scenario order.
@@ -218,16 +218,16 @@ impl<'a> Participants<'a> {
 }
 
 /// Tasks, arguments and agents, each indexed by id.
-pub(super) struct Numbered<'a> {
+pub(super) struct IdTable<'a> {
     tasks: Vec<&'a Task>,
     pub(super) args: Vec<(TaskId, Args)>,
     agents: Vec<AgentSpec<'a>>,
 }
 
-impl<'a> Numbered<'a> {
+impl<'a> IdTable<'a> {
     pub(super) fn of(scenario: &'a Scenario) -> Self {
         let mut all = Self { tasks: Vec::new(), args: Vec::new(), agents: Vec::new() };
-        for (task, strategy, starts_at) in scenario.players().take(Scenario::AGENTS_MAX) {
+        for (task, strategy, starts_at) in scenario.all_agent_settings().take(Scenario::AGENTS_MAX) {
             let task_id = TaskId(number(place(&mut all.tasks, |known| known.id == task.id, || task)));
             let mut numbered = |of: Args| {
                 let known = |(task, known): &(TaskId, Args)| *task == task_id && *known == of;
@@ -266,7 +266,7 @@ impl NamedArgs {
 
 /// A scenario's arguments, indexed by [`ArgsId`].
 pub fn arguments(scenario: &Scenario) -> Vec<NamedArgs> {
-    let Numbered { tasks, args, .. } = Numbered::of(scenario);
+    let IdTable { tasks, args, .. } = IdTable::of(scenario);
     let named = |(task, args): (TaskId, Args)| {
         let task = tasks[task.index()];
         NamedArgs::new(args, (task.id.clone(), task.tool.clone()))

@@ -48,7 +48,7 @@ pub struct Scenario {
     #[serde(default)]
     pub network: Network,
     /// How long messages can still arrive after the last report. Work in progress at that point still finishes.
-    #[serde(default = "usual_horizon")]
+    #[serde(default = "default_horizon")]
     pub horizon: SimDuration,
     /// Random seed, for jitter and random delays.
     #[serde(default, skip_serializing_if = "is_usual")]
@@ -147,7 +147,7 @@ pub struct Network {
     pub latency: SimDuration,
 }
 
-const fn usual_horizon() -> SimDuration {
+const fn default_horizon() -> SimDuration {
     Scenario::HORIZON
 }
 
@@ -184,7 +184,7 @@ impl Scenario {
     }
 
     /// A copy whose horizon is long enough for a message delayed by `latest` to arrive.
-    pub fn reaching(&self, latest: SimDuration) -> Self {
+    pub fn with_horizon_for(&self, latest: SimDuration) -> Self {
         Self { horizon: self.horizon.max(latest), ..self.clone() }
     }
 
@@ -194,7 +194,7 @@ impl Scenario {
     }
 
     /// The scenario as JSON with presets expanded, so that their fields can be edited.
-    pub fn written_out(&self) -> Value {
+    pub fn to_expanded_json(&self) -> Value {
         fn plain(part: &impl Serialize) -> Value {
             serde_json::to_value(part).expect("a scenario is plain JSON")
         }
@@ -211,7 +211,7 @@ impl Scenario {
     }
 
     /// The task, strategy and start time of agent `n`, from 0. Panics if there is no such agent.
-    pub fn player(&self, n: usize) -> (&Task, &Strategy, SimDuration) {
+    pub fn agent_settings(&self, n: usize) -> (&Task, &Strategy, SimDuration) {
         let other = n.checked_sub(1).map(|n| &self.others[n]);
         let task = other.and_then(|other| other.task.as_ref()).unwrap_or(&self.task);
         let strategy = other.and_then(|other| other.strategy.as_ref()).unwrap_or(&self.strategy);
@@ -219,13 +219,13 @@ impl Scenario {
     }
 
     /// The task, strategy and start time of each agent.
-    pub fn players(&self) -> impl Iterator<Item = (&Task, &Strategy, SimDuration)> {
-        (0..=self.others.len()).map(|n| self.player(n))
+    pub fn all_agent_settings(&self) -> impl Iterator<Item = (&Task, &Strategy, SimDuration)> {
+        (0..=self.others.len()).map(|n| self.agent_settings(n))
     }
 
     /// Whether any backoff has jitter, in which case one run is only a sample.
     pub fn has_jitter(&self) -> bool {
-        let mut backoffs = self.players().flat_map(|(_, strategy, _)| {
+        let mut backoffs = self.all_agent_settings().flat_map(|(_, strategy, _)| {
             strategy.transport.iter().map(|transport| transport.backoff).chain([strategy.backoff])
         });
         backoffs.any(|backoff| backoff.jitter != Jitter::None)
@@ -234,7 +234,7 @@ impl Scenario {
     /// The distinct tasks, in order of first appearance.
     pub fn tasks(&self) -> Vec<&Task> {
         let mut tasks: Vec<&Task> = Vec::new();
-        for (task, ..) in self.players() {
+        for (task, ..) in self.all_agent_settings() {
             if tasks.iter().all(|known| known.id != task.id) {
                 tasks.push(task);
             }

@@ -11,12 +11,12 @@ use super::text::Text;
 use super::time::SimDuration;
 
 mod backoff;
+mod describe;
 mod retry_on;
-mod words;
 
-pub use super::deprecated::OnRefused;
+pub use super::deprecated::{Memo, OnRefused, Trouble};
 pub use backoff::{Backoff, Factor, Jitter};
-pub use retry_on::{RetryOn, Trouble};
+pub use retry_on::{RetryOn, RetryTrigger};
 
 /// The agent's retry policy.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -32,14 +32,14 @@ pub struct Strategy {
     #[serde(default)]
     pub verify: Verify,
     /// The maximum number of attempts.
-    #[serde(default = "three")]
+    #[serde(default = "default_max_attempts")]
     pub max_attempts: Attempts,
     /// How long an attempt or lookup waits for a response; at least 1 ms.
-    #[serde(default = "patience", deserialize_with = "SimDuration::deserialize_nonzero")]
+    #[serde(default = "default_timeout", deserialize_with = "SimDuration::deserialize_nonzero")]
     #[cfg_attr(feature = "schema", schemars(schema_with = "SimDuration::schema_nonzero"))]
     pub timeout: SimDuration,
     /// The delay after an unsuccessful attempt, before verifying or retrying.
-    #[serde(default = "a_second")]
+    #[serde(default = "default_backoff")]
     pub backoff: Backoff,
     /// The action when the service refuses the request's key or arguments.
     #[serde(default)]
@@ -82,7 +82,7 @@ pub struct Strategy {
     /// A client-side cache of successes. All agents that use the cache share it, and it survives crashes.
     #[serde(default, skip_serializing_if = "is_usual")]
     #[cfg_attr(feature = "schema", schemars(!skip_serializing_if))]
-    pub memo: Memo,
+    pub memo: SuccessCache,
     /// Automatic retries in an SDK or HTTP client below the agent.
     #[serde(default, deserialize_with = "present", skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "schema", schemars(with = "Transport"))]
@@ -144,7 +144,7 @@ impl Verify {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
-#[cfg_attr(feature = "schema", schemars(transform = both_words_for_failing))]
+#[cfg_attr(feature = "schema", schemars(transform = add_failed_alias))]
 pub enum Reaction {
     /// Back off, verify if configured, then retry if attempts are left.
     #[default]
@@ -162,7 +162,7 @@ pub enum Reaction {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
-#[cfg_attr(feature = "schema", schemars(transform = both_words_for_failing))]
+#[cfg_attr(feature = "schema", schemars(transform = add_failed_alias))]
 pub enum OnExhausted {
     /// Report `failed`. Also accepted as `failed`.
     #[default]
@@ -176,9 +176,9 @@ pub enum OnExhausted {
 
 /// How the client caches successes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
-#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "Memo"))]
 #[serde(rename_all = "kebab-case")]
-pub enum Memo {
+pub enum SuccessCache {
     /// No cache.
     #[default]
     None,
@@ -254,21 +254,21 @@ pub enum Survival {
 
 /// Adds the alias `failed` for `fail`, which `schemars` does not derive.
 #[cfg(feature = "schema")]
-fn both_words_for_failing(schema: &mut schemars::Schema) {
+fn add_failed_alias(schema: &mut schemars::Schema) {
     if let Some(Value::Array(words)) = schema.get_mut("oneOf") {
         words.push(serde_json::json!({ "type": "string", "const": "failed", "description": "The same as fail." }));
     }
 }
 
-const fn three() -> Attempts {
+const fn default_max_attempts() -> Attempts {
     Attempts::new(3)
 }
 
-const fn patience() -> SimDuration {
+const fn default_timeout() -> SimDuration {
     SimDuration::secs(30)
 }
 
-const fn a_second() -> Backoff {
+const fn default_backoff() -> Backoff {
     Backoff::fixed(SimDuration::secs(1))
 }
 

@@ -28,7 +28,7 @@ pub struct Task {
 impl Task {
     /// The vocabulary for this task's side effect, with the default applied.
     pub fn effect(&self) -> &Effect {
-        self.effect.as_ref().unwrap_or_else(|| Effect::usual(&self.args))
+        self.effect.as_ref().unwrap_or_else(|| Effect::default_for(&self.args))
     }
 }
 

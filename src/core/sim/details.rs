@@ -33,10 +33,10 @@ pub fn of(trace: &Trace, with_future: bool) -> Vec<Paragraph> {
     }
     let contract = &scenario.contract;
     if trace.knows_promise() {
-        all.push(("Service", format!("{}: {}.", shown(&contract.name), effect.say(&contract.describe()))));
+        all.push(("Service", format!("{}: {}.", shown(&contract.name), effect.reword(&contract.describe()))));
         let (source, unsaid) = sources(contract);
         all.extend(source.into_iter().chain(unsaid).map(|said| ("", said)));
-        all.push(("", effect.say(&key_reuse(contract))));
+        all.push(("", effect.reword(&key_reuse(contract))));
     } else {
         all.push(("Service", "Its idempotency contract is unknown.".to_owned()));
     }
@@ -54,7 +54,7 @@ fn outcome(trace: &Trace) -> String {
         return capital(&said) + ".";
     }
     let of_one = |kind: OutcomeKind| {
-        format!("{}. {}", capital(kind.words()), trace.scenario().task.effect().say(kind.meaning()))
+        format!("{}. {}", capital(kind.words()), trace.scenario().task.effect().reword(kind.meaning()))
     };
     match trace.kinds().as_slice() {
         [kind] => of_one(*kind),
@@ -82,7 +82,7 @@ fn agents(trace: &Trace) -> Vec<Paragraph> {
             // A real client's strategy is unknown.
             all.push(("Observed", format!("{}. This run was not simulated.", observed.source)));
         } else if let Some(strategy) = other.map_or(Some(&scenario.strategy), |other| other.strategy.as_ref()) {
-            let said = task.effect().say(&strategy.describe());
+            let said = task.effect().reword(&strategy.describe());
             let whose = if other.is_some() { format!("{who}: ") } else { String::new() };
             all.push(("Strategy", format!("{whose}{}. {said}", capital(&shown(&strategy.title())))));
         }

@@ -6,7 +6,7 @@ use super::{DrawnPause, Run};
 use crate::model::contract::ReadPath;
 use crate::model::draw::{self, Stream};
 use crate::model::participants::AgentSpec;
-use crate::model::strategy::{KeyPolicy, Memo, OnExhausted, Reaction, Survival, Trouble, Verify};
+use crate::model::strategy::{KeyPolicy, OnExhausted, Reaction, RetryTrigger, SuccessCache, Survival, Verify};
 use crate::model::{SimDuration, Time};
 use crate::trace::{Answer, Key, MessageId, Recorder, Refusal, Report, What};
 
@@ -20,7 +20,7 @@ impl<R: Recorder> Run<'_, R> {
         match self.agent.doing {
             Doing::Starting => self.start_attempt(),
             Doing::Attempting(_) | Doing::Resending if self.now >= self.attempt_ends_at() => self.time_out(),
-            Doing::Attempting(call) if self.may_resend(Trouble::Timeout) => self.resend(call, SimDuration::ZERO),
+            Doing::Attempting(call) if self.may_resend(RetryTrigger::Timeout) => self.resend(call, SimDuration::ZERO),
             Doing::Attempting(_) => self.time_out(),
             Doing::Resending => self.send_again(),
             Doing::Pausing => self.verify_or_go_on(),
@@ -43,7 +43,7 @@ impl<R: Recorder> Run<'_, R> {
             Some(drift) if nth >= drift.from_attempt.get() => drifted,
             _ => args,
         };
-        if strategy.memo != Memo::None && self.remembers() {
+        if strategy.memo != SuccessCache::None && self.remembers() {
             self.record(self.id, What::Remembered);
             return self.report(Report::Completed);
         }
@@ -106,21 +106,21 @@ impl<R: Recorder> Run<'_, R> {
         }
         self.record(self.id, What::Arrived(message));
         let strategy = self.spec.strategy;
-        let (reaction, trouble) = match answer {
+        let (reaction, trigger) = match answer {
             Answer::Success { .. } => return self.succeed(),
-            Answer::Error { .. } => (strategy.on_server_error, Some(Trouble::ServerError)),
-            Answer::Broken { .. } => (strategy.on_reset, Some(Trouble::Reset)),
+            Answer::Error { .. } => (strategy.on_server_error, Some(RetryTrigger::ServerError)),
+            Answer::Broken { .. } => (strategy.on_reset, Some(RetryTrigger::Reset)),
             Answer::Refused(refusal) => match refusal {
                 Refusal::KeyReused | Refusal::KeyMissing | Refusal::KeyNotTaken | Refusal::Status { .. } => {
                     (strategy.on_refused, None)
                 }
-                Refusal::InProgress | Refusal::AlreadyUsed => (strategy.on_conflict, Some(Trouble::Conflict)),
-                Refusal::Unavailable => (strategy.on_unavailable, Some(Trouble::ServerError)),
-                Refusal::RateLimited { .. } => (strategy.on_unavailable, Some(Trouble::TooMany)),
+                Refusal::InProgress | Refusal::AlreadyUsed => (strategy.on_conflict, Some(RetryTrigger::Conflict)),
+                Refusal::Unavailable => (strategy.on_unavailable, Some(RetryTrigger::ServerError)),
+                Refusal::RateLimited { .. } => (strategy.on_unavailable, Some(RetryTrigger::TooMany)),
             },
         };
         let refusal = if let Answer::Refused(refusal) = answer { Some(refusal) } else { None };
-        if trouble.is_some_and(|trouble| self.may_resend(trouble)) {
+        if trigger.is_some_and(|trigger| self.may_resend(trigger)) {
             return self.resend(call, asked_to_wait(refusal));
         }
         self.react(reaction, refusal);
@@ -129,7 +129,7 @@ impl<R: Recorder> Run<'_, R> {
     // ── Transport-level retries ──────────────────────────────────────────────────────────────────
 
     #[inline]
-    fn may_resend(&self, after: Trouble) -> bool {
+    fn may_resend(&self, after: RetryTrigger) -> bool {
         let transport = self.spec.strategy.transport.as_ref();
         transport.is_some_and(|transport| self.agent.resent < transport.retries.get() && transport.retry_on.has(after))
     }
@@ -273,7 +273,7 @@ impl<R: Recorder> Run<'_, R> {
 
     #[inline]
     fn succeed(&mut self) {
-        if self.spec.strategy.memo != Memo::None {
+        if self.spec.strategy.memo != SuccessCache::None {
             self.state.memo.push((self.spec.task, self.agent.args));
         }
         self.report(Report::Completed);
@@ -285,9 +285,9 @@ impl<R: Recorder> Run<'_, R> {
         let AgentSpec { strategy, task: own, .. } = *self.spec;
         let fingerprint = self.classes.of(self.agent.args).fingerprint;
         self.state.memo.iter().any(|(task, args)| match strategy.memo {
-            Memo::None => false,
-            Memo::ByTask => *task == own,
-            Memo::ByArguments => self.classes.of(*args).fingerprint == fingerprint,
+            SuccessCache::None => false,
+            SuccessCache::ByTask => *task == own,
+            SuccessCache::ByArguments => self.classes.of(*args).fingerprint == fingerprint,
         })
     }
 

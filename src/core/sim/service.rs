@@ -3,8 +3,8 @@
 use super::Run;
 use super::queue::{Due, Looked, LookupQuery, Pending, PendingCall};
 use super::store::{Entry, Row, Ruling, State};
-use crate::model::contract::{ReadPath, Recorded, Stores};
-use crate::model::fault::{LookupOutcome, OutageAnswer, ServiceOutcome};
+use crate::model::contract::{KeyRecording, ReadPath, StoredOutcomes};
+use crate::model::fault::{LookupOutcome, OutageResponse, ServiceOutcome};
 use crate::model::{AgentId, SimDuration};
 use crate::trace::{Answer, ChargeId, Key, MessageId, Recorder, Refusal, What};
 
@@ -76,8 +76,8 @@ impl<R: Recorder> Run<'_, R> {
             && let Some(sees) = self.faults.outage(self.now)
         {
             match sees {
-                OutageAnswer::Unavailable => self.refuse(agent, request, pending.call, Refusal::Unavailable),
-                OutageAnswer::Nothing => self.record(agent, What::Unheard { message: request }),
+                OutageResponse::Unavailable => self.refuse(agent, request, pending.call, Refusal::Unavailable),
+                OutageResponse::Nothing => self.record(agent, What::Unheard { message: request }),
             }
             return true;
         }
@@ -146,7 +146,7 @@ impl<R: Recorder> Run<'_, R> {
     #[cold]
     fn conclude_badly(&mut self, agent: AgentId, request: MessageId, call: u32, outcome: ServiceOutcome) {
         let pending = self.pending(call);
-        let stores_errors = self.scenario.contract.stores == Stores::Everything;
+        let stores_errors = self.scenario.contract.stores == StoredOutcomes::Everything;
         match outcome {
             ServiceOutcome::Crash => return self.crash(agent, request, pending),
             ServiceOutcome::ErrorAfter => {
@@ -163,13 +163,14 @@ impl<R: Recorder> Run<'_, R> {
 
     /// Crashes at the commit. If key and effect are stored separately, only the first of them survives.
     fn crash(&mut self, agent: AgentId, request: MessageId, pending: PendingCall) {
-        let key_recorded = self.scenario.contract.recorded == Recorded::Before && self.key_to_store(pending).is_some();
+        let key_recorded =
+            self.scenario.contract.recorded == KeyRecording::Before && self.key_to_store(pending).is_some();
         if key_recorded {
             self.settle(request, pending, State::Stuck);
         } else {
             self.state.store.forget(self.key_to_store(pending), request);
         }
-        if self.scenario.contract.recorded == Recorded::After {
+        if self.scenario.contract.recorded == KeyRecording::After {
             self.commit(agent, request, pending);
         }
         self.record(agent, What::ServiceCrashed { request, key_recorded });
@@ -191,7 +192,7 @@ impl<R: Recorder> Run<'_, R> {
         let query = self.state.queries[number as usize - 1];
         self.record(agent, What::Arrived(lookup));
         let outage = self.faults.outage(self.now);
-        if outage == Some(OutageAnswer::Nothing) {
+        if outage == Some(OutageResponse::Nothing) {
             return self.record(agent, What::Unheard { message: lookup });
         }
         let reads = self.scenario.contract.reads;

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::queue::LookupQuery;
-use crate::model::contract::{Contract, InProgress, Keys, Mismatch, Repeat, Retention, Unfinished};
+use crate::model::contract::{Contract, InProgress, Keys, Mismatch, Repeat, Retention, UnfinishedKey};
 use crate::model::participants::ArgsClasses;
 use crate::model::{SimDuration, Time};
 use crate::trace::{Answer, ChargeId, Key, MessageId, Refusal};
@@ -68,7 +68,7 @@ impl Entry {
     fn is_in_progress(&self, contract: &Contract) -> bool {
         match self.state {
             State::Running { .. } => true,
-            State::Stuck => contract.unfinished == Unfinished::InProgress,
+            State::Stuck => contract.unfinished == UnfinishedKey::InProgress,
             State::Charged(_) | State::Failed => false,
         }
     }
@@ -118,7 +118,7 @@ impl Store {
         }
         match (known.state, contract.repeat) {
             (State::Running { until }, _) => Self::rule_in_progress(contract, known, Some(until)),
-            (State::Stuck, _) if contract.unfinished == Unfinished::InProgress => {
+            (State::Stuck, _) if contract.unfinished == UnfinishedKey::InProgress => {
                 Self::rule_in_progress(contract, known, None)
             }
             (State::Charged(charge), Repeat::Replay) => Ruling::Replay(Some(charge)),

@@ -6,7 +6,7 @@ pub use super::deprecated::Kind;
 use super::story::{key_words, plain, with_key};
 use super::world::{Attempt, AttemptEnd, Charge, Lookup, LookupEnd};
 use super::{Answer, ChargeId, Event, Message, Payload, Snapshot, Trace, What};
-use crate::model::contract::{InProgress, Keys, Recorded, Retention};
+use crate::model::contract::{InProgress, KeyRecording, Keys, Retention};
 use crate::model::text::capital;
 use crate::model::{AgentId, Effect, SimDuration, Time};
 
@@ -94,7 +94,9 @@ fn why_forgotten(trace: &Trace, charge: &Charge, before: &Charge) -> String {
         {
             "the service checked the key before the first request had finished".to_owned()
         }
-        _ if contract.recorded == Recorded::After => "the service had crashed before it recorded the key".to_owned(),
+        _ if contract.recorded == KeyRecording::After => {
+            "the service had crashed before it recorded the key".to_owned()
+        }
         _ => "the service did not find the key".to_owned(),
     }
 }

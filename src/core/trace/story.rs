@@ -4,8 +4,8 @@ use strum::IntoStaticStr;
 
 use super::event::{agent_event, attempt_event, ledger_event, service_event};
 use super::{Answer, Charge, ChargeId, Delivery, Event, Key, Message, MessageId, Notice, Payload, Trace, What};
-use crate::model::contract::{Retention, Unfinished};
-use crate::model::strategy::{KeyPolicy, Memo};
+use crate::model::contract::{Retention, UnfinishedKey};
+use crate::model::strategy::{KeyPolicy, SuccessCache};
 use crate::model::task::Args;
 use crate::model::text::capital;
 use crate::model::{Effect, SimDuration, Time};
@@ -115,7 +115,7 @@ pub(super) fn plain(trace: &Trace, event: &Event) -> String {
             format!("The service {} for {label}: {charge}.{nth}", effect.does(args))
         }
         What::Stood { charge } => {
-            format!("{charge} is already in the ledger at the start{}.", effect.in_detail(args))
+            format!("{charge} is already in the ledger at the start{}.", effect.args_suffix(args))
         }
         What::Began { request, until } => began(trace, event.at, request, until),
         What::Held { until: Some(until), .. } => {
@@ -137,8 +137,12 @@ pub(super) fn plain(trace: &Trace, event: &Event) -> String {
             format!("The agent cannot verify attempt {attempt}: there is no way to look up the {noun}.")
         }
         What::Remembered => match trace.strategy_of(event.agent).memo {
-            Memo::ByArguments => "The agent has a cached success for the same arguments, and sends nothing.".to_owned(),
-            Memo::ByTask | Memo::None => "The agent has a cached success for this task, and sends nothing.".to_owned(),
+            SuccessCache::ByArguments => {
+                "The agent has a cached success for the same arguments, and sends nothing.".to_owned()
+            }
+            SuccessCache::ByTask | SuccessCache::None => {
+                "The agent has a cached success for this task, and sends nothing.".to_owned()
+            }
         },
         What::Resending { attempt, until } => {
             format!("The transport layer schedules a resend of request {attempt} for {until}, unseen by the agent.")
@@ -214,7 +218,7 @@ fn crashed(trace: &Trace, event: &Event, request: MessageId, key_recorded: bool)
     let left = if key_recorded {
         let effect = trace.task_of(event.agent).effect();
         let lock = locked_until(trace, arrival(trace, request, event.at), request);
-        let keeps_out = trace.scenario().contract.unfinished == Unfinished::InProgress;
+        let keeps_out = trace.scenario().contract.unfinished == UnfinishedKey::InProgress;
         let lock = lock.filter(|until| keeps_out && *until > event.at);
         let lock = lock.map_or_else(String::new, |until| format!(" The key stays locked until {until}."));
         format!("The idempotency key is recorded, but the {} is not {}.{lock}", effect.noun, effect.made())

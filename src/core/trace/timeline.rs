@@ -11,7 +11,7 @@ use super::log::{Log, count_work};
 use super::outcome::Tally;
 use super::state::{End, State};
 use super::world::{Attempt, Belief, Charge, Gap, Lookup};
-use crate::model::contract::{Contract, Retention, Stores, Unfinished};
+use crate::model::contract::{Contract, Retention, StoredOutcomes, UnfinishedKey};
 use crate::model::{ArgsId, SimDuration, TaskId, Time};
 
 /// The number of events between checkpoints.
@@ -190,13 +190,13 @@ impl Timeline {
             What::Failed { request, replayed } => {
                 self.deed(at, place, true, false);
                 self.unlock(at, request);
-                if !replayed && contract.stores == Stores::Everything {
+                if !replayed && contract.stores == StoredOutcomes::Everything {
                     self.keep_key(log, at, request, contract);
                 }
             }
             What::ServiceCrashed { request, key_recorded } => {
                 self.deed(at, place, true, false);
-                if key_recorded && contract.unfinished == Unfinished::InProgress {
+                if key_recorded && contract.unfinished == UnfinishedKey::InProgress {
                     self.lock(log, at, request, contract);
                 } else {
                     self.unlock(at, request);

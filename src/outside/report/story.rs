@@ -93,7 +93,7 @@ fn ending(out: &mut impl Write, run: &Trace) -> fmt::Result {
         let meaning = if kind == OutcomeKind::QuietDuplicate {
             format!("The agent reports success, so the extra {} goes unnoticed.", effect.noun)
         } else {
-            effect.say(kind.meaning())
+            effect.reword(kind.meaning())
         };
         writeln!(out, "Outcome{whose}: {kind}. {meaning}")?;
     }
@@ -108,7 +108,7 @@ fn whose(run: &Trace, of: &str, task: &Name) -> String {
 fn entry(run: &Trace, charge: &Charge) -> String {
     let effect = run.task_of(charge.agent).effect();
     if charge.task.is_none() {
-        return format!("{} (pre-existing){}.", charge.id, effect.in_detail(run.args_of(charge)));
+        return format!("{} (pre-existing){}.", charge.id, effect.args_suffix(run.args_of(charge)));
     }
     let mut what = effect.shown(run.args(charge.args));
     let key = match charge.key {

@@ -113,9 +113,9 @@ pub enum LookupOutcome {
 }
 
 impl RequestDelivery {
-    pub(super) fn words(self, what: &str) -> Option<String> {
+    pub(super) fn describe(self, what: &str) -> Option<String> {
         match self {
-            Self::Once(one) => one.words(what),
+            Self::Once(one) => one.describe(what),
             Self::Copied { copies, apart } => {
                 let times = match copies.get() {
                     2 => "twice".to_owned(),
@@ -134,7 +134,7 @@ impl RequestDelivery {
 
 impl MessageDelivery {
     /// Describes the fault for a message called `what`, or returns `None` for normal delivery.
-    pub(super) fn words(self, what: &str) -> Option<String> {
+    pub(super) fn describe(self, what: &str) -> Option<String> {
         match self {
             Self::Delivered => None,
             Self::Lost => Some(format!("the {what} is lost")),
@@ -162,7 +162,7 @@ impl ServiceOutcome {
     /// The longest `Retry-After`. Events store it as 16-bit seconds.
     pub const RETRY_AFTER_MAX: Span = Span::hours(18);
 
-    pub(super) fn words(self) -> Option<String> {
+    pub(super) fn describe(self) -> Option<String> {
         Some(match self {
             Self::Works => return None,
             Self::ErrorBefore => "the service fails before the commit".to_owned(),
@@ -178,7 +178,7 @@ impl ServiceOutcome {
 }
 
 impl LookupOutcome {
-    pub(super) fn words(self) -> Option<String> {
+    pub(super) fn describe(self) -> Option<String> {
         match self {
             Self::Works => None,
             Self::Error => Some("the read fails".to_owned()),

@@ -139,9 +139,9 @@ impl<'de> MapAccess<'de> for Members<'de> {
 struct Variant<'de> {
     name: &'de str,
     /// The variant's data, or `None` if it was written as a plain string.
-    holds: Option<&'de Value>,
+    data: Option<&'de Value>,
     /// Whether the data is nested under the variant's name, which then belongs in error paths.
-    is_under: bool,
+    is_nested: bool,
 }
 
 impl<'de> Variant<'de> {
@@ -152,17 +152,17 @@ impl<'de> Variant<'de> {
             Value::Object(map) if by_member => {
                 let mut members = variants.iter().filter(|variant| map.contains_key(**variant));
                 let number = match (members.next(), members.next()) {
-                    (Some(name), None) => return Ok(Self { name, holds: Some(value), is_under: false }),
+                    (Some(name), None) => return Ok(Self { name, data: Some(value), is_nested: false }),
                     (None, _) => "none",
                     _ => "several",
                 };
                 Err(Error::found(format_args!("{number} of these fields"), format_args!("one of {}", one_of(variants))))
             }
             other if by_member => Err(no_object(other)),
-            Value::String(name) => Ok(Self { name, holds: None, is_under: false }),
+            Value::String(name) => Ok(Self { name, data: None, is_nested: false }),
             other => match other.as_object().map(|map| (map.len(), map.iter().next())) {
-                Some((1, Some((name, holds)))) if !holds.is_null() => {
-                    Ok(Self { name, holds: Some(holds), is_under: true })
+                Some((1, Some((name, data)))) if !data.is_null() => {
+                    Ok(Self { name, data: Some(data), is_nested: true })
                 }
                 _ => Err(Error::found(described(other), one_of(variants))),
             },
@@ -179,9 +179,9 @@ impl<'de> MapAccess<'de> for Variant<'de> {
 
     fn next_value_seed<V: DeserializeSeed<'de>>(&mut self, seed: V) -> Result<V::Value, Error> {
         // A unit variant deserializes from null.
-        seed.deserialize(Strict(self.holds.unwrap_or(&Value::Null))).map_err(|error| match self.holds {
+        seed.deserialize(Strict(self.data.unwrap_or(&Value::Null))).map_err(|error| match self.data {
             None => Error::found("a plain string", "an object"),
-            Some(_) if self.is_under => error.in_member(self.name),
+            Some(_) if self.is_nested => error.in_member(self.name),
             Some(_) => error,
         })
     }

@@ -56,7 +56,7 @@ impl<'a> Document<'a> {
     /// caused are not reported.
     pub fn read_at<T: DeserializeOwned>(&self, path: &str) -> Result<T, Errors> {
         let mut rest = None;
-        let mut taken = Vec::<String>::new();
+        let mut removed = Vec::<String>::new();
         let mut errors = Vec::new();
         loop {
             let value = rest.as_ref().unwrap_or(&self.value);
@@ -68,17 +68,20 @@ impl<'a> Document<'a> {
             };
             let copy = rest.get_or_insert_with(|| self.value.clone());
             let missing = at(copy, &error.path).is_none();
-            let away = if missing { parent(&error.path) } else { member(&error.path) }.to_owned();
-            let spoilt = taken.iter().any(|gone| after(gone, &error.path).is_some())
-                || missing && errors.iter().any(|said: &Error| said.hints_at(&error.path));
-            if !spoilt {
+            let to_remove = if missing { parent(&error.path) } else { member(&error.path) }.to_owned();
+            let is_follow_on = removed.iter().any(|gone| after(gone, &error.path).is_some())
+                || missing && errors.iter().any(|reported: &Error| reported.hints_at(&error.path));
+            if !is_follow_on {
                 error.at = Some(self.place(&error.path, error.is_of_name));
                 errors.push(error);
             }
-            if errors.len() == ERRORS_MAX || after(&away, path).is_none_or(str::is_empty) || !take(copy, &away) {
+            if errors.len() == ERRORS_MAX
+                || after(&to_remove, path).is_none_or(str::is_empty)
+                || !take(copy, &to_remove)
+            {
                 break;
             }
-            taken.push(away);
+            removed.push(to_remove);
         }
         Err(errors.into())
     }
@@ -214,10 +217,10 @@ impl<'a> Source<'a> {
 }
 
 /// [`Document::parse`] validates the syntax before anything else.
-const SEEN_TO: &str = "the syntax was already validated";
+const VALIDATED: &str = "the syntax was already validated";
 
 pub(super) fn items(raw: &RawValue) -> Vec<&RawValue> {
-    serde_json::from_str(raw.get()).expect(SEEN_TO)
+    serde_json::from_str(raw.get()).expect(VALIDATED)
 }
 
 /// The raw fields of an object, including duplicates.
@@ -232,7 +235,7 @@ pub(super) fn members(raw: &RawValue) -> Vec<(&RawValue, &RawValue)> {
             std::iter::from_fn(|| map.next_entry().transpose()).collect()
         }
     }
-    serde_json::Deserializer::from_str(raw.get()).deserialize_map(Pairs).expect(SEEN_TO)
+    serde_json::Deserializer::from_str(raw.get()).deserialize_map(Pairs).expect(VALIDATED)
 }
 
 fn string(raw: &RawValue) -> Result<String, Error> {
@@ -298,16 +301,16 @@ fn syntax(text: &str, error: &serde_json::Error) -> Error {
     ];
     let line_start: usize = text.split_inclusive('\n').take(error.line().saturating_sub(1)).map(str::len).sum();
     let mut offset = char_start(text, line_start + error.column().saturating_sub(1));
-    let said = error.to_string();
-    let said = said.rsplit_once(" at line ").map_or(said.as_str(), |(message, _)| message);
-    let is_control = said.starts_with("control character");
+    let reported = error.to_string();
+    let reported = reported.rsplit_once(" at line ").map_or(reported.as_str(), |(message, _)| message);
+    let is_control = reported.starts_with("control character");
     if is_control {
         // serde_json points at the character before the invalid one.
         offset += text[offset..].chars().next().map_or(0, char::len_utf8);
     }
     let rest = &text[offset..];
     let hint = HINTS.iter().find(|(start, _)| rest.starts_with(start)).map(|(_, hint)| *hint);
-    let message = match said {
+    let message = match reported {
         _ if hint.is_some() => hint.unwrap_or_default().to_owned(),
         _ if rest.starts_with(['}', ']']) && text[..offset].trim_end().ends_with(',') => {
             "trailing comma is not allowed in JSON".to_owned()

@@ -20,12 +20,12 @@ impl Scenario {
         if prior > Contract::LEDGER_MAX {
             refuse("contract.ledger", format!("found {prior} charges, allowed: at most {}", Contract::LEDGER_MAX));
         }
-        for (n, (task, strategy, starts_at)) in self.players().enumerate() {
+        for (n, (task, strategy, starts_at)) in self.all_agent_settings().enumerate() {
             let other = n.checked_sub(1);
             let place = other.map_or_else(String::new, |n| format!("others[{n}]."));
             let own = other.is_none_or(|n| self.others[n].strategy.is_some());
             self.check_agent(&mut refuse, &place, (strategy, own), task, starts_at);
-            if self.players().take(n).any(|(known, ..)| known.id == task.id && known != task) {
+            if self.all_agent_settings().take(n).any(|(known, ..)| known.id == task.id && known != task) {
                 let found = format!("found the id {} with a different tool or arguments", task.id);
                 refuse(&format!("{place}task"), found + ", allowed: the same task, or another id");
             }
@@ -93,27 +93,27 @@ impl Scenario {
     /// One sentence for each setting that is valid but probably a mistake.
     pub fn warnings(&self) -> Vec<String> {
         let mut warnings: Vec<(String, Vec<AgentId>)> = Vec::new();
-        for ((task, strategy, _), agent) in self.players().zip((0..).map(AgentId)) {
+        for ((task, strategy, _), agent) in self.all_agent_settings().zip((0..).map(AgentId)) {
             for warning in self.warnings_about(task, strategy) {
                 match warnings.iter_mut().find(|(known, _)| *known == warning) {
-                    Some((_, whose)) => whose.push(agent),
+                    Some((_, agents)) => agents.push(agent),
                     None => warnings.push((warning, vec![agent])),
                 }
             }
         }
         // Name the agents only if a warning does not apply to all of them.
-        let of_agents = warnings.into_iter().map(|(warning, whose)| match whose.len() {
+        let of_agents = warnings.into_iter().map(|(warning, agents)| match agents.len() {
             all if all > self.others.len() => warning,
-            _ => format!("[{}] {warning}", AgentId::named(&whose)),
+            _ => format!("[{}] {warning}", AgentId::named(&agents)),
         });
-        of_agents.chain(borrowed("contract", &self.contract.name, &self.contract)).collect()
+        of_agents.chain(misleading_name("contract", &self.contract.name, &self.contract)).collect()
     }
 
     fn warnings_about(&self, task: &Task, strategy: &Strategy) -> Vec<String> {
         let keyless = strategy.key == KeyPolicy::None;
         let verifies = strategy.verify != Verify::None;
         let Contract { keys, reads, .. } = self.contract;
-        let stood = self.contract.ledger.iter().any(|prior| prior.looks_like(&task.args, task.effect()));
+        let has_look_alike = self.contract.ledger.iter().any(|prior| prior.looks_like(&task.args, task.effect()));
         let warnings = [
             (!keyless && keys == Keys::Ignored, "The strategy sends an idempotency key, but the service ignores it."),
             (!keyless && keys == Keys::Refused, "The service refuses every request that has an idempotency key."),
@@ -125,7 +125,7 @@ impl Scenario {
                 "The strategy verifies by key, but the contract has no way of finding a charge by its key: each lookup fails.",
             ),
             (
-                strategy.verify == Verify::LookAlike && stood,
+                strategy.verify == Verify::LookAlike && has_look_alike,
                 "A charge that is already in the ledger looks like this task's, so verification mistakes it for the agent's own.",
             ),
             (
@@ -141,13 +141,14 @@ impl Scenario {
                 "The arguments change on a later attempt, but only one attempt is allowed.",
             ),
         ];
-        let warnings = warnings.into_iter().filter(|(holds, _)| *holds).map(|(_, warning)| task.effect().say(warning));
-        warnings.chain(borrowed("strategy", &strategy.name, strategy)).collect()
+        let warnings =
+            warnings.into_iter().filter(|(holds, _)| *holds).map(|(_, warning)| task.effect().reword(warning));
+        warnings.chain(misleading_name("strategy", &strategy.name, strategy)).collect()
     }
 }
 
 /// Warns if a value has a preset's name but different contents.
-fn borrowed<T: Preset>(what: &str, name: &str, value: &T) -> Option<String> {
+fn misleading_name<T: Preset>(what: &str, name: &str, value: &T) -> Option<String> {
     let is_another = T::named(name).is_some_and(|preset| preset != *value);
     is_another.then(|| format!("The {what} is called {name}, but differs from the preset of that name."))
 }

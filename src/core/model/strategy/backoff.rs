@@ -91,10 +91,10 @@ struct Fields {
     /// The first delay.
     first: SimDuration,
     /// The multiplier from one delay to the next.
-    #[serde(default = "same")]
+    #[serde(default = "default_factor")]
     factor: Factor,
     /// The maximum delay.
-    #[serde(default = "longest", skip_serializing_if = "is_longest")]
+    #[serde(default = "default_cap", skip_serializing_if = "is_default_cap")]
     #[cfg_attr(feature = "schema", schemars(!skip_serializing_if))]
     cap: SimDuration,
     /// How each delay is randomised.
@@ -103,16 +103,16 @@ struct Fields {
     jitter: Jitter,
 }
 
-const fn same() -> Factor {
+const fn default_factor() -> Factor {
     Factor::new(1)
 }
 
-const fn longest() -> SimDuration {
+const fn default_cap() -> SimDuration {
     SimDuration::MAX
 }
 
 #[expect(clippy::trivially_copy_pass_by_ref, reason = "serde requires a reference")]
-fn is_longest(span: &SimDuration) -> bool {
+fn is_default_cap(span: &SimDuration) -> bool {
     *span == SimDuration::MAX
 }
 

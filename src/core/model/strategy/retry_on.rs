@@ -9,7 +9,7 @@ use crate::model::by_name::schema;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, IntoStaticStr, VariantArray)]
 #[serde(rename_all = "lowercase")]
 #[strum(serialize_all = "lowercase", const_into_str)]
-pub enum Trouble {
+pub enum RetryTrigger {
     /// No response within the transport's timeout.
     Timeout,
     /// A reset or refused connection.
@@ -30,7 +30,7 @@ pub enum Trouble {
 
 /// A set of retryable failures, written as a list without duplicates. Defaults to all of them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(try_from = "Vec<Trouble>", into = "Vec<Trouble>")]
+#[serde(try_from = "Vec<RetryTrigger>", into = "Vec<RetryTrigger>")]
 pub struct RetryOn(u8);
 
 impl RetryOn {
@@ -39,13 +39,13 @@ impl RetryOn {
 
     /// Whether the set contains this failure.
     #[inline]
-    pub const fn has(self, trouble: Trouble) -> bool {
-        self.0 & (1 << trouble as u8) != 0
+    pub const fn has(self, trigger: RetryTrigger) -> bool {
+        self.0 & (1 << trigger as u8) != 0
     }
 
     /// The failures in the set.
-    pub fn each(self) -> impl Iterator<Item = Trouble> {
-        Trouble::VARIANTS.iter().copied().filter(move |trouble| self.has(*trouble))
+    pub fn each(self) -> impl Iterator<Item = RetryTrigger> {
+        RetryTrigger::VARIANTS.iter().copied().filter(move |trigger| self.has(*trigger))
     }
 }
 
@@ -55,12 +55,12 @@ impl Default for RetryOn {
     }
 }
 
-impl TryFrom<Vec<Trouble>> for RetryOn {
+impl TryFrom<Vec<RetryTrigger>> for RetryOn {
     type Error = &'static str;
 
-    fn try_from(troubles: Vec<Trouble>) -> Result<Self, Self::Error> {
-        let set = Self(troubles.iter().fold(0, |set, trouble| set | 1 << *trouble as u8));
-        if set.each().count() == troubles.len() {
+    fn try_from(triggers: Vec<RetryTrigger>) -> Result<Self, Self::Error> {
+        let set = Self(triggers.iter().fold(0, |set, trigger| set | 1 << *trigger as u8));
+        if set.each().count() == triggers.len() {
             Ok(set)
         } else {
             Err("found a duplicate item, allowed: each item once")
@@ -68,12 +68,12 @@ impl TryFrom<Vec<Trouble>> for RetryOn {
     }
 }
 
-impl From<RetryOn> for Vec<Trouble> {
+impl From<RetryOn> for Vec<RetryTrigger> {
     fn from(set: RetryOn) -> Self {
         set.each().collect()
     }
 }
 
 schema!(RetryOn, |_| {
-    schemars::json_schema!({ "type": "array", "uniqueItems": true, "items": { "enum": Trouble::VARIANTS } })
+    schemars::json_schema!({ "type": "array", "uniqueItems": true, "items": { "enum": RetryTrigger::VARIANTS } })
 });

@@ -3,7 +3,9 @@
 //! Tries every change of one field, then of two. Results are ranked by outcome, by the number of other faults they
 //! survive, by report time, and finally by field order.
 
-use crate::model::strategy::{Attempts, Backoff, KeyPolicy, Memo, OnExhausted, Reaction, Strategy, Survival, Verify};
+use crate::model::strategy::{
+    Attempts, Backoff, KeyPolicy, OnExhausted, Reaction, Strategy, SuccessCache, Survival, Verify,
+};
 use crate::model::{Fault, Scenario, SimDuration, Time};
 use crate::sim::{Prepared, Simulator, TooManyEvents, simulate};
 use crate::trace::{Outcome, OutcomeKind, Tally, Trace, What};
@@ -34,7 +36,7 @@ pub enum Change {
     /// Sets `onExhausted`.
     OnExhausted(OnExhausted),
     /// Sets `memo`.
-    Memo(Memo),
+    Memo(SuccessCache),
     /// Sets `transport.repeatsKey`.
     TransportRepeatsKey(bool),
     /// Sets `crash.key`.
@@ -229,7 +231,7 @@ fn candidates(trace: &Trace) -> Vec<Change> {
     changes.extend(reactions.map(Change::OnTimeout));
     changes.extend(reactions.map(Change::OnServerError));
     changes.extend(reactions.map(Change::OnUnverified));
-    changes.extend([Memo::ByTask, Memo::ByArguments].map(Change::Memo));
+    changes.extend([SuccessCache::ByTask, SuccessCache::ByArguments].map(Change::Memo));
     changes.extend([true, false].map(Change::TransportRepeatsKey));
     changes.extend([Survival::Kept, Survival::Lost].map(Change::CrashKey));
     changes.extend([Survival::Kept, Survival::Lost].map(Change::CrashProgress));

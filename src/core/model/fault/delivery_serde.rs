@@ -17,7 +17,7 @@ struct RequestFields {
     copies: Option<Copies>,
     #[serde(default, deserialize_with = "present")]
     apart: Option<Span>,
-    #[serde(default, deserialize_with = "some_time")]
+    #[serde(default, deserialize_with = "nonzero_duration")]
     lease: Option<Span>,
     #[serde(default, deserialize_with = "present")]
     deliveries: Option<Copies>,
@@ -29,7 +29,7 @@ struct MessageFields {
     delay: Delay,
 }
 
-fn some_time<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Span>, D::Error> {
+fn nonzero_duration<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Span>, D::Error> {
     Span::deserialize_nonzero(deserializer).map(Some)
 }
 

@@ -1,72 +1,94 @@
 //! Descriptions of a strategy.
 
-use super::{Crash, KeyPolicy, Memo, OnExhausted, Reaction, RetryOn, Strategy, Survival, Transport, Verify};
+use super::{Crash, KeyPolicy, OnExhausted, Reaction, RetryOn, Strategy, SuccessCache, Survival, Transport, Verify};
 use crate::model::number::thousands;
 use crate::model::time::SimDuration;
 
-/// A short phrase, a one-word table label, and a full sentence.
-type Told = (&'static str, &'static str, &'static str);
+struct Wording {
+    phrase: &'static str,
+    /// For a narrow table column.
+    label: &'static str,
+    sentence: &'static str,
+}
 
 impl KeyPolicy {
-    const fn told(self) -> Told {
+    const fn wording(self) -> Wording {
         match self {
-            Self::None => ("no key", "none", "No idempotency key."),
-            Self::PerAttempt => ("key per attempt", "attempt", "A new idempotency key for each attempt."),
-            Self::PerIntent => ("key per intent", "intent", "The same idempotency key for every attempt."),
-            Self::PerRun => ("key per run", "run", "A new idempotency key for each run of the agent."),
-            Self::AfterFirst => (
-                "key after first",
-                "retries",
-                "No idempotency key on the first attempt, the same one on every later attempt.",
-            ),
+            Self::None => Wording { phrase: "no key", label: "none", sentence: "No idempotency key." },
+            Self::PerAttempt => Wording {
+                phrase: "key per attempt",
+                label: "attempt",
+                sentence: "A new idempotency key for each attempt.",
+            },
+            Self::PerIntent => Wording {
+                phrase: "key per intent",
+                label: "intent",
+                sentence: "The same idempotency key for every attempt.",
+            },
+            Self::PerRun => Wording {
+                phrase: "key per run",
+                label: "run",
+                sentence: "A new idempotency key for each run of the agent.",
+            },
+            Self::AfterFirst => Wording {
+                phrase: "key after first",
+                label: "retries",
+                sentence: "No idempotency key on the first attempt, the same one on every later attempt.",
+            },
         }
     }
 
     /// A short phrase, such as `key per intent`.
     pub const fn words(self) -> &'static str {
-        self.told().0
+        self.wording().phrase
     }
 
     /// A one-word table label, such as `intent`.
     pub const fn word(self) -> &'static str {
-        self.told().1
+        self.wording().label
     }
 
     /// A full sentence.
     pub const fn describe(self) -> &'static str {
-        self.told().2
+        self.wording().sentence
     }
 }
 
 impl Verify {
-    const fn told(self) -> Told {
+    const fn wording(self) -> Wording {
         match self {
-            Self::None => ("no verify", "none", ""),
-            Self::LookAlike => {
-                ("look-alike", "alike", "After the backoff it looks for a charge with the same customer and amount.")
-            }
-            Self::LookAlikeSince => (
-                "alike, since",
-                "since",
-                "After the backoff it looks for a charge with the same customer and amount, made since its first attempt.",
-            ),
-            Self::ByKey => ("by key", "by key", "After the backoff it looks up the charge by its idempotency key."),
+            Self::None => Wording { phrase: "no verify", label: "none", sentence: "" },
+            Self::LookAlike => Wording {
+                phrase: "look-alike",
+                label: "alike",
+                sentence: "After the backoff it looks for a charge with the same customer and amount.",
+            },
+            Self::LookAlikeSince => Wording {
+                phrase: "alike, since",
+                label: "since",
+                sentence: "After the backoff it looks for a charge with the same customer and amount, made since its first attempt.",
+            },
+            Self::ByKey => Wording {
+                phrase: "by key",
+                label: "by key",
+                sentence: "After the backoff it looks up the charge by its idempotency key.",
+            },
         }
     }
 
     /// A short phrase, such as `look-alike`.
     pub const fn words(self) -> &'static str {
-        self.told().0
+        self.wording().phrase
     }
 
     /// A table label, such as `alike`.
     pub const fn word(self) -> &'static str {
-        self.told().1
+        self.wording().label
     }
 
     /// A full sentence. Empty for [`Verify::None`].
     pub const fn describe(self) -> &'static str {
-        self.told().2
+        self.wording().sentence
     }
 }
 
@@ -139,9 +161,9 @@ impl Strategy {
             more.push("It waits for the read lag to pass before it verifies.".to_owned());
         }
         match self.memo {
-            Memo::None => {}
-            Memo::ByTask => more.push("The client caches successes by task.".to_owned()),
-            Memo::ByArguments => more.push("The client caches successes by arguments.".to_owned()),
+            SuccessCache::None => {}
+            SuccessCache::ByTask => more.push("The client caches successes by task.".to_owned()),
+            SuccessCache::ByArguments => more.push("The client caches successes by arguments.".to_owned()),
         }
         if let Some(Transport { retries, timeout, backoff, repeats_key, retry_on }) = &self.transport {
             let key = if *repeats_key { "the same key" } else { "no key" };
@@ -152,7 +174,7 @@ impl Strategy {
                 "Its transport layer retries {times} with {key} (timeout {timeout}; backoff {backoff})."
             ));
             if *retry_on != RetryOn::ALL {
-                let after: Vec<&str> = retry_on.each().map(|trouble| trouble.into_str()).collect();
+                let after: Vec<&str> = retry_on.each().map(|trigger| trigger.into_str()).collect();
                 let after = if after.is_empty() { "nothing".to_owned() } else { after.join(", ") };
                 more.push(format!("It only retries on: {after}."));
             }
