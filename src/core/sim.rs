@@ -22,7 +22,7 @@ use std::sync::Arc;
 use crate::model::number::thousands;
 use crate::model::participants::{AgentSpec, ArgsClasses};
 use crate::model::{AgentId, ArgsId, FaultPlan, Participants, Scenario, SimDuration, TaskId, Time};
-use crate::trace::{Event, Recorder, Tally, Trace, What};
+use crate::trace::{Event, EventKind, Recorder, Tally, Trace};
 use agent::Agent;
 use queue::{LookupQuery, PendingCall, Queue};
 use store::Store;
@@ -242,7 +242,7 @@ impl<'a, R: Recorder> Run<'a, R> {
         if never_landed > 0 {
             self.now = self.now.max(self.reported_at + self.scenario.horizon);
         }
-        self.record(AgentId(0), What::Ended { never_landed });
+        self.record(AgentId(0), EventKind::Ended { never_landed });
         if self.events > EVENTS_MAX { Err(TooManyEvents) } else { Ok(()) }
     }
 
@@ -270,7 +270,7 @@ impl<'a, R: Recorder> Run<'a, R> {
 
     #[expect(clippy::inline_always, reason = "events that a recorder ignores are optimised away: twice as fast")]
     #[inline(always)]
-    fn record(&mut self, agent: AgentId, what: What) {
+    fn record(&mut self, agent: AgentId, what: EventKind) {
         self.events = self.events.wrapping_add(1);
         self.recorder.record(Event { at: self.now, agent, what });
     }

@@ -24,10 +24,11 @@ pub mod world;
 
 pub use cause::Link;
 #[allow(deprecated, reason = "kept at its released path")]
-pub use deprecated::{Fate, Outcome, Parting, first_parting, parting};
+pub use deprecated::{Answer, Fate, Outcome, Parting, What, first_parting, parting};
 pub use divergence::{Divergence, divergence, first_divergence};
 pub use event::{
-    Answer, ChargeId, Delivery, Event, Key, KeyId, Message, MessageId, Notice, Payload, Recorder, Refusal, Report, What,
+    ChargeId, Delivery, Event, EventKind, Key, KeyId, Message, MessageId, Notice, Payload, Recorder, Refusal, Report,
+    Response,
 };
 pub use idle::Idle;
 pub use observed::Observed;
@@ -156,7 +157,7 @@ impl Trace {
 
     /// Whether the end of the run has been recorded.
     pub fn has_ended(&self) -> bool {
-        matches!(self.log.events.last(), Some(Event { what: What::Ended { .. }, .. }))
+        matches!(self.log.events.last(), Some(Event { what: EventKind::Ended { .. }, .. }))
     }
 
     /// The event at an index.

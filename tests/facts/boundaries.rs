@@ -6,7 +6,7 @@
 use retryscope::model::Scenario;
 use retryscope::sim::alternatives::alternatives;
 use retryscope::sim::simulate;
-use retryscope::trace::{Message, Payload, What};
+use retryscope::trace::{EventKind, Message, Payload};
 
 /// The number of charges, and the status and time of the first agent's last report.
 fn result_of(scenario: &str) -> String {
@@ -14,7 +14,7 @@ fn result_of(scenario: &str) -> String {
     let trace = simulate(&scenario).expect("below the cap");
     let reports = trace.events().iter().rev().filter(|event| event.agent.index() == 0);
     let mut reports = reports.filter_map(|event| match event.what {
-        What::Reported(report) => Some(format!("{report} at {}", event.at.as_ms())),
+        EventKind::Reported(report) => Some(format!("{report} at {}", event.at.as_ms())),
         _ => None,
     });
     format!("{} charged, {}", trace.ledger().len(), reports.next().unwrap_or_default())

@@ -19,8 +19,8 @@ use retryscope::sim::alternatives::alternatives;
 use retryscope::sim::{EVENTS_MAX, Simulator, simulate};
 use retryscope::trace::story::in_short;
 use retryscope::trace::{
-    Divergence, Event, Message, OutcomeKind, Payload, Recorder, Report, Snapshot, Tally, Trace, Verdict, What, cause,
-    divergence,
+    Divergence, Event, EventKind, Message, OutcomeKind, Payload, Recorder, Report, Snapshot, Tally, Trace, Verdict,
+    cause, divergence,
 };
 use schemars::schema_for;
 use serde_json::Value;
@@ -100,7 +100,7 @@ proptest! {
         // Each message arrives at most once, at its scheduled time.
         let mut arrived = vec![false; trace.messages().len()];
         for event in trace.events() {
-            if let What::Arrived(id) | What::ArrivedToNobody(id) = event.what {
+            if let EventKind::Arrived(id) | EventKind::ArrivedToNobody(id) = event.what {
                 prop_assert_eq!(trace.message(id).arrives_at(), Some(event.at));
                 prop_assert!(!std::mem::replace(&mut arrived[id.index()], true));
             }
@@ -173,7 +173,7 @@ let mut tally = Tally::default();
     fn narration_never_contradicts_the_ledger(scenario in sensible()) {
         let trace = run(&scenario);
         for event in trace.events() {
-            let What::Read { found: None, lag, .. } = event.what else { continue };
+            let EventKind::Read { found: None, lag, .. } = event.what else { continue };
             let told = retryscope::trace::story::sentence(&trace, event);
             let own = &trace.task_of(event.agent).args;
             let stands = |charge: &&retryscope::trace::world::Charge| charge.at < event.at && trace.args(charge.args) == own;

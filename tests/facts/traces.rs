@@ -7,8 +7,8 @@ use retryscope::sim::{Simulator, simulate};
 use retryscope::trace::story::{Who, who};
 use retryscope::trace::world::{Attempt, AttemptEnd, Doing, LookupEnd};
 use retryscope::trace::{
-    Answer, Expiry, Idle, MessageId, Observed, OutcomeKind, Payload, Recorder, Refusal, Report, Snapshot, Trace, What,
-    divergence, first_divergence,
+    EventKind, Expiry, Idle, MessageId, Observed, OutcomeKind, Payload, Recorder, Refusal, Report, Response, Snapshot,
+    Trace, divergence, first_divergence,
 };
 use serde_json::{Value, json};
 
@@ -89,17 +89,17 @@ fn trace_equality_compares_scenario_and_events() {
 
 #[test]
 fn responses_map_to_http_statuses() {
-    let refused = |refusal| Answer::Refused(refusal);
+    let refused = |refusal| Response::Refused(refusal);
     for (answer, status) in [
-        (Answer::Success { charge: None, replayed: false }, Some(200)),
+        (Response::Success { charge: None, replayed: false }, Some(200)),
         (refused(Refusal::KeyMissing), Some(400)),
         (refused(Refusal::Status { status: 402 }), Some(402)),
         (refused(Refusal::InProgress), Some(409)),
         (refused(Refusal::KeyReused), Some(422)),
         (refused(Refusal::RateLimited { retry_after_s: 20 }), Some(429)),
-        (Answer::Error { replayed: false }, Some(500)),
+        (Response::Error { replayed: false }, Some(500)),
         (refused(Refusal::Unavailable), Some(503)),
-        (Answer::Broken { refused: true }, None),
+        (Response::Broken { refused: true }, None),
     ] {
         assert_eq!(answer.status(), status, "{answer:?}");
     }
@@ -179,7 +179,7 @@ fn a_half_observed_message_is_attributed_to_its_observer() {
     let mut trace = naive(&json!({"strategy": {"maxAttempts": 3}, "fault": fault}));
     let unseen = trace.messages().map(|message| message.id).collect();
     trace.observe(Observed { unseen, ..Observed::whole(Text::new("a file")) });
-    let sent = trace.events().iter().filter(|event| matches!(event.what, What::Sent(_)));
+    let sent = trace.events().iter().filter(|event| matches!(event.what, EventKind::Sent(_)));
     let actors: Vec<Who> = sent.map(|event| who(&trace, event)).collect();
     // Only the lost response is invisible to the agent.
     assert_eq!(actors, [Who::Agent, Who::Service, Who::Agent, Who::Agent, Who::Agent]);
@@ -318,7 +318,7 @@ fn changing_one_lookup_leaves_the_others_unchanged() {
 fn a_run_with_messages_in_flight_ends_at_the_horizon() {
     let trace = naive(&json!({"fault": "late-commit", "horizon": "10s"}));
     let last = trace.events().last().unwrap();
-    assert_eq!((last.at, last.what), (Time::from_ms(45_000), What::Ended { never_landed: 1 }));
+    assert_eq!((last.at, last.what), (Time::from_ms(45_000), EventKind::Ended { never_landed: 1 }));
 }
 
 #[test]
@@ -327,12 +327,9 @@ fn a_lost_message_never_arrives() {
         let trace = simulate(&scenario).unwrap();
         for message in trace.messages().filter(|message| message.arrives_at().is_none()) {
             assert!(matches!(message.payload, Payload::Response { .. }));
-            assert!(
-                !trace
-                    .events()
-                    .iter()
-                    .any(|e| matches!(e.what, What::Arrived(id) | What::ArrivedToNobody(id) if id == message.id))
-            );
+            assert!(!trace.events().iter().any(
+                |e| matches!(e.what, EventKind::Arrived(id) | EventKind::ArrivedToNobody(id) if id == message.id)
+            ));
         }
     }
 }
@@ -352,18 +349,18 @@ fn faulty(name: &str) -> Trace {
 }
 
 /// The times of matching events, in seconds.
-fn when(trace: &Trace, is: impl Fn(&What) -> bool) -> Vec<u64> {
+fn when(trace: &Trace, is: impl Fn(&EventKind) -> bool) -> Vec<u64> {
     trace.events().iter().filter(|event| is(&event.what)).map(|event| event.at.as_ms() / 1_000).collect()
 }
 
-fn lookup_sent(what: &What) -> bool {
-    matches!(what, What::Sent(message) if matches!(message.payload, Payload::Lookup { .. }))
+fn lookup_sent(what: &EventKind) -> bool {
+    matches!(what, EventKind::Sent(message) if matches!(message.payload, Payload::Lookup { .. }))
 }
 
 #[test]
 fn pending_waits_survive_a_crash_that_keeps_progress() {
-    let committed = |what: &What| matches!(what, What::Committed { .. });
-    let attempted = |what: &What| matches!(what, What::AttemptStarted { .. });
+    let committed = |what: &EventKind| matches!(what, EventKind::Committed { .. });
+    let attempted = |what: &EventKind| matches!(what, EventKind::AttemptStarted { .. });
 
     let verify_after = faulty("resume-verify-after");
     assert_eq!((when(&verify_after, lookup_sent), when(&verify_after, committed)), (vec![120], vec![90]));
@@ -393,7 +390,7 @@ fn crashing(at: &str, extra: &Value) -> Trace {
 
 #[test]
 fn an_interrupted_backoff_continues_after_a_crash() {
-    let attempted = |what: &What| matches!(what, What::AttemptStarted { .. });
+    let attempted = |what: &EventKind| matches!(what, EventKind::AttemptStarted { .. });
     // A 429 at 4 s delays the retry until 124 s. That attempt times out at 154 s.
     assert_eq!(when(&crashing("5s", &json!({})), attempted), [0, 124, 214]);
     assert_eq!(when(&crashing("155s", &json!({})), attempted), [0, 124, 214]);
@@ -425,7 +422,7 @@ fn each_backoff_gets_fresh_jitter() {
         naive(&json!({"strategy": {"maxAttempts": 9, "timeout": "1s", "backoff": {"first": "1h", "jitter": "full"}},
                                "fault": "none"}));
     let pauses = trace.events().iter().filter_map(|event| match event.what {
-        What::Paused { until } => Some(until - event.at),
+        EventKind::Paused { until } => Some(until - event.at),
         _ => None,
     });
     assert_eq!(pauses.collect::<std::collections::BTreeSet<_>>().len(), 8);
@@ -433,10 +430,10 @@ fn each_backoff_gets_fresh_jitter() {
 
 #[test]
 fn there_is_no_backoff_before_the_report() {
-    let reported = |trace: &Trace| when(trace, |what| matches!(what, What::Reported(_)));
+    let reported = |trace: &Trace| when(trace, |what| matches!(what, EventKind::Reported(_)));
     let trace = faulty("last-pause");
     assert_eq!(reported(&trace), [10]);
-    assert!(!trace.events().iter().any(|event| matches!(event.what, What::Paused { .. })));
+    assert!(!trace.events().iter().any(|event| matches!(event.what, EventKind::Paused { .. })));
     // The backoff before a final lookup still applies.
     let mut scenario = trace.scenario().clone();
     scenario.strategy.verify = Verify::LookAlike;
@@ -456,7 +453,7 @@ fn only_a_generated_key_is_lost_in_a_crash() {
         scenario.strategy.crash.as_mut().unwrap().key = kept;
         let run = simulate(&scenario).unwrap();
         let resumed = run.events().iter().find_map(|event| match event.what {
-            What::HarnessResumed { key_kept, .. } => Some(key_kept),
+            EventKind::HarnessResumed { key_kept, .. } => Some(key_kept),
             _ => None,
         });
         (run.tally().charges, resumed)
@@ -647,11 +644,11 @@ fn naive(extra: &Value) -> Trace {
 }
 
 fn committed(trace: &Trace) -> Vec<u64> {
-    when(trace, |what| matches!(what, What::Committed { .. }))
+    when(trace, |what| matches!(what, EventKind::Committed { .. }))
 }
 
 fn attempted(trace: &Trace) -> Vec<u64> {
-    when(trace, |what| matches!(what, What::AttemptStarted { .. }))
+    when(trace, |what| matches!(what, EventKind::AttemptStarted { .. }))
 }
 
 #[test]
@@ -668,7 +665,7 @@ fn a_connection_error_is_prompt_and_inconclusive() {
         assert_eq!(world.belief_of(trace.agents().next().unwrap()).word(), "unknown", "{fault}");
         let escalates = naive(&json!({"fault": [fault], "strategy": {"onReset": "escalate"}}));
         assert_eq!(attempted(&escalates), [0], "{fault}");
-        assert!(when(&escalates, |what| matches!(what, What::TimedOut { .. })).is_empty());
+        assert!(when(&escalates, |what| matches!(what, EventKind::TimedOut { .. })).is_empty());
     }
     // A reset in either direction fails the lookup.
     for broken in ["request", "response"] {
@@ -676,7 +673,7 @@ fn a_connection_error_is_prompt_and_inconclusive() {
         let strategy = json!({"verify": "look-alike", "onUnverified": "escalate"});
         let trace = naive(&json!({"fault": fault, "strategy": strategy}));
         let at = if broken == "request" { 33 } else { 35 };
-        assert_eq!(when(&trace, |what| matches!(what, What::Reported(_))), [at], "{broken}");
+        assert_eq!(when(&trace, |what| matches!(what, EventKind::Reported(_))), [at], "{broken}");
     }
 }
 
@@ -695,7 +692,7 @@ fn the_transport_only_retries_the_configured_failures() {
                 json!({"retries": 1, "timeout": "10s", "backoff": "1s", "repeatsKey": true, "retryOn": [named]});
             let strategy = json!({"maxAttempts": 1, "transport": transport});
             let trace = naive(&json!({"strategy": strategy, "fault": [fault]}));
-            let resent = when(&trace, |what| matches!(what, What::Resending { .. })).len();
+            let resent = when(&trace, |what| matches!(what, EventKind::Resending { .. })).len();
             assert_eq!(resent, usize::from(*word == named), "{fault} with {named}");
         }
     }
@@ -707,7 +704,11 @@ fn the_transport_only_retries_the_configured_failures() {
         let contract = json!({"name": "slow", "processing": "10s", "inProgress": "conflict"});
         let fault = json!([{"call": 1, "request": {"copies": 2, "apart": "1s"}}]);
         let trace = naive(&json!({"strategy": strategy, "fault": fault, "contract": contract}));
-        assert_eq!(when(&trace, |what| matches!(what, What::Resending { .. })).is_empty(), named != "409", "{named}");
+        assert_eq!(
+            when(&trace, |what| matches!(what, EventKind::Resending { .. })).is_empty(),
+            named != "409",
+            "{named}"
+        );
         // A conflict for an already used key is retried too.
         let transport =
             json!({"retries": 1, "timeout": "20s", "backoff": "1s", "repeatsKey": false, "retryOn": [named]});
@@ -730,10 +731,10 @@ fn a_queue_redelivers_until_acknowledged() {
     // The request arrives at 2 s and its response at 4 s. A response exactly at the end of the lease counts.
     assert_eq!(committed(&run("3s", 5, "0s", "deliver")), [2]);
     assert_eq!(committed(&run("2s", 5, "0s", "deliver")), [2]);
-    assert_eq!(when(&run("1999ms", 5, "0s", "deliver"), |what| matches!(what, What::Committed { .. })).len(), 2);
+    assert_eq!(when(&run("1999ms", 5, "0s", "deliver"), |what| matches!(what, EventKind::Committed { .. })).len(), 2);
     // The request is redelivered at 12 s. The first response arrives at 24 s, just as the second lease ends.
     let trace = run("10s", 9, "20s", "deliver");
-    assert_eq!(when(&trace, |what| matches!(what, What::Began { .. })), [2, 14]);
+    assert_eq!(when(&trace, |what| matches!(what, EventKind::Began { .. })), [2, 14]);
     assert_eq!(committed(&trace), [22, 34]);
     assert_eq!(committed(&run("9s", 9, "20s", "deliver")), [22, 33, 44]);
     // Without a response, every allowed delivery happens.
@@ -753,11 +754,10 @@ fn lease_redelivery_matches_celery() {
     for (key, charged) in [("none", &handed_out[..]), ("per-intent", &[0])] {
         let strategy = json!({"key": key, "maxAttempts": 1, "timeout": "1h"});
         let trace = naive(&json!({"strategy": strategy, "fault": fault, "network": {"latency": "0s"}}));
-        let request =
-            |what: &What| matches!(what, What::Sent(message) if matches!(message.payload, Payload::Request { .. }));
+        let request = |what: &EventKind| matches!(what, EventKind::Sent(message) if matches!(message.payload, Payload::Request { .. }));
         assert_eq!(when(&trace, request), handed_out);
         assert_eq!(committed(&trace), charged);
-        assert_eq!(when(&trace, |what| matches!(what, What::Reported(Report::Completed))), [21]);
+        assert_eq!(when(&trace, |what| matches!(what, EventKind::Reported(Report::Completed))), [21]);
     }
 }
 
@@ -780,7 +780,7 @@ fn an_attempt_stays_open_during_a_transport_retry() {
             }
         }
         let end = Snapshot::at(&trace, trace.end()).attempts().last().unwrap().ended.unwrap();
-        assert!(matches!(end, (at, AttemptEnd::Answered(Answer::Success { .. })) if at.as_ms() == 9_000), "{end:?}");
+        assert!(matches!(end, (at, AttemptEnd::Answered(Response::Success { .. })) if at.as_ms() == 9_000), "{end:?}");
     }
 }
 

@@ -3,7 +3,7 @@
 use crate::model::text::{capital, shown};
 use crate::model::{Contract, Scenario};
 use crate::sim::{KeyReuse, key_reuse_under};
-use crate::trace::{Answer, OutcomeKind, Trace};
+use crate::trace::{OutcomeKind, Response, Trace};
 
 /// A heading and its text. An empty heading continues the previous paragraph.
 pub type Paragraph = (&'static str, String);
@@ -112,11 +112,11 @@ pub fn sources(contract: &Contract) -> (Option<String>, Option<String>) {
 pub fn key_reuse(contract: &Contract) -> String {
     let KeyReuse { first, second, .. } = key_reuse_under(contract);
     let again = match (first, second) {
-        (Answer::Refused(refusal), _) => return format!("A request with an idempotency key: refused, {refusal}."),
-        (_, Answer::Refused(refusal)) => &format!("refused, {refusal}"),
-        (_, Answer::Success { replayed: true, .. }) => "the first response is replayed, and nothing is charged",
-        (_, Answer::Success { replayed: false, .. }) => "charged again",
-        (_, Answer::Error { .. } | Answer::Broken { .. }) => "a server error",
+        (Response::Refused(refusal), _) => return format!("A request with an idempotency key: refused, {refusal}."),
+        (_, Response::Refused(refusal)) => &format!("refused, {refusal}"),
+        (_, Response::Success { replayed: true, .. }) => "the first response is replayed, and nothing is charged",
+        (_, Response::Success { replayed: false, .. }) => "charged again",
+        (_, Response::Error { .. } | Response::Broken { .. }) => "a server error",
     };
     format!("The same idempotency key reused for another amount: {again}.")
 }

@@ -8,7 +8,7 @@ use crate::model::draw::{self, Stream};
 use crate::model::participants::AgentSpec;
 use crate::model::strategy::{KeyPolicy, OnExhausted, Reaction, RetryTrigger, SuccessCache, Survival, Verify};
 use crate::model::{SimDuration, Time};
-use crate::trace::{Answer, Key, MessageId, Recorder, Refusal, Report, What};
+use crate::trace::{EventKind, Key, MessageId, Recorder, Refusal, Report, Response};
 
 impl<R: Recorder> Run<'_, R> {
     /// Handles the current agent's timer or crash.
@@ -25,7 +25,7 @@ impl<R: Recorder> Run<'_, R> {
             Doing::Resending => self.send_again(),
             Doing::Pausing => self.verify_or_go_on(),
             Doing::LookingUp(lookup) => {
-                self.record(self.id, What::LookupTimedOut { lookup });
+                self.record(self.id, EventKind::LookupTimedOut { lookup });
                 self.go_on_unverified();
             }
             Doing::Down => self.resume(),
@@ -44,7 +44,7 @@ impl<R: Recorder> Run<'_, R> {
             _ => args,
         };
         if strategy.memo != SuccessCache::None && self.remembers() {
-            self.record(self.id, What::Remembered);
+            self.record(self.id, EventKind::Remembered);
             return self.report(Report::Completed);
         }
         let id = self.id;
@@ -72,7 +72,7 @@ impl<R: Recorder> Run<'_, R> {
         agent.resends_at = Time::ZERO;
         agent.attempt_started_at = now;
         let ends_at = self.attempt_ends_at();
-        self.record(id, What::AttemptStarted { attempt, key, times_out_at: Some(ends_at) });
+        self.record(id, EventKind::AttemptStarted { attempt, key, times_out_at: Some(ends_at) });
         self.call(key, ends_at);
     }
 
@@ -95,22 +95,22 @@ impl<R: Recorder> Run<'_, R> {
     }
 
     fn time_out(&mut self) {
-        self.record(self.id, What::TimedOut { attempt: self.agent.attempt });
+        self.record(self.id, EventKind::TimedOut { attempt: self.agent.attempt });
         self.react(self.spec.strategy.on_timeout, None);
     }
 
     #[inline]
-    pub(super) fn on_response(&mut self, message: MessageId, call: u32, answer: Answer) {
+    pub(super) fn on_response(&mut self, message: MessageId, call: u32, answer: Response) {
         if self.agent.doing != Doing::Attempting(call) {
-            return self.record(self.id, What::ArrivedToNobody(message));
+            return self.record(self.id, EventKind::ArrivedToNobody(message));
         }
-        self.record(self.id, What::Arrived(message));
+        self.record(self.id, EventKind::Arrived(message));
         let strategy = self.spec.strategy;
         let (reaction, trigger) = match answer {
-            Answer::Success { .. } => return self.succeed(),
-            Answer::Error { .. } => (strategy.on_server_error, Some(RetryTrigger::ServerError)),
-            Answer::Broken { .. } => (strategy.on_reset, Some(RetryTrigger::Reset)),
-            Answer::Refused(refusal) => match refusal {
+            Response::Success { .. } => return self.succeed(),
+            Response::Error { .. } => (strategy.on_server_error, Some(RetryTrigger::ServerError)),
+            Response::Broken { .. } => (strategy.on_reset, Some(RetryTrigger::Reset)),
+            Response::Refused(refusal) => match refusal {
                 Refusal::KeyReused | Refusal::KeyMissing | Refusal::KeyNotTaken | Refusal::Status { .. } => {
                     (strategy.on_refused, None)
                 }
@@ -119,7 +119,7 @@ impl<R: Recorder> Run<'_, R> {
                 Refusal::RateLimited { .. } => (strategy.on_unavailable, Some(RetryTrigger::TooMany)),
             },
         };
-        let refusal = if let Answer::Refused(refusal) = answer { Some(refusal) } else { None };
+        let refusal = if let Response::Refused(refusal) = answer { Some(refusal) } else { None };
         if trigger.is_some_and(|trigger| self.may_resend(trigger)) {
             return self.resend(call, asked_to_wait(refusal));
         }
@@ -145,7 +145,7 @@ impl<R: Recorder> Run<'_, R> {
         self.agent.resent += 1;
         self.agent.resends_at = until;
         self.agent.wait(Doing::Resending, until.min(ends_at));
-        self.record(self.id, What::Resending { attempt: self.agent.attempt, until });
+        self.record(self.id, EventKind::Resending { attempt: self.agent.attempt, until });
     }
 
     #[cold]
@@ -213,7 +213,7 @@ impl<R: Recorder> Run<'_, R> {
     fn pause_until(&mut self, until: Time) {
         self.agent.pauses_until = Some(until);
         self.agent.wait(Doing::Pausing, until);
-        self.record(self.id, What::Paused { until });
+        self.record(self.id, EventKind::Paused { until });
     }
 
     #[inline]
@@ -228,7 +228,7 @@ impl<R: Recorder> Run<'_, R> {
         };
         let has_lookup = self.scenario.contract.reads.path != ReadPath::None;
         let (true, Some(query)) = (has_lookup, query) else {
-            self.record(self.id, What::NothingToRead { attempt });
+            self.record(self.id, EventKind::NothingToRead { attempt });
             return self.go_on_unverified();
         };
         let lookup = self.send_lookup(self.id, attempt, query);
@@ -238,9 +238,9 @@ impl<R: Recorder> Run<'_, R> {
     /// Handles the arrival of a lookup's result or error.
     pub(super) fn on_lookup_result(&mut self, message: MessageId, to: MessageId, looked: Looked) {
         if self.agent.doing != Doing::LookingUp(to) {
-            return self.record(self.id, What::ArrivedToNobody(message));
+            return self.record(self.id, EventKind::ArrivedToNobody(message));
         }
-        self.record(self.id, What::Arrived(message));
+        self.record(self.id, EventKind::Arrived(message));
         match looked {
             Looked::Saw(Some(_)) => self.succeed(),
             Looked::Saw(None) => self.next_attempt(),
@@ -302,7 +302,7 @@ impl<R: Recorder> Run<'_, R> {
             self.at_work -= 1;
         }
         self.reported_at = self.now;
-        self.record(self.id, What::Reported(report));
+        self.record(self.id, EventKind::Reported(report));
     }
 
     #[cold]
@@ -311,7 +311,7 @@ impl<R: Recorder> Run<'_, R> {
         let until = self.now + crash.resume_after;
         self.agent.crashes_at = Agent::NEVER;
         self.agent.wait(Doing::Down, until);
-        self.record(self.id, What::HarnessCrashed { until });
+        self.record(self.id, EventKind::HarnessCrashed { until });
     }
 
     #[cold]
@@ -328,7 +328,7 @@ impl<R: Recorder> Run<'_, R> {
         if !progress_kept {
             self.agent.forgotten = self.agent.attempt;
         }
-        self.record(self.id, What::HarnessResumed { key_kept, progress_kept });
+        self.record(self.id, EventKind::HarnessResumed { key_kept, progress_kept });
         let now = self.now;
         let nth = self.agent.nth();
         if nth == 0 {

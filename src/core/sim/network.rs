@@ -5,7 +5,7 @@ use super::queue::{Due, Looked, LookupQuery, Pending, PendingCall};
 use crate::model::draw::{self, Stream};
 use crate::model::fault::{MessageDelivery, RequestDelivery};
 use crate::model::{AgentId, SimDuration};
-use crate::trace::{Answer, Delivery, Message, MessageId, Payload, Recorder, What};
+use crate::trace::{Delivery, EventKind, Message, MessageId, Payload, Recorder, Response};
 
 impl<R: Recorder> Run<'_, R> {
     /// Handles the next item from the queue.
@@ -15,7 +15,7 @@ impl<R: Recorder> Run<'_, R> {
         match what {
             Pending::Request(call) | Pending::Again(call) | Pending::Done(call) => {
                 if let Pending::Request(_) = what {
-                    self.record(agent, What::Arrived(message));
+                    self.record(agent, EventKind::Arrived(message));
                 }
                 self.serve(agent, message, call, matches!(what, Pending::Done(_)));
             }
@@ -31,8 +31,8 @@ impl<R: Recorder> Run<'_, R> {
 
     /// A response acknowledges a leased request and stops its redelivery. A connection error does not.
     #[inline]
-    pub(super) fn acknowledge(&mut self, call: u32, answer: Answer) {
-        if self.state.queue.is_empty() || matches!(answer, Answer::Broken { .. }) {
+    pub(super) fn acknowledge(&mut self, call: u32, answer: Response) {
+        if self.state.queue.is_empty() || matches!(answer, Response::Broken { .. }) {
             return;
         }
         let fault = self.faults.at_place(self.pending(call).fault);
@@ -62,7 +62,7 @@ impl<R: Recorder> Run<'_, R> {
         let attempt = self.pending(call).attempt;
         let latency = self.scenario.network.latency;
         let arrives = if refused { self.now + latency + latency } else { self.now + latency };
-        let answer = Answer::Broken { refused };
+        let answer = Response::Broken { refused };
         let payload = Payload::Response { to, attempt, call, answer };
         self.send(agent, payload, Delivery::Arrives(arrives), Pending::Response { call, answer });
     }
@@ -80,7 +80,7 @@ impl<R: Recorder> Run<'_, R> {
         if let Delivery::Arrives(at) = delivery {
             self.state.queue.push(Due { at, agent, message: id, what });
         }
-        self.record(agent, What::Sent(Message { id, agent, sent_at: self.now, delivery, payload }));
+        self.record(agent, EventKind::Sent(Message { id, agent, sent_at: self.now, delivery, payload }));
         id
     }
 
@@ -129,7 +129,7 @@ impl<R: Recorder> Run<'_, R> {
 
     #[expect(clippy::inline_always, reason = "hot path with few callers")]
     #[inline(always)]
-    pub(super) fn send_response(&mut self, agent: AgentId, to: MessageId, pending: PendingCall, answer: Answer) {
+    pub(super) fn send_response(&mut self, agent: AgentId, to: MessageId, pending: PendingCall, answer: Response) {
         let PendingCall { attempt, call, fault, .. } = pending;
         let delivery = self.faults.at_place(fault).map_or(MessageDelivery::Delivered, |fault| fault.response);
         if delivery == MessageDelivery::Reset {

@@ -1,7 +1,7 @@
 //! The event queue: message arrivals, finished work and lease expiries, in time order.
 
 use crate::model::{AgentId, ArgsId, Time};
-use crate::trace::{Answer, ChargeId, Key, MessageId};
+use crate::trace::{ChargeId, Key, MessageId, Response};
 
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Due {
@@ -21,7 +21,7 @@ pub(super) enum Pending {
     /// A response reaches the agent.
     Response {
         call: u32,
-        answer: Answer,
+        answer: Response,
     },
     /// A lookup's result reaches the agent.
     Finding {

@@ -6,7 +6,7 @@ use super::store::{Entry, Row, Ruling, State};
 use crate::model::contract::{KeyRecording, ReadPath, StoredOutcomes};
 use crate::model::fault::{LookupOutcome, OutageResponse, ServiceOutcome};
 use crate::model::{AgentId, SimDuration};
-use crate::trace::{Answer, ChargeId, Key, MessageId, Recorder, Refusal, What};
+use crate::trace::{ChargeId, EventKind, Key, MessageId, Recorder, Refusal, Response};
 
 impl<R: Recorder> Run<'_, R> {
     /// Records the charges that exist before the run.
@@ -14,7 +14,7 @@ impl<R: Recorder> Run<'_, R> {
     pub(super) fn open_the_books(&mut self) {
         for look_alike in self.participants.priors() {
             let charge = self.state.store.commit(Row { look_alike: *look_alike, at: None, key: None });
-            self.record(AgentId(0), What::Stood { charge });
+            self.record(AgentId(0), EventKind::Stood { charge });
         }
     }
 
@@ -32,19 +32,19 @@ impl<R: Recorder> Run<'_, R> {
                 Ruling::Run if self.scenario.contract.processing == SimDuration::ZERO => {}
                 Ruling::Run => return self.begin(agent, request, call),
                 Ruling::Replay(charge) => {
-                    self.record(agent, What::Replayed { charge, request });
-                    return self.answer(agent, request, call, Answer::Success { charge, replayed: true });
+                    self.record(agent, EventKind::Replayed { charge, request });
+                    return self.answer(agent, request, call, Response::Success { charge, replayed: true });
                 }
                 Ruling::ReplayError => {
-                    self.record(agent, What::Failed { request, replayed: true });
-                    return self.answer(agent, request, call, Answer::Error { replayed: true });
+                    self.record(agent, EventKind::Failed { request, replayed: true });
+                    return self.answer(agent, request, call, Response::Error { replayed: true });
                 }
                 Ruling::Refuse(refusal) => return self.refuse(agent, request, call, refusal),
                 Ruling::Hold(until) => {
                     if let Some(at) = until {
                         self.state.queue.push(Due { at, agent, message: request, what: Pending::Again(call) });
                     }
-                    return self.record(agent, What::Held { request, until });
+                    return self.record(agent, EventKind::Held { request, until });
                 }
             }
         }
@@ -53,12 +53,12 @@ impl<R: Recorder> Run<'_, R> {
         }
         let charge = self.commit(agent, request, pending);
         self.settle(request, pending, State::Charged(charge));
-        self.send_response(agent, request, pending, Answer::Success { charge: Some(charge), replayed: false });
+        self.send_response(agent, request, pending, Response::Success { charge: Some(charge), replayed: false });
     }
 
     /// Sends any response other than a new charge, which has its own inlined fast path.
     #[inline(never)]
-    fn answer(&mut self, agent: AgentId, request: MessageId, call: u32, answer: Answer) {
+    fn answer(&mut self, agent: AgentId, request: MessageId, call: u32, answer: Response) {
         self.send_response(agent, request, self.pending(call), answer);
     }
 
@@ -77,7 +77,7 @@ impl<R: Recorder> Run<'_, R> {
         {
             match sees {
                 OutageResponse::Unavailable => self.refuse(agent, request, pending.call, Refusal::Unavailable),
-                OutageResponse::Nothing => self.record(agent, What::Unheard { message: request }),
+                OutageResponse::Nothing => self.record(agent, EventKind::Unheard { message: request }),
             }
             return true;
         }
@@ -99,8 +99,8 @@ impl<R: Recorder> Run<'_, R> {
     }
 
     pub(super) fn refuse(&mut self, agent: AgentId, request: MessageId, call: u32, refusal: Refusal) {
-        self.record(agent, What::Refused { refusal, request });
-        self.answer(agent, request, call, Answer::Refused(refusal));
+        self.record(agent, EventKind::Refused { refusal, request });
+        self.answer(agent, request, call, Response::Refused(refusal));
     }
 
     /// The request's idempotency key, if the service stores keys.
@@ -117,7 +117,7 @@ impl<R: Recorder> Run<'_, R> {
             self.state.store.take_down(self.entry(key, request, pending, State::Running { until }));
         }
         self.state.queue.push(Due { at: until, agent, message: request, what: Pending::Done(call) });
-        self.record(agent, What::Began { request, until });
+        self.record(agent, EventKind::Began { request, until });
     }
 
     fn entry(&self, key: Key, request: MessageId, pending: PendingCall, state: State) -> Entry {
@@ -131,7 +131,7 @@ impl<R: Recorder> Run<'_, R> {
         let task = self.participants.spec(agent).task;
         let key = self.key_to_store(pending);
         let charge = self.state.store.commit(Row { look_alike: Some(look_alike), at: Some(self.now), key });
-        self.record(agent, What::Committed { charge, request, key: pending.key, task, nth: None, earlier: false });
+        self.record(agent, EventKind::Committed { charge, request, key: pending.key, task, nth: None, earlier: false });
         charge
     }
 
@@ -157,8 +157,8 @@ impl<R: Recorder> Run<'_, R> {
             _ if stores_errors => self.settle(request, pending, State::Failed),
             _ => self.state.store.forget(self.key_to_store(pending), request),
         }
-        self.record(agent, What::Failed { request, replayed: false });
-        self.answer(agent, request, call, Answer::Error { replayed: false });
+        self.record(agent, EventKind::Failed { request, replayed: false });
+        self.answer(agent, request, call, Response::Error { replayed: false });
     }
 
     /// Crashes at the commit. If key and effect are stored separately, only the first of them survives.
@@ -173,7 +173,7 @@ impl<R: Recorder> Run<'_, R> {
         if self.scenario.contract.recorded == KeyRecording::After {
             self.commit(agent, request, pending);
         }
-        self.record(agent, What::ServiceCrashed { request, key_recorded });
+        self.record(agent, EventKind::ServiceCrashed { request, key_recorded });
     }
 
     fn lookup_outcome(&self, number: u32) -> LookupOutcome {
@@ -190,10 +190,10 @@ impl<R: Recorder> Run<'_, R> {
 
     pub(super) fn look(&mut self, agent: AgentId, lookup: MessageId, number: u32) {
         let query = self.state.queries[number as usize - 1];
-        self.record(agent, What::Arrived(lookup));
+        self.record(agent, EventKind::Arrived(lookup));
         let outage = self.faults.outage(self.now);
         if outage == Some(OutageResponse::Nothing) {
-            return self.record(agent, What::Unheard { message: lookup });
+            return self.record(agent, EventKind::Unheard { message: lookup });
         }
         let reads = self.scenario.contract.reads;
         let outcome = self.lookup_outcome(number);
@@ -203,12 +203,12 @@ impl<R: Recorder> Run<'_, R> {
             || reads.path != ReadPath::Works
             || (matches!(query, LookupQuery::Key(_)) && !reads.by_key);
         if fails {
-            self.record(agent, What::ReadFailed { lookup });
+            self.record(agent, EventKind::ReadFailed { lookup });
             return self.send_finding(agent, lookup, number, Looked::Failed);
         }
         let seen = self.state.store.seen(self.now, lag);
         let found = self.state.store.found(self.classes, seen, query).next();
-        self.record(agent, What::Read { lookup, found, lag });
+        self.record(agent, EventKind::Read { lookup, found, lag });
         self.send_finding(agent, lookup, number, Looked::Saw(found));
     }
 }

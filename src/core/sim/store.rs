@@ -6,7 +6,7 @@ use super::queue::LookupQuery;
 use crate::model::contract::{Contract, InProgress, Keys, Mismatch, Repeat, Retention, UnfinishedKey};
 use crate::model::participants::ArgsClasses;
 use crate::model::{SimDuration, Time};
-use crate::trace::{Answer, ChargeId, Key, MessageId, Refusal};
+use crate::trace::{ChargeId, Key, MessageId, Refusal, Response};
 
 #[derive(Debug, Default)]
 pub(super) struct Store {
@@ -236,9 +236,9 @@ pub struct KeyReuse {
     /// The two amounts in cents, in request order.
     pub amounts_cents: [u64; 2],
     /// The response to the first request.
-    pub first: Answer,
+    pub first: Response,
     /// The response to the second request.
-    pub second: Answer,
+    pub second: Response,
     /// The resulting number of charges.
     pub charges: u32,
 }
@@ -254,11 +254,11 @@ pub fn key_reuse_under(contract: &Contract) -> KeyReuse {
                 let request = MessageId::from_index(0);
                 store.take_down(Entry { key, request, fingerprint, at: Time::ZERO, state: State::Charged(charge) });
             }
-            Answer::Success { charge: Some(charge), replayed: false }
+            Response::Success { charge: Some(charge), replayed: false }
         }
-        Ruling::Replay(charge) => Answer::Success { charge, replayed: true },
-        Ruling::Refuse(refusal) => Answer::Refused(refusal),
-        Ruling::ReplayError | Ruling::Hold(_) => Answer::Error { replayed: true },
+        Ruling::Replay(charge) => Response::Success { charge, replayed: true },
+        Ruling::Refuse(refusal) => Response::Refused(refusal),
+        Ruling::ReplayError | Ruling::Hold(_) => Response::Error { replayed: true },
     };
     let first = ask(0);
     let second = ask(1);

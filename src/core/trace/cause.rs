@@ -5,7 +5,7 @@
 pub use super::deprecated::Kind;
 use super::story::{key_words, plain, with_key};
 use super::world::{Attempt, AttemptEnd, Charge, Lookup, LookupEnd};
-use super::{Answer, ChargeId, Event, Message, Payload, Snapshot, Trace, What};
+use super::{ChargeId, Event, EventKind, Message, Payload, Response, Snapshot, Trace};
 use crate::model::contract::{InProgress, KeyRecording, Keys, Retention};
 use crate::model::text::capital;
 use crate::model::{AgentId, Effect, SimDuration, Time};
@@ -105,7 +105,7 @@ fn why_forgotten(trace: &Trace, charge: &Charge, before: &Charge) -> String {
 fn taken_up(trace: &Trace, charge: &Charge) -> Option<Time> {
     let came = trace.message(charge.request?).arrives_at()?;
     let waits = trace.during(came, charge.at).iter().rev().find_map(|event| match event.what {
-        What::Held { request, until } if charge.request == Some(request) => until,
+        EventKind::Held { request, until } if charge.request == Some(request) => until,
         _ => None,
     });
     Some(waits.unwrap_or(came))
@@ -221,7 +221,7 @@ impl<'a> Chain<'a> {
             Some((at, AttemptEnd::TimedOut | AttemptEnd::Abandoned)) => {
                 format!(" The agent stopped waiting for it at {at}.")
             }
-            Some((at, AttemptEnd::Answered(Answer::Broken { .. }))) => {
+            Some((at, AttemptEnd::Answered(Response::Broken { .. }))) => {
                 format!(" The connection had failed at {at}.")
             }
             Some((at, AttemptEnd::Answered(_))) => format!(" The agent already had a response at {at}."),
@@ -243,7 +243,7 @@ impl<'a> Chain<'a> {
             let first = copy_of.map_or(message, |first| self.trace.message(first));
             if let Some(given_up) = self.requests_of(&attempt).take_while(|other| other.id < first.id).last() {
                 let mut meanwhile = self.own(given_up.sent_at, first.sent_at);
-                if let Some(event) = meanwhile.rfind(|event| matches!(event.what, What::Resending { .. })) {
+                if let Some(event) = meanwhile.rfind(|event| matches!(event.what, EventKind::Resending { .. })) {
                     self.link(event.at, LinkKind::Decision, "Transport retry", plain(self.trace, event));
                     self.kept_from_answer(given_up, event.at);
                 }
@@ -288,12 +288,13 @@ impl<'a> Chain<'a> {
         }
         // A crash that loses progress restarts the agent, however the attempt ended.
         let until = self.attempt(number.saturating_add(1)).map_or(self.made_at, |next| next.started_at);
-        let is_unread = |event: &&Event| matches!(event.what, What::NothingToRead { attempt } if attempt == number);
+        let is_unread =
+            |event: &&Event| matches!(event.what, EventKind::NothingToRead { attempt } if attempt == number);
         let unread = self.own(attempt.started_at, until).find(is_unread);
         if let Some(event) = unread {
             self.link(event.at, LinkKind::Decision, "No lookup", plain(self.trace, event));
         }
-        let forgets = |event: &&Event| matches!(event.what, What::HarnessResumed { progress_kept: false, .. });
+        let forgets = |event: &&Event| matches!(event.what, EventKind::HarnessResumed { progress_kept: false, .. });
         let forgot = self.own(attempt.started_at, until).find(forgets);
         if let Some(event) = forgot {
             let sentence = format!("After a crash the agent has no record of attempt {number}, and starts over.");
@@ -309,23 +310,23 @@ impl<'a> Chain<'a> {
                 let blind = if is_blind { " The strategy retries without verifying." } else { "" };
                 ("Timed out", format!("Attempt {number} has no response after {waited}{why}.{blind}"))
             }
-            AttemptEnd::Answered(Answer::Refused(refusal)) => {
+            AttemptEnd::Answered(Response::Refused(refusal)) => {
                 let retries = if forgot.is_none() { ", and the strategy retries" } else { "" };
                 ("Refused", format!("Attempt {number} is refused ({refusal}){retries}."))
             }
-            AttemptEnd::Answered(Answer::Error { .. }) => {
+            AttemptEnd::Answered(Response::Error { .. }) => {
                 ("Server error", format!("Attempt {number} gets a server error, {unsaid}."))
             }
-            AttemptEnd::Answered(Answer::Broken { .. }) => {
+            AttemptEnd::Answered(Response::Broken { .. }) => {
                 ("Disconnected", format!("Attempt {number} gets a connection error, {unsaid}."))
             }
             AttemptEnd::Abandoned => ("Crashed", format!("The agent crashes during attempt {number}, {unsaid}.")),
-            AttemptEnd::Answered(Answer::Success { .. }) => {
+            AttemptEnd::Answered(Response::Success { .. }) => {
                 return self.link(at, LinkKind::Decision, "Done", format!("Attempt {number} had succeeded."));
             }
         };
         // Earlier attempts are only summarised.
-        let failed = |one: &Attempt| !matches!(one.ended, Some((_, AttemptEnd::Answered(Answer::Success { .. }))));
+        let failed = |one: &Attempt| !matches!(one.ended, Some((_, AttemptEnd::Answered(Response::Success { .. }))));
         let earlier = self.world.attempts().filter(|one| one.agent == self.agent && one.number < number).filter(failed);
         let mut earlier = earlier.filter_map(|one| Some((one.number, one.ended?.0)));
         let before = match (earlier.next(), earlier.count()) {
@@ -345,7 +346,7 @@ impl<'a> Chain<'a> {
         let (at, title, sentence) = match end {
             LookupEnd::Found(None) => {
                 let is_read =
-                    |event: &&Event| matches!(event.what, What::Read { lookup: id, .. } if id == lookup.message);
+                    |event: &&Event| matches!(event.what, EventKind::Read { lookup: id, .. } if id == lookup.message);
                 let Some(at) = self.own(lookup.asked_at, ended_at).find(is_read).map(|event| event.at) else { return };
                 let task = self.trace.task_id_of(self.agent);
                 let made = self.world.ledger.iter().find(|charge| charge.task == Some(task) && charge.at <= at);
@@ -395,7 +396,7 @@ impl<'a> Chain<'a> {
         let wire = Snapshot::at(self.trace, at).wire;
         let on_wire = wire.into_iter().map(|on_wire| on_wire.message.id);
         let in_hand = self.own(Time::ZERO, at).filter_map(|event| match event.what {
-            What::Began { request, until } if until > at => Some(request),
+            EventKind::Began { request, until } if until > at => Some(request),
             _ => None,
         });
         let may_still = on_wire.chain(in_hand).map(|id| self.trace.message(id)).filter(|message| {
@@ -458,8 +459,8 @@ impl<'a> Chain<'a> {
     /// Adds the service fault that hit a request by `until`. Returns whether there was one.
     fn service_struck(&mut self, message: &Message, until: Time) -> bool {
         let struck = self.own(message.sent_at, until).find(|event| match event.what {
-            What::Failed { request, .. } | What::ServiceCrashed { request, .. } => request == message.id,
-            What::Unheard { message: unheard } => unheard == message.id,
+            EventKind::Failed { request, .. } | EventKind::ServiceCrashed { request, .. } => request == message.id,
+            EventKind::Unheard { message: unheard } => unheard == message.id,
             _ => false,
         });
         if let Some(event) = struck {
@@ -495,7 +496,7 @@ impl<'a> Chain<'a> {
                 let within = within.unwrap_or_default();
                 Some(format!("redelivers {}, {behind} after the original{within}", label(first)))
             }
-            (Payload::Response { to, answer: Answer::Broken { refused }, .. }, _) => {
+            (Payload::Response { to, answer: Response::Broken { refused }, .. }, _) => {
                 Some(format!("{} the connection for {}", if refused { "refuses" } else { "resets" }, label(to)))
             }
             // A lost request only has a reply if that is a connection error.

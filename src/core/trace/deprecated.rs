@@ -23,6 +23,8 @@ pub mod parting {
 }
 #[deprecated(note = "renamed")]
 pub use super::cause::LinkKind as Kind;
+#[deprecated(note = "renamed")]
+pub use super::event::{EventKind as What, Response as Answer};
 pub use parting::parting;
 
 /// The result for the first agent and its task.

@@ -1,7 +1,7 @@
 //! Finds the first observable difference between runs.
 
 use super::event::{ledger_event, service_event};
-use super::{Answer, Delivery, Event, Message, MessageId, Payload, Trace, What};
+use super::{Delivery, Event, EventKind, Message, MessageId, Payload, Response, Trace};
 use crate::model::task::Args;
 use crate::model::{AgentId, ArgsId, SimDuration, Time};
 
@@ -68,7 +68,7 @@ fn all_seen<'a>(
     let numbers: Vec<Option<ArgsId>> = (0..trace.args_known()).map(|n| number(trace.args(ArgsId(n)))).collect();
     events.iter().filter_map(move |event| {
         let (agent, mut what, mut carried) = seen(event, |id| trace.message(id).payload)?;
-        let sent = if let What::Sent(message) = &mut what { Some(&mut message.payload) } else { None };
+        let sent = if let EventKind::Sent(message) = &mut what { Some(&mut message.payload) } else { None };
         for payload in sent.into_iter().chain(&mut carried) {
             if let Payload::Request { args, .. } = payload {
                 *args = numbers[args.index()].unwrap_or(ArgsId(u32::MAX));
@@ -88,8 +88,8 @@ fn from_what_was_seen(one: &Trace, other: &Trace) -> Option<Divergence> {
             let (agent, what, carried) = as_told(seen(event, |id| trace.message(id).payload)?)?;
             let is_known = match (what, carried) {
                 (ledger_event!() | service_event!(), _)
-                | (What::Arrived(_), Some(Payload::Request { .. } | Payload::Lookup { .. })) => ledger_known,
-                (What::Reported(_), _) => report_known,
+                | (EventKind::Arrived(_), Some(Payload::Request { .. } | Payload::Lookup { .. })) => ledger_known,
+                (EventKind::Reported(_), _) => report_known,
                 _ => true,
             };
             is_known.then_some((*event, (agent, what, carried)))
@@ -124,17 +124,17 @@ const fn is_near(one: SimDuration, other: SimDuration) -> bool {
 /// on arrival, because few systems log a response that was lost.
 const fn as_told((agent, mut what, mut carried): Seen) -> Option<Seen> {
     match &mut what {
-        What::Sent(Message {
+        EventKind::Sent(Message {
             payload: Payload::Response { .. } | Payload::Finding { .. } | Payload::LookupFailed { .. },
             ..
         })
-        | What::Paused { .. }
-        | What::Resending { .. }
-        | What::Began { .. }
-        | What::Held { .. } => return None,
-        What::HarnessCrashed { until } => *until = Time::ZERO,
-        What::Committed { nth, earlier, .. } => (*nth, *earlier) = (None, false),
-        What::Sent(message) => {
+        | EventKind::Paused { .. }
+        | EventKind::Resending { .. }
+        | EventKind::Began { .. }
+        | EventKind::Held { .. } => return None,
+        EventKind::HarnessCrashed { until } => *until = Time::ZERO,
+        EventKind::Committed { nth, earlier, .. } => (*nth, *earlier) = (None, false),
+        EventKind::Sent(message) => {
             message.sent_at = Time::ZERO;
             if let Payload::Request { args, .. } = &mut message.payload {
                 *args = ArgsId(0);
@@ -144,7 +144,7 @@ const fn as_told((agent, mut what, mut carried): Seen) -> Option<Seen> {
     }
     match &mut carried {
         Some(Payload::Request { args, .. }) => *args = ArgsId(0),
-        Some(Payload::Response { answer: Answer::Success { charge, replayed }, .. }) => {
+        Some(Payload::Response { answer: Response::Success { charge, replayed }, .. }) => {
             (*charge, *replayed) = (None, false);
         }
         _ => {}
@@ -162,42 +162,45 @@ pub fn first_divergence<'a>(traces: impl IntoIterator<Item = &'a Trace>) -> Opti
 }
 
 /// A normalised event: its agent, its kind, and the payload that arrives.
-pub(crate) type Seen = (AgentId, What, Option<Payload>);
+pub(crate) type Seen = (AgentId, EventKind, Option<Payload>);
 
 /// Removes message ids and anything that is not observable yet. `payload` resolves a message id. Returns `None` for an
 /// event with no observable effect.
 pub(crate) fn seen(event: &Event, payload: impl Fn(MessageId) -> Payload) -> Option<Seen> {
     let mut what = event.what;
     let carried = match &mut what {
-        What::Sent(Message { payload: Payload::Request { copy_of: Some(_), .. } | Payload::Notice { .. }, .. })
-        | What::Ended { .. } => return None,
+        EventKind::Sent(Message {
+            payload: Payload::Request { copy_of: Some(_), .. } | Payload::Notice { .. },
+            ..
+        })
+        | EventKind::Ended { .. } => return None,
         // Notifications have no effect.
-        What::Arrived(id) if matches!(payload(*id), Payload::Notice { .. }) => return None,
-        What::Sent(message) => {
+        EventKind::Arrived(id) if matches!(payload(*id), Payload::Notice { .. }) => return None,
+        EventKind::Sent(message) => {
             message.delivery = Delivery::Lost;
             message.payload = plain_payload(message.payload);
             None
         }
         // The deadline only becomes observable when it passes.
-        What::AttemptStarted { key, times_out_at, .. } => {
+        EventKind::AttemptStarted { key, times_out_at, .. } => {
             (*key, *times_out_at) = (None, None);
             None
         }
-        What::Committed { key, .. } => {
+        EventKind::Committed { key, .. } => {
             *key = None;
             None
         }
         // A surviving key only becomes observable when it is used.
-        What::ServiceCrashed { key_recorded: key_kept, .. } | What::HarnessResumed { key_kept, .. } => {
+        EventKind::ServiceCrashed { key_recorded: key_kept, .. } | EventKind::HarnessResumed { key_kept, .. } => {
             *key_kept = false;
             None
         }
         // The client cannot see how stale a read is.
-        What::Read { lag, .. } => {
+        EventKind::Read { lag, .. } => {
             *lag = SimDuration::ZERO;
             None
         }
-        What::Arrived(id) | What::ArrivedToNobody(id) | What::Unheard { message: id } => {
+        EventKind::Arrived(id) | EventKind::ArrivedToNobody(id) | EventKind::Unheard { message: id } => {
             Some(plain_payload(payload(*id)))
         }
         _ => None,

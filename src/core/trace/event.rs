@@ -16,7 +16,7 @@ pub struct Event {
     /// The agent that acts, or that owns the message or charge. The first agent for global events.
     pub agent: AgentId,
     /// The kind of event and its data.
-    pub what: What,
+    pub what: EventKind,
 }
 
 /// Receives the simulator's events in time order.
@@ -31,7 +31,7 @@ pub trait Recorder {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, IntoStaticStr)]
 #[serde(rename_all = "camelCase", rename_all_fields = "camelCase", deny_unknown_fields)]
 #[strum(serialize_all = "camelCase")]
-pub enum What {
+pub enum EventKind {
     /// A charge exists before the run starts. It belongs to no task.
     Stood {
         /// The charge. Its index is also its index in the contract's ledger.
@@ -185,7 +185,7 @@ pub enum What {
 /// A pattern that matches any of the named event kinds.
 #[macro_export]
 macro_rules! any_event {
-    ($($what:ident)|+) => { $($crate::trace::What::$what { .. })|+ };
+    ($($what:ident)|+) => { $($crate::trace::EventKind::$what { .. })|+ };
 }
 
 // These groups let a match skip related events without a wildcard. A new event kind does not compile until it is added
@@ -231,7 +231,7 @@ macro_rules! service_event {
     };
 }
 
-pub use super::deprecated::Fate;
+pub use super::deprecated::{Answer, Fate, What};
 pub use {agent_event, any_event, attempt_event, ledger_event, service_event, wire_event};
 
 /// Defines 1-based id types and their display formats.
@@ -329,7 +329,7 @@ pub enum Payload {
         /// The request's call number.
         call: u32,
         /// The result.
-        answer: Answer,
+        answer: Response,
     },
     /// A one-way notification about a call, as in MCP.
     Notice {
@@ -377,7 +377,7 @@ pub enum Notice {
 /// The result of a request, as the client sees it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", rename_all_fields = "camelCase", deny_unknown_fields)]
-pub enum Answer {
+pub enum Response {
     /// The service reports success.
     Success {
         /// The charge. `None` if it was not observed, or a crash left the key without one.
@@ -481,7 +481,7 @@ impl Report {
     }
 }
 
-impl What {
+impl EventKind {
     /// The message that this event is about, if any.
     pub fn message(mut self) -> Option<MessageId> {
         self.message_mut().copied()
@@ -532,7 +532,7 @@ impl What {
     }
 }
 
-impl Answer {
+impl Response {
     /// The equivalent HTTP status. `None` for a connection error.
     pub const fn status(self) -> Option<u16> {
         Some(match self {
@@ -557,7 +557,7 @@ impl Message {
         match self.payload {
             Payload::Request { copy_of: Some(_), .. } => "copy",
             Payload::Request { .. } => "request",
-            Payload::Response { answer: Answer::Broken { .. }, .. } | Payload::LookupFailed { .. } => "error",
+            Payload::Response { answer: Response::Broken { .. }, .. } | Payload::LookupFailed { .. } => "error",
             Payload::Response { .. } => "response",
             Payload::Finding { .. } => "result",
             Payload::Notice { notice: Notice::Progress, .. } => "progress",

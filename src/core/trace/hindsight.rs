@@ -1,6 +1,6 @@
 //! Warnings that need the finished run. A run proves nothing about a fault that was never injected.
 
-use super::{Charge, Event, Message, Payload, Refusal, Trace, What};
+use super::{Charge, Event, EventKind, Message, Payload, Refusal, Trace};
 use crate::model::fault::{
     CallFault, LookupFault, LookupOutcome, MessageDelivery, Outage, Pause, RequestDelivery, ServiceOutcome,
 };
@@ -42,9 +42,9 @@ impl Trace {
             let strategy = self.strategy_of(event.agent);
             let backoff = match event.what {
                 // A backoff that continues after a crash is not drawn again.
-                What::Paused { .. } if matches!(before.what, What::HarnessResumed { .. }) => return false,
-                What::Paused { .. } => Some(&strategy.backoff),
-                What::Resending { .. } => strategy.transport.as_ref().map(|transport| &transport.backoff),
+                EventKind::Paused { .. } if matches!(before.what, EventKind::HarnessResumed { .. }) => return false,
+                EventKind::Paused { .. } => Some(&strategy.backoff),
+                EventKind::Resending { .. } => strategy.transport.as_ref().map(|transport| &transport.backoff),
                 _ => None,
             };
             backoff.is_some_and(|backoff| backoff.jitter != Jitter::None)
@@ -121,8 +121,8 @@ impl Trace {
         let within = |event: &&Event| (Time::ZERO + from..Time::ZERO + until).contains(&event.at);
         // Check the service's events rather than arrivals, because held requests are affected too.
         let struck = self.events().iter().filter(within).any(|event| {
-            let refused = matches!(event.what, What::Refused { refusal: Refusal::Unavailable, .. });
-            refused || matches!(event.what, What::Unheard { .. } | What::ReadFailed { .. })
+            let refused = matches!(event.what, EventKind::Refused { refusal: Refusal::Unavailable, .. });
+            refused || matches!(event.what, EventKind::Unheard { .. } | EventKind::ReadFailed { .. })
         });
         (!struck).then(|| {
             let from = from.human();
@@ -133,12 +133,12 @@ impl Trace {
 
     fn unused_crash(&self, agent: AgentId) -> Option<String> {
         let crash = self.strategy_of(agent).crash.as_ref()?;
-        let crashed = |event: &Event| event.agent == agent && matches!(event.what, What::HarnessCrashed { .. });
+        let crashed = |event: &Event| event.agent == agent && matches!(event.what, EventKind::HarnessCrashed { .. });
         if self.events().iter().any(crashed) {
             return None;
         }
         let whose = if self.agents().len() == 1 { String::new() } else { format!(" of {agent}") };
-        let reported = |event: &&Event| event.agent == agent && matches!(event.what, What::Reported(_));
+        let reported = |event: &&Event| event.agent == agent && matches!(event.what, EventKind::Reported(_));
         let over = self.events().iter().find(reported).map_or(self.end(), |event| event.at).since(Time::ZERO).human();
         Some(format!("The crash{whose} at {} never happens: the agent is done after {over}.", crash.at.human()))
     }
@@ -148,17 +148,17 @@ impl Trace {
         let up = |at| self.scenario.fault.plan.outage(at).is_none();
         self.events()
             .iter()
-            .any(|event| matches!(event.what, What::Arrived(id) if is(self.message(id)) && up(event.at)))
+            .any(|event| matches!(event.what, EventKind::Arrived(id) if is(self.message(id)) && up(event.at)))
     }
 
     /// Whether a service fault other than an outage hits a matching request.
     fn goes_wrong(&self, is: impl Fn(&Message) -> bool) -> bool {
         let up = |at| self.scenario.fault.plan.outage(at).is_none();
         self.events().iter().any(|event| match event.what {
-            What::Failed { request, replayed: false } | What::ServiceCrashed { request, .. } => {
+            EventKind::Failed { request, replayed: false } | EventKind::ServiceCrashed { request, .. } => {
                 is(self.message(request))
             }
-            What::Refused { refusal: Refusal::Unavailable | Refusal::RateLimited { .. }, request } => {
+            EventKind::Refused { refusal: Refusal::Unavailable | Refusal::RateLimited { .. }, request } => {
                 up(event.at) && is(self.message(request))
             }
             _ => false,

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::{Answer, Message, MessageId, Notice, Payload, Trace};
+use super::{Message, MessageId, Notice, Payload, Response, Trace};
 use crate::model::AgentId;
 
 impl Trace {
@@ -25,7 +25,7 @@ impl Trace {
         let message = self.message(id);
         let noun = match message.payload {
             Payload::Request { .. } => "request",
-            Payload::Response { answer: Answer::Broken { .. }, .. } => "connection error",
+            Payload::Response { answer: Response::Broken { .. }, .. } => "connection error",
             Payload::Response { .. } => "response",
             Payload::Lookup { .. } => "lookup",
             Payload::Finding { .. } => "lookup result",

@@ -2,7 +2,7 @@
 
 use std::cell::Cell;
 
-use super::event::{Event, Message, MessageId, What};
+use super::event::{Event, EventKind, Message, MessageId};
 use crate::model::Time;
 
 /// The events so far. Each message is stored once, in its `Sent` event.
@@ -21,7 +21,7 @@ impl Log {
 
     #[inline]
     pub(super) fn push(&mut self, event: Event) {
-        if let What::Sent(message) = &event.what {
+        if let EventKind::Sent(message) = &event.what {
             debug_assert_eq!(message.id.index(), self.sent.len(), "ids count up in sending order");
             self.sent.push(u32::try_from(self.events.len()).unwrap_or(u32::MAX));
         }
@@ -34,7 +34,7 @@ impl Log {
 
     fn nth_message(&self, n: usize) -> &Message {
         match &self.events[self.sent[n] as usize].what {
-            What::Sent(message) => message,
+            EventKind::Sent(message) => message,
             other => unreachable!("no message was sent in {other:?}"),
         }
     }

@@ -5,7 +5,7 @@ use strum::IntoStaticStr;
 
 #[allow(deprecated, reason = "kept at its released path")]
 pub use super::deprecated::Outcome;
-use super::event::{Event, Recorder, Report, What, agent_event, any_event, service_event};
+use super::event::{Event, EventKind, Recorder, Report, agent_event, any_event, service_event};
 pub use crate::model::kind::Kind;
 pub use crate::model::kind::OutcomeKind;
 use crate::model::{AgentId, Participants, Scenario, TaskId, Time};
@@ -48,19 +48,19 @@ impl Recorder for Tally {
     #[inline(always)]
     fn record(&mut self, event: Event) {
         match event.what {
-            What::Committed { task, nth: None, .. } => {
+            EventKind::Committed { task, nth: None, .. } => {
                 self.charges += 1;
                 let charged = &mut self.by_task[task.index()];
                 *charged = charged.saturating_add(1);
             }
-            What::Committed { nth: Some(nth), .. } => {
+            EventKind::Committed { nth: Some(nth), .. } => {
                 self.charges += 1;
                 self.by_task[0] = self.by_task[0].max(u16::try_from(nth).unwrap_or(u16::MAX));
             }
-            What::TimedOut { .. } => self.timeouts += 1,
-            What::Replayed { .. } | What::Failed { replayed: true, .. } => self.replays += 1,
-            What::ArrivedToNobody(_) => self.answers_to_nobody += 1,
-            What::Reported(report) => {
+            EventKind::TimedOut { .. } => self.timeouts += 1,
+            EventKind::Replayed { .. } | EventKind::Failed { replayed: true, .. } => self.replays += 1,
+            EventKind::ArrivedToNobody(_) => self.answers_to_nobody += 1,
+            EventKind::Reported(report) => {
                 self.reports[event.agent.index()] = Some(report);
                 if event.agent.index() == 0 {
                     self.reported_at = event.at;

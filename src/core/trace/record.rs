@@ -17,7 +17,7 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use super::event::{
-    Answer, ChargeId, Event, Key, Message, MessageId, Payload, What, agent_event, any_event, wire_event,
+    ChargeId, Event, EventKind, Key, Message, MessageId, Payload, Response, agent_event, any_event, wire_event,
 };
 use super::{Observed, Recorder, Trace};
 use crate::model::json::{self, Errors};
@@ -216,26 +216,28 @@ impl Known<'_> {
         let what = event.what;
         later(what.until(), event.at)?;
         match (what, what.message()) {
-            (What::Sent(message), _) => return self.sent(&message, event.at),
+            (EventKind::Sent(message), _) => return self.sent(&message, event.at),
             (any_event!(Arrived | ArrivedToNobody | Unheard), Some(id)) => self.message(id)?,
-            (What::Read { .. } | What::ReadFailed { .. } | What::LookupTimedOut { .. }, Some(id)) => self.lookup(id)?,
+            (EventKind::Read { .. } | EventKind::ReadFailed { .. } | EventKind::LookupTimedOut { .. }, Some(id)) => {
+                self.lookup(id)?
+            }
             (_, Some(id)) => self.request(id)?,
             (_, None) => {}
         }
         match what {
-            What::Stood { charge } => {
+            EventKind::Stood { charge } => {
                 self.next_charge(charge)?;
                 number("charge", charge.number(), 1, count(self.0.scenario().contract.ledger.len()))
             }
-            What::AttemptStarted { key, .. } => self.key(key),
-            What::Committed { charge, key, task, nth, .. } => {
+            EventKind::AttemptStarted { key, .. } => self.key(key),
+            EventKind::Committed { charge, key, task, nth, .. } => {
                 self.next_charge(charge)?;
                 self.key(key)?;
                 let made = charge.number();
                 nth.map_or(Ok(()), |nth| number("nth", nth, 1, made))?;
                 number("task", task.0, 0, if nth.is_some() { made } else { count(Scenario::AGENTS_MAX) } - 1)
             }
-            What::Replayed { charge, .. } | What::Read { found: charge, .. } => self.charge(charge),
+            EventKind::Replayed { charge, .. } | EventKind::Read { found: charge, .. } => self.charge(charge),
             any_event!(Refused | Began | Held | Failed | ServiceCrashed | Unheard | ReadFailed)
             | any_event!(TimedOut | LookupTimedOut | Reported | Ended)
             | agent_event!()
@@ -257,7 +259,7 @@ impl Known<'_> {
                 copy_of.map_or(Ok(()), |original| self.request(original))
             }
             Payload::Response { to, answer, .. } => {
-                if let Answer::Success { charge, .. } = answer {
+                if let Response::Success { charge, .. } = answer {
                     self.charge(charge)?;
                 }
                 self.request(to)

@@ -1,6 +1,6 @@
 //! The mutable state of a run, kept small so that it can be checkpointed often.
 
-use super::event::{Answer, ChargeId, Event, Message, MessageId, Payload, Report, What, service_event};
+use super::event::{ChargeId, Event, EventKind, Message, MessageId, Payload, Report, Response, service_event};
 use super::log::Log;
 use super::world::{AttemptEnd, Belief, Doing, Gap, LookupEnd, OnWire};
 use crate::model::{AgentId, Scenario, TaskId, Time};
@@ -67,8 +67,8 @@ impl State {
         let agent = event.agent;
         let id = event.agent.index();
         match event.what {
-            What::Stood { .. } => self.charges += 1,
-            What::Committed { task, nth, .. } => {
+            EventKind::Stood { .. } => self.charges += 1,
+            EventKind::Committed { task, nth, .. } => {
                 self.charges += 1;
                 self.made += 1;
                 match nth {
@@ -76,13 +76,13 @@ impl State {
                     Some(nth) => self.charged[0] = self.charged[0].max(nth),
                 }
             }
-            What::Sent(message) => self.send(&message),
-            What::Arrived(message) => {
+            EventKind::Sent(message) => self.send(&message),
+            EventKind::Arrived(message) => {
                 self.land(message);
                 match log.message(message).payload {
                     Payload::Response { attempt, answer, .. } => {
                         self.end_attempt(agent, attempt, AttemptEnd::Answered(answer), ends);
-                        if let Answer::Success { charge: Some(charge), .. } = answer {
+                        if let Response::Success { charge: Some(charge), .. } = answer {
                             self.tell(agent, charge, false);
                         }
                     }
@@ -96,25 +96,25 @@ impl State {
                     Payload::Request { .. } | Payload::Lookup { .. } | Payload::Notice { .. } => {}
                 }
             }
-            What::ArrivedToNobody(message) => self.land(message),
-            What::AttemptStarted { attempt, .. } => {
+            EventKind::ArrivedToNobody(message) => self.land(message),
+            EventKind::AttemptStarted { attempt, .. } => {
                 self.agents[id].attempt = Some(self.attempts);
                 self.agents[id].doing = Doing::Attempting(attempt);
                 self.open.push(OpenAttempt { agent, number: attempt, place: self.attempts, awaited: None });
                 self.attempts += 1;
             }
-            What::HarnessResumed { progress_kept, .. } => {
+            EventKind::HarnessResumed { progress_kept, .. } => {
                 let agent = &mut self.agents[id];
                 if !progress_kept {
                     (agent.belief, agent.report, agent.told) = (Belief::Waiting, None, None);
                 }
                 agent.doing = Doing::Nothing;
             }
-            What::Ended { .. } => self.ended = true,
-            What::TimedOut { attempt } => self.end_attempt(agent, attempt, AttemptEnd::TimedOut, ends),
-            What::LookupTimedOut { lookup } => self.end_lookup(agent, lookup, LookupEnd::TimedOut, ends),
+            EventKind::Ended { .. } => self.ended = true,
+            EventKind::TimedOut { attempt } => self.end_attempt(agent, attempt, AttemptEnd::TimedOut, ends),
+            EventKind::LookupTimedOut { lookup } => self.end_lookup(agent, lookup, LookupEnd::TimedOut, ends),
             // A response that triggers a resend never reaches the agent, so the attempt stays open.
-            What::Resending { attempt, .. } => {
+            EventKind::Resending { attempt, .. } => {
                 if let Some(open) = self.open_mut(agent, attempt) {
                     open.awaited = None;
                 } else if let Some(place) = self.agents[id].attempt {
@@ -122,7 +122,7 @@ impl State {
                     self.agents[id].doing = Doing::Attempting(attempt);
                 }
             }
-            What::HarnessCrashed { until } => {
+            EventKind::HarnessCrashed { until } => {
                 self.agents[id].doing = Doing::Down { until };
                 for open in self.open.extract_if(.., |open| open.agent == agent) {
                     self.agents[id].learn(Belief::Unknown);
@@ -131,14 +131,14 @@ impl State {
                 let lookups = self.looking.extract_if(.., |(of, ..)| *of == agent);
                 lookups.for_each(|(.., place)| ends(End::Lookup(place, LookupEnd::Abandoned)));
             }
-            What::Remembered => self.agents[id].belief = Belief::Done,
-            What::Paused { until } => self.agents[id].doing = Doing::Pausing { until },
-            What::Reported(report) => {
+            EventKind::Remembered => self.agents[id].belief = Belief::Done,
+            EventKind::Paused { until } => self.agents[id].doing = Doing::Pausing { until },
+            EventKind::Reported(report) => {
                 let agent = &mut self.agents[id];
                 (agent.report, agent.doing) = (Some((event.at, report)), Doing::Reported);
             }
             // These do not change any agent's state.
-            service_event!() | What::Replayed { .. } | What::NothingToRead { .. } => {}
+            service_event!() | EventKind::Replayed { .. } | EventKind::NothingToRead { .. } => {}
         }
         if !self.lost.is_empty() {
             let lost = std::mem::take(&mut self.lost);
@@ -198,9 +198,9 @@ impl State {
         // Another open attempt could still take effect.
         let waits = self.open.iter().any(|open| open.agent == agent);
         self.agents[agent.index()].learn(match end {
-            AttemptEnd::Answered(Answer::Refused(_)) if waits => Belief::Waiting,
-            AttemptEnd::Answered(Answer::Success { .. }) => Belief::Done,
-            AttemptEnd::Answered(Answer::Refused(_)) => Belief::Refused,
+            AttemptEnd::Answered(Response::Refused(_)) if waits => Belief::Waiting,
+            AttemptEnd::Answered(Response::Success { .. }) => Belief::Done,
+            AttemptEnd::Answered(Response::Refused(_)) => Belief::Refused,
             AttemptEnd::Answered(_) | AttemptEnd::TimedOut | AttemptEnd::Abandoned => Belief::Unknown,
         });
         self.do_what_goes_on(agent);

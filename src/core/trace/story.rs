@@ -3,7 +3,7 @@
 use strum::IntoStaticStr;
 
 use super::event::{agent_event, attempt_event, ledger_event, service_event};
-use super::{Answer, Charge, ChargeId, Delivery, Event, Key, Message, MessageId, Notice, Payload, Trace, What};
+use super::{Charge, ChargeId, Delivery, Event, EventKind, Key, Message, MessageId, Notice, Payload, Response, Trace};
 use crate::model::contract::{Retention, UnfinishedKey};
 use crate::model::strategy::{KeyPolicy, SuccessCache};
 use crate::model::task::Args;
@@ -34,29 +34,29 @@ impl Who {
 /// The party that an event is attributed to.
 pub fn who(trace: &Trace, event: &Event) -> Who {
     match event.what {
-        attempt_event!() | agent_event!() | What::ArrivedToNobody(_) => Who::Agent,
-        What::Sent(message) if trace.is_unseen(message.id) => {
+        attempt_event!() | agent_event!() | EventKind::ArrivedToNobody(_) => Who::Agent,
+        EventKind::Sent(message) if trace.is_unseen(message.id) => {
             if message.is_outbound() || message.arrives_at().is_some() { Who::Agent } else { Who::Service }
         }
-        What::Sent(
+        EventKind::Sent(
             Message { delivery: Delivery::Lost, .. }
             | Message {
                 payload:
-                    Payload::Request { copy_of: Some(_), .. } | Payload::Response { answer: Answer::Broken { .. }, .. },
+                    Payload::Request { copy_of: Some(_), .. } | Payload::Response { answer: Response::Broken { .. }, .. },
                 ..
             },
         ) => Who::Wire,
-        What::Sent(message) if message.is_outbound() => Who::Agent,
-        What::Arrived(id) if !trace.message(id).is_outbound() => Who::Agent,
-        ledger_event!() | service_event!() | What::Sent(_) | What::Arrived(_) => Who::Service,
-        What::Ended { .. } => Who::World,
+        EventKind::Sent(message) if message.is_outbound() => Who::Agent,
+        EventKind::Arrived(id) if !trace.message(id).is_outbound() => Who::Agent,
+        ledger_event!() | service_event!() | EventKind::Sent(_) | EventKind::Arrived(_) => Who::Service,
+        EventKind::Ended { .. } => Who::World,
     }
 }
 
 /// Narrates an event. With several agents, it has a prefix such as `[agent 2]`.
 pub fn sentence(trace: &Trace, event: &Event) -> String {
     let text = plain(trace, event);
-    let speaks_of_agent = !matches!(event.what, What::Stood { .. } | What::Ended { .. });
+    let speaks_of_agent = !matches!(event.what, EventKind::Stood { .. } | EventKind::Ended { .. });
     if trace.agents().len() > 1 && speaks_of_agent { format!("[{}] {text}", event.agent) } else { text }
 }
 
@@ -78,7 +78,9 @@ fn arrival(trace: &Trace, request: MessageId, at: Time) -> Time {
 /// The arguments of the event's charge, or else those of its task.
 fn args_of<'a>(trace: &'a Trace, event: &Event) -> &'a Args {
     match event.what {
-        What::Committed { charge, .. } | What::Stood { charge } => trace.args_of(&trace.ledger()[charge.index()]),
+        EventKind::Committed { charge, .. } | EventKind::Stood { charge } => {
+            trace.args_of(&trace.ledger()[charge.index()])
+        }
         _ => &trace.task_of(event.agent).args,
     }
 }
@@ -91,18 +93,20 @@ pub(super) fn plain(trace: &Trace, event: &Event) -> String {
     let made = effect.made();
     let label = event.what.message().map(|id| trace.message_label(id)).unwrap_or_default();
     match event.what {
-        What::AttemptStarted { attempt, key, times_out_at } => {
+        EventKind::AttemptStarted { attempt, key, times_out_at } => {
             let key = with_key(trace, key);
             let patience = times_out_at.map(|until| format!(" and a {} timeout", until.since(event.at).human()));
             format!("Attempt {attempt} starts with {key}{}.", patience.unwrap_or_default())
         }
-        What::Sent(message) => sent(trace, &message, event),
-        What::Arrived(id) => arrived(trace, id, effect),
-        What::ArrivedToNobody(_) => format!("{} arrives, but the agent is no longer waiting for it.", capital(&label)),
-        What::Committed { charge, earlier: true, .. } => {
+        EventKind::Sent(message) => sent(trace, &message, event),
+        EventKind::Arrived(id) => arrived(trace, id, effect),
+        EventKind::ArrivedToNobody(_) => {
+            format!("{} arrives, but the agent is no longer waiting for it.", capital(&label))
+        }
+        EventKind::Committed { charge, earlier: true, .. } => {
             format!("The service recognises {label} as a repeat: {charge} had already been {made}.")
         }
-        What::Committed { charge, .. } => {
+        EventKind::Committed { charge, .. } => {
             let task = match trace.scenario().tasks().len() {
                 1 if trace.has_more_tasks() => " for its task".to_owned(),
                 1 => String::new(),
@@ -114,29 +118,29 @@ pub(super) fn plain(trace: &Trace, event: &Event) -> String {
             };
             format!("The service {} for {label}: {charge}.{nth}", effect.does(args))
         }
-        What::Stood { charge } => {
+        EventKind::Stood { charge } => {
             format!("{charge} is already in the ledger at the start{}.", effect.args_suffix(args))
         }
-        What::Began { request, until } => began(trace, event.at, request, until),
-        What::Held { until: Some(until), .. } => {
+        EventKind::Began { request, until } => began(trace, event.at, request, until),
+        EventKind::Held { until: Some(until), .. } => {
             format!("The service holds {label} until {until}: an earlier request has locked its idempotency key.")
         }
-        What::Held { until: None, .. } => {
+        EventKind::Held { until: None, .. } => {
             format!("The service holds {label} forever: the request that locked its key will never finish.")
         }
-        What::Failed { replayed: false, .. } => {
+        EventKind::Failed { replayed: false, .. } => {
             format!("The service fails on {label} with a server error.")
         }
-        What::Failed { replayed: true, .. } => {
+        EventKind::Failed { replayed: true, .. } => {
             format!("The service recognises the idempotency key of {label} and replays the stored error.")
         }
-        What::ServiceCrashed { request, key_recorded } => crashed(trace, event, request, key_recorded),
-        What::Unheard { .. } => format!("The service is down: {label} gets no response."),
-        What::ReadFailed { .. } => "The service cannot read the ledger and returns an error.".to_owned(),
-        What::NothingToRead { attempt } => {
+        EventKind::ServiceCrashed { request, key_recorded } => crashed(trace, event, request, key_recorded),
+        EventKind::Unheard { .. } => format!("The service is down: {label} gets no response."),
+        EventKind::ReadFailed { .. } => "The service cannot read the ledger and returns an error.".to_owned(),
+        EventKind::NothingToRead { attempt } => {
             format!("The agent cannot verify attempt {attempt}: there is no way to look up the {noun}.")
         }
-        What::Remembered => match trace.strategy_of(event.agent).memo {
+        EventKind::Remembered => match trace.strategy_of(event.agent).memo {
             SuccessCache::ByArguments => {
                 "The agent has a cached success for the same arguments, and sends nothing.".to_owned()
             }
@@ -144,30 +148,30 @@ pub(super) fn plain(trace: &Trace, event: &Event) -> String {
                 "The agent has a cached success for this task, and sends nothing.".to_owned()
             }
         },
-        What::Resending { attempt, until } => {
+        EventKind::Resending { attempt, until } => {
             format!("The transport layer schedules a resend of request {attempt} for {until}, unseen by the agent.")
         }
-        What::HarnessCrashed { until } => {
+        EventKind::HarnessCrashed { until } => {
             format!("The agent crashes and will resume at {until}. It will miss any response to earlier requests.")
         }
-        What::HarnessResumed { key_kept, progress_kept } => resumed(trace, event, key_kept, progress_kept),
-        What::Replayed { charge: None, .. } => format!(
+        EventKind::HarnessResumed { key_kept, progress_kept } => resumed(trace, event, key_kept, progress_kept),
+        EventKind::Replayed { charge: None, .. } => format!(
             "The service recognises the idempotency key of {label} and returns success, though no {noun} was {made}."
         ),
-        What::Replayed { charge: Some(charge), .. } => {
+        EventKind::Replayed { charge: Some(charge), .. } => {
             format!("The service recognises the idempotency key of {label}: it replays {charge} and {verb} nothing.")
         }
-        What::Refused { refusal, .. } => format!("The service refuses {label}: {refusal}."),
-        What::Read { found, lag, .. } => read(trace, event, found, lag),
-        What::TimedOut { attempt } => format!(
+        EventKind::Refused { refusal, .. } => format!("The service refuses {label}: {refusal}."),
+        EventKind::Read { found, lag, .. } => read(trace, event, found, lag),
+        EventKind::TimedOut { attempt } => format!(
             "Attempt {attempt} times out. With no response, the agent cannot know whether the {noun} was {made}."
         ),
-        What::LookupTimedOut { .. } => format!("{} times out. The agent has learned nothing.", capital(&label)),
-        What::Paused { until } if until == event.at => "The agent continues without a backoff.".to_owned(),
-        What::Paused { until } => format!("The agent backs off until {until}."),
-        What::Reported(report) => format!("The agent reports: {report}."),
-        What::Ended { never_landed: 0 } => "Nothing is in flight. The run is over.".to_owned(),
-        What::Ended { never_landed } => {
+        EventKind::LookupTimedOut { .. } => format!("{} times out. The agent has learned nothing.", capital(&label)),
+        EventKind::Paused { until } if until == event.at => "The agent continues without a backoff.".to_owned(),
+        EventKind::Paused { until } => format!("The agent backs off until {until}."),
+        EventKind::Reported(report) => format!("The agent reports: {report}."),
+        EventKind::Ended { never_landed: 0 } => "Nothing is in flight. The run is over.".to_owned(),
+        EventKind::Ended { never_landed } => {
             format!("The run ends at its time limit (the horizon). Messages still in flight: {never_landed}.")
         }
     }
@@ -264,10 +268,10 @@ fn sent(trace: &Trace, message: &Message, event: &Event) -> String {
         }
         (Payload::Request { .. }, Delivery::Arrives(_)) => format!("The agent sends {label}{late}."),
         (Payload::Request { .. }, Delivery::Lost) => format!("{} is sent, but never arrives.", capital(&label)),
-        (Payload::Response { to, answer: Answer::Broken { refused: true }, .. }, _) => {
+        (Payload::Response { to, answer: Response::Broken { refused: true }, .. }, _) => {
             format!("The connection for {} is refused.", trace.message_label(to))
         }
-        (Payload::Response { to, answer: Answer::Broken { refused: false }, .. }, _) => {
+        (Payload::Response { to, answer: Response::Broken { refused: false }, .. }, _) => {
             format!("The connection for {} is reset.", trace.message_label(to))
         }
         (Payload::Response { .. } | Payload::Finding { .. }, Delivery::Arrives(_)) => {
@@ -338,7 +342,7 @@ fn arrived(trace: &Trace, id: MessageId, effect: &Effect) -> String {
         Payload::Notice { attempt, notice: Notice::Cancel, .. } => {
             format!("The cancellation of attempt {attempt} reaches the service, which undoes nothing.")
         }
-        Payload::Response { attempt, answer: Answer::Success { charge, .. }, .. } => {
+        Payload::Response { attempt, answer: Response::Success { charge, .. }, .. } => {
             let what = match charge {
                 Some(charge) => format!("attempt {attempt} succeeded with {charge}"),
                 None if trace.is_unseen(id) => format!("attempt {attempt} succeeded"),
@@ -346,14 +350,14 @@ fn arrived(trace: &Trace, id: MessageId, effect: &Effect) -> String {
             };
             format!("{label} reaches the agent: {what}.")
         }
-        Payload::Response { attempt, to, answer: Answer::Refused(refusal), .. } => {
+        Payload::Response { attempt, to, answer: Response::Refused(refusal), .. } => {
             format!("{label} reaches the agent: {} was refused ({refusal}).", asked(attempt, to))
         }
-        Payload::Response { attempt, to, answer: Answer::Error { .. }, .. } => format!(
+        Payload::Response { attempt, to, answer: Response::Error { .. }, .. } => format!(
             "{label} reaches the agent: {} got a server error. It may still have taken effect.",
             asked(attempt, to)
         ),
-        Payload::Response { attempt, to, answer: Answer::Broken { refused }, .. } => {
+        Payload::Response { attempt, to, answer: Response::Broken { refused }, .. } => {
             let who = if transport { "The transport layer" } else { "The agent" };
             let how = if refused { "was refused" } else { "was reset" };
             format!(
@@ -375,24 +379,24 @@ fn arrived(trace: &Trace, id: MessageId, effect: &Effect) -> String {
 /// A short predicate to follow a run's name, as in `naive retry times out`.
 pub fn in_short(trace: &Trace, event: &Event) -> String {
     match event.what {
-        What::AttemptStarted { attempt: 1, .. } => "starts".to_owned(),
-        What::AttemptStarted { .. } => "retries".to_owned(),
-        What::Sent(message) => match message.payload {
+        EventKind::AttemptStarted { attempt: 1, .. } => "starts".to_owned(),
+        EventKind::AttemptStarted { .. } => "retries".to_owned(),
+        EventKind::Sent(message) => match message.payload {
             Payload::Lookup { .. } => "verifies first".to_owned(),
             Payload::Request { args, .. } => {
                 format!("requests {}", trace.task_of(event.agent).effect().asked(trace.args(args)))
             }
-            Payload::Response { answer: Answer::Broken { refused: true }, .. } => {
+            Payload::Response { answer: Response::Broken { refused: true }, .. } => {
                 "has its connection refused".to_owned()
             }
-            Payload::Response { answer: Answer::Broken { refused: false }, .. } => {
+            Payload::Response { answer: Response::Broken { refused: false }, .. } => {
                 "has its connection reset".to_owned()
             }
             Payload::LookupFailed { .. } => "has its lookup fail".to_owned(),
             Payload::Response { .. } | Payload::Finding { .. } => "is sent a response".to_owned(),
             Payload::Notice { .. } => "continues".to_owned(),
         },
-        What::Arrived(id) | What::ArrivedToNobody(id) => match trace.message(id).payload {
+        EventKind::Arrived(id) | EventKind::ArrivedToNobody(id) => match trace.message(id).payload {
             Payload::Request { copy_of: Some(_), .. } => "has a copy arrive".to_owned(),
             Payload::Request { .. } => "has its request arrive".to_owned(),
             Payload::Lookup { .. } => "has its lookup arrive".to_owned(),
@@ -401,51 +405,52 @@ pub fn in_short(trace: &Trace, event: &Event) -> String {
                 "gets a response".to_owned()
             }
         },
-        What::Committed { charge, .. } => format!("{} {charge}", trace.task_of(event.agent).effect().verb),
-        What::Replayed { .. } => "gets a replay".to_owned(),
-        What::Refused { refusal, .. } => format!("has its request refused: {refusal}"),
-        What::Read { found: Some(charge), .. } => format!("finds {charge}"),
-        What::Read { found: None, .. } => "finds nothing".to_owned(),
-        What::TimedOut { .. } | What::LookupTimedOut { .. } => "times out".to_owned(),
-        What::Paused { until } => format!("backs off until {until}"),
-        What::Began { .. } => "has its request processed".to_owned(),
-        What::Held { .. } => "has its request held".to_owned(),
-        What::Failed { .. } => "gets a server error".to_owned(),
-        What::ServiceCrashed { .. } => "has the service crash".to_owned(),
-        What::Unheard { .. } => "finds the service down".to_owned(),
-        What::ReadFailed { .. } => "fails to read".to_owned(),
-        What::Resending { until, .. } => format!("schedules a resend for {until}"),
-        What::HarnessCrashed { until } => format!("crashes until {until}"),
-        What::HarnessResumed { progress_kept, .. } => {
+        EventKind::Committed { charge, .. } => format!("{} {charge}", trace.task_of(event.agent).effect().verb),
+        EventKind::Replayed { .. } => "gets a replay".to_owned(),
+        EventKind::Refused { refusal, .. } => format!("has its request refused: {refusal}"),
+        EventKind::Read { found: Some(charge), .. } => format!("finds {charge}"),
+        EventKind::Read { found: None, .. } => "finds nothing".to_owned(),
+        EventKind::TimedOut { .. } | EventKind::LookupTimedOut { .. } => "times out".to_owned(),
+        EventKind::Paused { until } => format!("backs off until {until}"),
+        EventKind::Began { .. } => "has its request processed".to_owned(),
+        EventKind::Held { .. } => "has its request held".to_owned(),
+        EventKind::Failed { .. } => "gets a server error".to_owned(),
+        EventKind::ServiceCrashed { .. } => "has the service crash".to_owned(),
+        EventKind::Unheard { .. } => "finds the service down".to_owned(),
+        EventKind::ReadFailed { .. } => "fails to read".to_owned(),
+        EventKind::Resending { until, .. } => format!("schedules a resend for {until}"),
+        EventKind::HarnessCrashed { until } => format!("crashes until {until}"),
+        EventKind::HarnessResumed { progress_kept, .. } => {
             (if progress_kept { "resumes" } else { "starts over" }).to_owned()
         }
-        What::Reported(report) => format!("reports {report}"),
-        What::NothingToRead { .. } => "cannot verify".to_owned(),
-        What::Remembered => "uses a cached success".to_owned(),
-        What::Stood { .. } | What::Ended { .. } => "continues".to_owned(),
+        EventKind::Reported(report) => format!("reports {report}"),
+        EventKind::NothingToRead { .. } => "cannot verify".to_owned(),
+        EventKind::Remembered => "uses a cached success".to_owned(),
+        EventKind::Stood { .. } | EventKind::Ended { .. } => "continues".to_owned(),
     }
 }
 
 /// Ranks simultaneous events. The highest becomes the headline.
 const fn weight(event: &Event) -> u8 {
     match event.what {
-        What::Ended { .. } => 0,
-        What::Paused { .. } | What::Stood { .. } => 1,
-        What::Arrived(_) => 2,
-        What::Sent(_) => 3,
-        What::AttemptStarted { .. } => 4,
-        What::ArrivedToNobody(_) => 5,
-        What::TimedOut { .. }
-        | What::LookupTimedOut { .. }
-        | What::Began { .. }
-        | What::Resending { .. }
-        | What::NothingToRead { .. } => 6,
-        What::Read { .. } | What::ReadFailed { .. } | What::Held { .. } | What::Unheard { .. } => 7,
-        What::Replayed { .. } | What::Refused { .. } | What::Failed { .. } | What::Remembered => 8,
-        What::HarnessCrashed { .. } | What::HarnessResumed { .. } | What::ServiceCrashed { .. } | What::Reported(_) => {
-            9
-        }
-        What::Committed { .. } => 10,
+        EventKind::Ended { .. } => 0,
+        EventKind::Paused { .. } | EventKind::Stood { .. } => 1,
+        EventKind::Arrived(_) => 2,
+        EventKind::Sent(_) => 3,
+        EventKind::AttemptStarted { .. } => 4,
+        EventKind::ArrivedToNobody(_) => 5,
+        EventKind::TimedOut { .. }
+        | EventKind::LookupTimedOut { .. }
+        | EventKind::Began { .. }
+        | EventKind::Resending { .. }
+        | EventKind::NothingToRead { .. } => 6,
+        EventKind::Read { .. } | EventKind::ReadFailed { .. } | EventKind::Held { .. } | EventKind::Unheard { .. } => 7,
+        EventKind::Replayed { .. } | EventKind::Refused { .. } | EventKind::Failed { .. } | EventKind::Remembered => 8,
+        EventKind::HarnessCrashed { .. }
+        | EventKind::HarnessResumed { .. }
+        | EventKind::ServiceCrashed { .. }
+        | EventKind::Reported(_) => 9,
+        EventKind::Committed { .. } => 10,
     }
 }
 
@@ -457,7 +462,8 @@ pub fn headline(trace: &Trace, at: Time) -> String {
     };
     let mut text = sentence(trace, teller);
     // A lost response belongs with the charge that it would have confirmed.
-    let lost = fresh.iter().find(|event| matches!(event.what, What::Sent(Message { delivery: Delivery::Lost, .. })));
+    let lost =
+        fresh.iter().find(|event| matches!(event.what, EventKind::Sent(Message { delivery: Delivery::Lost, .. })));
     if let Some(lost) = lost.filter(|lost| *lost != teller) {
         text.push(' ');
         text.push_str(&sentence(trace, lost));

@@ -4,7 +4,7 @@
 
 use std::collections::BTreeMap;
 
-use super::event::{Event, Key, Message, MessageId, Payload, Recorder, What, any_event};
+use super::event::{Event, EventKind, Key, Message, MessageId, Payload, Recorder, any_event};
 use super::idle::Idle;
 use super::label::Repeats;
 use super::log::{Log, count_work};
@@ -142,12 +142,12 @@ impl Timeline {
         let agent = event.agent;
         let place = self.folded;
         match event.what {
-            What::Stood { charge } => {
+            EventKind::Stood { charge } => {
                 let args = ArgsId::default();
                 self.charge(Charge { id: charge, at, request: None, key: None, task: None, agent, args, nth: 0 });
                 self.deed(at, place, true, true);
             }
-            What::Committed { charge, request, key, task, nth, .. } => {
+            EventKind::Committed { charge, request, key, task, nth, .. } => {
                 let args = match log.message(request).payload {
                     Payload::Request { args, .. } => args,
                     _ => ArgsId::default(),
@@ -158,7 +158,7 @@ impl Timeline {
                 self.unlock(at, request);
                 self.keep_key(log, at, request, contract);
             }
-            What::AttemptStarted { attempt: number, key, times_out_at } => {
+            EventKind::AttemptStarted { attempt: number, key, times_out_at } => {
                 let task = self.now.agents[agent.index()].task;
                 self.attempts.push(Attempt {
                     agent,
@@ -172,7 +172,7 @@ impl Timeline {
                 });
                 self.act(event, Done::Attempt(self.attempts.len() - 1), true, key.is_some());
             }
-            What::Sent(message) => {
+            EventKind::Sent(message) => {
                 self.repeats.record(&message);
                 if message.arrives_at().is_none_or(|arrives| arrives - message.sent_at != latency) {
                     self.odd.push(message.id);
@@ -187,14 +187,14 @@ impl Timeline {
                     self.act(event, Done::Lookup(self.lookups.len() - 1), true, false);
                 }
             }
-            What::Failed { request, replayed } => {
+            EventKind::Failed { request, replayed } => {
                 self.deed(at, place, true, false);
                 self.unlock(at, request);
                 if !replayed && contract.stores == StoredOutcomes::Everything {
                     self.keep_key(log, at, request, contract);
                 }
             }
-            What::ServiceCrashed { request, key_recorded } => {
+            EventKind::ServiceCrashed { request, key_recorded } => {
                 self.deed(at, place, true, false);
                 if key_recorded && contract.unfinished == UnfinishedKey::InProgress {
                     self.lock(log, at, request, contract);
@@ -202,18 +202,18 @@ impl Timeline {
                     self.unlock(at, request);
                 }
             }
-            What::Began { request, .. } => {
+            EventKind::Began { request, .. } => {
                 self.deed(at, place, false, false);
                 self.lock(log, at, request, contract);
             }
-            What::Replayed { .. }
-            | What::Refused { .. }
-            | What::Unheard { .. }
-            | What::ReadFailed { .. }
-            | What::Held { until: None, .. } => self.deed(at, place, true, false),
-            What::Held { .. } | What::Read { .. } => self.deed(at, place, false, false),
-            What::Paused { .. } => self.act(event, Done::Other(place), false, false),
-            What::Resending { attempt, .. } => {
+            EventKind::Replayed { .. }
+            | EventKind::Refused { .. }
+            | EventKind::Unheard { .. }
+            | EventKind::ReadFailed { .. }
+            | EventKind::Held { until: None, .. } => self.deed(at, place, true, false),
+            EventKind::Held { .. } | EventKind::Read { .. } => self.deed(at, place, false, false),
+            EventKind::Paused { .. } => self.act(event, Done::Other(place), false, false),
+            EventKind::Resending { attempt, .. } => {
                 // The response that triggered the resend had marked the attempt as ended.
                 let last = self.now.agents[agent.index()].attempt.map(|place| &mut self.attempts[place]);
                 if let Some(last) = last.filter(|last| last.number == attempt) {
@@ -221,10 +221,10 @@ impl Timeline {
                 }
                 self.act(event, Done::Other(place), true, false);
             }
-            What::NothingToRead { .. }
-            | What::Remembered
-            | What::HarnessCrashed { .. }
-            | What::HarnessResumed { .. } => self.act(event, Done::Other(place), true, false),
+            EventKind::NothingToRead { .. }
+            | EventKind::Remembered
+            | EventKind::HarnessCrashed { .. }
+            | EventKind::HarnessResumed { .. } => self.act(event, Done::Other(place), true, false),
             any_event!(Arrived | ArrivedToNobody | TimedOut | LookupTimedOut | Reported | Ended) => {}
         }
     }

@@ -2,7 +2,7 @@
 
 use strum::IntoStaticStr;
 
-use super::event::{Answer, ChargeId, Key, Message, MessageId};
+use super::event::{ChargeId, Key, Message, MessageId, Response};
 use crate::model::{AgentId, ArgsId, TaskId, Time};
 
 /// An attempt as the client sees it.
@@ -32,7 +32,7 @@ pub enum AttemptEnd {
     /// No response arrived in time.
     TimedOut,
     /// A response or connection error arrived.
-    Answered(Answer),
+    Answered(Response),
     /// The agent crashed while waiting.
     Abandoned,
 }

@@ -15,7 +15,7 @@ use crate::trace::judgement::{OfAgent, OfTask};
 use crate::trace::story::{Who, sentence, who};
 use crate::trace::world::{Charge, LookupEnd};
 use crate::trace::{
-    Answer, Delivery, Event, Key, Message, MessageId, Notice, OutcomeKind, Payload, Snapshot, Trace, What,
+    Delivery, Event, EventKind, Key, Message, MessageId, Notice, OutcomeKind, Payload, Response, Snapshot, Trace,
 };
 
 /// One run, with all its events: `retryscope run --format json`.
@@ -35,7 +35,7 @@ pub fn summary(runs: &[Trace], key_reuse: &KeyReuse) -> String {
         *outcomes.entry(run.worst().name()).or_default() += 1;
     }
     let runs = runs.iter().map(RunForm::of).collect();
-    let refusal = if let Answer::Refused(refusal) = key_reuse.second { Some(refusal.to_string()) } else { None };
+    let refusal = if let Response::Refused(refusal) = key_reuse.second { Some(refusal.to_string()) } else { None };
     let key_reuse =
         json!({ "amountsCents": key_reuse.amounts_cents, "charges": key_reuse.charges, "refusal": refusal });
     pretty(&SummaryForm { runs, duplicates, quiet_duplicates, outcomes, key_reuse })
@@ -144,7 +144,7 @@ impl<'a> RunForm<'a> {
             let found = if let LookupEnd::Found(charge) = end { Some(charge.is_some()) } else { None };
             Some(with(known([json!({ "agent": whose(lookup.agent), "atMs": at })]), "found", found))
         });
-        let timeouts = trace.events().iter().filter(|event| matches!(event.what, What::TimedOut { .. }));
+        let timeouts = trace.events().iter().filter(|event| matches!(event.what, EventKind::TimedOut { .. }));
         let first_report = agents.first().and_then(|agent| agent.report);
         Self {
             scenario: trace.scenario(),
@@ -250,35 +250,39 @@ impl EventForm {
         let who = who(trace, event);
         let agent = (trace.agents().len() > 1 && who != Who::World).then(|| event.agent.index() + 1);
         let kind = match event.what {
-            What::Sent(message) if trace.is_unseen(message.id) => "unseen",
-            What::Sent(Message { delivery: Delivery::Lost, .. }) => "lost",
+            EventKind::Sent(message) if trace.is_unseen(message.id) => "unseen",
+            EventKind::Sent(Message { delivery: Delivery::Lost, .. }) => "lost",
             other => other.into(),
         };
         let message = event.what.message().map_or(Value::Null, |id| message_form(trace, id));
-        let until = if let What::Sent(_) = event.what { "arrivesAtMs" } else { "untilMs" };
+        let until = if let EventKind::Sent(_) = event.what { "arrivesAtMs" } else { "untilMs" };
         let more = known([message, details(trace, event.what), json!({ until: event.what.until() })]);
         Self { at_ms: event.at, who: who.word(), agent, kind, text: sentence(trace, event), more }
     }
 }
 
 /// The fields specific to each kind of event.
-fn details(trace: &Trace, what: What) -> Value {
+fn details(trace: &Trace, what: EventKind) -> Value {
     match what {
-        What::AttemptStarted { attempt, key, .. } => json!({ "attempt": attempt, "key": key_text(trace, key) }),
-        What::Committed { charge, key, .. } => json!({ "charge": charge.to_string(), "key": key_text(trace, key) }),
-        What::Stood { charge } => json!({ "charge": charge.to_string() }),
-        What::Replayed { charge, .. } => json!({ "charge": charge.map(|charge| charge.to_string()) }),
-        What::Refused { refusal, .. } => json!({ "refusal": refusal.to_string() }),
-        What::Read { found, lag, .. } => {
+        EventKind::AttemptStarted { attempt, key, .. } => json!({ "attempt": attempt, "key": key_text(trace, key) }),
+        EventKind::Committed { charge, key, .. } => {
+            json!({ "charge": charge.to_string(), "key": key_text(trace, key) })
+        }
+        EventKind::Stood { charge } => json!({ "charge": charge.to_string() }),
+        EventKind::Replayed { charge, .. } => json!({ "charge": charge.map(|charge| charge.to_string()) }),
+        EventKind::Refused { refusal, .. } => json!({ "refusal": refusal.to_string() }),
+        EventKind::Read { found, lag, .. } => {
             let lag = (!lag.is_zero()).then(|| lag.as_ms());
             json!({ "charge": found.map(|charge| charge.to_string()), "lagMs": lag })
         }
-        What::TimedOut { attempt } | What::NothingToRead { attempt } | What::Resending { attempt, .. } => {
+        EventKind::TimedOut { attempt }
+        | EventKind::NothingToRead { attempt }
+        | EventKind::Resending { attempt, .. } => {
             json!({ "attempt": attempt })
         }
-        What::Reported(report) => json!({ "report": report.to_string() }),
-        What::Ended { never_landed } => json!({ "neverLanded": never_landed }),
-        wire_event!() | agent_event!() | service_event!() | What::LookupTimedOut { .. } => Value::Null,
+        EventKind::Reported(report) => json!({ "report": report.to_string() }),
+        EventKind::Ended { never_landed } => json!({ "neverLanded": never_landed }),
+        wire_event!() | agent_event!() | service_event!() | EventKind::LookupTimedOut { .. } => Value::Null,
     }
 }
 

@@ -6,7 +6,7 @@ use super::{named, shown, stable_wording, terms, totals, written};
 use crate::model::task::money;
 use crate::model::text::width;
 use crate::sim::KeyReuse;
-use crate::trace::{Answer, Trace};
+use crate::trace::{Response, Trace};
 
 /// The minimum width of the strategy column.
 const TITLE_MIN: usize = 20;
@@ -46,15 +46,15 @@ fn write(out: &mut impl Write, runs: &[Trace], key_reuse: &KeyReuse) -> fmt::Res
 }
 
 /// A short description of a response.
-pub fn answered(answer: Answer) -> String {
+pub fn answered(answer: Response) -> String {
     match answer {
-        Answer::Success { charge: Some(charge), replayed: false } => format!("charged: {charge}"),
-        Answer::Success { charge: Some(charge), replayed: true } => {
+        Response::Success { charge: Some(charge), replayed: false } => format!("charged: {charge}"),
+        Response::Success { charge: Some(charge), replayed: true } => {
             format!("answered with {charge} again, not charged")
         }
-        Answer::Success { charge: None, .. } => "answered as done, not charged".to_owned(),
-        Answer::Refused(refusal) => format!("refused: {refusal}"),
-        Answer::Error { .. } => "a server error".to_owned(),
-        Answer::Broken { .. } => "a broken connection".to_owned(),
+        Response::Success { charge: None, .. } => "answered as done, not charged".to_owned(),
+        Response::Refused(refusal) => format!("refused: {refusal}"),
+        Response::Error { .. } => "a server error".to_owned(),
+        Response::Broken { .. } => "a broken connection".to_owned(),
     }
 }

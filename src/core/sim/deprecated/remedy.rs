@@ -8,7 +8,7 @@ use crate::model::strategy::{
 };
 use crate::model::{Fault, Scenario, SimDuration, Time};
 use crate::sim::{Prepared, Simulator, TooManyEvents, simulate};
-use crate::trace::{Outcome, OutcomeKind, Tally, Trace, What};
+use crate::trace::{EventKind, Outcome, OutcomeKind, Tally, Trace};
 
 /// A change to one field of a strategy.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -250,8 +250,8 @@ fn candidates(trace: &Trace) -> Vec<Change> {
 /// Half and double the timeout, and just long enough for each arrival.
 fn timeouts(trace: &Trace) -> Vec<SimDuration> {
     let timeout = trace.scenario().strategy.timeout.as_ms();
-    let starts: Vec<Time> = instants(trace, |what| matches!(what, What::AttemptStarted { .. })).collect();
-    let answers = instants(trace, |what| matches!(what, What::Arrived(_) | What::ArrivedToNobody(_)));
+    let starts: Vec<Time> = instants(trace, |what| matches!(what, EventKind::AttemptStarted { .. })).collect();
+    let answers = instants(trace, |what| matches!(what, EventKind::Arrived(_) | EventKind::ArrivedToNobody(_)));
     let waits = answers.flat_map(|at| starts.iter().filter(move |start| **start < at).map(move |start| at - *start));
     sensible([SimDuration::ms(timeout / 2), SimDuration::ms(timeout.saturating_mul(2))].into_iter().chain(waits))
         .into_iter()
@@ -263,8 +263,8 @@ fn timeouts(trace: &Trace) -> Vec<SimDuration> {
 fn backoffs(trace: &Trace) -> Vec<SimDuration> {
     let scenario = trace.scenario();
     let backoff = scenario.strategy.backoff.first.as_ms();
-    let timeouts: Vec<Time> = instants(trace, |what| matches!(what, What::TimedOut { .. })).collect();
-    let charges = instants(trace, |what| matches!(what, What::Committed { .. }));
+    let timeouts: Vec<Time> = instants(trace, |what| matches!(what, EventKind::TimedOut { .. })).collect();
+    let charges = instants(trace, |what| matches!(what, EventKind::Committed { .. }));
     let pauses = charges.flat_map(|at| {
         let latency = scenario.network.latency;
         let after = timeouts.iter().filter(move |out| **out < at);
@@ -276,15 +276,15 @@ fn backoffs(trace: &Trace) -> Vec<SimDuration> {
 /// Waits that make a lookup arrive exactly at a commit.
 fn verify_afters(trace: &Trace) -> Vec<SimDuration> {
     let latency = trace.scenario().network.latency;
-    let starts: Vec<Time> = instants(trace, |what| matches!(what, What::AttemptStarted { .. })).collect();
-    let charges = instants(trace, |what| matches!(what, What::Committed { .. }));
+    let starts: Vec<Time> = instants(trace, |what| matches!(what, EventKind::AttemptStarted { .. })).collect();
+    let charges = instants(trace, |what| matches!(what, EventKind::Committed { .. }));
     let waits = charges.flat_map(|at| {
         starts.iter().filter(move |start| **start < at).map(move |start| at.back(latency).since(*start))
     });
     sensible(waits)
 }
 
-fn instants(trace: &Trace, is: impl Fn(What) -> bool) -> impl Iterator<Item = Time> {
+fn instants(trace: &Trace, is: impl Fn(EventKind) -> bool) -> impl Iterator<Item = Time> {
     trace.events().iter().filter(move |event| is(event.what)).map(|event| event.at)
 }
 
