@@ -8,7 +8,6 @@ mod deprecated;
 pub mod divergence;
 pub mod event;
 pub mod feed;
-mod hindsight;
 pub mod idle;
 pub mod judgement;
 mod label;
@@ -20,21 +19,22 @@ pub mod snapshot;
 mod state;
 pub mod story;
 pub mod timeline;
+mod warnings;
 pub mod world;
 
 pub use cause::Link;
 #[allow(deprecated, reason = "kept at its released path")]
-pub use deprecated::{Answer, Fate, Outcome, Parting, What, first_parting, parting};
+pub use deprecated::{Act, Answer, Books, Done, Fate, Idle, Outcome, Parting, What, first_parting, parting};
 pub use divergence::{Divergence, divergence, first_divergence};
 pub use event::{
     ChargeId, Delivery, Event, EventKind, Key, KeyId, Message, MessageId, Notice, Payload, Recorder, Refusal, Report,
     Response,
 };
-pub use idle::Idle;
+pub use idle::IdlePeriods;
 pub use observed::Observed;
 pub use outcome::{Kind, OutcomeKind, Tally, Verdict};
 pub use snapshot::Snapshot;
-pub use timeline::{Act, Books, Done, Expiry};
+pub use timeline::{Action, ActionSubject, Expiry, LedgerStatus};
 pub use world::Belief;
 
 use std::sync::{Arc, OnceLock};
@@ -125,13 +125,13 @@ impl Trace {
     }
 
     /// Whether the service's contract is known.
-    pub fn knows_promise(&self) -> bool {
+    pub fn knows_contract(&self) -> bool {
         self.observed().is_none_or(|observed| observed.promise_known)
     }
 
     /// The scenario's [warnings](Scenario::warnings). Empty if its settings were only inferred from observations.
     pub fn warnings(&self) -> Vec<String> {
-        if self.knows_promise() { self.scenario.warnings() } else { Vec::new() }
+        if self.knows_contract() { self.scenario.warnings() } else { Vec::new() }
     }
 
     /// Whether this is an observed run without a report. The client may have reported somewhere else.
@@ -151,7 +151,7 @@ impl Trace {
     }
 
     /// The number of events.
-    pub const fn recorded(&self) -> usize {
+    pub const fn event_count(&self) -> usize {
         self.log.events.len()
     }
 
@@ -208,7 +208,7 @@ impl Trace {
     }
 
     /// The events at exactly `at`.
-    pub fn happening(&self, at: Time) -> &[Event] {
+    pub fn events_at(&self, at: Time) -> &[Event] {
         self.during(at, at)
     }
 
@@ -247,18 +247,18 @@ impl Trace {
     }
 
     /// An agent's actions up to and including `until`.
-    pub fn acts(&self, agent: AgentId, until: Time) -> &[Act] {
-        timeline::up_to(&self.timeline().acts[agent.index()], until, |act| act.at)
+    pub fn agent_actions(&self, agent: AgentId, until: Time) -> &[Action] {
+        timeline::up_to(&self.timeline().agent_actions[agent.index()], until, |act| act.at)
     }
 
     /// Whether any request of an agent carries a key.
     pub fn has_keys(&self, agent: AgentId) -> bool {
-        self.acts(agent, self.end()).last().is_some_and(|last| last.with_more > 0)
+        self.agent_actions(agent, self.end()).last().is_some_and(|last| last.with_more > 0)
     }
 
     /// The service's actions up to and including `until`.
-    pub fn deeds(&self, until: Time) -> &[Act] {
-        timeline::up_to(&self.timeline().deeds, until, |act| act.at)
+    pub fn service_actions(&self, until: Time) -> &[Action] {
+        timeline::up_to(&self.timeline().service_actions, until, |act| act.at)
     }
 
     /// Each change of an agent's belief up to `until`, as `(since, (belief, is_wrong))`.
@@ -267,8 +267,8 @@ impl Trace {
     }
 
     /// Each change of the ledger's status up to `until`.
-    pub fn books(&self, until: Time) -> &[(Time, Books)] {
-        timeline::up_to(&self.timeline().books, until, |books| books.0)
+    pub fn ledger_statuses(&self, until: Time) -> &[(Time, LedgerStatus)] {
+        timeline::up_to(&self.timeline().ledger_statuses, until, |ledger_statuses| ledger_statuses.0)
     }
 
     /// The keys and locks that expire up to `until` or the end of the run, whichever is earlier.
@@ -277,12 +277,12 @@ impl Trace {
     }
 
     /// Messages that were lost or did not take exactly the network latency, in sending order.
-    pub fn odd_messages(&self) -> &[MessageId] {
-        &self.timeline().odd
+    pub fn irregular_messages(&self) -> &[MessageId] {
+        &self.timeline().irregular
     }
 
     /// The longest periods without events.
-    pub fn idle(&self) -> &Idle {
+    pub fn idle(&self) -> &IdlePeriods {
         &self.timeline().idle
     }
 
@@ -308,14 +308,14 @@ impl Trace {
     pub fn key_text(&self, key: Key) -> String {
         match key {
             Key::Intent(args) => self.names().args[args.index()].key().to_owned(),
-            Key::Attempt(agent, n) => format!("{}-retry{n}", self.made_up_by(agent)),
-            Key::Run(agent, n) => format!("{}-run{n}", self.made_up_by(agent)),
+            Key::Attempt(agent, n) => format!("{}-retry{n}", self.generated_key_prefix(agent)),
+            Key::Run(agent, n) => format!("{}-run{n}", self.generated_key_prefix(agent)),
             Key::Given(id) => self.keys[id.index()].to_string(),
         }
     }
 
     /// The prefix of generated keys: the task id and, except for the first agent, the agent's number.
-    fn made_up_by(&self, agent: AgentId) -> String {
+    fn generated_key_prefix(&self, agent: AgentId) -> String {
         let id = &self.task_of(agent).id;
         match agent.index() {
             0 => id.to_string(),
@@ -353,12 +353,12 @@ impl Trace {
     }
 
     /// The first agent's strategy name, or the source of an observed run.
-    pub fn whose(&self) -> String {
+    pub fn client_name(&self) -> String {
         self.observed().map_or_else(|| self.scenario.strategy.title(), |observed| observed.source.to_string())
     }
 
     /// The tool and arguments of an agent's task or, in an observed run, of its first request.
-    pub fn asked_of(&self, agent: AgentId) -> (String, &Args) {
+    pub fn tool_call_of(&self, agent: AgentId) -> (String, &Args) {
         let task = self.task_of(agent);
         let seen = self.observed().and_then(|_| self.timeline().attempts.iter().find(|one| one.agent == agent)?.args);
         let args = seen.map_or(&task.args, |args| self.args(args));
@@ -439,7 +439,7 @@ impl Trace {
     }
 
     /// Why the verdict is unknown, if it is. An observed duplicate is certain even with an incomplete ledger.
-    pub fn unseen_ledger(&self) -> Option<&'static str> {
+    pub fn unknown_verdict_reason(&self) -> Option<&'static str> {
         let why = if self.ledger().is_empty() {
             "the ledger was not observed"
         } else {
@@ -449,8 +449,8 @@ impl Trace {
     }
 
     /// Describes the outcome if the ledger or the report is unknown. `None` if both are known.
-    pub fn half_known(&self) -> Option<String> {
-        if let Some(why) = self.unseen_ledger() {
+    pub fn incomplete_outcome(&self) -> Option<String> {
+        if let Some(why) = self.unknown_verdict_reason() {
             return Some(format!("not known, {why}"));
         }
         self.misses_report().then(|| format!("{}; the report is not known", self.tally().verdict().name()))
@@ -458,7 +458,7 @@ impl Trace {
 
     /// Each agent's outcome. If the evidence is incomplete, all are honest unknowns.
     pub fn kinds(&self) -> Vec<OutcomeKind> {
-        if self.half_known().is_some() {
+        if self.incomplete_outcome().is_some() {
             return self.agents().map(|_| OutcomeKind::HonestUnknown).collect();
         }
         let tally = self.tally();
@@ -481,12 +481,12 @@ impl Recorder for Trace {
     }
 }
 
-impl Act {
+impl Action {
     /// The underlying event, unless this is an attempt or a lookup.
     pub fn event(self, trace: &Trace) -> Option<&Event> {
         match self.done {
-            Done::Other(place) => trace.event(place),
-            Done::Attempt(_) | Done::Lookup(_) => None,
+            ActionSubject::Other(place) => trace.event(place),
+            ActionSubject::Attempt(_) | ActionSubject::Lookup(_) => None,
         }
     }
 }

@@ -62,7 +62,7 @@ fn terms(runs: &[Trace]) -> Vec<String> {
         lines.push(format!("Read {} at {}", source.read, source.address));
         lines.extend(source.unsaid.iter().map(|unsaid| format!("Not said there: {unsaid}.")));
     }
-    lines.extend(run.order().as_deref().map(stable_wording::sentence));
+    lines.extend(run.legend().as_deref().map(stable_wording::sentence));
     lines
 }
 

@@ -84,7 +84,7 @@ fn look_alikes_match_on_the_configured_arguments() {
             file["strategy"] = json!("verify-then-retry");
             file["contract"]["ledger"] = json!([ledger]);
         });
-        run.of_tasks()[0].charges
+        run.task_results()[0].charges
     };
     let earlier = json!({"to": "ann@acme.example", "subject": "Invoice 7", "body": "Another text."});
     let other = json!({"to": "bob@acme.example", "subject": "Invoice 7"});

@@ -156,12 +156,12 @@ let mut tally = Tally::default();
         for agent in trace.agents() {
             prop_assert_eq!(whole.doing_of(agent), grown.doing_of(agent));
             prop_assert_eq!((whole.report_of(agent), whole.belief_of(agent)), (grown.report_of(agent), grown.belief_of(agent)));
-            prop_assert_eq!(trace.acts(agent, at), growing.acts(agent, at));
+            prop_assert_eq!(trace.agent_actions(agent, at), growing.agent_actions(agent, at));
             prop_assert_eq!(trace.beliefs(agent, at), growing.beliefs(agent, at));
             let has_key = |m: &Message| m.agent == agent && matches!(m.payload, Payload::Request { key: Some(_), .. });
             prop_assert_eq!(trace.has_keys(agent), trace.messages().any(has_key));
         }
-        prop_assert_eq!((trace.deeds(at), trace.books(at)), (growing.deeds(at), growing.books(at)));
+        prop_assert_eq!((trace.service_actions(at), trace.ledger_statuses(at)), (growing.service_actions(at), growing.ledger_statuses(at)));
         prop_assert_eq!(trace.sent_until(at), trace.messages().filter(|message| message.sent_at <= at).count());
         for event in trace.events() {
             prop_assert!(!retryscope::trace::story::sentence(&trace, event).is_empty());
@@ -331,7 +331,7 @@ fn built_in_cases_meet_their_expectations() {
         let about = scenario.about.as_ref().expect(name);
         // Every task has an expected count.
         assert!(expect.charges.is_some() != (expect.tasks.len() == scenario.tasks().len()), "{name}");
-        assert_eq!(judged.amiss(), [""; 0], "{name}");
+        assert_eq!(judged.unmet_expectations(), [""; 0], "{name}");
         assert!(!about.kinds.is_empty() && about.sources.iter().all(|at| at.starts_with("https://")), "{name}");
     }
 }

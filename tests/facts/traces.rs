@@ -4,11 +4,11 @@ use retryscope::model::strategy::{KeyPolicy, Survival, Verify};
 use retryscope::model::{Fault, Scenario, SimDuration, Strategy, Text, Time};
 use retryscope::sim::alternatives::alternatives;
 use retryscope::sim::{Simulator, simulate};
-use retryscope::trace::story::{Who, who};
-use retryscope::trace::world::{Attempt, AttemptEnd, Doing, LookupEnd};
+use retryscope::trace::story::{Actor, who};
+use retryscope::trace::world::{Activity, Attempt, AttemptEnd, LookupEnd};
 use retryscope::trace::{
-    EventKind, Expiry, Idle, MessageId, Observed, OutcomeKind, Payload, Recorder, Refusal, Report, Response, Snapshot,
-    Trace, divergence, first_divergence,
+    EventKind, Expiry, IdlePeriods, MessageId, Observed, OutcomeKind, Payload, Recorder, Refusal, Report, Response,
+    Snapshot, Trace, divergence, first_divergence,
 };
 use serde_json::{Value, json};
 
@@ -108,7 +108,7 @@ fn responses_map_to_http_statuses() {
 #[test]
 fn lost_and_late_messages_are_flagged() {
     let fault = json!([{"call": 1, "response": "lose"}, {"call": 2, "request": {"delay": "40s"}}]);
-    let odd: Vec<u32> = naive(&json!({"fault": fault})).odd_messages().iter().map(|id| id.number()).collect();
+    let odd: Vec<u32> = naive(&json!({"fault": fault})).irregular_messages().iter().map(|id| id.number()).collect();
     assert_eq!(odd, [2, 3]);
     // The latency is 2 s. Observed runs get some tolerance.
     for (delay, simulated, seen) in
@@ -133,7 +133,7 @@ fn agents_wait_independently() {
     let trace = simulate(&Scenario::from_json(text).unwrap()).unwrap();
     let awaited = |ms| {
         let world = Snapshot::at(&trace, retryscope::model::Time::from_ms(ms));
-        let doing: Vec<bool> = trace.agents().map(|id| matches!(world.doing_of(id), Doing::LookingUp(_))).collect();
+        let doing: Vec<bool> = trace.agents().map(|id| matches!(world.doing_of(id), Activity::LookingUp(_))).collect();
         (world.wire.iter().map(|on_wire| on_wire.awaited).collect::<Vec<_>>(), doing)
     };
     assert_eq!(awaited(31_500), (vec![true, true], vec![true, true]));
@@ -148,8 +148,8 @@ fn agents_wait_independently() {
         for id in trace.agents() {
             let goes_on = |attempt: &Attempt| attempt.agent == id && attempt.ended.is_none();
             let is_own = match world.doing_of(id) {
-                Doing::Attempting(number) => world.attempts().any(|one| goes_on(&one) && one.number == number),
-                Doing::LookingUp(lookup) => trace.message(lookup).agent == id,
+                Activity::Attempting(number) => world.attempts().any(|one| goes_on(&one) && one.number == number),
+                Activity::LookingUp(lookup) => trace.message(lookup).agent == id,
                 _ => true,
             };
             assert!(is_own, "after {event:?}");
@@ -180,9 +180,9 @@ fn a_half_observed_message_is_attributed_to_its_observer() {
     let unseen = trace.messages().map(|message| message.id).collect();
     trace.observe(Observed { unseen, ..Observed::whole(Text::new("a file")) });
     let sent = trace.events().iter().filter(|event| matches!(event.what, EventKind::Sent(_)));
-    let actors: Vec<Who> = sent.map(|event| who(&trace, event)).collect();
+    let actors: Vec<Actor> = sent.map(|event| who(&trace, event)).collect();
     // Only the lost response is invisible to the agent.
-    assert_eq!(actors, [Who::Agent, Who::Service, Who::Agent, Who::Agent, Who::Agent]);
+    assert_eq!(actors, [Actor::Agent, Actor::Service, Actor::Agent, Actor::Agent, Actor::Agent]);
 }
 
 /// After timeouts, requests arrive at 2, 33 and 64 s. After errors, at 2, 7 and 12 s.
@@ -627,7 +627,7 @@ fn unused_faults_and_changed_arguments_are_warned_about() {
     for (strategy, fault, expected) in HINDSIGHT {
         let text = format!(r#"{{"strategy": {strategy}, "fault": {fault}}}"#);
         let run = simulate(&Scenario::from_json(&text).expect("a scenario")).expect("few events");
-        assert_eq!(run.hindsight().join(" "), *expected, "{text}");
+        assert_eq!(run.run_warnings().join(" "), *expected, "{text}");
     }
 }
 
@@ -798,7 +798,7 @@ fn the_longest_idle_periods_are_kept() {
         at += if n % 100 == 7 { 1_000 + n } else { 1 + n % 50 };
         Time::from_ms(at)
     });
-    let longest = Idle::between(instants).longest_first();
+    let longest = IdlePeriods::between(instants).longest_first();
     let spans: Vec<u64> = longest.iter().take(50).map(|(from, until)| (*until - *from).as_ms()).collect();
     let right: Vec<u64> = (0..50).map(|n| 1_000 + 4_907 - n * 100).collect();
     assert_eq!(spans, right);

@@ -6,7 +6,7 @@ use crate::trace::{Key, MessageId};
 
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Agent {
-    pub(super) doing: Doing,
+    pub(super) phase: Phase,
     /// The earlier of its timer and its crash.
     pub(super) wakes_at: Time,
     /// [`Agent::NEVER`] if no crash is pending.
@@ -33,7 +33,7 @@ pub(super) struct Agent {
 
 /// An agent's phase. Each phase has at most one timer.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(super) enum Doing {
+pub(super) enum Phase {
     #[default]
     Starting,
     /// Waiting for the response to this call.
@@ -57,8 +57,8 @@ impl Agent {
     }
 
     #[inline]
-    pub(super) fn wait(&mut self, doing: Doing, until: Time) {
-        self.doing = doing;
+    pub(super) fn wait(&mut self, phase: Phase, until: Time) {
+        self.phase = phase;
         self.wakes_at = until.min(self.crashes_at);
     }
 

@@ -32,7 +32,7 @@ pub fn of(trace: &Trace, with_future: bool) -> Vec<Paragraph> {
         all.push(("Fault", format!("{}: {}.", shown(&scenario.fault.name), scenario.fault.plan.describe())));
     }
     let contract = &scenario.contract;
-    if trace.knows_promise() {
+    if trace.knows_contract() {
         all.push(("Service", format!("{}: {}.", shown(&contract.name), effect.reword(&contract.describe()))));
         let (source, unsaid) = sources(contract);
         all.extend(source.into_iter().chain(unsaid).map(|said| ("", said)));
@@ -50,7 +50,7 @@ pub fn of(trace: &Trace, with_future: bool) -> Vec<Paragraph> {
 }
 
 fn outcome(trace: &Trace) -> String {
-    if let Some(said) = trace.half_known() {
+    if let Some(said) = trace.incomplete_outcome() {
         return capital(&said) + ".";
     }
     let of_one = |kind: OutcomeKind| {
@@ -73,7 +73,7 @@ fn agents(trace: &Trace) -> Vec<Paragraph> {
         let other = agent.index().checked_sub(1).map(|n| &scenario.others[n]);
         let who = capital(&agent.to_string());
         let starts = other.map_or_else(String::new, |other| format!("{who} starts at {}: ", other.starts_at.human()));
-        let (tool, args) = trace.asked_of(agent);
+        let (tool, args) = trace.tool_call_of(agent);
         let asked = task.effect().asked(args);
         let id = shown(&task.id);
         let tool = shown(&tool);

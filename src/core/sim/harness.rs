@@ -1,6 +1,6 @@
 //! The client side of a run: the agent's attempts, backoff, lookups and report, and transport-level retries.
 
-use super::agent::{Agent, Doing};
+use super::agent::{Agent, Phase};
 use super::queue::{Looked, LookupQuery, PendingCall};
 use super::{DrawnPause, Run};
 use crate::model::contract::ReadPath;
@@ -17,19 +17,19 @@ impl<R: Recorder> Run<'_, R> {
         if self.agent.crashes_at <= self.now {
             return self.crash_harness();
         }
-        match self.agent.doing {
-            Doing::Starting => self.start_attempt(),
-            Doing::Attempting(_) | Doing::Resending if self.now >= self.attempt_ends_at() => self.time_out(),
-            Doing::Attempting(call) if self.may_resend(RetryTrigger::Timeout) => self.resend(call, SimDuration::ZERO),
-            Doing::Attempting(_) => self.time_out(),
-            Doing::Resending => self.send_again(),
-            Doing::Pausing => self.verify_or_go_on(),
-            Doing::LookingUp(lookup) => {
+        match self.agent.phase {
+            Phase::Starting => self.start_attempt(),
+            Phase::Attempting(_) | Phase::Resending if self.now >= self.attempt_ends_at() => self.time_out(),
+            Phase::Attempting(call) if self.may_resend(RetryTrigger::Timeout) => self.resend(call, SimDuration::ZERO),
+            Phase::Attempting(_) => self.time_out(),
+            Phase::Resending => self.send_again(),
+            Phase::Pausing => self.verify_or_go_on(),
+            Phase::LookingUp(lookup) => {
                 self.record(self.id, EventKind::LookupTimedOut { lookup });
                 self.go_on_unverified();
             }
-            Doing::Down => self.resume(),
-            Doing::Reported => {}
+            Phase::Down => self.resume(),
+            Phase::Reported => {}
         }
     }
 
@@ -88,7 +88,7 @@ impl<R: Recorder> Run<'_, R> {
         let call = u32::try_from(self.state.calls.len() + 1).unwrap_or(u32::MAX);
         let fault = self.faults.place_of_call(call);
         let patience = self.spec.strategy.transport.as_ref().map(|transport| self.now + transport.timeout);
-        self.agent.wait(Doing::Attempting(call), patience.map_or(ends_at, |until| until.min(ends_at)));
+        self.agent.wait(Phase::Attempting(call), patience.map_or(ends_at, |until| until.min(ends_at)));
         let pending = PendingCall { attempt: self.agent.attempt, call, key, args: self.agent.args, fault };
         self.state.calls.push(pending);
         self.send_request(self.id, pending);
@@ -101,7 +101,7 @@ impl<R: Recorder> Run<'_, R> {
 
     #[inline]
     pub(super) fn on_response(&mut self, message: MessageId, call: u32, answer: Response) {
-        if self.agent.doing != Doing::Attempting(call) {
+        if self.agent.phase != Phase::Attempting(call) {
             return self.record(self.id, EventKind::ArrivedToNobody(message));
         }
         self.record(self.id, EventKind::Arrived(message));
@@ -144,7 +144,7 @@ impl<R: Recorder> Run<'_, R> {
         let ends_at = self.attempt_ends_at();
         self.agent.resent += 1;
         self.agent.resends_at = until;
-        self.agent.wait(Doing::Resending, until.min(ends_at));
+        self.agent.wait(Phase::Resending, until.min(ends_at));
         self.record(self.id, EventKind::Resending { attempt: self.agent.attempt, until });
     }
 
@@ -212,7 +212,7 @@ impl<R: Recorder> Run<'_, R> {
     #[inline]
     fn pause_until(&mut self, until: Time) {
         self.agent.pauses_until = Some(until);
-        self.agent.wait(Doing::Pausing, until);
+        self.agent.wait(Phase::Pausing, until);
         self.record(self.id, EventKind::Paused { until });
     }
 
@@ -232,12 +232,12 @@ impl<R: Recorder> Run<'_, R> {
             return self.go_on_unverified();
         };
         let lookup = self.send_lookup(self.id, attempt, query);
-        self.agent.wait(Doing::LookingUp(lookup), self.now + self.spec.strategy.timeout);
+        self.agent.wait(Phase::LookingUp(lookup), self.now + self.spec.strategy.timeout);
     }
 
     /// Handles the arrival of a lookup's result or error.
     pub(super) fn on_lookup_result(&mut self, message: MessageId, to: MessageId, looked: Looked) {
-        if self.agent.doing != Doing::LookingUp(to) {
+        if self.agent.phase != Phase::LookingUp(to) {
             return self.record(self.id, EventKind::ArrivedToNobody(message));
         }
         self.record(self.id, EventKind::Arrived(message));
@@ -297,7 +297,7 @@ impl<R: Recorder> Run<'_, R> {
         if crash.is_none_or(|crash| crash.progress == Survival::Kept) {
             self.agent.crashes_at = Agent::NEVER;
         }
-        self.agent.wait(Doing::Reported, Agent::NEVER);
+        self.agent.wait(Phase::Reported, Agent::NEVER);
         if self.agent.wakes_at == Agent::NEVER {
             self.at_work -= 1;
         }
@@ -310,7 +310,7 @@ impl<R: Recorder> Run<'_, R> {
         let Some(crash) = self.spec.strategy.crash.as_ref() else { return };
         let until = self.now + crash.resume_after;
         self.agent.crashes_at = Agent::NEVER;
-        self.agent.wait(Doing::Down, until);
+        self.agent.wait(Phase::Down, until);
         self.record(self.id, EventKind::HarnessCrashed { until });
     }
 

@@ -57,13 +57,13 @@ pub fn chain(trace: &Trace, charge: ChargeId, known: Time) -> Vec<Link> {
 /// Explains the latest duplicate charge in one sentence, if there is one.
 pub fn why_again(trace: &Trace, world: &Snapshot<'_>) -> Option<String> {
     let mut made = world.ledger.iter().rev().filter(|charge| charge.request.is_some());
-    let (charge, before) = made.find_map(|charge| Some((charge, before(world, charge)?)))?;
+    let (charge, before) = made.find_map(|charge| Some((charge, duplicated_charge(world, charge)?)))?;
     let noun = &trace.task_of(charge.agent).effect().noun;
     let new = |came: &str| format!("it arrived {came}, so the service treated it as a new {noun}");
     let why = match charge.key {
         _ if trace.scenario().contract.keys == Keys::Ignored => "the service ignores idempotency keys".to_owned(),
         None => new("without an idempotency key"),
-        Some(key) if before.key == Some(key) => why_forgotten(trace, charge, before),
+        Some(key) if before.key == Some(key) => why_not_deduplicated(trace, charge, before),
         // Distinct keys with the same text are placeholders for keys that were not observed.
         Some(key) if trace.key_text(key) == key_words(trace, before.key) => {
             "it is unknown whether it had the same idempotency key".to_owned()
@@ -74,12 +74,12 @@ pub fn why_again(trace: &Trace, world: &Snapshot<'_>) -> Option<String> {
 }
 
 /// The charge that this one duplicates: the task's latest with the same key, or else its latest.
-fn before<'a>(world: &Snapshot<'a>, charge: &Charge) -> Option<&'a Charge> {
+fn duplicated_charge<'a>(world: &Snapshot<'a>, charge: &Charge) -> Option<&'a Charge> {
     let earlier = world.ledger[..charge.id.index()].iter().filter(|other| other.task == charge.task);
     earlier.max_by_key(|other| (charge.key.is_some() && other.key == charge.key, other.id))
 }
 
-fn why_forgotten(trace: &Trace, charge: &Charge, before: &Charge) -> String {
+fn why_not_deduplicated(trace: &Trace, charge: &Charge, before: &Charge) -> String {
     let contract = &trace.scenario().contract;
     if let Some(until) = unlocked_before(trace, charge, before) {
         return format!("the lock on the key expired at {until}, before the first request had finished");
@@ -90,7 +90,7 @@ fn why_forgotten(trace: &Trace, charge: &Charge, before: &Charge) -> String {
             format!("the idempotency key had expired after {}", kept.human())
         }
         _ if contract.in_progress == InProgress::BothRun
-            && taken_up(trace, charge).is_none_or(|came| came < before.at) =>
+            && processing_start(trace, charge).is_none_or(|came| came < before.at) =>
         {
             "the service checked the key before the first request had finished".to_owned()
         }
@@ -102,7 +102,7 @@ fn why_forgotten(trace: &Trace, charge: &Charge, before: &Charge) -> String {
 }
 
 /// When the service started on a charge's request: on arrival, or after holding it.
-fn taken_up(trace: &Trace, charge: &Charge) -> Option<Time> {
+fn processing_start(trace: &Trace, charge: &Charge) -> Option<Time> {
     let came = trace.message(charge.request?).arrives_at()?;
     let waits = trace.during(came, charge.at).iter().rev().find_map(|event| match event.what {
         EventKind::Held { request, until } if charge.request == Some(request) => until,
@@ -118,8 +118,8 @@ fn unlocked_before(trace: &Trace, charge: &Charge, before: &Charge) -> Option<Ti
         return None;
     }
     let locked = contract.lock.limit()?;
-    let unlocked = taken_up(trace, before)? + locked;
-    let came = taken_up(trace, charge)?;
+    let unlocked = processing_start(trace, before)? + locked;
+    let came = processing_start(trace, charge)?;
     (unlocked..before.at).contains(&came).then_some(unlocked)
 }
 
@@ -147,7 +147,7 @@ impl<'a> Chain<'a> {
     }
 
     /// The agent's events between two instants, inclusive.
-    fn own(&self, from: Time, until: Time) -> impl DoubleEndedIterator<Item = &'a Event> + use<'a> {
+    fn agent_events(&self, from: Time, until: Time) -> impl DoubleEndedIterator<Item = &'a Event> + use<'a> {
         let agent = self.agent;
         self.trace.during(from, until).iter().filter(move |event| event.agent == agent)
     }
@@ -159,15 +159,15 @@ impl<'a> Chain<'a> {
             Some(request) => {
                 let does = self.effect().does(self.trace.args(charge.args));
                 let label = self.trace.message_label(request);
-                format!("The service {does} for {label}. {}", self.not_recognised(charge))
+                format!("The service {does} for {label}. {}", self.why_new(charge))
             }
             None => "It was in the ledger before the run began.".to_owned(),
         };
         self.link(charge.at, LinkKind::Charge, format!("{} {}", capital(&self.effect().noun), charge.id), sentence);
     }
 
-    fn not_recognised(&self, charge: &Charge) -> String {
-        let Some(before) = before(self.world, charge) else {
+    fn why_new(&self, charge: &Charge) -> String {
+        let Some(before) = duplicated_charge(self.world, charge) else {
             let of_task = if self.trace.has_more_tasks() { " for its task" } else { "" };
             return match charge.key {
                 None => {
@@ -190,7 +190,7 @@ impl<'a> Chain<'a> {
             }
             Some(key) if before.key == Some(key) => {
                 let done = &self.effect().done;
-                let why = why_forgotten(self.trace, charge, before);
+                let why = why_not_deduplicated(self.trace, charge, before);
                 format!("It has the same key as {id}{whose} but is {done} again: {why}.")
             }
             Some(key) if self.trace.key_text(key) == key_words(self.trace, before.key) => {
@@ -234,7 +234,7 @@ impl<'a> Chain<'a> {
         {
             let sentence = format!("While it was in flight, the agent retried: attempt {number} started at {at}.");
             self.link(at, LinkKind::Attempt, format!("Attempt {number}"), sentence);
-            self.decided_to_repeat(&given_up);
+            self.add_retry_decision(&given_up);
         }
         let sentence = format!("{label} was sent at {}, for attempt {number}.", message.sent_at);
         self.link(message.sent_at, LinkKind::Message, format!("Request {number}"), sentence);
@@ -242,19 +242,19 @@ impl<'a> Chain<'a> {
             // An earlier request in the same attempt means that the transport resent this one.
             let first = copy_of.map_or(message, |first| self.trace.message(first));
             if let Some(given_up) = self.requests_of(&attempt).take_while(|other| other.id < first.id).last() {
-                let mut meanwhile = self.own(given_up.sent_at, first.sent_at);
+                let mut meanwhile = self.agent_events(given_up.sent_at, first.sent_at);
                 if let Some(event) = meanwhile.rfind(|event| matches!(event.what, EventKind::Resending { .. })) {
                     self.link(event.at, LinkKind::Decision, "Transport retry", plain(self.trace, event));
-                    self.kept_from_answer(given_up, event.at);
+                    self.add_missing_response_cause(given_up, event.at);
                 }
             }
-            self.started(&attempt);
+            self.add_attempt(&attempt);
         }
-        self.struck(message);
+        self.add_network_fault(message);
     }
 
     /// Adds an attempt and its cause: the previous attempt, or the task itself.
-    fn started(&mut self, attempt: &Attempt) {
+    fn add_attempt(&mut self, attempt: &Attempt) {
         let number = attempt.number;
         let at = attempt.started_at;
         let sentence = format!("Attempt {number} starts with {}.", with_key(self.trace, attempt.key));
@@ -265,47 +265,48 @@ impl<'a> Chain<'a> {
                 0 => String::new(),
                 n => format!(" of agent {}", n + 1),
             };
-            let (tool, _) = self.trace.asked_of(self.agent);
+            let (tool, _) = self.trace.tool_call_of(self.agent);
             let sentence = format!("It is the first attempt{whose}: {} needs one {tool} call.", task.id);
             return self.link(at, LinkKind::Decision, "The task", sentence);
         };
-        self.decided_to_repeat(&before);
+        self.add_retry_decision(&before);
         if let Some((request, (ended_at, _))) = self.requests_of(&before).last().zip(before.ended) {
-            self.kept_from_answer(request, ended_at);
+            self.add_missing_response_cause(request, ended_at);
         }
     }
 
     // ── The decision to try again ────────────────────────────────────────────────────────────────
 
-    fn decided_to_repeat(&mut self, attempt: &Attempt) {
+    fn add_retry_decision(&mut self, attempt: &Attempt) {
         let number = attempt.number;
         let is_after =
             |message: &Message| matches!(message.payload, Payload::Lookup { attempt, .. } if attempt == number);
         let mut lookups = self.world.lookups().filter(|lookup| lookup.agent == self.agent);
         let lookup = lookups.find(|lookup| is_after(self.trace.message(lookup.message)));
         if let Some(lookup) = lookup {
-            self.looked(&lookup, number);
+            self.add_lookup(&lookup, number);
         }
         // A crash that loses progress restarts the agent, however the attempt ended.
         let until = self.attempt(number.saturating_add(1)).map_or(self.made_at, |next| next.started_at);
         let is_unread =
             |event: &&Event| matches!(event.what, EventKind::NothingToRead { attempt } if attempt == number);
-        let unread = self.own(attempt.started_at, until).find(is_unread);
+        let unread = self.agent_events(attempt.started_at, until).find(is_unread);
         if let Some(event) = unread {
             self.link(event.at, LinkKind::Decision, "No lookup", plain(self.trace, event));
         }
         let forgets = |event: &&Event| matches!(event.what, EventKind::HarnessResumed { progress_kept: false, .. });
-        let forgot = self.own(attempt.started_at, until).find(forgets);
+        let forgot = self.agent_events(attempt.started_at, until).find(forgets);
         if let Some(event) = forgot {
             let sentence = format!("After a crash the agent has no record of attempt {number}, and starts over.");
             self.link(event.at, LinkKind::Decision, "Restarted", sentence);
         }
-        let unsaid = format!("which does not reveal whether the {} was {}", self.effect().noun, self.effect().made());
+        let ambiguity =
+            format!("which does not reveal whether the {} was {}", self.effect().noun, self.effect().made());
         let Some((at, end)) = attempt.ended else { return };
         let (title, sentence) = match end {
             AttemptEnd::TimedOut => {
                 let waited = (at - attempt.started_at).human();
-                let why = self.why_no_answer(attempt, at);
+                let why = self.why_no_response(attempt, at);
                 let is_blind = lookup.is_none() && unread.is_none() && forgot.is_none();
                 let blind = if is_blind { " The strategy retries without verifying." } else { "" };
                 ("Timed out", format!("Attempt {number} has no response after {waited}{why}.{blind}"))
@@ -315,12 +316,12 @@ impl<'a> Chain<'a> {
                 ("Refused", format!("Attempt {number} is refused ({refusal}){retries}."))
             }
             AttemptEnd::Answered(Response::Error { .. }) => {
-                ("Server error", format!("Attempt {number} gets a server error, {unsaid}."))
+                ("Server error", format!("Attempt {number} gets a server error, {ambiguity}."))
             }
             AttemptEnd::Answered(Response::Broken { .. }) => {
-                ("Disconnected", format!("Attempt {number} gets a connection error, {unsaid}."))
+                ("Disconnected", format!("Attempt {number} gets a connection error, {ambiguity}."))
             }
-            AttemptEnd::Abandoned => ("Crashed", format!("The agent crashes during attempt {number}, {unsaid}.")),
+            AttemptEnd::Abandoned => ("Crashed", format!("The agent crashes during attempt {number}, {ambiguity}.")),
             AttemptEnd::Answered(Response::Success { .. }) => {
                 return self.link(at, LinkKind::Decision, "Done", format!("Attempt {number} had succeeded."));
             }
@@ -340,22 +341,24 @@ impl<'a> Chain<'a> {
     }
 
     /// Adds a lookup that failed to prevent the retry.
-    fn looked(&mut self, lookup: &Lookup, attempt: u32) {
+    fn add_lookup(&mut self, lookup: &Lookup, attempt: u32) {
         let noun = &self.effect().noun;
         let Some((ended_at, end)) = lookup.ended else { return };
         let (at, title, sentence) = match end {
             LookupEnd::Found(None) => {
                 let is_read =
                     |event: &&Event| matches!(event.what, EventKind::Read { lookup: id, .. } if id == lookup.message);
-                let Some(at) = self.own(lookup.asked_at, ended_at).find(is_read).map(|event| event.at) else { return };
+                let Some(at) = self.agent_events(lookup.asked_at, ended_at).find(is_read).map(|event| event.at) else {
+                    return;
+                };
                 let task = self.trace.task_id_of(self.agent);
                 let made = self.world.ledger.iter().find(|charge| charge.task == Some(task) && charge.at <= at);
-                let (title, why) = match (made, self.under_way(at)) {
+                let (title, why) = match (made, self.pending_request(at)) {
                     (Some(made), _) => (
                         "Lookup missed it",
                         format!("{} had existed since {}, but the lookup did not return it.", made.id, made.at),
                     ),
-                    (None, Some(message)) => ("Lookup too early", self.came_before(message, at)),
+                    (None, Some(message)) => ("Lookup too early", self.describe_early_lookup(message, at)),
                     (None, None) => ("Lookup", "No request was in flight either.".to_owned()),
                 };
                 (at, title, format!("The lookup read the ledger at {at} and found nothing. {why}"))
@@ -374,7 +377,7 @@ impl<'a> Chain<'a> {
     }
 
     /// Explains a lookup that ran before the commit.
-    fn came_before(&self, message: &Message, read_at: Time) -> String {
+    fn describe_early_lookup(&self, message: &Message, read_at: Time) -> String {
         let is_on_its_way = message.arrives_at().is_some_and(|at| at > read_at);
         let state = if is_on_its_way { "in flight" } else { "being processed" };
         let then = match self.charge_of(message) {
@@ -392,10 +395,10 @@ impl<'a> Chain<'a> {
     }
 
     /// A request that is in flight or being processed at `at`. Prefers one that is known to have committed later.
-    fn under_way(&self, at: Time) -> Option<&'a Message> {
+    fn pending_request(&self, at: Time) -> Option<&'a Message> {
         let wire = Snapshot::at(self.trace, at).wire;
         let on_wire = wire.into_iter().map(|on_wire| on_wire.message.id);
-        let in_hand = self.own(Time::ZERO, at).filter_map(|event| match event.what {
+        let in_hand = self.agent_events(Time::ZERO, at).filter_map(|event| match event.what {
             EventKind::Began { request, until } if until > at => Some(request),
             _ => None,
         });
@@ -410,10 +413,10 @@ impl<'a> Chain<'a> {
 
     // ── The fault ────────────────────────────────────────────────────────────────────────────────
 
-    fn why_no_answer(&self, attempt: &Attempt, at: Time) -> String {
+    fn why_no_response(&self, attempt: &Attempt, at: Time) -> String {
         let Some(request) = self.requests_of(attempt).last() else { return String::new() };
         let label = |message: &Message| self.trace.message_label(message.id);
-        match (request.arrives_at(), self.answer_to(request)) {
+        match (request.arrives_at(), self.response_to(request)) {
             _ if self.trace.is_unseen(request.id) => String::new(),
             (None, _) => format!(": {} was lost", label(request)),
             (Some(arrives), _) if arrives > at => format!(": {} was still in flight", label(request)),
@@ -431,12 +434,12 @@ impl<'a> Chain<'a> {
     }
 
     /// Adds the fault that left a request without a response when it was abandoned at `until`.
-    fn kept_from_answer(&mut self, request: &Message, until: Time) {
+    fn add_missing_response_cause(&mut self, request: &Message, until: Time) {
         // A response sent after the agent stopped waiting is not a cause.
-        let answer = self.answer_to(request).filter(|answer| answer.sent_at <= until);
-        if self.struck(request)
-            || answer.is_some_and(|answer| self.struck(answer))
-            || self.service_struck(request, until)
+        let answer = self.response_to(request).filter(|answer| answer.sent_at <= until);
+        if self.add_network_fault(request)
+            || answer.is_some_and(|answer| self.add_network_fault(answer))
+            || self.add_service_fault(request, until)
         {
             return;
         }
@@ -457,32 +460,32 @@ impl<'a> Chain<'a> {
     }
 
     /// Adds the service fault that hit a request by `until`. Returns whether there was one.
-    fn service_struck(&mut self, message: &Message, until: Time) -> bool {
-        let struck = self.own(message.sent_at, until).find(|event| match event.what {
+    fn add_service_fault(&mut self, message: &Message, until: Time) -> bool {
+        let fault = self.agent_events(message.sent_at, until).find(|event| match event.what {
             EventKind::Failed { request, .. } | EventKind::ServiceCrashed { request, .. } => request == message.id,
             EventKind::Unheard { message: unheard } => unheard == message.id,
             _ => false,
         });
-        if let Some(event) = struck {
+        if let Some(event) = fault {
             self.link(event.at, LinkKind::Fault, "The fault", plain(self.trace, event));
         }
-        struck.is_some()
+        fault.is_some()
     }
 
     /// Adds the network fault that hit a message. Returns whether there was one.
-    fn struck(&mut self, message: &Message) -> bool {
-        let Some(strike) = self.strike(message) else { return false };
+    fn add_network_fault(&mut self, message: &Message) -> bool {
+        let Some(fault) = self.describe_network_fault(message) else { return false };
         let name = &self.trace.scenario().fault.name;
         self.link(
             message.sent_at,
             LinkKind::Fault,
             "The fault",
-            format!("The network {strike}. This is the {name} fault."),
+            format!("The network {fault}. This is the {name} fault."),
         );
         true
     }
 
-    fn strike(&self, message: &Message) -> Option<String> {
+    fn describe_network_fault(&self, message: &Message) -> Option<String> {
         let latency = self.trace.scenario().network.latency;
         let label = |id| self.trace.message_label(id);
         match (message.payload, message.arrives_at()) {
@@ -501,8 +504,8 @@ impl<'a> Chain<'a> {
             }
             // A lost request only has a reply if that is a connection error.
             (_, None) => self
-                .answer_to(message)
-                .map_or(Some(format!("loses {}", label(message.id))), |broken| self.strike(broken)),
+                .response_to(message)
+                .map_or(Some(format!("loses {}", label(message.id))), |broken| self.describe_network_fault(broken)),
             (_, Some(at)) if at - message.sent_at > latency && !self.trace.is_on_time(message) => {
                 let took = (at - message.sent_at).human();
                 let usual = latency.human();
@@ -525,7 +528,7 @@ impl<'a> Chain<'a> {
     }
 
     /// The response to a request, if it was sent by the time of the charge.
-    fn answer_to(&self, request: &Message) -> Option<&'a Message> {
+    fn response_to(&self, request: &Message) -> Option<&'a Message> {
         let mut later = self.trace.sent_since(request.sent_at).take_while(|message| message.sent_at <= self.made_at);
         later.find(|message| message.answers() == Some(request.id))
     }

@@ -1,6 +1,8 @@
 //! Names and entry points from earlier releases, re-exported at their original paths.
 #![allow(deprecated, reason = "these items refer to each other")]
 
+mod renamed;
+
 use std::ops::Deref;
 use std::sync::LazyLock;
 
@@ -25,6 +27,16 @@ pub mod parting {
 pub use super::cause::LinkKind as Kind;
 #[deprecated(note = "renamed")]
 pub use super::event::{EventKind as What, Response as Answer};
+#[deprecated(note = "renamed")]
+pub use super::idle::IdlePeriods as Idle;
+#[deprecated(note = "renamed")]
+pub use super::judgement::{AgentResult as OfAgent, TaskResult as OfTask};
+#[deprecated(note = "renamed")]
+pub use super::story::Actor as Who;
+#[deprecated(note = "renamed")]
+pub use super::timeline::{Action as Act, ActionSubject as Done, LedgerStatus as Books};
+#[deprecated(note = "renamed")]
+pub use super::world::{Activity as Doing, InFlight as OnWire};
 pub use parting::parting;
 
 /// The result for the first agent and its task.
@@ -104,12 +116,12 @@ impl<'a> Snapshot<'a> {
 
 impl Gap {
     /// The periods with a gap, as `(start, end, gap)`.
-    #[deprecated(note = "use `Trace::books`")]
+    #[deprecated(note = "use `Trace::ledger_statuses`")]
     pub fn stretches(trace: &Trace) -> Vec<(Time, Time, Self)> {
         let mut stretches = Vec::new();
         let mut start = Time::ZERO;
         let mut gap = Self::None;
-        for &(at, status) in trace.books(trace.end()) {
+        for &(at, status) in trace.ledger_statuses(trace.end()) {
             if status.gap != gap {
                 stretches.push((start, at, gap));
                 start = at;

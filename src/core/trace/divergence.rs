@@ -22,10 +22,11 @@ pub struct Divergence {
 /// idempotency key when the service acts on it. Message ids are ignored.
 pub fn divergence(one: &Trace, other: &Trace) -> Option<Divergence> {
     if one.observed().or(other.observed()).is_some() {
-        return from_what_was_seen(one, other);
+        return observed_divergence(one, other);
     }
     let at = parts_at(one, other)?;
-    let [mut own, mut theirs] = [one, other].map(|trace| all_seen(trace, trace.happening(at), one).collect::<Vec<_>>());
+    let [mut own, mut theirs] =
+        [one, other].map(|trace| normalise_all(trace, trace.events_at(at), one).collect::<Vec<_>>());
     own.retain(|(_, seen)| {
         let both = theirs.iter().position(|(_, other)| other == seen);
         both.map(|place| theirs.remove(place)).is_none()
@@ -40,7 +41,7 @@ pub fn parts_at(one: &Trace, other: &Trace) -> Option<Time> {
     // Skip the identical prefix without normalising it.
     let both = one.events().iter().zip(other.events()).take_while(|(one, other)| one == other);
     let same = if args(one) == args(other) { both.count() } else { 0 };
-    let [own, theirs] = [one, other].map(|trace| all_seen(trace, &trace.events()[same..], one));
+    let [own, theirs] = [one, other].map(|trace| normalise_all(trace, &trace.events()[same..], one));
     first_difference(own.map(|(event, seen)| (event.at, seen)), theirs.map(|(event, seen)| (event.at, seen)))
 }
 
@@ -59,7 +60,7 @@ pub(crate) fn first_difference<T: PartialEq>(
 }
 
 /// Normalises `events` for comparison, mapping argument ids to those of run `one`.
-fn all_seen<'a>(
+fn normalise_all<'a>(
     trace: &'a Trace,
     events: &'a [Event],
     one: &Trace,
@@ -79,13 +80,13 @@ fn all_seen<'a>(
 }
 
 /// [`divergence`] for observed runs. Real timing errors accumulate, so this compares the intervals between events.
-fn from_what_was_seen(one: &Trace, other: &Trace) -> Option<Divergence> {
+fn observed_divergence(one: &Trace, other: &Trace) -> Option<Divergence> {
     // Only compare what was observed in both runs.
     let ledger_known = one.knows_ledger() && other.knows_ledger();
     let report_known = !one.misses_report() && !other.misses_report();
     let [mut own, mut theirs] = [one, other].map(|trace| {
         let told = move |event: &Event| {
-            let (agent, what, carried) = as_told(seen(event, |id| trace.message(id).payload)?)?;
+            let (agent, what, carried) = as_logged(seen(event, |id| trace.message(id).payload)?)?;
             let is_known = match (what, carried) {
                 (ledger_event!() | service_event!(), _)
                 | (EventKind::Arrived(_), Some(Payload::Request { .. } | Payload::Lookup { .. })) => ledger_known,
@@ -122,7 +123,7 @@ const fn is_near(one: SimDuration, other: SimDuration) -> bool {
 
 /// Reduces an event to what real logs reliably show: no deadlines, arguments or response details. Responses only count
 /// on arrival, because few systems log a response that was lost.
-const fn as_told((agent, mut what, mut carried): Seen) -> Option<Seen> {
+const fn as_logged((agent, mut what, mut carried): Seen) -> Option<Seen> {
     match &mut what {
         EventKind::Sent(Message {
             payload: Payload::Response { .. } | Payload::Finding { .. } | Payload::LookupFailed { .. },

@@ -1,11 +1,12 @@
 //! Periods without events, which a timeline can collapse.
 
+pub use super::deprecated::Idle;
 use super::event::Event;
 use crate::model::Time;
 
 /// The longest idle periods of one run, or of several runs on a shared clock.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Idle {
+pub struct IdlePeriods {
     /// In time order.
     stretches: Vec<(Time, Time)>,
     last: Time,
@@ -14,7 +15,7 @@ pub struct Idle {
 /// At least this many of the longest periods are kept, which is more than any screen can show.
 const KEPT: usize = 256;
 
-impl Idle {
+impl IdlePeriods {
     /// The periods between sorted instants.
     pub fn between(instants: impl IntoIterator<Item = Time>) -> Self {
         let mut idle = Self::default();
@@ -35,7 +36,7 @@ impl Idle {
         Self::between(instants)
     }
 
-    /// Records activity at `at`. Ignored unless it is later than [`Idle::last`].
+    /// Records activity at `at`. Ignored unless it is later than [`IdlePeriods::last`].
     pub fn until(&mut self, at: Time) {
         if at <= self.last {
             return;

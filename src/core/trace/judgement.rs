@@ -1,5 +1,6 @@
 //! Results per agent and per task, and their comparison with the scenario's expectations.
 
+pub use super::deprecated::{OfAgent, OfTask};
 use super::{OutcomeKind, Report, Snapshot, Trace, Verdict};
 use crate::model::task::Name;
 use crate::model::text::shown;
@@ -7,7 +8,7 @@ use crate::model::{AgentId, Time};
 
 /// The result for one agent.
 #[derive(Clone, Debug)]
-pub struct OfAgent<'a> {
+pub struct AgentResult<'a> {
     /// The agent's number, from 1.
     pub number: usize,
     /// The id of its task.
@@ -20,14 +21,14 @@ pub struct OfAgent<'a> {
 
 /// The result for one task.
 #[derive(Clone, Copy, Debug)]
-pub struct OfTask<'a> {
+pub struct TaskResult<'a> {
     /// The task's id.
     pub id: &'a Name,
     /// How many times it took effect.
     pub charges: u32,
 }
 
-impl OfAgent<'_> {
+impl AgentResult<'_> {
     /// The agent and its task: `agent 2 on task-43`.
     pub fn whose(&self) -> String {
         format!("agent {} on {}", self.number, shown(self.task))
@@ -48,7 +49,7 @@ impl OfAgent<'_> {
     }
 }
 
-impl OfTask<'_> {
+impl TaskResult<'_> {
     /// The verdict for this number of charges.
     pub const fn verdict(&self) -> Verdict {
         Verdict::of(self.charges)
@@ -63,10 +64,10 @@ impl OfTask<'_> {
 impl Trace {
     /// A title such as `naive retry under lost-ack`.
     pub fn title(&self) -> String {
-        format!("{} under {}", self.whose(), self.scenario().fault.name)
+        format!("{} under {}", self.client_name(), self.scenario().fault.name)
     }
 
-    /// The worst verdict of any task. For an observed run, check [`Trace::unseen_ledger`] first.
+    /// The worst verdict of any task. For an observed run, check [`Trace::unknown_verdict_reason`] first.
     pub fn verdict(&self) -> Verdict {
         let of_task = |agent| self.tally().verdict_of(self.task_id_of(agent));
         self.agents().map(of_task).max().unwrap_or(Verdict::Missing)
@@ -78,10 +79,10 @@ impl Trace {
     }
 
     /// Each agent's result, in scenario order.
-    pub fn of_agents(&self) -> Vec<OfAgent<'_>> {
+    pub fn agent_results(&self) -> Vec<AgentResult<'_>> {
         let end = Snapshot::at(self, self.end());
-        let is_known = self.half_known().is_none();
-        let of = |agent: AgentId| OfAgent {
+        let is_known = self.incomplete_outcome().is_none();
+        let of = |agent: AgentId| AgentResult {
             number: agent.index() + 1,
             task: &self.task_of(agent).id,
             kind: is_known.then(|| self.tally().kind_of(agent, self.task_id_of(agent))),
@@ -91,32 +92,32 @@ impl Trace {
     }
 
     /// Each task's result, in order of first appearance.
-    pub fn of_tasks(&self) -> Vec<OfTask<'_>> {
+    pub fn task_results(&self) -> Vec<TaskResult<'_>> {
         let charges = self.tally().by_task.map(u32::from);
         self.scenario()
             .tasks()
             .into_iter()
             .zip(charges)
-            .map(|(task, charges)| OfTask { id: &task.id, charges })
+            .map(|(task, charges)| TaskResult { id: &task.id, charges })
             .collect()
     }
 
     /// The charges per task: `2`, or `1/0` for two tasks.
     pub fn charged(&self) -> String {
-        self.of_tasks().iter().map(|task| task.charges.to_string()).collect::<Vec<_>>().join("/")
+        self.task_results().iter().map(|task| task.charges.to_string()).collect::<Vec<_>>().join("/")
     }
 
     /// The status per agent: `completed`, or `completed / nothing` for two agents.
     pub fn said(&self) -> String {
-        self.of_agents().iter().map(OfAgent::said).collect::<Vec<_>>().join(" / ")
+        self.agent_results().iter().map(AgentResult::said).collect::<Vec<_>>().join(" / ")
     }
 
     /// A legend for [`Trace::charged`] and [`Trace::said`]. `None` for a single agent.
-    pub fn order(&self) -> Option<String> {
-        let agents = self.of_agents();
-        let tasks = self.of_tasks();
+    pub fn legend(&self) -> Option<String> {
+        let agents = self.agent_results();
+        let tasks = self.task_results();
         let ids = tasks.iter().map(|task| shown(task.id)).collect::<Vec<_>>().join(" / ");
-        let whose = agents.iter().map(OfAgent::whose).collect::<Vec<_>>().join(" / ");
+        let whose = agents.iter().map(AgentResult::whose).collect::<Vec<_>>().join(" / ");
         let charges = if tasks.len() > 1 { format!("Charges are listed for {ids}. ") } else { String::new() };
         (agents.len() > 1).then(|| format!("{charges}Reports are listed for {whose}."))
     }
@@ -124,25 +125,27 @@ impl Trace {
     /// One clause for each unmet expectation. Without `expect`, every task must take effect exactly once.
     ///
     /// An observed run only meets an expectation that its evidence proves.
-    pub fn amiss(&self) -> Vec<String> {
+    pub fn unmet_expectations(&self) -> Vec<String> {
         if let Some(reason) = self.missing_evidence() {
             return vec![reason];
         }
-        let agents = self.of_agents();
-        let tasks = self.of_tasks();
+        let agents = self.agent_results();
+        let tasks = self.task_results();
         let Some(expect) = &self.scenario().expect else {
             let wrong = tasks.iter().filter(|task| task.verdict() != Verdict::ExactlyOnce);
-            let say = |task: &OfTask<'_>| format!("{} is {}, expected exactly-once", shown(task.id), task.counted());
+            let say =
+                |task: &TaskResult<'_>| format!("{} is {}, expected exactly-once", shown(task.id), task.counted());
             return wrong.map(say).collect();
         };
         let mut amiss = Vec::new();
         let worst = self.worst();
         if worst != expect.outcome {
-            let whose = agents.iter().filter(|agent| agent.kind == Some(worst)).map(OfAgent::whose).collect::<Vec<_>>();
+            let whose =
+                agents.iter().filter(|agent| agent.kind == Some(worst)).map(AgentResult::whose).collect::<Vec<_>>();
             let whose = if agents.len() > 1 { format!(" of {}", whose.join(" and of ")) } else { String::new() };
             amiss.push(format!("the outcome{whose} is {worst}, expected {}", expect.outcome));
         }
-        for OfTask { id, charges } in &tasks {
+        for TaskResult { id, charges } in &tasks {
             let named = expect.tasks.iter().filter(|(named, _)| named.as_str() == &***id).map(|(_, must)| must);
             let wrong = expect.charges.iter().chain(named).filter(|must| must.get() != *charges);
             amiss.extend(wrong.map(|must| format!("{} has charges={charges}, expected charges={must}", shown(id))));
@@ -158,7 +161,7 @@ impl Trace {
 
     /// Why an observed run cannot be compared with its expectations, if it cannot.
     fn missing_evidence(&self) -> Option<String> {
-        if let Some(reason) = self.unseen_ledger() {
+        if let Some(reason) = self.unknown_verdict_reason() {
             return Some(format!("the verdict is unknown: {reason}"));
         }
         let expect = self.scenario().expect.as_ref()?;
@@ -170,7 +173,7 @@ impl Trace {
     }
 
     /// Older files give `expect.charges` as a total over all tasks. If that total matches, says how to update the file.
-    fn total_charges_hint(&self, tasks: &[OfTask<'_>]) -> Option<String> {
+    fn total_charges_hint(&self, tasks: &[TaskResult<'_>]) -> Option<String> {
         let expected = self.scenario().expect.as_ref()?.charges?.get();
         let total: u32 = tasks.iter().map(|task| task.charges).sum();
         if total != expected || tasks.iter().all(|task| task.charges == expected) {
@@ -185,7 +188,7 @@ impl Trace {
     /// The scenario's warnings, followed by those that need the finished run.
     pub fn all_warnings(&self) -> Vec<String> {
         let mut warnings = self.warnings();
-        warnings.extend(self.hindsight());
+        warnings.extend(self.run_warnings());
         warnings
     }
 }

@@ -37,7 +37,7 @@ const TRUNCATED: &str = "The record is truncated in the middle of a line: later 
 #[derive(Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 enum Line {
-    Run(Box<Head>),
+    Run(Box<Header>),
     Key(Text),
     Args(Args),
     Fault(Fault),
@@ -47,7 +47,7 @@ enum Line {
 
 #[derive(Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
-struct Head {
+struct Header {
     version: u32,
     scenario: Scenario,
     observed: Option<Observed>,
@@ -75,7 +75,7 @@ impl Writer {
             self.observed = trace.observed().cloned();
             let scenario = trace.scenario().clone();
             let observed = self.observed.clone();
-            write(&mut out, &Line::Run(Box::new(Head { version: VERSION, scenario, observed })));
+            write(&mut out, &Line::Run(Box::new(Header { version: VERSION, scenario, observed })));
         }
         for key in &trace.given_keys()[self.keys..] {
             write(&mut out, &Line::Key(key.clone()));
@@ -137,14 +137,14 @@ impl Reader {
     fn take(&mut self, text: &str) -> Result<(), Errors> {
         let line: Line = json::from_str(text)?;
         if self.line > LINES_MAX {
-            return Err(wrong("", format!("found more than {LINES_MAX} lines, allowed: at most that many")));
+            return Err(error_at("", format!("found more than {LINES_MAX} lines, allowed: at most that many")));
         }
         let Some(trace) = &mut self.trace else {
             let Line::Run(head) = line else {
-                return Err(wrong("", r#"found an unexpected first line, allowed: {"run":{…}}"#));
+                return Err(error_at("", r#"found an unexpected first line, allowed: {"run":{…}}"#));
             };
             if head.version != VERSION {
-                return Err(wrong("run.version", format!("found {}, allowed: {VERSION}", head.version)));
+                return Err(error_at("run.version", format!("found {}, allowed: {VERSION}", head.version)));
             }
             head.scenario.check().map_err(|errors| errors.under("run.scenario"))?;
             let trace = self.trace.insert(Trace::new(Arc::new(head.scenario)));
@@ -154,13 +154,13 @@ impl Reader {
             return Ok(());
         };
         match line {
-            Line::Run(_) => return Err(wrong("run", "found a second run, allowed: one per file")),
+            Line::Run(_) => return Err(error_at("run", "found a second run, allowed: one per file")),
             Line::Key(key) => _ = trace.learn_key(key),
             Line::Args(args) => _ = trace.learn_args(args),
             Line::Fault(fault) => trace.set_fault(fault),
             Line::Observed(observed) => trace.observe(observed),
             Line::Event(event) => {
-                Known(trace).allows(&event)?;
+                EventValidator(trace).allows(&event)?;
                 trace.record(event);
             }
         }
@@ -183,36 +183,36 @@ impl Reader {
 
     /// Returns the trace. Fails if no header was read.
     pub fn finish(self) -> Result<Trace, Errors> {
-        self.trace.ok_or_else(|| wrong("", r#"found an empty record, allowed: {"run":{…}} followed by its events"#))
+        self.trace.ok_or_else(|| error_at("", r#"found an empty record, allowed: {"run":{…}} followed by its events"#))
     }
 }
 
-fn wrong(path: &str, message: impl Into<String>) -> Errors {
+fn error_at(path: &str, message: impl Into<String>) -> Errors {
     json::Error::at_path(path, message).into()
 }
 
 /// Checks that an event only refers to things that were already read.
-struct Known<'a>(&'a Trace);
+struct EventValidator<'a>(&'a Trace);
 
 /// The error is a message without a path.
-type Checked = Result<(), String>;
+type Validation = Result<(), String>;
 
-impl Known<'_> {
+impl EventValidator<'_> {
     fn allows(&self, event: &Event) -> Result<(), Errors> {
         if self.0.has_ended() {
-            return Err(wrong("event", "found another event, allowed: none after the end"));
+            return Err(error_at("event", "found another event, allowed: none after the end"));
         }
         let at = event.at.as_ms();
         let from = self.0.end().as_ms();
         if !(from..=TIME_MAX.as_ms()).contains(&at) {
             let allowed = format!("{from} ms (the previous event) to {} ms", TIME_MAX.as_ms());
-            return Err(wrong("event.at", format!("found {at} ms, allowed: {allowed}")));
+            return Err(error_at("event.at", format!("found {at} ms, allowed: {allowed}")));
         }
-        self.agent(event.agent).map_err(|message| wrong("event.agent", message))?;
-        self.what(event).map_err(|message| wrong("event.what", message))
+        self.agent(event.agent).map_err(|message| error_at("event.agent", message))?;
+        self.what(event).map_err(|message| error_at("event.what", message))
     }
 
-    fn what(&self, event: &Event) -> Checked {
+    fn what(&self, event: &Event) -> Validation {
         let what = event.what;
         later(what.until(), event.at)?;
         match (what, what.message()) {
@@ -245,7 +245,7 @@ impl Known<'_> {
         }
     }
 
-    fn sent(&self, message: &Message, at: Time) -> Checked {
+    fn sent(&self, message: &Message, at: Time) -> Validation {
         let next = count(self.0.messages().len()) + 1;
         number("message", message.id.number(), next, next)?;
         self.agent(message.agent)?;
@@ -273,15 +273,15 @@ impl Known<'_> {
         }
     }
 
-    fn agent(&self, agent: AgentId) -> Checked {
+    fn agent(&self, agent: AgentId) -> Validation {
         number("agent", u32::from(agent.0), 0, count(self.0.agents().len()) - 1)
     }
 
-    fn args(&self, args: ArgsId) -> Checked {
+    fn args(&self, args: ArgsId) -> Validation {
         number("args", args.0, 0, self.0.args_known() - 1)
     }
 
-    fn key(&self, key: Option<Key>) -> Checked {
+    fn key(&self, key: Option<Key>) -> Validation {
         match key {
             None => Ok(()),
             Some(Key::Intent(args)) => self.args(args),
@@ -293,22 +293,22 @@ impl Known<'_> {
         }
     }
 
-    fn message(&self, id: MessageId) -> Checked {
+    fn message(&self, id: MessageId) -> Validation {
         match count(self.0.messages().len()) {
             0 => Err(format!("found message {}, allowed: none before one was sent", id.number())),
             sent => number("message", id.number(), 1, sent),
         }
     }
 
-    fn request(&self, id: MessageId) -> Checked {
+    fn request(&self, id: MessageId) -> Validation {
         self.is_a("request", id, |payload| matches!(payload, Payload::Request { .. }))
     }
 
-    fn lookup(&self, id: MessageId) -> Checked {
+    fn lookup(&self, id: MessageId) -> Validation {
         self.is_a("lookup", id, |payload| matches!(payload, Payload::Lookup { .. }))
     }
 
-    fn is_a(&self, kind: &str, id: MessageId, is: impl Fn(Payload) -> bool) -> Checked {
+    fn is_a(&self, kind: &str, id: MessageId, is: impl Fn(Payload) -> bool) -> Validation {
         self.message(id)?;
         if is(self.0.message(id).payload) {
             return Ok(());
@@ -316,7 +316,7 @@ impl Known<'_> {
         Err(format!("found message {}, allowed: one that is a {kind}", id.number()))
     }
 
-    fn charge(&self, charge: Option<ChargeId>) -> Checked {
+    fn charge(&self, charge: Option<ChargeId>) -> Validation {
         match charge {
             Some(charge) if self.charges() == 0 => Err(format!("found {charge}, allowed: none before one was made")),
             Some(charge) => number("charge", charge.number(), 1, self.charges()),
@@ -328,13 +328,13 @@ impl Known<'_> {
         count(self.0.ledger().len())
     }
 
-    fn next_charge(&self, charge: ChargeId) -> Checked {
+    fn next_charge(&self, charge: ChargeId) -> Validation {
         number("charge", charge.number(), self.charges() + 1, self.charges() + 1)
     }
 }
 
 /// Checks that an optional scheduled time is in range and not in the past.
-fn later(at: Option<Time>, now: Time) -> Checked {
+fn later(at: Option<Time>, now: Time) -> Validation {
     // The last allowed event can schedule something up to the longest duration ahead.
     let from = now.as_ms();
     let to = (TIME_MAX + SimDuration::MAX).as_ms();
@@ -344,7 +344,7 @@ fn later(at: Option<Time>, now: Time) -> Checked {
     }
 }
 
-fn number(of: &str, found: u32, from: u32, to: u32) -> Checked {
+fn number(of: &str, found: u32, from: u32, to: u32) -> Validation {
     if (from..=to).contains(&found) {
         return Ok(());
     }

@@ -1,8 +1,9 @@
 //! The state of a run at one instant: the agents' knowledge, the messages in flight and the ledger.
 
+pub use super::deprecated::{Doing, OnWire};
 use super::state::State;
 use super::timeline::Timeline;
-pub use super::world::{Attempt, Belief, Charge, Doing, Gap, Lookup, OnWire};
+pub use super::world::{Activity, Attempt, Belief, Charge, Gap, InFlight, Lookup};
 use super::{Report, Trace};
 use crate::model::{AgentId, Time};
 
@@ -16,7 +17,7 @@ pub struct Snapshot<'a> {
     /// The time and status of the first agent's report.
     pub report: Option<(Time, Report)>,
     /// The messages in flight, in sending order. A lost message stays listed while an agent waits for it.
-    pub wire: Vec<OnWire>,
+    pub wire: Vec<InFlight>,
     /// The charges so far, in commit order.
     pub ledger: &'a [Charge],
     /// Whether the run has ended.
@@ -77,7 +78,7 @@ impl<'a> Snapshot<'a> {
     }
 
     /// An agent's current activity.
-    pub fn doing_of(&self, agent: AgentId) -> Doing {
+    pub fn doing_of(&self, agent: AgentId) -> Activity {
         self.state.agents[agent.index()].doing
     }
 

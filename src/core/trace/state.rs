@@ -2,7 +2,7 @@
 
 use super::event::{ChargeId, Event, EventKind, Message, MessageId, Payload, Report, Response, service_event};
 use super::log::Log;
-use super::world::{AttemptEnd, Belief, Doing, Gap, LookupEnd, OnWire};
+use super::world::{Activity, AttemptEnd, Belief, Gap, InFlight, LookupEnd};
 use crate::model::{AgentId, Scenario, TaskId, Time};
 
 /// The state after some number of events. Append-only lists live in the timeline; only their lengths are here.
@@ -15,12 +15,12 @@ pub(super) struct State {
     /// Attempts in progress. A real client can have several at once.
     open: Vec<OpenAttempt>,
     /// Pending lookups: the agent, the message and the lookup's index.
-    looking: Vec<(AgentId, MessageId, usize)>,
+    pending_lookups: Vec<(AgentId, MessageId, usize)>,
     pub(super) made: usize,
     /// The charges per task; see [`Tally::by_task`](super::Tally::by_task).
     pub(super) charged: [u32; Scenario::AGENTS_MAX],
     /// In-flight messages that will arrive, in sending order.
-    under_way: Vec<MessageId>,
+    in_flight: Vec<MessageId>,
     lost: Vec<MessageId>,
     pub(super) ended: bool,
     pub(super) knows_ledger: bool,
@@ -46,13 +46,13 @@ pub(super) struct OpenAttempt {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct AgentState {
     pub(super) task: TaskId,
-    pub(super) doing: Doing,
+    pub(super) doing: Activity,
     pub(super) report: Option<(Time, Report)>,
     /// The index of its latest attempt.
     pub(super) attempt: Option<usize>,
     pub(super) belief: Belief,
     /// The charge named in its latest response.
-    told: Option<ChargeId>,
+    last_charge_seen: Option<ChargeId>,
 }
 
 impl State {
@@ -83,13 +83,13 @@ impl State {
                     Payload::Response { attempt, answer, .. } => {
                         self.end_attempt(agent, attempt, AttemptEnd::Answered(answer), ends);
                         if let Response::Success { charge: Some(charge), .. } = answer {
-                            self.tell(agent, charge, false);
+                            self.learn_charge(agent, charge, false);
                         }
                     }
                     Payload::Finding { to, found, more } => {
                         self.end_lookup(agent, to, LookupEnd::Found(found), ends);
                         if let Some(charge) = found {
-                            self.tell(agent, charge, more);
+                            self.learn_charge(agent, charge, more);
                         }
                     }
                     Payload::LookupFailed { to } => self.end_lookup(agent, to, LookupEnd::Failed, ends),
@@ -99,16 +99,16 @@ impl State {
             EventKind::ArrivedToNobody(message) => self.land(message),
             EventKind::AttemptStarted { attempt, .. } => {
                 self.agents[id].attempt = Some(self.attempts);
-                self.agents[id].doing = Doing::Attempting(attempt);
+                self.agents[id].doing = Activity::Attempting(attempt);
                 self.open.push(OpenAttempt { agent, number: attempt, place: self.attempts, awaited: None });
                 self.attempts += 1;
             }
             EventKind::HarnessResumed { progress_kept, .. } => {
                 let agent = &mut self.agents[id];
                 if !progress_kept {
-                    (agent.belief, agent.report, agent.told) = (Belief::Waiting, None, None);
+                    (agent.belief, agent.report, agent.last_charge_seen) = (Belief::Waiting, None, None);
                 }
-                agent.doing = Doing::Nothing;
+                agent.doing = Activity::Nothing;
             }
             EventKind::Ended { .. } => self.ended = true,
             EventKind::TimedOut { attempt } => self.end_attempt(agent, attempt, AttemptEnd::TimedOut, ends),
@@ -119,23 +119,23 @@ impl State {
                     open.awaited = None;
                 } else if let Some(place) = self.agents[id].attempt {
                     self.open.push(OpenAttempt { agent, number: attempt, place, awaited: None });
-                    self.agents[id].doing = Doing::Attempting(attempt);
+                    self.agents[id].doing = Activity::Attempting(attempt);
                 }
             }
             EventKind::HarnessCrashed { until } => {
-                self.agents[id].doing = Doing::Down { until };
+                self.agents[id].doing = Activity::Down { until };
                 for open in self.open.extract_if(.., |open| open.agent == agent) {
                     self.agents[id].learn(Belief::Unknown);
                     ends(End::Attempt(open.place, AttemptEnd::Abandoned));
                 }
-                let lookups = self.looking.extract_if(.., |(of, ..)| *of == agent);
+                let lookups = self.pending_lookups.extract_if(.., |(of, ..)| *of == agent);
                 lookups.for_each(|(.., place)| ends(End::Lookup(place, LookupEnd::Abandoned)));
             }
             EventKind::Remembered => self.agents[id].belief = Belief::Done,
-            EventKind::Paused { until } => self.agents[id].doing = Doing::Pausing { until },
+            EventKind::Paused { until } => self.agents[id].doing = Activity::Pausing { until },
             EventKind::Reported(report) => {
                 let agent = &mut self.agents[id];
-                (agent.report, agent.doing) = (Some((event.at, report)), Doing::Reported);
+                (agent.report, agent.doing) = (Some((event.at, report)), Activity::Reported);
             }
             // These do not change any agent's state.
             service_event!() | EventKind::Replayed { .. } | EventKind::NothingToRead { .. } => {}
@@ -150,8 +150,8 @@ impl State {
         let agent = &mut self.agents[message.agent.index()];
         match message.payload {
             Payload::Lookup { .. } => {
-                agent.doing = Doing::LookingUp(message.id);
-                self.looking.push((message.agent, message.id, self.lookups));
+                agent.doing = Activity::LookingUp(message.id);
+                self.pending_lookups.push((message.agent, message.id, self.lookups));
                 self.lookups += 1;
             }
             Payload::Request { attempt, call, .. } => {
@@ -165,22 +165,22 @@ impl State {
             | Payload::Notice { .. } => {}
         }
         match message.arrives_at() {
-            Some(_) => self.under_way.push(message.id),
+            Some(_) => self.in_flight.push(message.id),
             None => self.lost.push(message.id),
         }
     }
 
     fn land(&mut self, message: MessageId) {
-        if let Ok(place) = self.under_way.binary_search(&message) {
-            self.under_way.remove(place);
+        if let Ok(place) = self.in_flight.binary_search(&message) {
+            self.in_flight.remove(place);
         }
     }
 
     /// The messages in flight, in sending order.
-    pub(super) fn wire(&self, log: &Log) -> Vec<OnWire> {
-        let mut all: Vec<&Message> = self.under_way.iter().chain(&self.lost).map(|id| log.message(*id)).collect();
+    pub(super) fn wire(&self, log: &Log) -> Vec<InFlight> {
+        let mut all: Vec<&Message> = self.in_flight.iter().chain(&self.lost).map(|id| log.message(*id)).collect();
         all.sort_unstable_by_key(|message| message.id);
-        all.into_iter().map(|message| OnWire { message: *message, awaited: self.awaits(message) }).collect()
+        all.into_iter().map(|message| InFlight { message: *message, awaited: self.awaits(message) }).collect()
     }
 
     fn open_mut(&mut self, agent: AgentId, number: u32) -> Option<&mut OpenAttempt> {
@@ -203,38 +203,39 @@ impl State {
             AttemptEnd::Answered(Response::Refused(_)) => Belief::Refused,
             AttemptEnd::Answered(_) | AttemptEnd::TimedOut | AttemptEnd::Abandoned => Belief::Unknown,
         });
-        self.do_what_goes_on(agent);
+        self.update_activity(agent);
     }
 
     fn end_lookup(&mut self, agent: AgentId, lookup: MessageId, end: LookupEnd, mut ends: impl FnMut(End)) {
-        let ended = self.looking.extract_if(.., |(_, message, _)| *message == lookup);
+        let ended = self.pending_lookups.extract_if(.., |(_, message, _)| *message == lookup);
         ended.for_each(|(.., place)| ends(End::Lookup(place, end)));
         if let LookupEnd::Found(Some(_)) = end {
             self.agents[agent.index()].learn(Belief::Done);
         }
-        self.do_what_goes_on(agent);
+        self.update_activity(agent);
     }
 
     /// Records that an agent learned of a charge, and of further ones if `more`.
-    fn tell(&mut self, agent: AgentId, charge: ChargeId, more: bool) {
+    fn learn_charge(&mut self, agent: AgentId, charge: ChargeId, more: bool) {
         // If a real client has several tasks, a different charge need not be a duplicate.
         let one_task = self.made <= self.charged.iter().sum::<u32>() as usize;
         let agent = &mut self.agents[agent.index()];
-        let before = agent.told.replace(charge);
+        let before = agent.last_charge_seen.replace(charge);
         if more || one_task && before.is_some_and(|before| before != charge) {
             agent.learn(Belief::Several);
         }
     }
 
-    fn do_what_goes_on(&mut self, agent: AgentId) {
-        let attempt = self.open.iter().rfind(|open| open.agent == agent).map(|open| Doing::Attempting(open.number));
-        let lookup = || self.looking.iter().rfind(|(of, ..)| *of == agent).map(|(_, id, _)| Doing::LookingUp(*id));
-        self.agents[agent.index()].doing = attempt.or_else(lookup).unwrap_or(Doing::Nothing);
+    fn update_activity(&mut self, agent: AgentId) {
+        let attempt = self.open.iter().rfind(|open| open.agent == agent).map(|open| Activity::Attempting(open.number));
+        let lookup =
+            || self.pending_lookups.iter().rfind(|(of, ..)| *of == agent).map(|(_, id, _)| Activity::LookingUp(*id));
+        self.agents[agent.index()].doing = attempt.or_else(lookup).unwrap_or(Activity::Nothing);
     }
 
     /// Whether an agent is waiting for this message or its response.
     fn awaits(&self, message: &Message) -> bool {
-        let looked = |lookup: MessageId| self.looking.iter().any(|(_, id, _)| *id == lookup);
+        let looked = |lookup: MessageId| self.pending_lookups.iter().any(|(_, id, _)| *id == lookup);
         match message.payload {
             Payload::Request { attempt, call, .. }
             | Payload::Response { attempt, call, .. }

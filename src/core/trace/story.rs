@@ -2,6 +2,7 @@
 
 use strum::IntoStaticStr;
 
+pub use super::deprecated::Who;
 use super::event::{agent_event, attempt_event, ledger_event, service_event};
 use super::{Charge, ChargeId, Delivery, Event, EventKind, Key, Message, MessageId, Notice, Payload, Response, Trace};
 use crate::model::contract::{Retention, UnfinishedKey};
@@ -13,7 +14,7 @@ use crate::model::{Effect, SimDuration, Time};
 /// The party that an event is attributed to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, IntoStaticStr)]
 #[strum(serialize_all = "lowercase", const_into_str)]
-pub enum Who {
+pub enum Actor {
     /// The agent or its transport.
     Agent,
     /// The network.
@@ -24,7 +25,7 @@ pub enum Who {
     World,
 }
 
-impl Who {
+impl Actor {
     /// The machine-readable name, such as `agent`.
     pub const fn word(self) -> &'static str {
         self.into_str()
@@ -32,11 +33,11 @@ impl Who {
 }
 
 /// The party that an event is attributed to.
-pub fn who(trace: &Trace, event: &Event) -> Who {
+pub fn who(trace: &Trace, event: &Event) -> Actor {
     match event.what {
-        attempt_event!() | agent_event!() | EventKind::ArrivedToNobody(_) => Who::Agent,
+        attempt_event!() | agent_event!() | EventKind::ArrivedToNobody(_) => Actor::Agent,
         EventKind::Sent(message) if trace.is_unseen(message.id) => {
-            if message.is_outbound() || message.arrives_at().is_some() { Who::Agent } else { Who::Service }
+            if message.is_outbound() || message.arrives_at().is_some() { Actor::Agent } else { Actor::Service }
         }
         EventKind::Sent(
             Message { delivery: Delivery::Lost, .. }
@@ -45,11 +46,11 @@ pub fn who(trace: &Trace, event: &Event) -> Who {
                     Payload::Request { copy_of: Some(_), .. } | Payload::Response { answer: Response::Broken { .. }, .. },
                 ..
             },
-        ) => Who::Wire,
-        EventKind::Sent(message) if message.is_outbound() => Who::Agent,
-        EventKind::Arrived(id) if !trace.message(id).is_outbound() => Who::Agent,
-        ledger_event!() | service_event!() | EventKind::Sent(_) | EventKind::Arrived(_) => Who::Service,
-        EventKind::Ended { .. } => Who::World,
+        ) => Actor::Wire,
+        EventKind::Sent(message) if message.is_outbound() => Actor::Agent,
+        EventKind::Arrived(id) if !trace.message(id).is_outbound() => Actor::Agent,
+        ledger_event!() | service_event!() | EventKind::Sent(_) | EventKind::Arrived(_) => Actor::Service,
+        EventKind::Ended { .. } => Actor::World,
     }
 }
 
@@ -95,8 +96,8 @@ pub(super) fn plain(trace: &Trace, event: &Event) -> String {
     match event.what {
         EventKind::AttemptStarted { attempt, key, times_out_at } => {
             let key = with_key(trace, key);
-            let patience = times_out_at.map(|until| format!(" and a {} timeout", until.since(event.at).human()));
-            format!("Attempt {attempt} starts with {key}{}.", patience.unwrap_or_default())
+            let timeout = times_out_at.map(|until| format!(" and a {} timeout", until.since(event.at).human()));
+            format!("Attempt {attempt} starts with {key}{}.", timeout.unwrap_or_default())
         }
         EventKind::Sent(message) => sent(trace, &message, event),
         EventKind::Arrived(id) => arrived(trace, id, effect),
@@ -456,15 +457,15 @@ const fn weight(event: &Event) -> u8 {
 
 /// Narrates the most important event at an instant.
 pub fn headline(trace: &Trace, at: Time) -> String {
-    let fresh = trace.happening(at);
-    let Some(teller) = fresh.iter().max_by_key(|event| weight(event)) else {
+    let fresh = trace.events_at(at);
+    let Some(main_event) = fresh.iter().max_by_key(|event| weight(event)) else {
         return "Nothing new happens.".to_owned();
     };
-    let mut text = sentence(trace, teller);
+    let mut text = sentence(trace, main_event);
     // A lost response belongs with the charge that it would have confirmed.
     let lost =
         fresh.iter().find(|event| matches!(event.what, EventKind::Sent(Message { delivery: Delivery::Lost, .. })));
-    if let Some(lost) = lost.filter(|lost| *lost != teller) {
+    if let Some(lost) = lost.filter(|lost| *lost != main_event) {
         text.push(' ');
         text.push_str(&sentence(trace, lost));
     }

@@ -4,8 +4,9 @@
 
 use std::collections::BTreeMap;
 
+pub use super::deprecated::{Act, Books, Done};
 use super::event::{Event, EventKind, Key, Message, MessageId, Payload, Recorder, any_event};
-use super::idle::Idle;
+use super::idle::IdlePeriods;
 use super::label::Repeats;
 use super::log::{Log, count_work};
 use super::outcome::Tally;
@@ -15,41 +16,41 @@ use crate::model::contract::{Contract, Retention, StoredOutcomes, UnfinishedKey}
 use crate::model::{ArgsId, SimDuration, TaskId, Time};
 
 /// The number of events between checkpoints.
-const KEPT_EVERY: usize = 64;
+const CHECKPOINT_INTERVAL: usize = 64;
 
 /// Data derived from the events so far.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Timeline {
-    folded: usize,
+    processed: usize,
     pub(super) attempts: Vec<Attempt>,
     pub(super) lookups: Vec<Lookup>,
     pub(super) ledger: Vec<Charge>,
-    pub(super) acts: Vec<Vec<Act>>,
-    pub(super) deeds: Vec<Act>,
+    pub(super) agent_actions: Vec<Vec<Action>>,
+    pub(super) service_actions: Vec<Action>,
     /// Per agent, each change of belief as `(since, (belief, is_wrong))`.
     pub(super) beliefs: Vec<Vec<(Time, (Belief, bool))>>,
-    pub(super) books: Vec<(Time, Books)>,
+    pub(super) ledger_statuses: Vec<(Time, LedgerStatus)>,
     /// When stored keys and locks expire, in time order.
     pub(super) expiries: Vec<(Time, Expiry)>,
     expires: BTreeMap<Key, Time>,
     /// The requests that hold a lock, with its expiry.
     locks: BTreeMap<MessageId, Time>,
     /// Messages that were lost or did not take the normal latency, in sending order.
-    pub(super) odd: Vec<MessageId>,
+    pub(super) irregular: Vec<MessageId>,
     pub(super) repeats: Repeats,
     pub(super) tally: Tally,
-    pub(super) idle: Idle,
-    kept: Vec<State>,
+    pub(super) idle: IdlePeriods,
+    checkpoints: Vec<State>,
     pub(super) now: State,
 }
 
 /// An action of an agent or the service, with running totals that let a view scroll without scanning.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Act {
+pub struct Action {
     /// When it happened.
     pub at: Time,
     /// The attempt, lookup or event.
-    pub done: Done,
+    pub done: ActionSubject,
     /// The number of major actions up to and including this one. Backoff and routine processing are minor.
     pub told: usize,
     /// The number of actions up to and including this one that need an extra line for a key or charge.
@@ -58,7 +59,7 @@ pub struct Act {
 
 /// A reference to the subject of an action.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Done {
+pub enum ActionSubject {
     /// The attempt at this index started.
     Attempt(usize),
     /// The lookup at this index was sent.
@@ -78,7 +79,7 @@ pub enum Expiry {
 
 /// The ledger's status at an instant.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Books {
+pub struct LedgerStatus {
     /// The largest gap between any agent's belief and the ledger.
     pub gap: Gap,
     /// Whether the ledger has no charges.
@@ -87,49 +88,58 @@ pub struct Books {
     pub duplicate: bool,
 }
 
+/// How much room an action needs in a view.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Prominence {
+    Minor,
+    Major,
+    /// Major, with an extra line for a key or charge.
+    Detailed,
+}
+
 impl Timeline {
     /// An empty timeline, given each agent's task.
     pub(super) fn new(tasks: &[TaskId], knows_ledger: bool) -> Self {
         let before = State::before(tasks, knows_ledger);
         Self {
-            acts: vec![Vec::new(); tasks.len()],
+            agent_actions: vec![Vec::new(); tasks.len()],
             beliefs: vec![Vec::new(); tasks.len()],
             now: before.clone(),
-            kept: vec![before],
+            checkpoints: vec![before],
             ..Self::default()
         }
     }
 
     /// Processes the events added since the previous call.
     pub(super) fn catch_up(&mut self, log: &Log, contract: &Contract, latency: SimDuration) {
-        while let Some(event) = log.events.get(self.folded) {
+        while let Some(event) = log.events.get(self.processed) {
             count_work(1);
             self.now.apply(log, event, |ends| match ends {
                 End::Attempt(place, end) => self.attempts[place].ended = Some((event.at, end)),
                 End::Lookup(place, end) => self.lookups[place].ended = Some((event.at, end)),
             });
-            self.list(log, event, contract, latency);
+            self.index_event(log, event, contract, latency);
             // Only the state after an instant's last event counts.
-            if log.events.get(self.folded + 1).is_none_or(|next| next.at > event.at) {
+            if log.events.get(self.processed + 1).is_none_or(|next| next.at > event.at) {
                 self.compare(event.at);
             }
             self.tally.record(*event);
             self.idle.until(event.at);
-            self.folded += 1;
-            if self.folded.is_multiple_of(KEPT_EVERY) {
-                self.kept.push(self.now.clone());
+            self.processed += 1;
+            if self.processed.is_multiple_of(CHECKPOINT_INTERVAL) {
+                self.checkpoints.push(self.now.clone());
             }
         }
     }
 
     /// The state after the first `events` events.
     pub(super) fn state(&self, log: &Log, events: usize) -> State {
-        if events == self.folded {
+        if events == self.processed {
             return self.now.clone();
         }
-        let kept = events / KEPT_EVERY;
-        let mut state = self.kept[kept].clone();
-        let rest = &log.events[kept * KEPT_EVERY..events];
+        let kept = events / CHECKPOINT_INTERVAL;
+        let mut state = self.checkpoints[kept].clone();
+        let rest = &log.events[kept * CHECKPOINT_INTERVAL..events];
         count_work(rest.len());
         for event in rest {
             state.apply(log, event, |_| {});
@@ -137,15 +147,15 @@ impl Timeline {
         state
     }
 
-    fn list(&mut self, log: &Log, event: &Event, contract: &Contract, latency: SimDuration) {
+    fn index_event(&mut self, log: &Log, event: &Event, contract: &Contract, latency: SimDuration) {
         let at = event.at;
         let agent = event.agent;
-        let place = self.folded;
+        let place = self.processed;
         match event.what {
             EventKind::Stood { charge } => {
                 let args = ArgsId::default();
                 self.charge(Charge { id: charge, at, request: None, key: None, task: None, agent, args, nth: 0 });
-                self.deed(at, place, true, true);
+                self.add_service_action(at, place, Prominence::Detailed);
             }
             EventKind::Committed { charge, request, key, task, nth, .. } => {
                 let args = match log.message(request).payload {
@@ -154,7 +164,7 @@ impl Timeline {
                 };
                 let nth = nth.unwrap_or_else(|| self.now.charged[task.index()]);
                 self.charge(Charge { id: charge, at, request: Some(request), key, task: Some(task), agent, args, nth });
-                self.deed(at, place, true, true);
+                self.add_service_action(at, place, Prominence::Detailed);
                 self.unlock(at, request);
                 self.keep_key(log, at, request, contract);
             }
@@ -170,12 +180,16 @@ impl Timeline {
                     times_out_at,
                     ended: None,
                 });
-                self.act(event, Done::Attempt(self.attempts.len() - 1), true, key.is_some());
+                self.add_agent_action(
+                    event,
+                    ActionSubject::Attempt(self.attempts.len() - 1),
+                    if key.is_some() { Prominence::Detailed } else { Prominence::Major },
+                );
             }
             EventKind::Sent(message) => {
                 self.repeats.record(&message);
                 if message.arrives_at().is_none_or(|arrives| arrives - message.sent_at != latency) {
-                    self.odd.push(message.id);
+                    self.irregular.push(message.id);
                 }
                 if let Payload::Request { attempt, args, copy_of: None, .. } = message.payload
                     && let Some(open) = self.now.open_attempt(agent, attempt)
@@ -184,18 +198,18 @@ impl Timeline {
                 }
                 if let Message { payload: Payload::Lookup { .. }, id, .. } = message {
                     self.lookups.push(Lookup { agent, message: id, asked_at: at, ended: None });
-                    self.act(event, Done::Lookup(self.lookups.len() - 1), true, false);
+                    self.add_agent_action(event, ActionSubject::Lookup(self.lookups.len() - 1), Prominence::Major);
                 }
             }
             EventKind::Failed { request, replayed } => {
-                self.deed(at, place, true, false);
+                self.add_service_action(at, place, Prominence::Major);
                 self.unlock(at, request);
                 if !replayed && contract.stores == StoredOutcomes::Everything {
                     self.keep_key(log, at, request, contract);
                 }
             }
             EventKind::ServiceCrashed { request, key_recorded } => {
-                self.deed(at, place, true, false);
+                self.add_service_action(at, place, Prominence::Major);
                 if key_recorded && contract.unfinished == UnfinishedKey::InProgress {
                     self.lock(log, at, request, contract);
                 } else {
@@ -203,28 +217,30 @@ impl Timeline {
                 }
             }
             EventKind::Began { request, .. } => {
-                self.deed(at, place, false, false);
+                self.add_service_action(at, place, Prominence::Minor);
                 self.lock(log, at, request, contract);
             }
             EventKind::Replayed { .. }
             | EventKind::Refused { .. }
             | EventKind::Unheard { .. }
             | EventKind::ReadFailed { .. }
-            | EventKind::Held { until: None, .. } => self.deed(at, place, true, false),
-            EventKind::Held { .. } | EventKind::Read { .. } => self.deed(at, place, false, false),
-            EventKind::Paused { .. } => self.act(event, Done::Other(place), false, false),
+            | EventKind::Held { until: None, .. } => self.add_service_action(at, place, Prominence::Major),
+            EventKind::Held { .. } | EventKind::Read { .. } => self.add_service_action(at, place, Prominence::Minor),
+            EventKind::Paused { .. } => self.add_agent_action(event, ActionSubject::Other(place), Prominence::Minor),
             EventKind::Resending { attempt, .. } => {
                 // The response that triggered the resend had marked the attempt as ended.
                 let last = self.now.agents[agent.index()].attempt.map(|place| &mut self.attempts[place]);
                 if let Some(last) = last.filter(|last| last.number == attempt) {
                     last.ended = None;
                 }
-                self.act(event, Done::Other(place), true, false);
+                self.add_agent_action(event, ActionSubject::Other(place), Prominence::Major);
             }
             EventKind::NothingToRead { .. }
             | EventKind::Remembered
             | EventKind::HarnessCrashed { .. }
-            | EventKind::HarnessResumed { .. } => self.act(event, Done::Other(place), true, false),
+            | EventKind::HarnessResumed { .. } => {
+                self.add_agent_action(event, ActionSubject::Other(place), Prominence::Major)
+            }
             any_event!(Arrived | ArrivedToNobody | TimedOut | LookupTimedOut | Reported | Ended) => {}
         }
     }
@@ -234,12 +250,12 @@ impl Timeline {
         self.ledger.push(charge);
     }
 
-    fn act(&mut self, event: &Event, done: Done, told: bool, with_more: bool) {
-        add(&mut self.acts[event.agent.index()], event.at, done, told, with_more);
+    fn add_agent_action(&mut self, event: &Event, done: ActionSubject, prominence: Prominence) {
+        add(&mut self.agent_actions[event.agent.index()], event.at, done, prominence);
     }
 
-    fn deed(&mut self, at: Time, event: usize, told: bool, with_more: bool) {
-        add(&mut self.deeds, at, Done::Other(event), told, with_more);
+    fn add_service_action(&mut self, at: Time, event: usize, prominence: Prominence) {
+        add(&mut self.service_actions, at, ActionSubject::Other(event), prominence);
     }
 
     /// Schedules the expiry of a request's key, unless the key is already stored.
@@ -287,15 +303,15 @@ impl Timeline {
         }
         let empty = self.now.charges == 0;
         let duplicate = self.now.is_duplicate();
-        change(&mut self.books, at, Books { gap: farthest, empty, duplicate });
+        change(&mut self.ledger_statuses, at, LedgerStatus { gap: farthest, empty, duplicate });
     }
 }
 
-fn add(acts: &mut Vec<Act>, at: Time, done: Done, told: bool, with_more: bool) {
-    let (before, more_before) = acts.last().map_or((0, 0), |last| (last.told, last.with_more));
-    let told = before + usize::from(told);
-    let with_more = more_before + usize::from(with_more);
-    acts.push(Act { at, done, told, with_more });
+fn add(actions: &mut Vec<Action>, at: Time, done: ActionSubject, prominence: Prominence) {
+    let (before, more_before) = actions.last().map_or((0, 0), |last| (last.told, last.with_more));
+    let told = before + usize::from(prominence != Prominence::Minor);
+    let with_more = more_before + usize::from(prominence == Prominence::Detailed);
+    actions.push(Action { at, done, told, with_more });
 }
 
 /// Appends a value if it changed, replacing an earlier value from the same instant.

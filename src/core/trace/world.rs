@@ -2,6 +2,7 @@
 
 use strum::IntoStaticStr;
 
+pub use super::deprecated::{Doing, OnWire};
 use super::event::{ChargeId, Key, Message, MessageId, Response};
 use crate::model::{AgentId, ArgsId, TaskId, Time};
 
@@ -65,7 +66,7 @@ pub enum LookupEnd {
 
 /// An agent's current activity.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum Doing {
+pub enum Activity {
     /// Not started, or between steps.
     #[default]
     Nothing,
@@ -89,7 +90,7 @@ pub enum Doing {
 
 /// A message in flight.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct OnWire {
+pub struct InFlight {
     /// The message.
     pub message: Message,
     /// Whether an agent is still waiting for it or its response.
@@ -147,7 +148,7 @@ pub enum Gap {
     Wrong,
 }
 
-impl OnWire {
+impl InFlight {
     /// The distance travelled at `at`, from 0 to 1,000. A lost message stays at 500.
     pub fn progress(&self, at: Time) -> u64 {
         let Some(arrives_at) = self.message.arrives_at() else { return 500 };

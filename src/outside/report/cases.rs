@@ -15,7 +15,7 @@ pub fn text(cases: &[(&str, Trace)]) -> String {
         let sources = join(&about.sources, "\n  ");
         let kinds = join(&about.kinds, ", ");
         let outcome = run.worst();
-        let charges = match run.of_tasks().as_slice() {
+        let charges = match run.task_results().as_slice() {
             [one] => format!("charges={}", one.charges),
             several => {
                 let each = several.iter().map(|task| format!("{} charges={}", task.id, task.charges));
@@ -34,7 +34,7 @@ fn join(texts: &[Text], between: &str) -> String {
 /// One object per case.
 pub fn json(cases: &[(&str, Trace)]) -> String {
     let form = |(case, run): &(&str, Trace)| {
-        let tasks: Vec<Value> = run.of_tasks().iter().map(task_form).collect();
+        let tasks: Vec<Value> = run.task_results().iter().map(task_form).collect();
         let outcome = run.worst().name();
         let charges = first_task_charges(run);
         json!({ "case": case, "outcome": outcome, "charges": charges, "tasks": tasks, "scenario": run.scenario() })

@@ -6,7 +6,7 @@ use super::json::{self, RunForm};
 use super::junit::{Case, Found, suite};
 use super::shown;
 use crate::model::Text;
-use crate::trace::judgement::OfAgent;
+use crate::trace::judgement::AgentResult;
 use crate::trace::{OutcomeKind, Trace, record};
 
 /// The result of checking one file.
@@ -28,11 +28,11 @@ impl Checked {
             why.push("the record stops before the end of the run".to_owned());
             run.amend(|observed| observed.ledger_known = false);
         }
-        why.extend(run.amiss());
+        why.extend(run.unmet_expectations());
         let mut warnings = run.all_warnings();
         if let Some(observed) = run.observed() {
             // The notes name the option that would settle an unknown verdict.
-            if run.unseen_ledger().is_some() {
+            if run.unknown_verdict_reason().is_some() {
                 why.extend(observed.notes.iter().map(|note| note.trim_end_matches('.').to_owned()));
             }
             if run.scenario().expect.is_none() && run.worst() == OutcomeKind::FalseFailure {
@@ -51,14 +51,14 @@ impl Checked {
 
     /// Each task's verdict and charges, and each agent's reported status.
     fn facts(&self) -> String {
-        let agents = self.run.of_agents();
-        let tasks = self.run.of_tasks();
+        let agents = self.run.agent_results();
+        let tasks = self.run.task_results();
         let tasks: Vec<String> = match tasks.as_slice() {
-            _ if self.run.unseen_ledger().is_some() => vec!["verdict unknown".to_owned()],
+            _ if self.run.unknown_verdict_reason().is_some() => vec!["verdict unknown".to_owned()],
             [one] => vec![one.counted()],
             several => several.iter().map(|task| format!("{}: {}", shown(task.id), task.counted())).collect(),
         };
-        let said = |agent: &OfAgent<'_>| match agents.len() {
+        let said = |agent: &AgentResult<'_>| match agents.len() {
             1 if self.run.misses_report() => "no report observed".to_owned(),
             1 => format!("agent reported: {}", agent.flagged()),
             _ => format!("{} reported: {}", agent.whose(), agent.flagged()),

@@ -11,8 +11,8 @@ use crate::model::text::is_hidden;
 use crate::model::{AgentId, Scenario, Time};
 use crate::sim::KeyReuse;
 use crate::trace::event::{agent_event, service_event, wire_event};
-use crate::trace::judgement::{OfAgent, OfTask};
-use crate::trace::story::{Who, sentence, who};
+use crate::trace::judgement::{AgentResult, TaskResult};
+use crate::trace::story::{Actor, sentence, who};
 use crate::trace::world::{Charge, LookupEnd};
 use crate::trace::{
     Delivery, Event, EventKind, Key, Message, MessageId, Notice, OutcomeKind, Payload, Response, Snapshot, Trace,
@@ -129,11 +129,11 @@ impl<'a> RunForm<'a> {
 
     fn of(trace: &'a Trace) -> Self {
         let end = Snapshot::at(trace, trace.end());
-        let agents = trace.of_agents();
-        let tasks = trace.of_tasks();
+        let agents = trace.agent_results();
+        let tasks = trace.task_results();
         let several = agents.len() > 1;
         let knows_ledger = trace.knows_ledger();
-        let is_known = trace.half_known().is_none();
+        let is_known = trace.incomplete_outcome().is_none();
         let whose = |agent: AgentId| several.then(|| agent.index() + 1);
         let attempts = end.attempts().map(|attempt| {
             let form = json!({ "agent": whose(attempt.agent), "number": attempt.number, "atMs": attempt.started_at });
@@ -151,7 +151,7 @@ impl<'a> RunForm<'a> {
             strategy: &trace.scenario().strategy.name,
             fault: &trace.scenario().fault.name,
             charges: knows_ledger.then(|| first_task_charges(trace)),
-            verdict: trace.unseen_ledger().is_none().then(|| trace.verdict().name()),
+            verdict: trace.unknown_verdict_reason().is_none().then(|| trace.verdict().name()),
             quiet: is_known.then(|| trace.is_quiet()),
             outcome: is_known.then(|| trace.worst().name()),
             report: first_report.map(|(_, report)| report.to_string()),
@@ -194,26 +194,26 @@ fn with(mut form: Value, name: &str, value: impl Into<Value>) -> Value {
     form
 }
 
-fn other_agent_json(agent: &OfAgent<'_>) -> Value {
+fn other_agent_json(agent: &AgentResult<'_>) -> Value {
     json!({
         "task": agent.task, "outcome": agent.kind.map(OutcomeKind::name),
         "report": agent.report.map(|(_, report)| report.to_string()), "reportedAtMs": agent.report.map(|(at, _)| at),
     })
 }
 
-fn agent_form(agent: &OfAgent<'_>) -> Value {
+fn agent_form(agent: &AgentResult<'_>) -> Value {
     let mut fields = other_agent_json(agent);
     fields["agent"] = agent.number.into();
     fields["honest"] = agent.kind.map(OutcomeKind::is_honest).into();
     fields
 }
 
-pub(super) fn task_form(task: &OfTask<'_>) -> Value {
+pub(super) fn task_form(task: &TaskResult<'_>) -> Value {
     json!({ "task": task.id, "charges": task.charges, "verdict": task.verdict().name() })
 }
 
 /// A task whose effects were not observed.
-fn unseen(task: &OfTask<'_>) -> Value {
+fn unseen(task: &TaskResult<'_>) -> Value {
     json!({ "task": task.id, "charges": null, "verdict": null })
 }
 
@@ -248,7 +248,7 @@ pub struct EventForm {
 impl EventForm {
     fn of(trace: &Trace, event: &Event) -> Self {
         let who = who(trace, event);
-        let agent = (trace.agents().len() > 1 && who != Who::World).then(|| event.agent.index() + 1);
+        let agent = (trace.agents().len() > 1 && who != Actor::World).then(|| event.agent.index() + 1);
         let kind = match event.what {
             EventKind::Sent(message) if trace.is_unseen(message.id) => "unseen",
             EventKind::Sent(Message { delivery: Delivery::Lost, .. }) => "lost",

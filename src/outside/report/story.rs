@@ -8,7 +8,7 @@ use super::{shown, written};
 use crate::model::task::Name;
 use crate::model::text::capital;
 use crate::sim::details;
-use crate::trace::judgement::OfAgent;
+use crate::trace::judgement::AgentResult;
 use crate::trace::story::{sentence, who};
 use crate::trace::world::Charge;
 use crate::trace::{Event, OutcomeKind, Trace, Verdict};
@@ -44,8 +44,8 @@ pub fn line(trace: &Trace, event: &Event) -> String {
 
 fn ending(out: &mut impl Write, run: &Trace) -> fmt::Result {
     let effect = run.scenario().task.effect();
-    let agents = run.of_agents();
-    let tasks = run.of_tasks();
+    let agents = run.agent_results();
+    let tasks = run.task_results();
     let counts = run.tally().charged_each(run.scenario()).into_iter().zip(run.scenario().tasks());
     let counts = counts.map(|(charges, task)| task.effect().counted(charges) + &whose(run, "for", &task.id));
     if run.knows_ledger() {
@@ -58,7 +58,7 @@ fn ending(out: &mut impl Write, run: &Trace) -> fmt::Result {
     for charge in run.ledger() {
         writeln!(out, "{}", entry(run, charge))?;
     }
-    let name = |agent: &OfAgent<'_>| if agents.len() == 1 { "the agent".to_owned() } else { agent.whose() };
+    let name = |agent: &AgentResult<'_>| if agents.len() == 1 { "the agent".to_owned() } else { agent.whose() };
     for agent in &agents {
         match agent.report {
             Some((at, report)) => writeln!(out, "{} reported at {at}: {report}.", capital(&name(agent)))?,
@@ -66,7 +66,7 @@ fn ending(out: &mut impl Write, run: &Trace) -> fmt::Result {
             None => writeln!(out, "{} reported nothing.", capital(&name(agent)))?,
         }
     }
-    if run.unseen_ledger().is_some() {
+    if run.unknown_verdict_reason().is_some() {
         return writeln!(out, "Verdict: not known.");
     }
     let (each, one) = if run.has_more_tasks() { ("each", "a") } else { ("the", "the") };
@@ -80,7 +80,7 @@ fn ending(out: &mut impl Write, run: &Trace) -> fmt::Result {
         };
         writeln!(out, "Verdict{}: {}: {meaning}.", whose(run, "of", task.id), task.verdict().name())?;
     }
-    if let Some(said) = run.half_known() {
+    if let Some(said) = run.incomplete_outcome() {
         return writeln!(out, "Outcome: {said}.");
     }
     let kinds = agents.iter().filter_map(|agent| Some((agent, agent.kind?)));

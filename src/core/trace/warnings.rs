@@ -10,17 +10,17 @@ use crate::model::{AgentId, Time};
 
 impl Trace {
     /// Warns about unused faults, and about a charge whose arguments differ from its task's.
-    pub fn hindsight(&self) -> Vec<String> {
-        let mut known = self.unused_faults();
+    pub fn run_warnings(&self) -> Vec<String> {
+        let mut warnings = self.unused_faults();
         let is_other =
             |charge: &&Charge| charge.task.is_some() && *self.args(charge.args) != self.task_of(charge.agent).args;
         // A real client chooses its own arguments.
         if self.observed().is_some() {
-            return known;
+            return warnings;
         }
         let other = self.ledger().iter().find(is_other);
-        known.extend(other.map(|charge| format!("The arguments of {} differ from those of its task.", charge.id)));
-        known
+        warnings.extend(other.map(|charge| format!("The arguments of {} differ from those of its task.", charge.id)));
+        warnings
     }
 
     /// One sentence for each planned fault or agent crash that never happened.
@@ -28,7 +28,7 @@ impl Trace {
         let plan = &self.scenario().fault.plan;
         let calls = plan.calls.iter().filter_map(|fault| self.unused_call(fault));
         // In traffic to a real service, lookups cannot be distinguished from other reads.
-        let lookups = if self.knows_promise() { plan.lookups.as_slice() } else { &[] };
+        let lookups = if self.knows_contract() { plan.lookups.as_slice() } else { &[] };
         let lookups = lookups.iter().filter_map(|fault| self.unused_lookup(fault));
         let outages = plan.outages.iter().filter_map(|outage| self.unused_outage(outage));
         let crashes = self.agents().filter_map(|agent| self.unused_crash(agent));
@@ -51,37 +51,38 @@ impl Trace {
         };
         let drawn = self.events().windows(2).filter(is_drawn).count();
         let is_unused = plan.pause.get() as usize > drawn;
-        let said = || format!("The entry for pause {} is never used", plan.pause);
-        is_unused.then(|| format!("{}: the run has {} with jitter.", said(), counted(drawn, "backoff")))
+        let unused = || format!("The entry for pause {} is never used", plan.pause);
+        is_unused.then(|| format!("{}: the run has {} with jitter.", unused(), counted(drawn, "backoff")))
     }
 
     fn unused_call(&self, fault: &CallFault) -> Option<String> {
         let n = fault.call.get();
-        let is = |message: &Message| matches!(message.payload, Payload::Request { call, .. } if call == n);
-        let is_copied =
-            |message: &Message| is(message) && matches!(message.payload, Payload::Request { copy_of: Some(_), .. });
-        let on_its_way = fault.request != RequestDelivery::default();
-        let at_work = fault.service != ServiceOutcome::Works;
-        let answer = fault.response != MessageDelivery::Delivered;
+        let is_target = |message: &Message| matches!(message.payload, Payload::Request { call, .. } if call == n);
+        let is_copied = |message: &Message| {
+            is_target(message) && matches!(message.payload, Payload::Request { copy_of: Some(_), .. })
+        };
+        let has_request_fault = fault.request != RequestDelivery::default();
+        let has_service_fault = fault.service != ServiceOutcome::Works;
+        let has_response_fault = fault.response != MessageDelivery::Delivered;
         // The client gets a connection error, so the service sends no response.
         let breaks = matches!(fault.request, RequestDelivery::Refused | RequestDelivery::Once(MessageDelivery::Reset));
         let why = if *fault == CallFault::none(fault.call) {
             None
-        } else if !self.messages().any(is) {
+        } else if !self.messages().any(is_target) {
             // Copies do not count as calls.
             let sent = |message: &&Message| matches!(message.payload, Payload::Request { copy_of: None, .. });
             Some((WHOLE, format!("the run makes {}", counted(self.messages().filter(sent).count(), "call"))))
-        } else if at_work && self.knows_ledger() && !self.goes_wrong(is) {
+        } else if has_service_fault && self.knows_ledger() && !self.has_service_error(is_target) {
             // This needs the ledger: an unobserved service may have failed unnoticed.
-            let why = if self.reaches(is) {
+            let why = if self.reaches(is_target) {
                 "the service never processes it"
             } else {
                 "its request never reaches a running service"
             };
-            Some((told(on_its_way || answer && self.is_answered(is)), why.to_owned()))
-        } else if answer && self.observed().is_none() && (breaks || !self.is_answered(is)) {
+            Some((subject(has_request_fault || has_response_fault && self.is_answered(is_target)), why.to_owned()))
+        } else if has_response_fault && self.observed().is_none() && (breaks || !self.is_answered(is_target)) {
             // Only for simulated runs: an unobserved response may have been lost.
-            Some((told(on_its_way || at_work), "there is no response to it".to_owned()))
+            Some((subject(has_request_fault || has_service_fault), "there is no response to it".to_owned()))
         } else if matches!(fault.request, RequestDelivery::Leased { .. })
             && *fault == (CallFault { request: fault.request, ..CallFault::none(fault.call) })
             && !self.messages().any(is_copied)
@@ -95,20 +96,20 @@ impl Trace {
 
     fn unused_lookup(&self, fault: &LookupFault) -> Option<String> {
         let n = fault.lookup.get();
-        let is = |message: &Message| matches!(message.payload, Payload::Lookup { number, .. } if number == n);
-        let on_its_way = fault.request != MessageDelivery::Delivered;
-        let at_work = fault.service != LookupOutcome::Works;
-        let answer = fault.response != MessageDelivery::Delivered;
+        let is_target = |message: &Message| matches!(message.payload, Payload::Lookup { number, .. } if number == n);
+        let has_request_fault = fault.request != MessageDelivery::Delivered;
+        let has_service_fault = fault.service != LookupOutcome::Works;
+        let has_response_fault = fault.response != MessageDelivery::Delivered;
         let why = if *fault == LookupFault::none(fault.lookup) {
             None
-        } else if !self.messages().any(is) {
+        } else if !self.messages().any(is_target) {
             let sent = |message: &&Message| matches!(message.payload, Payload::Lookup { .. });
             Some((WHOLE, format!("the run makes {}", counted(self.messages().filter(sent).count(), "lookup"))))
-        } else if at_work && !self.reaches(is) {
-            let struck = on_its_way || answer && self.is_answered(is);
-            Some((told(struck), "it never reaches a running service".to_owned()))
-        } else if answer && (fault.request == MessageDelivery::Reset || !self.is_answered(is)) {
-            Some((told(on_its_way || at_work), "there is no response to it".to_owned()))
+        } else if has_service_fault && !self.reaches(is_target) {
+            let injected = has_request_fault || has_response_fault && self.is_answered(is_target);
+            Some((subject(injected), "it never reaches a running service".to_owned()))
+        } else if has_response_fault && (fault.request == MessageDelivery::Reset || !self.is_answered(is_target)) {
+            Some((subject(has_request_fault || has_service_fault), "there is no response to it".to_owned()))
         } else {
             None
         };
@@ -120,11 +121,11 @@ impl Trace {
         let until = outage.until;
         let within = |event: &&Event| (Time::ZERO + from..Time::ZERO + until).contains(&event.at);
         // Check the service's events rather than arrivals, because held requests are affected too.
-        let struck = self.events().iter().filter(within).any(|event| {
+        let injected = self.events().iter().filter(within).any(|event| {
             let refused = matches!(event.what, EventKind::Refused { refusal: Refusal::Unavailable, .. });
             refused || matches!(event.what, EventKind::Unheard { .. } | EventKind::ReadFailed { .. })
         });
-        (!struck).then(|| {
+        (!injected).then(|| {
             let from = from.human();
             let until = until.human();
             format!("The outage from {from} to {until} has no effect: nothing reaches the service in that time.")
@@ -144,37 +145,37 @@ impl Trace {
     }
 
     /// Whether a matching message arrives outside an outage.
-    fn reaches(&self, is: impl Fn(&Message) -> bool) -> bool {
+    fn reaches(&self, is_target: impl Fn(&Message) -> bool) -> bool {
         let up = |at| self.scenario.fault.plan.outage(at).is_none();
         self.events()
             .iter()
-            .any(|event| matches!(event.what, EventKind::Arrived(id) if is(self.message(id)) && up(event.at)))
+            .any(|event| matches!(event.what, EventKind::Arrived(id) if is_target(self.message(id)) && up(event.at)))
     }
 
     /// Whether a service fault other than an outage hits a matching request.
-    fn goes_wrong(&self, is: impl Fn(&Message) -> bool) -> bool {
+    fn has_service_error(&self, is_target: impl Fn(&Message) -> bool) -> bool {
         let up = |at| self.scenario.fault.plan.outage(at).is_none();
         self.events().iter().any(|event| match event.what {
             EventKind::Failed { request, replayed: false } | EventKind::ServiceCrashed { request, .. } => {
-                is(self.message(request))
+                is_target(self.message(request))
             }
             EventKind::Refused { refusal: Refusal::Unavailable | Refusal::RateLimited { .. }, request } => {
-                up(event.at) && is(self.message(request))
+                up(event.at) && is_target(self.message(request))
             }
             _ => false,
         })
     }
 
-    fn is_answered(&self, is: impl Fn(&Message) -> bool) -> bool {
-        self.messages().filter_map(Message::answers).any(|asked| is(self.message(asked)))
+    fn is_answered(&self, is_target: impl Fn(&Message) -> bool) -> bool {
+        self.messages().filter_map(Message::answers).any(|asked| is_target(self.message(asked)))
     }
 }
 
 const WHOLE: &str = "The fault";
 
 /// The subject of the warning, depending on whether another part of the fault was injected.
-const fn told(struck: bool) -> &'static str {
-    if struck { "Part of the fault" } else { WHOLE }
+const fn subject(injected: bool) -> &'static str {
+    if injected { "Part of the fault" } else { WHOLE }
 }
 
 fn counted(n: usize, what: &str) -> String {
