@@ -7,6 +7,7 @@ use std::sync::Arc;
 use rayon::prelude::*;
 use strum::{Display, VariantArray};
 
+pub use super::deprecated::Fixed;
 use super::{Simulator, TooManyEvents};
 use crate::model::by_name::Preset;
 use crate::model::fault::{Call, CallFault, Copies, LookupFault, MessageDelivery, RequestDelivery};
@@ -21,7 +22,7 @@ enum AlternativeKind {
     /// The message and its response both arrive normally.
     OnTime,
     Lost,
-    AnswerLost,
+    ResponseLost,
     /// The connection is reset.
     Reset,
     /// It arrives long after the timeout.
@@ -46,7 +47,7 @@ pub struct Alternative {
 
 /// Why a message has no alternatives.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Display)]
-pub enum Fixed {
+pub enum AlternativesError {
     /// A run with a change would have too many events.
     #[strum(to_string = "Cannot show alternatives for this message: {0}.")]
     TooMany(TooManyEvents),
@@ -56,27 +57,27 @@ pub enum Fixed {
 }
 
 /// All the ways to deliver `message`, including the current one.
-pub fn alternatives(trace: &Trace, message: MessageId) -> Result<Vec<Alternative>, Fixed> {
+pub fn alternatives(trace: &Trace, message: MessageId) -> Result<Vec<Alternative>, AlternativesError> {
     let message = trace.message(message);
-    let handle = Handle::of(trace, message).ok_or(Fixed::BeyondPlan)?;
+    let target = FaultTarget::of(trace, message).ok_or(AlternativesError::BeyondPlan)?;
     let late = late(trace, message.agent);
-    let present = without_idle(trace.scenario().fault.plan.clone());
+    let present = without_no_ops(trace.scenario().fault.plan.clone());
     // In parallel, because each alternative repeats a possibly long run.
-    let kinds = AlternativeKind::VARIANTS.par_iter().filter(|kind| handle.allows(**kind));
+    let kinds = AlternativeKind::VARIANTS.par_iter().filter(|kind| target.allows(**kind));
     let changed = kinds.map_init(Simulator::default, |simulator, kind| {
         let mut plan = present.clone();
-        let words = handle.change(&mut plan, *kind, late).ok_or(Fixed::BeyondPlan)?;
-        let plan = without_idle(plan);
+        let words = target.change(&mut plan, *kind, late).ok_or(AlternativesError::BeyondPlan)?;
+        let plan = without_no_ops(plan);
         if plan == present {
             return Ok(Alternative::present(trace, words));
         }
         let scenario = Arc::new(Scenario { fault: named(plan), ..trace.scenario().clone() });
-        let run = simulator.trace(&scenario).map_err(Fixed::TooMany)?;
+        let run = simulator.trace(&scenario).map_err(AlternativesError::TooMany)?;
         let tally = Tally::of(run.events());
         let diverges_at = parts_at(trace, &run);
         Ok(Alternative { words, scenario, run: Some(Arc::new(run)), tally, diverges_at })
     });
-    let mut all = changed.collect::<Result<Vec<Alternative>, Fixed>>()?;
+    let mut all = changed.collect::<Result<Vec<Alternative>, AlternativesError>>()?;
     if !all.iter().any(Alternative::is_present) {
         all.push(Alternative::present(trace, "is unchanged".to_owned()));
     }
@@ -97,18 +98,18 @@ impl Alternative {
 
 /// The part of a fault plan that controls a message.
 #[derive(Clone, Copy)]
-enum Handle {
+enum FaultTarget {
     Request(Call),
     /// A copy of a request, with the number of earlier deliveries. A plan only has a delivery count, so losing one copy
     /// also loses the later ones.
     Copy(Call, u32),
-    Answer(Call),
+    Response(Call),
     Lookup(Call),
     /// The result of a lookup.
     Finding(Call),
 }
 
-impl Handle {
+impl FaultTarget {
     fn of(trace: &Trace, message: &Message) -> Option<Self> {
         let number = |n: u32| Call::try_from(u64::from(n)).ok();
         match message.payload {
@@ -127,7 +128,7 @@ impl Handle {
                 match asked.payload {
                     // A connection error for a lost request is controlled by the request's fault.
                     _ if asked.delivery == Delivery::Lost => Self::of(trace, asked),
-                    Payload::Request { call, .. } => number(call).map(Self::Answer),
+                    Payload::Request { call, .. } => number(call).map(Self::Response),
                     Payload::Lookup { number: n, .. } => number(n).map(Self::Finding),
                     _ => None,
                 }
@@ -140,8 +141,8 @@ impl Handle {
         match kind {
             AlternativeKind::Lost => true,
             AlternativeKind::OnTime | AlternativeKind::Late => !matches!(self, Self::Copy(..)),
-            AlternativeKind::AnswerLost => matches!(self, Self::Request(_) | Self::Lookup(_)),
-            AlternativeKind::Reset => matches!(self, Self::Request(_) | Self::Answer(_)),
+            AlternativeKind::ResponseLost => matches!(self, Self::Request(_) | Self::Lookup(_)),
+            AlternativeKind::Reset => matches!(self, Self::Request(_) | Self::Response(_)),
             AlternativeKind::Twice => matches!(self, Self::Request(_)),
         }
     }
@@ -150,7 +151,7 @@ impl Handle {
     fn change(self, plan: &mut FaultPlan, kind: AlternativeKind, late: SimDuration) -> Option<String> {
         let once = |request| if let RequestDelivery::Once(one) = request { one } else { MessageDelivery::Delivered };
         let answer = |response: &mut MessageDelivery| {
-            *response = kind.of_answer(*response, late);
+            *response = kind.of_message(*response, late);
             *response
         };
         let delivery = match self {
@@ -180,7 +181,7 @@ impl Handle {
                 (fault.request, fault.response) = (once(request), response);
                 fault.request
             }
-            Self::Answer(call) => answer(&mut plan.call_mut(call).response),
+            Self::Response(call) => answer(&mut plan.call_mut(call).response),
             Self::Finding(number) => answer(&mut plan.lookup_mut(number).response),
         };
         Some(kind.words(delivery))
@@ -188,7 +189,7 @@ impl Handle {
 }
 
 /// Removes entries that inject no fault.
-fn without_idle(mut plan: FaultPlan) -> FaultPlan {
+fn without_no_ops(mut plan: FaultPlan) -> FaultPlan {
     plan.calls.retain(|fault| *fault != CallFault::none(fault.call));
     plan.lookups.retain(|fault| *fault != LookupFault::none(fault.lookup));
     plan
@@ -200,7 +201,7 @@ impl AlternativeKind {
         match (self, delivery) {
             (Self::OnTime, _) => "arrives on time".to_owned(),
             (Self::Lost, _) => "is lost".to_owned(),
-            (Self::AnswerLost, _) => "has its response lost".to_owned(),
+            (Self::ResponseLost, _) => "has its response lost".to_owned(),
             (Self::Late, MessageDelivery::Delayed(by)) => format!("arrives late, after {}", by.human()),
             (Self::Late, _) => "arrives late".to_owned(),
             (Self::Twice, _) => "arrives twice".to_owned(),
@@ -214,17 +215,17 @@ impl AlternativeKind {
             (Self::Twice, RequestDelivery::Copied { .. } | RequestDelivery::Leased { .. })
             | (Self::Reset, RequestDelivery::Refused) => present,
             (Self::Twice, _) => RequestDelivery::Copied { copies: Copies::new(2), apart: SimDuration::secs(1) },
-            (Self::AnswerLost, _) => RequestDelivery::default(),
-            (_, RequestDelivery::Once(one)) => RequestDelivery::Once(self.of_answer(one, late)),
-            _ => RequestDelivery::Once(self.of_answer(MessageDelivery::Delivered, late)),
+            (Self::ResponseLost, _) => RequestDelivery::default(),
+            (_, RequestDelivery::Once(one)) => RequestDelivery::Once(self.of_message(one, late)),
+            _ => RequestDelivery::Once(self.of_message(MessageDelivery::Delivered, late)),
         };
-        (request, if self == Self::AnswerLost { MessageDelivery::Lost } else { MessageDelivery::Delivered })
+        (request, if self == Self::ResponseLost { MessageDelivery::Lost } else { MessageDelivery::Delivered })
     }
 
     /// The new delivery of a single message. An existing delay is never shortened.
-    fn of_answer(self, present: MessageDelivery, late: SimDuration) -> MessageDelivery {
+    fn of_message(self, present: MessageDelivery, late: SimDuration) -> MessageDelivery {
         match (self, present) {
-            (Self::Lost | Self::AnswerLost, _) => MessageDelivery::Lost,
+            (Self::Lost | Self::ResponseLost, _) => MessageDelivery::Lost,
             (Self::Reset, _) => MessageDelivery::Reset,
             (Self::Late, MessageDelivery::Drawn { .. }) => present,
             (Self::Late, MessageDelivery::Delayed(by)) => MessageDelivery::Delayed(by.max(late)),

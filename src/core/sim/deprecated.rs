@@ -4,6 +4,8 @@
 #[deprecated(note = "use `advise`, which tests a fix under every fault plan")]
 pub mod remedy;
 
+#[deprecated(note = "renamed")]
+pub use super::alternatives::AlternativesError as Fixed;
 use super::{KeyReuse, key_reuse_under};
 use crate::model::Contract;
 #[deprecated(note = "renamed")]
