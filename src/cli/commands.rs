@@ -13,7 +13,7 @@ use crate::model::json::{self, quote};
 use crate::model::task::Name;
 use crate::model::{Scenario, Text, gallery, key};
 use crate::report;
-use crate::report::check::Checked;
+use crate::report::check::CheckResult;
 use crate::sim::{key_reuse_under, simulate};
 use crate::trace::Trace;
 
@@ -60,16 +60,16 @@ pub fn run(which: &Which, format: Format) -> Result<u8, Failure> {
 /// `check`: prints one line per scenario or record, and fails unless each meets its expectations. With `strict`,
 /// warnings fail too. If any file is unreadable, reports all such files and gives no verdict.
 pub fn check(files: &[PathBuf], strict: bool, format: CiFormat) -> Result<u8, Failure> {
-    let all = input::all(files, |file| Ok(Checked::of(input::shown(file), run_to_check(file)?, strict)))?;
+    let all = input::all(files, |file| Ok(CheckResult::of(input::shown(file), run_to_check(file)?, strict)))?;
     let text = match format {
-        CiFormat::Text => all.iter().map(Checked::text).collect(),
+        CiFormat::Text => all.iter().map(CheckResult::text).collect(),
         CiFormat::Json => files.iter().zip(&all).map(|(file, checked)| checked.json(&file.to_string_lossy())).collect(),
         CiFormat::Junit => report::check::junit(&all),
     };
     for checked in &all {
         checked.warnings.iter().for_each(|warning| warn(&format!("{}: {warning}", checked.file)));
     }
-    print(&text).map(|()| u8::from(!all.iter().all(Checked::passed)))
+    print(&text).map(|()| u8::from(!all.iter().all(CheckResult::passed)))
 }
 
 /// Reads a record, or simulates a scenario.

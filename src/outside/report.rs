@@ -6,6 +6,7 @@
 pub mod advise;
 pub mod cases;
 pub mod check;
+mod deprecated;
 pub mod explore;
 pub mod fields;
 pub mod json;
@@ -84,12 +85,12 @@ fn totals(runs: &[Trace]) -> Vec<String> {
     }
     let policy =
         |run: &Trace| format!("{}: {}", shown(&run.scenario().strategy.title()), run.scenario().strategy.brief());
-    let minds = |run: &Trace| {
+    let warnings_of = |run: &Trace| {
         let title = shown(&run.scenario().strategy.title());
         let warnings = run.scenario().warnings().into_iter();
         warnings.map(move |warning| format!("Mind, {title}: {}", stable_wording::sentence(&warning)))
     };
-    for line in runs.iter().map(policy).chain(runs.iter().flat_map(minds)) {
+    for line in runs.iter().map(policy).chain(runs.iter().flat_map(warnings_of)) {
         if !lines.contains(&line) {
             lines.push(line);
         }

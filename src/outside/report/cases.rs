@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use super::json::{first_task_charges, pretty, task_form};
+use super::json::{first_task_charges, pretty, task_json};
 use crate::model::Text;
 use crate::trace::Trace;
 
@@ -34,7 +34,7 @@ fn join(texts: &[Text], between: &str) -> String {
 /// One object per case.
 pub fn json(cases: &[(&str, Trace)]) -> String {
     let form = |(case, run): &(&str, Trace)| {
-        let tasks: Vec<Value> = run.task_results().iter().map(task_form).collect();
+        let tasks: Vec<Value> = run.task_results().iter().map(task_json).collect();
         let outcome = run.worst().name();
         let charges = first_task_charges(run);
         json!({ "case": case, "outcome": outcome, "charges": charges, "tasks": tasks, "scenario": run.scenario() })

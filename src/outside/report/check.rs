@@ -2,7 +2,8 @@
 
 use serde::Serialize;
 
-use super::json::{self, RunForm};
+pub use super::deprecated::Checked;
+use super::json::{self, RunJson};
 use super::junit::{Case, Found, suite};
 use super::shown;
 use crate::model::Text;
@@ -11,7 +12,7 @@ use crate::trace::{OutcomeKind, Trace, record};
 
 /// The result of checking one file.
 #[derive(Clone, Debug)]
-pub struct Checked {
+pub struct CheckResult {
     pub file: Text,
     pub run: Trace,
     /// One clause per failure. Empty if the check passes.
@@ -20,7 +21,7 @@ pub struct Checked {
     pub warnings: Vec<String>,
 }
 
-impl Checked {
+impl CheckResult {
     /// Checks a run. With `strict`, warnings are failures.
     pub fn of(file: Text, mut run: Trace, strict: bool) -> Self {
         let mut why = Vec::new();
@@ -81,21 +82,21 @@ impl Checked {
     /// One line of JSON, including the run. `file` is the unsanitised path.
     pub fn json(&self, file: &str) -> String {
         #[derive(Serialize)]
-        struct Form<'a> {
+        struct CheckJson<'a> {
             file: &'a str,
             passed: bool,
             why: &'a [String],
             #[serde(flatten)]
-            run: RunForm<'a>,
+            run: RunJson<'a>,
         }
-        let run = RunForm::warned(&self.run, self.warnings.clone());
-        json::line(&Form { file, passed: self.passed(), why: &self.why, run })
+        let run = RunJson::with_warnings(&self.run, self.warnings.clone());
+        json::line(&CheckJson { file, passed: self.passed(), why: &self.why, run })
     }
 }
 
 /// `JUnit` XML with one test case per file.
-pub fn junit(checked: &[Checked]) -> String {
-    let case = |checked: &Checked| Case {
+pub fn junit(checked: &[CheckResult]) -> String {
+    let case = |checked: &CheckResult| Case {
         name: checked.file.to_string(),
         found: if checked.passed() { Found::Passed } else { Found::Failure(checked.why.join("; ")) },
         out: checked.text(),

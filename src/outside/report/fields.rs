@@ -17,7 +17,9 @@ pub fn text(name: Option<&str>) -> String {
         within || place.rsplit('.').next() == Some(name)
     };
     let asked = fields.iter().filter(|field| name.is_none_or(|name| is_asked(&field.place, name)));
-    written(|out| asked.into_iter().try_for_each(|Field { place, told, .. }| writeln!(out, "{place}: {told}")))
+    written(|out| {
+        asked.into_iter().try_for_each(|Field { place, description, .. }| writeln!(out, "{place}: {description}"))
+    })
 }
 
 /// The allowed values at a path such as `fault[0].call`, if that is a field.
@@ -35,13 +37,13 @@ pub fn home(place: &str) -> Option<String> {
 }
 
 fn fields() -> Vec<Field> {
-    let mut walk = Walk::default();
+    let mut walk = FieldCollector::default();
     walk.of(&SCHEMA, "");
     walk.fields
 }
 
 #[derive(Default)]
-struct Walk {
+struct FieldCollector {
     /// Types already visited, so that each is listed once.
     seen: BTreeSet<&'static str>,
     fields: Vec<Field>,
@@ -53,10 +55,10 @@ struct Field {
     /// The allowed values.
     values: String,
     /// Its meaning, values and default.
-    told: String,
+    description: String,
 }
 
-impl Walk {
+impl FieldCollector {
     fn of(&mut self, schema: &'static Value, place: &str) {
         if let Some(name) = schema["$ref"].as_str() {
             if self.seen.insert(name) {
@@ -80,13 +82,17 @@ impl Walk {
             let mut values = Vec::new();
             list(property, &mut values);
             let values = values.join(" | ");
-            self.fields.push(Field { place: within.clone(), told: told(property, required, &values), values });
+            self.fields.push(Field {
+                place: within.clone(),
+                description: description(property, required, &values),
+                values,
+            });
             self.of(property, &within);
         }
     }
 }
 
-fn told(property: &'static Value, required: bool, values: &str) -> String {
+fn description(property: &'static Value, required: bool, values: &str) -> String {
     let meaning = meaning(property);
     let stop = if meaning.is_empty() || meaning.ends_with('.') { "" } else { "." };
     let default = match &property["default"] {

@@ -6,6 +6,7 @@ use std::fmt::Write as _;
 use serde::Serialize;
 use serde_json::{Value, json};
 
+pub use super::deprecated::EventForm;
 use super::duplicates;
 use crate::model::text::is_hidden;
 use crate::model::{AgentId, Scenario, Time};
@@ -20,11 +21,11 @@ use crate::trace::{
 
 /// One run, with all its events: `retryscope run --format json`.
 pub fn run(run: &Trace) -> String {
-    pretty(&RunForm { events: Some(events(run).collect()), ..RunForm::warned(run, run.all_warnings()) })
+    pretty(&RunJson { events: Some(events(run).collect()), ..RunJson::with_warnings(run, run.all_warnings()) })
 }
 
-pub fn events(run: &Trace) -> impl Iterator<Item = EventForm> {
-    run.events().iter().map(|event| EventForm::of(run, event))
+pub fn events(run: &Trace) -> impl Iterator<Item = EventJson> {
+    run.events().iter().map(|event| EventJson::of(run, event))
 }
 
 /// Many runs and how many of them are duplicates: `retryscope summary --format json`.
@@ -34,16 +35,16 @@ pub fn summary(runs: &[Trace], key_reuse: &KeyReuse) -> String {
     for run in runs {
         *outcomes.entry(run.worst().name()).or_default() += 1;
     }
-    let runs = runs.iter().map(RunForm::of).collect();
+    let runs = runs.iter().map(RunJson::of).collect();
     let refusal = if let Response::Refused(refusal) = key_reuse.second { Some(refusal.to_string()) } else { None };
     let key_reuse =
         json!({ "amountsCents": key_reuse.amounts_cents, "charges": key_reuse.charges, "refusal": refusal });
-    pretty(&SummaryForm { runs, duplicates, quiet_duplicates, outcomes, key_reuse })
+    pretty(&SummaryJson { runs, duplicates, quiet_duplicates, outcomes, key_reuse })
 }
 
 /// One event on one line, for the lab's live log.
 pub fn event(trace: &Trace, event: &Event) -> String {
-    line(&EventForm::of(trace, event))
+    line(&EventJson::of(trace, event))
 }
 
 /// Indented JSON with a trailing newline.
@@ -75,8 +76,8 @@ fn safe(json: &serde_json::Result<String>) -> String {
 
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
-struct SummaryForm<'a> {
-    runs: Vec<RunForm<'a>>,
+struct SummaryJson<'a> {
+    runs: Vec<RunJson<'a>>,
     duplicates: usize,
     quiet_duplicates: usize,
     /// The number of runs per outcome.
@@ -87,7 +88,7 @@ struct SummaryForm<'a> {
 /// One run. Values that were not observed are null.
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
-pub(super) struct RunForm<'a> {
+pub(super) struct RunJson<'a> {
     /// In the scenario file format, so that it can be run again.
     scenario: &'a Scenario,
     strategy: &'a str,
@@ -118,12 +119,12 @@ pub(super) struct RunForm<'a> {
     #[serde(skip_serializing_if = "Option::is_none")]
     warnings: Option<Vec<String>>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    events: Option<Vec<EventForm>>,
+    events: Option<Vec<EventJson>>,
 }
 
-impl<'a> RunForm<'a> {
+impl<'a> RunJson<'a> {
     /// A run with its warnings.
-    pub(super) fn warned(run: &'a Trace, warnings: Vec<String>) -> Self {
+    pub(super) fn with_warnings(run: &'a Trace, warnings: Vec<String>) -> Self {
         Self { warnings: Some(warnings), ..Self::of(run) }
     }
 
@@ -137,12 +138,12 @@ impl<'a> RunForm<'a> {
         let whose = |agent: AgentId| several.then(|| agent.index() + 1);
         let attempts = end.attempts().map(|attempt| {
             let form = json!({ "agent": whose(attempt.agent), "number": attempt.number, "atMs": attempt.started_at });
-            with(known([form]), "key", key_text(trace, attempt.key))
+            with_nullable(merge_non_null([form]), "key", key_text(trace, attempt.key))
         });
         let lookups = end.lookups().filter_map(|lookup| {
             let (at, end) = lookup.ended?;
             let found = if let LookupEnd::Found(charge) = end { Some(charge.is_some()) } else { None };
-            Some(with(known([json!({ "agent": whose(lookup.agent), "atMs": at })]), "found", found))
+            Some(with_nullable(merge_non_null([json!({ "agent": whose(lookup.agent), "atMs": at })]), "found", found))
         });
         let timeouts = trace.events().iter().filter(|event| matches!(event.what, EventKind::TimedOut { .. }));
         let first_report = agents.first().and_then(|agent| agent.report);
@@ -157,9 +158,12 @@ impl<'a> RunForm<'a> {
             report: first_report.map(|(_, report)| report.to_string()),
             reported_at_ms: first_report.map(|(at, _)| at),
             others: agents.iter().skip(1).map(other_agent_json).collect(),
-            agents: agents.iter().map(agent_form).collect(),
-            tasks: tasks.iter().map(|task| if knows_ledger { task_form(task) } else { unseen(task) }).collect(),
-            ledger: knows_ledger.then(|| trace.ledger().iter().map(|charge| charge_form(trace, charge)).collect()),
+            agents: agents.iter().map(agent_json).collect(),
+            tasks: tasks
+                .iter()
+                .map(|task| if knows_ledger { task_json(task) } else { unobserved_task_json(task) })
+                .collect(),
+            ledger: knows_ledger.then(|| trace.ledger().iter().map(|charge| charge_json(trace, charge)).collect()),
             attempts: attempts.collect(),
             timeouts_at_ms: timeouts.map(|event| event.at).collect(),
             lookups: lookups.collect(),
@@ -183,13 +187,13 @@ pub(super) fn first_task_charges(run: &Trace) -> u32 {
 }
 
 /// Merges objects, dropping null fields.
-fn known(parts: impl IntoIterator<Item = Value>) -> Value {
+fn merge_non_null(parts: impl IntoIterator<Item = Value>) -> Value {
     let members = parts.into_iter().filter_map(|part| if let Value::Object(all) = part { Some(all) } else { None });
     members.flatten().filter(|(_, value)| !value.is_null()).collect()
 }
 
 /// Adds a field, even if it is null.
-fn with(mut form: Value, name: &str, value: impl Into<Value>) -> Value {
+fn with_nullable(mut form: Value, name: &str, value: impl Into<Value>) -> Value {
     form[name] = value.into();
     form
 }
@@ -201,23 +205,23 @@ fn other_agent_json(agent: &AgentResult<'_>) -> Value {
     })
 }
 
-fn agent_form(agent: &AgentResult<'_>) -> Value {
+fn agent_json(agent: &AgentResult<'_>) -> Value {
     let mut fields = other_agent_json(agent);
     fields["agent"] = agent.number.into();
     fields["honest"] = agent.kind.map(OutcomeKind::is_honest).into();
     fields
 }
 
-pub(super) fn task_form(task: &TaskResult<'_>) -> Value {
+pub(super) fn task_json(task: &TaskResult<'_>) -> Value {
     json!({ "task": task.id, "charges": task.charges, "verdict": task.verdict().name() })
 }
 
 /// A task whose effects were not observed.
-fn unseen(task: &TaskResult<'_>) -> Value {
+fn unobserved_task_json(task: &TaskResult<'_>) -> Value {
     json!({ "task": task.id, "charges": null, "verdict": null })
 }
 
-fn charge_form(trace: &Trace, charge: &Charge) -> Value {
+fn charge_json(trace: &Trace, charge: &Charge) -> Value {
     let args = trace.args_of(charge);
     let customer = args.customer();
     let cents = args.amount_cents();
@@ -227,13 +231,13 @@ fn charge_form(trace: &Trace, charge: &Charge) -> Value {
         "id": charge.id.to_string(), "atMs": charge.at, "customer": customer, "amountCents": cents,
         "args": (said != args.map().len()).then_some(args), "task": several.then(|| &trace.task_of(charge.agent).id),
     });
-    with(known([form]), "key", key_text(trace, charge.key))
+    with_nullable(merge_non_null([form]), "key", key_text(trace, charge.key))
 }
 
 /// One event. `message` is the message id and `text` is the narration.
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
-pub struct EventForm {
+pub struct EventJson {
     at_ms: Time,
     who: &'static str,
     /// The agent's number, from 1. Omitted if there is only one.
@@ -245,7 +249,7 @@ pub struct EventForm {
     more: Value,
 }
 
-impl EventForm {
+impl EventJson {
     fn of(trace: &Trace, event: &Event) -> Self {
         let who = who(trace, event);
         let agent = (trace.agents().len() > 1 && who != Actor::World).then(|| event.agent.index() + 1);
@@ -254,9 +258,9 @@ impl EventForm {
             EventKind::Sent(Message { delivery: Delivery::Lost, .. }) => "lost",
             other => other.into(),
         };
-        let message = event.what.message().map_or(Value::Null, |id| message_form(trace, id));
+        let message = event.what.message().map_or(Value::Null, |id| message_json(trace, id));
         let until = if let EventKind::Sent(_) = event.what { "arrivesAtMs" } else { "untilMs" };
-        let more = known([message, details(trace, event.what), json!({ until: event.what.until() })]);
+        let more = merge_non_null([message, details(trace, event.what), json!({ until: event.what.until() })]);
         Self { at_ms: event.at, who: who.word(), agent, kind, text: sentence(trace, event), more }
     }
 }
@@ -287,7 +291,7 @@ fn details(trace: &Trace, what: EventKind) -> Value {
 }
 
 /// A message's id and kind, and the id of the message it copies or responds to.
-fn message_form(trace: &Trace, id: MessageId) -> Value {
+fn message_json(trace: &Trace, id: MessageId) -> Value {
     let (kind, attempt, of) = match trace.message(id).payload {
         Payload::Request { attempt, copy_of: Some(original), .. } => ("copy", Some(attempt), Some(original)),
         Payload::Request { attempt, .. } => ("request", Some(attempt), None),
