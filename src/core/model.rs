@@ -2,6 +2,7 @@
 //! service's [`Contract`].
 //!
 //! Presets are ordinary values of these types. No code branches on a preset's name.
+#![warn(missing_docs)]
 
 mod args;
 pub mod by_name;

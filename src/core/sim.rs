@@ -1,6 +1,7 @@
 //! A deterministic discrete-event simulator. Start with [`simulate`]; reuse a [`Simulator`] for many runs.
 //!
 //! A run depends only on its scenario: there is no I/O, no system clock, and all randomness comes from the seed.
+#![warn(missing_docs)]
 
 mod agent;
 pub mod alternatives;

@@ -62,6 +62,38 @@ impl TaskResult<'_> {
 }
 
 impl Trace {
+    /// Why the verdict is unknown, if it is. An observed duplicate is certain even with an incomplete ledger.
+    pub fn unknown_verdict_reason(&self) -> Option<&'static str> {
+        let why = if self.ledger().is_empty() {
+            "the ledger was not observed"
+        } else {
+            "the ledger was only partly observed"
+        };
+        (!self.knows_ledger() && self.tally().verdict() != Verdict::Duplicate).then_some(why)
+    }
+
+    /// Describes the outcome if the ledger or the report is unknown. `None` if both are known.
+    pub fn incomplete_outcome(&self) -> Option<String> {
+        if let Some(why) = self.unknown_verdict_reason() {
+            return Some(format!("not known, {why}"));
+        }
+        self.misses_report().then(|| format!("{}; the report is not known", self.tally().verdict().name()))
+    }
+
+    /// Each agent's outcome. If the evidence is incomplete, all are honest unknowns.
+    pub fn kinds(&self) -> Vec<OutcomeKind> {
+        if self.incomplete_outcome().is_some() {
+            return self.agents().map(|_| OutcomeKind::HonestUnknown).collect();
+        }
+        let tally = self.tally();
+        self.agents().map(|agent| tally.kind_of(agent, self.task_id_of(agent))).collect()
+    }
+
+    /// The worst outcome of any agent.
+    pub fn worst(&self) -> OutcomeKind {
+        self.kinds().into_iter().max().unwrap_or(OutcomeKind::HonestUnknown)
+    }
+
     /// A title such as `naive retry under lost-ack`.
     pub fn title(&self) -> String {
         format!("{} under {}", self.client_name(), self.scenario().fault.name)

@@ -1,15 +1,20 @@
 //! Narrates events as sentences.
 
+mod brief;
+mod message;
+
 use strum::IntoStaticStr;
 
 pub use super::deprecated::Who;
 use super::event::{agent_event, attempt_event, ledger_event, service_event};
-use super::{Charge, ChargeId, Delivery, Event, EventKind, Key, Message, MessageId, Notice, Payload, Response, Trace};
+use super::{Charge, ChargeId, Delivery, Event, EventKind, Key, Message, MessageId, Payload, Response, Trace};
 use crate::model::contract::{Retention, UnfinishedKey};
 use crate::model::strategy::{KeyPolicy, SuccessCache};
 use crate::model::task::Args;
 use crate::model::text::capital;
 use crate::model::{Effect, SimDuration, Time};
+pub use brief::{headline, in_short};
+use message::{arrived, sent};
 
 /// The party that an event is attributed to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, IntoStaticStr)]
@@ -242,234 +247,6 @@ fn resumed(trace: &Trace, event: &Event, key_kept: bool, progress_kept: bool) ->
     };
     let progress = if progress_kept { "remembers its earlier attempts" } else { "starts over" };
     format!("The agent resumes: it {key}{progress}.")
-}
-
-fn sent(trace: &Trace, message: &Message, event: &Event) -> String {
-    let at = event.at;
-    let noun = &trace.task_of(event.agent).effect().noun;
-    let id = message.id;
-    let label = trace.message_label(id);
-    let late = late(trace, message);
-    if trace.is_unseen(id) {
-        return unseen(message, &label);
-    }
-    match (message.payload, message.delivery) {
-        (Payload::Request { copy_of: Some(original), .. }, Delivery::Arrives(arrives)) => {
-            let behind = trace.message(original).arrives_at().map_or(arrives - at, |first| arrives.since(first));
-            let original = trace.message_label(original);
-            match trace.lease_of(message) {
-                Some(lease) => format!(
-                    "No response to {original} came within its lease of {}, so the queue redelivers it.",
-                    lease.human()
-                ),
-                None => {
-                    format!("The network duplicates {original}: the copy is {} behind.", behind.human())
-                }
-            }
-        }
-        (Payload::Request { .. }, Delivery::Arrives(_)) => format!("The agent sends {label}{late}."),
-        (Payload::Request { .. }, Delivery::Lost) => format!("{} is sent, but never arrives.", capital(&label)),
-        (Payload::Response { to, answer: Response::Broken { refused: true }, .. }, _) => {
-            format!("The connection for {} is refused.", trace.message_label(to))
-        }
-        (Payload::Response { to, answer: Response::Broken { refused: false }, .. }, _) => {
-            format!("The connection for {} is reset.", trace.message_label(to))
-        }
-        (Payload::Response { .. } | Payload::Finding { .. }, Delivery::Arrives(_)) => {
-            format!("The service sends {label}{late}.")
-        }
-        (Payload::Response { .. } | Payload::Finding { .. } | Payload::LookupFailed { .. }, Delivery::Lost) => {
-            format!("{} is lost. The agent will never see it.", capital(&label))
-        }
-        (Payload::Notice { attempt, notice: Notice::Progress, .. }, _) => {
-            format!("The service sends a progress notification for request {attempt}.")
-        }
-        (Payload::Notice { attempt, notice: Notice::Cancel, .. }, _) => {
-            format!("The agent cancels attempt {attempt}. It cannot know whether the {noun} was already made.")
-        }
-        (Payload::Lookup { attempt, .. }, delivery) => {
-            let looks = match attempt {
-                0 => format!("Before its first attempt, the agent looks for the {noun}"),
-                _ => format!("The agent checks whether attempt {attempt} made the {noun}"),
-            };
-            let leaves =
-                if delivery == Delivery::Lost { format!("{label} is lost") } else { format!("it sends {label}{late}") };
-            format!("{looks}: {leaves}.")
-        }
-        // A server error or a connection error.
-        (Payload::LookupFailed { to }, Delivery::Arrives(_)) => {
-            format!("{} fails with an error{late}.", capital(&trace.message_label(to)))
-        }
-    }
-}
-
-/// Narrates a message that was observed at one end only.
-fn unseen(message: &Message, label: &str) -> String {
-    match (message.payload, message.arrives_at()) {
-        (Payload::Request { .. } | Payload::Lookup { .. }, _) => {
-            format!("The agent sends {label}. The service's side was not observed.")
-        }
-        (Payload::Response { .. }, Some(_)) => {
-            format!("{} is on its way. The time it was sent was not observed.", capital(label))
-        }
-        (Payload::Response { .. }, None) => format!("The service sends {label}. Its arrival was not observed."),
-        (Payload::Notice { .. } | Payload::Finding { .. } | Payload::LookupFailed { .. }, _) => {
-            format!("{} was observed at one end only.", capital(label))
-        }
-    }
-}
-
-/// A suffix for a delayed message, such as `, which will take 90 s to arrive`.
-fn late(trace: &Trace, message: &Message) -> String {
-    match message.arrives_at() {
-        Some(at) if !trace.is_on_time(message) => {
-            format!(", which will take {} to arrive", (at - message.sent_at).human())
-        }
-        _ => String::new(),
-    }
-}
-
-fn arrived(trace: &Trace, id: MessageId, effect: &Effect) -> String {
-    let message = trace.message(id);
-    let label = capital(&trace.message_label(id));
-    // The transport may retry a failed request, so its failure is not yet the attempt's.
-    let transport = trace.strategy_of(message.agent).transport.is_some();
-    let asked = |attempt, to| if transport { trace.message_label(to) } else { format!("attempt {attempt}") };
-    match message.payload {
-        Payload::Request { .. } | Payload::Lookup { .. } => format!("{label} reaches the service."),
-        Payload::Notice { attempt, notice: Notice::Progress, .. } => {
-            format!("The agent learns that request {attempt} is in progress.")
-        }
-        Payload::Notice { attempt, notice: Notice::Cancel, .. } => {
-            format!("The cancellation of attempt {attempt} reaches the service, which undoes nothing.")
-        }
-        Payload::Response { attempt, answer: Response::Success { charge, .. }, .. } => {
-            let what = match charge {
-                Some(charge) => format!("attempt {attempt} succeeded with {charge}"),
-                None if trace.is_unseen(id) => format!("attempt {attempt} succeeded"),
-                None => format!("attempt {attempt} succeeded, but no {} is named", effect.noun),
-            };
-            format!("{label} reaches the agent: {what}.")
-        }
-        Payload::Response { attempt, to, answer: Response::Refused(refusal), .. } => {
-            format!("{label} reaches the agent: {} was refused ({refusal}).", asked(attempt, to))
-        }
-        Payload::Response { attempt, to, answer: Response::Error { .. }, .. } => format!(
-            "{label} reaches the agent: {} got a server error. It may still have taken effect.",
-            asked(attempt, to)
-        ),
-        Payload::Response { attempt, to, answer: Response::Broken { refused }, .. } => {
-            let who = if transport { "The transport layer" } else { "The agent" };
-            let how = if refused { "was refused" } else { "was reset" };
-            format!(
-                "{who} learns that the connection for {} {how}. It cannot tell whether it took effect.",
-                asked(attempt, to)
-            )
-        }
-        Payload::LookupFailed { .. } => "The agent learns that the lookup failed.".to_owned(),
-        Payload::Finding { found: Some(charge), more, .. } => {
-            let more = if more { ", and that it is not the only one" } else { "" };
-            format!("The agent learns that {charge} is in the ledger{more}.")
-        }
-        Payload::Finding { found: None, .. } => {
-            format!("The agent learns that the lookup found no {}.", effect.noun)
-        }
-    }
-}
-
-/// A short predicate to follow a run's name, as in `naive retry times out`.
-pub fn in_short(trace: &Trace, event: &Event) -> String {
-    match event.what {
-        EventKind::AttemptStarted { attempt: 1, .. } => "starts".to_owned(),
-        EventKind::AttemptStarted { .. } => "retries".to_owned(),
-        EventKind::Sent(message) => match message.payload {
-            Payload::Lookup { .. } => "verifies first".to_owned(),
-            Payload::Request { args, .. } => {
-                format!("requests {}", trace.task_of(event.agent).effect().asked(trace.args(args)))
-            }
-            Payload::Response { answer: Response::Broken { refused: true }, .. } => {
-                "has its connection refused".to_owned()
-            }
-            Payload::Response { answer: Response::Broken { refused: false }, .. } => {
-                "has its connection reset".to_owned()
-            }
-            Payload::LookupFailed { .. } => "has its lookup fail".to_owned(),
-            Payload::Response { .. } | Payload::Finding { .. } => "is sent a response".to_owned(),
-            Payload::Notice { .. } => "continues".to_owned(),
-        },
-        EventKind::Arrived(id) | EventKind::ArrivedToNobody(id) => match trace.message(id).payload {
-            Payload::Request { copy_of: Some(_), .. } => "has a copy arrive".to_owned(),
-            Payload::Request { .. } => "has its request arrive".to_owned(),
-            Payload::Lookup { .. } => "has its lookup arrive".to_owned(),
-            Payload::Notice { .. } => "continues".to_owned(),
-            Payload::Response { .. } | Payload::Finding { .. } | Payload::LookupFailed { .. } => {
-                "gets a response".to_owned()
-            }
-        },
-        EventKind::Committed { charge, .. } => format!("{} {charge}", trace.task_of(event.agent).effect().verb),
-        EventKind::Replayed { .. } => "gets a replay".to_owned(),
-        EventKind::Refused { refusal, .. } => format!("has its request refused: {refusal}"),
-        EventKind::Read { found: Some(charge), .. } => format!("finds {charge}"),
-        EventKind::Read { found: None, .. } => "finds nothing".to_owned(),
-        EventKind::TimedOut { .. } | EventKind::LookupTimedOut { .. } => "times out".to_owned(),
-        EventKind::Paused { until } => format!("backs off until {until}"),
-        EventKind::Began { .. } => "has its request processed".to_owned(),
-        EventKind::Held { .. } => "has its request held".to_owned(),
-        EventKind::Failed { .. } => "gets a server error".to_owned(),
-        EventKind::ServiceCrashed { .. } => "has the service crash".to_owned(),
-        EventKind::Unheard { .. } => "finds the service down".to_owned(),
-        EventKind::ReadFailed { .. } => "fails to read".to_owned(),
-        EventKind::Resending { until, .. } => format!("schedules a resend for {until}"),
-        EventKind::HarnessCrashed { until } => format!("crashes until {until}"),
-        EventKind::HarnessResumed { progress_kept, .. } => {
-            (if progress_kept { "resumes" } else { "starts over" }).to_owned()
-        }
-        EventKind::Reported(report) => format!("reports {report}"),
-        EventKind::NothingToRead { .. } => "cannot verify".to_owned(),
-        EventKind::Remembered => "uses a cached success".to_owned(),
-        EventKind::Stood { .. } | EventKind::Ended { .. } => "continues".to_owned(),
-    }
-}
-
-/// Ranks simultaneous events. The highest becomes the headline.
-const fn weight(event: &Event) -> u8 {
-    match event.what {
-        EventKind::Ended { .. } => 0,
-        EventKind::Paused { .. } | EventKind::Stood { .. } => 1,
-        EventKind::Arrived(_) => 2,
-        EventKind::Sent(_) => 3,
-        EventKind::AttemptStarted { .. } => 4,
-        EventKind::ArrivedToNobody(_) => 5,
-        EventKind::TimedOut { .. }
-        | EventKind::LookupTimedOut { .. }
-        | EventKind::Began { .. }
-        | EventKind::Resending { .. }
-        | EventKind::NothingToRead { .. } => 6,
-        EventKind::Read { .. } | EventKind::ReadFailed { .. } | EventKind::Held { .. } | EventKind::Unheard { .. } => 7,
-        EventKind::Replayed { .. } | EventKind::Refused { .. } | EventKind::Failed { .. } | EventKind::Remembered => 8,
-        EventKind::HarnessCrashed { .. }
-        | EventKind::HarnessResumed { .. }
-        | EventKind::ServiceCrashed { .. }
-        | EventKind::Reported(_) => 9,
-        EventKind::Committed { .. } => 10,
-    }
-}
-
-/// Narrates the most important event at an instant.
-pub fn headline(trace: &Trace, at: Time) -> String {
-    let fresh = trace.events_at(at);
-    let Some(main_event) = fresh.iter().max_by_key(|event| weight(event)) else {
-        return "Nothing new happens.".to_owned();
-    };
-    let mut text = sentence(trace, main_event);
-    // A lost response belongs with the charge that it would have confirmed.
-    let lost =
-        fresh.iter().find(|event| matches!(event.what, EventKind::Sent(Message { delivery: Delivery::Lost, .. })));
-    if let Some(lost) = lost.filter(|lost| *lost != main_event) {
-        text.push(' ');
-        text.push_str(&sentence(trace, lost));
-    }
-    text
 }
 
 /// `no idempotency key`, or `idempotency key` followed by its text.

@@ -1,0 +1,100 @@
+//! Short narration: a few words for an event, and a headline for an instant.
+
+use super::sentence;
+use crate::model::Time;
+use crate::trace::{Delivery, Event, EventKind, Message, Payload, Response, Trace};
+
+/// A short predicate to follow a run's name, as in `naive retry times out`.
+pub fn in_short(trace: &Trace, event: &Event) -> String {
+    match event.what {
+        EventKind::AttemptStarted { attempt: 1, .. } => "starts".to_owned(),
+        EventKind::AttemptStarted { .. } => "retries".to_owned(),
+        EventKind::Sent(message) => match message.payload {
+            Payload::Lookup { .. } => "verifies first".to_owned(),
+            Payload::Request { args, .. } => {
+                format!("requests {}", trace.task_of(event.agent).effect().asked(trace.args(args)))
+            }
+            Payload::Response { answer: Response::Broken { refused: true }, .. } => {
+                "has its connection refused".to_owned()
+            }
+            Payload::Response { answer: Response::Broken { refused: false }, .. } => {
+                "has its connection reset".to_owned()
+            }
+            Payload::LookupFailed { .. } => "has its lookup fail".to_owned(),
+            Payload::Response { .. } | Payload::Finding { .. } => "is sent a response".to_owned(),
+            Payload::Notice { .. } => "continues".to_owned(),
+        },
+        EventKind::Arrived(id) | EventKind::ArrivedToNobody(id) => match trace.message(id).payload {
+            Payload::Request { copy_of: Some(_), .. } => "has a copy arrive".to_owned(),
+            Payload::Request { .. } => "has its request arrive".to_owned(),
+            Payload::Lookup { .. } => "has its lookup arrive".to_owned(),
+            Payload::Notice { .. } => "continues".to_owned(),
+            Payload::Response { .. } | Payload::Finding { .. } | Payload::LookupFailed { .. } => {
+                "gets a response".to_owned()
+            }
+        },
+        EventKind::Committed { charge, .. } => format!("{} {charge}", trace.task_of(event.agent).effect().verb),
+        EventKind::Replayed { .. } => "gets a replay".to_owned(),
+        EventKind::Refused { refusal, .. } => format!("has its request refused: {refusal}"),
+        EventKind::Read { found: Some(charge), .. } => format!("finds {charge}"),
+        EventKind::Read { found: None, .. } => "finds nothing".to_owned(),
+        EventKind::TimedOut { .. } | EventKind::LookupTimedOut { .. } => "times out".to_owned(),
+        EventKind::Paused { until } => format!("backs off until {until}"),
+        EventKind::Began { .. } => "has its request processed".to_owned(),
+        EventKind::Held { .. } => "has its request held".to_owned(),
+        EventKind::Failed { .. } => "gets a server error".to_owned(),
+        EventKind::ServiceCrashed { .. } => "has the service crash".to_owned(),
+        EventKind::Unheard { .. } => "finds the service down".to_owned(),
+        EventKind::ReadFailed { .. } => "fails to read".to_owned(),
+        EventKind::Resending { until, .. } => format!("schedules a resend for {until}"),
+        EventKind::HarnessCrashed { until } => format!("crashes until {until}"),
+        EventKind::HarnessResumed { progress_kept, .. } => {
+            (if progress_kept { "resumes" } else { "starts over" }).to_owned()
+        }
+        EventKind::Reported(report) => format!("reports {report}"),
+        EventKind::NothingToRead { .. } => "cannot verify".to_owned(),
+        EventKind::Remembered => "uses a cached success".to_owned(),
+        EventKind::Stood { .. } | EventKind::Ended { .. } => "continues".to_owned(),
+    }
+}
+
+/// Ranks simultaneous events. The highest becomes the headline.
+const fn weight(event: &Event) -> u8 {
+    match event.what {
+        EventKind::Ended { .. } => 0,
+        EventKind::Paused { .. } | EventKind::Stood { .. } => 1,
+        EventKind::Arrived(_) => 2,
+        EventKind::Sent(_) => 3,
+        EventKind::AttemptStarted { .. } => 4,
+        EventKind::ArrivedToNobody(_) => 5,
+        EventKind::TimedOut { .. }
+        | EventKind::LookupTimedOut { .. }
+        | EventKind::Began { .. }
+        | EventKind::Resending { .. }
+        | EventKind::NothingToRead { .. } => 6,
+        EventKind::Read { .. } | EventKind::ReadFailed { .. } | EventKind::Held { .. } | EventKind::Unheard { .. } => 7,
+        EventKind::Replayed { .. } | EventKind::Refused { .. } | EventKind::Failed { .. } | EventKind::Remembered => 8,
+        EventKind::HarnessCrashed { .. }
+        | EventKind::HarnessResumed { .. }
+        | EventKind::ServiceCrashed { .. }
+        | EventKind::Reported(_) => 9,
+        EventKind::Committed { .. } => 10,
+    }
+}
+
+/// Narrates the most important event at an instant.
+pub fn headline(trace: &Trace, at: Time) -> String {
+    let fresh = trace.events_at(at);
+    let Some(main_event) = fresh.iter().max_by_key(|event| weight(event)) else {
+        return "Nothing new happens.".to_owned();
+    };
+    let mut text = sentence(trace, main_event);
+    // A lost response belongs with the charge that it would have confirmed.
+    let lost =
+        fresh.iter().find(|event| matches!(event.what, EventKind::Sent(Message { delivery: Delivery::Lost, .. })));
+    if let Some(lost) = lost.filter(|lost| *lost != main_event) {
+        text.push(' ');
+        text.push_str(&sentence(trace, lost));
+    }
+    text
+}

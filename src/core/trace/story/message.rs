@@ -1,0 +1,138 @@
+//! Narrates messages being sent and arriving.
+
+use crate::model::Effect;
+use crate::model::text::capital;
+use crate::trace::{Delivery, Event, Message, MessageId, Notice, Payload, Response, Trace};
+
+pub(super) fn sent(trace: &Trace, message: &Message, event: &Event) -> String {
+    let at = event.at;
+    let noun = &trace.task_of(event.agent).effect().noun;
+    let id = message.id;
+    let label = trace.message_label(id);
+    let late = late(trace, message);
+    if trace.is_unseen(id) {
+        return unseen(message, &label);
+    }
+    match (message.payload, message.delivery) {
+        (Payload::Request { copy_of: Some(original), .. }, Delivery::Arrives(arrives)) => {
+            let behind = trace.message(original).arrives_at().map_or(arrives - at, |first| arrives.since(first));
+            let original = trace.message_label(original);
+            match trace.lease_of(message) {
+                Some(lease) => format!(
+                    "No response to {original} came within its lease of {}, so the queue redelivers it.",
+                    lease.human()
+                ),
+                None => {
+                    format!("The network duplicates {original}: the copy is {} behind.", behind.human())
+                }
+            }
+        }
+        (Payload::Request { .. }, Delivery::Arrives(_)) => format!("The agent sends {label}{late}."),
+        (Payload::Request { .. }, Delivery::Lost) => format!("{} is sent, but never arrives.", capital(&label)),
+        (Payload::Response { to, answer: Response::Broken { refused: true }, .. }, _) => {
+            format!("The connection for {} is refused.", trace.message_label(to))
+        }
+        (Payload::Response { to, answer: Response::Broken { refused: false }, .. }, _) => {
+            format!("The connection for {} is reset.", trace.message_label(to))
+        }
+        (Payload::Response { .. } | Payload::Finding { .. }, Delivery::Arrives(_)) => {
+            format!("The service sends {label}{late}.")
+        }
+        (Payload::Response { .. } | Payload::Finding { .. } | Payload::LookupFailed { .. }, Delivery::Lost) => {
+            format!("{} is lost. The agent will never see it.", capital(&label))
+        }
+        (Payload::Notice { attempt, notice: Notice::Progress, .. }, _) => {
+            format!("The service sends a progress notification for request {attempt}.")
+        }
+        (Payload::Notice { attempt, notice: Notice::Cancel, .. }, _) => {
+            format!("The agent cancels attempt {attempt}. It cannot know whether the {noun} was already made.")
+        }
+        (Payload::Lookup { attempt, .. }, delivery) => {
+            let looks = match attempt {
+                0 => format!("Before its first attempt, the agent looks for the {noun}"),
+                _ => format!("The agent checks whether attempt {attempt} made the {noun}"),
+            };
+            let leaves =
+                if delivery == Delivery::Lost { format!("{label} is lost") } else { format!("it sends {label}{late}") };
+            format!("{looks}: {leaves}.")
+        }
+        // A server error or a connection error.
+        (Payload::LookupFailed { to }, Delivery::Arrives(_)) => {
+            format!("{} fails with an error{late}.", capital(&trace.message_label(to)))
+        }
+    }
+}
+
+/// Narrates a message that was observed at one end only.
+fn unseen(message: &Message, label: &str) -> String {
+    match (message.payload, message.arrives_at()) {
+        (Payload::Request { .. } | Payload::Lookup { .. }, _) => {
+            format!("The agent sends {label}. The service's side was not observed.")
+        }
+        (Payload::Response { .. }, Some(_)) => {
+            format!("{} is on its way. The time it was sent was not observed.", capital(label))
+        }
+        (Payload::Response { .. }, None) => format!("The service sends {label}. Its arrival was not observed."),
+        (Payload::Notice { .. } | Payload::Finding { .. } | Payload::LookupFailed { .. }, _) => {
+            format!("{} was observed at one end only.", capital(label))
+        }
+    }
+}
+
+/// A suffix for a delayed message, such as `, which will take 90 s to arrive`.
+fn late(trace: &Trace, message: &Message) -> String {
+    match message.arrives_at() {
+        Some(at) if !trace.is_on_time(message) => {
+            format!(", which will take {} to arrive", (at - message.sent_at).human())
+        }
+        _ => String::new(),
+    }
+}
+
+pub(super) fn arrived(trace: &Trace, id: MessageId, effect: &Effect) -> String {
+    let message = trace.message(id);
+    let label = capital(&trace.message_label(id));
+    // The transport may retry a failed request, so its failure is not yet the attempt's.
+    let transport = trace.strategy_of(message.agent).transport.is_some();
+    let asked = |attempt, to| if transport { trace.message_label(to) } else { format!("attempt {attempt}") };
+    match message.payload {
+        Payload::Request { .. } | Payload::Lookup { .. } => format!("{label} reaches the service."),
+        Payload::Notice { attempt, notice: Notice::Progress, .. } => {
+            format!("The agent learns that request {attempt} is in progress.")
+        }
+        Payload::Notice { attempt, notice: Notice::Cancel, .. } => {
+            format!("The cancellation of attempt {attempt} reaches the service, which undoes nothing.")
+        }
+        Payload::Response { attempt, answer: Response::Success { charge, .. }, .. } => {
+            let what = match charge {
+                Some(charge) => format!("attempt {attempt} succeeded with {charge}"),
+                None if trace.is_unseen(id) => format!("attempt {attempt} succeeded"),
+                None => format!("attempt {attempt} succeeded, but no {} is named", effect.noun),
+            };
+            format!("{label} reaches the agent: {what}.")
+        }
+        Payload::Response { attempt, to, answer: Response::Refused(refusal), .. } => {
+            format!("{label} reaches the agent: {} was refused ({refusal}).", asked(attempt, to))
+        }
+        Payload::Response { attempt, to, answer: Response::Error { .. }, .. } => format!(
+            "{label} reaches the agent: {} got a server error. It may still have taken effect.",
+            asked(attempt, to)
+        ),
+        Payload::Response { attempt, to, answer: Response::Broken { refused }, .. } => {
+            let who = if transport { "The transport layer" } else { "The agent" };
+            let how = if refused { "was refused" } else { "was reset" };
+            format!(
+                "{who} learns that the connection for {} {how}. It cannot tell whether it took effect.",
+                asked(attempt, to)
+            )
+        }
+        Payload::LookupFailed { .. } => "The agent learns that the lookup failed.".to_owned(),
+        Payload::Finding { found: Some(charge), more, .. } => {
+            let more = if more { ", and that it is not the only one" } else { "" };
+            format!("The agent learns that {charge} is in the ledger{more}.")
+        }
+        Payload::Finding { found: None, .. } => {
+            format!("The agent learns that the lookup found no {}.", effect.noun)
+        }
+    }
+}
