@@ -171,7 +171,7 @@ struct Run<'a, R> {
     /// The earliest timer among the parked agents.
     others_wake: (Time, AgentId),
     /// The number of agents that have not finished.
-    at_work: usize,
+    active_agents: usize,
     reported_at: Time,
 }
 
@@ -201,16 +201,16 @@ impl<'a, R: Recorder> Run<'a, R> {
             spec,
             agent: Agent::new(spec),
             others_wake: (Agent::NEVER, AgentId(0)),
-            at_work: 1,
+            active_agents: 1,
             reported_at: Time::ZERO,
         }
     }
 
     fn finish(mut self) -> Result<(), TooManyEvents> {
-        self.open_the_books();
+        self.record_prior_charges();
         if !self.participants.others().is_empty() {
             self.state.agents.extend(self.participants.agents().map(Agent::new));
-            self.at_work = self.state.agents.len();
+            self.active_agents = self.state.agents.len();
             self.others_wake = self.timer_of_others();
         }
         let mut never_landed = 0;
@@ -220,21 +220,21 @@ impl<'a, R: Recorder> Run<'a, R> {
                 // At one instant, messages are delivered before timers fire.
                 Some(due) if due.at <= timer => {
                     // After the horizon no message arrives, but work in progress still finishes.
-                    if self.at_work == 0 && due.at > self.reported_at + self.scenario.horizon && !due.is_work() {
+                    if self.active_agents == 0 && due.at > self.reported_at + self.scenario.horizon && !due.is_work() {
                         never_landed += self.state.queue.drop_messages();
                         continue;
                     }
                     let due = *due;
                     self.now = due.at;
                     self.state.queue.drop_soonest();
-                    self.turn_to(due.agent);
-                    self.bring_about(due);
+                    self.activate(due.agent);
+                    self.dispatch(due);
                 }
                 _ if timer == Agent::NEVER => break,
                 _ => {
                     self.now = timer;
                     if self.others_wake < (self.agent.wakes_at, self.id) {
-                        self.change_turns(self.others_wake.1);
+                        self.switch_agent(self.others_wake.1);
                     }
                     self.wake();
                 }
@@ -254,14 +254,14 @@ impl<'a, R: Recorder> Run<'a, R> {
     }
 
     #[inline]
-    fn turn_to(&mut self, id: AgentId) {
+    fn activate(&mut self, id: AgentId) {
         if id != self.id {
-            self.change_turns(id);
+            self.switch_agent(id);
         }
     }
 
     #[inline(never)]
-    fn change_turns(&mut self, id: AgentId) {
+    fn switch_agent(&mut self, id: AgentId) {
         self.state.agents[self.id.index()] = self.agent;
         self.agent = self.state.agents[id.index()];
         self.spec = self.participants.spec(id);

@@ -148,13 +148,13 @@ impl FaultPlan {
 
     /// The index of the entry for call number `call`, or `u32::MAX` if there is none.
     #[inline]
-    pub(crate) fn place_of_call(&self, call: u32) -> u32 {
+    pub(crate) fn index_of_call(&self, call: u32) -> u32 {
         let place = self.calls.iter().position(|fault| fault.call.get() == call);
         u32::try_from(place.unwrap_or(usize::MAX)).unwrap_or(u32::MAX)
     }
 
     #[inline]
-    pub(crate) fn at_place(&self, place: u32) -> Option<&CallFault> {
+    pub(crate) fn call_at_index(&self, place: u32) -> Option<&CallFault> {
         self.calls.get(place as usize)
     }
 

@@ -1,7 +1,7 @@
 //! The client side of a run: the agent's attempts, backoff, lookups and report, and transport-level retries.
 
 use super::agent::{Agent, Phase};
-use super::queue::{Looked, LookupQuery, PendingCall};
+use super::queue::{LookupQuery, LookupResult, PendingCall};
 use super::{DrawnPause, Run};
 use crate::model::contract::ReadPath;
 use crate::model::draw::{self, Stream};
@@ -23,10 +23,10 @@ impl<R: Recorder> Run<'_, R> {
             Phase::Attempting(call) if self.may_resend(RetryTrigger::Timeout) => self.resend(call, SimDuration::ZERO),
             Phase::Attempting(_) => self.time_out(),
             Phase::Resending => self.send_again(),
-            Phase::Pausing => self.verify_or_go_on(),
+            Phase::Pausing => self.verify_or_retry(),
             Phase::LookingUp(lookup) => {
                 self.record(self.id, EventKind::LookupTimedOut { lookup });
-                self.go_on_unverified();
+                self.on_unverified();
             }
             Phase::Down => self.resume(),
             Phase::Reported => {}
@@ -43,7 +43,7 @@ impl<R: Recorder> Run<'_, R> {
             Some(drift) if nth >= drift.from_attempt.get() => drifted,
             _ => args,
         };
-        if strategy.memo != SuccessCache::None && self.remembers() {
+        if strategy.memo != SuccessCache::None && self.has_cached_success() {
             self.record(self.id, EventKind::Remembered);
             return self.report(Report::Completed);
         }
@@ -86,9 +86,9 @@ impl<R: Recorder> Run<'_, R> {
     #[inline(always)]
     fn call(&mut self, key: Option<Key>, ends_at: Time) {
         let call = u32::try_from(self.state.calls.len() + 1).unwrap_or(u32::MAX);
-        let fault = self.faults.place_of_call(call);
-        let patience = self.spec.strategy.transport.as_ref().map(|transport| self.now + transport.timeout);
-        self.agent.wait(Phase::Attempting(call), patience.map_or(ends_at, |until| until.min(ends_at)));
+        let fault = self.faults.index_of_call(call);
+        let transport_deadline = self.spec.strategy.transport.as_ref().map(|transport| self.now + transport.timeout);
+        self.agent.wait(Phase::Attempting(call), transport_deadline.map_or(ends_at, |until| until.min(ends_at)));
         let pending = PendingCall { attempt: self.agent.attempt, call, key, args: self.agent.args, fault };
         self.state.calls.push(pending);
         self.send_request(self.id, pending);
@@ -121,7 +121,7 @@ impl<R: Recorder> Run<'_, R> {
         };
         let refusal = if let Response::Refused(refusal) = answer { Some(refusal) } else { None };
         if trigger.is_some_and(|trigger| self.may_resend(trigger)) {
-            return self.resend(call, asked_to_wait(refusal));
+            return self.resend(call, retry_after(refusal));
         }
         self.react(reaction, refusal);
     }
@@ -159,7 +159,7 @@ impl<R: Recorder> Run<'_, R> {
 
     fn react(&mut self, reaction: Reaction, refusal: Option<Refusal>) {
         match reaction {
-            Reaction::Retry => self.pause(asked_to_wait(refusal)),
+            Reaction::Retry => self.pause(retry_after(refusal)),
             Reaction::Fail => self.report(refusal.map_or(Report::Failed, Report::FailedBecause)),
             Reaction::Escalate => self.report(Report::UnknownEscalate),
             Reaction::Completed => self.report(Report::Completed),
@@ -178,7 +178,7 @@ impl<R: Recorder> Run<'_, R> {
         let draw = |shortest, longest| self.draw_pause((Stream::Pause, number), shortest, longest);
         let pause = strategy.backoff.pause(nth - 1, draw);
         let until = self.now + pause.max(at_least);
-        self.pause_until(self.may_go_on_at(until));
+        self.pause_until(self.earliest_lookup(until));
     }
 
     /// A jittered delay: fixed by the fault plan, or else random.
@@ -200,7 +200,7 @@ impl<R: Recorder> Run<'_, R> {
 
     /// Postpones `at` by the waits that the strategy requires before a lookup.
     #[inline]
-    fn may_go_on_at(&self, at: Time) -> Time {
+    fn earliest_lookup(&self, at: Time) -> Time {
         let strategy = self.spec.strategy;
         if strategy.verify == Verify::None {
             return at;
@@ -217,7 +217,7 @@ impl<R: Recorder> Run<'_, R> {
     }
 
     #[inline]
-    fn verify_or_go_on(&mut self) {
+    fn verify_or_retry(&mut self) {
         let Agent { attempt, args, key, began_at, .. } = self.agent;
         let looks = |since| Some(LookupQuery::Looks { like: self.classes.of(args).look_alike, since });
         let query = match self.spec.strategy.verify {
@@ -229,22 +229,22 @@ impl<R: Recorder> Run<'_, R> {
         let has_lookup = self.scenario.contract.reads.path != ReadPath::None;
         let (true, Some(query)) = (has_lookup, query) else {
             self.record(self.id, EventKind::NothingToRead { attempt });
-            return self.go_on_unverified();
+            return self.on_unverified();
         };
         let lookup = self.send_lookup(self.id, attempt, query);
         self.agent.wait(Phase::LookingUp(lookup), self.now + self.spec.strategy.timeout);
     }
 
     /// Handles the arrival of a lookup's result or error.
-    pub(super) fn on_lookup_result(&mut self, message: MessageId, to: MessageId, looked: Looked) {
+    pub(super) fn on_lookup_result(&mut self, message: MessageId, to: MessageId, result: LookupResult) {
         if self.agent.phase != Phase::LookingUp(to) {
             return self.record(self.id, EventKind::ArrivedToNobody(message));
         }
         self.record(self.id, EventKind::Arrived(message));
-        match looked {
-            Looked::Saw(Some(_)) => self.succeed(),
-            Looked::Saw(None) => self.next_attempt(),
-            Looked::Failed => self.go_on_unverified(),
+        match result {
+            LookupResult::Saw(Some(_)) => self.succeed(),
+            LookupResult::Saw(None) => self.next_attempt(),
+            LookupResult::Failed => self.on_unverified(),
         }
     }
 
@@ -262,7 +262,7 @@ impl<R: Recorder> Run<'_, R> {
     }
 
     /// Applies `onUnverified`. The backoff has already passed, so a retry starts immediately.
-    fn go_on_unverified(&mut self) {
+    fn on_unverified(&mut self) {
         match self.spec.strategy.on_unverified {
             Reaction::Retry => self.next_attempt(),
             reaction => self.react(reaction, None),
@@ -281,7 +281,7 @@ impl<R: Recorder> Run<'_, R> {
 
     /// Whether the success cache covers the next request.
     #[cold]
-    fn remembers(&self) -> bool {
+    fn has_cached_success(&self) -> bool {
         let AgentSpec { strategy, task: own, .. } = *self.spec;
         let fingerprint = self.classes.of(self.agent.args).fingerprint;
         self.state.memo.iter().any(|(task, args)| match strategy.memo {
@@ -299,7 +299,7 @@ impl<R: Recorder> Run<'_, R> {
         }
         self.agent.wait(Phase::Reported, Agent::NEVER);
         if self.agent.wakes_at == Agent::NEVER {
-            self.at_work -= 1;
+            self.active_agents -= 1;
         }
         self.reported_at = self.now;
         self.record(self.id, EventKind::Reported(report));
@@ -335,13 +335,13 @@ impl<R: Recorder> Run<'_, R> {
             return self.start_attempt();
         }
         // Waits that were pending before the crash still apply.
-        let until = self.agent.pauses_until.unwrap_or_else(|| self.may_go_on_at(now.max(self.agent.resends_at)));
-        if until > now && !strategy.ends_after(nth) { self.pause_until(until) } else { self.verify_or_go_on() }
+        let until = self.agent.pauses_until.unwrap_or_else(|| self.earliest_lookup(now.max(self.agent.resends_at)));
+        if until > now && !strategy.ends_after(nth) { self.pause_until(until) } else { self.verify_or_retry() }
     }
 }
 
 /// The `Retry-After` delay, or zero.
-fn asked_to_wait(refusal: Option<Refusal>) -> SimDuration {
+fn retry_after(refusal: Option<Refusal>) -> SimDuration {
     match refusal {
         Some(Refusal::RateLimited { retry_after_s }) => SimDuration::secs(u64::from(retry_after_s)),
         _ => SimDuration::ZERO,

@@ -7,7 +7,7 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use super::queue::PendingCall;
-use super::store::{Row, Store};
+use super::store::{LedgerRow, Store};
 use super::{Run, Simulator};
 use crate::model::task::{Args, payee};
 use crate::model::{AgentId, ArgsId, Participants, Scenario, Span, TaskId, Text, Time};
@@ -215,7 +215,7 @@ impl Live {
         }
         for n in 0..self.scenario.contract.ledger.len() {
             let look_alike = Some(self.names.look_alike(&self.scenario.contract.ledger[n].0));
-            let charge = self.state.store.commit(Row { look_alike, at: None, key: None });
+            let charge = self.state.store.commit(LedgerRow { look_alike, at: None, key: None });
             self.record_event(AgentId(0), What::Stood { charge });
         }
     }

@@ -1,7 +1,7 @@
 //! The simulated network. A message's delivery is decided when it is sent.
 
 use super::Run;
-use super::queue::{Due, Looked, LookupQuery, Pending, PendingCall};
+use super::queue::{LookupQuery, LookupResult, PendingCall, ScheduledEvent, Step};
 use crate::model::draw::{self, Stream};
 use crate::model::fault::{MessageDelivery, RequestDelivery};
 use crate::model::{AgentId, SimDuration};
@@ -10,22 +10,22 @@ use crate::trace::{Delivery, EventKind, Message, MessageId, Payload, Recorder, R
 impl<R: Recorder> Run<'_, R> {
     /// Handles the next item from the queue.
     #[inline]
-    pub(super) fn bring_about(&mut self, due: Due) {
-        let Due { agent, message, what, .. } = due;
+    pub(super) fn dispatch(&mut self, due: ScheduledEvent) {
+        let ScheduledEvent { agent, message, what, .. } = due;
         match what {
-            Pending::Request(call) | Pending::Again(call) | Pending::Done(call) => {
-                if let Pending::Request(_) = what {
+            Step::Request(call) | Step::Again(call) | Step::Done(call) => {
+                if let Step::Request(_) = what {
                     self.record(agent, EventKind::Arrived(message));
                 }
-                self.serve(agent, message, call, matches!(what, Pending::Done(_)));
+                self.serve(agent, message, call, matches!(what, Step::Done(_)));
             }
-            Pending::Response { call, answer } => {
+            Step::Response { call, answer } => {
                 self.acknowledge(call, answer);
                 self.on_response(message, call, answer);
             }
-            Pending::Lookup(number) => self.look(agent, message, number),
-            Pending::Finding { to, looked } => self.on_lookup_result(message, to, looked),
-            Pending::LeaseEnds { call, left } => self.deliver_again(agent, message, call, left),
+            Step::Lookup(number) => self.serve_lookup(agent, message, number),
+            Step::Finding { to, result } => self.on_lookup_result(message, to, result),
+            Step::LeaseEnds { call, left } => self.deliver_again(agent, message, call, left),
         }
     }
 
@@ -35,7 +35,7 @@ impl<R: Recorder> Run<'_, R> {
         if self.state.queue.is_empty() || matches!(answer, Response::Broken { .. }) {
             return;
         }
-        let fault = self.faults.at_place(self.pending(call).fault);
+        let fault = self.faults.call_at_index(self.pending(call).fault);
         if fault.is_some_and(|fault| matches!(fault.request, RequestDelivery::Leased { .. })) {
             self.state.queue.end_lease(call);
         }
@@ -47,24 +47,24 @@ impl<R: Recorder> Run<'_, R> {
         let PendingCall { attempt, call, key, args, fault } = self.pending(call);
         let arrives = self.now + self.scenario.network.latency;
         let copy = Payload::Request { attempt, call, copy_of: Some(original), key, args };
-        self.send(agent, copy, Delivery::Arrives(arrives), Pending::Request(call));
-        if let Some(RequestDelivery::Leased { lease, .. }) = self.faults.at_place(fault).map(|fault| fault.request)
+        self.send(agent, copy, Delivery::Arrives(arrives), Step::Request(call));
+        if let Some(RequestDelivery::Leased { lease, .. }) = self.faults.call_at_index(fault).map(|fault| fault.request)
             && left > 1
         {
-            let what = Pending::LeaseEnds { call, left: left - 1 };
-            self.state.queue.push(Due { at: arrives + lease, agent, message: original, what });
+            let what = Step::LeaseEnds { call, left: left - 1 };
+            self.state.queue.push(ScheduledEvent { at: arrives + lease, agent, message: original, what });
         }
     }
 
     /// Sends the client a connection error instead of a response.
     #[cold]
-    fn send_broken(&mut self, agent: AgentId, to: MessageId, call: u32, refused: bool) {
+    fn send_connection_error(&mut self, agent: AgentId, to: MessageId, call: u32, refused: bool) {
         let attempt = self.pending(call).attempt;
         let latency = self.scenario.network.latency;
         let arrives = if refused { self.now + latency + latency } else { self.now + latency };
         let answer = Response::Broken { refused };
         let payload = Payload::Response { to, attempt, call, answer };
-        self.send(agent, payload, Delivery::Arrives(arrives), Pending::Response { call, answer });
+        self.send(agent, payload, Delivery::Arrives(arrives), Step::Response { call, answer });
     }
 
     #[inline]
@@ -74,11 +74,11 @@ impl<R: Recorder> Run<'_, R> {
 
     #[expect(clippy::inline_always, reason = "events that a recorder ignores are optimised away: twice as fast")]
     #[inline(always)]
-    fn send(&mut self, agent: AgentId, payload: Payload, delivery: Delivery, what: Pending) -> MessageId {
+    fn send(&mut self, agent: AgentId, payload: Payload, delivery: Delivery, what: Step) -> MessageId {
         let id = MessageId::from_index(self.messages);
         self.messages += 1;
         if let Delivery::Arrives(at) = delivery {
-            self.state.queue.push(Due { at, agent, message: id, what });
+            self.state.queue.push(ScheduledEvent { at, agent, message: id, what });
         }
         self.record(agent, EventKind::Sent(Message { id, agent, sent_at: self.now, delivery, payload }));
         id
@@ -87,20 +87,20 @@ impl<R: Recorder> Run<'_, R> {
     #[expect(clippy::inline_always, reason = "hot path with few callers")]
     #[inline(always)]
     pub(super) fn send_request(&mut self, agent: AgentId, pending: PendingCall) {
-        let delivery = match self.faults.at_place(pending.fault).map(|fault| fault.request) {
+        let delivery = match self.faults.call_at_index(pending.fault).map(|fault| fault.request) {
             None => MessageDelivery::Delivered,
             Some(RequestDelivery::Once(delivery)) if delivery != MessageDelivery::Reset => delivery,
-            Some(delivery) => return self.send_oddly(agent, pending.call, delivery),
+            Some(delivery) => return self.send_faulty_request(agent, pending.call, delivery),
         };
         let PendingCall { attempt, call, key, args, .. } = pending;
         let request = Payload::Request { attempt, call, copy_of: None, key, args };
         let delivery = self.delivery(delivery, Stream::Request, call);
-        self.send(agent, request, delivery, Pending::Request(call));
+        self.send(agent, request, delivery, Step::Request(call));
     }
 
     /// The slow path: a request that is copied, leased, reset or refused.
     #[inline(never)]
-    fn send_oddly(&mut self, agent: AgentId, call: u32, delivery: RequestDelivery) {
+    fn send_faulty_request(&mut self, agent: AgentId, call: u32, delivery: RequestDelivery) {
         let PendingCall { attempt, key, args, .. } = self.pending(call);
         let on_time = self.now + self.scenario.network.latency;
         let request = |copy_of| Payload::Request { attempt, call, copy_of, key, args };
@@ -108,22 +108,22 @@ impl<R: Recorder> Run<'_, R> {
             RequestDelivery::Once(_) | RequestDelivery::Refused => Delivery::Lost,
             RequestDelivery::Copied { .. } | RequestDelivery::Leased { .. } => Delivery::Arrives(on_time),
         };
-        let original = self.send(agent, request(None), first, Pending::Request(call));
+        let original = self.send(agent, request(None), first, Step::Request(call));
         match delivery {
             RequestDelivery::Copied { copies, apart } => {
                 let mut behind = SimDuration::ZERO;
                 for _ in 1..copies.get() {
                     behind = behind + apart;
                     let delivery = Delivery::Arrives(on_time + behind);
-                    self.send(agent, request(Some(original)), delivery, Pending::Request(call));
+                    self.send(agent, request(Some(original)), delivery, Step::Request(call));
                 }
             }
             RequestDelivery::Leased { lease, deliveries } => {
-                let what = Pending::LeaseEnds { call, left: deliveries.get() - 1 };
-                self.state.queue.push(Due { at: on_time + lease, agent, message: original, what });
+                let what = Step::LeaseEnds { call, left: deliveries.get() - 1 };
+                self.state.queue.push(ScheduledEvent { at: on_time + lease, agent, message: original, what });
             }
-            RequestDelivery::Once(_) => self.send_broken(agent, original, call, false),
-            RequestDelivery::Refused => self.send_broken(agent, original, call, true),
+            RequestDelivery::Once(_) => self.send_connection_error(agent, original, call, false),
+            RequestDelivery::Refused => self.send_connection_error(agent, original, call, true),
         }
     }
 
@@ -131,13 +131,13 @@ impl<R: Recorder> Run<'_, R> {
     #[inline(always)]
     pub(super) fn send_response(&mut self, agent: AgentId, to: MessageId, pending: PendingCall, answer: Response) {
         let PendingCall { attempt, call, fault, .. } = pending;
-        let delivery = self.faults.at_place(fault).map_or(MessageDelivery::Delivered, |fault| fault.response);
+        let delivery = self.faults.call_at_index(fault).map_or(MessageDelivery::Delivered, |fault| fault.response);
         if delivery == MessageDelivery::Reset {
-            return self.send_broken(agent, to, call, false);
+            return self.send_connection_error(agent, to, call, false);
         }
         let delivery = self.delivery(delivery, Stream::Response, to.number());
         let payload = Payload::Response { to, attempt, call, answer };
-        self.send(agent, payload, delivery, Pending::Response { call, answer });
+        self.send(agent, payload, delivery, Step::Response { call, answer });
     }
 
     pub(super) fn send_lookup(&mut self, agent: AgentId, attempt: u32, query: LookupQuery) -> MessageId {
@@ -146,29 +146,29 @@ impl<R: Recorder> Run<'_, R> {
         let delivery = self.faults.lookup(number).map_or(MessageDelivery::Delivered, |fault| fault.request);
         let broken = delivery == MessageDelivery::Reset;
         let delivery = if broken { Delivery::Lost } else { self.delivery(delivery, Stream::Lookup, number) };
-        let to = self.send(agent, Payload::Lookup { attempt, number }, delivery, Pending::Lookup(number));
+        let to = self.send(agent, Payload::Lookup { attempt, number }, delivery, Step::Lookup(number));
         if broken {
             let delivery = Delivery::Arrives(self.now + self.scenario.network.latency);
-            let what = Pending::Finding { to, looked: Looked::Failed };
+            let what = Step::Finding { to, result: LookupResult::Failed };
             self.send(agent, Payload::LookupFailed { to }, delivery, what);
         }
         to
     }
 
     /// Sends a lookup's result or error.
-    pub(super) fn send_finding(&mut self, agent: AgentId, to: MessageId, number: u32, looked: Looked) {
+    pub(super) fn send_lookup_result(&mut self, agent: AgentId, to: MessageId, number: u32, result: LookupResult) {
         let delivery = self.faults.lookup(number).map_or(MessageDelivery::Delivered, |fault| fault.response);
         // To the client, a reset result is a failed lookup.
-        let (delivery, looked) = match delivery {
-            MessageDelivery::Reset => (MessageDelivery::Delivered, Looked::Failed),
-            delivery => (delivery, looked),
+        let (delivery, result) = match delivery {
+            MessageDelivery::Reset => (MessageDelivery::Delivered, LookupResult::Failed),
+            delivery => (delivery, result),
         };
         let delivery = self.delivery(delivery, Stream::Finding, number);
-        let payload = match looked {
-            Looked::Saw(found) => Payload::Finding { to, found, more: false },
-            Looked::Failed => Payload::LookupFailed { to },
+        let payload = match result {
+            LookupResult::Saw(found) => Payload::Finding { to, found, more: false },
+            LookupResult::Failed => Payload::LookupFailed { to },
         };
-        self.send(agent, payload, delivery, Pending::Finding { to, looked });
+        self.send(agent, payload, delivery, Step::Finding { to, result });
     }
 
     #[inline]

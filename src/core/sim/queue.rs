@@ -4,18 +4,18 @@ use crate::model::{AgentId, ArgsId, Time};
 use crate::trace::{ChargeId, Key, MessageId, Response};
 
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Due {
+pub(super) struct ScheduledEvent {
     pub(super) at: Time,
     pub(super) agent: AgentId,
     /// The message that arrives or is being processed.
     pub(super) message: MessageId,
-    pub(super) what: Pending,
+    pub(super) what: Step,
 }
 
 /// A scheduled action. Calls and lookups are identified by number. `repr(u8)` keeps the tag cheap to read at each step.
 #[derive(Clone, Copy, Debug)]
 #[repr(u8)]
-pub(super) enum Pending {
+pub(super) enum Step {
     Request(u32),
     Lookup(u32),
     /// A response reaches the agent.
@@ -26,7 +26,7 @@ pub(super) enum Pending {
     /// A lookup's result reaches the agent.
     Finding {
         to: MessageId,
-        looked: Looked,
+        result: LookupResult,
     },
     /// The service re-examines a held request.
     Again(u32),
@@ -50,7 +50,7 @@ pub(super) struct PendingCall {
 }
 
 #[derive(Clone, Copy, Debug)]
-pub(super) enum Looked {
+pub(super) enum LookupResult {
     /// The charge that matched, if one did.
     Saw(Option<ChargeId>),
     Failed,
@@ -75,13 +75,13 @@ pub(super) enum LookupQuery {
 /// The queue is short, so a sorted list is faster than a heap. The earliest item is last.
 #[derive(Debug, Default)]
 pub(super) struct Queue {
-    latest_first: Vec<Due>,
+    latest_first: Vec<ScheduledEvent>,
 }
 
-impl Due {
+impl ScheduledEvent {
     /// Whether this is internal to the service rather than a message.
     pub(super) const fn is_work(&self) -> bool {
-        matches!(self.what, Pending::Again(_) | Pending::Done(_))
+        matches!(self.what, Step::Again(_) | Step::Done(_))
     }
 
     /// The sort key. At the same instant, work finishes first, then messages arrive, then lookups read and leases
@@ -89,9 +89,9 @@ impl Due {
     #[inline]
     const fn rank(&self) -> u64 {
         let among_equals = match self.what {
-            Pending::Done(_) => 0,
-            Pending::Request(_) | Pending::Again(_) | Pending::Response { .. } | Pending::Finding { .. } => 1,
-            Pending::Lookup(_) | Pending::LeaseEnds { .. } => 2,
+            Step::Done(_) => 0,
+            Step::Request(_) | Step::Again(_) | Step::Response { .. } | Step::Finding { .. } => 1,
+            Step::Lookup(_) | Step::LeaseEnds { .. } => 2,
         };
         self.at.as_ms() << 2 | among_equals
     }
@@ -115,28 +115,28 @@ impl Queue {
     pub(super) fn holds_call(&self, call: u32) -> bool {
         self.latest_first.iter().any(|due| match due.what {
             // An expiring lease counts, because it redelivers the request.
-            Pending::Request(of)
-            | Pending::Again(of)
-            | Pending::Done(of)
-            | Pending::Response { call: of, .. }
-            | Pending::LeaseEnds { call: of, .. } => of == call,
-            Pending::Lookup(_) | Pending::Finding { .. } => false,
+            Step::Request(of)
+            | Step::Again(of)
+            | Step::Done(of)
+            | Step::Response { call: of, .. }
+            | Step::LeaseEnds { call: of, .. } => of == call,
+            Step::Lookup(_) | Step::Finding { .. } => false,
         })
     }
 
     /// Keeps only the service's internal work. Returns the number of in-flight messages dropped.
     #[cold]
     pub(super) fn drop_messages(&mut self) -> u32 {
-        let is_message = |due: &&Due| !due.is_work() && !matches!(due.what, Pending::LeaseEnds { .. });
+        let is_message = |due: &&ScheduledEvent| !due.is_work() && !matches!(due.what, Step::LeaseEnds { .. });
         let messages = self.latest_first.iter().filter(is_message).count();
-        self.latest_first.retain(Due::is_work);
+        self.latest_first.retain(ScheduledEvent::is_work);
         u32::try_from(messages).unwrap_or(u32::MAX)
     }
 
     /// Inserts after all items of equal or lower rank.
     #[expect(clippy::inline_always, reason = "builds the item in place, avoiding a stalled copy")]
     #[inline(always)]
-    pub(super) fn push(&mut self, due: Due) {
+    pub(super) fn push(&mut self, due: ScheduledEvent) {
         match self.latest_first.last() {
             Some(soonest) if soonest.at <= due.at => *self.make_room(due.rank()) = due,
             _ => self.latest_first.push(due),
@@ -145,7 +145,7 @@ impl Queue {
 
     /// Inserts a placeholder for an item of this rank. The queue must not be empty.
     #[inline(never)]
-    fn make_room(&mut self, rank: u64) -> &mut Due {
+    fn make_room(&mut self, rank: u64) -> &mut ScheduledEvent {
         let all = &mut self.latest_first;
         let place = all.partition_point(|due| due.rank() > rank);
         all.insert(place, all[0]);
@@ -155,11 +155,11 @@ impl Queue {
     /// Cancels the lease timer of an acknowledged call.
     #[cold]
     pub(super) fn end_lease(&mut self, call: u32) {
-        self.latest_first.retain(|due| !matches!(due.what, Pending::LeaseEnds { call: of, .. } if of == call));
+        self.latest_first.retain(|due| !matches!(due.what, Step::LeaseEnds { call: of, .. } if of == call));
     }
 
     #[inline]
-    pub(super) fn soonest(&self) -> Option<&Due> {
+    pub(super) fn soonest(&self) -> Option<&ScheduledEvent> {
         self.latest_first.last()
     }
 

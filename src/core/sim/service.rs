@@ -1,8 +1,8 @@
 //! The simulated service: handles requests and lookups according to its contract and the fault plan.
 
 use super::Run;
-use super::queue::{Due, Looked, LookupQuery, Pending, PendingCall};
-use super::store::{Entry, Row, Ruling, State};
+use super::queue::{LookupQuery, LookupResult, PendingCall, ScheduledEvent, Step};
+use super::store::{Decision, KeyEntry, KeyState, LedgerRow};
 use crate::model::contract::{KeyRecording, ReadPath, StoredOutcomes};
 use crate::model::fault::{LookupOutcome, OutageResponse, ServiceOutcome};
 use crate::model::{AgentId, SimDuration};
@@ -11,9 +11,9 @@ use crate::trace::{ChargeId, EventKind, Key, MessageId, Recorder, Refusal, Respo
 impl<R: Recorder> Run<'_, R> {
     /// Records the charges that exist before the run.
     #[inline]
-    pub(super) fn open_the_books(&mut self) {
+    pub(super) fn record_prior_charges(&mut self) {
         for look_alike in self.participants.priors() {
-            let charge = self.state.store.commit(Row { look_alike: *look_alike, at: None, key: None });
+            let charge = self.state.store.commit(LedgerRow { look_alike: *look_alike, at: None, key: None });
             self.record(AgentId(0), EventKind::Stood { charge });
         }
     }
@@ -24,48 +24,48 @@ impl<R: Recorder> Run<'_, R> {
         let pending = self.pending(call);
         let outcome = self.service_outcome(pending);
         if !is_done {
-            if self.turned_away(agent, request, pending, outcome) {
+            if self.reject_if_unavailable(agent, request, pending, outcome) {
                 return;
             }
             let fingerprint = self.classes.of(pending.args).fingerprint;
-            match self.state.store.rule(&self.scenario.contract, self.now, pending.key, fingerprint) {
-                Ruling::Run if self.scenario.contract.processing == SimDuration::ZERO => {}
-                Ruling::Run => return self.begin(agent, request, call),
-                Ruling::Replay(charge) => {
+            match self.state.store.decide(&self.scenario.contract, self.now, pending.key, fingerprint) {
+                Decision::Run if self.scenario.contract.processing == SimDuration::ZERO => {}
+                Decision::Run => return self.begin(agent, request, call),
+                Decision::Replay(charge) => {
                     self.record(agent, EventKind::Replayed { charge, request });
-                    return self.answer(agent, request, call, Response::Success { charge, replayed: true });
+                    return self.respond(agent, request, call, Response::Success { charge, replayed: true });
                 }
-                Ruling::ReplayError => {
+                Decision::ReplayError => {
                     self.record(agent, EventKind::Failed { request, replayed: true });
-                    return self.answer(agent, request, call, Response::Error { replayed: true });
+                    return self.respond(agent, request, call, Response::Error { replayed: true });
                 }
-                Ruling::Refuse(refusal) => return self.refuse(agent, request, call, refusal),
-                Ruling::Hold(until) => {
+                Decision::Refuse(refusal) => return self.refuse(agent, request, call, refusal),
+                Decision::Hold(until) => {
                     if let Some(at) = until {
-                        self.state.queue.push(Due { at, agent, message: request, what: Pending::Again(call) });
+                        self.state.queue.push(ScheduledEvent { at, agent, message: request, what: Step::Again(call) });
                     }
                     return self.record(agent, EventKind::Held { request, until });
                 }
             }
         }
         if outcome != ServiceOutcome::Works {
-            return self.conclude_badly(agent, request, call, outcome);
+            return self.inject_commit_fault(agent, request, call, outcome);
         }
         let charge = self.commit(agent, request, pending);
-        self.settle(request, pending, State::Charged(charge));
+        self.settle(request, pending, KeyState::Charged(charge));
         self.send_response(agent, request, pending, Response::Success { charge: Some(charge), replayed: false });
     }
 
     /// Sends any response other than a new charge, which has its own inlined fast path.
     #[inline(never)]
-    fn answer(&mut self, agent: AgentId, request: MessageId, call: u32, answer: Response) {
+    fn respond(&mut self, agent: AgentId, request: MessageId, call: u32, answer: Response) {
         self.send_response(agent, request, self.pending(call), answer);
     }
 
     /// Rejects a request for an outage, 503 or 429, before its key is examined. Returns whether it did.
     #[expect(clippy::inline_always, reason = "hot path with few callers")]
     #[inline(always)]
-    pub(super) fn turned_away(
+    pub(super) fn reject_if_unavailable(
         &mut self,
         agent: AgentId,
         request: MessageId,
@@ -95,12 +95,12 @@ impl<R: Recorder> Run<'_, R> {
 
     #[inline]
     pub(super) fn service_outcome(&self, pending: PendingCall) -> ServiceOutcome {
-        self.faults.at_place(pending.fault).map_or(ServiceOutcome::Works, |fault| fault.service)
+        self.faults.call_at_index(pending.fault).map_or(ServiceOutcome::Works, |fault| fault.service)
     }
 
     pub(super) fn refuse(&mut self, agent: AgentId, request: MessageId, call: u32, refusal: Refusal) {
         self.record(agent, EventKind::Refused { refusal, request });
-        self.answer(agent, request, call, Response::Refused(refusal));
+        self.respond(agent, request, call, Response::Refused(refusal));
     }
 
     /// The request's idempotency key, if the service stores keys.
@@ -114,14 +114,14 @@ impl<R: Recorder> Run<'_, R> {
         let pending = self.pending(call);
         let until = self.now + self.scenario.contract.processing;
         if let Some(key) = self.key_to_store(pending) {
-            self.state.store.take_down(self.entry(key, request, pending, State::Running { until }));
+            self.state.store.insert_key(self.entry(key, request, pending, KeyState::Running { until }));
         }
-        self.state.queue.push(Due { at: until, agent, message: request, what: Pending::Done(call) });
+        self.state.queue.push(ScheduledEvent { at: until, agent, message: request, what: Step::Done(call) });
         self.record(agent, EventKind::Began { request, until });
     }
 
-    fn entry(&self, key: Key, request: MessageId, pending: PendingCall, state: State) -> Entry {
-        Entry { key, request, fingerprint: self.classes.of(pending.args).fingerprint, at: self.now, state }
+    fn entry(&self, key: Key, request: MessageId, pending: PendingCall, state: KeyState) -> KeyEntry {
+        KeyEntry { key, request, fingerprint: self.classes.of(pending.args).fingerprint, at: self.now, state }
     }
 
     #[expect(clippy::inline_always, reason = "hot path with few callers")]
@@ -130,13 +130,13 @@ impl<R: Recorder> Run<'_, R> {
         let look_alike = self.classes.of(pending.args).look_alike;
         let task = self.participants.spec(agent).task;
         let key = self.key_to_store(pending);
-        let charge = self.state.store.commit(Row { look_alike: Some(look_alike), at: Some(self.now), key });
+        let charge = self.state.store.commit(LedgerRow { look_alike: Some(look_alike), at: Some(self.now), key });
         self.record(agent, EventKind::Committed { charge, request, key: pending.key, task, nth: None, earlier: false });
         charge
     }
 
     #[inline]
-    fn settle(&mut self, request: MessageId, pending: PendingCall, state: State) {
+    fn settle(&mut self, request: MessageId, pending: PendingCall, state: KeyState) {
         if let Some(key) = self.key_to_store(pending) {
             self.state.store.settle(self.entry(key, request, pending, state));
         }
@@ -144,21 +144,21 @@ impl<R: Recorder> Run<'_, R> {
 
     /// Injects an error or a crash at the commit.
     #[cold]
-    fn conclude_badly(&mut self, agent: AgentId, request: MessageId, call: u32, outcome: ServiceOutcome) {
+    fn inject_commit_fault(&mut self, agent: AgentId, request: MessageId, call: u32, outcome: ServiceOutcome) {
         let pending = self.pending(call);
         let stores_errors = self.scenario.contract.stores == StoredOutcomes::Everything;
         match outcome {
             ServiceOutcome::Crash => return self.crash(agent, request, pending),
             ServiceOutcome::ErrorAfter => {
                 let charge = self.commit(agent, request, pending);
-                let stored = if stores_errors { State::Failed } else { State::Charged(charge) };
+                let stored = if stores_errors { KeyState::Failed } else { KeyState::Charged(charge) };
                 self.settle(request, pending, stored);
             }
-            _ if stores_errors => self.settle(request, pending, State::Failed),
+            _ if stores_errors => self.settle(request, pending, KeyState::Failed),
             _ => self.state.store.forget(self.key_to_store(pending), request),
         }
         self.record(agent, EventKind::Failed { request, replayed: false });
-        self.answer(agent, request, call, Response::Error { replayed: false });
+        self.respond(agent, request, call, Response::Error { replayed: false });
     }
 
     /// Crashes at the commit. If key and effect are stored separately, only the first of them survives.
@@ -166,7 +166,7 @@ impl<R: Recorder> Run<'_, R> {
         let key_recorded =
             self.scenario.contract.recorded == KeyRecording::Before && self.key_to_store(pending).is_some();
         if key_recorded {
-            self.settle(request, pending, State::Stuck);
+            self.settle(request, pending, KeyState::Stuck);
         } else {
             self.state.store.forget(self.key_to_store(pending), request);
         }
@@ -188,7 +188,7 @@ impl<R: Recorder> Run<'_, R> {
         }
     }
 
-    pub(super) fn look(&mut self, agent: AgentId, lookup: MessageId, number: u32) {
+    pub(super) fn serve_lookup(&mut self, agent: AgentId, lookup: MessageId, number: u32) {
         let query = self.state.queries[number as usize - 1];
         self.record(agent, EventKind::Arrived(lookup));
         let outage = self.faults.outage(self.now);
@@ -204,11 +204,11 @@ impl<R: Recorder> Run<'_, R> {
             || (matches!(query, LookupQuery::Key(_)) && !reads.by_key);
         if fails {
             self.record(agent, EventKind::ReadFailed { lookup });
-            return self.send_finding(agent, lookup, number, Looked::Failed);
+            return self.send_lookup_result(agent, lookup, number, LookupResult::Failed);
         }
-        let seen = self.state.store.seen(self.now, lag);
+        let seen = self.state.store.visible_count(self.now, lag);
         let found = self.state.store.found(self.classes, seen, query).next();
         self.record(agent, EventKind::Read { lookup, found, lag });
-        self.send_finding(agent, lookup, number, Looked::Saw(found));
+        self.send_lookup_result(agent, lookup, number, LookupResult::Saw(found));
     }
 }

@@ -10,15 +10,15 @@ use crate::trace::{ChargeId, Key, MessageId, Refusal, Response};
 
 #[derive(Debug, Default)]
 pub(super) struct Store {
-    charges: Vec<Row>,
-    keys: Vec<Entry>,
+    charges: Vec<LedgerRow>,
+    keys: Vec<KeyEntry>,
     /// Replaces `keys` in live runs, which can have very many.
-    by_key: Option<BTreeMap<Key, Vec<Entry>>>,
+    by_key: Option<BTreeMap<Key, Vec<KeyEntry>>>,
 }
 
 /// The fields of a charge that lookups can query.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Row {
+pub(super) struct LedgerRow {
     /// Its look-alike class, if it matches any task.
     pub(super) look_alike: Option<u32>,
     /// The commit time, or `None` for a pre-existing charge.
@@ -28,18 +28,18 @@ pub(super) struct Row {
 
 /// A stored idempotency key.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Entry {
+pub(super) struct KeyEntry {
     pub(super) key: Key,
     pub(super) request: MessageId,
     /// The fingerprint of that request's arguments.
     pub(super) fingerprint: u32,
     pub(super) at: Time,
-    pub(super) state: State,
+    pub(super) state: KeyState,
 }
 
 /// The state of the request stored under a key.
 #[derive(Clone, Copy, Debug)]
-pub(super) enum State {
+pub(super) enum KeyState {
     Running {
         until: Time,
     },
@@ -51,7 +51,7 @@ pub(super) enum State {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Ruling {
+pub(super) enum Decision {
     Run,
     /// Replay the stored success. It has no charge if a crash left the key without one.
     Replay(Option<ChargeId>),
@@ -62,14 +62,14 @@ pub(super) enum Ruling {
     Hold(Option<Time>),
 }
 
-impl Entry {
+impl KeyEntry {
     /// Whether the service considers this request to be in progress.
     #[inline]
     fn is_in_progress(&self, contract: &Contract) -> bool {
         match self.state {
-            State::Running { .. } => true,
-            State::Stuck => contract.unfinished == UnfinishedKey::InProgress,
-            State::Charged(_) | State::Failed => false,
+            KeyState::Running { .. } => true,
+            KeyState::Stuck => contract.unfinished == UnfinishedKey::InProgress,
+            KeyState::Charged(_) | KeyState::Failed => false,
         }
     }
 }
@@ -87,45 +87,45 @@ impl Store {
 
     /// The bucket that contains the entries for `key`, possibly among others.
     #[inline]
-    fn around(&self, key: Key) -> &[Entry] {
+    fn bucket(&self, key: Key) -> &[KeyEntry] {
         match &self.by_key {
             None => &self.keys,
-            Some(by_key) => found_among(by_key, key),
+            Some(by_key) => indexed_bucket(by_key, key),
         }
     }
 
     #[inline]
-    fn around_mut(&mut self, key: Key) -> &mut Vec<Entry> {
+    fn bucket_mut(&mut self, key: Key) -> &mut Vec<KeyEntry> {
         match &mut self.by_key {
             None => &mut self.keys,
-            Some(by_key) => found_among_mut(by_key, key),
+            Some(by_key) => indexed_bucket_mut(by_key, key),
         }
     }
 
     /// Decides how to handle a request under the contract.
     #[expect(clippy::inline_always, reason = "hot path with few callers")]
     #[inline(always)]
-    pub(super) fn rule(&self, contract: &Contract, now: Time, key: Option<Key>, fingerprint: u32) -> Ruling {
+    pub(super) fn decide(&self, contract: &Contract, now: Time, key: Option<Key>, fingerprint: u32) -> Decision {
         let known = match (key, contract.keys) {
-            (None, Keys::Required) => return Ruling::Refuse(Refusal::KeyMissing),
-            (Some(_), Keys::Refused) => return Ruling::Refuse(Refusal::KeyNotTaken),
+            (None, Keys::Required) => return Decision::Refuse(Refusal::KeyMissing),
+            (Some(_), Keys::Refused) => return Decision::Refuse(Refusal::KeyNotTaken),
             (None, _) | (_, Keys::Ignored) => None,
-            (Some(key), Keys::Stored | Keys::Required) => Self::known(self.around(key), contract, now, key),
+            (Some(key), Keys::Stored | Keys::Required) => Self::known(self.bucket(key), contract, now, key),
         };
-        let Some(known) = known else { return Ruling::Run };
+        let Some(known) = known else { return Decision::Run };
         if known.fingerprint != fingerprint && contract.mismatch == Mismatch::Refuse {
-            return Ruling::Refuse(Refusal::KeyReused);
+            return Decision::Refuse(Refusal::KeyReused);
         }
         match (known.state, contract.repeat) {
-            (State::Running { until }, _) => Self::rule_in_progress(contract, known, Some(until)),
-            (State::Stuck, _) if contract.unfinished == UnfinishedKey::InProgress => {
-                Self::rule_in_progress(contract, known, None)
+            (KeyState::Running { until }, _) => Self::decide_in_progress(contract, known, Some(until)),
+            (KeyState::Stuck, _) if contract.unfinished == UnfinishedKey::InProgress => {
+                Self::decide_in_progress(contract, known, None)
             }
-            (State::Charged(charge), Repeat::Replay) => Ruling::Replay(Some(charge)),
-            (State::Stuck, Repeat::Replay) => Ruling::Replay(None),
-            (State::Failed, Repeat::Replay) => Ruling::ReplayError,
-            (State::Charged(_) | State::Stuck | State::Failed, Repeat::Conflict) => {
-                Ruling::Refuse(Refusal::AlreadyUsed)
+            (KeyState::Charged(charge), Repeat::Replay) => Decision::Replay(Some(charge)),
+            (KeyState::Stuck, Repeat::Replay) => Decision::Replay(None),
+            (KeyState::Failed, Repeat::Replay) => Decision::ReplayError,
+            (KeyState::Charged(_) | KeyState::Stuck | KeyState::Failed, Repeat::Conflict) => {
+                Decision::Refuse(Refusal::AlreadyUsed)
             }
         }
     }
@@ -133,18 +133,18 @@ impl Store {
     /// Decides how to handle a retry while the first request is in progress. `over` is its end, if it has one.
     #[expect(clippy::inline_always, reason = "keeps the decision in registers on the hot path")]
     #[inline(always)]
-    fn rule_in_progress(contract: &Contract, known: &Entry, over: Option<Time>) -> Ruling {
+    fn decide_in_progress(contract: &Contract, known: &KeyEntry, over: Option<Time>) -> Decision {
         // A held request is re-examined when the first finishes or its lock expires.
         let unlocked = contract.lock.limit().map(|locked| known.at + locked);
         match contract.in_progress {
-            InProgress::Conflict => Ruling::Refuse(Refusal::InProgress),
-            InProgress::Wait => Ruling::Hold(over.into_iter().chain(unlocked).min()),
-            InProgress::BothRun => Ruling::Run,
+            InProgress::Conflict => Decision::Refuse(Refusal::InProgress),
+            InProgress::Wait => Decision::Hold(over.into_iter().chain(unlocked).min()),
+            InProgress::BothRun => Decision::Run,
         }
     }
 
     #[inline]
-    fn known<'a>(entries: &'a [Entry], contract: &Contract, now: Time, key: Key) -> Option<&'a Entry> {
+    fn known<'a>(entries: &'a [KeyEntry], contract: &Contract, now: Time, key: Key) -> Option<&'a KeyEntry> {
         entries.iter().find(|entry| {
             let age = now.since(entry.at);
             entry.key == key
@@ -154,23 +154,23 @@ impl Store {
     }
 
     #[inline]
-    pub(super) fn commit(&mut self, row: Row) -> ChargeId {
+    pub(super) fn commit(&mut self, row: LedgerRow) -> ChargeId {
         let charge = ChargeId::from_index(u32::try_from(self.charges.len()).unwrap_or(u32::MAX - 1));
         self.charges.push(row);
         charge
     }
 
     /// Stores a key, replacing any entry that a crash left behind.
-    pub(super) fn take_down(&mut self, entry: Entry) {
-        let keys = self.around_mut(entry.key);
-        keys.retain(|left| left.key != entry.key || !matches!(left.state, State::Stuck));
+    pub(super) fn insert_key(&mut self, entry: KeyEntry) {
+        let keys = self.bucket_mut(entry.key);
+        keys.retain(|left| left.key != entry.key || !matches!(left.state, KeyState::Stuck));
         keys.push(entry);
     }
 
     /// Stores a request's result, updating its entry if it has one.
     #[inline]
-    pub(super) fn settle(&mut self, settled: Entry) {
-        let keys = self.around_mut(settled.key);
+    pub(super) fn settle(&mut self, settled: KeyEntry) {
+        let keys = self.bucket_mut(settled.key);
         keys.push(settled);
         if keys.len() > 1 {
             self.settle_last(settled.key);
@@ -181,26 +181,26 @@ impl Store {
     /// push.
     #[inline(never)]
     fn settle_last(&mut self, key: Key) {
-        let keys = self.around_mut(key);
+        let keys = self.bucket_mut(key);
         let Some(settled) = keys.pop() else { return };
         match keys.iter_mut().find(|entry| entry.key == key && entry.request == settled.request) {
             Some(entry) => entry.state = settled.state,
-            None => self.take_down(settled),
+            None => self.insert_key(settled),
         }
     }
 
     pub(super) fn forget(&mut self, key: Option<Key>, request: MessageId) {
         let Some(key) = key else { return };
-        self.around_mut(key).retain(|entry| entry.request != request);
+        self.bucket_mut(key).retain(|entry| entry.request != request);
     }
 
     /// The number of charges visible to a read that lags by `lag`.
-    pub(super) fn seen(&self, now: Time, lag: SimDuration) -> u32 {
+    pub(super) fn visible_count(&self, now: Time, lag: SimDuration) -> u32 {
         let seen = self.charges.partition_point(|row| row.at.is_none_or(|at| at + lag <= now));
         u32::try_from(seen).unwrap_or(u32::MAX)
     }
 
-    /// The matches for `query` among the first `seen` charges.
+    /// The matches for `query` among the first `visible_count` charges.
     pub(super) fn found(&self, classes: &ArgsClasses, seen: u32, query: LookupQuery) -> impl Iterator<Item = ChargeId> {
         let is_sought = move |id: &ChargeId| {
             let row = &self.charges[id.index()];
@@ -221,12 +221,12 @@ impl Store {
 }
 
 #[cold]
-fn found_among(by_key: &BTreeMap<Key, Vec<Entry>>, key: Key) -> &[Entry] {
+fn indexed_bucket(by_key: &BTreeMap<Key, Vec<KeyEntry>>, key: Key) -> &[KeyEntry] {
     by_key.get(&key).map_or(&[], Vec::as_slice)
 }
 
 #[cold]
-fn found_among_mut(by_key: &mut BTreeMap<Key, Vec<Entry>>, key: Key) -> &mut Vec<Entry> {
+fn indexed_bucket_mut(by_key: &mut BTreeMap<Key, Vec<KeyEntry>>, key: Key) -> &mut Vec<KeyEntry> {
     by_key.entry(key).or_default()
 }
 
@@ -247,18 +247,25 @@ pub struct KeyReuse {
 pub fn key_reuse_under(contract: &Contract) -> KeyReuse {
     let mut store = Store::default();
     let key = Key::Intent(crate::model::ArgsId::default());
-    let mut ask = |fingerprint| match store.rule(contract, Time::ZERO, Some(key), fingerprint) {
-        Ruling::Run => {
-            let charge = store.commit(Row { look_alike: Some(fingerprint), at: Some(Time::ZERO), key: Some(key) });
+    let mut ask = |fingerprint| match store.decide(contract, Time::ZERO, Some(key), fingerprint) {
+        Decision::Run => {
+            let charge =
+                store.commit(LedgerRow { look_alike: Some(fingerprint), at: Some(Time::ZERO), key: Some(key) });
             if contract.stores_keys() {
                 let request = MessageId::from_index(0);
-                store.take_down(Entry { key, request, fingerprint, at: Time::ZERO, state: State::Charged(charge) });
+                store.insert_key(KeyEntry {
+                    key,
+                    request,
+                    fingerprint,
+                    at: Time::ZERO,
+                    state: KeyState::Charged(charge),
+                });
             }
             Response::Success { charge: Some(charge), replayed: false }
         }
-        Ruling::Replay(charge) => Response::Success { charge, replayed: true },
-        Ruling::Refuse(refusal) => Response::Refused(refusal),
-        Ruling::ReplayError | Ruling::Hold(_) => Response::Error { replayed: true },
+        Decision::Replay(charge) => Response::Success { charge, replayed: true },
+        Decision::Refuse(refusal) => Response::Refused(refusal),
+        Decision::ReplayError | Decision::Hold(_) => Response::Error { replayed: true },
     };
     let first = ask(0);
     let second = ask(1);

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use super::{Journal, Live, Outgoing, TaskName};
 use crate::model::{AgentId, Time};
 use crate::sim::Run;
-use crate::sim::queue::{Due, Looked, Pending};
+use crate::sim::queue::{LookupResult, ScheduledEvent, Step};
 use crate::trace::{MessageId, Notice, What};
 
 impl Live {
@@ -18,7 +18,7 @@ impl Live {
     pub fn last_request_due(&self) -> Option<Time> {
         let next = self.state.queue.soonest()?;
         let due = self.journal.last_request_due;
-        (next.at <= due || matches!(next.what, Pending::LeaseEnds { .. })).then_some(due.max(next.at))
+        (next.at <= due || matches!(next.what, Step::LeaseEnds { .. })).then_some(due.max(next.at))
     }
 
     /// The next item for the caller to act on.
@@ -70,12 +70,12 @@ impl Live {
         }
     }
 
-    fn process(&mut self, due: Due) {
-        let act = |run: &mut Run<'_, Journal>| run.bring_about(due);
+    fn process(&mut self, due: ScheduledEvent) {
+        let act = |run: &mut Run<'_, Journal>| run.dispatch(due);
         let agent = due.agent;
         let message = due.message;
         match due.what {
-            Pending::Response { call, answer } => {
+            Step::Response { call, answer } => {
                 self.step(call, |run| run.acknowledge(call, answer));
                 if self.close(call, answer).is_none() {
                     self.record_event(agent, What::ArrivedToNobody(message));
@@ -85,10 +85,10 @@ impl Live {
                 self.outgoing.push_back(Outgoing::Answer { at: self.now, call, answer });
                 self.emit_if_complete(call);
             }
-            Pending::Finding { to, looked } => self.on_lookup_result(agent, message, to, looked),
-            Pending::Lookup(number) => {
+            Step::Finding { to, result } => self.on_lookup_result(agent, message, to, result),
+            Step::Lookup(number) => {
                 let mut seen = 0;
-                self.step(0, |run| seen = run.state.store.seen(run.now, run.lag_of(number)));
+                self.step(0, |run| seen = run.state.store.visible_count(run.now, run.lag_of(number)));
                 let found = self.looking.get(&message).map(|open| self.found(&open.query, seen));
                 self.journal.lookup_result =
                     found.as_ref().map(|found| (found.first.first().copied(), found.count > 1));
@@ -98,7 +98,7 @@ impl Live {
                 self.step(0, act);
                 self.emit_if_lookup_lost(message);
             }
-            Pending::Request(call) => {
+            Step::Request(call) => {
                 self.outgoing.push_back(Outgoing::InHand { call });
                 if self.faults.plan().outage(self.now).is_some() {
                     self.faulted_calls.insert(call);
@@ -112,17 +112,17 @@ impl Live {
                     self.notify(call, Notice::Progress);
                 }
             }
-            Pending::Again(call) | Pending::Done(call) => self.serve(call, due),
-            Pending::LeaseEnds { call, .. } => self.step(call, act),
+            Step::Again(call) | Step::Done(call) => self.serve(call, due),
+            Step::LeaseEnds { call, .. } => self.step(call, act),
         }
     }
 
-    fn on_lookup_result(&mut self, agent: AgentId, message: MessageId, to: MessageId, looked: Looked) {
+    fn on_lookup_result(&mut self, agent: AgentId, message: MessageId, to: MessageId, result: LookupResult) {
         let Some(open) = self.looking.remove(&to) else {
             return self.record_event(agent, What::ArrivedToNobody(message));
         };
         self.record_event(agent, What::Arrived(message));
-        let found = (!matches!(looked, Looked::Failed)).then_some(open.found);
+        let found = (!matches!(result, LookupResult::Failed)).then_some(open.found);
         self.outgoing.push_back(Outgoing::Found { at: self.now, lookup: to, found });
     }
 }

@@ -41,7 +41,7 @@ impl Live {
         if let Some(fault) = self.faults.take_change() {
             self.journal.trace.set_fault(fault);
         }
-        if self.faults.plan().at_place(fault).is_some_and(|entry| *entry != CallFault::none(entry.call)) {
+        if self.faults.plan().call_at_index(fault).is_some_and(|entry| *entry != CallFault::none(entry.call)) {
             self.faulted_calls.insert(call);
         }
         let pending = PendingCall { attempt, call, key, args, fault };

@@ -3,8 +3,8 @@
 //! The rule applies when a confirmation arrives, because a fault may delay or copy it.
 
 use super::Live;
-use crate::sim::queue::{Due, Pending};
-use crate::sim::store::Ruling;
+use crate::sim::queue::{ScheduledEvent, Step};
+use crate::sim::store::Decision;
 use crate::trace::{ChargeId, Refusal, What};
 
 /// The `object` argument of a call that confirms the intent named by its `payment_intent` argument.
@@ -29,13 +29,13 @@ impl Live {
     }
 
     /// Lets the mock service start or finish its work on a request.
-    pub(super) fn serve(&mut self, call: u32, due: Due) {
+    pub(super) fn serve(&mut self, call: u32, due: ScheduledEvent) {
         let intent = self.confirmed_intent(call);
         if intent.as_ref().is_some_and(|intent| self.closed_intents.contains_key(intent)) {
             return self.serve_closed_intent(call, due);
         }
         let charges_before = self.charges().len();
-        self.step(call, |run| run.bring_about(due));
+        self.step(call, |run| run.dispatch(due));
         if let (Some(intent), Some(entry)) = (intent, self.charges().get(charges_before)) {
             self.closed_intents.insert(intent, ClosedIntent::Charged(entry.charge));
         }
@@ -47,15 +47,15 @@ impl Live {
     }
 
     /// A known key is still replayed. A request that would create a charge is refused.
-    fn serve_closed_intent(&mut self, call: u32, due: Due) {
+    fn serve_closed_intent(&mut self, call: u32, due: ScheduledEvent) {
         let request = self.state.calls[call as usize - 1];
         let fingerprint = self.names.classes.of(request.args).fingerprint;
-        let ruling = self.state.store.rule(&self.scenario.contract, self.now, request.key, fingerprint);
+        let decision = self.state.store.decide(&self.scenario.contract, self.now, request.key, fingerprint);
         self.step(call, |run| {
             match due.what {
-                Pending::Done(_) => run.state.store.forget(request.key, due.message),
-                _ if !matches!(ruling, Ruling::Run) => return run.bring_about(due),
-                Pending::Request(_) => run.record(due.agent, What::Arrived(due.message)),
+                Step::Done(_) => run.state.store.forget(request.key, due.message),
+                _ if !matches!(decision, Decision::Run) => return run.dispatch(due),
+                Step::Request(_) => run.record(due.agent, What::Arrived(due.message)),
                 _ => {}
             }
             run.refuse(due.agent, due.message, call, Refusal::Status { status: 400 });

@@ -114,7 +114,7 @@ impl Live {
         self.step(call, |run| {
             run.record(agent, What::Arrived(message));
             let outcome = run.service_outcome(pending);
-            if run.turned_away(agent, message, pending, outcome) {
+            if run.reject_if_unavailable(agent, message, pending, outcome) {
                 return;
             }
             if outcome == ServiceOutcome::ErrorBefore {
