@@ -129,3 +129,23 @@ fn a_trace_can_be_folded_and_compared() {
     assert_eq!(found.at, at(33));
     assert_eq!(first_parting([&trace, &trace, &pinned]), Some((2, found)));
 }
+
+#[test]
+fn renamed_methods_keep_their_old_names() {
+    let trace = run("naive-retry", "lost-ack");
+    let agent = cast::AgentId::default();
+    assert_eq!(trace.amiss(), ["task-42 is duplicate, charges=2, expected exactly-once"]);
+    assert_eq!((trace.half_known(), trace.unseen_ledger(), trace.order()), (None, None, None));
+    assert!(trace.knows_promise() && trace.hindsight().is_empty());
+    assert_eq!([trace.deeds(at(2)).len(), trace.acts(agent, at(30)).len(), trace.books(at(2)).len()], [1, 2, 2]);
+    assert_eq!((trace.of_agents()[0].number, trace.of_tasks()[0].charges), (1, 2));
+    assert_eq!([trace.whose(), trace.asked_of(agent).0], ["naive retry", "create_charge"]);
+    assert_eq!([trace.happening(at(0)).len(), trace.odd_messages().len(), trace.recorded()], [2, 1, 15]);
+
+    let scenario = trace.scenario();
+    assert_eq!(scenario.players().collect::<Vec<_>>(), [scenario.player(0)]);
+    assert_eq!(scenario.reaching(Span::hours(2)).horizon, Span::hours(2));
+    assert_eq!(scenario.written_out()["strategy"]["key"], "none");
+    let effect = retryscope::model::Effect::usual(&scenario.task.args);
+    assert_eq!(effect.say("a charge") + &effect.in_detail(&scenario.task.args), "a charge: acme, $49.00");
+}

@@ -6,11 +6,23 @@ use strum::{IntoStaticStr, VariantArray};
 
 /// The outcome for one agent: the ledger's verdict combined with the reported status. An honest unknown is correct.
 #[derive(
-    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, IntoStaticStr, VariantArray,
+    Clone,
+    Copy,
+    Debug,
+    PartialEq,
+    Eq,
+    PartialOrd,
+    Ord,
+    Hash,
+    Serialize,
+    Deserialize,
+    IntoStaticStr,
+    VariantArray,
+    strum::VariantNames,
 )]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "Kind"))]
 #[serde(rename_all = "kebab-case")]
-#[strum(serialize_all = "kebab-case", const_into_str)]
+#[strum(serialize_all = "kebab-case")]
 pub enum OutcomeKind {
     /// One charge, and the agent reports success.
     Right,
@@ -29,6 +41,11 @@ pub enum OutcomeKind {
 }
 
 impl OutcomeKind {
+    /// The variant's name. A `const` form of the conversion to `&str`.
+    pub const fn into_str(&self) -> &'static str {
+        <Self as strum::VariantNames>::VARIANTS[*self as usize]
+    }
+
     /// All outcomes, from best to worst.
     pub const ALL: [Self; Self::VARIANTS.len()] = *Self::VARIANTS.first_chunk().unwrap();
 

@@ -11,8 +11,8 @@ pub use crate::model::kind::OutcomeKind;
 use crate::model::{AgentId, Participants, Scenario, TaskId, Time};
 
 /// How often a task took effect, ordered from best to worst.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, IntoStaticStr, Serialize)]
-#[strum(serialize_all = "kebab-case", const_into_str)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, IntoStaticStr, Serialize, strum::VariantNames)]
+#[strum(serialize_all = "kebab-case")]
 #[serde(rename_all = "kebab-case")]
 pub enum Verdict {
     /// Once.
@@ -143,6 +143,11 @@ impl OutcomeKind {
 }
 
 impl Verdict {
+    /// The variant's name. A `const` form of the conversion to `&str`.
+    pub const fn into_str(&self) -> &'static str {
+        <Self as strum::VariantNames>::VARIANTS[*self as usize]
+    }
+
     /// The verdict for a task with this many charges.
     pub const fn of(charges: u32) -> Self {
         match charges {

@@ -17,8 +17,8 @@ pub use brief::{headline, in_short};
 use message::{arrived, sent};
 
 /// The party that an event is attributed to.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, IntoStaticStr)]
-#[strum(serialize_all = "lowercase", const_into_str)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, IntoStaticStr, strum::VariantNames)]
+#[strum(serialize_all = "lowercase")]
 pub enum Actor {
     /// The agent or its transport.
     Agent,
@@ -31,6 +31,11 @@ pub enum Actor {
 }
 
 impl Actor {
+    /// The variant's name. A `const` form of the conversion to `&str`.
+    pub const fn into_str(&self) -> &'static str {
+        <Self as strum::VariantNames>::VARIANTS[*self as usize]
+    }
+
     /// The machine-readable name, such as `agent`.
     pub const fn word(self) -> &'static str {
         self.into_str()

@@ -239,7 +239,7 @@ impl Timeline {
             | EventKind::Remembered
             | EventKind::HarnessCrashed { .. }
             | EventKind::HarnessResumed { .. } => {
-                self.add_agent_action(event, ActionSubject::Other(place), Prominence::Major)
+                self.add_agent_action(event, ActionSubject::Other(place), Prominence::Major);
             }
             any_event!(Arrived | ArrivedToNobody | TimedOut | LookupTimedOut | Reported | Ended) => {}
         }

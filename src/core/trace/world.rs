@@ -119,8 +119,8 @@ pub struct Charge {
 }
 
 /// The conclusion that an agent can draw from what it has seen. Later variants override earlier ones.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, IntoStaticStr)]
-#[strum(serialize_all = "lowercase", const_into_str)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, IntoStaticStr, strum::VariantNames)]
+#[strum(serialize_all = "lowercase")]
 pub enum Belief {
     /// No response or timeout yet.
     #[default]
@@ -159,6 +159,11 @@ impl InFlight {
 }
 
 impl Belief {
+    /// The variant's name. A `const` form of the conversion to `&str`.
+    pub const fn into_str(&self) -> &'static str {
+        <Self as strum::VariantNames>::VARIANTS[*self as usize]
+    }
+
     /// A one-word label, such as `unknown`.
     pub const fn word(self) -> &'static str {
         self.into_str()

@@ -6,9 +6,11 @@ use strum::{IntoStaticStr, VariantArray};
 use crate::model::by_name::schema;
 
 /// A failure that a transport can retry.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, IntoStaticStr, VariantArray)]
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, IntoStaticStr, VariantArray, strum::VariantNames,
+)]
 #[serde(rename_all = "lowercase")]
-#[strum(serialize_all = "lowercase", const_into_str)]
+#[strum(serialize_all = "lowercase")]
 pub enum RetryTrigger {
     /// No response within the transport's timeout.
     Timeout,
@@ -26,6 +28,13 @@ pub enum RetryTrigger {
     #[serde(rename = "5xx")]
     #[strum(serialize = "5xx")]
     ServerError,
+}
+
+impl RetryTrigger {
+    /// The variant's name. A `const` form of the conversion to `&str`.
+    pub const fn into_str(&self) -> &'static str {
+        <Self as strum::VariantNames>::VARIANTS[*self as usize]
+    }
 }
 
 /// A set of retryable failures, written as a list without duplicates. Defaults to all of them.

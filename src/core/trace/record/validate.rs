@@ -36,7 +36,7 @@ impl EventValidator<'_> {
             (EventKind::Sent(message), _) => return self.sent(&message, event.at),
             (any_event!(Arrived | ArrivedToNobody | Unheard), Some(id)) => self.message(id)?,
             (EventKind::Read { .. } | EventKind::ReadFailed { .. } | EventKind::LookupTimedOut { .. }, Some(id)) => {
-                self.lookup(id)?
+                self.lookup(id)?;
             }
             (_, Some(id)) => self.request(id)?,
             (_, None) => {}
