@@ -703,7 +703,10 @@ fn output_files_are_written_atomically() {
 fn notes_reports_an_unusable_runtime_directory() {
     let place = file("notes", "retryscope", "");
     let (status, _, err) = capture(program().arg("notes").env("XDG_RUNTIME_DIR", place.parent().unwrap()));
-    assert!(status == 1 && err.contains("allowed: a folder of this user that nobody else can open"), "{status} {err}");
+    assert!(
+        status == 1 && err.contains("must be a directory of this user that nobody else can open"),
+        "{status} {err}"
+    );
 }
 
 #[cfg(unix)]
@@ -861,7 +864,7 @@ fn export_only_overwrites_with_force() {
     let asked = ["export", "--format", "mermaid", "--out", out];
     let (status, printed, err) = run(asked);
     assert_eq!((status, printed.as_str()), (2, ""));
-    assert_eq!(err, format!("error: {out}: it is there already; --force writes over it\n"));
+    assert_eq!(err, format!("error: {out}: the file already exists; pass --force to overwrite it\n"));
     assert_eq!(fs::read_to_string(&mine).unwrap(), "mine");
     assert_eq!(stdout_of(asked.iter().chain(&["--force"])), format!("Written to {out}\n"));
     assert_eq!(fs::read_to_string(&mine).unwrap(), stdout_of(["export", "--format", "mermaid"]));
@@ -896,7 +899,7 @@ fn a_hyphen_is_rejected_as_an_output_file() {
     ] {
         let (status, out, err) = capture(program().current_dir(folder).args(asked));
         assert_eq!((status, out.as_str()), (2, ""), "{asked:?}: {err}");
-        assert_eq!(err, "error: -: found what is no file's name, allowed: one, such as ./-\n", "{asked:?}");
+        assert_eq!(err, "error: -: not a valid file name; for a file named -, write ./-\n", "{asked:?}");
         assert!(!folder.join("-").exists(), "{asked:?}");
     }
 }
