@@ -527,7 +527,7 @@ fn long_values_are_shortened_visibly() {
         shown(&why, (44, 16))
     );
     let large = shown(&own(serde_json::json!([]), 125_000_000, "lost-ack".into()), (60, 18));
-    assert!(large.contains("ch_1 $1,250,000…") && !large.contains("no name"), "{large}");
+    assert!(large.contains("ch_1 $1,250,000.…") && !large.contains("no name"), "{large}");
 }
 
 /// The next key restores the footer.

@@ -80,7 +80,7 @@ fn an_unobserved_ledger_is_not_called_empty() {
         press(&mut app, keys);
         let said = text(&paint(&app, (120, 40)));
         assert!(said.contains(right), "{keys}\n{said}");
-        assert!(!said.contains("empty") && !said.contains("Horizon"), "{keys}\n{said}");
+        assert!(!said.contains("empty") && !said.contains("The simulation continues"), "{keys}\n{said}");
     }
     // The large view says so too.
     let mut app = imported(BROWSER);
