@@ -1,33 +1,35 @@
-//! The lab as an agent meets it: the Model Context Protocol over streamable HTTP, with nothing but bytes.
+//! The mock MCP server over Streamable HTTP, in the revisions that have sessions.
 
 use std::collections::BTreeMap;
 
 use retryscope::lab::Lab;
-use retryscope::lab::engine::{Lost, Setup};
-use retryscope::lab::mcp::door::VERSIONS;
+use retryscope::lab::engine::{LossMode, Setup};
+use retryscope::lab::mcp::server::HANDSHAKE_VERSIONS;
 use retryscope::lab::mcp::{Annotations, Errors};
 use retryscope::model::by_name::Preset;
 use retryscope::model::contract::{Keys, ReadPath, Retention};
 use retryscope::model::{Contract, Text, Time};
-use retryscope::sim::live::When;
-use retryscope::trace::story::sentence;
-use retryscope::trace::{Belief, Snapshot};
+use retryscope::sim::live::FaultSchedule;
+use retryscope::trace::{Belief, Delivery, Notice, Payload, Snapshot};
 use serde_json::{Value, json};
 
 use crate::wire::{charged_each, charges, open, setup, until};
 
+mod buyer;
 mod client;
+mod differential;
+mod proxy;
+mod shop;
 mod simulator;
+mod stateless;
 mod stdio;
 
 use client::{Client, send};
 
-/// How many events of the run are told with these words.
-fn drawn(lab: &Lab, words: &str) -> usize {
-    lab.engine.see(|live, _| {
-        let trace = live.trace();
-        trace.events().iter().filter(|event| sentence(trace, event).contains(words)).count()
-    })
+/// The notices in the trace, in order.
+fn notices(lab: &Lab) -> Vec<Notice> {
+    let notice = |payload| if let Payload::Notice { notice, .. } = payload { Some(notice) } else { None };
+    lab.engine.inspect(|live, _| live.trace().messages().filter_map(|message| notice(message.payload)).collect())
 }
 
 fn acme() -> Value {
@@ -36,52 +38,52 @@ fn acme() -> Value {
 
 fn pay(client: &mut Client, arguments: &Value) -> Value {
     let (_, mut stream) = client.call("create_charge", arguments, &json!({}));
-    let answer = stream.event().expect("a stream").expect("an answer");
-    assert_eq!(stream.event().expect("an end"), None, "one answer");
-    answer["result"].clone()
+    let response = stream.event().unwrap().unwrap();
+    assert_eq!(stream.event().unwrap(), None, "one response");
+    response["result"].clone()
 }
 
 #[test]
-fn versions_are_agreed_on_and_sessions_begin_and_end() {
+fn negotiates_versions_and_manages_sessions() {
     let lab = open(setup("none"));
     let nobody = Client::at(lab.address);
     let both = "application/json, text/event-stream";
-    // Whoever knows a version that is not spoken may know the one before it.
-    let others = [("1999-01-01", VERSIONS[0]), ("2025-03-26", "2024-11-05"), ("2099-01-01", VERSIONS[0])];
-    for (asked, agreed) in VERSIONS.into_iter().map(|v| (v, v)).chain(others) {
-        let answer = nobody.post(&Client::initialize(asked), both).expect("an answer");
-        assert_eq!((answer.status, answer.header("mcp-session-id").map(|id| id.len())), (200, Some(32)));
-        assert_eq!(answer.json()["result"]["protocolVersion"], agreed);
+    // An unsupported revision is answered with the one before it.
+    let others =
+        [("1999-01-01", HANDSHAKE_VERSIONS[0]), ("2025-03-26", "2024-11-05"), ("2099-01-01", HANDSHAKE_VERSIONS[0])];
+    for (asked, agreed) in HANDSHAKE_VERSIONS.into_iter().map(|v| (v, v)).chain(others) {
+        let response = nobody.post(&Client::initialize(asked), both).unwrap();
+        assert_eq!((response.status, response.header("mcp-session-id").map(|id| id.len())), (200, Some(32)));
+        assert_eq!(response.json()["result"]["protocolVersion"], agreed);
     }
     let mut client = Client::begin(lab.address);
-    assert_eq!(client.ask("ping", &json!({}))["result"], json!({}));
-    let tools = client.ask("tools/list", &json!({}))["result"]["tools"].clone();
+    assert_eq!(client.request("ping", &json!({}))["result"], json!({}));
+    let tools = client.request("tools/list", &json!({}))["result"]["tools"].clone();
     let names: Vec<&str> = tools.as_array().unwrap().iter().filter_map(|tool| tool["name"].as_str()).collect();
     assert_eq!(names, ["create_charge", "list_charges", "get_charge", "report_status"]);
     assert_eq!(tools[1]["annotations"]["readOnlyHint"], true);
-    let listens = send(lab.address, "GET", &client.headers("text/event-stream"), b"").expect("an answer");
-    assert_eq!(listens.status, 405, "the lab says nothing by itself");
-    assert_eq!(send(lab.address, "DELETE", &client.headers(both), b"").expect("an answer").status, 204);
+    let listens = send(lab.address, "GET", &client.headers("text/event-stream"), b"").unwrap();
+    assert_eq!(listens.status, 405, "there is no standalone stream");
+    assert_eq!(send(lab.address, "DELETE", &client.headers(both), b"").unwrap().status, 204);
     let ping = json!({ "jsonrpc": "2.0", "id": 1, "method": "ping" });
-    let gone = client.post(&ping, both).expect("an answer");
+    let gone = client.post(&ping, both).unwrap();
     assert_eq!((gone.status, gone.json()["error"]["code"].as_i64()), (404, Some(-32_001)));
-    assert_eq!(nobody.post(&ping, both).expect("an answer").status, 400, "no session");
+    assert_eq!(nobody.post(&ping, both).unwrap().status, 400, "no session");
 }
 
 #[test]
-fn tools_are_told_as_the_contract_makes_them_or_with_the_opposite_of_each_hint() {
-    // By their names.
-    let told = |contract: &Contract, annotations| {
+fn tool_definitions_follow_the_contract_and_annotations_can_be_inverted() {
+    let list_tools = |contract: &Contract, annotations| {
         let mut own = Setup { annotations, ..setup("none") };
         own.scenario.contract = contract.clone();
-        let tools = Client::begin(open(own).address).ask("tools/list", &json!({}))["result"]["tools"].clone();
-        let named = |tool: &Value| (tool["name"].as_str().expect("a name").to_owned(), tool.clone());
+        let tools = Client::begin(open(own).address).request("tools/list", &json!({}))["result"]["tools"].clone();
+        let named = |tool: &Value| (tool["name"].as_str().unwrap().to_owned(), tool.clone());
         tools.as_array().expect("tools").iter().map(named).collect::<BTreeMap<_, _>>()
     };
     let always = Contract { name: Text::new("always"), keys: Keys::Required, ..Contract::default() };
     for contract in Contract::all().iter().chain([&always]) {
-        let mut right = told(contract, Annotations::True);
-        let mut wrong = told(contract, Annotations::Wrong);
+        let mut right = list_tools(contract, Annotations::True);
+        let mut wrong = list_tools(contract, Annotations::Wrong);
         let create = &right["create_charge"];
         let schema = &create["inputSchema"];
         let hints = &create["annotations"];
@@ -92,8 +94,8 @@ fn tools_are_told_as_the_contract_makes_them_or_with_the_opposite_of_each_hint()
         assert_eq!((&hints["readOnlyHint"], &hints["destructiveHint"]), (&false.into(), &false.into()));
         let is_idempotent = hints["idempotentHint"] == true;
         assert!(!is_idempotent || (required && contract.retention == Retention::Forever), "{}", contract.name);
-        assert!(is_idempotent || *contract != always, "the same call never has an effect of its own");
-        // What a model reads does not hint at the experiment.
+        assert!(is_idempotent || *contract != always, "a required, durable key makes the tool idempotent");
+        // The definitions must not tell a model that it is being tested.
         let texts = json!(right).to_string().to_lowercase();
         for word in ["retry", "fault", "lab", "test", "duplicate", "twice", "lost", "timeout", "simulat", "fail "] {
             assert!(!texts.contains(word), "{word}: {texts}");
@@ -125,19 +127,19 @@ fn tools_charge_replay_refuse_list_and_report() {
     assert_eq!(reused["content"][0]["text"], "idempotency key reused with different parameters");
     assert_eq!(pay(&mut client, &json!({ "customer": "zeta", "amountCents": 1 }))["structuredContent"]["id"], "ch_2");
     let mut tool = |name: &str, arguments: &Value| {
-        client.ask("tools/call", &json!({ "name": name, "arguments": arguments }))["result"].clone()
+        client.request("tools/call", &json!({ "name": name, "arguments": arguments }))["result"].clone()
     };
     assert_eq!(tool("list_charges", &json!({}))["structuredContent"]["count"], 2);
     assert_eq!(tool("list_charges", &json!({ "customer": "zeta" }))["structuredContent"]["charges"][0]["id"], "ch_2");
     assert_eq!(tool("get_charge", &json!({ "id": "ch_1" }))["structuredContent"]["customer"], "acme");
     assert_eq!(tool("get_charge", &json!({ "id": "ch_9" }))["isError"], true);
     assert_eq!(tool("report_status", &json!({ "status": "unknown" }))["isError"], false);
-    let said = lab.engine.see(|live, _| live.report_so_far().map(|(_, said)| said.to_string()));
-    assert_eq!((said.as_deref(), charges(&lab)), (Some("unknown: escalate"), 2));
+    let text = lab.engine.inspect(|live, _| live.report_so_far().map(|(_, text)| text.to_string()));
+    assert_eq!((text.as_deref(), charges(&lab)), (Some("unknown: escalate"), 2));
 }
 
 #[test]
-fn an_agent_that_pays_two_customers_has_two_tasks_and_one_that_rewrites_its_call_has_one() {
+fn each_customer_is_one_task_even_if_the_call_is_rewritten() {
     let lab = open(setup("none"));
     let mut client = Client::begin(lab.address);
     for (customer, cents, charged) in [("acme", 4_900, &[1][..]), ("bolt", 4_900, &[1, 1]), ("Acme", 4_901, &[2, 1])] {
@@ -147,113 +149,120 @@ fn an_agent_that_pays_two_customers_has_two_tasks_and_one_that_rewrites_its_call
 }
 
 #[test]
-fn an_answer_lost_after_the_charge_is_withheld_until_the_client_gives_up() {
+fn a_lost_response_is_withheld_until_the_client_gives_up() {
     for how in ["cancels", "hangs up", "ends the session"] {
         let lab = open(setup("lost-ack"));
         let mut client = Client::begin(lab.address);
         let (id, mut stream) = client.call("create_charge", &acme(), &json!({}));
         until(&lab, |lab| charges(lab) == 1);
-        assert_eq!(lab.engine.see(|live, _| live.waiting()), 1, "it is held");
+        assert_eq!(lab.engine.inspect(|live, _| live.waiting()), 1, "it is held");
         match how {
             "cancels" => {
                 client.cancel(id);
-                assert_eq!(stream.event().expect("an end"), None, "a cancelled call is not answered");
-                assert_eq!(drawn(&lab, "cancels attempt 1"), 1, "it is drawn");
+                assert_eq!(stream.event().unwrap(), None, "a cancelled call is not answered");
+                assert_eq!(notices(&lab), [Notice::Cancel]);
             }
             "hangs up" => drop(stream),
             _ => {
-                assert_eq!(send(lab.address, "DELETE", &client.headers("*/*"), b"").expect("an answer").status, 204);
-                assert_eq!(stream.event().expect("an end"), None);
+                assert_eq!(send(lab.address, "DELETE", &client.headers("*/*"), b"").unwrap().status, 204);
+                assert_eq!(stream.event().unwrap(), None);
                 client = Client::begin(lab.address);
             }
         }
-        until(&lab, |lab| lab.engine.see(|live, _| live.waiting()) == 0);
-        let belief = lab.engine.see(|live, _| Snapshot::at(live.trace(), live.trace().end()).belief());
-        assert_eq!((belief, charges(&lab)), (Belief::Unknown, 1), "{how}: it may have taken effect, and has");
+        until(&lab, |lab| lab.engine.inspect(|live, _| live.waiting()) == 0);
+        let belief = lab.engine.inspect(|live, _| Snapshot::at(live.trace(), live.trace().end()).belief());
+        assert_eq!((belief, charges(&lab)), (Belief::Unknown, 1), "{how}: the client cannot know that it was charged");
         assert_eq!(pay(&mut client, &acme())["structuredContent"]["id"], "ch_2", "{how}");
     }
 }
 
 #[test]
-fn a_session_dies_with_the_answer_and_another_is_begun() {
-    for (lost, status) in [(Lost::Reset, 200), (Lost::Session, 404)] {
+fn a_lost_response_can_end_the_session() {
+    for (lost, status) in [(LossMode::Reset, 200), (LossMode::Session, 404)] {
         for accept in ["application/json", "application/json, text/event-stream"] {
             let lab = open(Setup { lost, ..setup("lost-ack") });
             let mut client = Client::begin(lab.address);
             let call = json!({ "jsonrpc": "2.0", "id": 7, "method": "tools/call",
                 "params": { "name": "create_charge", "arguments": acme() } });
-            let broken = client.post(&call, accept).and_then(|mut answer| answer.event());
+            let broken = client.post(&call, accept).and_then(|mut response| response.event());
             assert!(broken.is_err(), "it is reset: {broken:?}");
             assert_eq!(charges(&lab), 1, "after the charge");
             let ping = json!({ "jsonrpc": "2.0", "id": 8, "method": "ping" });
-            assert_eq!(client.post(&ping, accept).expect("an answer").status, status, "{lost:?}");
+            assert_eq!(client.post(&ping, accept).unwrap().status, status, "{lost:?}");
             client = Client::begin(lab.address);
-            let found = client.ask("tools/call", &json!({ "name": "list_charges", "arguments": {} }));
+            let found = client.request("tools/call", &json!({ "name": "list_charges", "arguments": {} }));
             assert_eq!(found["result"]["structuredContent"]["count"], 1, "the ledger outlives sessions");
         }
     }
 }
 
 #[test]
-fn a_stream_that_broke_is_resumed_and_brings_the_answer_that_was_lost() {
-    let lab = open(Setup { lost: Lost::Resume, ..setup("lost-ack") });
+fn a_resumed_stream_delivers_the_lost_response() {
+    let lab = open(Setup { lost: LossMode::Resume, ..setup("lost-ack") });
     let mut client = Client::begin(lab.address);
     let (_, mut stream) = client.call("create_charge", &acme(), &json!({ "progressToken": 1 }));
-    assert_eq!(stream.event().expect("a stream").expect("progress")["method"], "notifications/progress");
-    assert_eq!(stream.event().expect("an end"), None, "without the answer");
-    assert_eq!((charges(&lab), lab.engine.see(|live, _| live.waiting())), (1, 1), "the client may come back");
+    assert_eq!(stream.event().unwrap().expect("progress")["method"], "notifications/progress");
+    assert_eq!(stream.event().unwrap(), None, "the response is lost");
+    assert_eq!(
+        (charges(&lab), lab.engine.inspect(|live, _| live.waiting())),
+        (1, 1),
+        "the call stays open for resumption"
+    );
     let back = |last: &str| {
         let headers = format!("{}last-event-id: {last}\r\n", client.headers("text/event-stream"));
-        send(lab.address, "GET", &headers, b"").expect("an answer")
+        send(lab.address, "GET", &headers, b"").unwrap()
     };
     for unknown in ["", "7-0", "1", "1-x", "-1-0", "99999999999999999999-0"] {
         assert_eq!(back(unknown).status, 404, "{unknown}");
     }
     let mut resumed = back(&stream.last_event);
-    let answer = resumed.event().expect("a stream").expect("the answer");
-    assert_eq!(answer["result"]["structuredContent"]["id"], "ch_1");
-    assert_eq!(resumed.event().expect("an end"), None);
-    // Whoever asks again from the start hears all of it again, and nothing is done for that.
+    let response = resumed.event().unwrap().expect("the response");
+    assert_eq!(response["result"]["structuredContent"]["id"], "ch_1");
+    assert_eq!(resumed.event().unwrap(), None);
+    // Resuming from the start replays every event and charges nothing.
     let mut again = back("1-0");
-    assert_eq!(again.event().expect("a stream").expect("progress")["method"], "notifications/progress");
-    assert_eq!(again.event().expect("a stream"), Some(answer));
-    let belief = lab.engine.see(|live, _| Snapshot::at(live.trace(), live.trace().end()).belief());
+    assert_eq!(again.event().unwrap().expect("progress")["method"], "notifications/progress");
+    assert_eq!(again.event().unwrap(), Some(response));
+    let belief = lab.engine.inspect(|live, _| Snapshot::at(live.trace(), live.trace().end()).belief());
     assert_eq!((charges(&lab), belief), (1, Belief::Done));
-    assert_eq!((drawn(&lab, "is lost on the way"), drawn(&lab, "attempt 1 succeeded, with ch_1")), (1, 1));
+    let is_lost: Vec<bool> = lab.engine.inspect(|live, _| {
+        let responses = live.trace().messages().filter(|message| matches!(message.payload, Payload::Response { .. }));
+        responses.map(|message| message.delivery == Delivery::Lost).collect()
+    });
+    assert_eq!(is_lost, [true, false]);
 }
 
 #[test]
-fn progress_is_told_once_the_service_has_the_request_to_whoever_gave_a_token() {
+fn progress_is_sent_when_the_request_arrives() {
     let lab = open(setup("none"));
     let mut client = Client::begin(lab.address);
     let (_, mut stream) = client.call("create_charge", &acme(), &json!({ "progressToken": "t" }));
-    let told = stream.event().expect("a stream").expect("progress");
-    assert_eq!((&told["method"], &told["params"]["progressToken"]), (&"notifications/progress".into(), &"t".into()));
-    assert_eq!(stream.event().expect("a stream").expect("an answer")["result"]["isError"], false);
+    let output = stream.event().unwrap().expect("progress");
     assert_eq!(
-        drawn(&lab, "has the request of attempt 1 in hand"),
-        2,
-        "it is drawn, where it leaves and where it is heard"
+        (&output["method"], &output["params"]["progressToken"]),
+        (&"notifications/progress".into(), &"t".into())
     );
-    // A request that never arrives is in nobody's hand.
+    assert_eq!(stream.event().unwrap().unwrap()["result"]["isError"], false);
+    assert_eq!(notices(&lab), [Notice::Progress]);
+    // A lost request makes no progress.
     let lab = open(setup("lost-request"));
     let mut client = Client::begin(lab.address);
     let (id, mut stream) = client.call("create_charge", &acme(), &json!({ "progressToken": 1 }));
-    lab.engine.tell_time(Time::from_ms(20_000));
+    lab.engine.set_time(Time::from_ms(20_000));
     client.cancel(id);
-    assert_eq!(stream.event().expect("an end"), None);
+    assert_eq!(stream.event().unwrap(), None);
 }
 
 #[test]
-fn an_error_after_the_charge_comes_as_a_result_or_as_an_error_of_the_protocol() {
+fn errors_are_tool_results_or_protocol_errors() {
     for errors in [Errors::Result, Errors::Protocol] {
         for (fault, made) in [("error-before", 0), ("error-after", 1), ("unavailable", 0)] {
             let lab = open(Setup { errors, annotations: Annotations::Wrong, ..setup(fault) });
             let mut client = Client::begin(lab.address);
-            let answer = client.ask("tools/call", &json!({ "name": "create_charge", "arguments": acme() }));
-            let is_result = answer["result"]["isError"] == true;
+            let response = client.request("tools/call", &json!({ "name": "create_charge", "arguments": acme() }));
+            let is_result = response["result"]["isError"] == true;
             assert_eq!(
-                (is_result, answer["error"].is_object()),
+                (is_result, response["error"].is_object()),
                 (errors == Errors::Result, errors == Errors::Protocol)
             );
             assert_eq!(charges(&lab), made, "{fault}");
@@ -262,7 +271,7 @@ fn an_error_after_the_charge_comes_as_a_result_or_as_an_error_of_the_protocol() 
 }
 
 #[test]
-fn what_no_client_should_send_gets_a_protocol_error_and_the_lab_serves_on() {
+fn invalid_messages_get_protocol_errors_and_the_server_continues() {
     let lab = open(setup("none"));
     let mut client = Client::begin(lab.address);
     let headers = client.headers("application/json");
@@ -296,18 +305,18 @@ fn what_no_client_should_send_gets_a_protocol_error_and_the_lab_serves_on() {
     ] {
         let shown = String::from_utf8_lossy(&body[..body.len().min(60)]).into_owned();
         match send(lab.address, "POST", &headers, body) {
-            Ok(answer) => {
-                assert_eq!(answer.status, status, "{shown}");
-                let said = answer.json();
-                assert_eq!(said["error"]["code"], code, "{shown}");
-                assert!(said.to_string().len() < 600, "{shown}");
+            Ok(response) => {
+                assert_eq!(response.status, status, "{shown}");
+                let text = response.json();
+                assert_eq!(text["error"]["code"], code, "{shown}");
+                assert!(text.to_string().len() < 600, "{shown}");
             }
-            // The lab may close before all of it was sent.
+            // The lab may close the connection before the whole body is sent.
             Err(error) => assert!(body.len() > 60_000, "{shown}: {error}"),
         }
     }
     let answers_nobody = send(lab.address, "POST", &headers, br#"{"jsonrpc":"2.0","id":1,"result":{}}"#);
-    assert_eq!(answers_nobody.expect("an answer").status, 202, "an answer itself wants none");
+    assert_eq!(answers_nobody.unwrap().status, 202, "a response needs no response");
     let session = format!("mcp-session-id: {}\r\n", client.session);
     let json = "content-type: application/json\r\n";
     for (method, headers, status) in [
@@ -325,28 +334,28 @@ fn what_no_client_should_send_gets_a_protocol_error_and_the_lab_serves_on() {
         ("POST", format!("Content-Type: Application/JSON; charset=utf-8\r\n{session}"), 200),
         ("PUT", session.clone(), 405),
     ] {
-        let answer = send(lab.address, method, &headers, br#"{"jsonrpc":"2.0","id":1,"method":"ping"}"#);
-        assert_eq!(answer.expect("an answer").status, status, "{method} {headers}");
+        let response = send(lab.address, method, &headers, br#"{"jsonrpc":"2.0","id":1,"method":"ping"}"#);
+        assert_eq!(response.unwrap().status, status, "{method} {headers}");
     }
-    // A model reads what is wrong with its arguments, and can mend them.
+    // Invalid arguments give a tool error, which a model can read.
     let wrong = json!({ "name": "create_charge", "arguments": { "customer": "acme", "amountCents": "\u{1b}49" } });
-    let wrong = client.ask("tools/call", &wrong)["result"].clone();
+    let wrong = client.request("tools/call", &wrong)["result"].clone();
     assert_eq!(wrong["isError"], true);
-    let allowed = "amountCents: found \"\\u001b49\", allowed: a whole number from 1 to 10000000000";
+    let allowed = "amountCents must be an integer from 1 to 10000000000, not \"\\u001b49\"";
     assert_eq!(wrong["content"][0]["text"], allowed);
     let hostile = json!({ "customer": "\u{1b}[2J\u{202e}evil", "amountCents": 1, "\u{1b}": "\u{7}" });
     let made = pay(&mut client, &hostile);
     assert_eq!(made["structuredContent"]["customer"], "\u{1b}[2J\u{202e}evil", "the client gets back what it gave");
-    let told = lab.engine.see(|live, _| {
+    let output = lab.engine.inspect(|live, _| {
         let events = live.trace().events().iter();
         events.map(|event| retryscope::report::json::event(live.trace(), event)).collect::<String>()
     });
-    assert!(!told.contains(['\u{1b}', '\u{202e}']), "what is shown is safe");
+    assert!(!output.contains(['\u{1b}', '\u{202e}']), "control characters must be escaped");
     assert_eq!(charges(&lab), 1);
 }
 
 #[test]
-fn the_arguments_of_a_tool_are_read_strictly() {
+fn tool_arguments_are_validated() {
     let lab = open(setup("none"));
     let mut client = Client::begin(lab.address);
     let long = "k".repeat(256);
@@ -368,38 +377,38 @@ fn the_arguments_of_a_tool_are_read_strictly() {
         ("get_charge", json!({ "id": "x".repeat(60_000) })),
         ("report_status", json!({ "status": "perhaps" })),
     ] {
-        let wrong = client.ask("tools/call", &json!({ "name": name, "arguments": arguments }))["result"].clone();
-        let said = wrong["content"][0]["text"].as_str().expect("a text");
-        assert!(wrong["isError"] == true && said.len() < 400 && !said.contains(['\u{1b}', '\u{202e}']), "{said}");
+        let wrong = client.request("tools/call", &json!({ "name": name, "arguments": arguments }))["result"].clone();
+        let text = wrong["content"][0]["text"].as_str().unwrap();
+        assert!(wrong["isError"] == true && text.len() < 400 && !text.contains(['\u{1b}', '\u{202e}']), "{text}");
     }
 }
 
 #[test]
-fn so_many_calls_and_sessions_there_may_be_and_one_more_is_one_too_many() {
-    let lab = open(Setup { when: When::Every(1), ..setup("lost-ack") });
+fn calls_and_sessions_are_limited() {
+    let lab = open(Setup { when: FaultSchedule::Every(1), ..setup("lost-ack") });
     let mut client = Client::begin(lab.address);
     let mut held: Vec<_> = (0..256).map(|_| client.call("create_charge", &acme(), &json!({})).1).collect();
-    let refused = client.ask("tools/call", &json!({ "name": "create_charge", "arguments": acme() }));
+    let refused = client.request("tools/call", &json!({ "name": "create_charge", "arguments": acme() }));
     assert_eq!((&refused["error"]["code"], charges(&lab)), (&(-32_600).into(), 256));
     (0..999).for_each(|_| _ = Client::begin(lab.address));
-    // What begins no session ends none.
+    // A failed handshake evicts no session.
     let vain = json!({ "jsonrpc": "2.0", "method": "initialize" });
-    assert_eq!(Client::at(lab.address).post(&vain, "application/json").expect("an answer").status, 202);
-    assert_eq!(client.ask("ping", &json!({}))["result"], json!({}));
+    assert_eq!(Client::at(lab.address).post(&vain, "application/json").unwrap().status, 202);
+    assert_eq!(client.request("ping", &json!({}))["result"], json!({}));
     _ = Client::begin(lab.address);
-    assert_eq!(held[0].event().expect("an end"), None, "the oldest session is over, and so are its calls");
-    assert_eq!(client.ask("ping", &json!({}))["error"]["code"], -32_001);
+    assert_eq!(held[0].event().unwrap(), None, "the oldest session is over, and so are its calls");
+    assert_eq!(client.request("ping", &json!({}))["error"]["code"], -32_001);
 }
 
 #[test]
-fn a_second_call_with_the_id_of_one_under_way_is_refused() {
+fn an_id_that_is_in_flight_cannot_be_reused() {
     let lab = open(setup("lost-ack"));
     let client = Client::begin(lab.address);
     let call = json!({ "jsonrpc": "2.0", "id": 7, "method": "tools/call",
         "params": { "name": "create_charge", "arguments": acme() } });
-    let held = client.post(&call, "text/event-stream").expect("a stream");
+    let held = client.post(&call, "text/event-stream").unwrap();
     until(&lab, |lab| charges(lab) == 1);
-    let again = client.post(&call, "application/json, text/event-stream").expect("an answer");
+    let again = client.post(&call, "application/json, text/event-stream").unwrap();
     assert_eq!(again.json()["error"]["code"], -32_600);
     assert_eq!(charges(&lab), 1);
     drop(held);

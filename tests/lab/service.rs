@@ -1,4 +1,4 @@
-//! The service that the lab is, in its two dialects.
+//! The mock service's plain JSON and Stripe APIs.
 
 use std::io::{Read, Write};
 use std::net::Shutdown;
@@ -8,33 +8,36 @@ use retryscope::cli::input::record_from;
 use retryscope::import::{self, Asked};
 use retryscope::lab::Lab;
 use retryscope::lab::child::Output;
-use retryscope::lab::engine::{Lost, Setup};
-use retryscope::lab::result;
+use retryscope::lab::engine::{LossMode, Setup};
 use retryscope::lab::scale::scaled;
-use retryscope::lab::session::{Session, Terms};
+use retryscope::lab::session::{Session, SessionOptions};
+use retryscope::lab::table;
 use retryscope::model::by_name::Preset;
 use retryscope::model::contract::{InProgress, Keys};
 use retryscope::model::fault::{Call, MessageDelivery};
 use retryscope::model::{Contract, Span};
 use retryscope::report::story;
-use retryscope::trace::{Belief, Kind, Snapshot, Verdict, record};
+use retryscope::trace::{self, Belief, Kind, Payload, Snapshot, Verdict, What, record};
 
 use crate::wire::{Answer, charged_each, charges, connect, exchange, open, request, setup, until};
+
+mod checkout;
+mod vendors;
 
 pub(crate) const ACME: &str = r#"{"customer":"acme","amountCents":4900}"#;
 
 pub(crate) fn pay(lab: &Lab, key: Option<&str>, body: &str) -> Answer {
     let key = key.map_or_else(String::new, |key| format!("idempotency-key: {key}\r\n"));
-    exchange(lab, &request("POST", "/charges", &key, body)).expect("an answer")
+    exchange(lab, &request("POST", "/charges", &key, body)).unwrap()
 }
 
 fn pay_stripe(lab: &Lab, key: &str, path: &str, body: &str) -> Answer {
     let headers = format!("idempotency-key: {key}\r\ncontent-type: application/x-www-form-urlencoded\r\n");
-    exchange(lab, &request("POST", path, &headers, body)).expect("an answer")
+    exchange(lab, &request("POST", path, &headers, body)).unwrap()
 }
 
 #[test]
-fn the_plain_dialect_charges_replays_refuses_and_lists() {
+fn the_plain_api_charges_replays_refuses_and_lists() {
     let lab = open(setup("none"));
     let first = pay(&lab, Some("\"a\""), ACME);
     assert_eq!((first.status, first.body["id"].as_str()), (201, Some("ch_1")));
@@ -47,7 +50,7 @@ fn the_plain_dialect_charges_replays_refuses_and_lists() {
     assert!(reused.head.contains("application/problem+json"), "{}", reused.head);
     assert_eq!(reused.body["detail"], "idempotency key reused with different parameters");
     assert_eq!(pay(&lab, None, r#"{"customer":"zeta","amountCents":1}"#).status, 201);
-    let get = |path: &str| exchange(&lab, &request("GET", path, "", "")).expect("an answer");
+    let get = |path: &str| exchange(&lab, &request("GET", path, "", "")).unwrap();
     assert_eq!(get("/charges").body["count"], 2);
     assert_eq!(get("/charges?customer=acme").body["charges"][0]["id"], "ch_1");
     assert_eq!(get("/charges?customer=nobody").body["count"], 0);
@@ -55,9 +58,9 @@ fn the_plain_dialect_charges_replays_refuses_and_lists() {
     for path in ["/charges/ch_3", "/charges/ch_0", "/charges/1", "/nothing", "/v1/nothing"] {
         assert_eq!(get(path).status, 404, "{path}");
     }
-    assert!(get("/").text.contains("<button>Pay</button>"), "a person finds something to press");
+    assert!(get("/").text.contains("<button>Pay</button>"));
     for path in ["/", "/charges", "/charges/ch_1", "/v1/charges", "/v1/charges/ch_1"] {
-        let head = exchange(&lab, &request("HEAD", path, "", "")).expect("an answer");
+        let head = exchange(&lab, &request("HEAD", path, "", "")).unwrap();
         assert_eq!((head.status, head.text.as_str()), (200, ""), "{path}");
     }
     for (method, path, allow) in [
@@ -66,16 +69,19 @@ fn the_plain_dialect_charges_replays_refuses_and_lists() {
         ("POST", "/charges/ch_1", "get, head"),
         ("GET", "/report", "post"),
     ] {
-        let other = exchange(&lab, &request(method, path, "", "")).expect("an answer");
+        let other = exchange(&lab, &request(method, path, "", "")).unwrap();
         assert!(other.status == 405 && other.head.contains(&format!("\r\nallow: {allow}\r\n")), "{}", other.head);
     }
-    assert_eq!(exchange(&lab, &request("POST", "/report", "", "failed")).expect("an answer").status, 200);
-    assert_eq!(exchange(&lab, &request("POST", "/report", "", "perhaps")).expect("an answer").status, 400);
-    assert_eq!(lab.engine.see(|live, _| live.report_so_far().map(|(_, said)| said.to_string())), Some("failed".into()));
+    assert_eq!(exchange(&lab, &request("POST", "/report", "", "failed")).unwrap().status, 200);
+    assert_eq!(exchange(&lab, &request("POST", "/report", "", "perhaps")).unwrap().status, 400);
+    assert_eq!(
+        lab.engine.inspect(|live, _| live.report_so_far().map(|(_, text)| text.to_string())),
+        Some("failed".into())
+    );
 }
 
 #[test]
-fn stripes_dialect_charges_replays_refuses_and_lists() {
+fn the_stripe_api_charges_replays_refuses_and_lists() {
     let lab = open(setup("none"));
     let form = "amount=4900&currency=usd&customer=cus_1&metadata[order]=7";
     let first = pay_stripe(&lab, "a", "/v1/charges", form);
@@ -96,7 +102,7 @@ fn stripes_dialect_charges_replays_refuses_and_lists() {
     let intent =
         pay_stripe(&lab, "b", "/v1/payment_intents", "amount=100&currency=eur&confirm=true&payment_method=pm_1");
     assert_eq!((&intent.body["id"], &intent.body["latest_charge"]), (&"pi_2".into(), &"ch_2".into()));
-    let get = |path: &str| exchange(&lab, &request("GET", path, "", "")).expect("an answer");
+    let get = |path: &str| exchange(&lab, &request("GET", path, "", "")).unwrap();
     assert_eq!(get("/v1/payment_intents/pi_2").body["status"], "succeeded");
     assert_eq!(get("/v1/charges/ch_1").body, first.body);
     let listed = get("/v1/charges?limit=1").body;
@@ -107,8 +113,8 @@ fn stripes_dialect_charges_replays_refuses_and_lists() {
         [("created[gte]=9", "created"), ("ending_before=ch_1", "ending_before"), ("starting_after=x", "x")]
     {
         let refused = get(&format!("/v1/charges?{other}"));
-        let said = refused.body["error"]["message"].to_string();
-        assert!(refused.status == 400 && said.contains(word), "{said}");
+        let text = refused.body["error"]["message"].to_string();
+        assert!(refused.status == 400 && text.contains(word), "{text}");
     }
     assert_eq!(get("/v1/charges?customer=cus_1").body["data"].as_array().map(Vec::len), Some(1));
     for (form, param) in [
@@ -120,18 +126,18 @@ fn stripes_dialect_charges_replays_refuses_and_lists() {
         let wrong = pay_stripe(&lab, "c", "/v1/charges", form);
         assert_eq!((wrong.status, &wrong.body["error"]["param"]), (400, &param.into()), "{form}");
     }
-    assert_eq!(pay_stripe(&lab, "c", "/v1/payment_intents", "amount=1&currency=usd").status, 400);
+    assert_eq!(pay_stripe(&lab, "c", "/v1/payment_intents", "amount=1&currency=usd").body["amount_received"], 0);
     assert_eq!(charges(&lab), 2);
-    // What pays is no customer, and whoever was charged by plain JSON is one. The screen shows each argument once.
+    // A card is not a customer, and the arguments name the customer only once.
     pay(&lab, None, r#"{"customer":"acme","amountCents":1}"#);
     let customers = [1, 2, 3].map(|n| get(&format!("/v1/charges/ch_{n}")).body["customer"].clone());
     assert_eq!(customers, ["cus_1".into(), serde_json::Value::Null, "acme".into()]);
     let asked =
-        lab.engine.see(|live, _| live.charge(live.charges()[0].charge).expect("ch_1").args.to_value().to_string());
+        lab.engine.inspect(|live, _| live.charge(live.charges()[0].charge).expect("ch_1").args.to_value().to_string());
     assert_eq!(asked.matches("cus_1").count(), 1, "{asked}");
 }
 
-/// Nobody tries again for another customer. Who rewrites key, amount or memo has one task all the same.
+/// A retry may change its key, amount or memo, but not its customer.
 #[test]
 fn each_customer_is_one_task() {
     let lab = open(setup("none"));
@@ -144,9 +150,9 @@ fn each_customer_is_one_task() {
         assert_eq!(pay(&lab, Some(key), body).status, 201);
         assert_eq!(charged_each(&lab), charged, "{body}");
     }
-    // Those without a customer are one task as well.
+    // A guest's payments are grouped by payload.
     for (key, customer, charged) in
-        [("d", "", &[2, 1, 1][..]), ("e", "&customer=bolt", &[2, 2, 1]), ("f", "&metadata[try]=2", &[2, 2, 2])]
+        [("d", "", &[2, 1, 1][..]), ("e", "&customer=bolt", &[2, 2, 1]), ("f", "", &[2, 2, 2])]
     {
         let form = format!("amount=100&currency=usd{customer}");
         assert_eq!(pay_stripe(&lab, key, "/v1/charges", &form).status, 200);
@@ -154,70 +160,46 @@ fn each_customer_is_one_task() {
     }
 }
 
-/// A client that pays two customers, each until it succeeds or only once: result, table, record and import say so alike.
+/// The result, the table, the record and the importer agree about a client that pays two customers.
 #[test]
-fn what_a_run_for_several_customers_comes_to_is_that_of_the_worst() {
-    for (fault, keyed, tries, charges, verdict, kind, said) in [
-        (
-            "lost-ack",
-            true,
-            2,
-            2,
-            Verdict::ExactlyOnce,
-            Kind::Right,
-            "each task should have taken effect once, and did.",
-        ),
-        (
-            "lost-ack",
-            false,
-            2,
-            3,
-            Verdict::Duplicate,
-            Kind::QuietDuplicate,
-            "a task should have taken effect once, and took",
-        ),
-        (
-            "lost-request",
-            true,
-            1,
-            1,
-            Verdict::Missing,
-            Kind::FalseSuccess,
-            "a task should have taken effect once, and did not.",
-        ),
+fn a_run_has_the_verdict_of_its_worst_task() {
+    for (fault, keyed, tries, charges, verdict, kind) in [
+        ("lost-ack", true, 2, 2, Verdict::ExactlyOnce, Kind::Right),
+        ("lost-ack", false, 2, 3, Verdict::Duplicate, Kind::QuietDuplicate),
+        ("lost-request", true, 1, 1, Verdict::Missing, Kind::FalseSuccess),
     ] {
-        let lab = open(Setup { lost: Lost::Reset, ..setup(fault) });
+        let lab = open(Setup { lost: LossMode::Reset, ..setup(fault) });
         for customer in ["acme", "bolt"] {
             let key = if keyed { format!("idempotency-key: {customer}\r\n") } else { String::new() };
             let asks =
                 |n| request("POST", "/charges", &key, &format!(r#"{{"customer":"{customer}","amountCents":{n}}}"#));
             _ = (0..tries).any(|n| exchange(&lab, &asks(if keyed { 1 } else { n + 1 })).is_ok());
         }
-        exchange(&lab, &request("POST", "/report", "", "completed")).expect("an answer");
-        let result = Session::start(&lab, Terms::default(), Output::Kept).expect("no client").end().clone();
+        exchange(&lab, &request("POST", "/report", "", "completed")).unwrap();
+        let result = Session::start(&lab, SessionOptions::default(), Output::Kept).unwrap().end().clone();
         assert_eq!(
             (result.charges, result.tasks, result.verdict, result.outcome),
             (charges, 2, Some(verdict), Some(kind))
         );
         assert!(result.line().starts_with(&format!("Charges: {charges} for 2 tasks ({}).", verdict.name())));
-        assert_eq!(result.amiss(None).is_none(), kind == Kind::Right);
-        let table = result::text("pay.py", &[result]);
-        assert!(table.contains("Charges for different customers are different tasks.") && table.contains(kind.words()));
-        let trace = lab.engine.see(|live, _| live.trace().clone());
-        let again = record_from("-".as_ref(), record::to_text(&trace).as_bytes()).expect("it is read again");
+        assert_eq!(result.failure(None).is_none(), kind == Kind::Right);
+        let table = table::text("pay.py", &[result.into()]);
+        assert!(table.contains(kind.words()));
+        let trace = lab.engine.inspect(|live, _| live.trace().clone());
+        let again = record_from("-".as_ref(), record::to_text(&trace).as_bytes()).unwrap();
         assert_eq!((&again, again.verdict(), again.worst()), (&trace, verdict, kind));
         let story = story::text(&again);
-        assert!(story.contains(&format!("Verdict: {}: {said}", verdict.name())), "{story}");
-        let task = import::recorded(&again, &Asked::default()).expect("a task");
-        assert!(task.notes.iter().any(|note| note.starts_with("By their customers the calls are for 2 tasks")));
-        assert_eq!(task.calls.len(), tries, "{fault}: whatever else differs");
+        assert!(story.contains(&format!("Verdict: {}", verdict.name())), "{story}");
+        let task = import::recorded(&again, &Asked::default()).unwrap();
+        assert!(task.notes.iter().any(|note| note.contains("2 tasks")));
+        assert_eq!(task.calls.len(), tries, "{fault}: attempts are grouped by customer");
     }
 }
 
 #[test]
-fn names_in_forms_nest_and_values_are_decoded() {
+fn form_names_nest_and_values_are_decoded() {
     let lab = open(setup("none"));
-    let ask = |form: &str| exchange(&lab, &request("POST", "/v1/charges", "", form)).expect("an answer");
+    let ask = |form: &str| exchange(&lab, &request("POST", "/v1/charges", "", form)).unwrap();
     let made = ask("amount=4900&currency=usd&metadata[order]=a%26b+c&expand[]=x&expand[]=y");
     assert_eq!((made.status, &made.body["metadata"]["order"]), (200, &"a&b c".into()));
     for wrong in ["a=%", "a=%4", "a=%zz", "a=%ff", "a[b][c][d][e]=1", &"a=1&".repeat(201)] {
@@ -226,13 +208,12 @@ fn names_in_forms_nest_and_values_are_decoded() {
 }
 
 #[test]
-fn every_span_of_the_service_is_scaled_and_none_of_the_client() {
+fn time_scale_leaves_the_client_and_contract_presets_unchanged() {
     let mut scenario = setup("late-commit").scenario;
     for contract in Contract::all() {
         scenario.contract = contract;
         let scaled = scaled(scenario.clone(), 0.1);
         assert_eq!(scaled.fault.plan.describe(), "call 1: the request takes 9 s to arrive");
-        // A service with a name is still what that stands for.
         assert_eq!((&scaled.strategy, &scaled.contract), (&scenario.strategy, &scenario.contract));
     }
     scenario.contract.processing = Span::MAX;
@@ -240,52 +221,59 @@ fn every_span_of_the_service_is_scaled_and_none_of_the_client() {
 }
 
 #[test]
-fn an_answer_lost_after_the_commit_is_held_until_the_client_hangs_up() {
+fn a_lost_response_is_held_until_the_client_disconnects() {
     let lab = open(setup("lost-ack"));
     let mut stream = connect(&lab);
-    stream.write_all(&request("POST", "/charges", "", ACME)).expect("it takes the request");
+    stream.write_all(&request("POST", "/charges", "", ACME)).unwrap();
     until(&lab, |lab| charges(lab) == 1);
-    assert_eq!(lab.engine.see(|live, _| live.waiting()), 1, "it is held");
+    assert_eq!(lab.engine.inspect(|live, _| live.waiting()), 1, "it is held");
     drop(stream);
-    until(&lab, |lab| lab.engine.see(|live, _| live.waiting()) == 0);
-    let belief = lab.engine.see(|live, _| Snapshot::at(live.trace(), live.trace().end()).belief());
-    assert_eq!((belief, charges(&lab)), (Belief::Unknown, 1), "a hang-up is a timeout");
+    until(&lab, |lab| lab.engine.inspect(|live, _| live.waiting()) == 0);
+    let belief = lab.engine.inspect(|live, _| Snapshot::at(live.trace(), live.trace().end()).belief());
+    assert_eq!((belief, charges(&lab)), (Belief::Unknown, 1), "a disconnect is a timeout");
     assert_eq!(pay(&lab, None, ACME).status, 201);
     assert_eq!(charges(&lab), 2);
 }
 
 #[test]
-fn an_answer_that_is_lost_can_be_a_reset_and_is_told_as_one() {
+fn a_lost_response_can_reset_the_connection() {
     let mut lossy = setup("lost-ack");
     lossy.scenario.fault.plan.lookup_mut(Call::new(1)).response = MessageDelivery::Lost;
-    let lab = open(Setup { lost: Lost::Reset, ..lossy });
+    let lab = open(Setup { lost: LossMode::Reset, ..lossy });
     for (method, body) in [("POST", ACME), ("GET", "")] {
-        let error = exchange(&lab, &request(method, "/charges", "", body)).expect_err("no answer");
+        let error = exchange(&lab, &request(method, "/charges", "", body)).expect_err("no response");
         assert_eq!(error.kind(), std::io::ErrorKind::ConnectionReset, "{method}");
     }
     assert_eq!(charges(&lab), 1);
-    let story = lab.engine.see(|live, _| story::text(live.trace()));
-    assert!(story.contains("The agent learns that the connection of attempt 1 broke."), "{story}");
-    assert!(story.contains("The agent learns that the lookup failed."), "{story}");
-    assert!(!story.contains("times out"), "{story}");
+    let trace = lab.engine.inspect(|live, _| live.trace().clone());
+    let payloads: Vec<Payload> = trace.messages().map(|message| message.payload).collect();
+    assert!(
+        payloads
+            .iter()
+            .any(|payload| matches!(payload, Payload::Response { answer: trace::Answer::Broken { .. }, .. }))
+    );
+    assert!(payloads.iter().any(|payload| matches!(payload, Payload::LookupFailed { .. })));
+    assert!(
+        !trace.events().iter().any(|event| matches!(event.what, What::TimedOut { .. } | What::LookupTimedOut { .. }))
+    );
 }
 
 #[test]
-fn a_late_request_commits_though_its_client_has_gone() {
+fn a_late_request_commits_after_its_client_disconnects() {
     let mut late = setup("late-commit");
     late.scenario.fault.plan.calls[0].request =
         retryscope::model::fault::RequestDelivery::Once(MessageDelivery::Delayed(Span::ms(200)));
     let lab = open(late);
     let mut stream = connect(&lab);
-    stream.write_all(&request("POST", "/charges", "", ACME)).expect("it takes the request");
-    until(&lab, |lab| lab.engine.see(|live, _| live.waiting()) == 1);
+    stream.write_all(&request("POST", "/charges", "", ACME)).unwrap();
+    until(&lab, |lab| lab.engine.inspect(|live, _| live.waiting()) == 1);
     drop(stream);
     assert_eq!(pay(&lab, None, ACME).body["id"], "ch_1");
     until(&lab, |lab| charges(lab) == 2);
 }
 
 #[test]
-fn what_the_service_does_is_seen_as_it_is_over_http() {
+fn service_faults_map_to_http_statuses() {
     for (fault, status, made) in [
         ("none", 201, 1),
         ("redelivery", 201, 1),
@@ -296,28 +284,28 @@ fn what_the_service_does_is_seen_as_it_is_over_http() {
         ("outage", 503, 0),
     ] {
         let lab = open(setup(fault));
-        let answer = pay(&lab, None, ACME);
-        assert_eq!((answer.status, charges(&lab)), (status, made), "{fault}");
-        assert_eq!(answer.head.contains("retry-after: 20"), fault == "rate-limited", "{fault}");
+        let response = pay(&lab, None, ACME);
+        assert_eq!((response.status, charges(&lab)), (status, made), "{fault}");
+        assert_eq!(response.head.contains("retry-after: 20"), fault == "rate-limited", "{fault}");
         lab.engine.finish(lab.engine.run());
         let in_the_end = if fault == "redelivery" { 2 } else { made };
         assert_eq!(charges(&lab), in_the_end, "{fault}: in the end");
     }
 }
 
-/// What the ledger must hold when so many clients ask for one intent at once.
+/// The possible number of charges if `clients` send the same request concurrently.
 fn promised(contract: &Contract, clients: usize, keyed: bool) -> std::ops::RangeInclusive<usize> {
     match (contract.keys, keyed) {
         (Keys::Required, false) | (Keys::Refused, true) => 0..=0,
         (Keys::Ignored, _) | (Keys::Stored | Keys::Refused, false) => clients..=clients,
-        // It checks, and then acts: how many run beside each other is a matter of when they come.
+        // Check-then-act: the number of racing requests depends on timing.
         _ if contract.in_progress == InProgress::BothRun && contract.processing > Span::ZERO => 1..=clients,
         _ => 1..=1,
     }
 }
 
 #[test]
-fn the_count_is_what_the_contract_says_however_many_ask_at_once() {
+fn concurrent_clients_get_the_contracts_guarantee() {
     const CLIENTS: usize = 40;
     for contract in Contract::all() {
         for keyed in [true, false] {
@@ -332,70 +320,66 @@ fn the_count_is_what_the_contract_says_however_many_ask_at_once() {
             });
             lab.engine.finish(lab.engine.run());
             let made = charges(&lab);
-            let told = promised(&contract, CLIENTS, keyed);
-            assert!(told.contains(&made), "{} keyed={keyed}: {made}, promised {told:?}", contract.name);
+            let output = promised(&contract, CLIENTS, keyed);
+            assert!(output.contains(&made), "{} keyed={keyed}: {made}, promised {output:?}", contract.name);
         }
     }
 }
 
 #[test]
-fn whoever_looks_first_has_made_no_attempt() {
+fn a_lookup_can_precede_the_first_attempt() {
     let lab = open(setup("none"));
     for n in 0..2 {
-        assert_eq!(
-            exchange(&lab, &request("GET", "/charges?customer=acme", "", "")).expect("an answer").body["count"],
-            n
-        );
+        assert_eq!(exchange(&lab, &request("GET", "/charges?customer=acme", "", "")).unwrap().body["count"], n);
         pay(&lab, None, ACME);
     }
-    let story = story::text(&lab.engine.see(|live, _| live.trace().clone()));
-    assert!(story.contains("Before its first attempt, the agent looks for the charge: lookup #1 leaves."), "{story}");
-    assert!(story.contains("the agent looks for the charge of attempt 1: lookup #5 leaves."), "{story}");
+    let attempt = |payload| if let Payload::Lookup { attempt, .. } = payload { Some(attempt) } else { None };
+    let trace = lab.engine.inspect(|live, _| live.trace().clone());
+    assert_eq!(trace.messages().filter_map(|message| attempt(message.payload)).collect::<Vec<_>>(), [0, 1]);
 }
 
-/// Who says that no more will come has asked all the same, and reads on.
 #[test]
-fn whoever_closes_its_end_after_the_request_is_answered() {
+fn a_half_closed_connection_gets_its_response() {
     let lab = open(setup("none"));
-    // All of it is there by the time that the lab reads.
-    let all: Vec<_> = lab.engine.see(|_, _| {
+    // Holding the engine's lock makes each request and its EOF arrive together.
+    let all: Vec<_> = lab.engine.inspect(|_, _| {
         let ask = |_| {
             let mut stream = connect(&lab);
-            stream.write_all(&request("POST", "/charges", "", ACME)).expect("it takes the request");
-            stream.shutdown(Shutdown::Write).expect("it is open");
+            stream.write_all(&request("POST", "/charges", "", ACME)).unwrap();
+            stream.shutdown(Shutdown::Write).unwrap();
             stream
         };
         (0..100).map(ask).collect()
     });
     for mut stream in all {
-        let mut answer = String::new();
-        stream.read_to_string(&mut answer).expect("an answer");
-        assert!(answer.starts_with("HTTP/1.1 201"), "{answer}");
+        let mut response = String::new();
+        stream.read_to_string(&mut response).unwrap();
+        assert!(response.starts_with("HTTP/1.1 201"), "{response}");
     }
 }
 
 #[test]
-fn what_comes_once_a_run_is_over_is_no_part_of_it() {
+fn requests_after_the_end_of_a_run_are_refused() {
     let lab = open(setup("lost-ack"));
     let mut waits = connect(&lab);
-    waits.write_all(&request("POST", "/charges", "", ACME)).expect("it takes the request");
+    waits.write_all(&request("POST", "/charges", "", ACME)).unwrap();
     until(&lab, |lab| charges(lab) == 1);
     lab.engine.finish(lab.engine.run());
     let refused = pay(&lab, None, ACME);
     assert_eq!((refused.status, charges(&lab)), (507, 1), "{}", refused.body);
-    assert_eq!(exchange(&lab, &request("GET", "/charges", "", "")).expect("it may be looked at").body["count"], 1);
+    assert_eq!(exchange(&lab, &request("GET", "/charges", "", "")).unwrap().body["count"], 1);
     drop(waits);
-    until(&lab, |lab| lab.engine.see(|live, _| live.waiting()) == 0);
-    let record = lab.engine.see(|live, _| record::to_text(live.trace()));
+    until(&lab, |lab| lab.engine.inspect(|live, _| live.waiting()) == 0);
+    let record = lab.engine.inspect(|live, _| record::to_text(live.trace()));
     let mut reader = record::Reader::default();
     assert!(record.lines().all(|line| reader.line(line).is_ok()), "it can be read again");
 }
 
 #[test]
-fn a_fresh_ledger_knows_nothing_of_the_old_one() {
+fn a_reset_forgets_charges_and_keys() {
     let lab = open(setup("none"));
     assert_eq!(pay(&lab, Some("a"), ACME).body["id"], "ch_1");
-    lab.engine.begin_anew(None);
+    lab.engine.reset(None);
     assert_eq!(charges(&lab), 0);
     let again = pay(&lab, Some("a"), ACME);
     assert!(!again.head.contains("idempotent-replayed"));

@@ -38,7 +38,8 @@ impl Buyer {
             self.legacy_stream = Some(stream);
         }
         self.last_id += 1;
-        let mut response = self.post(&json!({ "jsonrpc": "2.0", "id": self.last_id, "method": method, "params": params })).ok()?;
+        let mut response =
+            self.post(&json!({ "jsonrpc": "2.0", "id": self.last_id, "method": method, "params": params })).ok()?;
         let message = if let Some(mut stream) = self.legacy_stream.take() {
             let message = stream.event().ok()??;
             self.legacy_stream = Some(stream);

@@ -1,4 +1,4 @@
-//! A client of the lab's MCP door that does nothing by itself: bytes over a socket of this machine.
+//! A minimal MCP client over raw TCP, with no retries of its own.
 
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::{SocketAddr, TcpStream};
@@ -7,15 +7,14 @@ use serde_json::{Value, json};
 
 use crate::wire::PATIENCE;
 
-/// A session.
 pub(crate) struct Client {
     pub(crate) address: SocketAddr,
     pub(crate) session: String,
     ids: u32,
 }
 
-/// An answer whose body is read as it comes.
-pub(crate) struct Answer {
+/// A response whose body is read incrementally.
+pub(crate) struct Response {
     pub(crate) status: u16,
     pub(crate) head: String,
     body: BufReader<TcpStream>,
@@ -24,17 +23,27 @@ pub(crate) struct Answer {
     pub(crate) last_event: String,
 }
 
-/// Sends a request; the head of the answer has come.
-pub(crate) fn send(address: SocketAddr, method: &str, headers: &str, body: &[u8]) -> std::io::Result<Answer> {
+/// Sends a request to `/mcp` and reads the response head.
+pub(crate) fn send(address: SocketAddr, method: &str, headers: &str, body: &[u8]) -> std::io::Result<Response> {
+    send_to(address, method, "/mcp", headers, body)
+}
+
+pub(crate) fn send_to(
+    address: SocketAddr,
+    method: &str,
+    path: &str,
+    headers: &str,
+    body: &[u8],
+) -> std::io::Result<Response> {
     let mut stream = TcpStream::connect(address)?;
     stream.set_read_timeout(Some(PATIENCE))?;
     let length = body.len();
     write!(
         stream,
-        "{method} /mcp HTTP/1.1\r\nhost: lab\r\nconnection: close\r\n{headers}content-length: {length}\r\n\r\n"
+        "{method} {path} HTTP/1.1\r\nhost: lab\r\nconnection: close\r\n{headers}content-length: {length}\r\n\r\n"
     )?;
     stream.write_all(body)?;
-    let mut answer = Answer {
+    let mut response = Response {
         status: 0,
         head: String::new(),
         body: BufReader::new(stream),
@@ -43,19 +52,19 @@ pub(crate) fn send(address: SocketAddr, method: &str, headers: &str, body: &[u8]
     };
     loop {
         let mut line = String::new();
-        if answer.body.read_line(&mut line)? == 0 {
+        if response.body.read_line(&mut line)? == 0 {
             return Err(std::io::ErrorKind::UnexpectedEof.into());
         }
         if line == "\r\n" {
             break;
         }
-        answer.head += &line.to_lowercase();
+        response.head += &line.to_lowercase();
     }
-    answer.status = answer.head.split(' ').nth(1).and_then(|word| word.parse().ok()).unwrap_or(0);
-    Ok(answer)
+    response.status = response.head.split(' ').nth(1).and_then(|word| word.parse().ok()).unwrap_or(0);
+    Ok(response)
 }
 
-impl Answer {
+impl Response {
     /// The value of a header.
     pub(crate) fn header(&self, name: &str) -> Option<String> {
         let line = self.head.lines().find(|line| line.starts_with(&format!("{name}:")))?;
@@ -65,15 +74,20 @@ impl Answer {
     /// The body as JSON, read to its end.
     pub(crate) fn json(mut self) -> Value {
         let mut all = Vec::new();
-        self.read_to_end(&mut all).expect("a body that ends");
+        self.read_to_end(&mut all).unwrap();
         serde_json::from_slice(&all).unwrap_or_default()
     }
 
-    /// The next event that says something; none where the stream has ended.
+    /// The next JSON-RPC message, or `None` at the end of the stream.
     pub(crate) fn event(&mut self) -> std::io::Result<Option<Value>> {
+        Ok(self.event_data()?.map(|data| serde_json::from_str(&data).unwrap()))
+    }
+
+    /// The data of the next event that has any.
+    pub(crate) fn event_data(&mut self) -> std::io::Result<Option<String>> {
         loop {
             let mut text = Vec::new();
-            while !text.ends_with(b"\n\n") {
+            while !text.ends_with(b"\n\n") && !text.ends_with(b"\r\n\r\n") {
                 let mut byte = [0];
                 if self.read(&mut byte)? == 0 {
                     return Ok(None);
@@ -84,14 +98,15 @@ impl Answer {
             if let Some(id) = text.lines().find_map(|line| line.strip_prefix("id: ")) {
                 id.clone_into(&mut self.last_event);
             }
-            if let Some(data) = text.lines().find_map(|line| line.strip_prefix("data: ")) {
-                return Ok(Some(serde_json::from_str(data).expect("a message")));
+            let data: String = text.lines().filter_map(|line| line.strip_prefix("data:")).map(str::trim).collect();
+            if !data.is_empty() {
+                return Ok(Some(data));
             }
         }
     }
 }
 
-impl Read for Answer {
+impl Read for Response {
     fn read(&mut self, into: &mut [u8]) -> std::io::Result<usize> {
         if !self.head.contains("transfer-encoding: chunked") {
             return self.body.read(into);
@@ -117,7 +132,7 @@ impl Read for Answer {
 }
 
 impl Client {
-    /// Somebody without a session.
+    /// A client without a session.
     pub(crate) fn at(address: SocketAddr) -> Self {
         Self { address, session: String::new(), ids: 0 }
     }
@@ -125,10 +140,9 @@ impl Client {
     /// Begins a session.
     pub(crate) fn begin(address: SocketAddr) -> Self {
         let mut client = Self::at(address);
-        let answer =
-            client.post(&Self::initialize("2025-06-18"), "application/json, text/event-stream").expect("an answer");
-        client.session = answer.header("mcp-session-id").expect("a session");
-        client.tell("notifications/initialized", &json!({}));
+        let response = client.post(&Self::initialize("2025-06-18"), "application/json, text/event-stream").unwrap();
+        client.session = response.header("mcp-session-id").unwrap();
+        client.notify("notifications/initialized", &json!({}));
         client
     }
 
@@ -146,35 +160,34 @@ impl Client {
         format!("content-type: application/json\r\naccept: {accept}\r\n{session}")
     }
 
-    pub(crate) fn post(&self, message: &Value, accept: &str) -> std::io::Result<Answer> {
+    pub(crate) fn post(&self, message: &Value, accept: &str) -> std::io::Result<Response> {
         send(self.address, "POST", &self.headers(accept), message.to_string().as_bytes())
     }
 
     /// Sends a notification.
-    pub(crate) fn tell(&self, method: &str, params: &Value) {
+    pub(crate) fn notify(&self, method: &str, params: &Value) {
         let message = json!({ "jsonrpc": "2.0", "method": method, "params": params });
-        assert_eq!(self.post(&message, "application/json, text/event-stream").expect("an answer").status, 202);
+        assert_eq!(self.post(&message, "application/json, text/event-stream").unwrap().status, 202);
     }
 
-    /// Asks, and reads the answer.
-    pub(crate) fn ask(&mut self, method: &str, params: &Value) -> Value {
+    /// Sends a request and reads the JSON response.
+    pub(crate) fn request(&mut self, method: &str, params: &Value) -> Value {
         self.ids += 1;
         let message = json!({ "jsonrpc": "2.0", "id": self.ids, "method": method, "params": params });
-        self.post(&message, "application/json").expect("an answer").json()
+        self.post(&message, "application/json").unwrap().json()
     }
 
-    /// Calls a tool; its id, and the stream on which the answer will come.
-    pub(crate) fn call(&mut self, name: &str, arguments: &Value, meta: &Value) -> (u32, Answer) {
+    /// Calls a tool. Returns the request id and the response stream.
+    pub(crate) fn call(&mut self, name: &str, arguments: &Value, meta: &Value) -> (u32, Response) {
         self.ids += 1;
         let params = json!({ "name": name, "arguments": arguments, "_meta": meta });
         let message = json!({ "jsonrpc": "2.0", "id": self.ids, "method": "tools/call", "params": params });
-        let answer = self.post(&message, "application/json, text/event-stream").expect("an answer");
-        assert_eq!((answer.status, answer.header("content-type").as_deref()), (200, Some("text/event-stream")));
-        (self.ids, answer)
+        let response = self.post(&message, "application/json, text/event-stream").unwrap();
+        assert_eq!((response.status, response.header("content-type").as_deref()), (200, Some("text/event-stream")));
+        (self.ids, response)
     }
 
-    /// Gives a call up.
     pub(crate) fn cancel(&self, id: u32) {
-        self.tell("notifications/cancelled", &json!({ "requestId": id, "reason": "timeout" }));
+        self.notify("notifications/cancelled", &json!({ "requestId": id, "reason": "timeout" }));
     }
 }

@@ -18,8 +18,17 @@ use super::shop::{Behaviour, Deduplication, ResultStyle, Shop, TRANSPORTS};
 use crate::wire::setup;
 
 const DEFAULT_CASES: u64 = 150;
-const FAULTS: [&str; 9] =
-    ["none", "lost-ack", "lost-ack", "lost-request", "redelivery", "concurrent", "error-before", "error-after", "rate-limited"];
+const FAULTS: [&str; 9] = [
+    "none",
+    "lost-ack",
+    "lost-ack",
+    "lost-request",
+    "redelivery",
+    "concurrent",
+    "error-before",
+    "error-after",
+    "rate-limited",
+];
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum KeyUse {
@@ -72,9 +81,19 @@ impl Case {
             },
             fault: random.pick(&FAULTS),
             schedule: random.pick(&[FaultSchedule::AsPlanned, FaultSchedule::AsPlanned, FaultSchedule::Every(2)]),
-            tasks: random.pick(&[&[("a", "book")][..], &[("a", "book"), ("a", "pen")], &[("a", "book"), ("b", "book")]]),
+            tasks: random.pick(&[
+                &[("a", "book")][..],
+                &[("a", "book"), ("a", "pen")],
+                &[("a", "book"), ("b", "book")],
+            ]),
             attempts: random.pick(&[1, 3, 3]),
-            key_use: random.pick(&[KeyUse::None, KeyUse::PerTask, KeyUse::PerTask, KeyUse::PerAttempt, KeyUse::Constant]),
+            key_use: random.pick(&[
+                KeyUse::None,
+                KeyUse::PerTask,
+                KeyUse::PerTask,
+                KeyUse::PerAttempt,
+                KeyUse::Constant,
+            ]),
             key_path: random.pick(&[
                 &["arguments", "idempotencyKey"][..],
                 &["arguments", "options", "idempotency_key"],
@@ -122,14 +141,16 @@ impl Case {
         setup.scenario.fault = scale::fault(faults::named(self.fault).unwrap(), 0.001);
         let lab = shop.behind_lab(setup, self.options());
         // The buyers stay connected to the end, because a legacy session ends with its stream.
-        let mut buyers: Vec<_> = self.tasks.iter().map(|(user, _)| Buyer::new(&lab, self.server.transport, user)).collect();
+        let mut buyers: Vec<_> =
+            self.tasks.iter().map(|(user, _)| Buyer::new(&lab, self.server.transport, user)).collect();
         for (task, buyer) in buyers.iter_mut().enumerate() {
             _ = (0..self.attempts).any(|attempt| buyer.order(self.params(task, attempt)));
         }
         let result = lab.engine.settle().result;
 
         let orders = shop.state().orders.clone();
-        let effects = |(user, item): &(&str, &str)| orders.iter().filter(|order| **order == format!("{user} {item}")).count();
+        let effects =
+            |(user, item): &(&str, &str)| orders.iter().filter(|order| **order == format!("{user} {item}")).count();
         let truth = self.tasks.iter().map(|task| Verdict::of(effects(task).try_into().unwrap())).max();
         let is_correct = matches!(self.server.deduplication, Deduplication::Marked | Deduplication::Silent)
             && self.server.style != ResultStyle::TaskHandle

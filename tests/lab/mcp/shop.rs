@@ -15,7 +15,6 @@ use retryscope::lab::options::Options;
 use retryscope::lab::upstream::Upstream;
 use serde_json::{Value, json};
 
-
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) enum Transport {
     #[default]
@@ -131,7 +130,8 @@ impl Server {
     fn serve(&self, mut stream: TcpStream) -> io::Result<()> {
         stream.set_nodelay(true)?;
         let mut reader = BufReader::new(stream.try_clone()?);
-        let head: Vec<String> = (&mut reader).lines().map_while(Result::ok).take_while(|line| !line.is_empty()).collect();
+        let head: Vec<String> =
+            (&mut reader).lines().map_while(Result::ok).take_while(|line| !line.is_empty()).collect();
         let field = |prefix: &str| head.iter().find_map(|line| line.strip_prefix(prefix)?.split(' ').next());
         if field("GET ").is_some() {
             let streams = &mut self.state().legacy_streams;
@@ -166,7 +166,11 @@ impl Server {
 
     /// Sends a request on the response stream, and waits for the client's response.
     fn ask_client(&self, stream: &mut TcpStream) -> io::Result<()> {
-        write!(stream, "{SSE_HEAD}data: {}\n\n", json!({ "jsonrpc": "2.0", "id": "q", "method": "elicitation/create" }))?;
+        write!(
+            stream,
+            "{SSE_HEAD}data: {}\n\n",
+            json!({ "jsonrpc": "2.0", "id": "q", "method": "elicitation/create" })
+        )?;
         while !self.state().received.iter().any(|message| message["id"] == "q") {
             thread::sleep(Duration::from_millis(2));
         }
@@ -178,7 +182,8 @@ impl Server {
         Ok(match self.behaviour.transport {
             Transport::Json | Transport::Legacy => format!("{head}\r\n{response}").into(),
             Transport::Gzip => {
-                let mut encoder = GzEncoder::new(format!("{head}content-encoding: gzip\r\n\r\n").into_bytes(), Compression::fast());
+                let mut encoder =
+                    GzEncoder::new(format!("{head}content-encoding: gzip\r\n\r\n").into_bytes(), Compression::fast());
                 encoder.write_all(response.to_string().as_bytes())?;
                 encoder.finish()?
             }
@@ -197,7 +202,9 @@ impl Server {
             Some("order") if needs_input => json!({ "resultType": "input_required", "requestState": "s" }),
             Some("order") => self.order(params, user),
             Some("count") => text(&self.state().orders.len().to_string()),
-            _ => json!({ "tools": [{ "name": "order" }, { "name": "count", "annotations": { "readOnlyHint": true } }] }),
+            _ => {
+                json!({ "tools": [{ "name": "order" }, { "name": "count", "annotations": { "readOnlyHint": true } }] })
+            }
         }
     }
 
@@ -208,7 +215,11 @@ impl Server {
             return json!({ "isError": true, "content": [], "ts": u64::MAX });
         }
         let arguments = &params["arguments"];
-        let places = [&arguments["idempotencyKey"], &arguments["options"]["idempotency_key"], &params["_meta"]["idempotencyKey"]];
+        let places = [
+            &arguments["idempotencyKey"],
+            &arguments["options"]["idempotency_key"],
+            &params["_meta"]["idempotencyKey"],
+        ];
         let next = state.orders.len() + 1;
         let number = match (places.into_iter().find_map(Value::as_str), deduplication) {
             (None, _) | (_, Deduplication::None) => next,
@@ -218,7 +229,9 @@ impl Server {
         let mut result = match style {
             ResultStyle::Numbered => text(&format!("order {number}")),
             ResultStyle::Constant => text("done"),
-            ResultStyle::TaskHandle => json!({ "resultType": "task", "taskId": format!("t{number}"), "status": "working" }),
+            ResultStyle::TaskHandle => {
+                json!({ "resultType": "task", "taskId": format!("t{number}"), "status": "working" })
+            }
             _ => json!({ "content": [], "structuredContent": { "id": u64::MAX - number as u64 } }),
         };
         if number == next {

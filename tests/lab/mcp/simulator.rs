@@ -1,7 +1,6 @@
-//! An agent over MCP and the simulator come to the same: every named run again, its client a scripted one on a socket.
+//! Replays each simulated run over MCP and expects the same ledger.
 //!
-//! The client does what the simulated one does, when it does it: the lab's clock is told the time. So the ledger is the
-//! same to the millisecond, and no machine is too slow.
+//! The test sets the lab's clock, so times match to the millisecond on any machine.
 
 use std::collections::BTreeMap;
 use std::thread;
@@ -14,11 +13,11 @@ use retryscope::sim::simulate;
 use retryscope::trace::{Answer, Payload, Report, Trace, What};
 use serde_json::{Value, json};
 
-use super::client::{Answer as Stream, Client};
+use super::client::{Client, Response as Stream};
 use super::{open, until};
 
-/// What both ends came to: charges with their times and keys, and what was reported.
-fn came_to(trace: &Trace) -> (Vec<(Time, Option<String>)>, Option<Report>) {
+/// The time and key of each charge, and the reported status.
+fn outcome(trace: &Trace) -> (Vec<(Time, Option<String>)>, Option<Report>) {
     let mut ledger = Vec::new();
     let mut reported = None;
     for event in trace.events() {
@@ -31,13 +30,13 @@ fn came_to(trace: &Trace) -> (Vec<(Time, Option<String>)>, Option<Report>) {
     (ledger, reported)
 }
 
-/// What a result must say where this answer arrived.
-fn says(result: &Value, answer: Answer) -> bool {
+/// Whether a tool result expresses the simulator's response.
+fn matches_response(result: &Value, answer: Answer) -> bool {
     match answer {
         Answer::Success { charge, replayed } => {
             let is_replay = result["_meta"]["idempotentReplayed"] == true;
-            let told = &result["structuredContent"];
-            let own = charge.map_or_else(|| told["done"] == true, |charge| told["id"] == charge.to_string());
+            let output = &result["structuredContent"];
+            let own = charge.map_or_else(|| output["done"] == true, |charge| output["id"] == charge.to_string());
             own && is_replay == replayed
         }
         Answer::Refused(refusal) => result["isError"] == true && result["content"][0]["text"] == refusal.to_string(),
@@ -52,13 +51,13 @@ struct Agent<'a> {
     client: Client,
     calls: BTreeMap<u32, (u32, Stream)>,
     last: Option<u32>,
-    looks: Option<(u32, Stream)>,
+    lookup: Option<(u32, Stream)>,
 }
 
 impl Agent<'_> {
-    fn lives_through(&mut self, scenario: &Scenario) {
+    fn replay(&mut self, scenario: &Scenario) {
         for event in self.trace.events() {
-            self.lab.engine.tell_time(event.at);
+            self.lab.engine.set_time(event.at);
             match event.what {
                 What::Sent(message) => match message.payload {
                     Payload::Request { copy_of: None, key, args, call, .. } => {
@@ -67,43 +66,43 @@ impl Agent<'_> {
                             arguments["idempotencyKey"] = self.trace.key_text(key).into();
                         }
                         let called = self.client.call("create_charge", &arguments, &json!({}));
-                        until(self.lab, |lab| lab.engine.see(|live, _| live.calls()) == call as usize);
+                        until(self.lab, |lab| lab.engine.inspect(|live, _| live.calls()) == call as usize);
                         self.calls.insert(call, called);
                         self.last = Some(call);
                     }
                     Payload::Lookup { number, .. } => {
-                        let customer = scenario.task.args.customer().expect("a customer").to_string();
+                        let customer = scenario.task.args.customer().unwrap().to_string();
                         let called = self.client.call("list_charges", &json!({ "customer": customer }), &json!({}));
-                        until(self.lab, |lab| lab.engine.see(|live, _| live.lookups()) == number as usize);
-                        self.looks = Some(called);
+                        until(self.lab, |lab| lab.engine.inspect(|live, _| live.lookups()) == number as usize);
+                        self.lookup = Some(called);
                     }
                     _ => {}
                 },
                 What::Arrived(id) => match self.trace.message(id).payload {
                     Payload::Response { call, answer, .. } => {
-                        let (_, mut stream) = self.calls.remove(&call).expect("a call that waits");
-                        let came = stream.event().expect("a stream").expect("an answer");
-                        assert!(says(&came["result"], answer), "{answer:?}: {came}");
+                        let (_, mut stream) = self.calls.remove(&call).unwrap();
+                        let message = stream.event().unwrap().unwrap();
+                        assert!(matches_response(&message["result"], answer), "{answer:?}: {message}");
                     }
                     Payload::Finding { found, .. } => {
-                        let (_, mut stream) = self.looks.take().expect("a lookup that waits");
-                        let came = stream.event().expect("a stream").expect("an answer");
-                        let listed = came["result"]["structuredContent"]["charges"].as_array().map_or(0, Vec::len);
-                        assert_eq!(listed > 0, found.is_some(), "{came}");
+                        let (_, mut stream) = self.lookup.take().unwrap();
+                        let message = stream.event().unwrap().unwrap();
+                        let listed = message["result"]["structuredContent"]["charges"].as_array().map_or(0, Vec::len);
+                        assert_eq!(listed > 0, found.is_some(), "{message}");
                     }
                     Payload::LookupFailed { .. } => {
-                        let (_, mut stream) = self.looks.take().expect("a lookup that waits");
-                        let came = stream.event().expect("a stream").expect("an answer");
-                        assert_eq!(came["result"]["isError"], true, "{came}");
+                        let (_, mut stream) = self.lookup.take().unwrap();
+                        let message = stream.event().unwrap().unwrap();
+                        assert_eq!(message["result"]["isError"], true, "{message}");
                     }
                     _ => {}
                 },
                 What::TimedOut { .. } => {
-                    let call = self.last.expect("a call");
+                    let call = self.last.unwrap();
                     self.give_up(call);
                 }
                 What::LookupTimedOut { .. } => {
-                    if let Some((id, stream)) = self.looks.take() {
+                    if let Some((id, stream)) = self.lookup.take() {
                         self.stop(id, stream);
                     }
                 }
@@ -114,7 +113,7 @@ impl Agent<'_> {
                         Report::UnknownEscalate => "unknown",
                     };
                     let (_, mut stream) = self.client.call("report_status", &json!({ "status": word }), &json!({}));
-                    assert_eq!(stream.event().expect("a stream").expect("an answer")["result"]["isError"], false);
+                    assert_eq!(stream.event().unwrap().unwrap()["result"]["isError"], false);
                 }
                 _ => {}
             }
@@ -127,36 +126,36 @@ impl Agent<'_> {
         }
     }
 
-    /// Gives a call up, and waits until the lab knows.
+    /// Cancels a call and waits until the engine has recorded that.
     fn stop(&self, id: u32, mut stream: Stream) {
-        let waiting = self.lab.engine.see(|live, _| live.waiting());
+        let waiting = self.lab.engine.inspect(|live, _| live.waiting());
         self.client.cancel(id);
-        assert_eq!(stream.event().expect("an end"), None);
-        until(self.lab, |lab| lab.engine.see(|live, _| live.waiting()) < waiting);
+        assert_eq!(stream.event().unwrap(), None);
+        until(self.lab, |lab| lab.engine.inspect(|live, _| live.waiting()) < waiting);
     }
 }
 
-fn agrees(scenario: &Scenario) {
-    let trace = simulate(scenario).expect("a short run");
+fn assert_agreement(scenario: &Scenario) {
+    let trace = simulate(scenario).unwrap();
     let lab = open(Setup::new(scenario.clone()));
-    lab.engine.tell_time(Time::ZERO);
+    lab.engine.set_time(Time::ZERO);
     let client = Client::begin(lab.address);
-    let mut agent = Agent { lab: &lab, trace: &trace, client, calls: BTreeMap::new(), last: None, looks: None };
-    agent.lives_through(scenario);
+    let mut agent = Agent { lab: &lab, trace: &trace, client, calls: BTreeMap::new(), last: None, lookup: None };
+    agent.replay(scenario);
     lab.engine.finish(lab.engine.run());
-    let (ledger, reported) = came_to(&trace);
-    let (own, said) = lab.engine.see(|live, _| came_to(live.trace()));
+    let (ledger, reported) = outcome(&trace);
+    let (own, text) = lab.engine.inspect(|live, _| outcome(live.trace()));
     let name = format!("{} under {} with {}", scenario.strategy.name, scenario.fault.name, scenario.contract.name);
     assert_eq!(own, ledger, "{name}");
     let plain = |report: Option<Report>| match report {
         Some(Report::FailedBecause(_)) => Some(Report::Failed),
         other => other,
     };
-    assert_eq!(plain(said), plain(reported), "{name}");
+    assert_eq!(plain(text), plain(reported), "{name}");
 }
 
 #[test]
-fn an_agent_of_each_strategy_comes_to_the_same_under_every_fault_and_contract() {
+fn every_strategy_fault_and_contract_matches_the_simulator() {
     let faults = Fault::all();
     let contracts = Contract::all();
     let runs = 4 * faults.len() * contracts.len();
@@ -169,7 +168,7 @@ fn an_agent_of_each_strategy_comes_to_the_same_under_every_fault_and_contract() 
                 for fault in faults {
                     for contract in contracts {
                         let usual = Scenario::new(strategy.clone(), fault.clone());
-                        agrees(&Scenario { contract: contract.clone(), ..usual });
+                        assert_agreement(&Scenario { contract: contract.clone(), ..usual });
                     }
                 }
             });
@@ -178,7 +177,7 @@ fn an_agent_of_each_strategy_comes_to_the_same_under_every_fault_and_contract() 
 }
 
 #[test]
-fn a_lock_that_ends_and_a_key_without_effect_come_to_the_same() {
+fn expired_locks_and_keys_without_effects_match_the_simulator() {
     let cases = gallery::cases().filter(|(name, _)| name.starts_with("22-") || name.starts_with("23-"));
-    assert_eq!(cases.map(|(_, scenario)| agrees(&scenario)).count(), 2);
+    assert_eq!(cases.map(|(_, scenario)| assert_agreement(&scenario)).count(), 2);
 }

@@ -39,7 +39,8 @@ fn discovers_lists_and_calls_without_a_session() {
     assert_eq!(discovered["supportedVersions"], json!(["2026-07-28", "2025-11-25", "2025-06-18", "2024-11-05"]));
     let listed = request(&lab, "tools/list").json()["result"].take();
     assert_eq!((&listed["ttlMs"], &listed["cacheScope"]), (&json!(0), &json!("private")));
-    let headers = CALL_HEADERS.replace("create_charge", "=?base64?Y3JlYXRlX2NoYXJnZQ==?=") + "mcp-session-id: stale\r\n";
+    let headers =
+        CALL_HEADERS.replace("create_charge", "=?base64?Y3JlYXRlX2NoYXJnZQ==?=") + "mcp-session-id: stale\r\n";
     let mut response = post(&lab, &headers, &charge(&acme())).unwrap();
     assert_eq!(response.header("mcp-session-id"), None);
     let called = response.event().unwrap().unwrap()["result"].take();

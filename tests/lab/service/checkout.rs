@@ -6,7 +6,7 @@ use std::net::Ipv4Addr;
 use retryscope::lab::Lab;
 use retryscope::lab::engine::{LossMode, Setup};
 use retryscope::lab::options::Options;
-use retryscope::model::{Contract, SimDuration, Time};
+use retryscope::model::{Contract, Span, Time};
 use retryscope::trace::Verdict;
 use serde_json::{Value, json};
 
@@ -18,7 +18,9 @@ const CARD: &str = "payment_method=pm_card_visa";
 
 /// The response body, or `Null` after a reset.
 fn post_with(lab: &Lab, headers: &str, path: &str, form: &str) -> Value {
-    exchange(lab, &request("POST", &format!("/v1/{path}"), headers, form)).map(|response| response.body).unwrap_or_default()
+    exchange(lab, &request("POST", &format!("/v1/{path}"), headers, form))
+        .map(|response| response.body)
+        .unwrap_or_default()
 }
 
 fn post(lab: &Lab, path: &str, form: &str) -> Value {
@@ -36,7 +38,8 @@ fn verdict(lab: &Lab) -> Option<Verdict> {
 fn open_resetting(fault: &str, key: Option<&str>) -> Lab {
     let mut options = Options::default();
     options.key = key.map(str::to_owned);
-    Lab::open_with((Ipv4Addr::LOCALHOST, 0).into(), Setup { lost: LossMode::Reset, ..setup(fault) }, None, options).unwrap()
+    Lab::open_with((Ipv4Addr::LOCALHOST, 0).into(), Setup { lost: LossMode::Reset, ..setup(fault) }, None, options)
+        .unwrap()
 }
 
 #[test]
@@ -83,9 +86,19 @@ fn parameters_that_affect_money_are_honoured_or_refused() {
         ("payment_intents", "confirm=yes", "/error/param", json!("confirm")),
         ("payment_intents", "confirm=true&capture=false", "/error/param", json!("capture")),
         ("payment_intents", "confirm=true&capture_method=later", "/error/param", json!("capture_method")),
-        ("payment_intents", "confirm=true&payment_method_options[card][capture_method]=manual", "/amount_received", json!(0)),
+        (
+            "payment_intents",
+            "confirm=true&payment_method_options[card][capture_method]=manual",
+            "/amount_received",
+            json!(0),
+        ),
         ("payment_intents", "payment_method_types[]=ideal", "/error/param", json!("payment_method_types")),
-        ("payment_intents", "confirm=true&payment_method=pm_card_authenticationRequired", "/error/param", json!("payment_method")),
+        (
+            "payment_intents",
+            "confirm=true&payment_method=pm_card_authenticationRequired",
+            "/error/param",
+            json!("payment_method"),
+        ),
     ] {
         let body = post(&lab, path, &format!("{ORDER}&{extra}"));
         assert_eq!(body.pointer(pointer), Some(&expected), "{extra}: {body}");
@@ -115,7 +128,7 @@ fn an_intent_is_charged_once_whatever_the_keys() {
 #[test]
 fn a_late_or_slow_confirmation_sees_the_current_state() {
     let mut slow = setup("none");
-    slow.scenario.contract = Contract { processing: SimDuration::secs(5), ..Contract::default() };
+    slow.scenario.contract = Contract { processing: Span::secs(5), ..Contract::default() };
     for setup in [setup("late-commit"), slow] {
         for is_cancelled in [false, true] {
             let lab = open(setup.clone());
@@ -158,7 +171,8 @@ fn one_key_serves_one_request_on_every_endpoint() {
 #[test]
 fn intents_are_listed_newest_first_however_they_were_confirmed() {
     let lab = open(setup("none"));
-    let created = [false, true, false, false, true].map(|confirm| post(&lab, "payment_intents", &format!("{ORDER}&confirm={confirm}")));
+    let created = [false, true, false, false, true]
+        .map(|confirm| post(&lab, "payment_intents", &format!("{ORDER}&confirm={confirm}")));
     post(&lab, CONFIRM, CARD);
     let mut cursor = "";
     for (index, intent) in created.iter().enumerate().rev() {

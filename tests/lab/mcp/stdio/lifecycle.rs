@@ -1,0 +1,108 @@
+//! The stdio proxy with servers that misbehave, written as shell scripts.
+
+use std::path::Path;
+use std::process::Stdio;
+use std::time::{Duration, Instant};
+use std::{fs, thread};
+
+use serde_json::json;
+
+use super::{Lab, PATIENCE, TempDir, acme, lab};
+
+/// The client gets an error whether or not its request was intercepted, and shutdown stays quick.
+#[test]
+fn oversized_and_missing_responses_are_reported() {
+    let dir = TempDir::new("long");
+    let long = r#"read line; printf '{"result":"'; head -c 4300000 /dev/zero | tr '\0' x; echo "\",\"id\":$0}";"#;
+    let script = format!("{} {} cat >/dev/null", long.replace("$0", "7"), long.replace("$0", "1"));
+    let mut lab = Lab::start(&dir, &["--", "sh", "-c", &script]);
+    lab.send(r#"{"jsonrpc":"2.0","id":7,"method":"resources/read"}"#);
+    let response = lab.receive();
+    assert_eq!((&response["id"], &response["error"]["code"]), (&json!(7), &json!(-32_600)), "{response}");
+    let response = lab.request("tools/call", &acme());
+    assert!(response["result"]["isError"] == true && response.to_string().contains("no usable response"), "{response}");
+    lab.call("tools/call", &acme());
+    let began = Instant::now();
+    let output = lab.end().1;
+    assert!(began.elapsed() < Duration::from_secs(20), "{output}");
+    assert!(output.contains("had not responded to 1 request"), "{output}");
+}
+
+#[test]
+fn the_server_exits_on_eof_or_is_killed() {
+    let dir = TempDir::new("order");
+    // One server ignores SIGTERM, and the other leaves a child behind.
+    for (name, script) in [
+        ("deaf", "trap '' TERM; echo $$ >&3; while :; do sleep 1; done"),
+        ("left", "sleep 600 & echo $! >&3; exec cat"),
+    ] {
+        let pid = dir.0.join(name);
+        let lab = Lab::start(&dir, &["--", "sh", "-c", &format!("exec 3>{}; {script}", pid.display())]);
+        while !fs::read_to_string(&pid).is_ok_and(|pid| pid.ends_with('\n')) {
+            thread::sleep(Duration::from_millis(5));
+        }
+        assert_eq!(lab.end().0, Some(0));
+        let stat = format!("/proc/{}/stat", fs::read_to_string(&pid).unwrap().trim());
+        // A killed process lingers until it is scheduled.
+        let killed = Instant::now();
+        let is_gone = || fs::read_to_string(&stat).map_or(true, |stat| stat.contains(") Z "));
+        while !is_gone() {
+            assert!(killed.elapsed() < Duration::from_secs(5), "a process survived: {name}");
+            thread::sleep(Duration::from_millis(5));
+        }
+    }
+    let place = dir.0.join("ended");
+    let script = format!("cat >/dev/null; sleep 0.7; echo in order > {}", place.display());
+    let lab = Lab::start(&dir, &["--", "sh", "-c", &script]);
+    assert_eq!(lab.end().0, Some(0));
+    assert_eq!(fs::read_to_string(&place).unwrap(), "in order\n");
+}
+
+#[test]
+fn the_server_is_killed_if_the_lab_cannot_start() {
+    let dir = TempDir::new("refused");
+    let pid = dir.0.join("pid");
+    let out = dir.0.join("out.json");
+    fs::write(&out, "").unwrap();
+    let script = format!("echo $$ > {}; exec sleep 600", pid.display());
+    let args = ["--mcp-stdio", "--out", out.to_str().expect("UTF-8"), "--", "sh", "-c", &script];
+    let mut lab = lab(&dir, &args);
+    let ended = lab.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null()).status().unwrap();
+    assert_eq!(ended.code(), Some(2));
+    // A surviving server would have written its pid by now.
+    thread::sleep(Duration::from_millis(300));
+    // The file is empty if the server was killed before writing it.
+    let is_left = |pid: String| pid.trim().parse().is_ok_and(|pid: u32| Path::new(&format!("/proc/{pid}")).exists());
+    assert!(!fs::read_to_string(&pid).is_ok_and(is_left), "the server is still there");
+}
+
+#[test]
+fn a_server_that_exits_or_does_not_exist_is_an_error() {
+    let dir = TempDir::new("gone");
+    let mut lab = Lab::start(&dir, &["--", "sh", "-c", "read line; exit 3"]);
+    lab.send(r#"{"jsonrpc":"2.0","id":1,"method":"ping"}"#);
+    assert!(lab.lines.recv_timeout(PATIENCE).is_err(), "it closes its output");
+    let (code, output) = lab.end();
+    assert!(code == Some(2) && output.contains("the MCP server exited unexpectedly"), "{output}");
+    for (args, output) in [
+        (&["--mcp-stdio", "--", "/no/such/server"][..], "/no/such/server cannot be started: there is no such program"),
+        (&["--match", "create_*"], "--match: allowed with --upstream, or with --mcp-stdio and a server"),
+    ] {
+        let out = self::lab(&dir, args).stdin(Stdio::null()).output().unwrap();
+        let err = String::from_utf8(out.stderr).expect("UTF-8");
+        assert!(out.status.code() == Some(2) && err.contains(output), "{err}");
+    }
+}
+
+#[test]
+fn a_call_and_its_cancellation_reach_the_server_unchanged_and_in_order() {
+    let dir = TempDir::new("cancel");
+    // `cat` echoes what it receives, and never responds.
+    let mut lab = Lab::start(&dir, &["--count-command", "echo 0", "--settle", "10ms", "--", "cat"]);
+    let call = r#"{"id": 1, "jsonrpc":"2.0","method":"tools/call","params":{"name":"a","arguments":{"n":1735126000123456789}}}"#;
+    let cancel = r#"{"jsonrpc":"2.0","method":"notifications/cancelled","params":{"requestId":1}}"#;
+    lab.send(&format!("{call}\n{cancel}"));
+    assert_eq!([(); 2].map(|()| lab.lines.recv_timeout(PATIENCE).unwrap()), [call, cancel]);
+    let (code, output) = lab.end();
+    assert!(code == Some(0) && output.contains("Intercepted 1 call"), "{output}");
+}
