@@ -2,10 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use retryscope::lab::scale;
-use retryscope::model::by_name::Preset;
+use retryscope::lab::{faults, scale};
+use retryscope::model::Scenario;
 use retryscope::model::number::counted;
-use retryscope::model::{Fault, Scenario};
 use retryscope::sim::simulate;
 use retryscope::trace::{Payload, Trace};
 use serde_json::{Value, json};
@@ -48,8 +47,8 @@ fn simulator_reproduces_measured_client_behaviour() {
             for (name, measured) in modes.iter().zip(measured.split(" | ")) {
                 let policy = policies.iter().find(|policy| policy["name"] == **name);
                 let policy = policy.unwrap_or_else(|| panic!("tests/clients/policies.json has no {name}"));
-                let text =
-                    json!({ "strategy": policy, "fault": fault.trim_matches('`'), "network": { "latency": "0s" } });
+                let plan = faults::named(fault.trim_matches('`')).expect("a lab fault");
+                let text = json!({ "strategy": policy, "fault": plan, "network": { "latency": "0s" } });
                 let scenario = Scenario::from_json(&text.to_string()).expect("a scenario");
                 let simulated = cell(&simulate(&scale::scaled(scenario, 0.1)).expect("a short run"));
                 if simulated != measured {
@@ -60,5 +59,5 @@ fn simulator_reproduces_measured_client_behaviour() {
         }
     }
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
-    assert_eq!(cells, policies.len() * Fault::all().len(), "every policy is measured under every fault");
+    assert_eq!(cells, policies.len() * faults::all().len(), "every policy is measured under every fault");
 }
