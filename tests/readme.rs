@@ -69,7 +69,7 @@ fn documented_scenarios_are_valid() {
             let scenario: Scenario =
                 retryscope::model::json::from_str(block).unwrap_or_else(|e| panic!("{e}\n{block}"));
             let run = retryscope::sim::simulate(&scenario).expect("a short run");
-            assert!(scenario.expect.is_none() || run.amiss().is_empty(), "{:?}", run.amiss());
+            assert!(scenario.expect.is_none() || run.unmet_expectations().is_empty(), "{:?}", run.unmet_expectations());
         }
     }
 }

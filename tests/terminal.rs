@@ -234,8 +234,8 @@ fn a_panic_can_be_read_afterwards() {
 fn without_colours_reverse_and_bold_stay() {
     let user = User::at_shell().env("NO_COLOR", "1").starts();
     let attributes = user.attributes();
-    assert!(attributes.bold && attributes.inverse, "{looks:?}");
-    assert!(!attributes.colours, "{looks:?}");
+    assert!(attributes.bold && attributes.inverse, "{attributes:?}");
+    assert!(!attributes.colours, "{attributes:?}");
     // What crossterm writes in place of a colour that it leaves out: it ends reverse and bold as well.
     assert_eq!(user.count(b"\x1b[m") + user.count(b"\x1b[;m"), 0);
 }

@@ -173,7 +173,7 @@ pub fn explore(args: &Explore) -> Result<u8, Failure> {
     }
     // Validate all inputs and the output path before the search starts.
     let latest = args.delays.iter().max().copied().unwrap_or_default();
-    let policies = args.policies()?.into_iter().map(|(file, scenario)| (file, scenario.reaching(latest)));
+    let policies = args.policies()?.into_iter().map(|(file, scenario)| (file, scenario.with_horizon_for(latest)));
     let policies: Vec<_> = policies.collect();
     let bounds = args.bounds();
     if !args.force {

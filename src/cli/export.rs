@@ -220,7 +220,7 @@ pub fn keep_scenario(scenario: &Scenario) -> Result<String, String> {
 
 /// Saves what is advised: a checklist, and the scenario as it should be beside it.
 pub fn keep_advice(advice: &Advice) -> Result<String, String> {
-    let name = write_new("retries", "json", &report::json::pretty(&advice.mended())).map_err(not("saved"))?;
+    let name = write_new("retries", "json", &report::json::pretty(&advice.recommended())).map_err(not("saved"))?;
     let name = name.split(' ').next().unwrap_or("retries.json");
     let checklist = report::advise::markdown(advice, name);
     let place = write_new("retries", "md", &checklist);

@@ -54,7 +54,7 @@ impl Feed for LabFeed {
         if let Some(left) = session.engine.countdown() {
             return format!("{address} (delayed request arrives in {} s)", left.as_ms().div_ceil(1000));
         }
-        let is_mock = session.engine.inspect(|live, _| live.trace().knows_promise());
+        let is_mock = session.engine.inspect(|live, _| live.trace().knows_contract());
         match session.last_client_line() {
             Some(line) => format!("{address}   client: {line}"),
             None if session.runs_client() => address,

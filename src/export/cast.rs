@@ -30,7 +30,7 @@ pub fn cast(app: &mut App, (columns, rows): (u16, u16), title: &str) -> Result<S
         let begin = if at_ms == 0 { HIDE_CURSOR } else { "" };
         let written = canvas.update(|frame| view::draw(frame, app));
         lines.push(event(at_ms, &format!("{begin}{written}")));
-        let happens = !app.trace().happening(at).is_empty();
+        let happens = !app.trace().events_at(at).is_empty();
         at_ms += if happens { EVENT_MS } else { TICK_MS };
     }
     // A final update holds the last frame on screen and restores the cursor.

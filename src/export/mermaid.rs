@@ -20,11 +20,11 @@ pub fn diagram(run: &Trace) -> String {
         lines.extend(statement(run, event).map(|(arrow, said)| format!("    {arrow}: {}", escape(&said))));
     }
     let ends = |said: &str| format!("    Note over A,L: {}", escape(said));
-    if let Some(said) = run.half_known() {
+    if let Some(said) = run.incomplete_outcome() {
         lines.push(ends(&said));
         return lines.join("\n") + "\n";
     }
-    let agents = run.of_agents();
+    let agents = run.agent_results();
     let tasks = run.scenario().tasks();
     for (task, charges) in tasks.iter().zip(run.tally().charged_each(run.scenario())) {
         let whose = if tasks.len() == 1 { String::new() } else { format!("{}: ", task.id) };

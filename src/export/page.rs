@@ -81,7 +81,7 @@ impl Step {
             StyleRole::Bad => Some("bad"),
             _ => None,
         };
-        let event = !app.trace().happening(app.at()).is_empty();
+        let event = !app.trace().events_at(app.at()).is_empty();
         Self { frame: film.take(app), at: app.at().to_string(), caption, event, tone, ..Self::default() }
     }
 }

@@ -42,10 +42,11 @@ pub struct Span {
 
 /// All spans of a run, parents before children. The agents' task spans come first.
 pub fn spans(trace: &Trace) -> Vec<Span> {
-    let tasks = trace.agents().zip(trace.of_agents()).map(|(id, agent)| {
+    let tasks = trace.agents().zip(trace.agent_results()).map(|(id, agent)| {
         let is_unheard = agent.report.is_none() && trace.misses_report();
         let report = if is_unheard { "not known".to_owned() } else { agent.said() };
-        let outcome = agent.kind.map_or_else(|| trace.half_known().unwrap_or_default(), |kind| kind.name().to_owned());
+        let outcome =
+            agent.kind.map_or_else(|| trace.incomplete_outcome().unwrap_or_default(), |kind| kind.name().to_owned());
         Span {
             name: format!("task {}", trace.task_of(id).tool),
             from: trace.events().iter().find(|event| event.agent == id).map(|event| event.at).unwrap_or_default(),

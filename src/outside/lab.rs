@@ -47,6 +47,7 @@ use std::thread::{self, JoinHandle};
 use tokio::runtime::Builder;
 use tokio::sync::oneshot;
 
+#[expect(deprecated, reason = "keeps the released paths")]
 pub use deprecated::{ask, piped, tell};
 use engine::{Engine, Setup};
 use options::Options;

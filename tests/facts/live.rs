@@ -335,7 +335,7 @@ fn charges_are_counted_after_the_trace_is_full() {
     assert!(live.trace().tally().reports[0].is_some(), "the report is still kept");
     assert_eq!((live.charges().len(), live.keys(), live.calls()), (1_000, 1_000, 1_000));
     assert_eq!((live.lookups(), live.replays()), (1_001, 0));
-    assert!(live.trace().events().len() <= 52 && live.events_let_go() > 4_000);
+    assert!(live.trace().events().len() <= 52 && live.dropped_events() > 4_000);
 }
 
 /// Two calls with one key, one without, and a pre-existing charge.
@@ -488,8 +488,8 @@ fn a_lost_response_is_resent_once() {
     assert_eq!(live.next_wake(), None);
     live.advance(secs(0)).request(AgentId::default(), None, args_of(&scenario), false).expect("room");
     assert_eq!(live.next_wake(), Some(secs(2)), "when it arrives");
-    assert!(!live.advance(secs(1)).answer_again(1), "there is none yet");
-    assert!(live.advance(secs(10)).answer_again(1) && !live.advance(secs(11)).answer_again(1));
+    assert!(!live.advance(secs(1)).resend_response(1), "there is none yet");
+    assert!(live.advance(secs(10)).resend_response(1) && !live.advance(secs(11)).resend_response(1));
     let answers = std::iter::from_fn(|| live.take_outgoing()).filter(|out| matches!(out, Outgoing::Answer { .. }));
     assert_eq!(answers.count(), 1);
     // A cancellation undoes nothing, and is only sent while the call is open.
@@ -546,11 +546,11 @@ fn a_live_run_enforces_its_limits() {
     let agent = AgentId::default();
     let secs = |secs: u64| Time::from_ms(secs * 1_000);
     // All but the last thousand have reached the upstream.
-    let mut live = Live::new(scenario.clone(), When::AsPlanned, 0).served_elsewhere(false);
+    let mut live = Live::new(scenario.clone(), When::AsPlanned, 0).with_upstream();
     for n in 0..20_000 {
         live.advance(secs(n / 1_000 * 3)).request(agent, None, args_of(&scenario), false).expect("room");
     }
-    assert_eq!(live.at_work(), 19_000);
+    assert_eq!(live.upstream_in_flight(), 19_000);
     assert_eq!(live.advance(secs(57)).request(agent, None, args_of(&scenario), false), Err(Full));
     assert_eq!(live.advance(secs(57)).look(agent, &Query::All), Err(Full));
 
@@ -566,14 +566,16 @@ fn a_live_run_enforces_its_limits() {
 fn the_verdict_becomes_unknown_even_past_the_warning_limit() {
     let scenario = Scenario::new(Strategy::presets()[0].clone(), Fault::presets()[0].clone());
     let mut live = Live::new(scenario, When::AsPlanned, 0);
-    (0..100).for_each(|n| live.mind(&n.to_string(), false));
+    (0..100).for_each(|n| live.warn(&n.to_string()));
     assert!(live.trace().knows_ledger());
-    live.mind("1", true);
+    live.warn("1");
+    live.mark_unknown();
     assert!(!live.trace().knows_ledger());
 }
 
 /// The second request repeats the first, so the late effect belongs to the third.
 #[test]
+#[expect(deprecated, reason = "tests the released upstream API")]
 fn a_late_effect_goes_to_the_task_that_has_none() {
     let scenario = Scenario::new(Strategy::presets()[0].clone(), Fault::presets()[0].clone());
     let scenario = Scenario { network: Network { latency: Span::ZERO }, ..scenario };
@@ -594,6 +596,7 @@ fn a_late_effect_goes_to_the_task_that_has_none() {
 }
 
 #[test]
+#[expect(deprecated, reason = "tests the released upstream API")]
 fn requests_are_forwarded_and_responses_returned() {
     let scenario = Scenario::new(Strategy::presets()[0].clone(), Fault::presets()[0].clone());
     let mut live = Live::new(scenario.clone(), When::AsPlanned, 1_000).served_elsewhere(false);

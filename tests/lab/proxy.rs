@@ -76,7 +76,7 @@ fn finish(lab: &Lab) -> RunSummary {
     let result = Session::start(lab, SessionOptions::default(), Output::Kept).expect("no client").end();
     let text = lab.engine.inspect(|live, _| record::to_text(live.trace()));
     let saved = record_from("-".as_ref(), text.as_bytes()).expect("a readable record");
-    assert_eq!(saved.unseen_ledger().is_none().then(|| saved.tally().verdict()), result.verdict, "{text}");
+    assert_eq!(saved.unknown_verdict_reason().is_none().then(|| saved.tally().verdict()), result.verdict, "{text}");
     RunSummary::new(&lab.engine, result)
 }
 

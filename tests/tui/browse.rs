@@ -354,7 +354,7 @@ fn a_saved_file_is_shown_and_a_wrong_one_leaves_the_last_good_run() {
     let mut app = open(&case("03"), Look::default());
     press(&mut app, "]");
     let at = app.at();
-    let mut typos = case("03").written_out();
+    let mut typos = case("03").to_expanded_json();
     let policy = typos["strategy"].as_object_mut().expect("an object");
     policy.extend([("maxAttemps".to_owned(), 3.into()), ("onRefuse".to_owned(), "retry".into())]);
     app.reload(Scenario::from_json(&typos.to_string()).map_err(|errors| errors.to_string()));
@@ -429,7 +429,7 @@ fn reloading_preserves_edits_lessons_and_challenges() {
 #[test]
 fn a_file_saved_during_a_lesson_is_announced_but_not_loaded() {
     let file = std::env::temp_dir().join(format!("retryscope-saved-{}.json", std::process::id()));
-    let save = |name: &str| std::fs::write(&file, case(name).written_out().to_string()).expect("a file");
+    let save = |name: &str| std::fs::write(&file, case(name).to_expanded_json().to_string()).expect("a file");
     save("03");
     let mut runtime = Runtime::new(open(&case("03"), Look::default()), |_, _| Ok(String::new()))
         .watching(&file, |file| {

@@ -310,7 +310,7 @@ fn every_case_is_explained_and_has_its_smallest_change() {
         if !trace.worst().is_honest() {
             let found = prevent(&scenario, &NEVER).expect("a change");
             assert!(found.run.worst().is_honest() && found.run.scenario().fault == scenario.fault, "{case}");
-            writeln!(told, "  prevented by: {}. {}", found.changes.join("; "), found.told()).expect("a string");
+            writeln!(told, "  prevented by: {}. {}", found.changes.join("; "), found.summary()).expect("a string");
         }
         told.push('\n');
     }

@@ -190,17 +190,19 @@ fn the_keys_of_a_lab_do_what_they_say() {
 #[test]
 fn a_charge_for_each_of_two_tasks_is_not_called_wrong() {
     let scenario = Scenario::new(Strategy::presets()[0].clone(), Fault::presets()[0].clone());
-    let mut live = Live::new(scenario, When::AsPlanned, 100).served_elsewhere(true);
+    let mut live = Live::new(scenario, When::AsPlanned, 100).with_upstream();
     for (customer, secs) in [("acme", 0), ("bolt", 20)] {
         let at = |more: u64| Time::from_ms((secs + more) * 1_000);
         let call = live.advance(at(0)).request(AgentId::default(), Some(customer), Args::of(customer, 4_900), false);
-        call.expect("there is room");
+        let call = call.expect("there is room");
         live.advance(at(2));
         let request = std::iter::from_fn(|| live.take_outgoing()).find_map(|told| match told {
             Outgoing::Work { request, .. } => Some(request),
             _ => None,
         });
-        assert!(live.served(request.expect("work"), Some(1), Served::Done));
+        let request = request.expect("work");
+        live.commit_upstream(request, call, false);
+        assert!(live.respond_upstream(request, Served::Done));
         live.advance(at(9));
     }
     let mut app = App::showing(live.trace().clone(), LessonState::built_in(), Look::default());

@@ -103,7 +103,7 @@ impl Feed for Growing {
 fn the_lab_stays_responsive_at_its_event_limit() {
     let scenario = Scenario { network: Network { latency: Span::ZERO }, ..long(1) };
     let mut growing = Growing(Live::new(scenario.clone(), When::AsPlanned, EVENTS_KEPT));
-    while growing.0.trace().recorded() < EVENTS_KEPT - 200 {
+    while growing.0.trace().event_count() < EVENTS_KEPT - 200 {
         growing.pay();
     }
     let mut trace = Trace::new(std::sync::Arc::new(scenario));
@@ -124,7 +124,7 @@ fn the_lab_stays_responsive_at_its_event_limit() {
             assert!(cost <= FRAME_MAX, "after {keys:?}, {size:?}: {cost}");
         }
     }
-    assert!(app.trace().recorded() > EVENTS_KEPT - 200, "it went on meanwhile");
+    assert!(app.trace().event_count() > EVENTS_KEPT - 200, "it went on meanwhile");
 }
 
 #[test]

@@ -95,5 +95,5 @@ fn precautions(advice: &Advice) -> Vec<String> {
         ),
         (true, "Commit the scenario file with the client's code, and check it in CI."),
     ];
-    items.into_iter().filter(|(applies, _)| *applies).map(|(_, item)| scenario.task.effect().say(item)).collect()
+    items.into_iter().filter(|(applies, _)| *applies).map(|(_, item)| scenario.task.effect().reword(item)).collect()
 }

@@ -10,7 +10,7 @@ use crate::model::fault::{Call, MessageDelivery};
 use crate::model::{Fault, FaultPlan, Scenario, Span, Time};
 use crate::search::Bounds;
 use crate::search::bounds::FaultKind::{self, ErrorAfter, LookupLost, RequestLate, RequestLost, ResponseLost};
-use crate::search::mend::{self, Mend, Swept};
+use crate::search::fix::{self, Fix, SweepResult};
 use crate::sim::{TooManyEvents, simulate};
 use crate::trace::{Kind, Payload, Trace};
 
@@ -18,8 +18,13 @@ use crate::trace::{Kind, Payload, Trace};
 const AMBIGUOUS: [FaultKind; 3] = [ResponseLost, RequestLost, ErrorAfter];
 
 /// The outcomes of all plans within `bounds` and of the exhausting plans.
-pub(super) fn sweep(scenario: &Scenario, bounds: &Bounds, is_forbidden: fn(Kind) -> bool, stop: &AtomicBool) -> Swept {
-    let mut outcomes = mend::sweep(scenario, bounds, is_forbidden, stop);
+pub(super) fn sweep(
+    scenario: &Scenario,
+    bounds: &Bounds,
+    is_forbidden: fn(Kind) -> bool,
+    stop: &AtomicBool,
+) -> SweepResult {
+    let mut outcomes = fix::sweep(scenario, bounds, is_forbidden, stop);
     add_outcomes(&mut outcomes, scenario, bounds, is_forbidden, stop);
     outcomes
 }
@@ -30,8 +35,8 @@ pub(super) fn safe_policies(
     bounds: &Bounds,
     is_forbidden: fn(Kind) -> bool,
     stop: &AtomicBool,
-) -> Vec<Mend> {
-    let mut policies = mend::all_right(scenario, bounds, is_forbidden, stop);
+) -> Vec<Fix> {
+    let mut policies = fix::all_right(scenario, bounds, is_forbidden, stop);
     policies.retain_mut(|policy| {
         let scenario = Scenario { strategy: policy.strategy.clone(), ..scenario.clone() };
         add_outcomes(&mut policy.swept, &scenario, bounds, is_forbidden, stop);
@@ -41,7 +46,7 @@ pub(super) fn safe_policies(
 }
 
 fn add_outcomes(
-    outcomes: &mut Swept,
+    outcomes: &mut SweepResult,
     scenario: &Scenario,
     bounds: &Bounds,
     is_forbidden: fn(Kind) -> bool,

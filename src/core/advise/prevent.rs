@@ -76,7 +76,7 @@ impl Prevention {
             _ => " and is reported as failed",
         };
         let ends = scenario.task.effect().counted_each(&self.run.tally().charged_each(scenario));
-        let holds = match (remaining_failures(&self.swept), self.swept.idle()) {
+        let holds = match (remaining_failures(&self.swept), self.swept.baseline_problem()) {
             (Some(fails), _) => fails,
             _ if self.is_safe() => guarantee(&self.swept),
             (None, idle) => {

@@ -57,13 +57,13 @@ impl Question {
 
     /// The text of the matching answer, or the scenario's own value if none matches.
     pub fn answer_text(&self, scenario: &Scenario) -> String {
-        let say = |given: usize| scenario.task.effect().say(&self.answers[given].say);
+        let say = |given: usize| scenario.task.effect().reword(&self.answers[given].say);
         self.given(scenario).map_or_else(|| self.custom_value(scenario), say)
     }
 
     /// The scenario's value for this question. If the question covers several fields, names their source instead.
     fn custom_value(&self, scenario: &Scenario) -> String {
-        let mut own = scenario.written_out();
+        let mut own = scenario.to_expanded_json();
         let mut asked = &self.answers[0].set;
         while let Value::Object(fields) = asked {
             let mut fields = fields.iter();
@@ -98,7 +98,7 @@ impl Answer {
 
 /// Applies all answers. Fails if they contradict each other or the scenario.
 pub fn answered(scenario: &Scenario, answers: &[&Answer]) -> Result<Scenario, json::Errors> {
-    let mut document = scenario.written_out();
+    let mut document = scenario.to_expanded_json();
     for answer in answers {
         merge(&mut document, &answer.set);
     }

@@ -106,12 +106,12 @@ fn with_default_key_handling(scenario: &Scenario) -> Scenario {
 
 /// An answer that gives all agents the first agent's policy. `None` if they share it already, or if any of them crashes.
 fn one_policy(scenario: &Scenario) -> Option<Answer> {
-    let mut others = scenario.written_out()["others"].take();
+    let mut others = scenario.to_expanded_json()["others"].take();
     let own = others.as_array_mut()?.iter_mut().filter_map(|other| other.as_object_mut()?.remove("strategy")).count();
     let id = "one-policy".to_owned();
     let say = Text::new("the same as the first agent");
     let todo = Some(Text::new("Give every agent the first agent's retry policy."));
-    let differ = own > 0 && scenario.players().all(|(_, strategy, _)| strategy.crash.is_none());
+    let differ = own > 0 && scenario.all_agent_settings().all(|(_, strategy, _)| strategy.crash.is_none());
     differ.then(|| Answer { id, say, todo, set: json!({ "others": others }) })
 }
 

@@ -18,7 +18,7 @@ impl Advice {
     /// The verdict, followed by its details.
     pub fn verdict_lines(&self) -> Vec<String> {
         let now = &self.now;
-        if let Some(problem) = now.idle() {
+        if let Some(problem) = now.baseline_problem() {
             return vec![problem.to_owned()];
         }
         let mut lines = match &now.wrong {
@@ -66,7 +66,7 @@ fn steps(heading: &str, mut changes: Vec<String>, outcomes: &Swept) -> Vec<Strin
         lines.push(format!("{}{}", guarantee(outcomes), escalations(outcomes)));
     }
     lines.extend(remaining_failures(outcomes));
-    lines.extend(outcomes.idle().map(str::to_owned));
+    lines.extend(outcomes.baseline_problem().map(str::to_owned));
     lines
 }
 
@@ -115,7 +115,7 @@ pub(super) fn remaining_failures(outcomes: &Swept) -> Option<String> {
 
 /// The actions that make these answers true.
 pub(super) fn todo(answers: &[Answer], scenario: &Scenario) -> Vec<String> {
-    answers.iter().flat_map(|answer| &answer.todo).map(|todo| scenario.task.effect().say(todo)).collect()
+    answers.iter().flat_map(|answer| &answer.todo).map(|todo| scenario.task.effect().reword(todo)).collect()
 }
 
 /// Lists the changes of a fix, using the questionnaire's wording for the fields that it covers.
@@ -147,7 +147,7 @@ pub fn changes(scenario: &Scenario, mend: &Mend) -> Vec<String> {
     changes.extend(transport_change.map(str::to_owned));
     let known = Strategy { transport: mend.strategy.transport.clone(), ..explained };
     let sentences = |text: &str| {
-        let text = scenario.task.effect().say(text);
+        let text = scenario.task.effect().reword(text);
         let each = text.split(". ").map(|sentence| sentence.trim().trim_end_matches('.').to_owned());
         each.filter(|sentence| !sentence.is_empty()).collect::<Vec<_>>()
     };

@@ -113,7 +113,7 @@ impl Challenge {
                 counted(swept.too_long, "plan")
             )),
             (Kind::Mend, None) if swept.never_works.is_some() => {
-                Judged::unsolved(swept.idle().unwrap_or_default().to_owned())
+                Judged::unsolved(swept.baseline_problem().unwrap_or_default().to_owned())
             }
             (Kind::Mend, None) => {
                 let score = Score::of(&swept);

@@ -316,13 +316,13 @@ pub fn estimate(scenario: &Scenario, bounds: &Bounds) -> u64 {
 
 fn at_most(scenario: &Scenario, bounds: &Bounds, instants: u64) -> u64 {
     let calls = calls_at_most(scenario);
-    let looks_up = scenario.players().any(|(_, strategy, _)| strategy.verify != Verify::None);
+    let looks_up = scenario.all_agent_settings().any(|(_, strategy, _)| strategy.verify != Verify::None);
     let lookups = if looks_up { calls } else { 0 };
     bounds.at_most(bounds.calls.min(calls), bounds.calls.min(lookups), instants)
 }
 
 pub(super) fn calls_at_most(scenario: &Scenario) -> u32 {
-    let calls = scenario.players().map(|(_, strategy, _)| {
+    let calls = scenario.all_agent_settings().map(|(_, strategy, _)| {
         let per_attempt = strategy.transport.as_ref().map_or(0, |transport| transport.retries.get()) + 1;
         let runs = if strategy.crash.is_some() { 2 } else { 1 };
         strategy.max_attempts.get() * per_attempt * runs

@@ -92,7 +92,7 @@ fn odds_until(
     cut: f64,
     stop: &AtomicBool,
 ) -> Option<Result<Odds, TooManyEvents>> {
-    let scenario = scenario.reaching(chances.lateness.longest());
+    let scenario = scenario.with_horizon_for(chances.lateness.longest());
     let participants = Participants::new(&scenario);
     let mut tree = Tree {
         participants: &participants,

@@ -75,7 +75,7 @@ const CHUNK_RUNS: u64 = 4_096;
 /// Simulates `runs` random fault plans. The same seed gives the same sample on any number of threads. Setting
 /// `stop` returns a smaller sample, which is not reproducible.
 pub fn sample(scenario: &Scenario, chances: &Chances, runs: u64, seed: u32, stop: &AtomicBool) -> Sample {
-    let scenario = scenario.reaching(chances.lateness.longest());
+    let scenario = scenario.with_horizon_for(chances.lateness.longest());
     let participants = Participants::new(&scenario);
     let chunk = |simulator: &mut Simulator, chunk: u64| {
         if stop.load(Ordering::Relaxed) {

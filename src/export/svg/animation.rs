@@ -45,7 +45,7 @@ pub fn animation(app: &mut App, size: (u16, u16), theme: Option<Theme>, title: &
         app.player.playing = at < end;
         let pictures = in_themes(app, themes, size);
         let segments = (0..size.1).flat_map(|y| row(&pictures, y, &mut looks)).collect();
-        let duration_ms = match app.trace().happening(at) {
+        let duration_ms = match app.trace().events_at(at) {
             _ if at == end => LAST_FRAME_MS,
             [] => TICK_MS,
             _ => EVENT_MS,

@@ -20,7 +20,7 @@ pub fn recorded(trace: &Trace, asked: &Asked) -> Result<Task, String> {
     let of =
         most.filter(|of| count(*of) > 0).ok_or("found no call in it that --trace leaves, allowed: at least one")?;
     let effects = if trace.knows_ledger() { Effects::Seen } else { Effects::NotSeen };
-    let mut task = Task::new(Form::Record, &trace.asked_of(of).0, effects);
+    let mut task = Task::new(Form::Record, &trace.tool_call_of(of).0, effects);
     let working = trace.agents().filter(|of| count(*of) > 0).count();
     if working > 1 {
         let number = of.index() + 1;
@@ -34,7 +34,7 @@ pub fn recorded(trace: &Trace, asked: &Asked) -> Result<Task, String> {
     // A simulated agent has one task, whatever it asks for.
     if trace.observed().is_some() {
         // Of a service of the lab's own it is known what it promises, and what tells its tasks apart.
-        if trace.knows_promise() { reader.task.part_by_customer() } else { reader.task.part_by_content() }
+        if trace.knows_contract() { reader.task.part_by_customer() } else { reader.task.part_by_content() }
     }
     Ok(reader.task)
 }

@@ -61,7 +61,7 @@ impl<W: Write> EventLog<W> {
             let line = if self.json { json::event(&self.trace, event) } else { story::line(&self.trace, event) + "\n" };
             self.out.write_all(line.as_bytes())?;
         }
-        self.printed = self.trace.recorded();
+        self.printed = self.trace.event_count();
         self.out.flush()
     }
 }

@@ -120,7 +120,7 @@ impl LabResult {
                         notes.push(warning);
                     }
                 }
-                let groups_by_customer = live.trace().knows_promise() && engine.options().key.is_none();
+                let groups_by_customer = live.trace().knows_contract() && engine.options().key.is_none();
                 if tasks > 1 && (groups_by_customer || assessment.identity == Source::Inferred) {
                     notes.push(Text::new(if groups_by_customer { TASKS_BY_CUSTOMER } else { TASKS_BY_PAYLOAD }));
                 }

@@ -79,7 +79,7 @@ fn caveat(advice: &Advice, file: &str) -> Option<String> {
     let least = advice.meanwhile.as_ref()?;
     let until = if matches!(advice.mend, Remedy::None) { "" } else { " until the service has changed" };
     // A crash belongs to the policy, so it happens even without a fault.
-    if simulate(&advice.recommended()).is_ok_and(|run| !run.amiss().is_empty()) {
+    if simulate(&advice.recommended()).is_ok_and(|run| !run.unmet_expectations().is_empty()) {
         return Some(format!("This check fails{until}: the outcome is wrong even without a fault."));
     }
     let proves = "This only checks the run without faults.";
@@ -101,7 +101,7 @@ fn task(advice: &Advice) -> String {
 /// Each question with its current answer.
 fn answers(scenario: &Scenario) -> Vec<(String, String)> {
     let effect = scenario.task.effect();
-    questions().iter().map(|question| (effect.say(&question.ask), question.answer_text(scenario))).collect()
+    questions().iter().map(|question| (effect.reword(&question.ask), question.answer_text(scenario))).collect()
 }
 
 /// The advice as JSON. `assumed` means that the user gave no answers.

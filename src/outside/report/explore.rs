@@ -98,7 +98,7 @@ fn counterexample(out: &mut String, search: &Exploration<'_>, smallest: &Counter
         smallest.at
     )?;
     writeln!(out, "  {}", smallest.plan.describe())?;
-    writeln!(out, "  {}: {}", smallest.kind, search.scenario().task.effect().say(smallest.kind.meaning()))
+    writeln!(out, "  {}: {}", smallest.kind, search.scenario().task.effect().reword(smallest.kind.meaning()))
 }
 
 /// A `JUnit` test case. A counterexample is a failure, and an incomplete search is an error.

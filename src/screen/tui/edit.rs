@@ -43,7 +43,7 @@ impl Edit {
 
     /// Edits only the fields below the JSON pointer `part`, excluding its name.
     pub fn within(scenario: &Scenario, part: &'static str) -> Self {
-        let first = scenario.written_out();
+        let first = scenario.to_expanded_json();
         let rows = rows_of(&first, part);
         let history = vec![scenario.clone()];
         Self { part, first, history, now: 0, own: Vec::new(), rows, cursor: 0, typed: None, refused: None }
@@ -63,7 +63,7 @@ impl Edit {
 
     /// The number of changed values.
     pub fn changes(&self) -> usize {
-        let now = self.scenario().written_out();
+        let now = self.scenario().to_expanded_json();
         let [first, now] = [&self.first, &now].map(|document| document.pointer(self.part).unwrap_or(&Value::Null));
         differences(first, now)
     }
@@ -198,7 +198,7 @@ impl Edit {
 
     /// The scenario with the value at `pointer` changed.
     fn with(&self, pointer: &str, change: impl FnOnce(&mut Value)) -> Result<Scenario, String> {
-        let mut document = self.scenario().written_out();
+        let mut document = self.scenario().to_expanded_json();
         if let Some(place) = value_at(&mut document, pointer) {
             change(place);
         }
@@ -206,7 +206,7 @@ impl Edit {
     }
 
     fn without(&self, pointer: &str) -> Result<Scenario, String> {
-        let mut document = self.scenario().written_out();
+        let mut document = self.scenario().to_expanded_json();
         let (around, name) = pointer.rsplit_once('/').unwrap_or_default();
         match document.pointer_mut(around) {
             Some(Value::Object(object)) => _ = object.remove(name),
@@ -265,7 +265,7 @@ impl Edit {
 
     fn refresh_rows(&mut self) {
         self.refused = None;
-        self.rows = rows_of(&self.scenario().written_out(), self.part);
+        self.rows = rows_of(&self.scenario().to_expanded_json(), self.part);
         self.cursor = self.cursor.min(self.rows.len() - 1);
     }
 }

@@ -54,7 +54,7 @@ impl Evidence {
     /// Shows `scenario` in the current tab, starting background work if needed.
     pub fn open(&mut self, scenario: &Scenario, look: Look) {
         // Its own fault plan, name and story do not matter.
-        let plain = Scenario { name: Text::new(""), ..advise::about(scenario) };
+        let plain = Scenario { name: Text::new(""), ..advise::without_fault(scenario) };
         match self.tab {
             Tab::Search => self.search.open(&plain),
             Tab::Map => self.heat.open(scenario, self.size.unwrap_or(Size::new(80, 24)), look),

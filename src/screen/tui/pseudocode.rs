@@ -174,7 +174,7 @@ pub(super) fn current_step(trace: &Trace, world: &Snapshot<'_>) -> Option<Step> 
 fn return_step(trace: &Trace, world: &Snapshot<'_>) -> Option<Step> {
     let strategy = &trace.scenario().strategy;
     let unverified = if strategy.on_unverified == Reaction::Retry { Step::Exhausted } else { Step::Unverified };
-    trace.acts(AgentId::default(), world.at).iter().rev().find_map(|act| match act.done {
+    trace.agent_actions(AgentId::default(), world.at).iter().rev().find_map(|act| match act.done {
         Done::Attempt(index) => Some(step_of(reaction_to(strategy, world.attempt(index).ended?.1))),
         Done::Lookup(index) => Some(match world.lookup(index).ended?.1 {
             LookupEnd::Found(Some(_)) => Step::Verify,

@@ -53,7 +53,7 @@ impl Why {
             said: match trace.observed() {
                 Some(_) if world.is_duplicate() => Some(advice_for_recording(trace)),
                 Some(seen) if wrong.is_none() && !seen.ledger_known => {
-                    trace.half_known().map(|known| format!("{}.", capital(&known)))
+                    trace.incomplete_outcome().map(|known| format!("{}.", capital(&known)))
                 }
                 None if wrong.is_some() => None,
                 // Advice about keys does not apply.

@@ -78,7 +78,7 @@ fn late_effects_are_counted_and_count_errors_are_reported() {
     let saved = lab.engine.inspect(|live, _| record::to_text(live.trace()));
     let saved = record_from("-".as_ref(), saved.as_bytes()).expect("a record");
     let story = story::text(&saved);
-    assert!(story.contains(&error) && saved.unseen_ledger().is_some(), "{story}");
+    assert!(story.contains(&error) && saved.unknown_verdict_reason().is_some(), "{story}");
     // The count may need credentials.
     for (headers, error) in [(Vec::new(), true), (vec![header("Authorization: Bearer a:b").expect("a header")], false)]
     {

@@ -26,7 +26,7 @@ fn a_replay_from_an_earlier_run_counts_as_an_effect() {
     assert_eq!((shop.orders(), lab.engine.inspect(|live, _| live.charged_each().to_vec())), (1, vec![1]));
     let trace = lab.engine.inspect(|live, _| live.trace().clone());
     assert!(trace.events().iter().any(|event| matches!(event.what, What::Committed { earlier: true, .. })));
-    assert!(!trace.knows_promise());
+    assert!(!trace.knows_contract());
     assert!(has_remark(&lab.engine.settle(), Remark::EarlierEffect));
     // A new key creates the order again.
     assert_eq!(order(&lab, Some("order-8")).expect("a response").status, 201);
@@ -52,7 +52,7 @@ fn route_payload_and_key_identify_a_task() {
             let most = live.charged_each().iter().max().copied();
             let world = Snapshot::at(&trace, trace.end());
             assert_eq!((world.charged(), world.is_duplicate()), (live.charges().len(), most > Some(1)));
-            assert_eq!(trace.half_known().is_some_and(|text| text.starts_with("duplicate; ")), most > Some(1));
+            assert_eq!(trace.incomplete_outcome().is_some_and(|text| text.starts_with("duplicate; ")), most > Some(1));
             (live.charged_each().len(), most)
         })
     };

@@ -15,7 +15,11 @@ fn params(name: &str, is_ca: IsCa) -> CertificateParams {
 
 fn serve_tls(certificate: &rcgen::Certificate, key: &KeyPair) -> Server {
     let key = PrivateKeyDer::Pkcs8(key.serialize_der().into());
-    let config = ServerConfig::builder().with_no_client_auth().with_single_cert(vec![certificate.der().clone()], key);
+    let config = ServerConfig::builder_with_provider(Arc::new(tokio_rustls::rustls::crypto::ring::default_provider()))
+        .with_safe_default_protocol_versions()
+        .expect("TLS versions")
+        .with_no_client_auth()
+        .with_single_cert(vec![certificate.der().clone()], key);
     let config = Arc::new(config.expect("a configuration"));
     Server::on(TcpListener::bind("127.0.0.1:0").expect("a free port"), move |tcp| {
         let mut stream = StreamOwned::new(ServerConnection::new(Arc::clone(&config)).expect("a session"), tcp);

@@ -23,7 +23,7 @@ fn page_turns_animate_briefly_and_answers_pause_at_each_event() {
         let start = app.at();
         let mut elapsed = Duration::ZERO;
         while let Some(wait) = app.wake() {
-            let is_event = app.at() > start && !app.trace().happening(app.at()).is_empty();
+            let is_event = app.at() > start && !app.trace().events_at(app.at()).is_empty();
             assert!(!(is_answer && is_event) || wait >= Duration::from_secs(1), "page {}", page(&app));
             elapsed += wait;
             app.advance(wait);

@@ -1,5 +1,7 @@
 //! Released API that the lab no longer uses: old names, and the upstream heuristics that `evidence::Ledger` replaces.
 
+#![expect(deprecated, reason = "the old entry points call each other")]
+
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use super::{Entry, Live, TaskName, UpstreamOutcome};

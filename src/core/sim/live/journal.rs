@@ -123,7 +123,7 @@ impl Recorder for Journal {
         }
         self.tally.record(event);
         // Drop everything after the first dropped event, so that no event refers to a missing one.
-        if self.trace.recorded() >= room {
+        if self.trace.event_count() >= room {
             self.dropped += 1;
         } else {
             self.trace.record(event);

@@ -1,5 +1,7 @@
 //! Released names of the engine's API.
 
+#![expect(deprecated, reason = "the old entry points call each other")]
+
 use std::time::Duration;
 
 use tokio::sync::mpsc::{UnboundedReceiver, unbounded_channel};

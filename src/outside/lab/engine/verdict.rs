@@ -107,7 +107,7 @@ impl Evidence {
 }
 
 fn is_mock(live: &Live) -> bool {
-    live.trace().knows_promise()
+    live.trace().knows_contract()
 }
 
 fn describe_call(live: &Live, call: usize) -> String {

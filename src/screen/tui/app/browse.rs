@@ -53,7 +53,7 @@ impl App {
         let contract = &self.grid.base.contract;
         // The summary describes the contract itself.
         if self.screen != Screen::Summary {
-            let promise = self.trace().scenario().task.effect().say(&contract.brief());
+            let promise = self.trace().scenario().task.effect().reword(&contract.brief());
             self.tell(&format!("Contract {place} of {all}, {}: {promise}", contract.name));
         }
     }

@@ -30,7 +30,7 @@ impl App {
 
     /// What a live run in which nothing has happened yet waits for.
     pub fn live_awaits(&self) -> Option<&'static str> {
-        let live = self.live.as_ref().filter(|live| live.follows && self.trace().recorded() == 0)?;
+        let live = self.live.as_ref().filter(|live| live.follows && self.trace().event_count() == 0)?;
         Some(if live.feed.runs_client() {
             "The client runs, and has not called yet; f strikes its first call with a fault."
         } else {
@@ -45,7 +45,7 @@ impl App {
     pub(super) fn follow(&mut self) {
         let (Some(live), Some(seen)) = (&mut self.live, &mut self.grid.seen) else { return };
         let trace = Arc::make_mut(seen);
-        let before = trace.recorded();
+        let before = trace.event_count();
         let of = live.run;
         let now = live.feed.catch_up(trace, &mut live.run);
         let is_fresh = live.run != of;
@@ -54,7 +54,7 @@ impl App {
             self.screen = Screen::Run;
             live.armed = live.armed.map(|(fault, _)| (fault, Time::ZERO));
         }
-        if trace.recorded() > before && live.armed.is_none_or(|(_, at)| now >= at + ARMED_TOLD) {
+        if trace.event_count() > before && live.armed.is_none_or(|(_, at)| now >= at + ARMED_TOLD) {
             self.told.take_if(|told| matches!(told, Told::News(_)));
         }
         live.now = Time::from_ms(now.as_ms() / CLOCK_MS * CLOCK_MS).max(trace.end());

@@ -41,7 +41,7 @@ impl App {
         if self.overlay.is_none() {
             for _ in 0..self.player.pass(elapsed) {
                 self.at = clock::next_stop(&self.on_screen(), self.at).min(until);
-                if self.on_screen().iter().any(|trace| !trace.happening(self.at).is_empty()) && self.player.dwell() {
+                if self.on_screen().iter().any(|trace| !trace.events_at(self.at).is_empty()) && self.player.dwell() {
                     break;
                 }
             }

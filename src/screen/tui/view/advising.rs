@@ -73,10 +73,10 @@ fn question(look: Look, advising: &Advising, columns: usize) -> Vec<Line<'static
     let question = advising.question();
     let effect = advising.scenario().task.effect();
     let selected = question.given(advising.scenario());
-    let mut text = lines::wrapped(look, StyleRole::Title, &effect.say(&question.ask), columns);
+    let mut text = lines::wrapped(look, StyleRole::Title, &effect.reword(&question.ask), columns);
     let choices = question.answers.iter().enumerate().map(|(n, answer)| {
         let (role, mark) = if selected == Some(n) { (StyleRole::Key, "(x)") } else { (StyleRole::Text, "( )") };
-        Words::new(look).cut(role, &format!("{mark} {}", effect.say(&answer.say)), columns)
+        Words::new(look).cut(role, &format!("{mark} {}", effect.reword(&answer.say)), columns)
     });
     text.extend(lines::flow(look, choices.collect(), columns));
     text.push(Line::default());

@@ -60,7 +60,7 @@ fn draw_history(frame: &mut Frame<'_>, area: Rect, scene: &Scene<'_>, agent: Age
     let world = &scene.world;
     let columns = usize::from(area.width);
     let rows = usize::from(area.height);
-    let acts = scene.trace.acts(agent, world.at);
+    let acts = scene.trace.agent_actions(agent, world.at);
     let entries = acts.last().map_or(0, |last| last.told);
     // A missing key is spelled out only if every entry has two rows. A recording may simply not include keys.
     let shows_missing = 2 * entries < rows && scene.trace.observed().is_none();

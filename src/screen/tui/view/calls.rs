@@ -32,10 +32,11 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, scene: &Scene<'_>, kept: u
     if trace.agents().len() > 1 || (trace.observed().is_none() && trace.args_known() < 2) {
         return area;
     }
-    let attempts = trace.acts(AgentId::default(), scene.world.at).iter().rev().filter_map(|act| match act.done {
-        Done::Attempt(place) => Some(scene.world.attempt(place)),
-        Done::Lookup(_) | Done::Other(_) => None,
-    });
+    let attempts =
+        trace.agent_actions(AgentId::default(), scene.world.at).iter().rev().filter_map(|act| match act.done {
+            Done::Attempt(place) => Some(scene.world.attempt(place)),
+            Done::Lookup(_) | Done::Other(_) => None,
+        });
     let room = area.width.saturating_sub(NAMES);
     let calls = attempts.take(usize::from(room / CALL_MIN)).map(|attempt| Call::of(scene, &attempt));
     let mut calls: Vec<Call> = calls.collect();

@@ -34,7 +34,7 @@ fn is_recorded(scene: &Scene<'_>) -> bool {
 fn of_instant(scene: &Scene<'_>) -> (StyleRole, String, Option<String>) {
     let trace = scene.trace;
     let world = &scene.world;
-    let happening = trace.happening(world.at);
+    let happening = trace.events_at(world.at);
     let fresh = !happening.is_empty();
     // The client's last action is more informative than the end of the recording.
     let ended = is_recorded(scene) && happening.iter().all(|event| matches!(event.what, What::Ended { .. }));
@@ -45,7 +45,7 @@ fn of_instant(scene: &Scene<'_>) -> (StyleRole, String, Option<String>) {
     };
     if world.ended
         && fresh
-        && let Some(known) = trace.half_known()
+        && let Some(known) = trace.incomplete_outcome()
     {
         let role = if world.is_duplicate() { StyleRole::Bad } else { StyleRole::Unknown };
         (role, text, Some(format!("Outcome: {known}.")))
@@ -68,7 +68,7 @@ fn outcome(trace: &Trace) -> String {
             format!(
                 "{}: {}",
                 capital(kind.words()),
-                lowercase_first(&trace.scenario().task.effect().say(kind.meaning()))
+                lowercase_first(&trace.scenario().task.effect().reword(kind.meaning()))
             )
         }
         kinds => {

@@ -21,7 +21,7 @@ pub(super) fn state(scene: &Scene<'_>, columns: usize) -> Words {
     let (role, glyph) = worst.map_or((StyleRole::Dim, None), |(role, glyph, _)| (*role, *glyph));
     let beliefs = of_each(all.iter().map(|(.., word)| (*word).to_owned()));
     let charges = world.charged_each();
-    let knows_ledger = scene.trace.unseen_ledger().is_none();
+    let knows_ledger = scene.trace.unknown_verdict_reason().is_none();
     let wrong = charges.iter().filter_map(|charges| scene.wrong(*charges)).max();
     let (ledger_role, ledger_glyph) = match wrong {
         _ if !knows_ledger => (StyleRole::Unknown, Some(Glyph::Unsure)),

@@ -31,7 +31,7 @@ struct Entry {
 
 /// A heading and the newest keys, in at most `rows`. Empty if the service's contract is unknown.
 pub(super) fn lines(scene: &Scene<'_>, columns: usize, rows: usize) -> Vec<Line<'static>> {
-    if rows == 0 || !scene.trace.knows_promise() {
+    if rows == 0 || !scene.trace.knows_contract() {
         return Vec::new();
     }
     let look = scene.look;
@@ -45,7 +45,7 @@ pub(super) fn lines(scene: &Scene<'_>, columns: usize, rows: usize) -> Vec<Line<
     }
     let entries = entries(scene);
     let shown = &entries[entries.len().saturating_sub(rows - 1)..];
-    let is_partial = shown.len() < entries.len() || scene.trace.deeds(scene.world.at).len() > HISTORY;
+    let is_partial = shown.len() < entries.len() || scene.trace.service_actions(scene.world.at).len() > HISTORY;
     let state = match (shown.is_empty(), is_partial) {
         (true, true) => return Vec::new(),
         (true, false) => ": empty",
@@ -70,7 +70,7 @@ pub(super) fn lines(scene: &Scene<'_>, columns: usize, rows: usize) -> Vec<Line<
 /// Replays the service's recent actions. Oldest entry first.
 fn entries(scene: &Scene<'_>) -> Vec<Entry> {
     let contract = &scene.trace.scenario().contract;
-    let actions = scene.trace.deeds(scene.world.at);
+    let actions = scene.trace.service_actions(scene.world.at);
     let mut entries: Vec<Entry> = Vec::new();
     for event in actions[actions.len().saturating_sub(HISTORY)..].iter().filter_map(|act| act.event(scene.trace)) {
         let Some(request) = event.what.message() else { continue };

@@ -19,7 +19,7 @@ use crate::tui::theme::{Glyph, StyleRole};
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, scene: &Scene<'_>) {
     let now = scene.world.at;
     let rows = usize::from(area.height);
-    let actions = scene.trace.deeds(now);
+    let actions = scene.trace.service_actions(now);
     let entries = actions.last().map_or(0, |last| last.told)
         + scene.trace.expiries(now).len()
         + in_progress(scene, actions)
@@ -40,7 +40,7 @@ fn draw_log(frame: &mut Frame<'_>, area: Rect, scene: &Scene<'_>, entries: usize
     let columns = usize::from(area.width);
     let rows = usize::from(area.height);
     let has_origins = entries + world.ledger.len() <= rows;
-    let events = scene.trace.deeds(world.at).iter().rev().filter_map(|act| act.event(scene.trace));
+    let events = scene.trace.service_actions(world.at).iter().rev().filter_map(|act| act.event(scene.trace));
     let events = events.filter_map(|event| {
         let lines = if let What::Stood { charge: id } | What::Committed { charge: id, .. } = event.what {
             let entry = world.ledger.get(id.index())?;

@@ -79,7 +79,7 @@ fn lab_instructions(app: &App, columns: usize) -> Vec<Line<'static>> {
     let mut lines: Vec<_> = live.feed.trouble().iter().map(|error| line(app, StyleRole::Bad, error, columns)).collect();
     let address = lines::first(app.look, parts.next().unwrap_or_default(), columns, 2);
     lines.extend(styled(app.look, StyleRole::Key, address));
-    if app.trace().recorded() == 0 {
+    if app.trace().event_count() == 0 {
         for command in parts {
             // Line continuations keep a wrapped command valid when it is pasted into a shell.
             let command = lines::wrap(command, columns.saturating_sub(2)).join(" \\\n");

@@ -21,7 +21,7 @@ pub(super) fn lines(look: Look, trace: &Trace, columns: usize) -> Vec<String> {
         format!("backoff {}", strategy.backoff.human()),
         format!("latency {}{each_way}", scenario.network.latency.human()),
     ];
-    let knows = trace.knows_promise();
+    let knows = trace.knows_contract();
     let name = if knows { &*contract.name } else { "unknown" };
     let plan = &scenario.fault.plan;
     let fault = (!is_recorded || !plan.is_empty()).then(|| plan.describe()).into_iter();

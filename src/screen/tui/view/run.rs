@@ -150,5 +150,5 @@ pub(super) fn title(app: &App, columns: u16) -> String {
 
 /// The strategy (or the source of a recorded run) and the fault.
 pub(super) fn name(look: Look, trace: &Trace) -> String {
-    format!("{} {} {}", trace.whose(), look.glyph(Glyph::Times), trace.scenario().fault.name)
+    format!("{} {} {}", trace.client_name(), look.glyph(Glyph::Times), trace.scenario().fault.name)
 }

@@ -97,7 +97,7 @@ fn report(scene: &Scene<'_>) -> Status {
 }
 
 fn ledger(scene: &Scene<'_>) -> Status {
-    if let Some(reason) = scene.trace.unseen_ledger() {
+    if let Some(reason) = scene.trace.unknown_verdict_reason() {
         let texts = vec![format!("Ledger: unknown, {reason}"), "Ledger: unknown".to_owned()];
         let figures = ["unknown".to_owned(), "?".to_owned()];
         return Status { texts, figures, role: StyleRole::Unknown, is_filled: false };

@@ -181,7 +181,7 @@ fn advice(look: Look, why: &Why, columns: usize, rows: usize) -> Vec<Line<'stati
     let mut lines: Vec<_> = say(StyleRole::Title, &lead);
     let changes = lines::first(look, &found.changes.join("; "), columns - 2, rows - lines.len());
     lines.extend(styled(look, StyleRole::Good, changes.into_iter().map(|line| format!("  {line}")).collect()));
-    let told = found.told();
+    let told = found.summary();
     let told = lines::sentences(&told, |part| lines.len() + lines::wrap(part, columns).len() <= rows);
     if !told.is_empty() {
         lines.extend(lines::wrapped(look, StyleRole::Text, told, columns));

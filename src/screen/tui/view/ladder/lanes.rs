@@ -100,9 +100,9 @@ pub fn agent(trace: &Trace, agent: AgentId, axis: &Axis, until: Time) -> Lane {
     let mut lane = Lane { until, ..Lane::default() };
     let mut marks = Vec::new();
     let role = if agent.index() == 0 { StyleRole::Request } else { StyleRole::Other };
-    let acts = trace.acts(agent, until);
+    let acts = trace.agent_actions(agent, until);
     let shown: Vec<Act> =
-        axis.thinned(acts.len(), 2, |at| trace.acts(agent, at).len()).into_iter().map(|n| acts[n]).collect();
+        axis.thinned(acts.len(), 2, |at| trace.agent_actions(agent, at).len()).into_iter().map(|n| acts[n]).collect();
     for event in shown.iter().filter_map(|act| act.event(trace)) {
         let mut mark = |glyph, role| marks.push(Mark::sign(event.at, glyph, role));
         match event.what {
@@ -165,8 +165,8 @@ pub fn ledger(trace: &Trace, axis: &Axis, until: Time) -> Lane {
     let mut marks = Vec::new();
     let empty = if trace.knows_ledger() { Glyph::Horizontal } else { Glyph::Unsure };
     lane.stretches.push(Stretch { from: Time::ZERO, until: held(trace, until), glyph: empty, role: StyleRole::Dim });
-    let books = trace.books(until);
-    for place in axis.thinned(books.len(), 2, |at| trace.books(at).len()) {
+    let books = trace.ledger_statuses(until);
+    for place in axis.thinned(books.len(), 2, |at| trace.ledger_statuses(at).len()) {
         let (from, books_now) = books[place];
         if books_now.empty {
             continue;
@@ -176,8 +176,8 @@ pub fn ledger(trace: &Trace, axis: &Axis, until: Time) -> Lane {
         let over = books.get(place + 1).map_or_else(|| held(trace, until), |next| Some(next.0));
         lane.stretches.push(Stretch { from, until: over, glyph, role });
     }
-    let deeds = trace.deeds(until);
-    for place in axis.thinned(deeds.len(), 2, |at| trace.deeds(at).len()) {
+    let deeds = trace.service_actions(until);
+    for place in axis.thinned(deeds.len(), 2, |at| trace.service_actions(at).len()) {
         let Some(event) = deeds[place].event(trace) else { continue };
         let word = |word: String, role| Mark::word(event.at, word, role);
         let sign = |glyph, role| Mark::sign(event.at, glyph, role);

@@ -104,7 +104,7 @@ pub(super) fn visible_messages<'a>(trace: &'a Trace, axis: &Axis, until: Time) -
     let sent = trace.sent_until(until);
     let mut indices = axis.thinned(sent, 1, |at| trace.sent_until(at));
     if indices.len() < sent {
-        let faulty = trace.odd_messages();
+        let faulty = trace.irregular_messages();
         let faulty_until = |at| faulty.partition_point(|id| trace.message(*id).sent_at <= at);
         indices.extend(axis.thinned(faulty_until(until), 1, faulty_until).into_iter().map(|n| faulty[n].index()));
         indices.sort_unstable();

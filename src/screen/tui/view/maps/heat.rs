@@ -215,7 +215,7 @@ fn describe_cell(look: Look, heat: &Heat, map: &Map, run: Option<&Trace>, column
     let mut lines = vec![words.say(StyleRole::Title, numbers).line()];
     let numbers = capital(&result_sentence(run));
     let say = |text: &str| wrapped(look, StyleRole::Text, text, columns);
-    let all = say(&format!("{numbers} {}", effect.say(kind.meaning())));
+    let all = say(&format!("{numbers} {}", effect.reword(kind.meaning())));
     lines.extend(if all.len() <= 2 { all } else { say(&numbers) });
     lines
 }

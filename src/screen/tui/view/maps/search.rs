@@ -145,5 +145,5 @@ fn end(found: &Findings, effect: &Effect) -> String {
         1 => format!("One fault is enough: {plan}"),
         n => format!("{n} faults are enough: {plan}"),
     };
-    format!("{faults}. {}", effect.say(smallest.kind.meaning()))
+    format!("{faults}. {}", effect.reword(smallest.kind.meaning()))
 }

@@ -39,7 +39,7 @@ pub(super) fn text(app: &App, columns: usize, screen_rows: u16) -> TextBlock {
         text.add(Priority::Low, contract(look, grid, columns, 1));
     }
     if app.lesson().is_none() {
-        let reuse = grid.base.task.effect().say(&key_reuse(&grid.base.contract));
+        let reuse = grid.base.task.effect().reword(&key_reuse(&grid.base.contract));
         let priority = if grid.is_under_own() { Priority::Low } else { Priority::Required };
         text.add(priority, wrapped(look, StyleRole::Dim, &reuse, columns));
     }
@@ -73,7 +73,7 @@ fn contract(look: Look, grid: &Grid, columns: usize, rows: usize) -> Vec<Line<'s
         grid.contracts().len(),
         if is_own { "" } else { ", what if" },
         cut(look, &contract.name, CONTRACT_NAME_MAX),
-        grid.base.task.effect().say(&contract.brief()),
+        grid.base.task.effect().reword(&contract.brief()),
     );
     let (source, assumptions) = if is_own { (None, None) } else { sources(contract) };
     let mut sources: Vec<_> =
@@ -89,7 +89,7 @@ fn contract(look: Look, grid: &Grid, columns: usize, rows: usize) -> Vec<Line<'s
 fn selection(app: &App, columns: usize) -> Option<Line<'static>> {
     let grid = app.grid();
     let (_, kind) = grid.outcome(grid.choice)?;
-    let meaning = grid.base.task.effect().say(kind.meaning());
+    let meaning = grid.base.task.effect().reword(kind.meaning());
     let words = Words::new(app.look).say(StyleRole::Text, "Selected: ").and(told(app.look, kind, format!("{kind}. ")));
     let texts = [format!("{meaning} Enter opens it."), "Enter opens it.".to_owned()];
     let room = columns.saturating_sub(words.width());
