@@ -4,7 +4,7 @@ use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 use divan::Bencher;
 use ratatui::layout::Size;
 use retryscope::model::strategy::Attempts;
-use retryscope::model::{Fault, Scenario, Span, Strategy, Time};
+use retryscope::model::{Fault, Scenario, SimDuration, Strategy, Time};
 use retryscope::trace::Snapshot;
 use retryscope::tui::app::{App, Screen};
 use retryscope::tui::keys::Action;
@@ -47,7 +47,7 @@ fn run(bencher: Bencher, size: (u16, u16)) {
 fn longest_app() -> App {
     let mut strategy = Strategy::preset("naive-retry").expect("a preset");
     strategy.max_attempts = Attempts::new(1_000);
-    strategy.timeout = Span::secs(1);
+    strategy.timeout = SimDuration::secs(1);
     let mut app = App::new(
         &Scenario::new(strategy, Fault::preset("none").expect("a preset")),
         LessonState::built_in(),

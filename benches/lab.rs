@@ -22,7 +22,7 @@ use retryscope::lab::Lab;
 use retryscope::lab::engine::Setup;
 use retryscope::lab::upstream::{Pattern, Upstream};
 use retryscope::model::scenario::Network;
-use retryscope::model::{Fault, Scenario, Span, Strategy};
+use retryscope::model::{Fault, Scenario, SimDuration, Strategy};
 
 const CLIENTS: usize = 16;
 const ROUND: Duration = Duration::from_secs(2);
@@ -91,7 +91,7 @@ fn any_port() -> SocketAddr {
 
 fn setup() -> Setup {
     let scenario = Scenario::new(Strategy::presets()[0].clone(), Fault::presets()[0].clone());
-    let scenario = Scenario { network: Network { latency: Span::ZERO }, ..scenario };
+    let scenario = Scenario { network: Network { latency: SimDuration::ZERO }, ..scenario };
     Setup::new(scenario)
 }
 

@@ -7,13 +7,13 @@ use std::thread;
 use std::time::Duration;
 
 use retryscope::lab::Lab;
-use retryscope::lab::engine::{Engine, LossMode, OnTheWay, Setup};
+use retryscope::lab::engine::{CallHooks, Engine, LossMode, Setup};
 use retryscope::lab::scale::scaled;
 use retryscope::model::by_name::Preset;
 use retryscope::model::contract::Keys;
 use retryscope::model::scenario::Network;
 use retryscope::model::task::Args;
-use retryscope::model::{Contract, Fault, Scenario, Span, Strategy};
+use retryscope::model::{Contract, Fault, Scenario, SimDuration, Strategy};
 use retryscope::room::Room;
 use retryscope::sim::live::{ARGS_BYTES_MAX, FaultSchedule, KEYS_MAX};
 
@@ -23,7 +23,7 @@ const ACME: &str = r#"{"customer":"acme","amountCents":4900}"#;
 
 fn setup(fault: &str, contract: Contract) -> Setup {
     let scenario = Scenario::new(Strategy::presets()[0].clone(), Fault::preset(fault).expect("a preset"));
-    let scenario = Scenario { network: Network { latency: Span::ZERO }, contract, ..scenario };
+    let scenario = Scenario { network: Network { latency: SimDuration::ZERO }, contract, ..scenario };
     Setup { lost: LossMode::Reset, ..Setup::new(scenario) }
 }
 
@@ -162,7 +162,7 @@ fn distinct_keys_and_arguments_are_bounded() {
     let engine = Engine::new(setup("none", Contract::default()));
     let before = held_mb();
     let asked = |n: usize, args: Args| {
-        let came = runtime.block_on(engine.charge(Some(&format!("{n:0>250}")), args, OnTheWay::default()));
+        let came = runtime.block_on(engine.charge(Some(&format!("{n:0>250}")), args, CallHooks::default()));
         matches!(came, Ok(Some(_)))
     };
     let acme = || Args::of("acme", 4_900);

@@ -11,8 +11,8 @@ use super::output::{Failure, print, warn};
 use super::values::{CiFormat, Format, named, policy};
 use super::{input, interrupt, progress};
 use crate::model::by_name::Preset;
-use crate::model::fault::OutageAnswer;
-use crate::model::{Contract, Fault, Scenario, Span, Strategy, Text};
+use crate::model::fault::OutageResponse;
+use crate::model::{Contract, Fault, Scenario, SimDuration, Strategy, Text};
 use crate::report;
 use crate::report::odds::Row;
 use crate::search::bounds::{OUTAGES, outage_name};
@@ -61,7 +61,7 @@ pub struct Explore {
     ///
     /// By default, every delay that changes the order of events is tried.
     #[arg(long, value_name = "TIMES", help_heading = "Search bounds", value_delimiter = ',')]
-    pub delays: Vec<Span>,
+    pub delays: Vec<SimDuration>,
     /// Jittered backoff delays to search
     ///
     /// The first N are tried at every significant length, and later ones use the scenario's seed. 0 to 16.
@@ -96,7 +96,7 @@ pub enum FaultSelector {
     All,
     One(FaultKind),
     /// A temporary service outage.
-    Outage(OutageAnswer),
+    Outage(OutageResponse),
 }
 
 #[deprecated = "use `FaultSelector`"]

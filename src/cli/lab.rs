@@ -21,10 +21,10 @@ use crate::lab::session::{Session, SessionOptions, Signals, follow};
 use crate::lab::summary::RunSummary;
 use crate::lab::{Lab, scale, table};
 use crate::model::text::cause;
-use crate::model::{Fault, Scenario, Span};
+use crate::model::{Fault, Scenario, SimDuration};
 
 /// The default time limit for each run of the client under `--faults`.
-const CLIENT_TIMEOUT: Span = Span::secs(120);
+const CLIENT_TIMEOUT: SimDuration = SimDuration::secs(120);
 
 /// Runs the lab and returns the exit status.
 pub fn open(options: &LabOptions) -> Result<u8, Failure> {

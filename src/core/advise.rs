@@ -14,8 +14,8 @@ mod text;
 use std::sync::atomic::AtomicBool;
 
 use crate::model::contract::InProgress;
-use crate::model::fault::OutageAnswer;
-use crate::model::{Fault, Scenario, Span, Text};
+use crate::model::fault::OutageResponse;
+use crate::model::{Fault, Scenario, SimDuration, Text};
 use crate::search::mend::{Mend, Swept, is_unsafe, is_wrong};
 use crate::search::{Bounds, explore};
 
@@ -58,7 +58,7 @@ pub fn bounds(scenario: &Scenario) -> Bounds {
     let bounds = Bounds { calls: 3, faults: 2, ..Bounds::default() };
     let Some(transport) = &scenario.strategy.transport else { return bounds };
     let calls = (transport.retries.get() + 1).clamp(bounds.calls, CALLS_MAX);
-    Bounds { calls, outages: vec![OutageAnswer::Nothing], ..bounds }
+    Bounds { calls, outages: vec![OutageResponse::Nothing], ..bounds }
 }
 
 /// Faults are injected into at most this many calls, which keeps the search interactive.
@@ -68,7 +68,7 @@ const CALLS_MAX: u32 = 12;
 fn for_search(scenario: &Scenario) -> Scenario {
     let mut judged = scenario.clone();
     if judged.contract.in_progress == InProgress::BothRun && judged.contract.processing.is_zero() {
-        judged.contract.processing = Span::secs(2);
+        judged.contract.processing = SimDuration::secs(2);
     }
     judged
 }

@@ -5,7 +5,7 @@
 
 use crate::model::Time;
 use crate::trace::story::key_words;
-use crate::trace::{Delivery, Event, Kind, Message, Notice, Payload, Trace, What};
+use crate::trace::{Delivery, Event, EventKind, Message, Notice, OutcomeKind, Payload, Trace};
 
 pub fn diagram(run: &Trace) -> String {
     let mut lines = vec![
@@ -31,7 +31,7 @@ pub fn diagram(run: &Trace) -> String {
         let charges = whose + &task.effect().counted(charges);
         for agent in agents.iter().filter(|agent| *agent.task == task.id) {
             let who = if agents.len() == 1 { "the agent".to_owned() } else { format!("agent {}", agent.number) };
-            let kind = agent.kind.map_or("", Kind::words);
+            let kind = agent.kind.map_or("", OutcomeKind::words);
             lines.push(ends(&format!("{charges}, {who} said {}: {kind}", agent.said())));
         }
     }
@@ -47,41 +47,48 @@ fn statement(trace: &Trace, event: &Event) -> Option<(String, String)> {
     };
     let note = |whom: &str, words: String| Some((format!("Note over {whom}"), format!("{at} {agent}{words}")));
     match event.what {
-        What::AttemptStarted { attempt, key, .. } => note("A", format!("attempt {attempt}, {}", key_words(trace, key))),
-        What::Sent(message) => leaves(trace, &message),
-        What::Arrived(id) => Some(arrives(trace, trace.message(id), at, "")),
-        What::ArrivedToNobody(id) => Some(arrives(trace, trace.message(id), at, ", to nobody")),
-        What::Committed { charge, request, .. } => {
+        EventKind::AttemptStarted { attempt, key, .. } => {
+            note("A", format!("attempt {attempt}, {}", key_words(trace, key)))
+        }
+        EventKind::Sent(message) => leaves(trace, &message),
+        EventKind::Arrived(id) => Some(arrives(trace, trace.message(id), at, "")),
+        EventKind::ArrivedToNobody(id) => Some(arrives(trace, trace.message(id), at, ", to nobody")),
+        EventKind::Committed { charge, request, .. } => {
             let noun = &trace.task_of(event.agent).effect().noun;
             Some(("S->>L".to_owned(), format!("{at} {noun} {charge} for {request}")))
         }
-        What::Stood { charge } => note("L", format!("{charge} stands from before")),
-        What::Replayed { charge: Some(charge), request } => {
+        EventKind::Stood { charge } => note("L", format!("{charge} stands from before")),
+        EventKind::Replayed { charge: Some(charge), request } => {
             note("S", format!("key of {request} is known: {charge} again"))
         }
-        What::Replayed { charge: None, request } => {
+        EventKind::Replayed { charge: None, request } => {
             note("S", format!("key of {request} is known: done, without effect"))
         }
-        What::Refused { refusal, request } => note("S", format!("refuses {request}: {refusal}")),
-        What::Read { lookup, found, lag } => {
+        EventKind::Refused { refusal, request } => note("S", format!("refuses {request}: {refusal}")),
+        EventKind::Read { lookup, found, lag } => {
             let old = if lag.is_zero() { String::new() } else { format!(", in a copy {} old", lag.human()) };
             let found = found.map_or_else(|| "no match".to_owned(), |charge| charge.to_string());
             note("L", format!("read for {lookup}{old}: {found}"))
         }
-        What::Failed { request, .. } => note("S", format!("server error on {request}")),
-        What::ServiceCrashed { request, .. } => note("S", format!("crashes on {request}")),
-        What::Unheard { message } => note("S", format!("is down, {message} comes to nothing")),
-        What::ReadFailed { lookup } => note("L", format!("cannot be read for {lookup}")),
-        What::Held { request, .. } => note("S", format!("{request} waits for the first with its key")),
-        What::Remembered => note("A", "remembers a success".to_owned()),
-        What::Resending { attempt, .. } => note("A", format!("the transport gives up attempt {attempt}'s request")),
-        What::HarnessCrashed { .. } => note("A", "the agent crashes".to_owned()),
-        What::HarnessResumed { .. } => note("A", "the agent resumes".to_owned()),
-        What::TimedOut { attempt } => note("A", format!("attempt {attempt} times out")),
-        What::LookupTimedOut { lookup } => note("A", format!("lookup {lookup} times out")),
-        What::Reported(report) => note("A", format!("reports: {report}")),
+        EventKind::Failed { request, .. } => note("S", format!("server error on {request}")),
+        EventKind::ServiceCrashed { request, .. } => note("S", format!("crashes on {request}")),
+        EventKind::Unheard { message } => note("S", format!("is down, {message} comes to nothing")),
+        EventKind::ReadFailed { lookup } => note("L", format!("cannot be read for {lookup}")),
+        EventKind::Held { request, .. } => note("S", format!("{request} waits for the first with its key")),
+        EventKind::Remembered => note("A", "remembers a success".to_owned()),
+        EventKind::Resending { attempt, .. } => {
+            note("A", format!("the transport gives up attempt {attempt}'s request"))
+        }
+        EventKind::HarnessCrashed { .. } => note("A", "the agent crashes".to_owned()),
+        EventKind::HarnessResumed { .. } => note("A", "the agent resumes".to_owned()),
+        EventKind::TimedOut { attempt } => note("A", format!("attempt {attempt} times out")),
+        EventKind::LookupTimedOut { lookup } => note("A", format!("lookup {lookup} times out")),
+        EventKind::Reported(report) => note("A", format!("reports: {report}")),
         // These events are evident from the timestamps.
-        What::Began { .. } | What::Paused { .. } | What::NothingToRead { .. } | What::Ended { .. } => None,
+        EventKind::Began { .. }
+        | EventKind::Paused { .. }
+        | EventKind::NothingToRead { .. }
+        | EventKind::Ended { .. } => None,
     }
 }
 

@@ -8,7 +8,7 @@ use crate::model::{AgentId, Time};
 use crate::trace::event::{agent_event, any_event, attempt_event};
 use crate::trace::story::key_words;
 use crate::trace::world::{Attempt, AttemptEnd, Lookup, LookupEnd};
-use crate::trace::{Answer, Delivery, Event, Key, Message, MessageId, Notice, Payload, Snapshot, Trace, What};
+use crate::trace::{Delivery, Event, EventKind, Key, Message, MessageId, Notice, Payload, Response, Snapshot, Trace};
 
 /// The components that a request passes through, in order.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, IntoStaticStr, VariantArray)]
@@ -85,12 +85,12 @@ struct SpanIndex {
 const CRASHED: &str = "the agent crashed";
 
 /// The error message of a response, if it is an error.
-fn error(answer: Answer) -> Option<String> {
+fn error(answer: Response) -> Option<String> {
     match answer {
-        Answer::Success { .. } => None,
-        Answer::Refused(refusal) => Some(refusal.to_string()),
-        Answer::Error { .. } => Some("server error".to_owned()),
-        Answer::Broken { .. } => Some("connection broken".to_owned()),
+        Response::Success { .. } => None,
+        Response::Refused(refusal) => Some(refusal.to_string()),
+        Response::Error { .. } => Some("server error".to_owned()),
+        Response::Broken { .. } => Some("connection broken".to_owned()),
     }
 }
 
@@ -105,7 +105,7 @@ impl SpanBuilder<'_> {
         let at = event.at;
         let agent = event.agent;
         match event.what {
-            What::AttemptStarted { attempt, key, times_out_at } => {
+            EventKind::AttemptStarted { attempt, key, times_out_at } => {
                 let until = self.spans[agent.index()].to;
                 let until = times_out_at.map_or(until, |timer| timer.min(until));
                 let (to, status, error) = match self.attempts.next().and_then(|attempt| attempt.ended) {
@@ -119,22 +119,22 @@ impl SpanBuilder<'_> {
                 self.describe_attempt(span, agent, attempt, key);
                 self.spans[span].links.extend(self.index.attempts.insert(agent, span));
             }
-            What::Sent(message) => self.sent(agent, &message),
-            What::Arrived(id) => self.arrived(agent, id, at),
-            What::ArrivedToNobody(id) => {
+            EventKind::Sent(message) => self.sent(agent, &message),
+            EventKind::Arrived(id) => self.arrived(agent, id, at),
+            EventKind::ArrivedToNobody(id) => {
                 self.spans[self.index.messages[id.index()]].facts.push(("waited_for", "false".to_owned()));
             }
-            What::Committed { charge, request, key, .. } => {
+            EventKind::Committed { charge, request, key, .. } => {
                 let span = self.store(format!("commit {charge}"), at, request);
                 self.spans[span].facts = vec![("charge", charge.to_string())];
                 self.describe_key(span, key);
                 self.index.commits.push(span);
             }
-            What::Stood { charge } => {
+            EventKind::Stood { charge } => {
                 let span = self.add(Actor::Store, format!("{charge} stood before"), (at, at), None);
                 self.index.commits.push(span);
             }
-            What::Replayed { charge, request } => {
+            EventKind::Replayed { charge, request } => {
                 let what = charge.map_or_else(|| "without effect".to_owned(), |charge| charge.to_string());
                 if let Some(service) = self.serving(request) {
                     self.spans[service].facts.push(("replayed", "true".to_owned()));
@@ -142,7 +142,7 @@ impl SpanBuilder<'_> {
                 let span = self.store(format!("replay {what}"), at, request);
                 self.spans[span].links.extend(charge.map(|charge| self.index.commits[charge.index()]));
             }
-            What::Read { lookup, found, lag } => {
+            EventKind::Read { lookup, found, lag } => {
                 let span = self.store("read".to_owned(), at, lookup);
                 let found = found.map_or_else(|| "nothing".to_owned(), |charge| charge.to_string());
                 self.spans[span].facts = vec![("found", found)];
@@ -150,11 +150,11 @@ impl SpanBuilder<'_> {
                     self.spans[span].facts.push(("lag", lag.to_string()));
                 }
             }
-            What::ReadFailed { lookup } => self.fail(lookup, at, "the ledger cannot be read".to_owned()),
-            What::Refused { refusal, request } => self.fail(request, at, refusal.to_string()),
-            What::Failed { request, .. } => self.fail(request, at, "server error".to_owned()),
-            What::ServiceCrashed { request, .. } => self.fail(request, at, "the service crashed".to_owned()),
-            What::Unheard { message } => self.fail(message, at, "the service is down".to_owned()),
+            EventKind::ReadFailed { lookup } => self.fail(lookup, at, "the ledger cannot be read".to_owned()),
+            EventKind::Refused { refusal, request } => self.fail(request, at, refusal.to_string()),
+            EventKind::Failed { request, .. } => self.fail(request, at, "server error".to_owned()),
+            EventKind::ServiceCrashed { request, .. } => self.fail(request, at, "the service crashed".to_owned()),
+            EventKind::Unheard { message } => self.fail(message, at, "the service is down".to_owned()),
             attempt_event!() | agent_event!() | any_event!(Held | Began | Ended) => {}
         }
     }

@@ -6,13 +6,13 @@ use retryscope::advise::prevent::{Prevention, prevent};
 use retryscope::advise::{self, Remedy, advise, checklist, default_scenario, questions};
 use retryscope::model::by_name::Preset;
 use retryscope::model::contract::Retention;
-use retryscope::model::strategy::{KeyPolicy, Memo, OnExhausted, Reaction, Verify};
-use retryscope::model::{Contract, Fault, Scenario, Span, Strategy, gallery};
+use retryscope::model::strategy::{KeyPolicy, OnExhausted, Reaction, SuccessCache, Verify};
+use retryscope::model::{Contract, Fault, Scenario, SimDuration, Strategy, gallery};
 use retryscope::report;
 use retryscope::search::mend::{Mend, NEVER, is_unsafe};
 use retryscope::search::{Bounds, Exploration, Forbid};
 use retryscope::sim::simulate;
-use retryscope::trace::Kind;
+use retryscope::trace::OutcomeKind;
 use retryscope::tui::app::{App, Screen};
 use retryscope::tui::keys::{Action, Direction};
 use retryscope::tui::lesson::LessonState;
@@ -74,7 +74,8 @@ fn a_preset_contract_keeps_its_name_until_an_answer_changes_it() {
 fn the_verdict_and_the_fix_agree_with_a_deeper_exhaustive_search() {
     let explored = |scenario: &Scenario| {
         let bounds = Bounds { calls: 3, faults: 3, ..Bounds::default() };
-        Exploration::new(scenario, bounds, [&Forbid::USUAL[..], &[Forbid::Kind(Kind::FalseFailure)]].concat()).finish()
+        Exploration::new(scenario, bounds, [&Forbid::USUAL[..], &[Forbid::Kind(OutcomeKind::FalseFailure)]].concat())
+            .finish()
     };
     for (contract, answers) in [
         ("keyed", &[("client-key", "none")][..]),
@@ -150,14 +151,14 @@ fn prevented(run: &Scenario) -> Option<Prevention> {
 
 #[test]
 fn the_pinned_key_alone_prevents_all_seven_duplicates() {
-    let is_duplicate = |run: &Scenario| simulate(run).expect("a short run").worst() == Kind::QuietDuplicate;
+    let is_duplicate = |run: &Scenario| simulate(run).expect("a short run").worst() == OutcomeKind::QuietDuplicate;
     let all: Vec<Scenario> = Scenario::presets().filter(is_duplicate).collect();
     assert_eq!(all.len(), 7);
     for run in all {
         let Prevention { changes, run: fixed, swept } = prevented(&run).expect("the key");
         let strategy = Strategy { key: KeyPolicy::PerIntent, ..run.strategy.clone() };
         let same = Strategy { name: fixed.scenario().strategy.name.clone(), ..strategy };
-        assert_eq!((&fixed.scenario().strategy, fixed.worst()), (&same, Kind::Right));
+        assert_eq!((&fixed.scenario().strategy, fixed.worst()), (&same, OutcomeKind::Right));
         assert!(changes.len() == 1 && changes[0].starts_with("Client key: one key per intent"), "{changes:?}");
         assert!(swept.is_right());
     }
@@ -201,7 +202,7 @@ fn a_prevention_names_the_agents_that_change() {
         let run = json!({"strategy": first, "fault": fault, "others": others});
         let found = prevented(&Scenario::from_json(&run.to_string()).expect("a scenario")).expect("a change");
         assert_eq!(found.changes[0], "Give every agent the first agent's retry policy");
-        assert_eq!((found.changes.len(), found.run.worst()), (changes, Kind::Right), "{:?}", found.changes);
+        assert_eq!((found.changes.len(), found.run.worst()), (changes, OutcomeKind::Right), "{:?}", found.changes);
         assert!(found.summary().contains("1 / 1 / 1 charges. "), "{}", found.summary());
     }
     let other = json!({"strategy": "pinned-intent-key", "task": task("b")});
@@ -290,7 +291,7 @@ fn a_service_side_fix_comes_with_an_interim_client_policy() {
 #[test]
 fn a_client_that_times_out_too_soon_gets_a_longer_timeout() {
     let mut scenario = default_scenario(Contract::preset("stripe-v1").expect("a preset"));
-    scenario.contract.processing = Span::secs(100);
+    scenario.contract.processing = SimDuration::secs(100);
     let advice = advise(&scenario, &NEVER);
     assert!(checklist::of(&advice)[0].contains("2-minute timeout"), "{}", advice.fix_summary());
     assert!(advice.is_recommendation_safe() && advise::judge(&advice.recommended(), &NEVER).is_safe());
@@ -309,7 +310,7 @@ fn races_restarts_and_sdk_retries_are_taken_into_account() {
     let restarted = advice(&[&keyed[..], &[("lookup", "no"), ("above", "restart"), ("tries", "three-asks")]].concat());
     assert_ne!(
         advise::judge(&restarted.recommended(), &NEVER).now.never_works,
-        Some(retryscope::trace::Kind::FalseFailure)
+        Some(retryscope::trace::OutcomeKind::FalseFailure)
     );
     let resent = advice(&[&keyed[..], &[("waits", "sdk-no-key"), ("lookup", "no"), ("tries", "once-asks")]].concat());
     let summary = resent.fix_summary();
@@ -347,7 +348,7 @@ fn harmful_policy_behavior_is_removed() {
             "{case}: {summary}"
         );
         let Strategy { drift, on_timeout, memo, .. } = &fixed.strategy;
-        assert!(drift.is_none() && *on_timeout != Reaction::Completed && *memo != Memo::ByArguments, "{case}");
+        assert!(drift.is_none() && *on_timeout != Reaction::Completed && *memo != SuccessCache::ByArguments, "{case}");
         assert_eq!((&fixed.others, &fixed.strategy.crash), (&run.others, &None), "{case}: {summary}");
         assert!(advise::judge(&fixed, &NEVER).is_safe(), "{case}: {summary}");
     }
@@ -378,13 +379,13 @@ fn a_fix_can_need_two_service_changes() {
 
 #[test]
 fn a_slow_service_calls_for_a_longer_timeout_or_escalation() {
-    let slow = default_scenario(Contract { processing: Span::secs(45), ..Contract::default() });
+    let slow = default_scenario(Contract { processing: SimDuration::secs(45), ..Contract::default() });
     let waits = advise(&slow, &NEVER);
     let items = checklist::of(&waits);
     assert!(items[0].contains("2-minute timeout"), "{items:?}");
     assert_eq!(waits.recommended().strategy.verify, Verify::None, "{}", waits.fix_summary());
     assert_eq!(items.iter().filter(|item| item.contains("SDK")).count(), 1, "summary once: {items:?}");
-    let lock = Retention::For(Span::secs(30));
+    let lock = Retention::For(SimDuration::secs(30));
     let advice = advise(&Scenario { contract: Contract { lock, ..slow.contract.clone() }, ..slow }, &NEVER);
     let summary = advice.fix_summary();
     assert!(summary.contains("1, then escalate") && !summary.contains("Until then"), "{summary}");
@@ -516,9 +517,11 @@ fn with_strategy(strategy: &serde_json::Value) -> Scenario {
 #[test]
 fn the_report_after_the_last_attempt_is_checked_for_any_number_of_attempts() {
     for attempts in [1, 2, 3, 5, 10, 20] {
-        for (report, expected) in
-            [("fail", Some(Kind::FalseFailure)), ("completed", Some(Kind::FalseSuccess)), ("escalate", None)]
-        {
+        for (report, expected) in [
+            ("fail", Some(OutcomeKind::FalseFailure)),
+            ("completed", Some(OutcomeKind::FalseSuccess)),
+            ("escalate", None),
+        ] {
             let scenario =
                 with_strategy(&json!({ "key": "per-intent", "maxAttempts": attempts, "onExhausted": report }));
             let advice = advise::judge(&scenario, &NEVER);

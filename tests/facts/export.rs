@@ -10,7 +10,7 @@ use retryscope::export::screen::Screen;
 use retryscope::export::{cast, mermaid, otlp, page, perfetto, svg, table};
 use retryscope::model::{Fault, Scenario, Strategy, Time, gallery};
 use retryscope::sim::simulate;
-use retryscope::trace::{Snapshot, Trace, What};
+use retryscope::trace::{EventKind, Snapshot, Trace};
 use retryscope::tui::lesson::LessonState;
 use retryscope::tui::picture::Picture;
 use retryscope::tui::theme::{Look, Theme};
@@ -168,7 +168,7 @@ fn spans_form_one_tree_that_matches_the_run() {
             spans.iter().filter(named).filter(|span| span["kind"] == 3).count()
         };
         assert_eq!(of_client("POST /"), Snapshot::at(&run, run.end()).attempts().len(), "{name}");
-        let replays = run.events().iter().filter(|event| matches!(event.what, What::Replayed { .. }));
+        let replays = run.events().iter().filter(|event| matches!(event.what, EventKind::Replayed { .. }));
         assert_eq!(of_kind("replay "), replays.count(), "{name}");
         assert_eq!(of_client("GET /"), Snapshot::at(&run, run.end()).lookups().len(), "{name}");
     }

@@ -8,14 +8,16 @@ use retryscope::model::by_name::Preset;
 use retryscope::model::scenario::Network;
 use retryscope::model::strategy::Verify;
 use retryscope::model::task::Args;
-use retryscope::model::{AgentId, Contract, Fault, Scenario, Span, Strategy, Text, Time, gallery};
+use retryscope::model::{AgentId, Contract, Fault, Scenario, SimDuration, Strategy, Text, Time, gallery};
 use retryscope::sim::alternatives::alternatives;
 use retryscope::sim::details;
-use retryscope::sim::live::{Found, Full, Live, Newest, Outgoing, Query, Served, When};
+use retryscope::sim::live::{FaultSchedule, Found, Full, Live, Newest, Outgoing, Query, UpstreamOutcome};
 use retryscope::sim::simulate;
 use retryscope::trace::story::sentence;
 use retryscope::trace::world::Gap;
-use retryscope::trace::{Answer, ChargeId, Key, MessageId, Observed, Payload, Refusal, Report, Snapshot, Trace, What};
+use retryscope::trace::{
+    ChargeId, EventKind, Key, MessageId, Observed, Payload, Refusal, Report, Response, Snapshot, Trace,
+};
 use retryscope::tui::app::App;
 use retryscope::tui::keys::{self, Action};
 use retryscope::tui::lesson::LessonState;
@@ -30,7 +32,7 @@ type Finding = Result<Option<ChargeId>, &'static str>;
 #[derive(Debug, Default, PartialEq, Eq)]
 struct Observations {
     ledger: Vec<(Time, Option<String>)>,
-    answers: Vec<(Time, u32, Answer)>,
+    answers: Vec<(Time, u32, Response)>,
     findings: Vec<(Time, u32, Finding)>,
     to_nobody: usize,
 }
@@ -39,9 +41,9 @@ fn observations_of(trace: &Trace) -> Observations {
     let mut seen = Observations::default();
     for event in trace.events() {
         match event.what {
-            What::Committed { key, .. } => seen.ledger.push((event.at, key.map(|key| trace.key_text(key)))),
-            What::ArrivedToNobody(_) => seen.to_nobody += 1,
-            What::Arrived(id) => match trace.message(id).payload {
+            EventKind::Committed { key, .. } => seen.ledger.push((event.at, key.map(|key| trace.key_text(key)))),
+            EventKind::ArrivedToNobody(_) => seen.to_nobody += 1,
+            EventKind::Arrived(id) => match trace.message(id).payload {
                 Payload::Response { call, answer, .. } => seen.answers.push((event.at, call, answer)),
                 Payload::Finding { to, found, .. } => {
                     seen.findings.push((event.at, lookup_number(trace, to), Ok(found)));
@@ -74,15 +76,15 @@ struct Client {
 
 /// Replays a simulated run's client messages into a live run.
 fn replayed(scenario: &Scenario, trace: &Trace) -> (Live, Observations) {
-    let mut live = Live::new(scenario.clone(), When::AsPlanned, 100_000);
+    let mut live = Live::new(scenario.clone(), FaultSchedule::AsPlanned, 100_000);
     let mut clients: BTreeMap<AgentId, Client> = BTreeMap::new();
     let mut last_report = Time::ZERO;
     for event in trace.events() {
         let client = clients.entry(event.agent).or_default();
         match event.what {
-            What::AttemptStarted { .. } => _ = client.began_at.get_or_insert(event.at),
-            What::HarnessResumed { progress_kept: false, .. } => client.began_at = None,
-            What::Sent(message) => match message.payload {
+            EventKind::AttemptStarted { .. } => _ = client.began_at.get_or_insert(event.at),
+            EventKind::HarnessResumed { progress_kept: false, .. } => client.began_at = None,
+            EventKind::Sent(message) => match message.payload {
                 Payload::Request { copy_of: None, key, args, call, .. } => {
                     let text = key.map(|key| trace.key_text(key));
                     let own =
@@ -101,14 +103,14 @@ fn replayed(scenario: &Scenario, trace: &Trace) -> (Live, Observations) {
                 }
                 _ => {}
             },
-            What::TimedOut { .. } | What::Resending { .. } | What::HarnessCrashed { .. } => {
+            EventKind::TimedOut { .. } | EventKind::Resending { .. } | EventKind::HarnessCrashed { .. } => {
                 client.awaits.take().into_iter().for_each(|call| live.advance(event.at).hang_up(call));
                 client.looks.take().into_iter().for_each(|lookup| live.advance(event.at).hang_up_lookup(lookup));
             }
-            What::LookupTimedOut { .. } => {
+            EventKind::LookupTimedOut { .. } => {
                 client.looks.take().into_iter().for_each(|lookup| live.advance(event.at).hang_up_lookup(lookup));
             }
-            What::Reported(report) => {
+            EventKind::Reported(report) => {
                 live.advance(event.at).report(event.agent, report);
                 last_report = event.at;
             }
@@ -185,7 +187,7 @@ fn a_loss_is_emitted_once_no_response_can_arrive() {
     let strategy = Strategy::presets()[0].clone();
     for (fault, lost) in [("none", 0), ("lost-ack", 1), ("lost-request", 1), ("service-crash", 1), ("redelivery", 0)] {
         let scenario = Scenario::new(strategy.clone(), Fault::preset(fault).expect("a preset"));
-        let mut live = Live::new(scenario.clone(), When::AsPlanned, 1_000);
+        let mut live = Live::new(scenario.clone(), FaultSchedule::AsPlanned, 1_000);
         live.advance(Time::ZERO).request(AgentId::default(), None, args_of(&scenario), false).expect("room");
         live.advance(Time::from_ms(60_000));
         let told = std::iter::from_fn(|| live.take_outgoing());
@@ -201,7 +203,7 @@ fn a_loss_is_emitted_once_no_response_can_arrive() {
         (r#"{"lookup": 1, "response": "lose"}"#, 2, &lookup),
     ] {
         let text = format!(r#"{{"strategy": "naive-retry", "fault": [{fault}]}}"#);
-        let mut live = Live::new(Scenario::from_json(&text).expect("a scenario"), When::AsPlanned, 1_000);
+        let mut live = Live::new(Scenario::from_json(&text).expect("a scenario"), FaultSchedule::AsPlanned, 1_000);
         if fault.contains("call") {
             let args = args_of(live.trace().scenario());
             live.advance(Time::ZERO).request(AgentId::default(), None, args, false).expect("room");
@@ -233,32 +235,32 @@ fn faults_follow_the_schedule_or_the_armed_fault() {
         told.filter_map(lost).collect::<Vec<_>>()
     };
     let live = |when| Live::new(scenario.clone(), when, 1_000);
-    assert_eq!(lost(&mut live(When::AsPlanned)), [1]);
-    let mut every = live(When::Every(4));
+    assert_eq!(lost(&mut live(FaultSchedule::AsPlanned)), [1]);
+    let mut every = live(FaultSchedule::Every(4));
     assert_eq!(lost(&mut every), [4, 8, 12]);
     let named: Vec<u32> = every.trace().scenario().fault.plan.calls.iter().map(|fault| fault.call.get()).collect();
     assert_eq!(named, [4, 8, 12], "the plan lists the injected faults");
-    assert_eq!(lost(&mut live(When::Chance(1.0))).len(), 12);
-    assert_eq!(lost(&mut live(When::Chance(0.0))).len(), 0);
-    let mut long = Live::new(scenario.clone(), When::Every(1), 10_000);
+    assert_eq!(lost(&mut live(FaultSchedule::Chance(1.0))).len(), 12);
+    assert_eq!(lost(&mut live(FaultSchedule::Chance(0.0))).len(), 0);
+    let mut long = Live::new(scenario.clone(), FaultSchedule::Every(1), 10_000);
     for n in 0..=Fault::LONGEST_PLAN as u64 {
         long.advance(Time::from_ms(n)).request(AgentId::default(), None, args_of(&scenario), false).expect("room");
     }
     let struck = serde_json::to_string(long.trace().scenario()).unwrap();
     Scenario::from_json(&struck).expect("a readable scenario");
-    let some = lost(&mut live(When::Chance(0.5)));
+    let some = lost(&mut live(FaultSchedule::Chance(0.5)));
     assert!((1..12).contains(&some.len()), "{some:?}");
-    assert_eq!(lost(&mut live(When::Chance(0.5))), some, "the same seed, the same calls");
-    let mut armed = live(When::Every(100));
+    assert_eq!(lost(&mut live(FaultSchedule::Chance(0.5))), some, "the same seed, the same calls");
+    let mut armed = live(FaultSchedule::Every(100));
     armed.arm(scenario.fault.clone());
-    let mut fresh = live(When::AsPlanned).armed_as(&armed);
+    let mut fresh = live(FaultSchedule::AsPlanned).armed_as(&armed);
     assert_eq!(lost(&mut armed), [1], "the next call, and no other");
-    let mut other = live(When::AsPlanned);
+    let mut other = live(FaultSchedule::AsPlanned);
     other.arm(Fault::preset("redelivery").expect("a preset"));
     assert_eq!(lost(&mut other), [0; 0], "it is delivered twice, and not lost as planned");
     assert_eq!(other.charges().len(), 13);
     fresh.arm(Fault::presets()[0].clone());
-    let mut spared = live(When::AsPlanned).armed_as(&fresh);
+    let mut spared = live(FaultSchedule::AsPlanned).armed_as(&fresh);
     assert_eq!(lost(&mut spared), [0; 0], "arming none overrides the plan");
     assert_eq!(spared.trace().scenario().fault, Fault::presets()[0], "the run is renamed");
 }
@@ -285,9 +287,11 @@ impl Feed for LongAfter {
 #[test]
 fn the_screen_says_why_a_client_was_charged_twice_and_goes_on_saying_so() {
     let fault = Fault::preset("lost-ack").expect("a preset");
-    let scenario =
-        Scenario { network: Network { latency: Span::ZERO }, ..Scenario::new(Strategy::presets()[0].clone(), fault) };
-    let mut live = Live::new(scenario.clone(), When::AsPlanned, 1_000);
+    let scenario = Scenario {
+        network: Network { latency: SimDuration::ZERO },
+        ..Scenario::new(Strategy::presets()[0].clone(), fault)
+    };
+    let mut live = Live::new(scenario.clone(), FaultSchedule::AsPlanned, 1_000);
     let agent = AgentId::default();
     let at = Time::from_ms;
     let call = live
@@ -321,7 +325,7 @@ fn the_screen_says_why_a_client_was_charged_twice_and_goes_on_saying_so() {
 #[test]
 fn charges_are_counted_after_the_trace_is_full() {
     let scenario = Scenario::new(Strategy::presets()[0].clone(), Fault::presets()[0].clone());
-    let mut live = Live::new(scenario.clone(), When::AsPlanned, 50);
+    let mut live = Live::new(scenario.clone(), FaultSchedule::AsPlanned, 50);
     for n in 0..1_000 {
         live.advance(Time::from_ms(n))
             .request(AgentId::default(), Some(&format!("key {n}")), args_of(&scenario), false)
@@ -346,7 +350,7 @@ fn busy() -> (Live, [retryscope::model::task::Args; 2]) {
     let mut other = args_of(&scenario).map().clone();
     other.insert("customer".to_owned(), "bo".into());
     let args = [args_of(&scenario), retryscope::model::task::Args::new(other).expect("arguments")];
-    let mut live = Live::new(scenario, When::AsPlanned, 1_000);
+    let mut live = Live::new(scenario, FaultSchedule::AsPlanned, 1_000);
     for (secs, key, n) in [(1, Some("a"), 0), (5, Some("a"), 0), (10, None, 1)] {
         live.advance(Time::from_ms(secs * 1_000))
             .request(AgentId::default(), key, args[n].clone(), false)
@@ -419,7 +423,7 @@ fn a_lookup_that_finds_both_charges_updates_the_belief() {
     let scenario = Scenario::new(Strategy::presets()[0].clone(), Fault::presets()[1].clone());
     let agent = AgentId::default();
     let at = Time::from_ms;
-    let mut live = Live::new(scenario.clone(), When::AsPlanned, 1_000);
+    let mut live = Live::new(scenario.clone(), FaultSchedule::AsPlanned, 1_000);
     let believes = |live: &Live| {
         let world = Snapshot::at(live.trace(), live.trace().end());
         (live.charges().len(), live.trace().believed_done(agent, world.belief()), world.gap_of(agent))
@@ -457,7 +461,7 @@ fn calls_keys_and_lookups_are_counted() {
     live.advance(Time::from_ms(21_000)).hang_up_lookup(lookup);
     assert_eq!(live.waiting(), 0);
     let told = live.trace().events().last().expect("an event").what;
-    let What::LookupTimedOut { lookup } = told else { panic!("{told:?}") };
+    let EventKind::LookupTimedOut { lookup } = told else { panic!("{told:?}") };
     assert!(matches!(live.trace().message(lookup).payload, Payload::Lookup { number: 1, .. }));
 }
 
@@ -466,11 +470,11 @@ fn a_run_ends_when_idle_or_at_the_horizon() {
     // The response arrives at 4 s.
     for (horizon, ended, under_way) in [(3, 3, 1), (60, 4, 0)] {
         let scenario = Scenario::new(Strategy::presets()[0].clone(), Fault::presets()[0].clone());
-        let mut live = Live::new(scenario.clone(), When::AsPlanned, 1_000);
+        let mut live = Live::new(scenario.clone(), FaultSchedule::AsPlanned, 1_000);
         live.advance(Time::ZERO).request(AgentId::default(), None, args_of(&scenario), false).expect("room");
         live.finish(Time::from_ms(horizon * 1_000));
         let last = live.trace().events().last().expect("the end");
-        assert_eq!((last.at.as_ms() / 1_000, last.what), (ended, What::Ended { never_landed: under_way }));
+        assert_eq!((last.at.as_ms() / 1_000, last.what), (ended, EventKind::Ended { never_landed: under_way }));
     }
 }
 
@@ -483,7 +487,7 @@ fn the_capacity_error_lists_the_limits() {
 #[test]
 fn a_lost_response_is_resent_once() {
     let scenario = Scenario::new(Strategy::presets()[0].clone(), Fault::preset("lost-ack").expect("a preset"));
-    let mut live = Live::new(scenario.clone(), When::AsPlanned, 1_000);
+    let mut live = Live::new(scenario.clone(), FaultSchedule::AsPlanned, 1_000);
     let secs = |secs: u64| Time::from_ms(secs * 1_000);
     assert_eq!(live.next_wake(), None);
     live.advance(secs(0)).request(AgentId::default(), None, args_of(&scenario), false).expect("room");
@@ -546,7 +550,7 @@ fn a_live_run_enforces_its_limits() {
     let agent = AgentId::default();
     let secs = |secs: u64| Time::from_ms(secs * 1_000);
     // All but the last thousand have reached the upstream.
-    let mut live = Live::new(scenario.clone(), When::AsPlanned, 0).with_upstream();
+    let mut live = Live::new(scenario.clone(), FaultSchedule::AsPlanned, 0).with_upstream();
     for n in 0..20_000 {
         live.advance(secs(n / 1_000 * 3)).request(agent, None, args_of(&scenario), false).expect("room");
     }
@@ -554,7 +558,7 @@ fn a_live_run_enforces_its_limits() {
     assert_eq!(live.advance(secs(57)).request(agent, None, args_of(&scenario), false), Err(Full));
     assert_eq!(live.advance(secs(57)).look(agent, &Query::All), Err(Full));
 
-    let mut live = Live::new(scenario, When::AsPlanned, 0);
+    let mut live = Live::new(scenario, FaultSchedule::AsPlanned, 0);
     let text = "x".repeat(1 << 20);
     let args = |n: u64| serde_json::json!({"n": n, "text": text}).as_object().cloned().expect("an object");
     let args = |n: u64| retryscope::model::task::Args::new(args(n)).expect("arguments");
@@ -565,7 +569,7 @@ fn a_live_run_enforces_its_limits() {
 #[test]
 fn the_verdict_becomes_unknown_even_past_the_warning_limit() {
     let scenario = Scenario::new(Strategy::presets()[0].clone(), Fault::presets()[0].clone());
-    let mut live = Live::new(scenario, When::AsPlanned, 0);
+    let mut live = Live::new(scenario, FaultSchedule::AsPlanned, 0);
     (0..100).for_each(|n| live.warn(&n.to_string()));
     assert!(live.trace().knows_ledger());
     live.warn("1");
@@ -578,8 +582,8 @@ fn the_verdict_becomes_unknown_even_past_the_warning_limit() {
 #[expect(deprecated, reason = "tests the released upstream API")]
 fn a_late_effect_goes_to_the_task_that_has_none() {
     let scenario = Scenario::new(Strategy::presets()[0].clone(), Fault::presets()[0].clone());
-    let scenario = Scenario { network: Network { latency: Span::ZERO }, ..scenario };
-    let mut live = Live::new(scenario, When::AsPlanned, 1_000).served_elsewhere(true);
+    let scenario = Scenario { network: Network { latency: SimDuration::ZERO }, ..scenario };
+    let mut live = Live::new(scenario, FaultSchedule::AsPlanned, 1_000).served_elsewhere(true);
     for (key, customer, may_repeat, made) in
         [("a", "acme", false, Some(1)), ("a", "acme", true, None), ("b", "zeta", false, None)]
     {
@@ -589,7 +593,7 @@ fn a_late_effect_goes_to_the_task_that_has_none() {
             out.iter().find_map(|out| if let Outgoing::Work { request, .. } = out { Some(*request) } else { None });
         let request = work.expect("it is handed over");
         assert_eq!(live.may_repeat(request), may_repeat);
-        live.served(request, made, Served::Done);
+        live.served(request, made, UpstreamOutcome::Done);
     }
     live.made_late(1);
     assert_eq!(live.charged_each(), [1, 1]);
@@ -599,7 +603,7 @@ fn a_late_effect_goes_to_the_task_that_has_none() {
 #[expect(deprecated, reason = "tests the released upstream API")]
 fn requests_are_forwarded_and_responses_returned() {
     let scenario = Scenario::new(Strategy::presets()[0].clone(), Fault::presets()[0].clone());
-    let mut live = Live::new(scenario.clone(), When::AsPlanned, 1_000).served_elsewhere(false);
+    let mut live = Live::new(scenario.clone(), FaultSchedule::AsPlanned, 1_000).served_elsewhere(false);
     let agent = AgentId::default();
     let secs = |secs: u64| Time::from_ms(secs * 1_000);
     let told = |live: &mut Live, at| {
@@ -617,10 +621,10 @@ fn requests_are_forwarded_and_responses_returned() {
         let at = 10 * u64::from(call);
         live.advance(secs(at)).request(agent, key, args_of(&scenario), false).expect("room");
         let request = work(&told(&mut live, at + 2));
-        assert!(live.advance(secs(at + 5)).served(request, Some(made), Served::Done));
-        assert!(!live.advance(secs(at + 5)).served(request, Some(made), Served::Done), "it was done");
+        assert!(live.advance(secs(at + 5)).served(request, Some(made), UpstreamOutcome::Done));
+        assert!(!live.advance(secs(at + 5)).served(request, Some(made), UpstreamOutcome::Done), "it was done");
         let charge = u32::checked_sub(charge, 1).map(ChargeId::from_index);
-        let answer = Answer::Success { charge, replayed: made == 0 && charge.is_some() };
+        let answer = Response::Success { charge, replayed: made == 0 && charge.is_some() };
         let expected = [Outgoing::Answer { at: secs(at + 7), call, answer }, Outgoing::Over { call }];
         assert_eq!(told(&mut live, at + 9), expected, "{key:?}");
     }
@@ -631,23 +635,23 @@ fn requests_are_forwarded_and_responses_returned() {
     work(&told(&mut live, 104));
     live.advance(secs(105)).hang_up(6);
     assert_eq!(told(&mut live, 105), []);
-    assert!(live.advance(secs(106)).served(first, Some(1), Served::Failed));
+    assert!(live.advance(secs(106)).served(first, Some(1), UpstreamOutcome::Failed));
     assert_eq!(told(&mut live, 107), []);
     assert_eq!(told(&mut live, 108), [Outgoing::Over { call: 6 }]);
     assert_eq!((live.at_work(), live.waiting()), (1, 1));
     // After a lost response, the client waits until it disconnects.
     let lossy = Scenario { fault: Fault::preset("lost-ack").expect("a preset"), ..scenario.clone() };
-    let mut live = Live::new(lossy, When::AsPlanned, 1_000).served_elsewhere(false);
+    let mut live = Live::new(lossy, FaultSchedule::AsPlanned, 1_000).served_elsewhere(false);
     live.advance(secs(0)).request(agent, None, args_of(&scenario), false).expect("room");
     let request = work(&told(&mut live, 2));
-    assert!(live.advance(secs(3)).served(request, Some(1), Served::Done));
+    assert!(live.advance(secs(3)).served(request, Some(1), UpstreamOutcome::Done));
     assert_eq!(told(&mut live, 9), [Outgoing::Lost { call: 1 }]);
     live.advance(secs(30)).hang_up(1);
     assert_eq!(told(&mut live, 30), [Outgoing::Over { call: 1 }]);
     // An upstream rejection reaches the client.
     live.advance(secs(40)).request(agent, None, args_of(&scenario), false).expect("room");
     let request = work(&told(&mut live, 42));
-    assert!(live.advance(secs(42)).served(request, Some(0), Served::Refused(Refusal::KeyReused)));
-    let answer = Answer::Refused(Refusal::KeyReused);
+    assert!(live.advance(secs(42)).served(request, Some(0), UpstreamOutcome::Refused(Refusal::KeyReused)));
+    let answer = Response::Refused(Refusal::KeyReused);
     assert_eq!(told(&mut live, 44), [Outgoing::Answer { at: secs(44), call: 2, answer }, Outgoing::Over { call: 2 }]);
 }

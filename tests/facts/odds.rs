@@ -4,7 +4,7 @@ use std::sync::atomic::AtomicBool;
 
 use retryscope::model::by_name::Preset;
 use retryscope::model::strategy::{Backoff, Jitter};
-use retryscope::model::{Contract, Fault, Scenario, Span, Strategy};
+use retryscope::model::{Contract, Fault, Scenario, SimDuration, Strategy};
 use retryscope::search::map::{Axis, Map, PARAMETERS, Parameter};
 use retryscope::search::odds::{USUAL_CUT, odds, odds_in_time};
 use retryscope::search::risk::Risk;
@@ -13,7 +13,7 @@ use retryscope::search::study::{WAITS, study};
 use retryscope::search::table::{self, PLANS, table};
 use retryscope::search::{Bounds, Chances, Delays, FaultKind, Lateness};
 use retryscope::sim::simulate;
-use retryscope::trace::Kind;
+use retryscope::trace::OutcomeKind;
 
 fn scenario(strategy: &str, contract: &str) -> Scenario {
     let contract = Contract::preset(contract).unwrap();
@@ -35,7 +35,7 @@ fn at_equal_weights_the_odds_are_the_counts_of_the_table() {
         let Some(counts) = row.counts else { continue };
         let scenario = scenario(&row.strategy, &row.contract);
         let odds = odds(&scenario, &chances, 0.0).unwrap();
-        for kind in Kind::ALL {
+        for kind in OutcomeKind::ALL {
             let share = f64::from(u32::try_from(counts.of(kind)).unwrap()) / f64::from(PLANS);
             assert!(near(odds.of(kind), share), "{} under {}: {kind}", row.strategy, row.contract);
         }
@@ -58,13 +58,15 @@ fn the_table_in_the_docs_is_what_the_command_prints() {
 /// Half of the requests arrive 2 h late. A client that retries until one succeeds is charged for those too.
 #[test]
 fn the_horizon_extends_to_the_longest_delay() {
-    let chances = Chances::new([(FaultKind::RequestLate, 0.5)]).with(Lateness::fixed(Span::hours(2)), 100);
+    let chances = Chances::new([(FaultKind::RequestLate, 0.5)]).with(Lateness::fixed(SimDuration::hours(2)), 100);
     let scenario = Scenario::new(Strategy::preset("naive-retry").unwrap(), Fault::preset("none").unwrap());
     let found = odds(&scenario, &chances, 0.0).unwrap();
-    for (kind, right) in [(Kind::Right, 0.5), (Kind::QuietDuplicate, 0.375), (Kind::LoudDuplicate, 0.125)] {
+    for (kind, right) in
+        [(OutcomeKind::Right, 0.5), (OutcomeKind::QuietDuplicate, 0.375), (OutcomeKind::LoudDuplicate, 0.125)]
+    {
         assert!(near(found.of(kind), right), "{found:?}");
     }
-    let sampled = sample(&scenario, &chances, 4_096, 1, &AtomicBool::new(false)).of(Kind::Right);
+    let sampled = sample(&scenario, &chances, 4_096, 1, &AtomicBool::new(false)).of(OutcomeKind::Right);
     assert!(sampled.low < 0.5 && 0.5 < sampled.high, "{sampled:?}");
 }
 
@@ -93,8 +95,8 @@ fn jitter_probability_matches_the_closed_form() {
     // Of 60,001 possible delays, those from 30,000 ms up. The second response may also be lost.
     let duplicate = 30_001.0 / 60_001.0;
     let silent = 0.1;
-    assert!(near(found.of(Kind::QuietDuplicate), 0.1 * duplicate * (1.0 - silent)), "{found:?}");
-    assert!(near(found.of(Kind::LoudDuplicate), 0.1 * duplicate * silent), "{found:?}");
+    assert!(near(found.of(OutcomeKind::QuietDuplicate), 0.1 * duplicate * (1.0 - silent)), "{found:?}");
+    assert!(near(found.of(OutcomeKind::LoudDuplicate), 0.1 * duplicate * silent), "{found:?}");
     assert!(near(found.error, 0.0), "{found:?}");
 }
 
@@ -107,7 +109,7 @@ fn mean_report_time_matches_the_closed_form() {
     let found = odds(&Scenario::from_json(text).unwrap(), &chances, 0.0).unwrap();
     let right = (7_200_000.0 - 40_000.0) / 180_f64.ln() + 2_000.0;
     assert!((found.reported_after_ms - right).abs() < 1.0, "{found:?}, but {right}");
-    assert!(near(found.error, 0.0) && near(found.of(Kind::Right), 1.0), "{found:?}");
+    assert!(near(found.error, 0.0) && near(found.of(OutcomeKind::Right), 1.0), "{found:?}");
 }
 
 #[test]
@@ -119,15 +121,15 @@ fn a_million_sampled_runs_agree_with_the_odds() {
     )
     .unwrap();
     let mut patient = scenario("verify-then-retry", "keyed");
-    patient.strategy.backoff = Backoff { jitter: Jitter::Full, ..Backoff::fixed(Span::secs(120)) };
+    patient.strategy.backoff = Backoff { jitter: Jitter::Full, ..Backoff::fixed(SimDuration::secs(120)) };
     for scenario in [scenario("verify-then-retry", "keyed"), scenario("keyless-first-attempt", "keyed"), patient] {
         let strategy = &scenario.strategy.name;
-        for chances in [&often, &often.clone().with(Lateness::fixed(Span::secs(90)), 100)] {
+        for chances in [&often, &often.clone().with(Lateness::fixed(SimDuration::secs(90)), 100)] {
             let exact = odds(&scenario, chances, USUAL_CUT).unwrap();
             let sampled = sample(&scenario, chances, RUNS, 7, &AtomicBool::new(false));
             assert_eq!(sampled.counts.all(), RUNS);
             println!("{strategy}: {exact:?} {sampled:?}");
-            for kind in Kind::ALL {
+            for kind in OutcomeKind::ALL {
                 // The chance that any of these 42 intervals misses the true value is 1 in 1,000.
                 let seen = wilson(sampled.counts.of(kind), RUNS, 4.2);
                 let right = exact.of(kind);
@@ -260,7 +262,7 @@ fn there_is_a_point_of_no_return() {
 fn continuations_share_the_observable_prefix() {
     let kinds = vec![FaultKind::RequestLost, FaultKind::ErrorAfter, FaultKind::ResponseLost, FaultKind::Copied];
     let bounds =
-        Bounds { calls: 1, faults: 1, kinds, delays: Delays::Listed(vec![Span::secs(90)]), ..Bounds::default() };
+        Bounds { calls: 1, faults: 1, kinds, delays: Delays::Listed(vec![SimDuration::secs(90)]), ..Bounds::default() };
     let moments = Risk::new(scenario("naive-retry", "keyed"), bounds).unwrap().finish();
     let seen: Vec<_> = moments.iter().map(|m| (m.at.as_ms(), m.ends.all(), m.ends.duplicates())).collect();
     // A copy arrives 90 s after its original, so it is still possible after the report.

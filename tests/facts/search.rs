@@ -4,9 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::AtomicBool;
 
 use retryscope::model::by_name::Preset;
-use retryscope::model::fault::{MessageDelivery, Outage, OutageAnswer, RequestDelivery};
+use retryscope::model::fault::{MessageDelivery, Outage, OutageResponse, RequestDelivery};
 use retryscope::model::strategy::{Attempts, Backoff};
-use retryscope::model::{Contract, Fault, FaultPlan, Participants, Scenario, Span, Strategy, Time, json};
+use retryscope::model::{Contract, Fault, FaultPlan, Participants, Scenario, SimDuration, Strategy, Time, json};
 use retryscope::search::bounds::OUTAGES;
 use retryscope::search::explore::{Counts, Exploration, Findings, estimate, every_plan, is_affordable};
 use retryscope::search::fix::{NEVER, sweep};
@@ -14,7 +14,7 @@ use retryscope::search::instants::{Sweep, TimeRange, same_shape};
 use retryscope::search::odds::{USUAL_CUT, odds_in_time};
 use retryscope::search::{Bounds, Chances, Delays, FaultKind, Forbid};
 use retryscope::sim::{Simulator, simulate};
-use retryscope::trace::{Event, Kind, Tally, What};
+use retryscope::trace::{Event, EventKind, OutcomeKind, Tally};
 
 /// One brute-force fault, without its call or lookup number.
 type Entry = (bool, FaultKind, u64);
@@ -27,11 +27,11 @@ fn scenario(strategy: &str, contract: &str) -> Scenario {
 /// A scenario short enough to try every millisecond.
 fn small(strategy: &str) -> Scenario {
     let mut small = scenario(strategy, "keyed");
-    small.network.latency = Span::ms(2);
-    small.strategy.timeout = Span::ms(7);
-    small.strategy.backoff = Backoff::fixed(Span::ms(1));
-    small.strategy.verify_after = Span::ZERO;
-    small.horizon = Span::ms(12);
+    small.network.latency = SimDuration::ms(2);
+    small.strategy.timeout = SimDuration::ms(7);
+    small.strategy.backoff = Backoff::fixed(SimDuration::ms(1));
+    small.strategy.verify_after = SimDuration::ZERO;
+    small.horizon = SimDuration::ms(12);
     small
 }
 
@@ -61,7 +61,7 @@ fn with(scenario: &Scenario, plan: &[String]) -> Scenario {
     Scenario { fault: Fault { plan, ..scenario.fault.clone() }, ..scenario.clone() }
 }
 
-fn events(scenario: &Scenario, plan: &[String]) -> (Vec<Event>, Kind) {
+fn events(scenario: &Scenario, plan: &[String]) -> (Vec<Event>, OutcomeKind) {
     let trace = simulate(&with(scenario, plan)).unwrap();
     (trace.events().to_vec(), trace.worst())
 }
@@ -85,7 +85,12 @@ fn every_choice(entries: &[Entry], numbers: u32, faults: usize) -> Vec<Vec<Strin
 }
 
 /// The plans in which every fault changes the run, with their outcomes.
-fn brute_force(scenario: &Scenario, numbers: u32, faults: usize, entries: &[Entry]) -> BTreeMap<Vec<String>, Kind> {
+fn brute_force(
+    scenario: &Scenario,
+    numbers: u32,
+    faults: usize,
+    entries: &[Entry],
+) -> BTreeMap<Vec<String>, OutcomeKind> {
     let plans = every_choice(entries, numbers, faults);
     let mut kept = BTreeMap::new();
     let mut runs = BTreeMap::new();
@@ -97,7 +102,7 @@ fn brute_force(scenario: &Scenario, numbers: u32, faults: usize, entries: &[Entr
             runs[&rest] == run
         };
         // The search treats a message that never arrives as lost.
-        let all_land = run.iter().all(|event| !matches!(event.what, What::Ended { never_landed: 1.. }));
+        let all_land = run.iter().all(|event| !matches!(event.what, EventKind::Ended { never_landed: 1.. }));
         let counts = all_land && !(0..plan.len()).any(spared);
         if plan.len() < faults {
             runs.insert(plan.clone(), run);
@@ -111,7 +116,7 @@ fn brute_force(scenario: &Scenario, numbers: u32, faults: usize, entries: &[Entr
 }
 
 /// The search's plans, in the brute force's format.
-fn searched(scenario: &Scenario, bounds: &Bounds) -> BTreeMap<Vec<String>, Kind> {
+fn searched(scenario: &Scenario, bounds: &Bounds) -> BTreeMap<Vec<String>, OutcomeKind> {
     let mut found = BTreeMap::new();
     every_plan(scenario, bounds, |plan, tally, _| {
         let entries: Vec<serde_json::Value> = serde_json::from_str(&serde_json::to_string(plan).unwrap()).unwrap();
@@ -124,7 +129,7 @@ fn searched(scenario: &Scenario, bounds: &Bounds) -> BTreeMap<Vec<String>, Kind>
     found
 }
 
-fn normalise(plans: BTreeMap<Vec<String>, Kind>) -> BTreeMap<Vec<String>, Kind> {
+fn normalise(plans: BTreeMap<Vec<String>, OutcomeKind>) -> BTreeMap<Vec<String>, OutcomeKind> {
     let canonical = |entry: &String| {
         // Normalise by parsing and serialising.
         let plan: FaultPlan = json::from_str(&format!("[{entry}]")).unwrap();
@@ -163,7 +168,7 @@ fn the_search_agrees_with_brute_force_plan_for_plan() {
             calls: 2,
             faults: 2,
             kinds: FaultKind::ALL.to_vec(),
-            delays: Delays::Listed(delays.iter().map(|ms| Span::ms(*ms)).collect()),
+            delays: Delays::Listed(delays.iter().map(|ms| SimDuration::ms(*ms)).collect()),
             ..Bounds::default()
         };
         let found = searched(&scenario, &bounds);
@@ -186,7 +191,7 @@ fn without_times(plan: &[String]) -> Vec<String> {
     plan
 }
 
-fn outcomes(plans: &BTreeMap<Vec<String>, Kind>) -> BTreeSet<(Vec<String>, Kind)> {
+fn outcomes(plans: &BTreeMap<Vec<String>, OutcomeKind>) -> BTreeSet<(Vec<String>, OutcomeKind)> {
     plans.iter().map(|(plan, kind)| (without_times(plan), *kind)).collect()
 }
 
@@ -236,7 +241,9 @@ fn shape(events: &[Event]) -> String {
 /// Every outage within the first `last` milliseconds.
 fn every_outage(last: u64) -> impl Iterator<Item = Outage> {
     let edges = (0..=last).flat_map(move |from| (from + 1..=last + 1).map(move |until| (from, until)));
-    edges.flat_map(|(from, until)| OUTAGES.map(|sees| Outage { from: Span::ms(from), until: Span::ms(until), sees }))
+    edges.flat_map(|(from, until)| {
+        OUTAGES.map(|sees| Outage { from: SimDuration::ms(from), until: SimDuration::ms(until), sees })
+    })
 }
 
 /// Tries every outage at millisecond resolution, alone and with each other fault. The search must find exactly the
@@ -276,7 +283,7 @@ fn searched_outages_cover_every_millisecond() {
                 let without = run(beside);
                 let mut last = [Vec::new(), Vec::new()];
                 for outage in every_outage(LAST) {
-                    let silent = outage.sees == OutageAnswer::Nothing;
+                    let silent = outage.sees == OutageResponse::Nothing;
                     let plan = FaultPlan { outages: vec![outage], ..beside.clone() };
                     let alone = FaultPlan { outages: vec![outage], ..FaultPlan::default() };
                     let events = run(&plan);
@@ -286,7 +293,7 @@ fn searched_outages_cover_every_millisecond() {
                     }
                     last[usize::from(silent)].clone_from(&events);
                     let idle = events == without || (!beside.is_empty() && events == run(&alone));
-                    let lands = !events.iter().any(|e| matches!(e.what, What::Ended { never_landed: 1.. }));
+                    let lands = !events.iter().any(|e| matches!(e.what, EventKind::Ended { never_landed: 1.. }));
                     if !idle && lands {
                         let named = by_order.then(|| shape(&events));
                         let struck = Scenario { fault: Fault { plan, ..scenario.fault.clone() }, ..scenario.clone() };
@@ -308,7 +315,7 @@ fn searched_outages_cover_every_millisecond() {
                     && few.max().unwrap_or(0) <= 2
                 {
                     let named = by_order.then(|| shape(events));
-                    found.insert((outage.sees == OutageAnswer::Nothing, tally.worst(&participants) as u8, named));
+                    found.insert((outage.sees == OutageResponse::Nothing, tally.worst(&participants) as u8, named));
                 }
             });
             orders += found.len();
@@ -332,7 +339,8 @@ fn counterexamples_reproduce_and_are_minimal() {
                     contract: contract.clone(),
                     ..Scenario::new(strategy.clone(), Fault::preset("lost-ack").unwrap())
                 };
-                let bounds = Bounds { faults: 2, delays: Delays::Listed(vec![Span::secs(90)]), ..Bounds::default() };
+                let bounds =
+                    Bounds { faults: 2, delays: Delays::Listed(vec![SimDuration::secs(90)]), ..Bounds::default() };
                 if scenario.check().is_err() {
                     continue;
                 }
@@ -382,11 +390,11 @@ fn sweep_ranges_match_brute_force() {
     let mut stretches_seen = 0;
     for (n, strategy) in Strategy::all().into_iter().enumerate() {
         let mut scenario = Scenario::new(strategy, Fault::preset("none").unwrap());
-        scenario.contract.retention = retryscope::model::contract::Retention::For(Span::secs(60));
-        scenario.contract.reads.lag = Span::secs(10);
+        scenario.contract.retention = retryscope::model::contract::Retention::For(SimDuration::secs(60));
+        scenario.contract.reads.lag = SimDuration::secs(10);
         scenario.contract.reads.by_key = true;
-        scenario.contract.processing = Span::secs([0, 3][n % 2]);
-        scenario.horizon = Span::secs(50);
+        scenario.contract.processing = SimDuration::secs([0, 3][n % 2]);
+        scenario.horizon = SimDuration::secs(50);
         // The sweep does not vary jitter.
         scenario.strategy.backoff.jitter = retryscope::model::strategy::Jitter::None;
         let plan = |ms: u64| {
@@ -424,7 +432,7 @@ fn stretches(scenario: &Scenario, plan: &FaultPlan, until: u64) -> [Vec<TimeRang
     let mut simulator = Simulator::default();
     let mut under = plan.clone();
     let mut run = |ms: u64, events: &mut Vec<Event>| {
-        under.calls[0].request = RequestDelivery::Once(MessageDelivery::Delayed(Span::ms(ms)));
+        under.calls[0].request = RequestDelivery::Once(MessageDelivery::Delayed(SimDuration::ms(ms)));
         simulator.run_under(&prepared, &under, 0, events).unwrap();
     };
     let from = 2_001;
@@ -460,7 +468,7 @@ fn a_policy_whose_runs_are_too_long_is_not_called_right() {
 fn an_interrupted_search_certifies_nothing_wherever_the_interrupt_falls() {
     use std::sync::atomic::{AtomicU64, Ordering};
     let scenario = scenario("verify-then-retry", "keyed");
-    let delays = Delays::Listed(vec![Span::secs(90)]);
+    let delays = Delays::Listed(vec![SimDuration::secs(90)]);
     let bounds = Bounds { calls: 2, faults: 3, kinds: FaultKind::ALL.to_vec(), delays, ..Bounds::default() };
     let new = || Exploration::new(&scenario, bounds.clone(), Forbid::USUAL.to_vec());
     let pool = rayon::ThreadPoolBuilder::new().num_threads(1).build().unwrap();
@@ -505,7 +513,7 @@ fn cancellation_is_polled_within_a_step() {
 fn plan_bound_matches_worked_examples() {
     use FaultKind::{LookupLost, RequestLate, RequestLost, ResponseLost};
     let lost = vec![RequestLost, ResponseLost];
-    let [none, one] = [vec![], vec![OutageAnswer::Unavailable]];
+    let [none, one] = [vec![], vec![OutageResponse::Unavailable]];
     // Calls, lookups, faults, kinds and outages; then the plans with zero, one and two faults.
     for (calls, lookups, faults, kinds, outages, most) in [
         (2, 0, 1, lost.clone(), &none, 1 + 2 * 2),
@@ -521,7 +529,7 @@ fn plan_bound_matches_worked_examples() {
         let bounds = Bounds { calls, faults, kinds, outages: outages.clone(), ..Bounds::default() };
         assert_eq!(bounds.at_most(calls, lookups, 5), most, "{bounds:?}");
     }
-    let listed = Delays::Listed(vec![Span::secs(1); 3]);
+    let listed = Delays::Listed(vec![SimDuration::secs(1); 3]);
     let late = Bounds { calls: 2, faults: 1, kinds: vec![RequestLate], delays: listed, ..Bounds::default() };
     assert_eq!(late.at_most(2, 0, 5), 1 + 2 * 3);
 
@@ -554,7 +562,7 @@ fn a_policy_that_hardly_ever_gives_up_is_not_searched_for_hours() {
     let is_searched = |attempts| is_affordable(&stubborn(attempts), &Bounds::default());
     assert_eq!([3, 10, 100, 1_000].map(is_searched), [true, true, false, false]);
     // Listed delays do not grow with the run.
-    let bounds = Bounds { delays: Delays::Listed(vec![Span::secs(90)]), ..Bounds::default() };
+    let bounds = Bounds { delays: Delays::Listed(vec![SimDuration::secs(90)]), ..Bounds::default() };
     assert!(is_affordable(&stubborn(100), &bounds));
     // Each attempt times out before a response can arrive.
     let hasty = r#"{"strategy": {"key": "per-attempt", "maxAttempts": 1000, "timeout": "2s"}, "fault": "none"}"#;
@@ -564,12 +572,12 @@ fn a_policy_that_hardly_ever_gives_up_is_not_searched_for_hours() {
     assert_eq!(estimate(&hasty, &bounds), bounds.at_most(3, 0, events / 4), "nothing was tried");
     // No attempt gets a response during the outage.
     let patient = r#"{"strategy": {"key": "per-intent", "maxAttempts": 1000}, "fault": "none"}"#;
-    let bounds = Bounds { outages: vec![OutageAnswer::Nothing], ..bounds };
+    let bounds = Bounds { outages: vec![OutageResponse::Nothing], ..bounds };
     assert!(!is_affordable(&Scenario::from_json(patient).unwrap(), &bounds));
 
     let odds = odds_in_time(&stubborn(1_000), &Chances::default(), USUAL_CUT, &AtomicBool::new(false));
     let odds = odds.unwrap().unwrap();
-    assert!(odds.error < 0.01 && odds.of(Kind::Right) > 0.98, "{odds:?}");
+    assert!(odds.error < 0.01 && odds.of(OutcomeKind::Right) > 0.98, "{odds:?}");
 }
 
 #[test]
@@ -587,7 +595,7 @@ fn findings_match_the_visited_plans() {
         missing += u64::from(tally.charges == 0);
         if tally.charges > 1 {
             duplicates += 1;
-            let settles = |event: &&Event| matches!(event.what, What::Committed { .. } | What::Reported(_));
+            let settles = |event: &&Event| matches!(event.what, EventKind::Committed { .. } | EventKind::Reported(_));
             let found = (plan.len(), events.iter().rfind(settles).unwrap().at);
             first = Some(first.map_or(found, |first| found.min(first)));
         }
@@ -612,21 +620,26 @@ fn findings_match_the_visited_plans() {
 
 #[test]
 fn summary_omits_empty_categories() {
-    let counts = |of: &[(Kind, u64)]| {
+    let counts = |of: &[(OutcomeKind, u64)]| {
         let mut counts = Counts::default();
         for (kind, plans) in of {
             counts.0[*kind as usize] = *plans;
         }
         counts
     };
-    let told = |all: &[(Kind, u64)], missing: &[(Kind, u64)]| {
+    let told = |all: &[(OutcomeKind, u64)], missing: &[(OutcomeKind, u64)]| {
         let (counts, missing) = (counts(all), counts(missing));
         Findings { duplicates: counts.duplicates(), counts, missing, ..Findings::default() }.summary()
     };
-    assert_eq!(told(&[(Kind::Right, 9)], &[]), "0 duplicates, 0 missing, 0 honest unknown");
-    let all = [(Kind::QuietDuplicate, 1), (Kind::HonestFailure, 4), (Kind::FalseFailure, 2), (Kind::HonestUnknown, 3)];
+    assert_eq!(told(&[(OutcomeKind::Right, 9)], &[]), "0 duplicates, 0 missing, 0 honest unknown");
+    let all = [
+        (OutcomeKind::QuietDuplicate, 1),
+        (OutcomeKind::HonestFailure, 4),
+        (OutcomeKind::FalseFailure, 2),
+        (OutcomeKind::HonestUnknown, 3),
+    ];
     assert_eq!(
-        told(&all, &[(Kind::HonestFailure, 4), (Kind::HonestUnknown, 1)]),
+        told(&all, &[(OutcomeKind::HonestFailure, 4), (OutcomeKind::HonestUnknown, 1)]),
         "1 duplicate, 5 missing (counted as honest unknown and honest failure), 2 false failures, 3 honest unknown"
     );
 }
@@ -678,7 +691,7 @@ fn searched_jitter_covers_every_millisecond() {
                     let plan: FaultPlan = json::from_str(&format!("[{}]", entries.join(","))).unwrap();
                     let mut events: Vec<Event> = Vec::new();
                     simulator.run_under(&prepared, &plan, scenario.seed, &mut events).unwrap();
-                    if !events.iter().any(|event| matches!(event.what, What::Ended { never_landed: 1.. })) {
+                    if !events.iter().any(|event| matches!(event.what, EventKind::Ended { never_landed: 1.. })) {
                         let worst = Tally::of(&events).worst(&participants);
                         right.insert((worst as u8, in_time.then(|| shape(&events))));
                     }
@@ -722,7 +735,7 @@ fn jitter_counterexample_is_found_for_every_seed() {
 #[test]
 fn a_plan_that_changes_nothing_is_left_out_and_counted() {
     // A request always takes 2 s.
-    let delays = Delays::Listed([2, 90].map(Span::secs).to_vec());
+    let delays = Delays::Listed([2, 90].map(SimDuration::secs).to_vec());
     let bounds = Bounds { calls: 1, faults: 1, kinds: vec![FaultKind::RequestLate], delays, ..Bounds::default() };
     let found = Exploration::new(&scenario("naive-retry", "keyed"), bounds, Vec::new()).finish();
     assert_eq!((found.plans(), found.idle), (2, 1));

@@ -34,7 +34,7 @@ use retryscope::lab::summary::RunSummary;
 use retryscope::lab::upstream::{Count, Pattern, Upstream, address, effect, header};
 use retryscope::report::story;
 use retryscope::sim::live::FaultSchedule;
-use retryscope::trace::{Snapshot, Verdict, What, record};
+use retryscope::trace::{EventKind, Snapshot, Verdict, record};
 use serde_json::{Value, json};
 
 use self::server::{Request, respond, serve};

@@ -15,9 +15,9 @@ use retryscope::lab::table;
 use retryscope::model::by_name::Preset;
 use retryscope::model::contract::{InProgress, Keys};
 use retryscope::model::fault::{Call, MessageDelivery};
-use retryscope::model::{Contract, Span};
+use retryscope::model::{Contract, SimDuration};
 use retryscope::report::story;
-use retryscope::trace::{self, Belief, Kind, Payload, Snapshot, Verdict, What, record};
+use retryscope::trace::{self, Belief, EventKind, OutcomeKind, Payload, Snapshot, Verdict, record};
 
 use crate::wire::{Answer, charged_each, charges, connect, exchange, open, request, setup, until};
 
@@ -164,9 +164,9 @@ fn each_customer_is_one_task() {
 #[test]
 fn a_run_has_the_verdict_of_its_worst_task() {
     for (fault, keyed, tries, charges, verdict, kind) in [
-        ("lost-ack", true, 2, 2, Verdict::ExactlyOnce, Kind::Right),
-        ("lost-ack", false, 2, 3, Verdict::Duplicate, Kind::QuietDuplicate),
-        ("lost-request", true, 1, 1, Verdict::Missing, Kind::FalseSuccess),
+        ("lost-ack", true, 2, 2, Verdict::ExactlyOnce, OutcomeKind::Right),
+        ("lost-ack", false, 2, 3, Verdict::Duplicate, OutcomeKind::QuietDuplicate),
+        ("lost-request", true, 1, 1, Verdict::Missing, OutcomeKind::FalseSuccess),
     ] {
         let lab = open(Setup { lost: LossMode::Reset, ..setup(fault) });
         for customer in ["acme", "bolt"] {
@@ -182,7 +182,7 @@ fn a_run_has_the_verdict_of_its_worst_task() {
             (charges, 2, Some(verdict), Some(kind))
         );
         assert!(result.line().starts_with(&format!("Charges: {charges} for 2 tasks ({}).", verdict.name())));
-        assert_eq!(result.failure(None).is_none(), kind == Kind::Right);
+        assert_eq!(result.failure(None).is_none(), kind == OutcomeKind::Right);
         let table = table::text("pay.py", &[result.into()]);
         assert!(table.contains(kind.words()));
         let trace = lab.engine.inspect(|live, _| live.trace().clone());
@@ -216,8 +216,8 @@ fn time_scale_leaves_the_client_and_contract_presets_unchanged() {
         assert_eq!(scaled.fault.plan.describe(), "call 1: the request takes 9 s to arrive");
         assert_eq!((&scaled.strategy, &scaled.contract), (&scenario.strategy, &scenario.contract));
     }
-    scenario.contract.processing = Span::MAX;
-    assert_eq!(scaled(scenario, 1_000.0).contract.processing, Span::MAX);
+    scenario.contract.processing = SimDuration::MAX;
+    assert_eq!(scaled(scenario, 1_000.0).contract.processing, SimDuration::MAX);
 }
 
 #[test]
@@ -250,11 +250,14 @@ fn a_lost_response_can_reset_the_connection() {
     assert!(
         payloads
             .iter()
-            .any(|payload| matches!(payload, Payload::Response { answer: trace::Answer::Broken { .. }, .. }))
+            .any(|payload| matches!(payload, Payload::Response { answer: trace::Response::Broken { .. }, .. }))
     );
     assert!(payloads.iter().any(|payload| matches!(payload, Payload::LookupFailed { .. })));
     assert!(
-        !trace.events().iter().any(|event| matches!(event.what, What::TimedOut { .. } | What::LookupTimedOut { .. }))
+        !trace
+            .events()
+            .iter()
+            .any(|event| matches!(event.what, EventKind::TimedOut { .. } | EventKind::LookupTimedOut { .. }))
     );
 }
 
@@ -262,7 +265,7 @@ fn a_lost_response_can_reset_the_connection() {
 fn a_late_request_commits_after_its_client_disconnects() {
     let mut late = setup("late-commit");
     late.scenario.fault.plan.calls[0].request =
-        retryscope::model::fault::RequestDelivery::Once(MessageDelivery::Delayed(Span::ms(200)));
+        retryscope::model::fault::RequestDelivery::Once(MessageDelivery::Delayed(SimDuration::ms(200)));
     let lab = open(late);
     let mut stream = connect(&lab);
     stream.write_all(&request("POST", "/charges", "", ACME)).unwrap();
@@ -299,7 +302,7 @@ fn promised(contract: &Contract, clients: usize, keyed: bool) -> std::ops::Range
         (Keys::Required, false) | (Keys::Refused, true) => 0..=0,
         (Keys::Ignored, _) | (Keys::Stored | Keys::Refused, false) => clients..=clients,
         // Check-then-act: the number of racing requests depends on timing.
-        _ if contract.in_progress == InProgress::BothRun && contract.processing > Span::ZERO => 1..=clients,
+        _ if contract.in_progress == InProgress::BothRun && contract.processing > SimDuration::ZERO => 1..=clients,
         _ => 1..=1,
     }
 }

@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 use retryscope::lab::Lab;
 use retryscope::lab::engine::Setup;
 use retryscope::model::scenario::Network;
-use retryscope::model::{Scenario, Span, Strategy};
+use retryscope::model::{Scenario, SimDuration, Strategy};
 use serde_json::Value;
 
 /// A timeout that only a failing test reaches.
@@ -17,7 +17,7 @@ pub(crate) const PATIENCE: Duration = Duration::from_secs(60);
 pub(crate) fn setup(fault: &str) -> Setup {
     let scenario =
         Scenario::new(Strategy::presets()[0].clone(), retryscope::lab::faults::named(fault).expect("a preset"));
-    Setup::new(Scenario { network: Network { latency: Span::ZERO }, ..scenario })
+    Setup::new(Scenario { network: Network { latency: SimDuration::ZERO }, ..scenario })
 }
 
 pub(crate) fn open(setup: Setup) -> Lab {

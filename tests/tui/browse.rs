@@ -8,7 +8,7 @@ use ratatui::Terminal;
 use ratatui::backend::TestBackend;
 use retryscope::model::by_name::Preset;
 use retryscope::model::{Contract, Scenario, Strategy, Text, Time, gallery, json};
-use retryscope::trace::Kind;
+use retryscope::trace::OutcomeKind;
 use retryscope::tui::Program;
 use retryscope::tui::app::{App, Screen};
 use retryscope::tui::runtime::Runtime;
@@ -580,7 +580,7 @@ fn a_duplicate_counts_whatever_is_wrong_for_another_agent() {
     }"#;
     let mut app = open(&json::from_str(scenario).expect("a scenario"), Look::default());
     assert_eq!(app.trace().tally().charged_each(app.trace().scenario()), [2, 0]);
-    assert_eq!(app.trace().worst(), Kind::FalseSuccess, "what is worst hides the duplicate");
+    assert_eq!(app.trace().worst(), OutcomeKind::FalseSuccess, "what is worst hides the duplicate");
     let several = app.grid().cells().filter(|cell| {
         let each = app.grid().outcome(*cell).expect("few events").0.charged_each(&app.grid().scenario(*cell));
         each.iter().any(|charges| *charges > 1)

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use insta::assert_snapshot;
 use proptest::prelude::*;
-use retryscope::model::{Scenario, Span, Text, Time, gallery};
+use retryscope::model::{Scenario, SimDuration, Text, Time, gallery};
 use retryscope::trace::observed::Observed;
 use retryscope::tui::ControlFlow;
 use retryscope::tui::app::{App, Save, Screen, Told};
@@ -275,7 +275,7 @@ fn typing_clears_the_status_message_and_accepts_pastes() {
     press(&mut app, "Esc");
     app.paste("45s\n");
     press(&mut app, "Enter");
-    assert_eq!(app.trace().scenario().strategy.timeout, Span::secs(45));
+    assert_eq!(app.trace().scenario().strategy.timeout, SimDuration::secs(45));
     // Outside text input, a paste is ignored.
     app.paste("q");
     assert_eq!(app.edit().expect("open").typed, None);

@@ -7,13 +7,13 @@ use ratatui::buffer::Buffer;
 use ratatui::layout::Size;
 use retryscope::model::by_name::Preset;
 use retryscope::model::strategy::Attempts;
-use retryscope::model::{Contract, Fault, Scenario, Span, Strategy, Text, Time};
+use retryscope::model::{Contract, Fault, Scenario, SimDuration, Strategy, Text, Time};
 use retryscope::search::explore::Exploration;
 use retryscope::search::map::{Axis, Map, PARAMETERS};
 use retryscope::search::risk::Risk;
 use retryscope::search::{Bounds, Forbid};
 use retryscope::sim::simulate;
-use retryscope::trace::Kind;
+use retryscope::trace::OutcomeKind;
 use retryscope::tui::app::{App, Save, Screen};
 use retryscope::tui::maps::Tab;
 use retryscope::tui::maps::heat::own_place;
@@ -149,7 +149,7 @@ fn the_counterexample_opens_as_a_run_and_is_still_there_on_return() {
     press(&mut app, "Enter");
     assert_eq!((app.screen, app.at()), (Screen::Run, Time::ZERO));
     assert_eq!(app.trace().scenario(), &found);
-    assert_eq!(app.trace().worst(), Kind::QuietDuplicate);
+    assert_eq!(app.trace().worst(), OutcomeKind::QuietDuplicate);
     assert!(app.grid().faults.contains(&found.fault), "the grid is built around it");
     // The same strategy, contract and network: nothing is searched again.
     app.key(key("e"));
@@ -333,11 +333,11 @@ fn policies_page_by_page_and_the_same_whichever_is_first() {
     // A safe policy opens as a run under the open run's own fault, an unsafe one as its counterexample.
     press(&mut app, "Enter");
     assert_eq!(app.trace().scenario().fault.name.as_str(), "late-commit");
-    assert_eq!(app.trace().worst(), Kind::Right);
+    assert_eq!(app.trace().worst(), OutcomeKind::Right);
     press(&mut app, "e ↑ ↑ ↑ p Enter");
     assert_eq!(app.trace().scenario().fault.name.as_str(), "found by search");
     assert_eq!(app.trace().scenario().contract.name.as_str(), "stripe-v1");
-    assert_eq!(app.trace().worst(), Kind::QuietDuplicate);
+    assert_eq!(app.trace().worst(), OutcomeKind::QuietDuplicate);
 }
 
 #[test]
@@ -397,7 +397,7 @@ fn the_marked_cell_has_the_outcome_of_the_current_run() {
     // This also holds for values between the round ones.
     for timeout in [1, 4, 33] {
         let mut scenario = scenario("naive-retry", "late-commit");
-        (scenario.strategy.timeout, scenario.network.latency) = (Span::secs(timeout), Span::ms(2_500));
+        (scenario.strategy.timeout, scenario.network.latency) = (SimDuration::secs(timeout), SimDuration::ms(2_500));
         let mut app = open(&scenario, Look::default());
         press(&mut app, "e 2");
         at(&mut app, (100, 30));

@@ -5,8 +5,8 @@ use retryscope::model::fault::{Call, CallFault, Copies, RequestDelivery};
 use retryscope::model::scenario::Network;
 use retryscope::model::strategy::Attempts;
 use retryscope::model::task::Args;
-use retryscope::model::{AgentId, Fault, Scenario, Span, Strategy, Time};
-use retryscope::sim::live::{Live, When};
+use retryscope::model::{AgentId, Fault, Scenario, SimDuration, Strategy, Time};
+use retryscope::sim::live::{FaultSchedule, Live};
 use retryscope::trace::{Message, Payload, Trace, work};
 use retryscope::tui::app::App;
 use retryscope::tui::lesson::LessonState;
@@ -23,7 +23,7 @@ const FRAME_MAX: usize = 1_000;
 fn long(attempts: u32) -> Scenario {
     let mut strategy = Strategy::preset("naive-retry").expect("a preset");
     strategy.max_attempts = Attempts::new(attempts);
-    strategy.timeout = Span::secs(1);
+    strategy.timeout = SimDuration::secs(1);
     Scenario::new(strategy, Fault::preset("none").expect("a preset"))
 }
 
@@ -101,8 +101,8 @@ impl Feed for Growing {
 
 #[test]
 fn the_lab_stays_responsive_at_its_event_limit() {
-    let scenario = Scenario { network: Network { latency: Span::ZERO }, ..long(1) };
-    let mut growing = Growing(Live::new(scenario.clone(), When::AsPlanned, EVENTS_KEPT));
+    let scenario = Scenario { network: Network { latency: SimDuration::ZERO }, ..long(1) };
+    let mut growing = Growing(Live::new(scenario.clone(), FaultSchedule::AsPlanned, EVENTS_KEPT));
     while growing.0.trace().event_count() < EVENTS_KEPT - 200 {
         growing.pay();
     }
@@ -148,7 +148,7 @@ fn a_run_that_grows_folds_each_event_once() {
 fn what_if_simulates_only_the_selected_message() {
     let mut scenario = long(8);
     let call = |n| CallFault {
-        request: RequestDelivery::Copied { copies: Copies::new(100), apart: Span::secs(60) },
+        request: RequestDelivery::Copied { copies: Copies::new(100), apart: SimDuration::secs(60) },
         ..CallFault::none(Call::try_from(n).expect("a small number"))
     };
     scenario.fault.plan.calls = (1..=8).map(call).collect();

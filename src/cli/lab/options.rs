@@ -17,7 +17,7 @@ use crate::lab::session::SessionOptions;
 use crate::lab::upstream::{self, Address, Count, Header, Pattern, Upstream, address, header};
 use crate::lab::{faults, scale};
 use crate::model::json::quote;
-use crate::model::{Contract, Fault, Scenario, Span, Strategy, Text};
+use crate::model::{Contract, Fault, Scenario, SimDuration, Strategy, Text};
 use crate::sim::live::FaultSchedule;
 
 const FAULTS: &str = "Faults";
@@ -117,7 +117,7 @@ pub struct LabOptions {
     /// For services that write after responding. By default the lab waits 2 to 10 s, and only if a response leaves the
     /// effect open.
     #[arg(long, value_name = "TIME", requires = "counter", help_heading = VERDICT)]
-    settle: Option<Span>,
+    settle: Option<SimDuration>,
     /// Also fail on untested tasks and false failures
     ///
     /// Exit 1 if no fault touched a task, or if the client reported a failure although the task took effect. The verdict
@@ -229,7 +229,7 @@ impl LabOptions {
         };
         // A real network has its own latency, and a real service its own contract.
         if self.scenario.is_none() || self.upstream.is_some() {
-            scenario.network.latency = Span::ZERO;
+            scenario.network.latency = SimDuration::ZERO;
         }
         if self.is_proxy() {
             scenario.contract = Contract { name: Text::new("upstream"), ..Contract::default() };

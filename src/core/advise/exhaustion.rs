@@ -7,12 +7,12 @@
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use crate::model::fault::{Call, MessageDelivery};
-use crate::model::{Fault, FaultPlan, Scenario, Span, Time};
+use crate::model::{Fault, FaultPlan, Scenario, SimDuration, Time};
 use crate::search::Bounds;
 use crate::search::bounds::FaultKind::{self, ErrorAfter, LookupLost, RequestLate, RequestLost, ResponseLost};
 use crate::search::fix::{self, Fix, SweepResult};
 use crate::sim::{TooManyEvents, simulate};
-use crate::trace::{Kind, Payload, Trace};
+use crate::trace::{OutcomeKind, Payload, Trace};
 
 /// The faults after which a client cannot tell whether its call took effect.
 const AMBIGUOUS: [FaultKind; 3] = [ResponseLost, RequestLost, ErrorAfter];
@@ -21,7 +21,7 @@ const AMBIGUOUS: [FaultKind; 3] = [ResponseLost, RequestLost, ErrorAfter];
 pub(super) fn sweep(
     scenario: &Scenario,
     bounds: &Bounds,
-    is_forbidden: fn(Kind) -> bool,
+    is_forbidden: fn(OutcomeKind) -> bool,
     stop: &AtomicBool,
 ) -> SweepResult {
     let mut outcomes = fix::sweep(scenario, bounds, is_forbidden, stop);
@@ -33,7 +33,7 @@ pub(super) fn sweep(
 pub(super) fn safe_policies(
     scenario: &Scenario,
     bounds: &Bounds,
-    is_forbidden: fn(Kind) -> bool,
+    is_forbidden: fn(OutcomeKind) -> bool,
     stop: &AtomicBool,
 ) -> Vec<Fix> {
     let mut policies = fix::all_right(scenario, bounds, is_forbidden, stop);
@@ -49,7 +49,7 @@ fn add_outcomes(
     outcomes: &mut SweepResult,
     scenario: &Scenario,
     bounds: &Bounds,
-    is_forbidden: fn(Kind) -> bool,
+    is_forbidden: fn(OutcomeKind) -> bool,
     stop: &AtomicBool,
 ) {
     if stop.load(Ordering::Relaxed) {
@@ -68,8 +68,8 @@ fn add_outcomes(
         let kinds = run.kinds();
         outcomes.plans += 1;
         outcomes.calls = outcomes.calls.max(MessageCount::of(&run).calls);
-        outcomes.escalations += u64::from(kinds.contains(&Kind::HonestUnknown));
-        outcomes.false_failures += u64::from(kinds.contains(&Kind::FalseFailure));
+        outcomes.escalations += u64::from(kinds.contains(&OutcomeKind::HonestUnknown));
+        outcomes.false_failures += u64::from(kinds.contains(&OutcomeKind::FalseFailure));
         if let Some(kind) = kinds.into_iter().find(|kind| is_forbidden(*kind)) {
             outcomes.wrongs += 1;
             if outcomes.wrong.as_ref().is_none_or(|(smallest, _)| plan.len() < smallest.len()) {
@@ -83,11 +83,11 @@ fn exhausting_runs(scenario: &Scenario) -> Result<Vec<Trace>, TooManyEvents> {
     let mut runs: Vec<Trace> = Vec::new();
     for loses_lookups in [false, true] {
         for later in AMBIGUOUS {
-            let lost = Pattern { first: RequestLost, later, loses_lookups, delay: Span::ZERO };
+            let lost = Pattern { first: RequestLost, later, loses_lookups, delay: SimDuration::ZERO };
             // A late first request arrives just after the client has given up.
-            let delay = lost.run(scenario)?.end().since(Time::ZERO) + Span::secs(1);
+            let delay = lost.run(scenario)?.end().since(Time::ZERO) + SimDuration::secs(1);
             for first in AMBIGUOUS.into_iter().chain([RequestLate]) {
-                let run = Pattern { first, delay: delay.min(Span::MAX), ..lost }.run(scenario)?;
+                let run = Pattern { first, delay: delay.min(SimDuration::MAX), ..lost }.run(scenario)?;
                 if runs.iter().all(|known| known.scenario().fault != run.scenario().fault) {
                     runs.push(run);
                 }
@@ -104,7 +104,7 @@ struct Pattern {
     later: FaultKind,
     loses_lookups: bool,
     /// The delay of a late request.
-    delay: Span,
+    delay: SimDuration,
 }
 
 impl Pattern {
@@ -127,7 +127,7 @@ impl Pattern {
 
     fn plan(self, count: MessageCount) -> FaultPlan {
         let late = MessageDelivery::Delayed(self.delay);
-        let call = |n| if n == 1 { self.first } else { self.later }.of_call(Call::new(n), late, Span::ZERO);
+        let call = |n| if n == 1 { self.first } else { self.later }.of_call(Call::new(n), late, SimDuration::ZERO);
         let lost_lookups = if self.loses_lookups { count.lookups } else { 0 };
         FaultPlan {
             calls: (1..=count.calls).map(call).collect(),

@@ -8,7 +8,7 @@ use crate::model::{AgentId, Scenario};
 use crate::search::Bounds;
 use crate::search::mend::{Mend, Swept, all_right, is_unsafe, is_wrong};
 use crate::sim::simulate;
-use crate::trace::{Kind, Trace};
+use crate::trace::{OutcomeKind, Trace};
 
 #[derive(Clone, Debug)]
 pub struct Prevention {
@@ -71,8 +71,8 @@ impl Prevention {
     pub fn summary(&self) -> String {
         let scenario = self.run.scenario();
         let reported = match self.run.worst() {
-            Kind::Right => "",
-            Kind::HonestUnknown => " and is escalated",
+            OutcomeKind::Right => "",
+            OutcomeKind::HonestUnknown => " and is escalated",
             _ => " and is reported as failed",
         };
         let ends = scenario.task.effect().counted_each(&self.run.tally().charged_each(scenario));

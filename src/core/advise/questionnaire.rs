@@ -7,7 +7,7 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 
 use crate::model::by_name::Preset;
-use crate::model::{Contract, Fault, FaultPlan, Scenario, Span, Strategy, Text, json};
+use crate::model::{Contract, Fault, FaultPlan, Scenario, SimDuration, Strategy, Text, json};
 
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -75,7 +75,7 @@ impl Question {
             own = own[name].take();
             asked = value;
         }
-        serde_json::from_value(own.clone()).map_or_else(|_| json::plain(&own), Span::human)
+        serde_json::from_value(own.clone()).map_or_else(|_| json::plain(&own), SimDuration::human)
     }
 }
 

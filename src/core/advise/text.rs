@@ -4,7 +4,7 @@ use super::{Advice, Answer, Remedy, answered, bounds, needs_service_change, ques
 use crate::model::number::{counted, thousands};
 use crate::model::{FaultPlan, Scenario, Strategy};
 use crate::search::mend::{Mend, Swept};
-use crate::trace::Kind;
+use crate::trace::OutcomeKind;
 
 /// A description lists at most this many faulty calls.
 const CALLS_DESCRIBED: usize = 3;
@@ -70,11 +70,11 @@ fn steps(heading: &str, mut changes: Vec<String>, outcomes: &Swept) -> Vec<Strin
     lines
 }
 
-const fn harm(kind: Kind) -> &'static str {
+const fn harm(kind: OutcomeKind) -> &'static str {
     match kind {
-        Kind::QuietDuplicate => "it can cause a duplicate and report \"completed\"",
-        Kind::FalseSuccess => "it can report \"completed\" although nothing took effect",
-        Kind::FalseFailure => "it can report \"failed\" although the task took effect",
+        OutcomeKind::QuietDuplicate => "it can cause a duplicate and report \"completed\"",
+        OutcomeKind::FalseSuccess => "it can report \"completed\" although nothing took effect",
+        OutcomeKind::FalseFailure => "it can report \"failed\" although the task took effect",
         _ => "it can cause a duplicate",
     }
 }

@@ -6,7 +6,7 @@ use crate::model::{FaultPlan, Scenario, Text};
 use crate::search::bounds::Bounds;
 use crate::search::mend::{NEVER, Swept, all_right, is_unsafe, is_wrong, sweep};
 use crate::sim::simulate;
-use crate::trace::{Kind as Outcome, Snapshot, Trace};
+use crate::trace::{OutcomeKind, Snapshot, Trace};
 
 /// Faults are injected into this many calls, plus one for each additional agent.
 const CALLS: u32 = 2;
@@ -46,7 +46,7 @@ impl Challenge {
 
     /// The outcomes that count as broken. A fixed policy must also avoid false failures. Escalating is always
     /// allowed.
-    fn forbidden(&self) -> fn(Outcome) -> bool {
+    fn forbidden(&self) -> fn(OutcomeKind) -> bool {
         if self.kind == Kind::Mend { is_wrong } else { is_unsafe }
     }
 

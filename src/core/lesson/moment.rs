@@ -8,7 +8,7 @@ use crate::model::number::WholeNumber;
 use crate::model::{Time, json};
 use crate::sim::EVENTS_MAX;
 use crate::trace::event::any_event;
-use crate::trace::{Delivery, Event, Message, Payload, Trace, What};
+use crate::trace::{Delivery, Event, EventKind, Message, Payload, Trace};
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) enum Moment {
@@ -60,37 +60,37 @@ pub(super) enum LessonEvent {
 impl LessonEvent {
     /// All kinds that match an event. A lost message counts as both sent and lost.
     fn each(trace: &Trace, event: &Event) -> impl Iterator<Item = Self> {
-        let is_lost = matches!(event.what, What::Sent(Message { delivery: Delivery::Lost, .. }));
+        let is_lost = matches!(event.what, EventKind::Sent(Message { delivery: Delivery::Lost, .. }));
         Self::of(trace, event).into_iter().chain(is_lost.then_some(Self::MessageLost))
     }
 
     /// The main kind of an event, or `None` if lessons cannot refer to it.
     fn of(trace: &Trace, event: &Event) -> Option<Self> {
         match event.what {
-            What::Sent(message) => match message.payload {
+            EventKind::Sent(message) => match message.payload {
                 Payload::Request { copy_of: None, .. } => Some(Self::RequestSent),
                 Payload::Request { copy_of: Some(_), .. } => Some(Self::RequestCopied),
                 Payload::Response { .. } => Some(Self::AnswerSent),
                 Payload::Lookup { .. } => Some(Self::LookupSent),
                 Payload::Finding { .. } | Payload::LookupFailed { .. } | Payload::Notice { .. } => None,
             },
-            What::Arrived(id) => match trace.message(id).payload {
+            EventKind::Arrived(id) => match trace.message(id).payload {
                 Payload::Request { .. } => Some(Self::RequestArrived),
                 Payload::Response { .. } => Some(Self::AnswerArrived),
                 Payload::Finding { .. } | Payload::LookupFailed { .. } => Some(Self::LookupAnswered),
                 Payload::Lookup { .. } | Payload::Notice { .. } => None,
             },
-            What::ArrivedToNobody(_) => Some(Self::AnswerToNobody),
-            What::Read { .. } => Some(Self::LedgerRead),
-            What::AttemptStarted { .. } => Some(Self::AttemptStarted),
-            What::Committed { .. } => Some(Self::Committed),
-            What::Replayed { .. } => Some(Self::Replayed),
-            What::Refused { .. } => Some(Self::Refused),
-            What::TimedOut { .. } => Some(Self::TimedOut),
-            What::LookupTimedOut { .. } => Some(Self::LookupTimedOut),
-            What::Paused { .. } => Some(Self::Paused),
-            What::Reported(_) => Some(Self::Reported),
-            What::Ended { .. } => Some(Self::Ended),
+            EventKind::ArrivedToNobody(_) => Some(Self::AnswerToNobody),
+            EventKind::Read { .. } => Some(Self::LedgerRead),
+            EventKind::AttemptStarted { .. } => Some(Self::AttemptStarted),
+            EventKind::Committed { .. } => Some(Self::Committed),
+            EventKind::Replayed { .. } => Some(Self::Replayed),
+            EventKind::Refused { .. } => Some(Self::Refused),
+            EventKind::TimedOut { .. } => Some(Self::TimedOut),
+            EventKind::LookupTimedOut { .. } => Some(Self::LookupTimedOut),
+            EventKind::Paused { .. } => Some(Self::Paused),
+            EventKind::Reported(_) => Some(Self::Reported),
+            EventKind::Ended { .. } => Some(Self::Ended),
             any_event!(Stood | Began | Held | Failed | ServiceCrashed | Unheard | ReadFailed | NothingToRead)
             | any_event!(Remembered | Resending | HarnessCrashed | HarnessResumed) => None,
         }

@@ -9,11 +9,12 @@ use strum::{Display, IntoStaticStr, VariantArray};
 #[expect(deprecated, reason = "released paths")]
 pub use super::deprecated::{Mishap, looks_up};
 use crate::model::fault::{
-    Call, CallFault, Copies, LookupFault, LookupOutcome, MessageDelivery, OutageAnswer, RequestDelivery, ServiceOutcome,
+    Call, CallFault, Copies, LookupFault, LookupOutcome, MessageDelivery, OutageResponse, RequestDelivery,
+    ServiceOutcome,
 };
 use crate::model::number::counted;
-use crate::model::{Scenario, Span};
-use crate::trace::{Kind, Verdict};
+use crate::model::{Scenario, SimDuration};
+use crate::trace::{OutcomeKind, Verdict};
 
 /// A fault that can be injected into a call or a lookup. Displays as its command-line name.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Display, IntoStaticStr, VariantArray)]
@@ -80,7 +81,7 @@ impl FaultKind {
 
     /// The fault for `call`. `late` is the delivery of a delayed message and `apart` the delay of a copy. Lookup
     /// kinds leave the call unchanged.
-    pub fn of_call(self, call: Call, late: MessageDelivery, apart: Span) -> CallFault {
+    pub fn of_call(self, call: Call, late: MessageDelivery, apart: SimDuration) -> CallFault {
         let mut fault = CallFault::none(call);
         match self {
             Self::RequestLost => fault.request = RequestDelivery::Once(MessageDelivery::Lost),
@@ -88,12 +89,12 @@ impl FaultKind {
             Self::RequestReset => fault.request = RequestDelivery::Once(MessageDelivery::Reset),
             Self::Copied => fault.request = RequestDelivery::Copied { copies: Copies::new(2), apart },
             Self::Leased => {
-                fault.request = RequestDelivery::Leased { lease: Span::secs(30), deliveries: Copies::new(3) };
+                fault.request = RequestDelivery::Leased { lease: SimDuration::secs(30), deliveries: Copies::new(3) };
             }
             Self::ErrorBefore => fault.service = ServiceOutcome::ErrorBefore,
             Self::ErrorAfter => fault.service = ServiceOutcome::ErrorAfter,
             Self::Unavailable => fault.service = ServiceOutcome::Unavailable,
-            Self::RateLimited => fault.service = ServiceOutcome::RateLimited { retry_after: Span::secs(20) },
+            Self::RateLimited => fault.service = ServiceOutcome::RateLimited { retry_after: SimDuration::secs(20) },
             Self::Crash => fault.service = ServiceOutcome::Crash,
             Self::ResponseLost => fault.response = MessageDelivery::Lost,
             Self::ResponseLate => fault.response = late,
@@ -139,7 +140,7 @@ pub enum Delays {
     /// Every delay at which the order of events changes; see [`instants`](super::instants).
     Critical,
     /// Only these delays.
-    Listed(Vec<Span>),
+    Listed(Vec<SimDuration>),
 }
 
 /// The limits of a search. A result says nothing about plans outside them.
@@ -153,7 +154,7 @@ pub struct Bounds {
     pub kinds: Vec<FaultKind>,
     /// The outage kinds to inject; empty for none. A plan has at most one outage, which counts as one fault. It
     /// starts when one of the first `calls` messages arrives and ends after one of them.
-    pub outages: Vec<OutageAnswer>,
+    pub outages: Vec<OutageResponse>,
     /// The delays to try.
     pub delays: Delays,
     /// The number of jittered backoff delays to try at every significant length; 0 to [`Bounds::PAUSES_MAX`]. Later
@@ -254,15 +255,15 @@ impl Bounds {
 }
 
 /// The name of an outage kind on the command line and in JSON.
-pub const fn outage_name(sees: OutageAnswer) -> &'static str {
+pub const fn outage_name(sees: OutageResponse) -> &'static str {
     match sees {
-        OutageAnswer::Unavailable => "outage",
-        OutageAnswer::Nothing => "outage-silent",
+        OutageResponse::Unavailable => "outage",
+        OutageResponse::Nothing => "outage-silent",
     }
 }
 
 /// Every outage kind.
-pub const OUTAGES: [OutageAnswer; 2] = [OutageAnswer::Unavailable, OutageAnswer::Nothing];
+pub const OUTAGES: [OutageResponse; 2] = [OutageResponse::Unavailable, OutageResponse::Nothing];
 
 /// The binomial coefficient.
 fn choose(n: u32, k: u32) -> u64 {
@@ -280,16 +281,16 @@ pub enum Forbid {
     /// No effect for a task, whatever the agent reports.
     Missing,
     /// One combination of verdict and report.
-    Kind(Kind),
+    Kind(OutcomeKind),
 }
 
 impl Forbid {
     /// The default: duplicates and false successes. False failures and honestly reported missing effects are
     /// opt-in.
-    pub const USUAL: [Self; 2] = [Self::Duplicate, Self::Kind(Kind::FalseSuccess)];
+    pub const USUAL: [Self; 2] = [Self::Duplicate, Self::Kind(OutcomeKind::FalseSuccess)];
 
     /// Whether an agent's result matches.
-    pub fn is(self, verdict: Verdict, kind: Kind) -> bool {
+    pub fn is(self, verdict: Verdict, kind: OutcomeKind) -> bool {
         match self {
             Self::Duplicate => verdict == Verdict::Duplicate,
             Self::Missing => verdict == Verdict::Missing,
@@ -308,7 +309,7 @@ impl Forbid {
 
     /// Every possible value.
     pub fn all() -> impl Iterator<Item = Self> {
-        [Self::Duplicate, Self::Missing].into_iter().chain(Kind::ALL.into_iter().map(Self::Kind))
+        [Self::Duplicate, Self::Missing].into_iter().chain(OutcomeKind::ALL.into_iter().map(Self::Kind))
     }
 }
 

@@ -9,7 +9,7 @@ use serde::de::Error as _;
 use super::bounds::FaultKind;
 use crate::model::fault::DelayFields;
 use crate::model::json;
-use crate::model::{Span, Time};
+use crate::model::{SimDuration, Time};
 
 /// The probability of each fault kind. Each call and lookup fails independently of the others.
 #[derive(Clone, Debug, PartialEq)]
@@ -19,7 +19,7 @@ pub struct Chances {
     /// The delay distribution of late messages.
     pub lateness: Lateness,
     /// The delay between a request and its copy.
-    pub copies_apart: Span,
+    pub copies_apart: SimDuration,
     /// Faults are injected only into the first `calls` calls and lookups.
     pub calls: u32,
 }
@@ -28,13 +28,13 @@ pub struct Chances {
 #[derive(Clone, Debug, PartialEq)]
 pub enum Lateness {
     /// Delays with their probabilities, which sum to 1.
-    Listed(Vec<(Span, f64)>),
+    Listed(Vec<(SimDuration, f64)>),
     /// Log-uniform between two spans, rounded down to a millisecond: P(delay ≤ d) = ln(d / from) / ln(to / from).
     Tail {
         /// The shortest delay; at least 1 ms.
-        from: Span,
+        from: SimDuration,
         /// The longest delay; at least `from`.
-        to: Span,
+        to: SimDuration,
     },
 }
 
@@ -62,8 +62,8 @@ impl Default for Chances {
 impl Chances {
     pub(super) const NO_FAULTS: Self = Self {
         of: [0.0; FaultKind::ALL.len()],
-        lateness: Lateness::Tail { from: Span::secs(40), to: Span::secs(7_200) },
-        copies_apart: Span::secs(1),
+        lateness: Lateness::Tail { from: SimDuration::secs(40), to: SimDuration::secs(7_200) },
+        copies_apart: SimDuration::secs(1),
         calls: super::Bounds::CALLS_MAX,
     };
 
@@ -132,7 +132,7 @@ impl Chances {
 
 impl Lateness {
     /// A constant delay.
-    pub fn fixed(delay: Span) -> Self {
+    pub fn fixed(delay: SimDuration) -> Self {
         Self::Listed(vec![(delay, 1.0)])
     }
 
@@ -151,7 +151,7 @@ impl Lateness {
     }
 
     /// The longest possible delay.
-    pub(super) fn longest(&self) -> Span {
+    pub(super) fn longest(&self) -> SimDuration {
         match self {
             Self::Listed(delays) => delays.iter().map(|(delay, _)| *delay).max().unwrap_or_default(),
             Self::Tail { to, .. } => *to,
@@ -159,7 +159,7 @@ impl Lateness {
     }
 
     /// The probability that a delay from the tail is within `first` to `last` milliseconds, both included.
-    pub(super) fn tail_within((from, to): (Span, Span), first: Time, last: Time) -> f64 {
+    pub(super) fn tail_within((from, to): (SimDuration, SimDuration), first: Time, last: Time) -> f64 {
         let low = from.as_ms().max(1);
         let high = to.as_ms();
         // A draw of `ms` is anything from it to the next millisecond, rounded down.
@@ -196,7 +196,7 @@ struct File {
     #[serde(default)]
     lateness: Option<Lateness>,
     #[serde(default)]
-    copies_apart: Option<Span>,
+    copies_apart: Option<SimDuration>,
 }
 
 /// The `calls` or `lookups` object of the file.
@@ -238,7 +238,7 @@ impl<'de, const OF_LOOKUP: bool> Deserialize<'de> for FaultTable<OF_LOOKUP> {
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 struct WeightedDelay {
-    delay: Span,
+    delay: SimDuration,
     probability: Probability,
 }
 

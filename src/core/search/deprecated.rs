@@ -9,8 +9,8 @@ use super::map::{Axis, KEYS, Map, PARAMETERS, Parameter, VERIFIES};
 use super::{Bounds, Chances, Exploration, FaultKind, Findings, Forbid, fix, instants, odds, risk, table};
 use crate::model::by_name::Preset;
 use crate::model::strategy::{KeyPolicy, Verify};
-use crate::model::{Contract, Scenario, Span, Text};
-use crate::trace::{Kind, Verdict};
+use crate::model::{Contract, Scenario, SimDuration, Text};
+use crate::trace::{OutcomeKind, Verdict};
 
 #[deprecated = "use `FaultKind`"]
 pub use super::bounds::FaultKind as Mishap;
@@ -79,7 +79,7 @@ pub fn looks_up(scenario: &Scenario) -> bool {
 
 impl FaultKind {
     #[deprecated = "read it from `FaultKind::RateLimited.of_call(..)`"]
-    pub const RETRY_AFTER: Span = Span::secs(20);
+    pub const RETRY_AFTER: SimDuration = SimDuration::secs(20);
 }
 
 impl Findings {
@@ -137,7 +137,7 @@ impl odds::Odds {
 
 impl table::Row {
     #[deprecated = "use `counts`"]
-    pub fn of(&self, kind: Kind) -> u64 {
+    pub fn of(&self, kind: OutcomeKind) -> u64 {
         self.counts.map_or(0, |counts| counts.of(kind))
     }
 }

@@ -9,23 +9,23 @@ use super::walk::{Node, Step, Walk};
 use crate::model::fault::{Fault, FaultPlan, Outage};
 use crate::model::number::{counted, thousands};
 use crate::model::strategy::Verify;
-use crate::model::{Participants, Scenario, Span, Text, Time};
+use crate::model::{Participants, Scenario, SimDuration, Text, Time};
 use crate::sim::{EVENTS_MAX, Simulator};
-use crate::trace::{Event, Kind, Tally, Verdict, What};
+use crate::trace::{Event, EventKind, OutcomeKind, Tally, Verdict};
 
-/// The number of plans per outcome, indexed like [`Kind::ALL`]. With several agents, a plan counts under its worst
+/// The number of plans per outcome, indexed like [`OutcomeKind::ALL`]. With several agents, a plan counts under its worst
 /// outcome.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Counts(pub [u64; Kind::ALL.len()]);
+pub struct Counts(pub [u64; OutcomeKind::ALL.len()]);
 
 impl Counts {
     /// Counts one plan.
-    pub fn add(&mut self, kind: Kind) {
+    pub fn add(&mut self, kind: OutcomeKind) {
         self.0[kind as usize] += 1;
     }
 
     /// The number of plans with this outcome.
-    pub const fn of(&self, kind: Kind) -> u64 {
+    pub const fn of(&self, kind: OutcomeKind) -> u64 {
         self.0[kind as usize]
     }
 
@@ -36,7 +36,7 @@ impl Counts {
 
     /// The number of plans whose worst outcome is a duplicate.
     pub const fn duplicates(&self) -> u64 {
-        self.of(Kind::QuietDuplicate) + self.of(Kind::LoudDuplicate)
+        self.of(OutcomeKind::QuietDuplicate) + self.of(OutcomeKind::LoudDuplicate)
     }
 
     /// Adds the counts of `other`.
@@ -55,7 +55,7 @@ pub struct Counterexample {
     /// The rule that the plan violates.
     pub forbidden: Forbid,
     /// The outcome of the agent that violates it.
-    pub kind: Kind,
+    pub kind: OutcomeKind,
 }
 
 impl Counterexample {
@@ -98,15 +98,15 @@ impl Findings {
     pub fn summary(&self) -> String {
         let of = |kind| self.counts.of(kind);
         let outcomes: Vec<&str> =
-            Kind::ALL.iter().filter(|kind| self.missing.of(**kind) > 0).map(|kind| kind.words()).collect();
+            OutcomeKind::ALL.iter().filter(|kind| self.missing.of(**kind) > 0).map(|kind| kind.words()).collect();
         let outcomes =
             if outcomes.is_empty() { String::new() } else { format!(" (counted as {})", outcomes.join(" and ")) };
         let missing = format!("{} missing{outcomes}", thousands(self.missing.all()));
         let mut parts = vec![counted(self.duplicates, "duplicate"), missing];
-        if of(Kind::FalseFailure) > 0 {
-            parts.push(counted(of(Kind::FalseFailure), "false failure"));
+        if of(OutcomeKind::FalseFailure) > 0 {
+            parts.push(counted(of(OutcomeKind::FalseFailure), "false failure"));
         }
-        parts.push(format!("{} honest unknown", thousands(of(Kind::HonestUnknown))));
+        parts.push(format!("{} honest unknown", thousands(of(OutcomeKind::HonestUnknown))));
         parts.join(", ")
     }
 
@@ -130,7 +130,7 @@ impl Findings {
         let forbidden = outcomes().find_map(|(verdict, kind)| Some((is_forbidden(verdict, kind)?, kind)));
         let Some((forbidden, kind)) = forbidden else { return };
         self.forbidden += 1;
-        let settles = |event: &&Event| matches!(event.what, What::Committed { .. } | What::Reported(_));
+        let settles = |event: &&Event| matches!(event.what, EventKind::Committed { .. } | EventKind::Reported(_));
         let at = walk.events.iter().rfind(settles).map_or(Time::ZERO, |event| event.at);
         if self.is_smaller(&node.plan, at) {
             self.smallest = Some(Counterexample { plan: node.plan.clone(), at, forbidden, kind });
@@ -277,7 +277,8 @@ const EVENTS_PER_PLAN: u64 = 100;
 pub fn estimate(scenario: &Scenario, bounds: &Bounds) -> u64 {
     let late = bounds.kinds.iter().copied().filter(|kind| kind.is_late() && bounds.delays == Delays::Critical);
     // Counting the critical delays of a long run could take minutes, so first estimate them from its length.
-    let down = bounds.outages.first().map(|sees| Outage { from: Span::ZERO, until: Span::MAX, sees: *sees });
+    let down =
+        bounds.outages.first().map(|sees| Outage { from: SimDuration::ZERO, until: SimDuration::MAX, sees: *sees });
     let plan = FaultPlan { outages: Vec::from_iter(down), ..FaultPlan::default() };
     let mut events = Vec::new();
     Simulator::default().run_under(&Participants::new(scenario), &plan, scenario.seed, &mut events).ok();
@@ -302,7 +303,8 @@ pub fn estimate(scenario: &Scenario, bounds: &Bounds) -> u64 {
         let others = Bounds { faults: others, ..bounds.clone() };
         every_plan(scenario, &alone, |_, _, events| {
             // Each jittered delay after the first is tried at two lengths or more.
-            let is_pause = |event: &&Event| matches!(event.what, What::Paused { .. } | What::Resending { .. });
+            let is_pause =
+                |event: &&Event| matches!(event.what, EventKind::Paused { .. } | EventKind::Resending { .. });
             let pauses = if scenario.has_jitter() { events.iter().filter(is_pause).count() } else { 0 };
             let lengths =
                 2_u64.saturating_pow(bounds.pauses.min(u32::try_from(pauses).unwrap_or(u32::MAX)).saturating_sub(1));

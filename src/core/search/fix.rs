@@ -11,9 +11,9 @@ use super::Bounds;
 use super::explore::every_plan_while;
 use super::walk::Target;
 use crate::model::number::thousands;
-use crate::model::strategy::{Attempts, KeyPolicy, Memo, OnExhausted, Reaction, Transport, Verify};
+use crate::model::strategy::{Attempts, KeyPolicy, OnExhausted, Reaction, SuccessCache, Transport, Verify};
 use crate::model::{FaultPlan, Participants, Scenario, Strategy};
-use crate::trace::{Kind, Verdict};
+use crate::trace::{OutcomeKind, Verdict};
 
 /// A policy's results over all plans.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -29,21 +29,21 @@ pub struct SweepResult {
     /// Plans skipped for too many events. If any were, the result is inconclusive.
     pub too_long: u64,
     /// The outcome without faults, if it is always a failure or an escalation. Such a policy is safe but useless.
-    pub never_works: Option<Kind>,
+    pub never_works: Option<OutcomeKind>,
     /// Whether some task has no effect even without faults.
     pub does_nothing: bool,
     /// Plans with a wrong outcome.
     pub wrongs: u64,
     /// The wrong plan with the fewest faults, then the shortest description, and its outcome.
-    pub wrong: Option<(FaultPlan, Kind)>,
+    pub wrong: Option<(FaultPlan, OutcomeKind)>,
 }
 
 impl SweepResult {
     /// Describes [`never_works`](Self::never_works) in a sentence.
     pub fn baseline_problem(&self) -> Option<&'static str> {
         self.never_works.map(|kind| match kind {
-            Kind::HonestUnknown => "It escalates to a person even without faults.",
-            Kind::FalseFailure => "It reports a false failure even without faults.",
+            OutcomeKind::HonestUnknown => "It escalates to a person even without faults.",
+            OutcomeKind::FalseFailure => "It reports a false failure even without faults.",
             _ => "It never works: the task fails even without faults.",
         })
     }
@@ -55,13 +55,13 @@ impl SweepResult {
 }
 
 /// Whether the outcome is a duplicate or a false success.
-pub const fn is_unsafe(kind: Kind) -> bool {
-    matches!(kind, Kind::QuietDuplicate | Kind::LoudDuplicate | Kind::FalseSuccess)
+pub const fn is_unsafe(kind: OutcomeKind) -> bool {
+    matches!(kind, OutcomeKind::QuietDuplicate | OutcomeKind::LoudDuplicate | OutcomeKind::FalseSuccess)
 }
 
 /// Whether the outcome is unsafe or a false failure.
-pub const fn is_wrong(kind: Kind) -> bool {
-    is_unsafe(kind) || matches!(kind, Kind::FalseFailure)
+pub const fn is_wrong(kind: OutcomeKind) -> bool {
+    is_unsafe(kind) || matches!(kind, OutcomeKind::FalseFailure)
 }
 
 /// The number of escalating plans as a phrase.
@@ -85,7 +85,12 @@ pub struct Fix {
 pub static NEVER: AtomicBool = AtomicBool::new(false);
 
 /// Runs the scenario's policy under every plan within `bounds`.
-pub fn sweep(scenario: &Scenario, bounds: &Bounds, is_wrong: fn(Kind) -> bool, stop: &AtomicBool) -> SweepResult {
+pub fn sweep(
+    scenario: &Scenario,
+    bounds: &Bounds,
+    is_wrong: fn(OutcomeKind) -> bool,
+    stop: &AtomicBool,
+) -> SweepResult {
     run_plans(scenario, bounds, is_wrong, false, stop)
 }
 
@@ -93,7 +98,7 @@ pub fn sweep(scenario: &Scenario, bounds: &Bounds, is_wrong: fn(Kind) -> bool, s
 fn run_plans(
     scenario: &Scenario,
     bounds: &Bounds,
-    is_wrong: fn(Kind) -> bool,
+    is_wrong: fn(OutcomeKind) -> bool,
     fail_fast: bool,
     stop: &AtomicBool,
 ) -> SweepResult {
@@ -108,10 +113,12 @@ fn run_plans(
         let calls = events.iter().filter_map(Target::sent).filter(|target| !target.of_lookup);
         swept.calls = swept.calls.max(u32::try_from(calls.count()).unwrap_or(u32::MAX));
         let kinds = || tally.kinds(&participants);
-        swept.escalations += u64::from(kinds().any(|kind| kind == Kind::HonestUnknown));
-        swept.false_failures += u64::from(kinds().any(|kind| kind == Kind::FalseFailure));
+        swept.escalations += u64::from(kinds().any(|kind| kind == OutcomeKind::HonestUnknown));
+        swept.false_failures += u64::from(kinds().any(|kind| kind == OutcomeKind::FalseFailure));
         if plan.is_empty() {
-            let idle = |kind: &Kind| matches!(kind, Kind::HonestFailure | Kind::HonestUnknown | Kind::FalseFailure);
+            let idle = |kind: &OutcomeKind| {
+                matches!(kind, OutcomeKind::HonestFailure | OutcomeKind::HonestUnknown | OutcomeKind::FalseFailure)
+            };
             swept.never_works = kinds().find(idle);
             swept.does_nothing |= participants.agents().any(|spec| tally.verdict_of(spec.task) == Verdict::Missing);
             works |= swept.never_works.is_none();
@@ -136,7 +143,7 @@ fn run_plans(
 pub fn smallest_fix(
     scenario: &Scenario,
     bounds: &Bounds,
-    is_wrong: fn(Kind) -> bool,
+    is_wrong: fn(OutcomeKind) -> bool,
     stop: &AtomicBool,
 ) -> Option<Fix> {
     let right = all_right(scenario, bounds, is_wrong, stop).into_iter();
@@ -155,7 +162,12 @@ impl Fix {
 }
 
 /// Every candidate policy that is correct under all plans.
-pub fn all_right(scenario: &Scenario, bounds: &Bounds, is_wrong: fn(Kind) -> bool, stop: &AtomicBool) -> Vec<Fix> {
+pub fn all_right(
+    scenario: &Scenario,
+    bounds: &Bounds,
+    is_wrong: fn(OutcomeKind) -> bool,
+    stop: &AtomicBool,
+) -> Vec<Fix> {
     let few = Bounds { faults: bounds.faults.min(1), ..bounds.clone() };
     let tried = |strategy: Strategy| {
         let scenario = Scenario { strategy: strategy.clone(), ..scenario.clone() };
@@ -171,7 +183,12 @@ pub fn all_right(scenario: &Scenario, bounds: &Bounds, is_wrong: fn(Kind) -> boo
 
 /// The candidate that fails the fewest single-fault plans, which are the likeliest. Ties go to the fewest failures
 /// overall, then the lowest cost.
-pub fn least_wrong(scenario: &Scenario, bounds: &Bounds, is_wrong: fn(Kind) -> bool, stop: &AtomicBool) -> Option<Fix> {
+pub fn least_wrong(
+    scenario: &Scenario,
+    bounds: &Bounds,
+    is_wrong: fn(OutcomeKind) -> bool,
+    stop: &AtomicBool,
+) -> Option<Fix> {
     let with = |strategy: &Strategy| Scenario { strategy: strategy.clone(), ..scenario.clone() };
     let few = Bounds { faults: bounds.faults.min(1), ..bounds.clone() };
     let under_few = |strategy: Strategy| (harm(&sweep(&with(&strategy), &few, is_wrong, stop)), strategy);
@@ -198,7 +215,7 @@ fn baseline_rank(swept: &SweepResult) -> u8 {
     let is_wrong_always = swept.wrong.as_ref().is_some_and(|(plan, _)| plan.is_empty());
     match swept.never_works {
         None if !is_wrong_always => 0,
-        Some(Kind::HonestUnknown) if !is_wrong_always && !swept.does_nothing => 1,
+        Some(OutcomeKind::HonestUnknown) if !is_wrong_always && !swept.does_nothing => 1,
         _ => 2,
     }
 }
@@ -239,8 +256,8 @@ fn honest(own: &Strategy) -> Strategy {
     if honest.on_unverified == Reaction::Completed {
         honest.on_unverified = Reaction::Escalate;
     }
-    if honest.memo == Memo::ByArguments {
-        honest.memo = Memo::ByTask;
+    if honest.memo == SuccessCache::ByArguments {
+        honest.memo = SuccessCache::ByTask;
     }
     Strategy { drift: None, ..honest }
 }

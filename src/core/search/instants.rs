@@ -14,9 +14,9 @@
 #[expect(deprecated, reason = "released paths")]
 pub use super::deprecated::{MEETINGS_MAX, Stretch};
 use crate::model::fault::{FaultPlan, LookupOutcome, RequestDelivery};
-use crate::model::{AgentId, Participants, Scenario, Span, Time};
+use crate::model::{AgentId, Participants, Scenario, SimDuration, Time};
 use crate::trace::event::any_event;
-use crate::trace::{Event, Payload, What};
+use crate::trace::{Event, EventKind, Payload};
 
 /// The maximum number of crossings in one sweep. Only runs with thousands of events come near it.
 pub const CROSSINGS_MAX: u32 = 20_000;
@@ -77,12 +77,12 @@ impl Sweep {
             let mut last = at;
             if at < until {
                 self.next.clear();
-                run(at + Span::ms(1), &mut self.next);
+                run(at + SimDuration::ms(1), &mut self.next);
                 is_known = !same_shape(&self.here, &self.next);
                 if !is_known {
                     last = self
                         .next_crossing(participants, plan)
-                        .map_or(until, |ahead| until.min(at + Span::ms(ahead - 1)));
+                        .map_or(until, |ahead| until.min(at + SimDuration::ms(ahead - 1)));
                 }
             }
             match found.last_mut() {
@@ -93,7 +93,7 @@ impl Sweep {
             if is_known {
                 std::mem::swap(&mut self.here, &mut self.next);
             }
-            at = last + Span::ms(1);
+            at = last + SimDuration::ms(1);
         }
         (found, false)
     }
@@ -116,7 +116,7 @@ impl Sweep {
 
 /// Appends a marker for the end of a backoff delay, which moves even if `Retry-After` makes the client wait longer.
 pub(super) fn add_end_of_pause(events: &mut Vec<Event>, at: Time) {
-    events.push(Event { at, agent: AgentId(0), what: What::Ended { never_landed: 0 } });
+    events.push(Event { at, agent: AgentId(0), what: EventKind::Ended { never_landed: 0 } });
 }
 
 /// Whether two runs have the same events in the same order, ignoring times.
@@ -127,7 +127,7 @@ pub fn same_shape(one: &[Event], other: &[Event]) -> bool {
 
 fn without_times(mut event: Event) -> Event {
     event.at = Time::ZERO;
-    if let What::Sent(message) = &mut event.what {
+    if let EventKind::Sent(message) = &mut event.what {
         message.sent_at = Time::ZERO;
     }
     if let Some(until) = event.what.until_mut() {
@@ -144,7 +144,7 @@ fn collect_times(participants: &Participants<'_>, plan: &FaultPlan, events: &[Ev
     let kept = contract.retention.limit();
     let locked = contract.lock.limit();
     // Jittered delays count at their shortest.
-    let least = |shortest: Span, _| shortest;
+    let least = |shortest: SimDuration, _| shortest;
     instants.clear();
     // Per agent: attempts so far, and transport retries in the current attempt.
     let mut each = [(0, 0); Scenario::AGENTS_MAX];
@@ -156,13 +156,13 @@ fn collect_times(participants: &Participants<'_>, plan: &FaultPlan, events: &[Ev
         note(at);
         event.what.until().map(&mut note);
         match event.what {
-            What::AttemptStarted { .. } => {
+            EventKind::AttemptStarted { .. } => {
                 *attempts += 1;
                 *resent = 0;
                 note(at + strategy.verify_after);
                 note(at + strategy.verify_after + contract.reads.lag);
             }
-            What::Sent(message) => match (message.payload, &strategy.transport) {
+            EventKind::Sent(message) => match (message.payload, &strategy.transport) {
                 (Payload::Request { call, .. }, transport) => {
                     let fault = plan.call(call).map(|fault| fault.request);
                     if let (Some(RequestDelivery::Leased { lease, .. }), Some(at)) = (fault, message.arrives_at()) {
@@ -175,8 +175,8 @@ fn collect_times(participants: &Participants<'_>, plan: &FaultPlan, events: &[Ev
                 (Payload::Lookup { .. }, _) => note(at + strategy.timeout),
                 _ => {}
             },
-            What::Began { .. } => kept.into_iter().chain(locked).for_each(|span| note(at + span)),
-            What::Committed { .. } | What::Failed { .. } | What::ServiceCrashed { .. } => {
+            EventKind::Began { .. } => kept.into_iter().chain(locked).for_each(|span| note(at + span)),
+            EventKind::Committed { .. } | EventKind::Failed { .. } | EventKind::ServiceCrashed { .. } => {
                 kept.into_iter().chain(locked).for_each(|span| note(at + span));
                 note(at + contract.reads.lag);
                 for fault in &plan.lookups {
@@ -186,13 +186,13 @@ fn collect_times(participants: &Participants<'_>, plan: &FaultPlan, events: &[Ev
                 }
             }
             // The backoff alone, in case `verify_after` extends the wait.
-            What::Paused { .. } => note(at + strategy.backoff.pause(u32::saturating_sub(*attempts, 1), least)),
-            What::Resending { .. } => {
+            EventKind::Paused { .. } => note(at + strategy.backoff.pause(u32::saturating_sub(*attempts, 1), least)),
+            EventKind::Resending { .. } => {
                 strategy.transport.iter().for_each(|transport| note(at + transport.backoff.pause(*resent, least)));
                 *resent += 1;
             }
-            What::HarnessResumed { progress_kept: false, .. } => *attempts = 0,
-            What::Reported(_) => note(at + scenario.horizon),
+            EventKind::HarnessResumed { progress_kept: false, .. } => *attempts = 0,
+            EventKind::Reported(_) => note(at + scenario.horizon),
             // These events imply no further deadlines.
             any_event!(Stood | Arrived | ArrivedToNobody | Replayed | Refused | Held | Unheard | Read | ReadFailed)
             | any_event!(NothingToRead | Remembered | HarnessCrashed | HarnessResumed)

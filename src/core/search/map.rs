@@ -9,9 +9,9 @@ use crate::model::contract::Retention;
 use crate::model::fault::{Call, CallFault, Copies, MessageDelivery, RequestDelivery};
 use crate::model::number::WholeNumber;
 use crate::model::strategy::{Attempts, Backoff, KeyPolicy, Verify};
-use crate::model::{Participants, Scenario, Span, Text};
+use crate::model::{Participants, Scenario, SimDuration, Text};
 use crate::sim::Simulator;
-use crate::trace::Kind;
+use crate::trace::OutcomeKind;
 
 /// A numeric scenario parameter that a map can vary.
 #[derive(Clone, Copy, Debug)]
@@ -36,13 +36,13 @@ impl PartialEq for Parameter {
 
 impl Eq for Parameter {}
 
-const LONGEST: u64 = Span::MAX.as_ms();
+const LONGEST: u64 = SimDuration::MAX.as_ms();
 const TWO: Copies = Copies::new(2);
 
 /// A parameter backed directly by a duration field.
 macro_rules! span {
     ($name:literal, $title:literal, $($field:ident).+) => {
-        Parameter::span($name, $title, |s| Some(s.$($field).+.as_ms()), |s, ms| s.$($field).+ = Span::ms(ms))
+        Parameter::span($name, $title, |s| Some(s.$($field).+.as_ms()), |s, ms| s.$($field).+ = SimDuration::ms(ms))
     };
 }
 
@@ -56,13 +56,13 @@ pub const PARAMETERS: [Parameter; 14] = [
             RequestDelivery::Once(message) => arrives_after(message, s),
             _ => None,
         },
-        |s, ms| first_call(s).request = RequestDelivery::Once(MessageDelivery::Delayed(Span::ms(ms))),
+        |s, ms| first_call(s).request = RequestDelivery::Once(MessageDelivery::Delayed(SimDuration::ms(ms))),
     ),
     Parameter::span(
         "answer-lateness",
         "response delay",
         |s| arrives_after(s.fault.of_call(1).1, s),
-        |s, ms| first_call(s).response = MessageDelivery::Delayed(Span::ms(ms)),
+        |s, ms| first_call(s).response = MessageDelivery::Delayed(SimDuration::ms(ms)),
     ),
     Parameter::span(
         "copy-apart",
@@ -71,7 +71,7 @@ pub const PARAMETERS: [Parameter; 14] = [
             RequestDelivery::Copied { copies: TWO, apart } => Some(apart.as_ms()),
             _ => None,
         },
-        |s, ms| first_call(s).request = RequestDelivery::Copied { copies: TWO, apart: Span::ms(ms) },
+        |s, ms| first_call(s).request = RequestDelivery::Copied { copies: TWO, apart: SimDuration::ms(ms) },
     ),
     span!("latency", "latency", network.latency),
     Parameter::count(
@@ -87,8 +87,8 @@ pub const PARAMETERS: [Parameter; 14] = [
         // The cap also limits the first delay.
         |s| Some(s.strategy.backoff.first.min(s.strategy.backoff.cap).as_ms()),
         |s, ms| {
-            let cap = s.strategy.backoff.cap.max(Span::ms(ms));
-            s.strategy.backoff = Backoff { first: Span::ms(ms), cap, ..s.strategy.backoff };
+            let cap = s.strategy.backoff.cap.max(SimDuration::ms(ms));
+            s.strategy.backoff = Backoff { first: SimDuration::ms(ms), cap, ..s.strategy.backoff };
         },
     ),
     span!("verify-after", "wait before lookup", strategy.verify_after),
@@ -106,8 +106,8 @@ pub const PARAMETERS: [Parameter; 14] = [
     Parameter::span(
         "retention",
         "key retention",
-        |s| s.contract.retention.limit().map(Span::as_ms),
-        |s, ms| s.contract.retention = Retention::For(Span::ms(ms)),
+        |s| s.contract.retention.limit().map(SimDuration::as_ms),
+        |s, ms| s.contract.retention = Retention::For(SimDuration::ms(ms)),
     ),
     span!("processing", "processing time", contract.processing),
     span!("read-lag", "read lag", contract.reads.lag),
@@ -159,7 +159,7 @@ impl Parameter {
 
     /// Formats a value, with a unit if it is a duration.
     pub fn human(&self, value: u64) -> String {
-        if self.is_span { Span::ms(value).human() } else { value.to_string() }
+        if self.is_span { SimDuration::ms(value).human() } else { value.to_string() }
     }
 }
 
@@ -189,7 +189,7 @@ pub struct Axis {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Cell {
     /// The worst outcome of any agent.
-    pub kind: Kind,
+    pub kind: OutcomeKind,
     /// The number of effects in the ledger.
     pub charges: u32,
 }

@@ -14,15 +14,15 @@ use super::chances::{Chances, Lateness};
 use super::instants::{Sweep, TimeRange, add_end_of_pause};
 use super::walk::{Target, set};
 use crate::model::fault::{Call, FaultPlan, Pause};
-use crate::model::{Participants, Scenario, Span, Time};
+use crate::model::{Participants, Scenario, SimDuration, Time};
 use crate::sim::{DrawnPause, Simulator, TooManyEvents};
-use crate::trace::{Event, Kind, Report, Tally};
+use crate::trace::{Event, OutcomeKind, Report, Tally};
 
 /// Outcome probabilities and mean costs.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub struct Odds<T = f64> {
-    /// The probability of each outcome, indexed like [`Kind::ALL`]. With several agents, the worst outcome counts.
-    pub kinds: [T; Kind::ALL.len()],
+    /// The probability of each outcome, indexed like [`OutcomeKind::ALL`]. With several agents, the worst outcome counts.
+    pub kinds: [T; OutcomeKind::ALL.len()],
     /// The probability of each verdict on the first agent's task.
     pub verdicts: [T; 3],
     /// The absolute error bound of every probability here: the total weight of the approximated branches. Rounding
@@ -44,7 +44,7 @@ pub struct Odds<T = f64> {
 
 impl Odds {
     /// The probability of an outcome, 0 to 1.
-    pub const fn of(&self, kind: Kind) -> f64 {
+    pub const fn of(&self, kind: OutcomeKind) -> f64 {
         self.kinds[kind as usize]
     }
 }
@@ -287,9 +287,9 @@ impl Tree<'_> {
             if let Some(random) = random {
                 random.fix_at_mean(plan);
             }
-            let delays: &[(Span, f64)] = match &chances.lateness {
+            let delays: &[(SimDuration, f64)] = match &chances.lateness {
                 _ if kind == FaultKind::Copied => &[(chances.copies_apart, 1.0)],
-                _ if !kind.is_late() => &[(Span::ZERO, 1.0)],
+                _ if !kind.is_late() => &[(SimDuration::ZERO, 1.0)],
                 Lateness::Listed(delays) => delays,
                 Lateness::Tail { from, to } => {
                     let within = TimeRange { first: Time::ZERO + *from, last: Time::ZERO + *to };
@@ -344,7 +344,13 @@ impl Sum {
 
 impl Odds<Sum> {
     #[expect(clippy::cast_precision_loss, reason = "times are below 2^53 ms")]
-    fn add(&mut self, tally: &Tally, events: &[Event], kind: Kind, Weight { probability: weight, exact }: Weight) {
+    fn add(
+        &mut self,
+        tally: &Tally,
+        events: &[Event],
+        kind: OutcomeKind,
+        Weight { probability: weight, exact }: Weight,
+    ) {
         self.runs += 1;
         self.events += events.len() as u64;
         self.kinds[kind as usize].add(weight);

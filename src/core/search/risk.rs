@@ -10,7 +10,7 @@ use super::walk::{Node, Step, Walk};
 use crate::model::{Participants, Scenario, Time};
 use crate::sim::{Simulator, TooManyEvents};
 use crate::trace::divergence::{Seen, first_difference, seen};
-use crate::trace::{Event, Payload, Tally, What};
+use crate::trace::{Event, EventKind, Payload, Tally};
 
 /// The continuations from one point in a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -43,7 +43,7 @@ impl Risk {
         Simulator::default().run(&scenario, &mut events)?;
         let mut ends = Counts::default();
         ends.add(Tally::of(&events).worst(&Participants::new(&scenario)));
-        let happens = events.iter().filter(|event| !matches!(event.what, What::Ended { .. }));
+        let happens = events.iter().filter(|event| !matches!(event.what, EventKind::Ended { .. }));
         let mut moments: Vec<Moment> = happens.map(|event| Moment { at: event.at, ends }).collect();
         moments.dedup_by_key(|moment| moment.at);
         let seen = all_seen(&events).collect();
@@ -103,7 +103,7 @@ impl Risk {
 fn all_seen(events: &[Event]) -> impl Iterator<Item = (Time, Seen)> {
     let mut sent: Vec<Payload> = Vec::new();
     events.iter().filter_map(move |event| {
-        if let What::Sent(message) = event.what {
+        if let EventKind::Sent(message) = event.what {
             sent.push(message.payload);
         }
         Some((event.at, seen(event, |id| sent[id.index()])?))

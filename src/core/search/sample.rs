@@ -9,9 +9,9 @@ use super::explore::{Counts, calls_at_most};
 use super::walk::{Target, put};
 use crate::model::draw::{self, Stream};
 use crate::model::fault::{FaultPlan, MessageDelivery};
-use crate::model::{Participants, Scenario, Span};
+use crate::model::{Participants, Scenario, SimDuration};
 use crate::sim::Simulator;
-use crate::trace::{Kind, Report};
+use crate::trace::{OutcomeKind, Report};
 
 /// Totals over sampled runs.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -56,7 +56,7 @@ pub fn wilson(hits: u64, runs: u64, z: f64) -> Interval {
 
 impl Sample {
     /// The share of an outcome, with 99 % confidence.
-    pub fn of(&self, kind: Kind) -> Interval {
+    pub fn of(&self, kind: OutcomeKind) -> Interval {
         wilson(self.counts.of(kind), self.counts.all(), Z_99)
     }
 
@@ -124,7 +124,7 @@ fn draw_plan(plan: &mut FaultPlan, chances: &Chances, calls: u32, seed: u64) {
             let late = match &chances.lateness {
                 Lateness::Listed(delays) => {
                     let delay = pick(delays.iter().copied(), rest).or(delays.last().copied());
-                    MessageDelivery::Delayed(delay.map_or(Span::ZERO, |(delay, _)| delay))
+                    MessageDelivery::Delayed(delay.map_or(SimDuration::ZERO, |(delay, _)| delay))
                 }
                 // The simulator draws it.
                 Lateness::Tail { from, to } => MessageDelivery::Drawn { from: *from, to: *to },

@@ -10,7 +10,7 @@ pub use super::deprecated::Measured;
 use super::odds::{Odds, USUAL_CUT, odds};
 use crate::model::number::WholeNumber;
 use crate::model::strategy::{Backoff, KeyPolicy, OnExhausted, RetryOn, Transport, Verify};
-use crate::model::{Contract, Fault, Scenario, Span, Strategy, Text};
+use crate::model::{Contract, Fault, Scenario, SimDuration, Strategy, Text};
 use crate::trace::Verdict;
 
 /// The model's result for one condition, with the paper's measurement if there is one.
@@ -49,11 +49,11 @@ pub struct Part {
 pub const WAITS: [u64; 6] = [0, 60, 120, 300, 900, 3_600];
 
 /// LIMBO's tail: log-uniform from 40 s to 7,200 s.
-pub const TAIL: (Span, Span) = (Span::secs(40), Span::secs(7_200));
+pub const TAIL: (SimDuration, SimDuration) = (SimDuration::secs(40), SimDuration::secs(7_200));
 
 /// Computes all four comparisons.
 pub fn study() -> Vec<Part> {
-    vec![retries(), waits(&Lateness::fixed(Span::secs(90))), waits(&tail()), keys()]
+    vec![retries(), waits(&Lateness::fixed(SimDuration::secs(90))), waits(&tail()), keys()]
 }
 
 const fn tail() -> Lateness {
@@ -72,7 +72,7 @@ fn one_of_eight() -> Chances {
         FaultKind::RateLimited,
         FaultKind::ResponseLost,
     ];
-    Chances::new(eight.map(|kind| (kind, 0.125))).with(Lateness::fixed(Span::secs(90)), 1)
+    Chances::new(eight.map(|kind| (kind, 0.125))).with(Lateness::fixed(SimDuration::secs(90)), 1)
 }
 
 fn strategy(name: &str) -> Strategy {
@@ -98,15 +98,15 @@ fn line(what: &str, scenario: &Scenario, chances: &Chances, measured: Option<(f6
 
 /// Adds three transport retries with backoff of 1, 2 and 4 s, as in the paper.
 fn sdk(strategy: Strategy, repeats_key: bool) -> Strategy {
-    let backoff = Backoff { factor: WholeNumber::new(2), ..Backoff::fixed(Span::secs(1)) };
+    let backoff = Backoff { factor: WholeNumber::new(2), ..Backoff::fixed(SimDuration::secs(1)) };
     let transport = Transport {
         retries: WholeNumber::new(3),
-        timeout: Span::secs(30),
+        timeout: SimDuration::secs(30),
         backoff,
         repeats_key,
         retry_on: RetryOn::ALL,
     };
-    Strategy { timeout: Span::secs(150), transport: Some(transport), ..strategy }
+    Strategy { timeout: SimDuration::secs(150), transport: Some(transport), ..strategy }
 }
 
 fn retries() -> Part {
@@ -133,12 +133,12 @@ fn waits(lateness: &Lateness) -> Part {
     let lines = WAITS.into_iter().map(|secs| {
         let waiting = Strategy {
             verify: Verify::LookAlikeSince,
-            verify_after: Span::secs(secs),
+            verify_after: SimDuration::secs(secs),
             on_exhausted: OnExhausted::Escalate,
             ..strategy("naive-retry")
         };
         // Long enough for every late request to arrive.
-        let scenario = Scenario { horizon: Span::hours(4), ..scenario(waiting) };
+        let scenario = Scenario { horizon: SimDuration::hours(4), ..scenario(waiting) };
         let measured = match (is_tail, secs) {
             (false, 60) => Some((43.0, 47.0)),
             (false, 120) => Some((99.0, 100.0)),
@@ -146,7 +146,7 @@ fn waits(lateness: &Lateness) -> Part {
             (true, 3_600) => Some((84.0, 84.0)),
             _ => None,
         };
-        let line = line(&format!("waits {}", Span::secs(secs).human()), &scenario, &chances, measured);
+        let line = line(&format!("waits {}", SimDuration::secs(secs).human()), &scenario, &chances, measured);
         #[expect(clippy::cast_precision_loss, reason = "seconds")]
         let within = |secs: u64| (libm::log(secs.max(40) as f64 / 40.0) / libm::log(180.0)).min(1.0);
         Line { closed_form: is_tail.then(|| within(secs)), ..line }

@@ -12,7 +12,7 @@ use super::explore::Counts;
 use super::walk::{Target, set};
 use crate::model::by_name::Preset;
 use crate::model::fault::FaultPlan;
-use crate::model::{Contract, Fault, Participants, Scenario, Span, Strategy, Text};
+use crate::model::{Contract, Fault, Participants, Scenario, SimDuration, Strategy, Text};
 use crate::sim::Simulator;
 
 /// The number of plans per row.
@@ -22,10 +22,10 @@ pub const PLANS: u32 = 6_u32.pow(CALLS);
 pub const CALLS: u32 = 4;
 
 /// The delay of a late request.
-pub const LATE: Span = Span::secs(90);
+pub const LATE: SimDuration = SimDuration::secs(90);
 
 /// The delay between a request and its copy.
-pub const APART: Span = Span::secs(1);
+pub const APART: SimDuration = SimDuration::secs(1);
 
 /// The results of one strategy under one contract.
 #[derive(Clone, Debug, PartialEq, Eq)]

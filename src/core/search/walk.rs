@@ -12,15 +12,15 @@
 //! events, before any later event is considered.
 
 use crate::model::fault::{Call, FaultPlan, MessageDelivery, Outage, Pause};
-use crate::model::{Participants, Span, Time};
+use crate::model::{Participants, SimDuration, Time};
 use crate::sim::{DrawnPause, Simulator};
-use crate::trace::{Event, Message, MessageId, Payload, Recorder, Tally, What};
+use crate::trace::{Event, EventKind, Message, MessageId, Payload, Recorder, Tally};
 
 use super::bounds::{Bounds, Delays, FaultKind};
 use super::instants::{Sweep, TimeRange, add_end_of_pause};
 
 /// The placeholder for an undecided delay: longer than any run.
-const UNDECIDED: Span = Span::ms(1 << 45);
+const UNDECIDED: SimDuration = SimDuration::ms(1 << 45);
 
 /// A call or lookup that a fault can be injected into.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -43,8 +43,8 @@ impl Target {
     /// The target that the client sends in this event. Excludes copies made by the network.
     pub(super) fn sent(event: &Event) -> Option<Self> {
         match &event.what {
-            What::Sent(Message { payload: Payload::Request { copy_of: Some(_), .. }, .. }) => None,
-            What::Sent(message) => Self::of(message),
+            EventKind::Sent(Message { payload: Payload::Request { copy_of: Some(_), .. }, .. }) => None,
+            EventKind::Sent(message) => Self::of(message),
             _ => None,
         }
     }
@@ -96,7 +96,7 @@ impl Node {
 
     /// The earliest time after the start of the last decided backoff.
     fn undecided_from(&self) -> Time {
-        self.paused.map_or(Time::ZERO, |(_, at)| at + Span::ms(1))
+        self.paused.map_or(Time::ZERO, |(_, at)| at + SimDuration::ms(1))
     }
 
     /// Whether an outage has started and its end is undecided.
@@ -230,7 +230,7 @@ impl<'a> Walk<'a> {
     }
 
     fn add_fault(&self, node: &Node, target: Target, kind: FaultKind, children: &mut Vec<Node>) {
-        let mut add = |delay: Span, late: bool| {
+        let mut add = |delay: SimDuration, late: bool| {
             let mut child = node.clone();
             set(&mut child.plan, target, kind, delay);
             child.late.extend(late.then_some((target, kind)));
@@ -239,7 +239,7 @@ impl<'a> Walk<'a> {
             children.push(child);
         };
         match &self.bounds.delays {
-            _ if !kind.is_late() => add(Span::ZERO, false),
+            _ if !kind.is_late() => add(SimDuration::ZERO, false),
             Delays::Listed(delays) => delays.iter().for_each(|delay| add(*delay, false)),
             Delays::Critical => add(UNDECIDED, true),
         }
@@ -258,11 +258,11 @@ impl<'a> Walk<'a> {
         let mut targets = Vec::new();
         let arrives = |event: &Event| {
             let (message, at) = match event.what {
-                What::Sent(message) => {
+                EventKind::Sent(message) => {
                     targets.push(Target::of(&message));
                     (message.id, message.arrives_at()?)
                 }
-                What::Held { request, until } => (request, until?),
+                EventKind::Held { request, until } => (request, until?),
                 _ => return None,
             };
             let counts = targets[message.index()]?.number <= self.bounds.calls;
@@ -295,7 +295,7 @@ impl<'a> Walk<'a> {
         }
         for at in self.arrivals(node, until) {
             let mut child = node.after(Decision::Outage(at), at, &self.events);
-            child.plan.outages[0].until = at.since(Time::ZERO) + Span::ms(1);
+            child.plan.outages[0].until = at.since(Time::ZERO) + SimDuration::ms(1);
             children.push(child);
         }
     }
@@ -336,18 +336,19 @@ impl<'a> Walk<'a> {
         let stopped = self.stopped;
         let events = &self.events;
         let scenario = participants.scenario;
-        let reported = events.iter().rev().find(|event| matches!(event.what, What::Reported(_)));
+        let reported = events.iter().rev().find(|event| matches!(event.what, EventKind::Reported(_)));
         let Some(horizon) = reported.map(|event| event.at + scenario.horizon) else { return true };
         let horizon = events.get(until).map_or(horizon, |event| event.at);
         let mut is_complete = true;
         for (n, &(target, kind)) in node.late.iter().enumerate() {
             let Some(base) = base_of(events, target, kind, scenario.network.latency) else { continue };
-            let on_time = if kind == FaultKind::Copied { base } else { base + scenario.network.latency + Span::ms(1) };
+            let on_time =
+                if kind == FaultKind::Copied { base } else { base + scenario.network.latency + SimDuration::ms(1) };
             let from = match node.last {
                 Decision::Nothing => on_time,
                 Decision::Sent(sent) => on_time.max(sent_at(events, sent)),
                 Decision::Landed(other, at) if other < target => on_time.max(at),
-                Decision::Landed(_, at) | Decision::Outage(at) => on_time.max(at + Span::ms(1)),
+                Decision::Landed(_, at) | Decision::Outage(at) => on_time.max(at + SimDuration::ms(1)),
             };
             let from = from.max(node.undecided_from());
             let mut plan = node.plan.clone();
@@ -372,12 +373,13 @@ impl<'a> Walk<'a> {
 }
 
 /// The time from which a late message's delay is measured; `None` if it is never sent.
-fn base_of(events: &[Event], target: Target, kind: FaultKind, latency: Span) -> Option<Time> {
+fn base_of(events: &[Event], target: Target, kind: FaultKind, latency: SimDuration) -> Option<Time> {
     let (sent, id) = sent(events, target)?;
     match kind {
         FaultKind::Copied => Some(sent + latency),
         FaultKind::ResponseLate | FaultKind::FindingLate => {
-            let answers = |event: &&Event| matches!(event.what, What::Sent(message) if message.answers() == Some(id));
+            let answers =
+                |event: &&Event| matches!(event.what, EventKind::Sent(message) if message.answers() == Some(id));
             events.iter().find(answers).map(|event| event.at)
         }
         _ => Some(sent),
@@ -394,12 +396,12 @@ fn sent_at(events: &[Event], target: Target) -> Time {
 }
 
 /// Replaces the target's fault. `delay` applies to a late message or a copy.
-pub(super) fn set(plan: &mut FaultPlan, target: Target, kind: FaultKind, delay: Span) {
+pub(super) fn set(plan: &mut FaultPlan, target: Target, kind: FaultKind, delay: SimDuration) {
     put(plan, target, kind, MessageDelivery::Delayed(delay), delay);
 }
 
 /// Like [`set`], with any delivery for a late message.
-pub(super) fn put(plan: &mut FaultPlan, target: Target, kind: FaultKind, late: MessageDelivery, apart: Span) {
+pub(super) fn put(plan: &mut FaultPlan, target: Target, kind: FaultKind, late: MessageDelivery, apart: SimDuration) {
     let n = Call::new(target.number);
     if target.of_lookup {
         *plan.lookup_mut(n) = kind.of_lookup(n, late);

@@ -10,8 +10,8 @@ use super::queue::PendingCall;
 use super::store::{LedgerRow, Store};
 use super::{Run, Simulator};
 use crate::model::task::{Args, payee};
-use crate::model::{AgentId, ArgsId, Participants, Scenario, Span, TaskId, Text, Time};
-use crate::trace::{Answer, ChargeId, Event, Key, MessageId, Observed, Payload, Recorder, Report, Trace, What};
+use crate::model::{AgentId, ArgsId, Participants, Scenario, SimDuration, TaskId, Text, Time};
+use crate::trace::{ChargeId, Event, EventKind, Key, MessageId, Observed, Payload, Recorder, Report, Response, Trace};
 
 mod clock;
 mod deprecated;
@@ -82,7 +82,7 @@ pub enum Outgoing {
         /// The call number.
         call: u32,
         /// The response.
-        answer: Answer,
+        answer: Response,
     },
     /// The request has reached the service.
     InHand {
@@ -216,7 +216,7 @@ impl Live {
         for n in 0..self.scenario.contract.ledger.len() {
             let look_alike = Some(self.names.look_alike(&self.scenario.contract.ledger[n].0));
             let charge = self.state.store.commit(LedgerRow { look_alike, at: None, key: None });
-            self.record_event(AgentId(0), What::Stood { charge });
+            self.record_event(AgentId(0), EventKind::Stood { charge });
         }
     }
 
@@ -286,7 +286,7 @@ impl Live {
     }
 
     /// The longest time that any request or copy was scheduled to take.
-    pub const fn longest_request_delay(&self) -> Span {
+    pub const fn longest_request_delay(&self) -> SimDuration {
         self.journal.longest_request_delay
     }
 
@@ -380,7 +380,7 @@ impl Live {
         }
     }
 
-    fn record_event(&mut self, agent: AgentId, what: What) {
+    fn record_event(&mut self, agent: AgentId, what: EventKind) {
         self.journal.record(Event { at: self.now, agent, what });
     }
 

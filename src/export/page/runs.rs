@@ -8,7 +8,7 @@ use crate::export::stops::stops;
 use crate::model::{Fault, Scenario, Strategy};
 use crate::report;
 use crate::sim::simulate;
-use crate::trace::{Kind, Trace};
+use crate::trace::{OutcomeKind, Trace};
 use crate::tui::app::{App, Medium};
 use crate::tui::lesson::LessonState;
 use crate::tui::theme::Look;
@@ -45,7 +45,7 @@ pub fn matrix(ascii: bool) -> Result<String, String> {
         let charges = run.tally().charges;
         let kind = run.worst();
         let words = format!("{}, {}", run.scenario().task.effect().counted(charges), kind.words());
-        json!({ "charges": charges, "right": kind == Kind::Right, "words": words })
+        json!({ "charges": charges, "right": kind == OutcomeKind::Right, "words": words })
     });
     let count = runs.len();
     let table = json!({

@@ -15,7 +15,7 @@ use super::mock::identity::{Payer, identify};
 pub use super::mock::key::{KEY, KEY_BYTES_MAX, idempotency_key, take_key, truncate_key};
 use crate::model::task::Args;
 use crate::sim::live::{Charge, Full, LIST_MAX, Query};
-use crate::trace::{Answer, Report};
+use crate::trace::{Report, Response};
 
 /// An operation of the mock API.
 #[derive(Debug)]
@@ -49,7 +49,7 @@ pub struct ApiError {
     pub allow: Option<&'static str>,
     pub message: String,
     /// The service's response, if the request reached the service.
-    pub answer: Option<Answer>,
+    pub answer: Option<Response>,
 }
 
 impl ApiError {
@@ -73,10 +73,10 @@ impl ApiError {
     }
 
     /// The error for a refusal or failure of the service.
-    pub(super) fn from_service(response: Answer) -> Self {
+    pub(super) fn from_service(response: Response) -> Self {
         let status = response.status().and_then(|status| StatusCode::from_u16(status).ok());
         let message = match response {
-            Answer::Refused(refusal) => refusal.to_string(),
+            Response::Refused(refusal) => refusal.to_string(),
             _ => "the service failed".to_owned(),
         };
         Self { answer: Some(response), ..Self::other(status.unwrap_or(StatusCode::INTERNAL_SERVER_ERROR), message) }
@@ -109,7 +109,7 @@ impl ApiRequest {
             Self::Charge { key, args } => {
                 let call = identify(engine, headers, &Payer::of(&args), key, args);
                 match engine.submit(call, hooks).await.transpose()? {
-                    Ok((Answer::Success { replayed, .. }, charge)) => Ok(ApiResponse::Made(charge, replayed)),
+                    Ok((Response::Success { replayed, .. }, charge)) => Ok(ApiResponse::Made(charge, replayed)),
                     Ok((response, _)) => Err(ApiError::from_service(response)),
                     Err(full) => Err(full.into()),
                 }

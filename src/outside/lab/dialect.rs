@@ -2,7 +2,7 @@
 
 use super::api::{ApiError, BufferedResponse, set_header};
 use super::{plain, stripe};
-use crate::trace::{Answer, Refusal};
+use crate::trace::{Refusal, Response};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Dialect {
@@ -33,8 +33,8 @@ pub(super) fn add_error_headers(response: &mut BufferedResponse, error: &ApiErro
         set_header(response, "allow", methods);
     }
     match error.answer {
-        Some(Answer::Error { replayed: true }) => mark_replayed(response),
-        Some(Answer::Refused(Refusal::RateLimited { retry_after_s })) => {
+        Some(Response::Error { replayed: true }) => mark_replayed(response),
+        Some(Response::Refused(Refusal::RateLimited { retry_after_s })) => {
             set_header(response, "retry-after", &retry_after_s.to_string());
         }
         _ => {}

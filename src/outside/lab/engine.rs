@@ -30,7 +30,7 @@ use crate::model::task::Args;
 use crate::model::{AgentId, Fault, Time};
 use crate::sim::live::{CALLS_MAX, Charge, Full, KEYS_MAX, Live, Query};
 use crate::trace::record::LINES_MAX;
-use crate::trace::{Answer, ChargeId, Report, Trace};
+use crate::trace::{ChargeId, Report, Response, Trace};
 
 /// The maximum number of events kept for the screen and the record.
 pub const EVENTS_KEPT: usize = 20_000;
@@ -60,7 +60,7 @@ pub struct Ticket {
 pub type CallResult<T> = Result<Option<T>, Full>;
 
 /// A response and the charge that it refers to.
-pub type ChargeResponse = (Answer, Option<Charge>);
+pub type ChargeResponse = (Response, Option<Charge>);
 
 /// The number of matching charges and the first page of them. `None` if the lookup failed.
 pub type LookupResponse = Option<(usize, Vec<Charge>)>;

@@ -10,7 +10,7 @@ use crate::evidence::Source;
 use crate::model::Text;
 use crate::model::scenario::Expect;
 use crate::sim::live::Live;
-use crate::trace::{Kind, Verdict};
+use crate::trace::{OutcomeKind, Verdict};
 
 pub(super) const NOT_KNOWN: &str = "not known";
 const TASKS_BY_CUSTOMER: &str = "Charges for different customers are different tasks.";
@@ -29,7 +29,7 @@ pub struct LabResult {
     /// `None` if the verdict is unknown; `notes` says why.
     pub verdict: Option<Verdict>,
     /// The verdict combined with the report. `None` unless both are known.
-    pub outcome: Option<Kind>,
+    pub outcome: Option<OutcomeKind>,
     /// The client's reported status, if any.
     pub report: Option<String>,
     pub attempts: usize,
@@ -136,7 +136,7 @@ impl LabResult {
                 charges,
                 tasks,
                 verdict,
-                outcome: verdict.zip(report).map(|(verdict, report)| Kind::of(verdict, Some(report))),
+                outcome: verdict.zip(report).map(|(verdict, report)| OutcomeKind::of(verdict, Some(report))),
                 report: report.map(|report| report.to_string()),
                 attempts: live.calls(),
                 keys: live.keys(),

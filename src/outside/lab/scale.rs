@@ -2,7 +2,7 @@
 
 use crate::model::contract::{Reads, Retention};
 use crate::model::fault::{LookupOutcome, MessageDelivery, RequestDelivery, ServiceOutcome};
-use crate::model::{Contract, Fault, Scenario, Span};
+use crate::model::{Contract, Fault, Scenario, SimDuration};
 
 /// Multiplies the service, network and fault delays. Key retention is not scaled, because the client's retries run in
 /// real time.
@@ -36,9 +36,9 @@ pub fn scaled(mut scenario: Scenario, factor: f64) -> Scenario {
 
 /// Multiplies every delay of a fault.
 pub fn fault(mut fault: Fault, factor: f64) -> Fault {
-    let span = |by: &mut Span| *by = times(*by, factor);
+    let span = |by: &mut SimDuration| *by = times(*by, factor);
     // For durations that must not be zero.
-    let nonzero = |by: &mut Span| *by = times(*by, factor).max(Span::ms(1));
+    let nonzero = |by: &mut SimDuration| *by = times(*by, factor).max(SimDuration::ms(1));
     let message = |delivery: &mut MessageDelivery| match delivery {
         MessageDelivery::Delayed(by) => span(by),
         MessageDelivery::Drawn { from, to } => [from, to].into_iter().for_each(nonzero),
@@ -75,6 +75,6 @@ pub fn fault(mut fault: Fault, factor: f64) -> Fault {
     clippy::cast_sign_loss,
     reason = "spans are far below 2^53 ms, factors are positive, and the cast saturates"
 )]
-fn times(span: Span, factor: f64) -> Span {
-    Span::ms((span.as_ms() as f64 * factor).round() as u64).min(Span::MAX)
+fn times(span: SimDuration, factor: f64) -> SimDuration {
+    SimDuration::ms((span.as_ms() as f64 * factor).round() as u64).min(SimDuration::MAX)
 }

@@ -20,7 +20,7 @@ use super::plain::REPORT_PATH;
 use super::result::LabResult;
 use super::save::RecordFile;
 use crate::model::text::capital;
-use crate::model::{Span, Text};
+use crate::model::{SimDuration, Text};
 
 /// How often a session checks for new events.
 pub const POLL_INTERVAL: Duration = Duration::from_millis(15);
@@ -30,7 +30,7 @@ pub const POLL_INTERVAL: Duration = Duration::from_millis(15);
 pub struct SessionOptions {
     /// Stop after TIME, such as 10s (per run with --faults)
     #[arg(long = "for", value_name = "TIME")]
-    pub within: Option<Span>,
+    pub within: Option<SimDuration>,
     /// Stop when the client reports its status
     #[arg(long)]
     pub until_report: bool,

@@ -8,7 +8,7 @@ use super::result::LabResult;
 use crate::evidence::{Doubt, Source};
 use crate::model::number::counted;
 use crate::model::scenario::Expect;
-use crate::trace::Kind;
+use crate::trace::OutcomeKind;
 
 #[derive(Clone, Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
@@ -69,7 +69,7 @@ impl RunSummary {
             None
         } else if !self.untested_tasks.is_empty() {
             Some(format!("--strict: no fault touched {}", counted(self.untested_tasks.len(), "task")))
-        } else if self.result.outcome == Some(Kind::FalseFailure) && expected.is_none() {
+        } else if self.result.outcome == Some(OutcomeKind::FalseFailure) && expected.is_none() {
             Some("--strict: the task took effect, but the client reported a failure".to_owned())
         } else {
             None

@@ -10,7 +10,7 @@ use crate::model::text::{fit, width};
 use crate::report::json::pretty;
 use crate::report::junit::{self, Case, Found};
 use crate::report::markdown::cell;
-use crate::trace::{Kind, Verdict};
+use crate::trace::{OutcomeKind, Verdict};
 
 /// Fits 80 columns unless a fault has a long name. Failed runs start with `!`.
 pub fn text(client: &str, runs: &[RunSummary]) -> String {
@@ -29,7 +29,7 @@ pub fn text(client: &str, runs: &[RunSummary]) -> String {
             if run.failure(None).is_some() { "!" } else { " " },
             " ".repeat(name_width - width(&name)),
             run.result.report_text().split(':').next().unwrap_or_default(),
-            outcome.map_or(NOT_KNOWN, Kind::words),
+            outcome.map_or(NOT_KNOWN, OutcomeKind::words),
             format!("{keys} {}", key_use.short_label()),
             seconds(*wall_ms)
         );
@@ -58,7 +58,7 @@ pub fn markdown(client: &str, runs: &[RunSummary]) -> String {
             cell(fault),
             result.verdict_text(),
             cell(result.report_text()),
-            outcome.map_or(NOT_KNOWN, Kind::words),
+            outcome.map_or(NOT_KNOWN, OutcomeKind::words),
             key_use.label(),
             seconds(*wall_ms)
         );
@@ -115,5 +115,5 @@ fn duplicates(runs: &[RunSummary]) -> usize {
 }
 
 fn quiet_duplicates(runs: &[RunSummary]) -> usize {
-    runs.iter().filter(|run| run.result.outcome == Some(Kind::QuietDuplicate)).count()
+    runs.iter().filter(|run| run.result.outcome == Some(OutcomeKind::QuietDuplicate)).count()
 }

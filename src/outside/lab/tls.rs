@@ -41,6 +41,7 @@ pub(super) fn config(trusted: Vec<CertificateDer<'static>>) -> Result<Arc<Client
     let mut roots = RootCertStore::empty();
     roots.add_parsable_certificates(rustls_native_certs::load_native_certs().certs);
     roots.add_parsable_certificates(trusted.clone());
+    #[expect(deprecated, reason = "ring lacks post-quantum key exchange, but builds much faster than aws-lc")]
     let provider = Arc::new(ring::default_provider());
     let standard = WebPkiServerVerifier::builder_with_provider(Arc::new(roots), Arc::clone(&provider))
         .build()

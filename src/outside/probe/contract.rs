@@ -5,8 +5,10 @@ use std::time::{SystemTime, UNIX_EPOCH};
 use super::judge::{Defect, Status};
 use super::trial::{Exchange, Trial};
 use super::{Check, Report, record};
-use crate::model::contract::{InProgress, Keys, Mismatch, Recorded, Repeat, Retention, Source, Stores, Unfinished};
-use crate::model::{Contract, Scenario, Span, Text};
+use crate::model::contract::{
+    InProgress, KeyRecording, Keys, Mismatch, Repeat, Retention, Source, StoredOutcomes, UnfinishedKey,
+};
+use crate::model::{Contract, Scenario, SimDuration, Text};
 
 impl Report {
     /// A scenario with the measured contract. Its `source.unsaid` lists the assumptions.
@@ -18,7 +20,7 @@ impl Report {
 
     /// Deduplication and locking count only if they were shown, so that `explore` cannot certify a policy on a guess.
     fn contract(&self) -> Contract {
-        let processing = Span::ms(record::millis(self.observations.latency).max(1));
+        let processing = SimDuration::ms(record::millis(self.observations.latency).max(1));
         let mut contract = Contract { processing, ..Contract::default() };
         let last = |check| self.observations.of(check).first().map(Trial::last);
         if !self.deduplicates(Check::Replay) || self.has(Check::VolatileHeaders, Defect::Duplicate) {
@@ -40,7 +42,7 @@ impl Report {
             contract.mismatch = Mismatch::Answer;
         }
         if last(Check::AfterError).is_some_and(|retry| retry.is_marked_replay() && retry.success().is_none()) {
-            contract.stores = Stores::Everything;
+            contract.stores = StoredOutcomes::Everything;
         }
         if self.has(Check::Retention, Defect::Duplicate) {
             contract.retention = Retention::For(self.retention.unwrap_or_default());
@@ -49,12 +51,12 @@ impl Report {
             [Check::Disconnect, Check::AfterError, Check::Restart].into_iter().any(|check| self.has(check, defect))
         };
         if interruption_causes(Defect::Duplicate) {
-            contract.recorded = Recorded::After;
+            contract.recorded = KeyRecording::After;
         } else if interruption_causes(Defect::LostWrite) {
-            contract.recorded = Recorded::Before;
-            contract.unfinished = Unfinished::Success;
+            contract.recorded = KeyRecording::Before;
+            contract.unfinished = UnfinishedKey::Success;
         } else if interruption_causes(Defect::StuckKey) {
-            contract.recorded = Recorded::Before;
+            contract.recorded = KeyRecording::Before;
         }
         contract
     }

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use clap::Args;
 
 use super::Check;
-use crate::model::Span;
+use crate::model::SimDuration;
 
 const REQUEST: &str = "Request";
 const COUNTING: &str = "Counting effects";
@@ -36,7 +36,7 @@ pub struct Options {
     pub key: Option<String>,
     /// Response timeout [default: 10s]
     #[arg(long, value_name = "TIME", help_heading = REQUEST)]
-    pub timeout: Option<Span>,
+    pub timeout: Option<SimDuration>,
     /// Also trust the certificates in this PEM file
     #[arg(long, alias = "cacert", value_name = "FILE", help_heading = REQUEST)]
     pub ca_cert: Option<PathBuf>,
@@ -63,7 +63,7 @@ pub struct Options {
     ///
     /// By default, twice as long as the first effect took to appear.
     #[arg(long, value_name = "TIME", requires = "counter", help_heading = COUNTING)]
-    pub settle: Option<Span>,
+    pub settle: Option<SimDuration>,
 
     /// Another valid body, for changed-body
     #[arg(long, value_name = "BODY", help_heading = CHECKS)]
@@ -81,7 +81,7 @@ pub struct Options {
     pub failing_data: Option<String>,
     /// Repeat a request after this wait, for retention
     #[arg(long, value_name = "TIME", help_heading = CHECKS)]
-    pub retention: Option<Span>,
+    pub retention: Option<SimDuration>,
     /// Command that restarts the service, for restart
     ///
     /// It must stop the old process before it exits. The probe then waits for the service to accept connections.
@@ -91,7 +91,7 @@ pub struct Options {
     ///
     /// Three times the service's response time is added.
     #[arg(long, value_name = "TIME", help_heading = CHECKS)]
-    pub lock_wait: Option<Span>,
+    pub lock_wait: Option<SimDuration>,
     /// Check ids to skip, comma-separated
     #[arg(long, value_name = "IDS", value_delimiter = ',', hide_possible_values = true, help_heading = CHECKS)]
     pub skip: Vec<Check>,

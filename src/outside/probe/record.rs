@@ -13,8 +13,8 @@ use super::{Check, Report};
 use crate::model::task::{Args, Name, Task};
 use crate::model::{AgentId, ArgsId, Fault, Scenario, Strategy, TaskId, Text, Time};
 use crate::trace::{
-    self, Answer, ChargeId, Delivery, Event, Key, Message, MessageId, Observed, Payload, Recorder as _, Refusal, Trace,
-    What,
+    self, ChargeId, Delivery, Event, EventKind, Key, Message, MessageId, Observed, Payload, Recorder as _, Refusal,
+    Response, Trace,
 };
 
 const ESTIMATES: &str = "Times inside the service, and which of several overlapping requests wrote, are estimates.";
@@ -87,8 +87,12 @@ fn build(check: Check, finding: &Finding, trial: &Trial, observations: &Observat
         builder.step(index, phase);
     }
     let succeeded = trial.successes().next().is_some();
-    builder.record(What::Reported(if succeeded { trace::Report::Completed } else { trace::Report::UnknownEscalate }));
-    builder.record(What::Ended { never_landed: 0 });
+    builder.record(EventKind::Reported(if succeeded {
+        trace::Report::Completed
+    } else {
+        trace::Report::UnknownEscalate
+    }));
+    builder.record(EventKind::Ended { never_landed: 0 });
     builder.trace.observe(Observed {
         ledger_known: observations.effects(trial).is_some() && trial.problem.is_none(),
         promise_known: false,
@@ -173,12 +177,12 @@ impl Builder<'_> {
             Phase::Send => {
                 let is_changed = matches!(exchange.role, Role::OtherBody | Role::OtherUser | Role::OtherUrl);
                 let args = if is_changed { self.trace.learn_args(args(exchange)) } else { ArgsId::default() };
-                self.record(What::AttemptStarted { attempt, key, times_out_at: None });
+                self.record(EventKind::AttemptStarted { attempt, key, times_out_at: None });
                 let payload = Payload::Request { attempt, call: attempt, copy_of: None, key, args };
                 let id = self.send(payload, self.offset(index, Phase::Arrive));
                 self.requests.insert(index, id);
             }
-            Phase::Arrive => self.record(What::Arrived(self.requests[&index])),
+            Phase::Arrive => self.record(EventKind::Arrived(self.requests[&index])),
             Phase::Commit => (0..self.effects[index]).for_each(|_| self.commit(index, key)),
             Phase::Respond => {
                 if let Some(answer) = self.answer(index) {
@@ -188,7 +192,9 @@ impl Builder<'_> {
                 }
             }
             Phase::End => {
-                self.record(self.responses.get(&index).map_or(What::TimedOut { attempt }, |id| What::Arrived(*id)));
+                self.record(
+                    self.responses.get(&index).map_or(EventKind::TimedOut { attempt }, |id| EventKind::Arrived(*id)),
+                );
             }
         }
     }
@@ -202,7 +208,7 @@ impl Builder<'_> {
         self.charges.insert(index, charge);
         let nth = Some(self.effects_per_task[task]);
         let request = self.requests[&index];
-        self.record(What::Committed {
+        self.record(EventKind::Committed {
             charge,
             request,
             key,
@@ -213,40 +219,40 @@ impl Builder<'_> {
     }
 
     /// Records the service's decision, and returns the response if the probe saw one.
-    fn answer(&mut self, index: usize) -> Option<Answer> {
+    fn answer(&mut self, index: usize) -> Option<Response> {
         let request = self.requests[&index];
         let reply = match &self.trial.exchanges[index].ending {
             Ending::Reply(reply) => reply,
             Ending::HungUp | Ending::TimedOut => return None,
-            Ending::Broken(_) => return Some(Answer::Broken { refused: false }),
-            Ending::NotSent(_) => return Some(Answer::Broken { refused: true }),
+            Ending::Broken(_) => return Some(Response::Broken { refused: false }),
+            Ending::NotSent(_) => return Some(Response::Broken { refused: true }),
         };
         if reply.is_success() {
             let own = self.charges.get(&index).copied();
             let charge = own.or(self.charges.values().next().copied());
             let replayed = own.is_none() && charge.is_some();
             if replayed {
-                self.record(What::Replayed { charge, request });
+                self.record(EventKind::Replayed { charge, request });
             }
-            Some(Answer::Success { charge, replayed })
+            Some(Response::Success { charge, replayed })
         } else if (300..500).contains(&reply.status) {
             let refusal = Refusal::Status { status: reply.status };
-            self.record(What::Refused { refusal, request });
-            Some(Answer::Refused(refusal))
+            self.record(EventKind::Refused { refusal, request });
+            Some(Response::Refused(refusal))
         } else {
-            self.record(What::Failed { request, replayed: reply.is_marked_replay });
-            Some(Answer::Error { replayed: reply.is_marked_replay })
+            self.record(EventKind::Failed { request, replayed: reply.is_marked_replay });
+            Some(Response::Error { replayed: reply.is_marked_replay })
         }
     }
 
     fn send(&mut self, payload: Payload, arrives: Duration) -> MessageId {
         let id = MessageId::from_index(number(self.trace.messages().len()));
         let delivery = Delivery::Arrives(Time::from_ms(millis(arrives)));
-        self.record(What::Sent(Message { id, agent: AgentId::default(), sent_at: self.now, delivery, payload }));
+        self.record(EventKind::Sent(Message { id, agent: AgentId::default(), sent_at: self.now, delivery, payload }));
         id
     }
 
-    fn record(&mut self, what: What) {
+    fn record(&mut self, what: EventKind) {
         self.trace.record(Event { at: self.now, agent: AgentId::default(), what });
     }
 }

@@ -14,7 +14,7 @@ use super::Check;
 use super::judge::{self, Advice, Defect, Finding, Status};
 use super::target::Target;
 use super::trial::{Counting, Observations, Trial};
-use crate::model::Span;
+use crate::model::SimDuration;
 
 /// An output format.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
@@ -32,7 +32,7 @@ pub struct Report {
     pub(super) target: String,
     pub(super) findings: BTreeMap<Check, Finding>,
     pub(super) observations: Observations,
-    pub(super) retention: Option<Span>,
+    pub(super) retention: Option<SimDuration>,
     requests_max: usize,
 }
 

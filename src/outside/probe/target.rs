@@ -15,7 +15,7 @@ use crate::evidence::payload;
 use crate::lab::client::{Client, ClientError, parse_url};
 use crate::lab::counter::Counter;
 use crate::lab::upstream::{self, Count};
-use crate::model::Span;
+use crate::model::SimDuration;
 
 const URL_BYTES_MAX: usize = 8_000;
 
@@ -31,7 +31,7 @@ pub(super) struct Target {
 
 impl Target {
     pub(super) fn new(options: Options) -> Result<Self, Error> {
-        if options.timeout == Some(Span::ZERO) {
+        if options.timeout == Some(SimDuration::ZERO) {
             return Err(Error::invalid("--timeout", "must be longer than 0"));
         }
         if Check::all().all(|check| check.skip_reason(&options).is_some()) {
@@ -68,7 +68,7 @@ impl Target {
     }
 }
 
-pub(super) const fn duration(span: Span) -> Duration {
+pub(super) const fn duration(span: SimDuration) -> Duration {
     Duration::from_millis(span.as_ms())
 }
 

@@ -10,7 +10,7 @@ use super::{shown, thousands, written};
 use crate::model::number::counted;
 use crate::search::Delays;
 use crate::search::explore::{Counterexample, Exploration};
-use crate::trace::Kind;
+use crate::trace::OutcomeKind;
 
 /// The bounds, the counts, and a certificate or the smallest counterexample.
 pub fn text(file: Option<&str>, search: &Exploration<'_>) -> String {
@@ -31,7 +31,7 @@ pub fn text(file: Option<&str>, search: &Exploration<'_>) -> String {
             writeln!(out, "NOT SEARCHED: {} plans whose runs have too many events.", thousands(found.too_long))?;
         }
         writeln!(out, "\nPlans per outcome (for probabilities, use retryscope odds):")?;
-        for kind in Kind::ALL {
+        for kind in OutcomeKind::ALL {
             writeln!(out, "  {:<16}{:>12}", kind.words(), thousands(found.counts.of(kind)))?;
         }
         if !scenario.others.is_empty() {

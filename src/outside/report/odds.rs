@@ -12,7 +12,7 @@ use crate::model::{Strategy, Text};
 use crate::search::Chances;
 use crate::search::odds::Odds;
 use crate::search::sample::{Interval, Sample, Z_99, wilson};
-use crate::trace::Kind;
+use crate::trace::OutcomeKind;
 
 /// Outcome probabilities of several strategies under one contract.
 pub struct OddsReport<'a> {
@@ -35,8 +35,8 @@ pub struct Row {
     pub strategy: Text,
     /// A short description of the key and lookup settings.
     pub policy: String,
-    /// The probability of each outcome, indexed like [`Kind::ALL`]. If sampled, with a 99 % confidence interval.
-    pub kinds: [Interval; Kind::ALL.len()],
+    /// The probability of each outcome, indexed like [`OutcomeKind::ALL`]. If sampled, with a 99 % confidence interval.
+    pub kinds: [Interval; OutcomeKind::ALL.len()],
     /// The mean time to the report, in milliseconds.
     pub reported_after_ms: f64,
     /// The mean number of calls; `None` if sampled.
@@ -74,7 +74,7 @@ impl Row {
         Self {
             strategy: strategy.name.clone(),
             policy: policy(strategy),
-            kinds: Kind::ALL.map(|kind| sample.of(kind)),
+            kinds: OutcomeKind::ALL.map(|kind| sample.of(kind)),
             reported_after_ms: sample.reported_after_ms as f64 / runs.max(1) as f64,
             calls: None,
             lookups: None,
@@ -127,7 +127,7 @@ pub fn text(odds: &OddsReport<'_>) -> String {
                 None => format!("SAMPLED, {} runs, 99 % confidence intervals", thousands(row.runs)),
             };
             writeln!(out, "{} ({how})\n  {}", shown(&row.strategy), row.policy)?;
-            for (kind, interval) in Kind::ALL.iter().zip(&row.kinds) {
+            for (kind, interval) in OutcomeKind::ALL.iter().zip(&row.kinds) {
                 let Interval { share, low, high } = interval;
                 match row.error {
                     Some(_) if *share == 0.0 => {}
@@ -161,7 +161,7 @@ pub fn text(odds: &OddsReport<'_>) -> String {
 pub fn json(odds: &OddsReport<'_>) -> String {
     let likely = |of_lookup| odds.chances.likely(of_lookup).map(|(kind, p)| (kind.name(), p)).collect::<Value>();
     let row = |row: &Row| {
-        let outcomes = Kind::ALL.iter().zip(&row.kinds).map(|(kind, Interval { share, low, high })| {
+        let outcomes = OutcomeKind::ALL.iter().zip(&row.kinds).map(|(kind, Interval { share, low, high })| {
             (kind.name(), json!({ "probability": share, "low": low, "high": high }))
         });
         json!({

@@ -136,12 +136,12 @@ impl Player {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::model::{Scenario, Span};
+    use crate::model::{Scenario, SimDuration};
     use crate::sim::simulate;
 
     fn traces() -> Vec<Trace> {
         let odd = |mut scenario: Scenario| {
-            scenario.network.latency = Span::ms(730);
+            scenario.network.latency = SimDuration::ms(730);
             simulate(&scenario).unwrap()
         };
         Scenario::presets().map(|scenario| simulate(&scenario).unwrap()).chain(Scenario::presets().map(odd)).collect()

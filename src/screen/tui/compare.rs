@@ -6,7 +6,7 @@ use rayon::prelude::*;
 
 use super::choice::{Way, turned};
 use super::grid::{Cell, Grid};
-use crate::trace::{Divergence, Idle, Trace, first_divergence};
+use crate::trace::{Divergence, IdlePeriods, Trace, first_divergence};
 
 /// Runs that share one clock and one time axis.
 #[derive(Clone, Debug)]
@@ -16,7 +16,7 @@ pub struct Runs {
     pub row: usize,
     /// The earliest divergence from the first run, with the other run's index in [`Self::traces`].
     pub parts: Option<(usize, Divergence)>,
-    pub idle: Idle,
+    pub idle: IdlePeriods,
 }
 
 #[derive(Clone, Debug)]
@@ -35,7 +35,8 @@ pub struct Row {
 impl Runs {
     pub fn new(rows: Vec<Row>, row: usize) -> Self {
         let traces = || rows.iter().filter_map(|row| row.trace.as_deref());
-        let (parts, idle) = rayon::join(|| first_divergence(traces()), || Idle::of_all(traces().map(Trace::events)));
+        let (parts, idle) =
+            rayon::join(|| first_divergence(traces()), || IdlePeriods::of_all(traces().map(Trace::events)));
         Self { rows, row, parts, idle }
     }
 

@@ -5,9 +5,9 @@ use std::sync::{Arc, OnceLock};
 use super::clock;
 use crate::model::by_name::Preset;
 use crate::model::number;
-use crate::model::{Contract, Fault, Participants, Scenario, Span, Strategy, Time};
+use crate::model::{Contract, Fault, Participants, Scenario, SimDuration, Strategy, Time};
 use crate::sim::{Simulator, simulate};
-use crate::trace::{Kind, Tally, Trace};
+use crate::trace::{OutcomeKind, Tally, Trace};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Cell {
@@ -52,7 +52,7 @@ pub struct Grid {
     pub seen: Option<Arc<Trace>>,
     /// Whether the current run is the recorded one, `seen`.
     pub shows_seen: bool,
-    outcomes: Vec<Option<(Tally, Kind)>>,
+    outcomes: Vec<Option<(Tally, OutcomeKind)>>,
     /// Full traces, simulated on first use.
     runs: Vec<OnceLock<Option<Arc<Trace>>>>,
     /// The requested time and the actual one. They differ in a shorter run, so that switching back restores the clock.
@@ -161,7 +161,7 @@ impl Grid {
     }
 
     /// A cell's counts and its worst outcome for any agent. `None` if it exceeds the event limit.
-    pub fn outcome(&self, cell: Cell) -> Option<(Tally, Kind)> {
+    pub fn outcome(&self, cell: Cell) -> Option<(Tally, OutcomeKind)> {
         self.outcomes[self.index(cell)]
     }
 
@@ -183,7 +183,7 @@ impl Grid {
         self.chosen = cell;
         self.shows_seen = false;
         let set = if at == self.clock[1] { self.clock[0] } else { at };
-        let stands = clock::stop_before(&[self.open()], set.min(self.open().end()) + Span::ms(1));
+        let stands = clock::stop_before(&[self.open()], set.min(self.open().end()) + SimDuration::ms(1));
         self.clock = [set, stands];
         stands
     }

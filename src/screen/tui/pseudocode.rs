@@ -1,9 +1,9 @@
 //! A strategy as pseudocode, generated from its data, and the line that is executing at a given time.
 
-use crate::model::strategy::{KeyPolicy, Memo, OnExhausted, Reaction, Verify};
-use crate::model::{AgentId, Span, Strategy, Task};
-use crate::trace::world::{AttemptEnd, Doing, LookupEnd};
-use crate::trace::{Answer, Done, Refusal, Snapshot, Trace, What};
+use crate::model::strategy::{KeyPolicy, OnExhausted, Reaction, SuccessCache, Verify};
+use crate::model::{AgentId, SimDuration, Strategy, Task};
+use crate::trace::world::{Activity, AttemptEnd, LookupEnd};
+use crate::trace::{ActionSubject, EventKind, Refusal, Response, Snapshot, Trace};
 
 /// The role of a line. A listing has at most one line per step, in this order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -72,9 +72,9 @@ fn listing(strategy: &Strategy, task: &Task) -> Vec<CodeLine> {
         add(Step::Drift, &format!("if attempt >= {}: args = rebuild_args()", drift.from_attempt));
     }
     match strategy.memo {
-        Memo::None => {}
-        Memo::ByTask => add(Step::Cache, "if task in succeeded: return \"completed\""),
-        Memo::ByArguments => add(Step::Cache, "if args in succeeded: return \"completed\""),
+        SuccessCache::None => {}
+        SuccessCache::ByTask => add(Step::Cache, "if task in succeeded: return \"completed\""),
+        SuccessCache::ByArguments => add(Step::Cache, "if args in succeeded: return \"completed\""),
     }
     add(Step::Call, &call(strategy, task));
     for reaction in [Reaction::Completed, Reaction::Fail, Reaction::Escalate] {
@@ -109,7 +109,7 @@ fn call(strategy: &Strategy, task: &Task) -> String {
 
 fn sleep(strategy: &Strategy) -> String {
     let mut arguments = vec![strategy.backoff.human()];
-    if strategy.verify != Verify::None && strategy.verify_after > Span::ZERO {
+    if strategy.verify != Verify::None && strategy.verify_after > SimDuration::ZERO {
         arguments.push(format!("until {} after the call", strategy.verify_after.human()));
     }
     if strategy.verify != Verify::None && strategy.verify_knows_lag {
@@ -163,11 +163,11 @@ const fn step_of(reaction: Reaction) -> Step {
 /// The line that the first agent is executing, or returned from. `None` while it is not running.
 pub(super) fn current_step(trace: &Trace, world: &Snapshot<'_>) -> Option<Step> {
     match world.doing_of(AgentId::default()) {
-        Doing::Nothing | Doing::Down { .. } => None,
-        Doing::Attempting(_) => Some(Step::Call),
-        Doing::Pausing { .. } => Some(Step::Backoff),
-        Doing::LookingUp(_) => Some(Step::Verify),
-        Doing::Reported => return_step(trace, world),
+        Activity::Nothing | Activity::Down { .. } => None,
+        Activity::Attempting(_) => Some(Step::Call),
+        Activity::Pausing { .. } => Some(Step::Backoff),
+        Activity::LookingUp(_) => Some(Step::Verify),
+        Activity::Reported => return_step(trace, world),
     }
 }
 
@@ -175,15 +175,15 @@ fn return_step(trace: &Trace, world: &Snapshot<'_>) -> Option<Step> {
     let strategy = &trace.scenario().strategy;
     let unverified = if strategy.on_unverified == Reaction::Retry { Step::Exhausted } else { Step::Unverified };
     trace.agent_actions(AgentId::default(), world.at).iter().rev().find_map(|act| match act.done {
-        Done::Attempt(index) => Some(step_of(reaction_to(strategy, world.attempt(index).ended?.1))),
-        Done::Lookup(index) => Some(match world.lookup(index).ended?.1 {
+        ActionSubject::Attempt(index) => Some(step_of(reaction_to(strategy, world.attempt(index).ended?.1))),
+        ActionSubject::Lookup(index) => Some(match world.lookup(index).ended?.1 {
             LookupEnd::Found(Some(_)) => Step::Verify,
             LookupEnd::Found(None) | LookupEnd::Abandoned => Step::Exhausted,
             LookupEnd::TimedOut | LookupEnd::Failed => unverified,
         }),
-        Done::Other(index) => match trace.event(index)?.what {
-            What::Remembered => Some(Step::Cache),
-            What::NothingToRead { .. } => Some(unverified),
+        ActionSubject::Other(index) => match trace.event(index)?.what {
+            EventKind::Remembered => Some(Step::Cache),
+            EventKind::NothingToRead { .. } => Some(unverified),
             _ => None,
         },
     })
@@ -194,12 +194,12 @@ const fn reaction_to(strategy: &Strategy, end: AttemptEnd) -> Reaction {
         AttemptEnd::TimedOut => strategy.on_timeout,
         AttemptEnd::Abandoned => Reaction::Retry,
         AttemptEnd::Answered(answer) => match answer {
-            Answer::Success { .. } => Reaction::Completed,
-            Answer::Error { .. } => strategy.on_server_error,
-            Answer::Broken { .. } => strategy.on_reset,
-            Answer::Refused(Refusal::InProgress | Refusal::AlreadyUsed) => strategy.on_conflict,
-            Answer::Refused(Refusal::Unavailable | Refusal::RateLimited { .. }) => strategy.on_unavailable,
-            Answer::Refused(_) => strategy.on_refused,
+            Response::Success { .. } => Reaction::Completed,
+            Response::Error { .. } => strategy.on_server_error,
+            Response::Broken { .. } => strategy.on_reset,
+            Response::Refused(Refusal::InProgress | Refusal::AlreadyUsed) => strategy.on_conflict,
+            Response::Refused(Refusal::Unavailable | Refusal::RateLimited { .. }) => strategy.on_unavailable,
+            Response::Refused(_) => strategy.on_refused,
         },
     }
 }

@@ -6,7 +6,7 @@ use super::choice::{stepped, turned};
 use super::compare::{Row, Runs};
 use super::keys::{Action, Direction};
 use crate::model::Time;
-use crate::sim::alternatives::{Alternative, Fixed, alternatives};
+use crate::sim::alternatives::{Alternative, AlternativesError, alternatives};
 use crate::trace::{Message, MessageId, Payload, Snapshot, Trace};
 
 /// Messages, with the selected message and alternative.
@@ -19,7 +19,7 @@ pub struct WhatIf {
     pub messages: Vec<Message>,
     pub message: usize,
     /// The selected message's alternatives, or the reason why it has none.
-    pub alternatives: Result<Vec<Alternative>, Fixed>,
+    pub alternatives: Result<Vec<Alternative>, AlternativesError>,
     pub alternative: usize,
     /// The original run and the changed one. `None` in a challenge.
     pub runs: Option<Runs>,

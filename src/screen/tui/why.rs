@@ -11,7 +11,7 @@ use crate::model::{Scenario, Strategy, Time};
 use crate::search::mend::is_unsafe;
 use crate::sim::simulate;
 use crate::trace::world::Charge;
-use crate::trace::{Key, Kind, Link, Payload, Snapshot, Trace, cause};
+use crate::trace::{Key, Link, OutcomeKind, Payload, Snapshot, Trace, cause};
 
 #[derive(Debug)]
 pub struct Why {
@@ -36,11 +36,11 @@ impl Why {
     /// Explains the ledger at a time. Selects the last duplicate, or else the last charge.
     pub fn new(trace: &Trace, at: Time) -> Self {
         let world = Snapshot::at(trace, at);
-        let outcome = Some(trace.worst()).filter(|worst| at >= trace.end() && *worst != Kind::Right);
+        let outcome = Some(trace.worst()).filter(|worst| at >= trace.end() && *worst != OutcomeKind::Right);
         let wrong = if world.is_duplicate() {
             Some("duplicate")
         } else {
-            outcome.filter(|worst| !worst.is_honest()).map(Kind::words)
+            outcome.filter(|worst| !worst.is_honest()).map(OutcomeKind::words)
         };
         let mut why = Self {
             opened_at: at,

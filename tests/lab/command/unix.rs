@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::io::{BufRead, BufReader};
 use std::time::Instant;
 
-use retryscope::model::Span;
+use retryscope::model::SimDuration;
 use rustix::process::{Pid, Signal, kill_process, test_kill_process};
 
 use super::*;
@@ -16,7 +16,7 @@ fn a_stopping_client_cannot_write_to_the_next_run() {
     // Ignores SIGTERM, so it keeps running through the grace period.
     let script = format!("trap '' TERM; {BEHAVIOUR}=busy exec \"$0\" --ignored --exact command::client");
     let client = ["sh".into(), "-c".into(), script.into(), env::current_exe().expect("this program").into()].to_vec();
-    let terms = SessionOptions { within: Some(Span::ms(1)), client, until_report: false };
+    let terms = SessionOptions { within: Some(SimDuration::ms(1)), client, until_report: false };
     let mut session = Session::start(&lab, terms, child::Output::Kept).expect("a client");
     until(&lab, |lab| charges(lab) > 0);
     assert!(!session.poll_ended() && session.is_ending());

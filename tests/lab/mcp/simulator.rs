@@ -10,7 +10,7 @@ use retryscope::lab::engine::Setup;
 use retryscope::model::by_name::Preset;
 use retryscope::model::{Contract, Fault, Scenario, Strategy, Time, gallery};
 use retryscope::sim::simulate;
-use retryscope::trace::{Answer, Payload, Report, Trace, What};
+use retryscope::trace::{EventKind, Payload, Report, Response, Trace};
 use serde_json::{Value, json};
 
 use super::client::{Client, Response as Stream};
@@ -22,8 +22,8 @@ fn outcome(trace: &Trace) -> (Vec<(Time, Option<String>)>, Option<Report>) {
     let mut reported = None;
     for event in trace.events() {
         match event.what {
-            What::Committed { key, .. } => ledger.push((event.at, key.map(|key| trace.key_text(key)))),
-            What::Reported(report) => reported = Some(report),
+            EventKind::Committed { key, .. } => ledger.push((event.at, key.map(|key| trace.key_text(key)))),
+            EventKind::Reported(report) => reported = Some(report),
             _ => {}
         }
     }
@@ -31,17 +31,17 @@ fn outcome(trace: &Trace) -> (Vec<(Time, Option<String>)>, Option<Report>) {
 }
 
 /// Whether a tool result expresses the simulator's response.
-fn matches_response(result: &Value, answer: Answer) -> bool {
+fn matches_response(result: &Value, answer: Response) -> bool {
     match answer {
-        Answer::Success { charge, replayed } => {
+        Response::Success { charge, replayed } => {
             let is_replay = result["_meta"]["idempotentReplayed"] == true;
             let output = &result["structuredContent"];
             let own = charge.map_or_else(|| output["done"] == true, |charge| output["id"] == charge.to_string());
             own && is_replay == replayed
         }
-        Answer::Refused(refusal) => result["isError"] == true && result["content"][0]["text"] == refusal.to_string(),
-        Answer::Broken { .. } => false,
-        Answer::Error { .. } => result["isError"] == true && result["content"][0]["text"] == "the service failed",
+        Response::Refused(refusal) => result["isError"] == true && result["content"][0]["text"] == refusal.to_string(),
+        Response::Broken { .. } => false,
+        Response::Error { .. } => result["isError"] == true && result["content"][0]["text"] == "the service failed",
     }
 }
 
@@ -59,7 +59,7 @@ impl Agent<'_> {
         for event in self.trace.events() {
             self.lab.engine.set_time(event.at);
             match event.what {
-                What::Sent(message) => match message.payload {
+                EventKind::Sent(message) => match message.payload {
                     Payload::Request { copy_of: None, key, args, call, .. } => {
                         let mut arguments = self.trace.args(args).to_value();
                         if let Some(key) = key {
@@ -78,7 +78,7 @@ impl Agent<'_> {
                     }
                     _ => {}
                 },
-                What::Arrived(id) => match self.trace.message(id).payload {
+                EventKind::Arrived(id) => match self.trace.message(id).payload {
                     Payload::Response { call, answer, .. } => {
                         let (_, mut stream) = self.calls.remove(&call).unwrap();
                         let message = stream.event().unwrap().unwrap();
@@ -97,16 +97,16 @@ impl Agent<'_> {
                     }
                     _ => {}
                 },
-                What::TimedOut { .. } => {
+                EventKind::TimedOut { .. } => {
                     let call = self.last.unwrap();
                     self.give_up(call);
                 }
-                What::LookupTimedOut { .. } => {
+                EventKind::LookupTimedOut { .. } => {
                     if let Some((id, stream)) = self.lookup.take() {
                         self.stop(id, stream);
                     }
                 }
-                What::Reported(report) => {
+                EventKind::Reported(report) => {
                     let word = match report {
                         Report::Completed => "completed",
                         Report::Failed | Report::FailedBecause(_) => "failed",

@@ -25,7 +25,7 @@ fn a_replay_from_an_earlier_run_counts_as_an_effect() {
     assert_eq!(order(&lab, Some("order-7")).expect("a response").status, 201);
     assert_eq!((shop.orders(), lab.engine.inspect(|live, _| live.charged_each().to_vec())), (1, vec![1]));
     let trace = lab.engine.inspect(|live, _| live.trace().clone());
-    assert!(trace.events().iter().any(|event| matches!(event.what, What::Committed { earlier: true, .. })));
+    assert!(trace.events().iter().any(|event| matches!(event.what, EventKind::Committed { earlier: true, .. })));
     assert!(!trace.knows_contract());
     assert!(has_remark(&lab.engine.settle(), Remark::EarlierEffect));
     // A new key creates the order again.

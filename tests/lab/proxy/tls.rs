@@ -15,7 +15,9 @@ fn params(name: &str, is_ca: IsCa) -> CertificateParams {
 
 fn serve_tls(certificate: &rcgen::Certificate, key: &KeyPair) -> Server {
     let key = PrivateKeyDer::Pkcs8(key.serialize_der().into());
-    let config = ServerConfig::builder_with_provider(Arc::new(tokio_rustls::rustls::crypto::ring::default_provider()))
+    #[expect(deprecated, reason = "the provider that the lab uses")]
+    let provider = Arc::new(tokio_rustls::rustls::crypto::ring::default_provider());
+    let config = ServerConfig::builder_with_provider(provider)
         .with_safe_default_protocol_versions()
         .expect("TLS versions")
         .with_no_client_auth()

@@ -6,7 +6,7 @@ use std::net::Ipv4Addr;
 use retryscope::lab::Lab;
 use retryscope::lab::engine::{LossMode, Setup};
 use retryscope::lab::options::Options;
-use retryscope::model::{Contract, Span, Time};
+use retryscope::model::{Contract, SimDuration, Time};
 use retryscope::trace::Verdict;
 use serde_json::{Value, json};
 
@@ -128,7 +128,7 @@ fn an_intent_is_charged_once_whatever_the_keys() {
 #[test]
 fn a_late_or_slow_confirmation_sees_the_current_state() {
     let mut slow = setup("none");
-    slow.scenario.contract = Contract { processing: Span::secs(5), ..Contract::default() };
+    slow.scenario.contract = Contract { processing: SimDuration::secs(5), ..Contract::default() };
     for setup in [setup("late-commit"), slow] {
         for is_cancelled in [false, true] {
             let lab = open(setup.clone());

@@ -3,7 +3,7 @@
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 
 use crate::model::number::WholeNumber;
-use crate::model::time::Span;
+use crate::model::time::SimDuration;
 
 /// The total number of deliveries of a redelivered request.
 pub type Copies = WholeNumber<2, 100>;
@@ -19,13 +19,13 @@ pub enum RequestDelivery {
         /// The total number of deliveries, including the original.
         copies: Copies,
         /// The interval between deliveries.
-        apart: Span,
+        apart: SimDuration,
     },
     /// At-least-once delivery: a queue redelivers the request whenever its lease expires without a response. Each
     /// redelivery takes the normal latency.
     Leased {
         /// The visibility timeout, counted from each arrival.
-        lease: Span,
+        lease: SimDuration,
         /// The maximum number of deliveries.
         deliveries: Copies,
     },
@@ -51,14 +51,14 @@ pub enum MessageDelivery {
     Lost,
     /// It arrives after this delay instead of the normal latency.
     #[serde(rename = "delay")]
-    Delayed(Span),
+    Delayed(SimDuration),
     /// It arrives after a random, log-uniform (heavy-tailed) delay.
     #[serde(rename = "delay")]
     Drawn {
         /// The shortest delay.
-        from: Span,
+        from: SimDuration,
         /// The longest delay.
-        to: Span,
+        to: SimDuration,
     },
     /// The connection is reset and the message never arrives. After the latency, the client gets an error that does not
     /// reveal whether the call took effect. A lookup fails.
@@ -91,7 +91,7 @@ pub enum ServiceOutcome {
         /// The `Retry-After` delay (RFC 9110), up to 18 h. Rounded up to whole seconds.
         #[serde(deserialize_with = "retry_after")]
         #[cfg_attr(feature = "schema", schemars(schema_with = "retry_after_schema"))]
-        retry_after: Span,
+        retry_after: SimDuration,
     },
     /// It crashes at the commit and sends no response. If key and effect are stored separately, it crashes between
     /// them.
@@ -109,7 +109,7 @@ pub enum LookupOutcome {
     /// It returns an error.
     Error,
     /// It returns data that is this old, regardless of its contract.
-    Lag(Span),
+    Lag(SimDuration),
 }
 
 impl RequestDelivery {
@@ -147,20 +147,20 @@ impl MessageDelivery {
     }
 }
 
-fn retry_after<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Span, D::Error> {
-    let span = Span::deserialize(deserializer)?;
+fn retry_after<'de, D: Deserializer<'de>>(deserializer: D) -> Result<SimDuration, D::Error> {
+    let span = SimDuration::deserialize(deserializer)?;
     let max = ServiceOutcome::RETRY_AFTER_MAX;
     if span > max { Err(de::Error::custom(format_args!("found {span}, allowed: at most {max}"))) } else { Ok(span) }
 }
 
 #[cfg(feature = "schema")]
 fn retry_after_schema(_: &mut schemars::SchemaGenerator) -> schemars::Schema {
-    Span::schema_of(0, ServiceOutcome::RETRY_AFTER_MAX)
+    SimDuration::schema_of(0, ServiceOutcome::RETRY_AFTER_MAX)
 }
 
 impl ServiceOutcome {
     /// The longest `Retry-After`. Events store it as 16-bit seconds.
-    pub const RETRY_AFTER_MAX: Span = Span::hours(18);
+    pub const RETRY_AFTER_MAX: SimDuration = SimDuration::hours(18);
 
     pub(super) fn describe(self) -> Option<String> {
         Some(match self {
@@ -168,7 +168,7 @@ impl ServiceOutcome {
             Self::ErrorBefore => "the service fails before the commit".to_owned(),
             Self::ErrorAfter => "the service fails after the commit".to_owned(),
             Self::Unavailable => "the service is unavailable".to_owned(),
-            Self::RateLimited { retry_after: Span::ZERO } => "the request is rate-limited".to_owned(),
+            Self::RateLimited { retry_after: SimDuration::ZERO } => "the request is rate-limited".to_owned(),
             Self::RateLimited { retry_after } => {
                 format!("the request is rate-limited for {}", retry_after.human())
             }

@@ -5,7 +5,7 @@ use serde::{Deserialize, Deserializer};
 use super::delivery::{Copies, MessageDelivery, RequestDelivery};
 use crate::model::by_name::{present, schema};
 use crate::model::json;
-use crate::model::time::Span;
+use crate::model::time::SimDuration;
 
 /// The union of the fields of all object forms.
 #[derive(Deserialize)]
@@ -16,9 +16,9 @@ struct RequestFields {
     #[serde(default, deserialize_with = "present")]
     copies: Option<Copies>,
     #[serde(default, deserialize_with = "present")]
-    apart: Option<Span>,
+    apart: Option<SimDuration>,
     #[serde(default, deserialize_with = "nonzero_duration")]
-    lease: Option<Span>,
+    lease: Option<SimDuration>,
     #[serde(default, deserialize_with = "present")]
     deliveries: Option<Copies>,
 }
@@ -29,8 +29,8 @@ struct MessageFields {
     delay: Delay,
 }
 
-fn nonzero_duration<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Span>, D::Error> {
-    Span::deserialize_nonzero(deserializer).map(Some)
+fn nonzero_duration<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<SimDuration>, D::Error> {
+    SimDuration::deserialize_nonzero(deserializer).map(Some)
 }
 
 /// A fixed or random delay.
@@ -41,8 +41,8 @@ struct Delay(MessageDelivery);
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct DelayFields {
-    from: Span,
-    to: Span,
+    from: SimDuration,
+    to: SimDuration,
 }
 
 const REQUEST_FORMS: &str = r#"{"delay": "90s"}, {"delay": {"from": "40s", "to": "2h"}}, {"copies": 2, "apart": "1s"} or {"lease": "30s", "deliveries": 3}"#;
@@ -52,9 +52,9 @@ const MESSAGE_FORM: &str = r#"{"delay": "40s"} or {"delay": {"from": "40s", "to"
 
 impl DelayFields {
     /// Returns `(from, to)`. Fails unless `0 < from <= to`.
-    pub fn checked(self) -> Result<(Span, Span), String> {
+    pub fn checked(self) -> Result<(SimDuration, SimDuration), String> {
         let Self { from, to } = self;
-        if from == Span::ZERO || from > to {
+        if from == SimDuration::ZERO || from > to {
             return Err(format!("found from {from} to {to}, allowed: at least 1ms, and not longer than \"to\""));
         }
         Ok((from, to))
@@ -71,7 +71,7 @@ impl TryFrom<DelayFields> for Delay {
 
 impl<'de> Deserialize<'de> for Delay {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        let allowed = format!(r#"{}, or {{"from": "40s", "to": "2h"}}"#, Span::FORM);
+        let allowed = format!(r#"{}, or {{"from": "40s", "to": "2h"}}"#, SimDuration::FORM);
         let fixed = |text: &str| text.parse().map(|by| Self(MessageDelivery::Delayed(by)));
         json::text_or::<D, Self, DelayFields>(deserializer, &allowed, fixed)
     }
@@ -133,11 +133,11 @@ impl<'de> Deserialize<'de> for MessageDelivery {
 
 #[cfg(feature = "schema")]
 fn delay_schema(generator: &mut schemars::SchemaGenerator) -> schemars::Schema {
-    let span = generator.subschema_for::<Span>();
+    let span = generator.subschema_for::<SimDuration>();
     let drawn = schemars::json_schema!({
         "type": "object", "additionalProperties": false, "required": ["from", "to"],
         "description": "A random delay in this range: log-uniform, from the scenario's seed.",
-        "properties": { "from": Span::schema_nonzero(generator), "to": Span::schema_nonzero(generator) },
+        "properties": { "from": SimDuration::schema_nonzero(generator), "to": SimDuration::schema_nonzero(generator) },
     });
     schemars::json_schema!({
         "type": "object", "additionalProperties": false, "required": ["delay"],
@@ -147,7 +147,7 @@ fn delay_schema(generator: &mut schemars::SchemaGenerator) -> schemars::Schema {
 
 schema!(RequestDelivery, |generator| {
     let delay = delay_schema(generator);
-    let span = generator.subschema_for::<Span>();
+    let span = generator.subschema_for::<SimDuration>();
     let copied = schemars::json_schema!({
         "type": "object", "additionalProperties": false, "required": ["copies", "apart"],
         "properties": { "copies": generator.subschema_for::<Copies>(), "apart": span },
@@ -156,7 +156,7 @@ schema!(RequestDelivery, |generator| {
         "type": "object", "additionalProperties": false, "required": ["lease", "deliveries"],
         "description": "Redelivered whenever the lease expires without a response. Each lease starts when the request arrives.",
         "properties": {
-            "lease": Span::schema_nonzero(generator),
+            "lease": SimDuration::schema_nonzero(generator),
             "deliveries": generator.subschema_for::<Copies>(),
         },
     });

@@ -6,7 +6,7 @@ use super::{Journal, Live, Outgoing, TaskName};
 use crate::model::{AgentId, Time};
 use crate::sim::Run;
 use crate::sim::queue::{LookupResult, ScheduledEvent, Step};
-use crate::trace::{MessageId, Notice, What};
+use crate::trace::{EventKind, MessageId, Notice};
 
 impl Live {
     /// The time of the next scheduled event.
@@ -58,7 +58,7 @@ impl Live {
             self.now = self.now.max(horizon);
         }
         judge(self);
-        self.record_event(AgentId(0), What::Ended { never_landed });
+        self.record_event(AgentId(0), EventKind::Ended { never_landed });
     }
 
     /// Fast-forwards through the events up to and including `until`.
@@ -78,10 +78,10 @@ impl Live {
             Step::Response { call, answer } => {
                 self.step(call, |run| run.acknowledge(call, answer));
                 if self.close(call, answer).is_none() {
-                    self.record_event(agent, What::ArrivedToNobody(message));
+                    self.record_event(agent, EventKind::ArrivedToNobody(message));
                     return self.emit_if_complete(call);
                 }
-                self.record_event(agent, What::Arrived(message));
+                self.record_event(agent, EventKind::Arrived(message));
                 self.outgoing.push_back(Outgoing::Answer { at: self.now, call, answer });
                 self.emit_if_complete(call);
             }
@@ -119,9 +119,9 @@ impl Live {
 
     fn on_lookup_result(&mut self, agent: AgentId, message: MessageId, to: MessageId, result: LookupResult) {
         let Some(open) = self.looking.remove(&to) else {
-            return self.record_event(agent, What::ArrivedToNobody(message));
+            return self.record_event(agent, EventKind::ArrivedToNobody(message));
         };
-        self.record_event(agent, What::Arrived(message));
+        self.record_event(agent, EventKind::Arrived(message));
         let found = (!matches!(result, LookupResult::Failed)).then_some(open.found);
         self.outgoing.push_back(Outgoing::Found { at: self.now, lookup: to, found });
     }

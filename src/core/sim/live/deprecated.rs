@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use super::{Entry, Live, TaskName, UpstreamOutcome};
 use crate::model::TaskId;
 use crate::model::json::plain;
-use crate::trace::{Answer, ChargeId, MessageId};
+use crate::trace::{ChargeId, MessageId, Response};
 
 pub(super) mod aliases {
     #[deprecated]
@@ -252,9 +252,9 @@ impl Live {
         self.state.calls[call as usize - 1].key.is_some_and(|key| self.tasks.contains_key(&TaskName::Key(key)))
     }
 
-    pub(super) fn remember_ending(&mut self, call: u32, answer: Answer) {
+    pub(super) fn remember_ending(&mut self, call: u32, answer: Response) {
         if self.assigned_tasks.is_empty() {
-            self.heuristics.ended.push((call, matches!(answer, Answer::Success { .. }), self.calls()));
+            self.heuristics.ended.push((call, matches!(answer, Response::Success { .. }), self.calls()));
         }
     }
 

@@ -5,7 +5,7 @@ use crate::model::fault::CallFault;
 use crate::model::task::Args;
 use crate::model::{AgentId, Fault, Text};
 use crate::sim::queue::PendingCall;
-use crate::trace::{Answer, Delivery, Message, MessageId, Notice, Observed, Payload, Report, What};
+use crate::trace::{Delivery, EventKind, Message, MessageId, Notice, Observed, Payload, Report, Response};
 
 impl Live {
     /// Whether the run has room for a request with this key.
@@ -48,7 +48,7 @@ impl Live {
         self.state.calls.push(pending);
         let request = MessageId::from_index(self.messages);
         self.open.insert(call, OpenCall { agent, attempt, request, wants_progress, lost: None });
-        self.record_event(agent, What::AttemptStarted { attempt, key, times_out_at: None });
+        self.record_event(agent, EventKind::AttemptStarted { attempt, key, times_out_at: None });
         self.step(call, |run| run.send_request(agent, pending));
         self.land(self.now);
         Ok(call)
@@ -96,12 +96,12 @@ impl Live {
         let id = MessageId::from_index(self.messages);
         self.messages += 1;
         let message = Message { id, agent, sent_at: self.now, delivery: Delivery::Arrives(self.now), payload };
-        self.record_event(agent, What::Sent(message));
-        self.record_event(agent, What::Arrived(id));
+        self.record_event(agent, EventKind::Sent(message));
+        self.record_event(agent, EventKind::Arrived(id));
     }
 
     /// Stops waiting for a call.
-    pub(super) fn close(&mut self, call: u32, answer: Answer) -> Option<OpenCall> {
+    pub(super) fn close(&mut self, call: u32, answer: Response) -> Option<OpenCall> {
         let open = self.open.remove(&call)?;
         self.remember_ending(call, answer);
         Some(open)
@@ -109,8 +109,8 @@ impl Live {
 
     /// Records a client disconnect, which the trace shows as a timeout.
     pub fn hang_up(&mut self, call: u32) {
-        if let Some(OpenCall { agent, attempt, .. }) = self.close(call, Answer::Broken { refused: false }) {
-            self.record_event(agent, What::TimedOut { attempt });
+        if let Some(OpenCall { agent, attempt, .. }) = self.close(call, Response::Broken { refused: false }) {
+            self.record_event(agent, EventKind::TimedOut { attempt });
         }
         self.emit_if_complete(call);
     }
@@ -118,7 +118,7 @@ impl Live {
     /// Resets a call's connection.
     pub fn reset_connection(&mut self, call: u32) {
         if let Some(OpenCall { attempt, request, lost, .. }) = self.open.get_mut(&call) {
-            let answer = Answer::Broken { refused: false };
+            let answer = Response::Broken { refused: false };
             *lost = Some(Payload::Response { to: *request, attempt: *attempt, call, answer });
             self.resend_response(call);
         }
@@ -127,7 +127,7 @@ impl Live {
     /// Records a client disconnect during a lookup.
     pub fn hang_up_lookup(&mut self, lookup: MessageId) {
         if let Some(OpenLookup { agent, .. }) = self.looking.remove(&lookup) {
-            self.record_event(agent, What::LookupTimedOut { lookup });
+            self.record_event(agent, EventKind::LookupTimedOut { lookup });
         }
     }
 
@@ -164,7 +164,7 @@ impl Live {
 
     /// Records the client's reported status.
     pub fn report(&mut self, agent: AgentId, report: Report) {
-        self.record_event(agent, What::Reported(report));
+        self.record_event(agent, EventKind::Reported(report));
     }
 
     /// Applies the first entry of `fault` to the next call.

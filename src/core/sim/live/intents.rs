@@ -5,7 +5,7 @@
 use super::Live;
 use crate::sim::queue::{ScheduledEvent, Step};
 use crate::sim::store::Decision;
-use crate::trace::{ChargeId, Refusal, What};
+use crate::trace::{ChargeId, EventKind, Refusal};
 
 /// The `object` argument of a call that confirms the intent named by its `payment_intent` argument.
 pub const CONFIRMATION: &str = "confirmation";
@@ -55,7 +55,7 @@ impl Live {
             match due.what {
                 Step::Done(_) => run.state.store.forget(request.key, due.message),
                 _ if !matches!(decision, Decision::Run) => return run.dispatch(due),
-                Step::Request(_) => run.record(due.agent, What::Arrived(due.message)),
+                Step::Request(_) => run.record(due.agent, EventKind::Arrived(due.message)),
                 _ => {}
             }
             run.refuse(due.agent, due.message, call, Refusal::Status { status: 400 });

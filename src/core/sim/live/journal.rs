@@ -1,8 +1,8 @@
 //! Records a live run: a bounded trace, and a ledger that keeps counting after the trace is full.
 
 use crate::model::task::Args;
-use crate::model::{Span, TaskId, Time};
-use crate::trace::{ChargeId, Delivery, Event, Key, Payload, Recorder, Tally, Trace, What};
+use crate::model::{SimDuration, TaskId, Time};
+use crate::trace::{ChargeId, Delivery, Event, EventKind, Key, Payload, Recorder, Tally, Trace};
 
 /// A row of a live run's ledger.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -57,7 +57,7 @@ pub(super) struct Journal {
     /// The latest lookup's first match, and whether it has more.
     pub(super) lookup_result: Option<(Option<ChargeId>, bool)>,
     pub(super) last_request_due: Time,
-    pub(super) longest_request_delay: Span,
+    pub(super) longest_request_delay: SimDuration,
     kept: usize,
 }
 
@@ -76,7 +76,7 @@ impl Journal {
             lost_answer: None,
             lookup_result: None,
             last_request_due: Time::ZERO,
-            longest_request_delay: Span::ZERO,
+            longest_request_delay: SimDuration::ZERO,
             kept,
         }
     }
@@ -90,7 +90,7 @@ impl Recorder for Journal {
         }
         let mut room = self.kept;
         match &mut event.what {
-            What::Committed { charge, key, task, nth, earlier, .. } => {
+            EventKind::Committed { charge, key, task, nth, earlier, .. } => {
                 *task = self.task;
                 *earlier = self.earlier;
                 self.charged.resize(self.charged.len().max(task.index() + 1), 0);
@@ -99,10 +99,10 @@ impl Recorder for Journal {
                 *nth = Some(*charged);
                 self.charges.push(Entry { charge: *charge, at: event.at, call: self.call, key: *key, task: *task });
             }
-            What::Read { found, .. } => {
+            EventKind::Read { found, .. } => {
                 *found = self.lookup_result.map_or(*found, |(first, _)| first);
             }
-            What::Sent(message) => {
+            EventKind::Sent(message) => {
                 if let (Payload::Finding { found, more, .. }, Some(result)) = (&mut message.payload, self.lookup_result)
                 {
                     (*found, *more) = result;
@@ -117,8 +117,10 @@ impl Recorder for Journal {
                     self.lost_answer = Some(message.payload);
                 }
             }
-            What::ServiceCrashed { .. } | What::Unheard { .. } | What::Held { until: None, .. } => self.lost = true,
-            What::Reported(_) | What::Ended { .. } => room += RESERVED_EVENTS,
+            EventKind::ServiceCrashed { .. } | EventKind::Unheard { .. } | EventKind::Held { until: None, .. } => {
+                self.lost = true
+            }
+            EventKind::Reported(_) | EventKind::Ended { .. } => room += RESERVED_EVENTS,
             _ => {}
         }
         self.tally.record(event);

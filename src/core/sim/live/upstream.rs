@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use super::{Live, Outgoing};
 use crate::model::AgentId;
 use crate::model::fault::ServiceOutcome;
-use crate::trace::{Answer, ChargeId, MessageId, Refusal, What};
+use crate::trace::{ChargeId, EventKind, MessageId, Refusal, Response};
 
 /// How the upstream responded to a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -88,17 +88,19 @@ impl Live {
             let fault = run.service_outcome(pending);
             is_forwarded = !matches!(fault, ServiceOutcome::Crash | ServiceOutcome::ErrorAfter);
             match (fault, outcome) {
-                (ServiceOutcome::Crash, _) => run.record(agent, What::ServiceCrashed { request, key_recorded: false }),
+                (ServiceOutcome::Crash, _) => {
+                    run.record(agent, EventKind::ServiceCrashed { request, key_recorded: false })
+                }
                 (ServiceOutcome::ErrorAfter, _) | (_, UpstreamOutcome::Failed) => {
-                    run.record(agent, What::Failed { request, replayed: false });
-                    run.send_response(agent, request, pending, Answer::Error { replayed: false });
+                    run.record(agent, EventKind::Failed { request, replayed: false });
+                    run.send_response(agent, request, pending, Response::Error { replayed: false });
                 }
                 (_, UpstreamOutcome::Refused(refusal)) => run.refuse(agent, request, call, refusal),
                 _ => {
                     if replayed {
-                        run.record(agent, What::Replayed { charge, request });
+                        run.record(agent, EventKind::Replayed { charge, request });
                     }
-                    run.send_response(agent, request, pending, Answer::Success { charge, replayed });
+                    run.send_response(agent, request, pending, Response::Success { charge, replayed });
                 }
             }
         });
@@ -112,14 +114,14 @@ impl Live {
         let pending = self.state.calls[call as usize - 1];
         let mut is_forwarded = false;
         self.step(call, |run| {
-            run.record(agent, What::Arrived(message));
+            run.record(agent, EventKind::Arrived(message));
             let outcome = run.service_outcome(pending);
             if run.reject_if_unavailable(agent, message, pending, outcome) {
                 return;
             }
             if outcome == ServiceOutcome::ErrorBefore {
-                run.record(agent, What::Failed { request: message, replayed: false });
-                return run.send_response(agent, message, pending, Answer::Error { replayed: false });
+                run.record(agent, EventKind::Failed { request: message, replayed: false });
+                return run.send_response(agent, message, pending, Response::Error { replayed: false });
             }
             is_forwarded = true;
         });

@@ -12,7 +12,7 @@ use crate::lab::counter::settle_limit;
 use crate::lab::result::LabResult;
 use crate::lab::summary::RunSummary;
 use crate::model::number::counted;
-use crate::model::{Span, Time};
+use crate::model::{SimDuration, Time};
 
 /// How long the upstream may take to respond and be counted after the user has asked to exit.
 const INTERRUPT_TIMEOUT: Duration = Duration::from_secs(5);
@@ -42,7 +42,7 @@ impl Engine {
     }
 
     /// The time left until a delayed request arrives, while the end of the run is waiting for one.
-    pub fn countdown(&self) -> Option<Span> {
+    pub fn countdown(&self) -> Option<SimDuration> {
         let state = self.lock();
         state.current.awaited_arrival.map(|at| at.since(state.now()))
     }

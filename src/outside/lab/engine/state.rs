@@ -14,7 +14,7 @@ use crate::evidence::Counting;
 use crate::lab::call::Call;
 use crate::model::{AgentId, Time};
 use crate::sim::live::{Full, Live, Outgoing};
-use crate::trace::{Answer, MessageId};
+use crate::trace::{MessageId, Response};
 
 pub(super) struct State {
     pub setup: Arc<Setup>,
@@ -171,13 +171,13 @@ impl State {
         self.current.calls.get_mut(&call).map(|waiter| &mut waiter.hooks)
     }
 
-    fn respond(&mut self, call: u32, answer: Answer) {
+    fn respond(&mut self, call: u32, answer: Response) {
         // A response after the client has finished acknowledges nothing, even if the connection is still open.
-        self.end_call(call, matches!(answer, Answer::Success { .. }) && !self.current.is_closed);
+        self.end_call(call, matches!(answer, Response::Success { .. }) && !self.current.is_closed);
         let Some(waiter) = self.current.calls.remove(&call) else { return };
         let charge = match answer {
-            Answer::Broken { .. } => return,
-            Answer::Success { charge: Some(charge), .. } => self.live.charge(charge),
+            Response::Broken { .. } => return,
+            Response::Success { charge: Some(charge), .. } => self.live.charge(charge),
             _ => None,
         };
         _ = waiter.respond.send((answer, charge));

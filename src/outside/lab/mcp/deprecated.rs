@@ -9,13 +9,13 @@ pub mod between {
 
     use tokio::sync::mpsc::UnboundedReceiver;
 
-    use crate::lab::engine::{Ends, Engine};
+    use crate::lab::engine::{CountRequest, Engine};
     use crate::lab::mcp::proxy::stdio::StdioProxy;
     use crate::lab::mcp::stdio::Pipes;
 
     /// The proxy now registers with the engine by itself, so `_ends` is unused.
     #[deprecated(note = "use `StdioLab::open`")]
-    pub async fn serve(pipes: Pipes, server: Server, engine: Engine, _ends: UnboundedReceiver<Ends>) {
+    pub async fn serve(pipes: Pipes, server: Server, engine: Engine, _ends: UnboundedReceiver<CountRequest>) {
         StdioProxy::start(pipes, server, engine).await;
     }
 }

@@ -8,10 +8,10 @@ use super::rpc::{self, ErrorCode, excerpt};
 use super::{Annotations, Errors};
 use crate::lab::api::{self, ApiError, ApiRequest, ApiResponse};
 use crate::lab::plain;
-use crate::model::contract::{InProgress, Keys, ReadPath, Recorded, Retention};
+use crate::model::contract::{InProgress, KeyRecording, Keys, ReadPath, Retention};
 use crate::model::json::quote;
 use crate::model::task::Args;
-use crate::model::{Contract, Span};
+use crate::model::{Contract, SimDuration};
 use crate::sim::live::{LIST_MAX, Query};
 use crate::trace::Report;
 
@@ -24,8 +24,8 @@ static TOOLS: LazyLock<Vec<Value>> = LazyLock::new(|| {
 
 /// Whether repeating a call is safe at any time, even concurrently or after a crash.
 fn is_idempotent(contract: &Contract) -> bool {
-    let is_serialized = contract.in_progress != InProgress::BothRun || contract.processing == Span::ZERO;
-    let is_durable = contract.retention == Retention::Forever && contract.recorded != Recorded::After;
+    let is_serialized = contract.in_progress != InProgress::BothRun || contract.processing == SimDuration::ZERO;
+    let is_durable = contract.retention == Retention::Forever && contract.recorded != KeyRecording::After;
     contract.keys == Keys::Required && is_durable && is_serialized
 }
 

@@ -16,7 +16,7 @@ use crate::evidence::Fingerprint;
 use crate::lab::api::{ApiError, BufferedResponse};
 use crate::lab::engine::Engine;
 use crate::sim::live::KEYS_MAX;
-use crate::trace::{Answer, ChargeId, Refusal};
+use crate::trace::{ChargeId, Refusal, Response};
 
 /// The limit on the total size of the stored requests and responses.
 const BYTES_MAX: u64 = 32 * 1024 * 1024;
@@ -82,7 +82,7 @@ impl Account {
         match self.responses.get(key) {
             Some(stored) if stored.request == Fingerprint::of((path, params)) => Ok(Some(stored.response.clone())),
             None if is_payment(path, params) || !self.is_payment_key(key) => Ok(None),
-            _ => Err(ApiError::from_service(Answer::Refused(Refusal::KeyReused))),
+            _ => Err(ApiError::from_service(Response::Refused(Refusal::KeyReused))),
         }
     }
 

@@ -7,7 +7,7 @@ use crate::lab::api::{self, ApiError, BufferedResponse};
 use crate::lab::dialect::{Dialect, add_error_headers};
 use crate::model::json::quote;
 use crate::sim::live::Full;
-use crate::trace::{Answer, Refusal};
+use crate::trace::{Refusal, Response};
 
 #[derive(Debug)]
 pub(super) enum StripeError {
@@ -96,7 +96,7 @@ impl StripeError {
 }
 
 pub(in crate::lab) fn response(error: &ApiError, details: &Map<String, Value>) -> BufferedResponse {
-    let refusal = if let Some(Answer::Refused(refusal)) = error.answer { Some(refusal) } else { None };
+    let refusal = if let Some(Response::Refused(refusal)) = error.answer { Some(refusal) } else { None };
     let kind = match refusal {
         Some(Refusal::KeyReused | Refusal::AlreadyUsed | Refusal::InProgress) => "idempotency_error",
         _ if error.status.is_server_error() => "api_error",
@@ -123,11 +123,11 @@ pub(in crate::lab) fn response(error: &ApiError, details: &Map<String, Value>) -
 }
 
 /// `None` leaves the decision to the SDK.
-const fn should_retry(response: Answer) -> Option<bool> {
+const fn should_retry(response: Response) -> Option<bool> {
     match response {
-        Answer::Refused(Refusal::InProgress) => Some(true),
-        Answer::Refused(Refusal::KeyReused | Refusal::AlreadyUsed | Refusal::KeyMissing | Refusal::KeyNotTaken)
-        | Answer::Error { replayed: true } => Some(false),
+        Response::Refused(Refusal::InProgress) => Some(true),
+        Response::Refused(Refusal::KeyReused | Refusal::AlreadyUsed | Refusal::KeyMissing | Refusal::KeyNotTaken)
+        | Response::Error { replayed: true } => Some(false),
         _ => None,
     }
 }

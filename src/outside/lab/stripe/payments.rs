@@ -14,7 +14,7 @@ use crate::lab::mock::identity::{Payer, identify};
 use crate::lab::plain;
 use crate::model::task::Args;
 use crate::sim::live::CONFIRMATION;
-use crate::trace::{Answer, Refusal};
+use crate::trace::{Refusal, Response};
 
 /// The ledger's `customer` for a guest.
 pub(super) const GUEST: &str = "no customer";
@@ -92,8 +92,8 @@ impl Stripe {
         let (result, charge) =
             self.engine.submit(call, CallHooks::default()).await?.ok_or(StripeError::ConnectionReset)?;
         let replayed = match (result, payment.intent) {
-            (Answer::Success { replayed, .. }, _) => replayed,
-            (Answer::Refused(Refusal::Status { .. }), Some(id)) => {
+            (Response::Success { replayed, .. }, _) => replayed,
+            (Response::Refused(Refusal::Status { .. }), Some(id)) => {
                 // Not an `Err`: the engine has recorded this refusal, and it must not be counted again.
                 let error = StripeError::unexpected_state("confirm", self.account().intent(&id)?);
                 return error.response().ok_or(StripeError::ConnectionReset);

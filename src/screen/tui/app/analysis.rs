@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use super::{App, Overlay, Screen};
-use crate::model::{Span, Time};
+use crate::model::{SimDuration, Time};
 use crate::trace::{Snapshot, Trace};
 use crate::tui::advising::Advising;
 use crate::tui::ballot::Phones;
@@ -79,7 +79,7 @@ impl App {
                 _ => self.at,
             };
             self.screen = Screen::Run;
-            self.at = clock::stop_before(&[self.trace()], at.min(self.end_of_run()) + Span::ms(1));
+            self.at = clock::stop_before(&[self.trace()], at.min(self.end_of_run()) + SimDuration::ms(1));
         }
     }
 

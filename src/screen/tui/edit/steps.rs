@@ -3,7 +3,7 @@
 use serde_json::Value;
 
 use super::form::{Row, RowKind, ValueKind};
-use crate::model::Span;
+use crate::model::SimDuration;
 use crate::tui::choice::Way;
 
 /// Round durations, in milliseconds.
@@ -64,7 +64,7 @@ fn is_of_kind(kind: &ValueKind, value: &Value) -> bool {
     match kind {
         ValueKind::Constant(word) => word == value,
         ValueKind::Number(..) => value.is_u64(),
-        ValueKind::Span => value.as_str().is_some_and(|text| text.parse::<Span>().is_ok()),
+        ValueKind::Span => value.as_str().is_some_and(|text| text.parse::<SimDuration>().is_ok()),
         ValueKind::Text => value.is_string(),
         ValueKind::Composite(sample) => match (sample, value) {
             (Value::Object(sample), Value::Object(value)) => sample.keys().all(|name| value.contains_key(name)),
@@ -83,13 +83,13 @@ fn next_of_kind(kind: &ValueKind, value: &Value, way: Way) -> Option<Value> {
             (*least..=*most).contains(&next).then(|| next.into())
         }
         ValueKind::Span => {
-            let now = value.as_str()?.parse::<Span>().ok()?.as_ms();
+            let now = value.as_str()?.parse::<SimDuration>().ok()?.as_ms();
             let mut spans = SPANS.into_iter().chain(DAYS.map(|days| days * 86_400_000));
             let next = match way {
                 Way::Forward => spans.find(|span| *span > now),
                 Way::Back => spans.rfind(|span| *span < now),
             };
-            next.map(|span| Span::ms(span).to_string().into())
+            next.map(|span| SimDuration::ms(span).to_string().into())
         }
         ValueKind::Constant(_) | ValueKind::Text | ValueKind::Composite(_) => None,
     }

@@ -6,7 +6,7 @@ use super::work::{AnyTask, Task};
 use crate::model::Scenario;
 use crate::search::explore::{Exploration, Findings, is_affordable};
 use crate::search::{Bounds, Forbid};
-use crate::trace::Kind;
+use crate::trace::OutcomeKind;
 use crate::tui::choice::{Way, turned};
 use crate::tui::keys::Action;
 
@@ -25,17 +25,21 @@ pub const FORBIDDEN: [(&str, &[Forbid]); 5] = [
     ("a missing charge", &[Forbid::Missing]),
     (
         "a false report",
-        &[Forbid::Kind(Kind::FalseFailure), Forbid::Kind(Kind::FalseSuccess), Forbid::Kind(Kind::QuietDuplicate)],
+        &[
+            Forbid::Kind(OutcomeKind::FalseFailure),
+            Forbid::Kind(OutcomeKind::FalseSuccess),
+            Forbid::Kind(OutcomeKind::QuietDuplicate),
+        ],
     ),
     (
         "anything but right",
         &[
-            Forbid::Kind(Kind::HonestUnknown),
-            Forbid::Kind(Kind::HonestFailure),
-            Forbid::Kind(Kind::FalseFailure),
-            Forbid::Kind(Kind::LoudDuplicate),
-            Forbid::Kind(Kind::FalseSuccess),
-            Forbid::Kind(Kind::QuietDuplicate),
+            Forbid::Kind(OutcomeKind::HonestUnknown),
+            Forbid::Kind(OutcomeKind::HonestFailure),
+            Forbid::Kind(OutcomeKind::FalseFailure),
+            Forbid::Kind(OutcomeKind::LoudDuplicate),
+            Forbid::Kind(OutcomeKind::FalseSuccess),
+            Forbid::Kind(OutcomeKind::QuietDuplicate),
         ],
     ),
 ];

@@ -10,8 +10,8 @@ use super::{Scene, write};
 use crate::model::text::width;
 use crate::model::{AgentId, ArgsId};
 use crate::trace::event::{attempt_event, ledger_event, service_event, wire_event};
-use crate::trace::world::{Attempt, AttemptEnd, Doing, Lookup, LookupEnd};
-use crate::trace::{Answer, Belief, Done, Event, What};
+use crate::trace::world::{Activity, Attempt, AttemptEnd, Lookup, LookupEnd};
+use crate::trace::{ActionSubject, Belief, Event, EventKind, Response};
 use crate::tui::theme::{Glyph, StyleRole};
 
 /// Narrower panes label an attempt with its number alone.
@@ -65,7 +65,7 @@ fn draw_history(frame: &mut Frame<'_>, area: Rect, scene: &Scene<'_>, agent: Age
     // A missing key is spelled out only if every entry has two rows. A recording may simply not include keys.
     let shows_missing = 2 * entries < rows && scene.trace.observed().is_none();
     let keys = if shows_missing {
-        acts.iter().filter(|act| matches!(act.done, Done::Attempt(_))).count()
+        acts.iter().filter(|act| matches!(act.done, ActionSubject::Attempt(_))).count()
     } else {
         acts.last().map_or(0, |last| last.with_more)
     };
@@ -78,11 +78,11 @@ fn draw_history(frame: &mut Frame<'_>, area: Rect, scene: &Scene<'_>, agent: Age
     let wait = if entries + key_rows < rows { wait(scene, agent, columns) } else { None };
     let total = entries + key_rows + usize::from(wait.is_some());
     let first_args = acts.iter().find_map(|act| match act.done {
-        Done::Attempt(index) => world.attempt(index).args,
-        Done::Lookup(_) | Done::Other(_) => None,
+        ActionSubject::Attempt(index) => world.attempt(index).args,
+        ActionSubject::Lookup(_) | ActionSubject::Other(_) => None,
     });
     let lines = acts.iter().rev().map(|act| match act.done {
-        Done::Attempt(index) => {
+        ActionSubject::Attempt(index) => {
             let attempt = world.attempt(index);
             let changed = changed_arguments(scene, &attempt, first_args);
 
@@ -97,8 +97,10 @@ fn draw_history(frame: &mut Frame<'_>, area: Rect, scene: &Scene<'_>, agent: Age
                 Some(attempt_state(scene, &attempt, columns).line()),
             ]
         }
-        Done::Lookup(index) => [None, Some(lookup(scene, &world.lookup(index), columns))],
-        Done::Other(index) => [None, scene.trace.event(index).and_then(|event| other_event(scene, event, columns))],
+        ActionSubject::Lookup(index) => [None, Some(lookup(scene, &world.lookup(index), columns))],
+        ActionSubject::Other(index) => {
+            [None, scene.trace.event(index).and_then(|event| other_event(scene, event, columns))]
+        }
     });
     newest(frame, area, scene.look, total, std::iter::once([None, wait]).chain(lines));
     total
@@ -131,29 +133,29 @@ fn changed_arguments(scene: &Scene<'_>, attempt: &Attempt, first: Option<ArgsId>
 fn other_event(scene: &Scene<'_>, event: &Event, columns: usize) -> Option<Line<'static>> {
     let entry = |glyph, role, text| Some(scene.entry(event.at, glyph, role, text, columns));
     match event.what {
-        What::Resending { until, .. } => {
+        EventKind::Resending { until, .. } => {
             let words = scene.margin(event.at == scene.world.at).say(StyleRole::Text, "  ");
             Some(words.glyph(StyleRole::Late, Glyph::More).say(StyleRole::Late, " SDK retry").at(until, columns).line())
         }
-        What::NothingToRead { .. } => entry(Glyph::Lookup, StyleRole::Lost, "cannot look up"),
-        What::Remembered => entry(Glyph::Done, StyleRole::Good, "cached success"),
-        What::HarnessCrashed { .. } => entry(Glyph::Crashed, StyleRole::Bad, "crashed"),
-        What::HarnessResumed { key_kept: true, .. } => entry(Glyph::Resumed, StyleRole::Title, "restarted"),
-        What::HarnessResumed { .. } => entry(Glyph::Resumed, StyleRole::Title, "restarted, key lost"),
+        EventKind::NothingToRead { .. } => entry(Glyph::Lookup, StyleRole::Lost, "cannot look up"),
+        EventKind::Remembered => entry(Glyph::Done, StyleRole::Good, "cached success"),
+        EventKind::HarnessCrashed { .. } => entry(Glyph::Crashed, StyleRole::Bad, "crashed"),
+        EventKind::HarnessResumed { key_kept: true, .. } => entry(Glyph::Resumed, StyleRole::Title, "restarted"),
+        EventKind::HarnessResumed { .. } => entry(Glyph::Resumed, StyleRole::Title, "restarted, key lost"),
         attempt_event!()
         | wire_event!()
         | ledger_event!()
         | service_event!()
-        | What::Paused { .. }
-        | What::Ended { .. } => None,
+        | EventKind::Paused { .. }
+        | EventKind::Ended { .. } => None,
     }
 }
 
 /// The current backoff or downtime.
 fn wait(scene: &Scene<'_>, agent: AgentId, columns: usize) -> Option<Line<'static>> {
     let (text, until) = match scene.world.doing_of(agent) {
-        Doing::Pausing { until } => (" backoff", until),
-        Doing::Down { until } => (" down", until),
+        Activity::Pausing { until } => (" backoff", until),
+        Activity::Down { until } => (" down", until),
         _ => return None,
     };
     let words = Words::new(scene.look).say(StyleRole::Text, text);
@@ -169,11 +171,11 @@ fn attempt_state(scene: &Scene<'_>, attempt: &Attempt, columns: usize) -> Words 
         AttemptEnd::TimedOut => (StyleRole::Unknown, Glyph::TimedOut, "timed out"),
         AttemptEnd::Abandoned => (StyleRole::Lost, Glyph::Crashed, "abandoned"),
         AttemptEnd::Answered(answer) => match answer {
-            Answer::Success { charge: Some(charge), .. } => (StyleRole::Good, Glyph::Done, &format!("ok: {charge}")),
-            Answer::Success { charge: None, .. } => (StyleRole::Good, Glyph::Done, "ok"),
-            Answer::Refused(refusal) => (StyleRole::Bad, Glyph::Trouble, refusal_label(refusal)),
-            Answer::Error { .. } => (StyleRole::Lost, Glyph::Trouble, "server error"),
-            Answer::Broken { .. } => (StyleRole::Lost, Glyph::Trouble, "disconnected"),
+            Response::Success { charge: Some(charge), .. } => (StyleRole::Good, Glyph::Done, &format!("ok: {charge}")),
+            Response::Success { charge: None, .. } => (StyleRole::Good, Glyph::Done, "ok"),
+            Response::Refused(refusal) => (StyleRole::Bad, Glyph::Trouble, refusal_label(refusal)),
+            Response::Error { .. } => (StyleRole::Lost, Glyph::Trouble, "server error"),
+            Response::Broken { .. } => (StyleRole::Lost, Glyph::Trouble, "disconnected"),
         },
     };
     words.glyph(role, glyph).say(role, format!(" {text}")).at(at, columns)

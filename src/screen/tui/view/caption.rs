@@ -7,8 +7,8 @@ use super::lines::{self, left, sentences, wrap};
 use super::outcome::looks;
 use crate::model::text::capital;
 use crate::model::{AgentId, Time};
-use crate::trace::world::{Doing, Gap};
-use crate::trace::{Belief, Kind, Snapshot, Trace, What, cause, story};
+use crate::trace::world::{Activity, Gap};
+use crate::trace::{Belief, EventKind, OutcomeKind, Snapshot, Trace, cause, story};
 use crate::tui::theme::StyleRole;
 
 pub(super) struct Caption {
@@ -37,7 +37,7 @@ fn of_instant(scene: &Scene<'_>) -> (StyleRole, String, Option<String>) {
     let happening = trace.events_at(world.at);
     let fresh = !happening.is_empty();
     // The client's last action is more informative than the end of the recording.
-    let ended = is_recorded(scene) && happening.iter().all(|event| matches!(event.what, What::Ended { .. }));
+    let ended = is_recorded(scene) && happening.iter().all(|event| matches!(event.what, EventKind::Ended { .. }));
     let text = match trace.event_before(world.at) {
         Some(last) if fresh && ended => story::headline(trace, last),
         _ if fresh => story::headline(trace, world.at),
@@ -62,7 +62,7 @@ fn of_instant(scene: &Scene<'_>) -> (StyleRole, String, Option<String>) {
 
 fn outcome(trace: &Trace) -> String {
     match trace.kinds().as_slice() {
-        [Kind::Right] if trace.has_more_tasks() => "Every task took effect exactly once.".to_owned(),
+        [OutcomeKind::Right] if trace.has_more_tasks() => "Every task took effect exactly once.".to_owned(),
         [kind] if trace.has_more_tasks() => format!("Worst outcome of any task: {kind}."),
         [kind] => {
             format!(
@@ -118,26 +118,26 @@ fn wrong(scene: &Scene<'_>, agent: AgentId) -> String {
 fn between_events(scene: &Scene<'_>) -> String {
     let trace = scene.trace;
     let world = &scene.world;
-    let idle = |agent: &AgentId| matches!(world.doing_of(*agent), Doing::Reported | Doing::Nothing);
+    let idle = |agent: &AgentId| matches!(world.doing_of(*agent), Activity::Reported | Activity::Nothing);
     let agent = trace.agents().find(|agent| !idle(agent)).unwrap_or_default();
     let name = capital(&name(trace, agent));
     match world.doing_of(agent) {
-        Doing::Attempting(number) => {
+        Activity::Attempting(number) => {
             let until = world.last_attempt_of(agent).and_then(|attempt| attempt.times_out_at);
             let more = until.map(|until| format!("; it times out in {}", left(until.since(world.at))));
             format!("{name} is waiting for the response to request {number}{}.", more.unwrap_or_default())
         }
-        Doing::Pausing { until } => format!("{name} backs off until {until}."),
-        Doing::LookingUp(_) => format!("{name} is waiting for the result of its lookup."),
-        Doing::Reported => match world.report_of(agent) {
+        Activity::Pausing { until } => format!("{name} backs off until {until}."),
+        Activity::LookingUp(_) => format!("{name} is waiting for the result of its lookup."),
+        Activity::Reported => match world.report_of(agent) {
             Some((at, report)) => format!("{name} reported at {at}: {report}."),
             None => String::new(),
         },
-        Doing::Down { until } => format!("{name} has crashed and restarts at {until}."),
-        Doing::Nothing if is_recorded(scene) => {
+        Activity::Down { until } => format!("{name} has crashed and restarts at {until}."),
+        Activity::Nothing if is_recorded(scene) => {
             trace.event_before(world.at).map_or_else(String::new, |last| story::headline(trace, last))
         }
-        Doing::Nothing => String::new(),
+        Activity::Nothing => String::new(),
     }
 }
 

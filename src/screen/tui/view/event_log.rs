@@ -7,7 +7,7 @@ use ratatui::text::Line;
 use super::Scene;
 use super::lines::{Words, beside, lower, write, write_all};
 use super::pane::Border;
-use crate::model::Span;
+use crate::model::SimDuration;
 use crate::trace::story;
 use crate::tui::theme::StyleRole;
 
@@ -23,7 +23,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, scene: &Scene<'_>) {
     }
     let now = scene.world.at;
     let instants =
-        std::iter::successors(scene.trace.event_before(now + Span::ms(1)), |at| scene.trace.event_before(*at));
+        std::iter::successors(scene.trace.event_before(now + SimDuration::ms(1)), |at| scene.trace.event_before(*at));
     let mut lines = Vec::new();
     for at in instants.take(inner.height.into()) {
         let time = Words::new(look).say(StyleRole::Dim, at.to_string());

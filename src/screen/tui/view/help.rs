@@ -8,7 +8,7 @@ use super::lines::{Words, extent, write_all};
 use super::outcome::looks;
 use super::{chrome, layout};
 use crate::model::text::width;
-use crate::trace::Kind;
+use crate::trace::OutcomeKind;
 use crate::tui::app::App;
 use crate::tui::keys::{self, Action, Binding, Place};
 use crate::tui::theme::{Glyph, Look, StyleRole};
@@ -153,7 +153,7 @@ fn symbols(look: Look) -> Vec<Entry> {
         sign(StyleRole::Text, "", ""),
         sign(StyleRole::Title, "", "Outcomes"),
     ];
-    symbols.extend(Kind::ALL.into_iter().map(|kind| {
+    symbols.extend(OutcomeKind::ALL.into_iter().map(|kind| {
         let marks = looks(kind);
         glyph(marks.role, marks.glyph, kind.words())
     }));

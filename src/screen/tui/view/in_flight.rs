@@ -8,8 +8,8 @@ use super::ladder::{message_labels, message_role};
 use super::lines::{Words, best_fit, newest};
 use super::outcome::refusal_label;
 use super::{Scene, write};
-use crate::trace::world::OnWire;
-use crate::trace::{Answer, Message, Payload};
+use crate::trace::world::InFlight;
+use crate::trace::{Message, Payload, Response};
 use crate::tui::theme::symbols::{LEFT, RIGHT};
 use crate::tui::theme::{Glyph, StyleRole};
 
@@ -27,7 +27,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, scene: &Scene<'_>) {
 }
 
 /// `request 1  ────▶·····`. Requests move right, towards the ledger, and responses left.
-fn progress(scene: &Scene<'_>, on_wire: &OnWire, columns: usize) -> Line<'static> {
+fn progress(scene: &Scene<'_>, on_wire: &InFlight, columns: usize) -> Line<'static> {
     let look = scene.look;
     let message = &on_wire.message;
     let role = message_role(scene.trace, message);
@@ -51,7 +51,7 @@ fn progress(scene: &Scene<'_>, on_wire: &OnWire, columns: usize) -> Line<'static
     }
 }
 
-fn details(scene: &Scene<'_>, on_wire: &OnWire, columns: usize) -> Line<'static> {
+fn details(scene: &Scene<'_>, on_wire: &InFlight, columns: usize) -> Line<'static> {
     let message = &on_wire.message;
     let mut words = Words::new(scene.look).say(StyleRole::Text, "   ");
     if scene.trace.agents().len() > 1 {
@@ -67,12 +67,12 @@ fn details(scene: &Scene<'_>, on_wire: &OnWire, columns: usize) -> Line<'static>
 fn contents(message: &Message) -> String {
     match message.payload {
         Payload::Response { answer, .. } => match answer {
-            Answer::Success { charge: Some(charge), replayed: false } => format!("created {charge}"),
-            Answer::Success { charge: Some(charge), replayed: true } => format!("replayed {charge}"),
-            Answer::Success { charge: None, .. } => "success".to_owned(),
-            Answer::Refused(refusal) => refusal_label(refusal).to_owned(),
-            Answer::Error { .. } => "server error".to_owned(),
-            Answer::Broken { .. } => "no response".to_owned(),
+            Response::Success { charge: Some(charge), replayed: false } => format!("created {charge}"),
+            Response::Success { charge: Some(charge), replayed: true } => format!("replayed {charge}"),
+            Response::Success { charge: None, .. } => "success".to_owned(),
+            Response::Refused(refusal) => refusal_label(refusal).to_owned(),
+            Response::Error { .. } => "server error".to_owned(),
+            Response::Broken { .. } => "no response".to_owned(),
         },
         Payload::Finding { found: Some(charge), .. } => format!("found {charge}"),
         Payload::Finding { found: None, .. } => "no match".to_owned(),

@@ -5,9 +5,9 @@ use ratatui::text::Line;
 use super::Scene;
 use super::lines::{Words, best_fit, short_key};
 use crate::model::Time;
-use crate::model::contract::Stores;
+use crate::model::contract::StoredOutcomes;
 use crate::model::text::width;
-use crate::trace::{ChargeId, Key, MessageId, Payload, What};
+use crate::trace::{ChargeId, EventKind, Key, MessageId, Payload};
 use crate::tui::theme::StyleRole;
 
 /// How many of the service's latest actions are read, which keeps the cost of a frame independent of the run's length.
@@ -77,14 +77,16 @@ fn entries(scene: &Scene<'_>) -> Vec<Entry> {
         let Payload::Request { key: Some(key), .. } = scene.trace.message(request).payload else { continue };
         let own = entries.iter().position(|entry| entry.request == request);
         let stored = match event.what {
-            What::Began { .. } => Some(Stored::Running),
-            What::Committed { charge, .. } => Some(Stored::Charge(charge)),
-            What::Failed { replayed: false, .. } if contract.stores == Stores::Everything => Some(Stored::Error),
+            EventKind::Began { .. } => Some(Stored::Running),
+            EventKind::Committed { charge, .. } => Some(Stored::Charge(charge)),
+            EventKind::Failed { replayed: false, .. } if contract.stores == StoredOutcomes::Everything => {
+                Some(Stored::Error)
+            }
             // An error after the commit leaves the charge stored. An error before it releases the key.
-            What::Failed { replayed: false, .. } => {
+            EventKind::Failed { replayed: false, .. } => {
                 own.map(|index| entries[index].stored).filter(|stored| *stored != Stored::Running)
             }
-            What::ServiceCrashed { key_recorded, .. } => key_recorded.then_some(Stored::Stuck),
+            EventKind::ServiceCrashed { key_recorded, .. } => key_recorded.then_some(Stored::Stuck),
             _ => continue,
         };
         let since = own.map_or(event.at, |index| entries.remove(index).since);

@@ -34,7 +34,7 @@ pub(super) use route::role as message_role;
 use super::Scene;
 use super::lines::{extent, put};
 use crate::model::text::width;
-use crate::model::{Span, Time};
+use crate::model::{SimDuration, Time};
 use crate::tui::theme::{Glyph, Look, StyleRole};
 
 /// The width of the lane names, with their margins.
@@ -67,7 +67,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, scene: &Scene<'_>) {
     let axis = if scene.trace.observed().is_some() {
         // Real requests are almost instantaneous, so the first one needs room for a label on its left.
         let margin = extent("request 1 ".len()).min(columns / 5);
-        Axis::at_least(&idle, Span::secs(1), columns - margin).indented(margin)
+        Axis::at_least(&idle, SimDuration::secs(1), columns - margin).indented(margin)
     } else {
         Axis::new(&idle, columns)
     };

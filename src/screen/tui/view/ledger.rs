@@ -13,7 +13,7 @@ use crate::model::contract::Retention;
 use crate::model::text::width;
 use crate::trace::event::{agent_event, attempt_event, wire_event};
 use crate::trace::world::Charge;
-use crate::trace::{Act, Event, Expiry, What};
+use crate::trace::{Action, Event, EventKind, Expiry};
 use crate::tui::theme::{Glyph, StyleRole};
 
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, scene: &Scene<'_>) {
@@ -42,7 +42,7 @@ fn draw_log(frame: &mut Frame<'_>, area: Rect, scene: &Scene<'_>, entries: usize
     let has_origins = entries + world.ledger.len() <= rows;
     let events = scene.trace.service_actions(world.at).iter().rev().filter_map(|act| act.event(scene.trace));
     let events = events.filter_map(|event| {
-        let lines = if let What::Stood { charge: id } | What::Committed { charge: id, .. } = event.what {
+        let lines = if let EventKind::Stood { charge: id } | EventKind::Committed { charge: id, .. } = event.what {
             let entry = world.ledger.get(id.index())?;
             [has_origins.then(|| origin(scene, entry, columns)), Some(charge(scene, entry, has_origins, columns))]
         } else {
@@ -67,15 +67,15 @@ fn draw_log(frame: &mut Frame<'_>, area: Rect, scene: &Scene<'_>, entries: usize
 }
 
 /// Counts the requests that are running or blocked. Neither state outlasts the processing time or the key's lock.
-fn in_progress(scene: &Scene<'_>, actions: &[Act]) -> usize {
+fn in_progress(scene: &Scene<'_>, actions: &[Action]) -> usize {
     let now = scene.world.at;
     let contract = &scene.trace.scenario().contract;
     let longest = match contract.lock {
         Retention::For(locked) => locked.max(contract.processing),
         Retention::Forever => contract.processing,
     };
-    let is_unfinished = |act: &&Act| match act.event(scene.trace).map(|event| event.what) {
-        Some(What::Began { until, .. } | What::Held { until: Some(until), .. }) => now < until,
+    let is_unfinished = |act: &&Action| match act.event(scene.trace).map(|event| event.what) {
+        Some(EventKind::Began { until, .. } | EventKind::Held { until: Some(until), .. }) => now < until,
         _ => false,
     };
     actions.iter().rev().take_while(|act| act.at >= now.back(longest)).filter(is_unfinished).count()
@@ -85,25 +85,25 @@ fn in_progress(scene: &Scene<'_>, actions: &[Act]) -> usize {
 fn decision(scene: &Scene<'_>, event: &Event, columns: usize) -> Option<Line<'static>> {
     let now = scene.world.at;
     let (role, text): (_, &str) = match event.what {
-        What::Replayed { charge: Some(charge), .. } => (StyleRole::Key, &format!("replayed {charge}")),
-        What::Replayed { charge: None, .. } => (StyleRole::Bad, "empty replay"),
-        What::Refused { refusal, .. } => (StyleRole::Bad, refusal_label(refusal)),
-        What::Failed { replayed: true, .. } => (StyleRole::Lost, "replayed error"),
-        What::Failed { .. } | What::ReadFailed { .. } => (StyleRole::Lost, "server error"),
-        What::ServiceCrashed { .. } => (StyleRole::Bad, "crashed"),
-        What::Unheard { .. } => (StyleRole::Lost, "dropped"),
-        What::Began { until, .. } if now < until => (StyleRole::Response, "running"),
-        What::Held { until: Some(until), .. } if now < until => (StyleRole::Late, "blocked"),
-        What::Held { until: None, .. } => (StyleRole::Late, "blocked forever"),
+        EventKind::Replayed { charge: Some(charge), .. } => (StyleRole::Key, &format!("replayed {charge}")),
+        EventKind::Replayed { charge: None, .. } => (StyleRole::Bad, "empty replay"),
+        EventKind::Refused { refusal, .. } => (StyleRole::Bad, refusal_label(refusal)),
+        EventKind::Failed { replayed: true, .. } => (StyleRole::Lost, "replayed error"),
+        EventKind::Failed { .. } | EventKind::ReadFailed { .. } => (StyleRole::Lost, "server error"),
+        EventKind::ServiceCrashed { .. } => (StyleRole::Bad, "crashed"),
+        EventKind::Unheard { .. } => (StyleRole::Lost, "dropped"),
+        EventKind::Began { until, .. } if now < until => (StyleRole::Response, "running"),
+        EventKind::Held { until: Some(until), .. } if now < until => (StyleRole::Late, "blocked"),
+        EventKind::Held { until: None, .. } => (StyleRole::Late, "blocked forever"),
         attempt_event!()
         | agent_event!()
         | wire_event!()
-        | What::Stood { .. }
-        | What::Committed { .. }
-        | What::Began { .. }
-        | What::Held { .. }
-        | What::Read { .. }
-        | What::Ended { .. } => return None,
+        | EventKind::Stood { .. }
+        | EventKind::Committed { .. }
+        | EventKind::Began { .. }
+        | EventKind::Held { .. }
+        | EventKind::Read { .. }
+        | EventKind::Ended { .. } => return None,
     };
     let label = format!("{}: ", scene.trace.message_label(event.what.message()?));
     let words = scene.margin(event.at == now).fitting(StyleRole::Text, label, columns.saturating_sub(text.len()));

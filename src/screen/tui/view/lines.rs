@@ -12,7 +12,7 @@ use ratatui::text::{Line, Span as Styled};
 
 pub(in crate::tui) use crate::model::text::wrap;
 use crate::model::text::{fit, width};
-use crate::model::{Span, Time};
+use crate::model::{SimDuration, Time};
 use crate::tui::theme::{Glyph, Look, StyleRole};
 
 /// A builder for a line of styled spans.
@@ -91,8 +91,8 @@ impl Words {
 }
 
 /// Formats a remaining time, in clock notation from ten minutes up.
-pub(in crate::tui) fn left(span: Span) -> String {
-    if span < Span::secs(600) { span.human() } else { (Time::ZERO + span).to_string() }
+pub(in crate::tui) fn left(span: SimDuration) -> String {
+    if span < SimDuration::secs(600) { span.human() } else { (Time::ZERO + span).to_string() }
 }
 
 /// Truncates text with an ellipsis, at a word boundary if that keeps most of it.

@@ -5,7 +5,7 @@ use std::fmt::Display;
 use ratatui::style::{Modifier, Style};
 
 use super::lines::Words;
-use crate::trace::{Belief, Kind, Refusal, Report, Trace};
+use crate::trace::{Belief, OutcomeKind, Refusal, Report, Trace};
 use crate::tui::theme::{Glyph, Look, StyleRole, Theme};
 
 #[derive(Clone, Copy)]
@@ -19,20 +19,20 @@ pub(super) struct Looks {
 }
 
 /// An outcome looks the same on every screen.
-pub(super) const fn looks(kind: Kind) -> Looks {
+pub(super) const fn looks(kind: OutcomeKind) -> Looks {
     let (role, glyph, word, short) = match kind {
-        Kind::Right => (StyleRole::Good, Glyph::Done, "ok", "ok"),
-        Kind::HonestUnknown => (StyleRole::Honest, Glyph::Honest, "honest unknown", "unknown"),
-        Kind::HonestFailure => (StyleRole::Request, Glyph::HonestFailure, "MISSING", "MISSING"),
-        Kind::FalseFailure => (StyleRole::Late, Glyph::FalseFailure, "FALSE FAILURE", "FALSE"),
-        Kind::FalseSuccess => (StyleRole::Bad, Glyph::FalseSuccess, "FALSE SUCCESS", "MISSING"),
-        Kind::LoudDuplicate => (StyleRole::Bad, Glyph::LoudDuplicate, "DUPLICATE", "DUPLICATE"),
-        Kind::QuietDuplicate => (StyleRole::Bad, Glyph::Failed, "DUPLICATE", "DUPLICATE"),
+        OutcomeKind::Right => (StyleRole::Good, Glyph::Done, "ok", "ok"),
+        OutcomeKind::HonestUnknown => (StyleRole::Honest, Glyph::Honest, "honest unknown", "unknown"),
+        OutcomeKind::HonestFailure => (StyleRole::Request, Glyph::HonestFailure, "MISSING", "MISSING"),
+        OutcomeKind::FalseFailure => (StyleRole::Late, Glyph::FalseFailure, "FALSE FAILURE", "FALSE"),
+        OutcomeKind::FalseSuccess => (StyleRole::Bad, Glyph::FalseSuccess, "FALSE SUCCESS", "MISSING"),
+        OutcomeKind::LoudDuplicate => (StyleRole::Bad, Glyph::LoudDuplicate, "DUPLICATE", "DUPLICATE"),
+        OutcomeKind::QuietDuplicate => (StyleRole::Bad, Glyph::Failed, "DUPLICATE", "DUPLICATE"),
     };
     Looks { role, glyph, word, short }
 }
 
-pub(super) fn told(look: Look, kind: Kind, text: impl Display) -> Words {
+pub(super) fn told(look: Look, kind: OutcomeKind, text: impl Display) -> Words {
     let Looks { role, glyph, .. } = looks(kind);
     Words::new(look).glyph(role, glyph).say(role, format!(" {text}"))
 }

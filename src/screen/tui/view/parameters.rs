@@ -3,9 +3,9 @@
 use super::lines::cut;
 use crate::model::contract::{Keys, ReadPath, Retention};
 use crate::model::number::counted;
-use crate::model::strategy::{Memo, RetryOn, Transport};
+use crate::model::strategy::{RetryOn, SuccessCache, Transport};
 use crate::model::text::width;
-use crate::model::{Contract, Effect, Scenario, Span, Strategy};
+use crate::model::{Contract, Effect, Scenario, SimDuration, Strategy};
 use crate::trace::Trace;
 use crate::tui::theme::{Glyph, Look};
 
@@ -52,9 +52,9 @@ fn of_contract(contract: &Contract, effect: &Effect) -> impl Iterator<Item = Str
         Retention::Forever => None,
     };
     let processing = contract.processing;
-    let takes = (processing > Span::ZERO).then(|| format!("{} takes {}", effect.one(), processing.human()));
+    let takes = (processing > SimDuration::ZERO).then(|| format!("{} takes {}", effect.one(), processing.human()));
     let reads = match (contract.reads.path, contract.reads.lag) {
-        (ReadPath::Works, Span::ZERO) => None,
+        (ReadPath::Works, SimDuration::ZERO) => None,
         (ReadPath::Works, lag) => Some(format!("reads lag {}", lag.human())),
         (ReadPath::Fails, _) => Some("reads fail".to_owned()),
         (ReadPath::None, _) => Some("no read API".to_owned()),
@@ -74,9 +74,9 @@ fn of_strategy(strategy: &Strategy) -> Vec<String> {
         format!("transport: {retries}{after}, {}, backoff {}, {key}", timeout.human(), backoff.human())
     };
     let parts = [
-        (after > Span::ZERO).then(|| format!("verify after {}", after.human())),
+        (after > SimDuration::ZERO).then(|| format!("verify after {}", after.human())),
         strategy.verify_knows_lag.then(|| "waits for read lag".to_owned()),
-        (strategy.memo != Memo::None).then(|| "caches successes".to_owned()),
+        (strategy.memo != SuccessCache::None).then(|| "caches successes".to_owned()),
         strategy.transport.as_ref().map(transport),
         strategy.drift.as_ref().map(|drift| format!("arguments change from attempt {}", drift.from_attempt)),
         strategy

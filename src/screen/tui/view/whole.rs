@@ -6,7 +6,7 @@ use ratatui::text::Line;
 
 use super::lines::{Words, beside, columns_in, extent, lower, paragraph};
 use super::{Scene, ladder};
-use crate::trace::{Event, Trace, What, story};
+use crate::trace::{Event, EventKind, Trace, story};
 use crate::tui::theme::{Look, StyleRole};
 
 /// The minimum width and height of the timeline.
@@ -43,7 +43,7 @@ pub(super) fn below(frame: &mut Frame<'_>, area: Rect, look: Look, words: &[Line
 /// The events in at most `rows`. Sends and arrivals are left to the timeline.
 fn story(look: Look, trace: &Trace, columns: usize, rows: usize) -> Vec<Line<'static>> {
     let events = (0..).map_while(|place| trace.event(place));
-    let sentences = events.filter(|event| !matches!(event.what, What::Sent(_) | What::Arrived(_)));
+    let sentences = events.filter(|event| !matches!(event.what, EventKind::Sent(_) | EventKind::Arrived(_)));
     let sentences: Vec<(String, &Event)> = sentences.take(rows).map(|event| (event.at.to_string(), event)).collect();
     let indent = sentences.iter().map(|(at, _)| at.len() + 2).max().unwrap_or(0);
     let lines = sentences.into_iter().flat_map(|(at, event)| {

@@ -8,7 +8,7 @@ use super::lines::{self, Words, columns_in, cut, extent, paragraph, styled, tabs
 use super::{Scene, chrome, ladder, list, run, write};
 use crate::model::text::width;
 use crate::trace::Link;
-use crate::trace::cause::Kind;
+use crate::trace::cause::LinkKind;
 use crate::trace::world::Charge;
 use crate::tui::app::App;
 use crate::tui::theme::{Glyph, Look, StyleRole};
@@ -145,12 +145,12 @@ fn links(look: Look, why: &Why, columns: usize, beside: bool, open: impl Fn(usiz
     why.links.iter().enumerate().map(lines).collect()
 }
 
-const fn role(kind: Kind) -> StyleRole {
+const fn role(kind: LinkKind) -> StyleRole {
     match kind {
-        Kind::Charge => StyleRole::Good,
-        Kind::Arrival | Kind::Message | Kind::Attempt => StyleRole::Request,
-        Kind::Decision => StyleRole::Lookup,
-        Kind::Fault => StyleRole::Late,
+        LinkKind::Charge => StyleRole::Good,
+        LinkKind::Arrival | LinkKind::Message | LinkKind::Attempt => StyleRole::Request,
+        LinkKind::Decision => StyleRole::Lookup,
+        LinkKind::Fault => StyleRole::Late,
     }
 }
 

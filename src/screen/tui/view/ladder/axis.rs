@@ -2,8 +2,8 @@
 
 use std::ops::Range;
 
-use crate::model::{Span, Time};
-use crate::trace::Idle;
+use crate::model::{SimDuration, Time};
+use crate::trace::IdlePeriods;
 use crate::tui::clock::ROUND;
 
 /// Maps times to horizontal positions. A dot is half a column.
@@ -17,7 +17,7 @@ pub struct Axis {
 /// The width of a round duration. It is a whole number of columns, so labels are evenly spaced.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Scale {
-    step: Span,
+    step: SimDuration,
     columns: u64,
 }
 
@@ -44,17 +44,17 @@ const TAIL_MAX: u64 = 12;
 /// How many items per position a sample keeps.
 const AT_ONE_PLACE: usize = 4;
 /// The duration of the axis for a run that takes no time.
-pub const WHOLE_MIN: Span = Span::secs(10);
+pub const WHOLE_MIN: SimDuration = SimDuration::secs(10);
 
 impl Axis {
     /// An axis of the given width for a run with these idle gaps.
-    pub fn new(idle: &Idle, columns: u16) -> Self {
-        let least = if idle.last() == Time::ZERO { WHOLE_MIN } else { Span::ZERO };
+    pub fn new(idle: &IdlePeriods, columns: u16) -> Self {
+        let least = if idle.last() == Time::ZERO { WHOLE_MIN } else { SimDuration::ZERO };
         Self::at_least(idle, least, columns)
     }
 
     /// Like [`Self::new`], covering at least the duration `least`.
-    pub fn at_least(idle: &Idle, least: Span, columns: u16) -> Self {
+    pub fn at_least(idle: &IdlePeriods, least: SimDuration, columns: u16) -> Self {
         let end = (Time::ZERO + least).max(idle.last());
         let mut gaps = idle.longest_first();
         if idle.last() < end {
@@ -74,8 +74,8 @@ impl Axis {
         let spare = available.saturating_sub(unfolded * MESSAGE_COLUMNS / typical);
         let tail = spare.min(TAIL_MAX - TAIL_MIN);
         let for_folds = if folds == 0 { 0 } else { ((spare - tail) * 2 / 3).min(folds * room / 6) };
-        let scale = Scale::fitting(Span::ms(unfolded), available - tail - for_folds);
-        let left_over = (room - tail).saturating_sub(scale.dots(Span::ms(unfolded)) / 2);
+        let scale = Scale::fitting(SimDuration::ms(unfolded), available - tail - for_folds);
+        let left_over = (room - tail).saturating_sub(scale.dots(SimDuration::ms(unfolded)) / 2);
         let fold_columns = left_over.checked_div(folds).unwrap_or(0);
         Self { pieces: lay_out(&gaps, end, scale, fold_columns), scale, columns }
     }
@@ -123,7 +123,8 @@ impl Axis {
         }
         let mut places = vec![0];
         let mut first = 1;
-        let ends = (dots..width).step_by(dots).map(|dot| until(self.time(dot as u64).back(Span::ms(1))).min(len));
+        let ends =
+            (dots..width).step_by(dots).map(|dot| until(self.time(dot as u64).back(SimDuration::ms(1))).min(len));
         for end in ends.chain([len]) {
             places.extend(first.max(end.saturating_sub(AT_ONE_PLACE))..end);
             first = first.max(end);
@@ -132,7 +133,7 @@ impl Axis {
     }
 
     /// The columns and the duration of each fold.
-    pub fn folds(&self) -> impl Iterator<Item = (Range<u16>, Span)> {
+    pub fn folds(&self) -> impl Iterator<Item = (Range<u16>, SimDuration)> {
         let column = |dot: u64| u16::try_from(dot / 2).unwrap_or(u16::MAX);
         let folded = self.pieces.iter().filter(|piece| piece.folded);
         folded.map(move |piece| (column(piece.first_dot)..column(piece.end_dot), piece.until - piece.from))
@@ -158,29 +159,29 @@ impl Axis {
 
 impl Scale {
     /// The scale with the shortest round step whose labels fit.
-    fn fitting(open: Span, columns: u64) -> Self {
+    fn fitting(open: SimDuration, columns: u64) -> Self {
         let wide = |step: u64| (columns * step).checked_div(open.as_ms()).unwrap_or(columns);
-        let shortest = if open >= Span::secs(3) { 1_000 } else { 0 };
+        let shortest = if open >= SimDuration::secs(3) { 1_000 } else { 0 };
         let mut steps = ROUND
             .into_iter()
             .filter(|step| *step >= shortest)
-            .map(|step| Self { step: Span::ms(step), columns: wide(step) });
+            .map(|step| Self { step: SimDuration::ms(step), columns: wide(step) });
         let fitting = steps.find(|scale| scale.columns >= apart_min(scale.step, Time::ZERO + open));
         // If two labels do not fit, use the full width for one step.
         fitting.unwrap_or(Self { step: open, columns })
     }
 
-    fn dots(self, time: Span) -> u64 {
+    fn dots(self, time: SimDuration) -> u64 {
         (time.as_ms() * self.columns * 2).checked_div(self.step.as_ms()).unwrap_or(0)
     }
 
-    fn time(self, dots: u64) -> Span {
-        Span::ms((dots * self.step.as_ms()).checked_div(self.columns * 2).unwrap_or(0))
+    fn time(self, dots: u64) -> SimDuration {
+        SimDuration::ms((dots * self.step.as_ms()).checked_div(self.columns * 2).unwrap_or(0))
     }
 }
 
 /// The minimum distance between labels: a tick, a time and a gap.
-const fn apart_min(step: Span, until: Time) -> u64 {
+const fn apart_min(step: SimDuration, until: Time) -> u64 {
     let clock = if until.as_ms() < 3_600_000 { 8 } else { 10 };
     if step.as_ms() < 1_000 { clock + 4 } else { clock }
 }
@@ -208,7 +209,7 @@ fn count_folds(longest_first: &[(Time, Time)], end: Time, columns: u64, typical_
 /// Lays out the folds and the segments between them.
 fn lay_out(folded: &[(Time, Time)], end: Time, scale: Scale, fold_columns: u64) -> Vec<Piece> {
     let mut pieces: Vec<Piece> = Vec::new();
-    let mut passed = Span::ZERO;
+    let mut passed = SimDuration::ZERO;
     let mut folds = 0;
     let ends = folded.iter().flat_map(|gap| [(gap.0, false), (gap.1, true)]).chain([(end, false)]);
     for (until, folded) in ends {
@@ -216,7 +217,7 @@ fn lay_out(folded: &[(Time, Time)], end: Time, scale: Scale, fold_columns: u64) 
         if from < until {
             let length = until - from;
             folds += u64::from(folded);
-            passed = passed + if folded { Span::ZERO } else { length };
+            passed = passed + if folded { SimDuration::ZERO } else { length };
             let end_dot = scale.dots(passed) + folds * fold_columns * 2;
             let scale = if folded { Scale { step: length, columns: fold_columns } } else { scale };
             pieces.push(Piece { from, until, first_dot, end_dot, scale, folded });
@@ -230,7 +231,7 @@ mod tests {
     use super::*;
 
     fn axis(secs: &[u64], columns: u16) -> Axis {
-        Axis::new(&Idle::between(secs.iter().map(|s| Time::from_ms(s * 1_000))), columns)
+        Axis::new(&IdlePeriods::between(secs.iter().map(|s| Time::from_ms(s * 1_000))), columns)
     }
 
     #[test]
@@ -238,7 +239,7 @@ mod tests {
         let axis = axis(&[0, 2, 4, 3_600, 3_602], 60);
         let folds: Vec<_> = axis.folds().collect();
         assert_eq!(folds.len(), 1);
-        assert_eq!(folds[0].1, Span::secs(3_596));
+        assert_eq!(folds[0].1, SimDuration::secs(3_596));
         let dot = |s: u64| axis.dot(Time::from_ms(s * 1_000));
         assert!((dot(2) - dot(0)).abs_diff(dot(3_602) - dot(3_600)) <= 1);
     }

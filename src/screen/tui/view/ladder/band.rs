@@ -3,7 +3,7 @@
 use super::axis::Axis;
 pub use super::route::role;
 use super::route::visible_messages;
-use crate::model::{Span, Time};
+use crate::model::{SimDuration, Time};
 use crate::trace::{Message, MessageId, Payload, Trace};
 use crate::tui::theme::{Glyph, StyleRole};
 
@@ -134,7 +134,7 @@ impl Line {
         let start = message.sent_at;
         let latency = trace.scenario().network.latency;
         let across = message.arrives_at().unwrap_or(start + latency);
-        let end = if message.arrives_at().is_some() { across } else { start + Span::ms(latency.as_ms() / 2) };
+        let end = if message.arrives_at().is_some() { across } else { start + SimDuration::ms(latency.as_ms() / 2) };
         let last_dot = (u64::from(rows) * 4).saturating_sub(1);
         let dot = axis.dot(start);
         let wide = axis.dot(across) - dot;
@@ -168,7 +168,7 @@ impl Line {
             return dot(axis.dot(end), self.y(end), false, end);
         }
         let whole = self.across.since(self.start).as_ms();
-        let at = |step: u64| self.start + Span::ms((whole * step).checked_div(self.last_dot).unwrap_or(0));
+        let at = |step: u64| self.start + SimDuration::ms((whole * step).checked_div(self.last_dot).unwrap_or(0));
         let y = |step: u64| if self.message.is_outbound() { step } else { self.last_dot - step };
         // Once it is in the last column, it stays there.
         let mut x = self.dot;
@@ -203,14 +203,14 @@ mod tests {
     use super::*;
     use crate::model::Scenario;
     use crate::sim::simulate;
-    use crate::trace::Idle;
+    use crate::trace::IdlePeriods;
 
     #[test]
     fn every_line_touches_both_lanes_at_any_size() {
         for (columns, rows) in [(1, 1), (7, 1), (30, 2), (190, 30)] {
             for scenario in Scenario::presets() {
                 let trace = simulate(&scenario).unwrap();
-                let axis = Axis::new(&Idle::between([trace.end()]), columns);
+                let axis = Axis::new(&IdlePeriods::between([trace.end()]), columns);
                 for message in trace.messages().filter(|message| message.arrives_at().is_some()) {
                     let line = Line::of(message, &trace, &axis, rows);
                     let mut rows_seen = Vec::new();

@@ -4,7 +4,7 @@ use super::axis::Axis;
 use crate::model::{AgentId, Time};
 use crate::trace::event::{agent_event, attempt_event, ledger_event, service_event, wire_event};
 use crate::trace::world::{AttemptEnd, LookupEnd};
-use crate::trace::{Act, Answer, Belief, Done, Report, Snapshot, Trace, What};
+use crate::trace::{Action, ActionSubject, Belief, EventKind, Report, Response, Snapshot, Trace};
 use crate::tui::theme::{Glyph, StyleRole};
 use crate::tui::view::lines::extent;
 use crate::tui::view::outcome::{believed, reported};
@@ -101,25 +101,25 @@ pub fn agent(trace: &Trace, agent: AgentId, axis: &Axis, until: Time) -> Lane {
     let mut marks = Vec::new();
     let role = if agent.index() == 0 { StyleRole::Request } else { StyleRole::Other };
     let acts = trace.agent_actions(agent, until);
-    let shown: Vec<Act> =
+    let shown: Vec<Action> =
         axis.thinned(acts.len(), 2, |at| trace.agent_actions(agent, at).len()).into_iter().map(|n| acts[n]).collect();
     for event in shown.iter().filter_map(|act| act.event(trace)) {
         let mut mark = |glyph, role| marks.push(Mark::sign(event.at, glyph, role));
         match event.what {
-            What::Paused { until } => lane.stretch(event.at, until, Glyph::Dot, StyleRole::Dim),
-            What::HarnessCrashed { until } => {
+            EventKind::Paused { until } => lane.stretch(event.at, until, Glyph::Dot, StyleRole::Dim),
+            EventKind::HarnessCrashed { until } => {
                 mark(Glyph::Crashed, StyleRole::Bad);
                 lane.stretch(event.at, until, Glyph::Down, StyleRole::Lost);
             }
-            What::HarnessResumed { .. } => mark(Glyph::Resumed, StyleRole::Title),
-            What::Resending { .. } => mark(Glyph::More, StyleRole::Late),
-            What::NothingToRead { .. } => mark(Glyph::Lookup, StyleRole::Lost),
-            What::Remembered => mark(Glyph::Fresh, StyleRole::Good),
-            attempt_event!() | wire_event!() | ledger_event!() | service_event!() | What::Ended { .. } => {}
+            EventKind::HarnessResumed { .. } => mark(Glyph::Resumed, StyleRole::Title),
+            EventKind::Resending { .. } => mark(Glyph::More, StyleRole::Late),
+            EventKind::NothingToRead { .. } => mark(Glyph::Lookup, StyleRole::Lost),
+            EventKind::Remembered => mark(Glyph::Fresh, StyleRole::Good),
+            attempt_event!() | wire_event!() | ledger_event!() | service_event!() | EventKind::Ended { .. } => {}
         }
     }
     for act in &shown {
-        let Done::Attempt(place) = act.done else { continue };
+        let ActionSubject::Attempt(place) = act.done else { continue };
         let attempt = world.attempt(place);
         let end = attempt.ended.map(|(at, _)| at).or(attempt.times_out_at).unwrap_or(until);
         lane.stretch(attempt.started_at, end, Glyph::Holding, role);
@@ -127,15 +127,15 @@ pub fn agent(trace: &Trace, agent: AgentId, axis: &Axis, until: Time) -> Lane {
         let Some((at, how)) = attempt.ended else { continue };
         marks.extend(match how {
             AttemptEnd::TimedOut => Some(Mark::sign(at, Glyph::TimedOut, StyleRole::Unknown)),
-            AttemptEnd::Answered(Answer::Refused(_)) => Some(Mark::sign(at, Glyph::Trouble, StyleRole::Bad)),
-            AttemptEnd::Answered(Answer::Error { .. } | Answer::Broken { .. }) => {
+            AttemptEnd::Answered(Response::Refused(_)) => Some(Mark::sign(at, Glyph::Trouble, StyleRole::Bad)),
+            AttemptEnd::Answered(Response::Error { .. } | Response::Broken { .. }) => {
                 Some(Mark::sign(at, Glyph::Trouble, StyleRole::Lost))
             }
             AttemptEnd::Answered(_) | AttemptEnd::Abandoned => None,
         });
     }
     for act in &shown {
-        let Done::Lookup(place) = act.done else { continue };
+        let ActionSubject::Lookup(place) = act.done else { continue };
         let lookup = world.lookup(place);
         let end = lookup.ended.map_or(until, |(at, _)| at);
         lane.stretch(lookup.asked_at, end, Glyph::Holding, StyleRole::Lookup);
@@ -182,27 +182,27 @@ pub fn ledger(trace: &Trace, axis: &Axis, until: Time) -> Lane {
         let word = |word: String, role| Mark::word(event.at, word, role);
         let sign = |glyph, role| Mark::sign(event.at, glyph, role);
         marks.push(match event.what {
-            What::Began { until, .. } => {
+            EventKind::Began { until, .. } => {
                 lane.stretch(event.at, until, Glyph::Working, StyleRole::Response);
                 continue;
             }
-            What::Held { until: over, .. } => {
+            EventKind::Held { until: over, .. } => {
                 lane.stretch(event.at, over.unwrap_or(until), Glyph::Working, StyleRole::Late);
                 continue;
             }
-            What::Stood { charge } => word(charge.to_string(), StyleRole::Dim),
-            What::Committed { charge, .. } => {
+            EventKind::Stood { charge } => word(charge.to_string(), StyleRole::Dim),
+            EventKind::Committed { charge, .. } => {
                 let is_first = trace.ledger().get(charge.index()).is_none_or(|entry| entry.nth == 1);
                 word(charge.to_string(), if is_first { StyleRole::Good } else { StyleRole::Alarm })
             }
-            What::Replayed { charge: Some(charge), .. } => word(format!("={charge}"), StyleRole::Response),
-            What::Replayed { charge: None, .. } => word("=0".to_owned(), StyleRole::Bad),
-            What::Refused { .. } => sign(Glyph::Trouble, StyleRole::Bad),
-            What::Failed { .. } | What::ReadFailed { .. } => sign(Glyph::Trouble, StyleRole::Lost),
-            What::ServiceCrashed { .. } => sign(Glyph::Crashed, StyleRole::Bad),
-            What::Unheard { .. } => sign(Glyph::Lost, StyleRole::Lost),
-            What::Read { .. } => sign(Glyph::Lookup, StyleRole::Lookup),
-            attempt_event!() | agent_event!() | wire_event!() | What::Ended { .. } => continue,
+            EventKind::Replayed { charge: Some(charge), .. } => word(format!("={charge}"), StyleRole::Response),
+            EventKind::Replayed { charge: None, .. } => word("=0".to_owned(), StyleRole::Bad),
+            EventKind::Refused { .. } => sign(Glyph::Trouble, StyleRole::Bad),
+            EventKind::Failed { .. } | EventKind::ReadFailed { .. } => sign(Glyph::Trouble, StyleRole::Lost),
+            EventKind::ServiceCrashed { .. } => sign(Glyph::Crashed, StyleRole::Bad),
+            EventKind::Unheard { .. } => sign(Glyph::Lost, StyleRole::Lost),
+            EventKind::Read { .. } => sign(Glyph::Lookup, StyleRole::Lookup),
+            attempt_event!() | agent_event!() | wire_event!() | EventKind::Ended { .. } => continue,
         });
     }
     for outage in &trace.scenario().fault.plan.outages {
@@ -251,7 +251,7 @@ fn held(trace: &Trace, until: Time) -> Option<Time> {
 mod tests {
     use super::*;
     use crate::model::strategy::Attempts;
-    use crate::model::{Fault, Scenario, Span, Strategy};
+    use crate::model::{Fault, Scenario, SimDuration, Strategy};
     use crate::sim::simulate;
 
     #[test]
@@ -260,7 +260,7 @@ mod tests {
         let many = [20, 100, 1_000].map(|attempts| {
             let strategy = Strategy {
                 max_attempts: Attempts::new(attempts),
-                timeout: Span::secs(1),
+                timeout: SimDuration::secs(1),
                 ..Strategy::presets()[0].clone()
             };
             simulate(&Scenario::new(strategy, Fault::presets()[0].clone())).unwrap()

@@ -4,8 +4,8 @@
 //! into the other lane when it arrives. A route depends only on earlier messages, so it never moves as the clock steps.
 
 use super::axis::Axis;
-use crate::model::{Span, Time};
-use crate::trace::{Answer, Message, MessageId, Notice, Payload, Trace};
+use crate::model::{SimDuration, Time};
+use crate::trace::{Message, MessageId, Notice, Payload, Response, Trace};
 use crate::tui::theme::StyleRole;
 
 /// How far an end may move right to avoid another message. A message that finds no free column is not drawn.
@@ -52,7 +52,7 @@ pub(super) fn routes<'a>(trace: &'a Trace, axis: &Axis, rows: u16, until: Time) 
             is_taken[usize::from(end)] = true;
             end
         } else {
-            let halfway = message.sent_at + Span::ms(trace.scenario().network.latency.as_ms() / 2);
+            let halfway = message.sent_at + SimDuration::ms(trace.scenario().network.latency.as_ms() / 2);
             axis.column(halfway).max(start + LOST_COLUMNS).min(last)
         };
         is_taken[usize::from(start)] = true;
@@ -91,7 +91,7 @@ pub fn role(trace: &Trace, message: &Message) -> StyleRole {
         Payload::Request { copy_of: None, .. } | Payload::Response { .. } if is_late => StyleRole::Late,
         Payload::Request { .. } if message.agent.index() > 0 => StyleRole::Other,
         Payload::Request { .. } => StyleRole::Request,
-        Payload::Response { answer: Answer::Success { .. }, .. } => StyleRole::Response,
+        Payload::Response { answer: Response::Success { .. }, .. } => StyleRole::Response,
         Payload::Response { .. } => StyleRole::Bad,
         Payload::Notice { notice: Notice::Progress, .. } => StyleRole::Dim,
         Payload::Notice { notice: Notice::Cancel, .. } => StyleRole::Lost,

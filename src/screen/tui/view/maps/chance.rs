@@ -8,7 +8,7 @@ use crate::model::number::exactness;
 use crate::model::text;
 use crate::search::Chances;
 use crate::search::odds::Odds;
-use crate::trace::Kind;
+use crate::trace::OutcomeKind;
 use crate::tui::app::App;
 use crate::tui::maps::chance::Row;
 use crate::tui::theme::{Glyph, Look, StyleRole};
@@ -42,7 +42,7 @@ const SCALE_MAX: f64 = 0.05;
 
 /// The probability of any outcome other than `Right`.
 fn wrong(odds: &Odds) -> f64 {
-    Kind::ALL.into_iter().filter(|kind| *kind != Kind::Right).map(|kind| odds.of(kind)).sum()
+    OutcomeKind::ALL.into_iter().filter(|kind| *kind != OutcomeKind::Right).map(|kind| odds.of(kind)).sum()
 }
 
 /// The widths of the key and verify columns.
@@ -110,7 +110,7 @@ impl Columns {
     fn stack(&self, mut words: Words, odds: &Odds) -> Words {
         let look = words.look;
         let mut left = self.bar;
-        for kind in Kind::ALL.into_iter().rev().filter(|kind| *kind != Kind::Right) {
+        for kind in OutcomeKind::ALL.into_iter().rev().filter(|kind| *kind != OutcomeKind::Right) {
             let share = if self.most > 0.0 { odds.of(kind) / self.most } else { 0.0 };
             let cells = (share * self.bar as f64).round() as usize;
             // Give every significant outcome at least one cell.
@@ -128,7 +128,7 @@ impl Columns {
     }
 
     fn figures(&self, words: Words, odds: &Odds) -> Words {
-        let duplicate = odds.of(Kind::QuietDuplicate) + odds.of(Kind::LoudDuplicate);
+        let duplicate = odds.of(OutcomeKind::QuietDuplicate) + odds.of(OutcomeKind::LoudDuplicate);
         let role = if duplicate * TASKS >= 0.005 { StyleRole::Bad } else { StyleRole::Good };
         let figures = [
             (role, tasks(duplicate)),
@@ -172,7 +172,7 @@ fn details(look: Look, app: &App, columns: usize, low: bool) -> Vec<Line<'static
 }
 
 fn outcomes(look: Look, odds: &Odds, columns: usize, low: bool) -> Vec<Line<'static>> {
-    let kinds = Kind::ALL.into_iter().filter(|kind| odds.of(*kind) > 0.0);
+    let kinds = OutcomeKind::ALL.into_iter().filter(|kind| odds.of(*kind) > 0.0);
     let kinds = kinds.map(|kind| told(look, kind, format!("{} {kind}", tasks(odds.of(kind)))));
     let of = Words::new(look).say(StyleRole::Text, "Of 10,000 tasks:");
     let mut lines = flow(look, std::iter::once(of).chain(kinds).collect(), columns);

@@ -19,7 +19,7 @@ use ratatui::text::Line;
 use crate::model::number::counted;
 use crate::model::text::{capital, width, wrap};
 use crate::search::map::{self, Map};
-use crate::trace::{Kind, Trace};
+use crate::trace::{OutcomeKind, Trace};
 use crate::tui::app::App;
 use crate::tui::maps::heat::{Heat, own_place, parts};
 use crate::tui::theme::{Glyph, Look, StyleRole};
@@ -49,12 +49,12 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
 
 /// A cell's index into [`signs`]. The last entry is for runs with too many events.
 fn outcome_index(run: Option<map::Cell>) -> usize {
-    run.map_or(Kind::ALL.len(), |run| run.kind as usize)
+    run.map_or(OutcomeKind::ALL.len(), |run| run.kind as usize)
 }
 
 /// The glyph and style role of each outcome.
 fn signs() -> impl Iterator<Item = (Glyph, StyleRole)> {
-    let kinds = Kind::ALL.into_iter().map(looks).map(|Looks { glyph, role, .. }| (glyph, role));
+    let kinds = OutcomeKind::ALL.into_iter().map(looks).map(|Looks { glyph, role, .. }| (glyph, role));
     kinds.chain([(Glyph::IsTooLong, StyleRole::Dim)])
 }
 
@@ -178,7 +178,7 @@ fn text(axis: &map::Axis, n: usize) -> String {
 fn legend(look: Look, map: &Map, columns: usize, is_list: bool) -> Vec<Line<'static>> {
     let all = map.cells.len() as u64;
     let words = || Words::new(look);
-    let kinds = Kind::ALL.into_iter().filter(|kind| map.counts.of(*kind) > 0);
+    let kinds = OutcomeKind::ALL.into_iter().filter(|kind| map.counts.of(*kind) > 0);
     let mut signs: Vec<Words> = kinds
         .map(|kind| {
             let Looks { glyph, role, .. } = looks(kind);

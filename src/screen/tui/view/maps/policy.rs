@@ -10,7 +10,7 @@ use crate::model::Scenario;
 use crate::model::number::{counted, thousands};
 use crate::search::explore::Findings;
 use crate::search::map::{KEYS, VERIFIES};
-use crate::trace::Kind;
+use crate::trace::OutcomeKind;
 use crate::tui::app::App;
 use crate::tui::maps::policy::{POLICIES, Policies, bounds, key_and_verify};
 use crate::tui::theme::{Glyph, Look, StyleRole};
@@ -81,8 +81,8 @@ fn grade(found: Option<&Option<Findings>>) -> Grade {
         None => NOT_SEARCHED,
         Some(None) => INVALID,
         Some(Some(found)) if found.forbidden > 0 => UNSAFE,
-        Some(Some(found)) if found.counts.of(Kind::Right) == 0 => USELESS,
-        Some(Some(found)) if found.counts.of(Kind::HonestUnknown) > 0 => UNKNOWN,
+        Some(Some(found)) if found.counts.of(OutcomeKind::Right) == 0 => USELESS,
+        Some(Some(found)) if found.counts.of(OutcomeKind::HonestUnknown) > 0 => UNKNOWN,
         Some(Some(_)) => SAFE,
     }
 }
@@ -178,7 +178,7 @@ fn describe(found: Option<&Option<Findings>>) -> String {
     if let Some(smallest) = &found.smallest {
         return format!("{} if {}.", smallest.kind.words(), smallest.plan.describe());
     }
-    let kinds = Kind::ALL.into_iter().filter(|kind| found.counts.of(*kind) > 0 && *kind != Kind::Right);
+    let kinds = OutcomeKind::ALL.into_iter().filter(|kind| found.counts.of(*kind) > 0 && *kind != OutcomeKind::Right);
     let others = kinds.map(|kind| format!("{} {}", thousands(found.counts.of(kind)), kind.words()));
     let counts: Vec<String> = std::iter::once(counted(found.plans(), "plan")).chain(others).collect();
     format!("no duplicate and no false success in {}.", counts.join(", "))

@@ -9,7 +9,7 @@ use crate::model::number::{counted, thousands};
 use crate::model::text::width;
 use crate::search::explore::Findings;
 use crate::search::{Bounds, Forbid};
-use crate::trace::Kind;
+use crate::trace::OutcomeKind;
 use crate::tui::app::App;
 use crate::tui::maps::search::Search;
 use crate::tui::maps::work::AnyTask;
@@ -85,8 +85,8 @@ fn answer(look: Look, search: &Search, findings: &Findings, columns: usize) -> V
         n => format!(" {} skipped: too many events.", counted(n, "run")),
     };
     // Mention false failures even if they are not forbidden.
-    let falsely = match findings.counts.of(Kind::FalseFailure) {
-        n if n > 0 && findings.forbidden > 0 && !forbidden.contains(&Forbid::Kind(Kind::FalseFailure)) => {
+    let falsely = match findings.counts.of(OutcomeKind::FalseFailure) {
+        n if n > 0 && findings.forbidden > 0 && !forbidden.contains(&Forbid::Kind(OutcomeKind::FalseFailure)) => {
             format!(" {} more end in a false failure.", thousands(n))
         }
         _ => String::new(),
@@ -108,7 +108,7 @@ fn progress_bar(look: Look, (done, of): (usize, usize), label: &str, columns: us
 fn shares(look: Look, found: &Findings, columns: usize) -> Vec<Line<'static>> {
     let plans = found.plans();
     let room = columns.saturating_sub(NAMES + FIGURES + 1);
-    let line = |(kind, count): (Kind, u64)| {
+    let line = |(kind, count): (OutcomeKind, u64)| {
         let Looks { glyph, role, .. } = looks(kind);
         // Give every outcome at least one cell.
         let cells = usize::try_from(count * room as u64 / plans).unwrap_or(room).max(1);
@@ -123,8 +123,8 @@ fn shares(look: Look, found: &Findings, columns: usize) -> Vec<Line<'static>> {
 }
 
 /// The outcomes that occurred, with their counts.
-fn counts(found: &Findings) -> impl Iterator<Item = (Kind, u64)> {
-    Kind::ALL.into_iter().map(|kind| (kind, found.counts.of(kind))).filter(|(_, count)| *count > 0)
+fn counts(found: &Findings) -> impl Iterator<Item = (OutcomeKind, u64)> {
+    OutcomeKind::ALL.into_iter().map(|kind| (kind, found.counts.of(kind))).filter(|(_, count)| *count > 0)
 }
 
 /// Describes the counterexample, or the limits of finding none.

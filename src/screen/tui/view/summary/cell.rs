@@ -3,7 +3,7 @@
 use ratatui::Frame;
 use ratatui::layout::Rect;
 
-use crate::trace::{Kind, Report};
+use crate::trace::{OutcomeKind, Report};
 use crate::tui::app::App;
 use crate::tui::grid::Cell;
 use crate::tui::theme::StyleRole;
@@ -41,7 +41,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, mut area: Rect, app: &App, cell: Cell)
     let counted = scenario.task.effect().counted_each(&counts);
     let mut ledger = vec![format!("{glyph} {counted}"), format!("{glyph}{counted}"), format!("{glyph} {number}")];
     let has_verdict_row = area.height >= 3 && area.height % 2 == 1;
-    if kind != Kind::Right && !has_verdict_row {
+    if kind != OutcomeKind::Right && !has_verdict_row {
         ledger.splice(..0, [outcome.word, outcome.short].map(|word| format!("{glyph} {counted}: {word}")));
     }
     let describe = |report: &Option<Report>| report.map_or_else(|| "nothing".to_owned(), |report| report.to_string());
@@ -52,7 +52,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, mut area: Rect, app: &App, cell: Cell)
 
     area = lower(area, usize::from(area.height.saturating_sub(2) / 2));
     if has_verdict_row {
-        let verdict = if kind == Kind::Right { "exactly once" } else { outcome.word };
+        let verdict = if kind == OutcomeKind::Right { "exactly once" } else { outcome.word };
         centered(frame, area, &best_fit(look, &[verdict, outcome.short], columns), style(StyleRole::Dim));
         area = lower(area, 1);
     }

@@ -5,7 +5,7 @@ use ratatui::text::Line;
 use crate::model::strategy::KeyPolicy;
 use crate::search::explore::Counts;
 use crate::sim::details::{key_reuse, sources};
-use crate::trace::Kind;
+use crate::trace::OutcomeKind;
 use crate::tui::app::App;
 use crate::tui::grid::{Cell, Grid};
 use crate::tui::lesson::LessonState;
@@ -50,7 +50,7 @@ pub(super) fn text(app: &App, columns: usize, screen_rows: u16) -> TextBlock {
 /// Names the intent key as the fix, if the table shows that it is one.
 fn fix(app: &App, columns: usize) -> Option<Line<'static>> {
     let grid = app.grid();
-    let is_right = |cell| grid.outcome(cell).is_some_and(|(_, kind)| kind == Kind::Right);
+    let is_right = |cell| grid.outcome(cell).is_some_and(|(_, kind)| kind == OutcomeKind::Right);
     if grid.cells().all(is_right) {
         return None;
     }
@@ -106,11 +106,12 @@ fn totals(app: &App, columns: usize) -> Vec<Line<'static>> {
         duplicates += usize::from(tally.by_task.iter().any(|charges| *charges > 1));
     }
     let role = if duplicates > 0 { StyleRole::Bad } else { StyleRole::Title };
-    let quiet = counts.of(Kind::QuietDuplicate);
+    let quiet = counts.of(OutcomeKind::QuietDuplicate);
     let totals = format!("Duplicates: {duplicates} of {} runs. Reported as completed: {quiet}", counts.all());
-    let others = [Kind::FalseSuccess, Kind::FalseFailure, Kind::HonestFailure, Kind::HonestUnknown];
+    let others =
+        [OutcomeKind::FalseSuccess, OutcomeKind::FalseFailure, OutcomeKind::HonestFailure, OutcomeKind::HonestUnknown];
     let others = others.into_iter().filter(|kind| counts.of(*kind) > 0).map(|kind| {
-        let plural = if kind == Kind::FalseSuccess { "es" } else { "s" };
+        let plural = if kind == OutcomeKind::FalseSuccess { "es" } else { "s" };
         told(look, kind, format!("{kind}{plural} {}", counts.of(kind)))
     });
     [wrapped(look, role, &totals, columns), flow(look, others.collect(), columns)].concat()
