@@ -2,7 +2,9 @@
 
 pub mod advise;
 pub mod challenge;
+mod challenge_progress;
 pub mod commands;
+mod deprecated;
 pub mod evidence;
 mod examples;
 pub mod export;
@@ -10,7 +12,6 @@ mod help;
 pub mod import;
 pub mod input;
 pub mod interrupt;
-mod kept;
 pub mod lab;
 mod lab_screen;
 mod out;
@@ -20,7 +21,9 @@ mod parse;
 mod probe;
 mod program;
 pub mod progress;
+mod quick_save;
 pub mod quiz;
+mod quiz_results;
 pub mod room;
 pub mod screen;
 mod terminal;

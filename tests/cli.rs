@@ -402,7 +402,7 @@ fn an_invalid_file_gets_a_one_line_error() {
     for (name, content, message) in [
         ("empty.json", b"".to_vec(), "found nothing, allowed: a JSON value (line 1, column 1)"),
         ("bytes.json", b"{\"a\": \"\xff\"}".to_vec(), "found invalid UTF-8, allowed: text in UTF-8 (line 1, column 8)"),
-        ("large.json", vec![b' '; (1 << 20) + 1], "found a file of more than 1 MiB, allowed: at most that"),
+        ("large.json", vec![b' '; (1 << 20) + 1], "the file is larger than the limit of 1 MiB"),
         (
             "keyless.json",
             br#"{"strategy": {"verify": "none"}, "fault": "none"}"#.to_vec(),
@@ -769,7 +769,7 @@ fn lesson_check_reports_all_errors() {
     let extra = file("lesson", "extra.json", all_extra);
     let (status, _, err) = run([OsStr::new("--short"), OsStr::new("--lesson"), extra.as_os_str()]);
     assert_eq!(status, 2);
-    assert!(err.contains("chapters: found only extra ones, allowed: with --short"), "{err}");
+    assert!(err.contains("--short leaves nothing to show"), "{err}");
 
     let broken = file(
         "lesson",
@@ -830,7 +830,10 @@ fn the_kind_of_file_is_detected() {
     for (command, wanted) in [(&[][..], "a scenario"), (&["run", "--open"], "the record of a run")] {
         let (status, _, err) = run(command.iter().map(OsStr::new).chain([result.as_os_str()]));
         assert_eq!((status, err.lines().count()), (2, 1));
-        assert!(err.contains(&format!(": found the result of a run, allowed: {wanted} (its `scenario`, ")), "{err}");
+        assert!(
+            err.contains(&format!(": found the result of a run, allowed: {wanted} (save its `scenario` ")),
+            "{err}"
+        );
     }
     // A byte order mark, as some editors write it, changes nothing.
     for path in [&record, &lesson, &challenge] {
@@ -844,7 +847,7 @@ fn the_kind_of_file_is_detected() {
         assert!(status == 2 && err.contains(&format!("{name}: unknown field")), "{err}");
     }
     let (status, _, err) = run([scenario.as_os_str(), OsStr::new("--loop")]);
-    assert_eq!((status, err.as_str()), (2, "error: --loop: allowed with a lesson alone, which plays by itself\n"));
+    assert_eq!((status, err.as_str()), (2, "error: --loop only works with a lesson, not with a run\n"));
 }
 
 #[test]

@@ -77,12 +77,10 @@ fn documented_scenarios_are_valid() {
 #[test]
 fn documented_counts_are_current() {
     let cases = gallery::cases().count();
-    let contracts = Contract::names().len();
-    for (name, said) in [
-        ("docs/scenarios.md", format!("`o` lists {cases} incidents")),
-        ("docs/scenarios.md", format!("`p` goes through {contracts} contracts")),
-    ] {
-        assert!(read(name).contains(&said), "{name} should say: {said}");
+    assert!(read("docs/scenarios.md").contains(&format!("List {cases} publicly reported incidents")));
+    let contracts = read("docs/contracts.md");
+    for name in Contract::names() {
+        assert!(contracts.contains(&format!("`{name}`")), "docs/contracts.md does not list {name}");
     }
     assert_eq!(retryscope::advise::questions().len(), 10, "the README speaks of ten questions");
 }

@@ -15,7 +15,7 @@ use crate::advise::{
 use crate::model::Contract;
 use crate::model::json::quote;
 use crate::report;
-use crate::search::mend::NEVER;
+use crate::search::fix::NEVER;
 use crate::tui::keys::Action;
 
 pub const EXAMPLES: &str = "\

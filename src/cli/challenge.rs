@@ -7,7 +7,7 @@ use clap::{Args, Subcommand};
 use super::output::{Failure, print, warn};
 use super::terminal::{exporting, look, on_a_terminal, run};
 use super::values::LookOptions;
-use super::{input, kept};
+use super::{challenge_progress, input};
 use crate::challenge::{Challenge, Kind, STARTER, facts};
 use crate::model::number::counted;
 use crate::model::{Fault, Scenario, Strategy};
@@ -58,14 +58,14 @@ pub fn open(options: &ChallengeOptions) -> Result<u8, Failure> {
         None => {}
     }
     let own = read_all(&options.files)?;
-    let place = if options.no_save { None } else { kept::place() };
+    let path = if options.no_save { None } else { challenge_progress::path() };
     if options.reset {
-        kept::forget(place.as_deref())?;
+        challenge_progress::delete(path.as_deref())?;
         if !on_a_terminal() {
             return print("Challenge progress has been reset.\n").map(|()| 0);
         }
     }
-    let progress = place.as_deref().map_or(Ok(Progress::default()), kept::load)?;
+    let progress = path.as_deref().map_or(Ok(Progress::default()), challenge_progress::load)?;
     let mut challenges = Challenges::new(own, progress);
     challenges.is_kept = !options.no_save;
     if !on_a_terminal() {

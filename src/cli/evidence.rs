@@ -10,7 +10,6 @@ use super::out::Out;
 use super::output::{Failure, print, warn};
 use super::values::{CiFormat, Format, named, policy};
 use super::{input, interrupt, progress};
-use crate::model::by_name::Preset;
 use crate::model::fault::OutageResponse;
 use crate::model::{Contract, Fault, Scenario, SimDuration, Strategy, Text};
 use crate::report;
@@ -34,12 +33,10 @@ pub struct Explore {
     #[arg(value_name = "FILE", conflicts_with_all = ["strategy", "contract", "scenario", "table"])]
     pub files: Vec<PathBuf>,
     /// Retry strategy [default: verify-then-retry]
-    #[arg(long, value_name = "STRATEGY", value_parser = named::<Strategy>(), hide_possible_values = true,
-          long_help = presets_help::<Strategy>("Retry strategy [default: verify-then-retry]"))]
+    #[arg(long, value_name = "STRATEGY", value_parser = named::<Strategy>())]
     pub strategy: Option<Strategy>,
     /// Service contract [default: keyed]
-    #[arg(long, value_name = "CONTRACT", value_parser = named::<Contract>(), hide_possible_values = true,
-          long_help = presets_help::<Contract>("Service contract [default: keyed]"))]
+    #[arg(long, value_name = "CONTRACT", value_parser = named::<Contract>())]
     pub contract: Option<Contract>,
     /// Scenario file, the same as FILE
     #[arg(long, value_name = "FILE", conflicts_with_all = ["strategy", "contract"])]
@@ -113,11 +110,6 @@ impl FromStr for FaultSelector {
             (_, Err(error)) => outage().ok_or_else(|| format!("{error}, {}, all", OUTAGES.map(outage_name).join(", "))),
         }
     }
-}
-
-/// The long help of a preset option. The names would crowd `-h`.
-fn presets_help<T: Preset>(summary: &str) -> String {
-    format!("{summary}\n\nPresets: {}", T::names().join(", "))
 }
 
 fn outcomes_help() -> String {
@@ -272,13 +264,10 @@ pub struct OddsOf {
     #[arg(value_name = "FILE", conflicts_with_all = ["strategy", "contract", "scenario"])]
     pub file: Option<PathBuf>,
     /// Strategies to compare [default: the four main presets]
-    #[arg(long, value_name = "STRATEGY", value_delimiter = ',', value_parser = named::<Strategy>(),
-          hide_possible_values = true,
-          long_help = presets_help::<Strategy>("Strategies to compare, comma-separated [default: the first four]"))]
+    #[arg(long, value_name = "STRATEGY", value_delimiter = ',', value_parser = named::<Strategy>())]
     pub strategy: Vec<Strategy>,
     /// Service contract [default: keyed]
-    #[arg(long, value_name = "CONTRACT", value_parser = named::<Contract>(), hide_possible_values = true,
-          long_help = presets_help::<Contract>("Service contract [default: keyed]"))]
+    #[arg(long, value_name = "CONTRACT", value_parser = named::<Contract>())]
     pub contract: Option<Contract>,
     /// Scenario file, the same as FILE
     #[arg(long, value_name = "FILE", conflicts_with_all = ["strategy", "contract"])]

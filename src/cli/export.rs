@@ -1,21 +1,19 @@
-//! `export`: a run, all sixteen or the lesson, for the world outside of the terminal.
+//! `retryscope export`: saves a run, the 16-run summary or a lesson as a page, an image or data.
 
-use std::io::ErrorKind;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::str::FromStr;
 
-use clap::{Args, ValueEnum};
+use clap::{Arg, ArgAction, Args, ValueEnum};
 
+#[expect(deprecated, reason = "keeps the released paths")]
+pub use super::deprecated::{keep, keep_advice, keep_scenario};
 use super::out::Out;
 use super::output::{Failure, print};
 use super::values::Which;
 use super::{input, progress};
-use crate::advise::Advice;
 use crate::export::screen::Screen;
-use crate::export::{cast, file_stem, mermaid, otlp, page, perfetto, svg, table};
-use crate::lab::save;
-use crate::model::{Scenario, Time, gallery};
-use crate::report;
+use crate::export::{cast, mermaid, otlp, page, perfetto, svg, table};
+use crate::model::{Time, gallery};
 use crate::sim::simulate;
 use crate::trace::Trace;
 use crate::tui::picture::Picture;
@@ -28,63 +26,73 @@ Examples:
   retryscope export --matrix --format html --out runs.html
   retryscope export --lesson --format html --out lesson.html
   retryscope export --case 7 --at 00:37 --format svg > case-7.svg
+  retryscope export --format svg --animate > late-commit.svg
   retryscope export mine.json --format otlp > trace.json
 
-docs/export.md says what each format is and what opens it.";
+docs/export.md describes the formats and the programs that open them.";
 
 const SIZE_MAX: (u16, u16) = (400, 150);
+const SIZE_DEFAULT: Size = Size(100, 30);
+
+const OUTPUT: &str = "Output";
+const IMAGES: &str = "Images and recordings";
+
+/// The ID of the `--animate` option.
+pub(super) const ANIMATE: &str = "animate";
 
 #[derive(Debug, Args)]
 pub struct Export {
     #[command(flatten)]
     pub which: Which,
-    /// One of the shipped cases, by its number (see: retryscope cases)
+    /// Export incident N of `retryscope cases`
     #[arg(long, value_name = "N", conflicts_with = "Which",
           value_parser = clap::value_parser!(u16).range(1..=gallery::FILES.len() as i64))]
     pub case: Option<u16>,
-    /// All 16 runs
+    /// Export all 16 runs
     #[arg(long, conflicts_with_all = ["Which", "case"])]
     pub matrix: bool,
-    /// The whole lesson with its questions, the built-in one or a file
+    /// Export the built-in lesson, or a lesson file
     #[arg(long, value_name = "FILE", num_args = 0..=1, conflicts_with_all = ["Which", "case", "matrix"])]
     pub lesson: Option<Option<PathBuf>>,
-    /// What to make
-    #[arg(long, value_name = "FORMAT")]
+    /// Output format
+    #[arg(long, value_name = "FORMAT", help_heading = OUTPUT)]
     pub format: Format,
-    /// Write to a new file, instead of standard output
-    #[arg(long, value_name = "FILE")]
+    /// Write to a new file instead of standard output
+    #[arg(long, value_name = "FILE", help_heading = OUTPUT)]
     pub out: Option<PathBuf>,
-    /// Write over the file of --out
-    #[arg(long, requires = "out")]
+    /// Overwrite the --out file
+    #[arg(long, requires = "out", help_heading = OUTPUT)]
     pub force: bool,
-    /// Where the clock of a still picture stands, such as 00:37 or 37s [default: the end]
-    #[arg(long, value_name = "TIME")]
+    /// Clock time, such as 00:37 or 37s [default: the end]
+    #[arg(long, value_name = "TIME", help_heading = IMAGES)]
     pub at: Option<Time>,
-    /// How many columns and rows a picture or a recording has [default: 100x30]
-    #[arg(long, value_name = "WxH")]
+    /// Terminal size in columns and rows [default: 100x30]
+    #[arg(long, value_name = "WxH", help_heading = IMAGES)]
     pub size: Option<Size>,
-    /// Which screen a still picture shows [default: run]
-    #[arg(long, value_name = "SCREEN")]
+    /// Screen to show [default: run]
+    #[arg(long, value_name = "SCREEN", help_heading = IMAGES)]
     pub screen: Option<Screen>,
-    /// Colours of a picture or a recording [default: svg light and dark as the reader has it; else the terminal's own]
-    #[arg(long, value_name = "THEME")]
+    /// Colour theme
+    ///
+    /// By default, an SVG follows the viewer's light or dark mode, and a recording uses the terminal's colours.
+    #[arg(long, value_name = "THEME", help_heading = IMAGES)]
     pub theme: Option<Theme>,
     /// Draw with ASCII characters only
-    #[arg(long)]
+    #[arg(long, help_heading = IMAGES)]
     pub ascii: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum Format {
-    /// One page that plays the run, and needs no network
+    /// An interactive page that works offline
     Html,
-    /// A screen as a picture
+    /// An image of a screen
     Svg,
-    /// The run as a terminal recording (asciinema)
+    /// A terminal recording (asciinema)
     Cast,
     /// A screen as plain text
     Txt,
-    /// A screen as a terminal prints it, with colours
+    /// A screen as text with ANSI colours
     Ansi,
     /// A sequence diagram
     Mermaid,
@@ -92,12 +100,10 @@ pub enum Format {
     Perfetto,
     /// OpenTelemetry spans as JSON
     Otlp,
-    /// The events, a row each
+    /// One row per event
     Csv,
-    /// The events, a JSON object a line
+    /// One JSON object per event
     Jsonl,
-    /// The run as a looping SVG animation
-    AnimatedSvg,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -107,63 +113,96 @@ impl FromStr for Size {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Self, String> {
-        let size = text.split_once('x').and_then(|(columns, rows)| Some((columns.parse().ok()?, rows.parse().ok()?)));
-        let fits = |&(columns, rows): &(u16, u16)| {
-            (SIZE_MIN.0..=SIZE_MAX.0).contains(&columns) && (SIZE_MIN.1..=SIZE_MAX.1).contains(&rows)
-        };
-        let (w, h) = SIZE_MIN;
-        let (most_w, most_h) = SIZE_MAX;
-        let allowed = || format!("allowed: columns x rows from {w}x{h} to {most_w}x{most_h}, such as 100x30");
-        size.filter(fits).map(|(columns, rows)| Self(columns, rows)).ok_or_else(allowed)
+        if let Some((columns, rows)) = text.split_once('x')
+            && let (Ok(columns), Ok(rows)) = (columns.parse(), rows.parse())
+            && (SIZE_MIN.0..=SIZE_MAX.0).contains(&columns)
+            && (SIZE_MIN.1..=SIZE_MAX.1).contains(&rows)
+        {
+            return Ok(Self(columns, rows));
+        }
+        let [min, max] = [SIZE_MIN, SIZE_MAX].map(|(columns, rows)| format!("{columns}x{rows}"));
+        Err(format!("allowed: columns x rows from {min} to {max}, such as 100x30"))
     }
 }
 
 impl Format {
-    const fn is_still(self) -> bool {
-        matches!(self, Self::Svg | Self::Txt | Self::Ansi)
+    fn name(self) -> String {
+        self.to_possible_value().map_or_else(String::new, |value| value.get_name().to_owned())
     }
 }
 
-impl Export {
-    /// Refuses options that would change nothing.
-    fn check(&self) -> Result<(), String> {
-        let still = self.format.is_still();
-        let moves = matches!(self.format, Format::Cast | Format::AnimatedSvg);
-        let drawn = still || moves;
-        for (option, given, fits, allowed) in [
-            ("--at", self.at.is_some(), still, "svg, txt, ansi"),
-            ("--screen", self.screen.is_some(), still, "svg, txt, ansi"),
-            ("--size", self.size.is_some(), drawn, "svg, txt, ansi, cast, animated-svg"),
-            ("--theme", self.theme.is_some(), drawn && self.format != Format::Txt, "svg, ansi, cast, animated-svg"),
-            ("--ascii", self.ascii, drawn || self.format == Format::Html, "html, svg, txt, ansi, cast, animated-svg"),
-            ("--lesson", true, self.lesson.is_none() || self.format == Format::Html, "html"),
-            ("--matrix", true, !self.matrix || still || self.format == Format::Html, "html, svg, txt, ansi"),
-        ] {
-            if given && !fits {
-                let name =
-                    self.format.to_possible_value().map_or_else(String::new, |value| value.get_name().to_owned());
-                return Err(format!("found {option} with --format {name}, allowed: with {allowed}"));
+/// `--animate`. It is not a field of [`Export`], because that would break programs that construct the struct.
+pub(super) fn animate_option() -> Arg {
+    Arg::new(ANIMATE)
+        .long(ANIMATE)
+        .help("Make the SVG play the run in a loop")
+        .help_heading(IMAGES)
+        .action(ArgAction::SetTrue)
+        .conflicts_with_all(["at", "screen", "matrix"])
+}
+
+/// Writes the export to `--out` or standard output.
+pub fn export(options: &Export) -> Result<(), Failure> {
+    ExportJob { options, animate: false }.write()
+}
+
+pub(super) struct ExportJob<'a> {
+    pub(super) options: &'a Export,
+    pub(super) animate: bool,
+}
+
+impl ExportJob<'_> {
+    pub(super) fn write(&self) -> Result<(), Failure> {
+        self.validate()?;
+        progress::share(None)?;
+        let content = self.render()?;
+        let Some(file) = &self.options.out else { return print(&content) };
+        Out::open(file, self.options.force)?.write(&content)?;
+        print(&format!("Written to {}\n", input::shown(file)))
+    }
+
+    /// Refuses options that have no effect in the chosen format.
+    fn validate(&self) -> Result<(), String> {
+        use Format::{Ansi, Cast, Html, Svg, Txt};
+        let options = self.options;
+        let rules: [(&str, bool, &[Format]); 8] = [
+            ("--at", options.at.is_some(), &[Svg, Txt, Ansi]),
+            ("--screen", options.screen.is_some(), &[Svg, Txt, Ansi]),
+            ("--size", options.size.is_some(), &[Svg, Txt, Ansi, Cast]),
+            ("--theme", options.theme.is_some(), &[Svg, Ansi, Cast]),
+            ("--ascii", options.ascii, &[Html, Svg, Txt, Ansi, Cast]),
+            ("--animate", self.animate, &[Svg]),
+            ("--lesson", options.lesson.is_some(), &[Html]),
+            ("--matrix", options.matrix, &[Html, Svg, Txt, Ansi]),
+        ];
+        for (option, is_given, formats) in rules {
+            if is_given && !formats.contains(&options.format) {
+                let allowed = formats.iter().map(|format| format.name()).collect::<Vec<_>>().join(", ");
+                return Err(format!("found {option} with --format {}, allowed: with {allowed}", options.format.name()));
             }
         }
         Ok(())
     }
 
-    fn run(&self) -> Result<Trace, String> {
-        let case = self.case.and_then(|n| gallery::cases().nth(usize::from(n) - 1));
-        case.map_or_else(|| self.which.run(), |(_, case)| simulate(&case).map_err(|error| error.to_string()))
+    fn selected_run(&self) -> Result<Trace, String> {
+        match self.options.case.and_then(|number| gallery::cases().nth(usize::from(number) - 1)) {
+            Some((_, case)) => simulate(&case).map_err(|error| error.to_string()),
+            None => self.options.which.run(),
+        }
     }
 
-    fn made(&self) -> Result<String, Failure> {
-        if let Some(file) = &self.lesson {
-            return Ok(page::lesson(&input::lesson_state(file.as_deref(), false)?, self.ascii)?);
+    fn render(&self) -> Result<String, Failure> {
+        let options = self.options;
+        if let Some(file) = &options.lesson {
+            return Ok(page::lesson(&input::lesson_state(file.as_deref(), false)?, options.ascii)?);
         }
-        if self.matrix && self.format == Format::Html {
-            return Ok(page::matrix(self.ascii)?);
+        if options.matrix && options.format == Format::Html {
+            return Ok(page::matrix(options.ascii)?);
         }
-        let run = self.run()?;
-        Ok(match self.format {
-            Format::Html => page::run(&run, self.ascii)?,
-            Format::Svg | Format::Txt | Format::Ansi | Format::Cast | Format::AnimatedSvg => self.drawn(run)?,
+        let run = self.selected_run()?;
+        Ok(match options.format {
+            Format::Html => page::run(&run, options.ascii)?,
+            Format::Svg | Format::Txt | Format::Ansi | Format::Cast => self.render_screen(run)?,
             Format::Mermaid => mermaid::diagram(&run),
             Format::Perfetto => perfetto::trace(&run),
             Format::Otlp => otlp::trace(&run),
@@ -172,76 +211,24 @@ impl Export {
         })
     }
 
-    fn drawn(&self, run: Trace) -> Result<String, String> {
-        let look = Look { theme: self.theme.unwrap_or_default(), ascii: self.ascii, ..Look::default() };
-        let Size(columns, rows) = self.size.unwrap_or(Size(100, 30));
-        let screen = self.screen.unwrap_or(if self.matrix { Screen::Summary } else { Screen::Run });
-        let title = run.title();
-        let at = if self.format == Format::Cast { Some(Time::ZERO) } else { self.at };
-        let mut app = screen.open(run, at, look);
+    fn render_screen(&self, run: Trace) -> Result<String, String> {
+        let options = self.options;
+        let look = Look { theme: options.theme.unwrap_or_default(), ascii: options.ascii, ..Look::default() };
+        let Size(columns, rows) = options.size.unwrap_or(SIZE_DEFAULT);
         let size = (columns, rows);
-        // A map has as many cells as the picture has room for.
+        let screen = options.screen.unwrap_or(if options.matrix { Screen::Summary } else { Screen::Run });
+        let title = run.title();
+        let at = if options.format == Format::Cast { Some(Time::ZERO) } else { options.at };
+        let mut app = screen.open(run, at, look);
+        // The resolution of a map depends on the screen size.
         app.resized(size.into());
         app.settle();
-        Ok(match self.format {
-            Format::Svg => svg::picture(&mut app, size, self.theme, &title),
+        Ok(match options.format {
+            Format::Svg if self.animate => svg::animation(&mut app, size, options.theme, &title)?,
+            Format::Svg => svg::picture(&mut app, size, options.theme, &title),
             Format::Ansi => Picture::of(&app, size).ansi(),
-            Format::AnimatedSvg => svg::animation(&mut app, size, self.theme, &title)?,
             Format::Cast => cast::cast(&mut app, size, &title)?,
             _ => Picture::of(&app, size).text(),
         })
-    }
-}
-
-pub fn export(asked: &Export) -> Result<(), Failure> {
-    asked.check()?;
-    progress::share(None)?;
-    let made = asked.made()?;
-    let Some(file) = &asked.out else { return print(&made) };
-    Out::open(file, asked.force)?.write(&made)?;
-    print(&format!("Written to {}\n", input::shown(file)))
-}
-
-const NAMES_MAX: u32 = 100;
-
-/// Writes a run as a page into the directory that the program was started in, under a name that is not taken. Gives the
-/// sentence that says where it is.
-pub fn keep(run: &Trace, ascii: bool) -> Result<String, String> {
-    let page = page::run(run, ascii).map_err(|problem| format!("This run is not exported: {problem}."))?;
-    let place = write_new(&file_stem(run.scenario()), "html", &page);
-    place.map(|place| format!("This run is now a page that any browser plays: {place}")).map_err(not("exported"))
-}
-
-/// The same for a scenario, as a file to open, check and change further.
-pub fn keep_scenario(scenario: &Scenario) -> Result<String, String> {
-    let place = write_new(&file_stem(scenario), "json", &report::json::pretty(scenario));
-    place.map(|place| format!("Saved as a scenario: {place}")).map_err(not("saved"))
-}
-
-/// Saves what is advised: a checklist, and the scenario as it should be beside it.
-pub fn keep_advice(advice: &Advice) -> Result<String, String> {
-    let name = write_new("retries", "json", &report::json::pretty(&advice.recommended())).map_err(not("saved"))?;
-    let name = name.split(' ').next().unwrap_or("retries.json");
-    let checklist = report::advise::markdown(advice, name);
-    let place = write_new("retries", "md", &checklist);
-    place.map(|place| format!("Saved {name} and {place}.")).map_err(not("saved"))
-}
-
-fn not(done: &str) -> impl Fn(String) -> String {
-    move |problem| format!("This run is not {done}: {problem}.")
-}
-
-/// Writes a new file, under a name that is not taken: where it is, or why it is nowhere.
-fn write_new(stem: &str, ending: &str, content: &str) -> Result<String, String> {
-    let name = format!("{stem}.{ending}");
-    match save::numbered(Path::new(&name), 1..=NAMES_MAX, content) {
-        Ok((path, _)) => {
-            let folder = std::env::current_dir().unwrap_or_else(|_| PathBuf::from("."));
-            Ok(format!("{} in {}", path.display(), input::shown(&folder)))
-        }
-        Err(error) if error.kind() == ErrorKind::AlreadyExists => {
-            Err(format!("{NAMES_MAX} files named {stem} are there already"))
-        }
-        Err(error) => Err(format!("{name} cannot be written: {}", save::reason(&error))),
     }
 }

@@ -1,8 +1,9 @@
-//! The top-level help page, which groups the subcommands by purpose.
+//! The help layout: subcommands grouped by purpose, and one line per option in `-h`.
 
 use std::fmt::Write as _;
 
-use clap::{Command, CommandFactory};
+use clap::builder::{PossibleValue, StyledStr};
+use clap::{Arg, Command, CommandFactory};
 
 use super::examples;
 
@@ -11,6 +12,11 @@ const ABOUT: &str = "See how retries cause duplicates, and test that idempotency
 const DESCRIPTION: &str = "An agent calls a tool, the call times out, the agent retries, and a customer is charged twice. \
 Without a command, retryscope opens an interactive walkthrough of that problem and its fix. Without a terminal, it \
 prints the summary.";
+
+const COLUMNS_MAX: usize = 110;
+
+/// The most characters of description and possible values that fit on an option's line in `-h`.
+const SHORT_HELP_MAX: usize = 32;
 
 const GROUPS: [(&str, &[&str]); 5] = [
     ("Learn", &["summary", "run", "cases", "challenge", "quiz", "notes"]),
@@ -22,7 +28,7 @@ const GROUPS: [(&str, &[&str]); 5] = [
 
 /// The parser for `T`, with the program's name, description and help layout.
 pub(super) fn command<T: CommandFactory>() -> Command {
-    let command = T::command();
+    let command = with_short_help(T::command());
     let template = template(&command);
     command
         .name("retryscope")
@@ -33,30 +39,80 @@ pub(super) fn command<T: CommandFactory>() -> Command {
         .help_template(template)
         .args_conflicts_with_subcommands(true)
         .disable_help_subcommand(true)
-        .max_term_width(110)
+        .max_term_width(COLUMNS_MAX)
+}
+
+fn with_short_help(command: Command) -> Command {
+    command.mut_args(move_values_to_long_help).mut_subcommands(with_short_help)
+}
+
+/// Moves a long list of possible values from `-h` to `--help`.
+fn move_values_to_long_help(arg: Arg) -> Arg {
+    if !arg.get_action().takes_values() {
+        return arg;
+    }
+    let values = arg.get_possible_values();
+    let names = values.iter().map(PossibleValue::get_name).collect::<Vec<_>>().join(", ");
+    let description = arg.get_help().map(ToString::to_string).unwrap_or_default();
+    if values.is_empty() || description.len() + names.len() <= SHORT_HELP_MAX {
+        return arg;
+    }
+    let mut text = arg.get_long_help().map_or(description, ToString::to_string);
+    text.push_str("\n\nPossible values:");
+    if values.iter().all(|value| value.get_help().is_some()) {
+        for value in &values {
+            _ = write!(text, "\n- {}: {}", value.get_name(), value.get_help().unwrap_or_default());
+        }
+    } else {
+        _ = write!(text, " {names}");
+    }
+    arg.hide_possible_values(true).long_help(text)
 }
 
 /// clap has one heading for all subcommands, so the groups are written into the template.
 fn template(command: &Command) -> String {
     let header = command.get_styles().get_header();
-    let literal = command.get_styles().get_literal();
     let mut text = "{about-with-newline}\n{usage-heading} {usage}\n".to_owned();
-    for (heading, names) in GROUPS {
-        _ = writeln!(text, "\n{header}{heading}:{header:#}");
-        for subcommand in names.iter().filter_map(|name| command.find_subcommand(name)) {
-            let about = subcommand.get_about().unwrap_or_default();
-            _ = writeln!(text, "  {literal}{:<11}{literal:#}  {about}", subcommand.get_name());
+    let list = subcommand_list(command);
+    for (plain, styled) in list.to_string().lines().zip(list.ansi().to_string().lines()) {
+        if let Some((heading, _)) = GROUPS.iter().find(|(_, names)| plain.starts_with(&format!("  {} ", names[0]))) {
+            _ = writeln!(text, "\n{header}{heading}:{header:#}");
         }
+        _ = writeln!(text, "{styled}");
     }
     _ = writeln!(text, "\n{header}Arguments:{header:#}\n{{positionals}}");
     _ = write!(text, "\n{header}Walkthrough options:{header:#}\n{{options}}{{after-help}}");
     text
 }
 
+/// The subcommands in the order of [`GROUPS`], aligned and wrapped by clap.
+fn subcommand_list(command: &Command) -> StyledStr {
+    let names = GROUPS.iter().flat_map(|(_, names)| *names);
+    let entries = names.filter_map(|name| {
+        let about = command.find_subcommand(name)?.get_about()?;
+        Some(Command::new(name).about(about.clone()))
+    });
+    Command::new("retryscope")
+        .subcommands(entries)
+        .disable_help_subcommand(true)
+        .max_term_width(COLUMNS_MAX)
+        .help_template("{subcommands}")
+        .render_help()
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
     use crate::cli::program;
+
+    #[test]
+    fn short_help_has_one_line_per_option() {
+        for subcommand in program::command().get_subcommands() {
+            let help = subcommand.clone().term_width(100).after_help(None).render_help().to_string();
+            let continuation = help.lines().find(|line| line.starts_with(&" ".repeat(10)));
+            assert_eq!(continuation, None, "{}", subcommand.get_name());
+        }
+    }
 
     #[test]
     fn every_subcommand_is_in_exactly_one_group() {

@@ -1,4 +1,4 @@
-//! Files from outside, read with a limit; what is wrong with one is said in a sentence.
+//! Reads input files up to a size limit, detects their kind, and formats their errors.
 
 use std::borrow::Cow;
 use std::fmt;
@@ -22,7 +22,7 @@ use crate::trace::Trace;
 use crate::trace::record::Reader;
 use crate::tui::lesson::LessonState;
 
-/// What files there are that can be opened.
+/// The kinds of file that the program can be given.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, IntoStaticStr)]
 pub enum Kind {
     #[strum(serialize = "a scenario")]
@@ -33,36 +33,36 @@ pub enum Kind {
     Lesson,
     #[strum(serialize = "a challenge")]
     Challenge,
-    /// What [`import`](crate::import) reads.
+    /// A trace or log for [`import`](crate::import).
     #[strum(serialize = "a trace")]
     Trace,
-    /// Printed for programs, with the scenario in it. What a lab saw is more than that.
+    /// The output of `run --format json`. It cannot be opened, but the scenario in it can.
     #[strum(serialize = "the result of a run")]
     Result,
 }
 
-/// What a file is. What cannot be read is a scenario: whoever reads that says what is wrong.
+/// Detects a file's kind. The fallback is a scenario, whose reader reports any error.
 pub fn kind(file: &Path) -> Kind {
     kinds(file).first().copied().unwrap_or(Kind::Scenario)
 }
 
-/// What a file may be. Nothing is taken from a pipe, which can be read once.
+/// The possible kinds of a file. A pipe is not inspected, because it can only be read once.
 fn kinds(file: &Path) -> Vec<Kind> {
     let from = if file.is_file() { opened(file).ok() } else { None };
     from.map_or_else(Vec::new, |(from, _)| kinds_of(from.take(BYTES_MAX as u64)))
 }
 
-/// The same by names that each of a kind has.
+/// The possible kinds, judged by the top-level field names.
 pub(super) fn kinds_of(from: impl Read) -> Vec<Kind> {
     let mut names = Names::default();
-    // Of what breaks off, as a long file does here, the first names tell enough.
+    // A long file is truncated here, but its first fields are enough.
     _ = serde_json::Deserializer::from_reader(from).deserialize_map(&mut names);
-    if ["scenario", "verdict"].iter().all(|of_it| names.0.iter().any(|name| name == of_it)) {
+    if ["scenario", "verdict"].iter().all(|field| names.0.iter().any(|name| name == field)) {
         return vec![Kind::Result];
     }
     let kind = |name: &String| {
         Some(match name.as_str() {
-            // Whatever else stands beside these is wrong there.
+            // Any unexpected field beside these is an error in a scenario.
             "strategy" | "fault" => Kind::Scenario,
             "run" => Kind::Record,
             "chapters" => Kind::Lesson,
@@ -74,7 +74,7 @@ pub(super) fn kinds_of(from: impl Read) -> Vec<Kind> {
     names.0.iter().filter_map(kind).collect()
 }
 
-/// The names in an object, as far as it was read.
+/// The field names of a JSON object, as far as it could be read.
 #[derive(Default)]
 struct Names(Vec<String>);
 
@@ -96,8 +96,8 @@ impl<'de> Visitor<'de> for &mut Names {
 
 pub fn scenario(file: &Path) -> Result<Scenario, String> {
     Scenario::from_json(&text(file)?).map_err(|errors| {
-        // What is missing, misplaced or in a list, the schema knows; the types know only its name.
-        let told = |mut error: json::Error| {
+        // Add the allowed values, or a misplaced field's correct position, from the schema.
+        let explain = |mut error: json::Error| {
             if let Some(allowed) = fields::allowed(&error.path) {
                 if error.is_missing() {
                     error.message = format!("{}, allowed: {allowed}", error.message);
@@ -111,7 +111,7 @@ pub fn scenario(file: &Path) -> Result<Scenario, String> {
             }
             error
         };
-        in_a(Kind::Scenario, file, errors.into_iter().map(told).collect::<Vec<_>>().into())
+        in_a(Kind::Scenario, file, errors.into_iter().map(explain).collect::<Vec<_>>().into())
     })
 }
 
@@ -125,7 +125,7 @@ pub fn record(file: &Path) -> Result<Trace, String> {
     record_from(file, from)
 }
 
-/// Reads the record of a run that has been opened; `file` is its name.
+/// Reads a recorded run from `lines`. `file` names it in errors.
 pub fn record_from(file: &Path, mut lines: impl BufRead) -> Result<Trace, String> {
     let named = |problem: &dyn std::fmt::Display| format!("{}: {problem}", shown(file));
     let mut reader = Reader::default();
@@ -137,16 +137,16 @@ pub fn record_from(file: &Path, mut lines: impl BufRead) -> Result<Trace, String
             return reader.finish().map_err(|errors| in_a(Kind::Record, file, errors));
         }
         let is_whole = line.ends_with(b"\n");
-        // Of the last line, the last character may be torn as well.
+        // An interrupted write may end in the middle of a character.
         let text =
             if is_whole { str::from_utf8(&line).ok().map(Cow::from) } else { Some(String::from_utf8_lossy(&line)) };
-        let text = text.ok_or_else(|| named(&"found bytes that are no text, allowed: text in UTF-8"))?;
+        let text = text.ok_or_else(|| named(&"found invalid UTF-8, allowed: UTF-8 text"))?;
         let taken = if is_whole { reader.line(text.trim_end_matches('\n')) } else { reader.last_line(&text) };
         taken.map_err(|errors| in_a(Kind::Record, file, errors))?;
     }
 }
 
-/// Reads several files, or tells all that is wrong with any.
+/// Reads several files, and reports the errors of all of them.
 pub(super) fn all<T>(files: &[PathBuf], read: impl Fn(&Path) -> Result<T, String>) -> Result<Vec<T>, Failure> {
     let mut all = Vec::new();
     let mut problems = Vec::new();
@@ -161,12 +161,15 @@ pub fn in_file(file: &Path, errors: json::Errors) -> String {
     lines.join("\n")
 }
 
-/// What is wrong with a file that is to be of a kind; where it is of another, that alone.
+/// Formats a file's errors. If the file is of another kind than `wanted`, reports only that.
 pub fn in_a(wanted: Kind, file: &Path, errors: json::Errors) -> String {
     let kinds = kinds(file);
-    let Some(found) = kinds.first().filter(|_| !kinds.contains(&wanted)) else { return in_file(file, errors) };
+    let found = match kinds.first() {
+        Some(found) if !kinds.contains(&wanted) => found,
+        _ => return in_file(file, errors),
+    };
     let hint = match found {
-        Kind::Result => "its `scenario`, in a file of its own, can be opened".to_owned(),
+        Kind::Result => "save its `scenario` field as a file to open it".to_owned(),
         _ => format!("retryscope {} opens it", shown(file)),
     };
     let [found, wanted] = [*found, wanted].map(<&str>::from);
@@ -183,30 +186,30 @@ pub fn challenge(file: &Path) -> Result<Challenge, String> {
 
 pub fn text(file: &Path) -> Result<String, String> {
     let named = |problem: String| format!("{}: {problem}", shown(file));
-    // As much as is allowed and one byte more, whatever the length that the file claims to have.
+    // Read one byte past the limit instead of trusting the file's reported length.
     let mut bytes = Vec::new();
     let read = opened(file).and_then(|(from, _)| from.take(BYTES_MAX as u64 + 1).read_to_end(&mut bytes));
     read.map_err(|error| named(reason(&error, "file", "read it")))?;
     if bytes.len() > BYTES_MAX {
-        return Err(named(format!("found a file of more than {} MiB, allowed: at most that", BYTES_MAX >> 20)));
+        return Err(named(format!("the file is larger than the limit of {} MiB", BYTES_MAX >> 20)));
     }
     json::utf8(bytes).map_err(|error| named(error.to_string()))
 }
 
-/// A lesson to be given, from a file or the built-in one; `short`: without what a talk of 15 minutes can do without.
+/// Loads a lesson file or the built-in lesson. `short` skips the optional chapters.
 pub fn lesson_state(file: Option<&Path>, short: bool) -> Result<LessonState, Failure> {
     let lesson = file.map_or_else(|| Ok(Lesson::built_in()), lesson)?;
     let lesson = if short { lesson.short() } else { lesson };
     if lesson.beats.is_empty() {
-        let problem = "chapters: found only extra ones, allowed: with --short, at least one that is not";
+        let problem = "--short leaves nothing to show, because every chapter is marked extra";
         return Err(problem.to_owned().into());
     }
     Ok(if file.is_some() { LessonState::new(lesson) } else { LessonState::with_advanced_chapters(lesson) })
 }
 
-/// What is said of a file, where there is one.
-pub(super) fn of(file: Option<&Path>, said: &str) -> String {
-    file.map_or_else(|| said.to_owned(), |file| format!("{}: {said}", shown(file)))
+/// Prefixes a message with the file name, if there is one.
+pub(super) fn of(file: Option<&Path>, message: &str) -> String {
+    file.map_or_else(|| message.to_owned(), |file| format!("{}: {message}", shown(file)))
 }
 
 /// The file's name, safe to print.
@@ -217,7 +220,7 @@ pub fn shown(file: &Path) -> Text {
     }
 }
 
-/// The file past its byte order mark, and how many bytes it has; 0 where nobody knows.
+/// Opens a file and skips its byte order mark. Also returns its size in bytes, or 0 if unknown.
 pub(super) fn opened(file: &Path) -> io::Result<(BufReader<Box<dyn Read>>, u64)> {
     let (from, bytes): (Box<dyn Read>, _) = if file.as_os_str() == "-" {
         (Box::new(io::stdin().lock()), 0)

@@ -8,17 +8,17 @@ use std::path::{Path, PathBuf};
 use crate::lab::save::{new_file, problem};
 
 /// Replaces a file atomically through a temporary file beside it. Symlinks and permissions are preserved.
-pub(super) fn write_beside(place: &Path, text: &str) -> io::Result<()> {
-    let place = fs::canonicalize(place).unwrap_or_else(|_| place.to_owned());
-    let beside = place.with_extension(format!("{}.new", std::process::id()));
-    let whole = File::create(&beside).and_then(|mut file| {
+pub(super) fn write_atomically(path: &Path, text: &str) -> io::Result<()> {
+    let path = fs::canonicalize(path).unwrap_or_else(|_| path.to_owned());
+    let temporary = path.with_extension(format!("{}.new", std::process::id()));
+    let written = File::create(&temporary).and_then(|mut file| {
         // Set the permissions before writing any content.
-        fs::metadata(&place).map_or(Ok(()), |found| file.set_permissions(found.permissions()))?;
+        fs::metadata(&path).map_or(Ok(()), |found| file.set_permissions(found.permissions()))?;
         file.write_all(text.as_bytes())
     });
-    let written = whole.and_then(|()| fs::rename(&beside, &place));
+    let written = written.and_then(|()| fs::rename(&temporary, &path));
     if written.is_err() {
-        remove_file(&beside).ok();
+        remove_file(&temporary).ok();
     }
     written
 }
@@ -59,14 +59,15 @@ impl Out {
 
     pub(super) fn write(mut self, text: &str) -> Result<(), String> {
         let is_file = self.file.metadata().is_ok_and(|found| found.is_file());
-        let written = match if is_file { write_beside(&self.path, text) } else { Err(ErrorKind::ResourceBusy.into()) } {
-            // Write in place if renaming is impossible: a pipe, a read-only directory or a bind-mounted file.
-            Err(error) if matches!(error.kind(), ErrorKind::PermissionDenied | ErrorKind::ResourceBusy) => {
-                self.remove_on_drop |= self.file.set_len(0).is_ok();
-                self.file.write_all(text.as_bytes())
-            }
-            written => written,
-        };
+        let written =
+            match if is_file { write_atomically(&self.path, text) } else { Err(ErrorKind::ResourceBusy.into()) } {
+                // Write in place if renaming is impossible: a pipe, a read-only directory or a bind-mounted file.
+                Err(error) if matches!(error.kind(), ErrorKind::PermissionDenied | ErrorKind::ResourceBusy) => {
+                    self.remove_on_drop |= self.file.set_len(0).is_ok();
+                    self.file.write_all(text.as_bytes())
+                }
+                written => written,
+            };
         self.remove_on_drop &= written.is_err();
         written.map_err(|error| problem(&self.path, &error))
     }

@@ -31,7 +31,7 @@ enum AnyCommand {
 
 /// The complete parser.
 pub(super) fn command() -> clap::Command {
-    help::command::<Arguments>()
+    help::command::<Arguments>().mut_subcommand("export", |command| command.arg(export::animate_option()))
 }
 
 /// Runs the program with the arguments of this process.
@@ -46,12 +46,12 @@ fn dispatch(matches: &ArgMatches) -> Result<u8, Failure> {
     let arguments = Arguments::from_arg_matches(matches).map_err(Failure::Usage)?;
     match arguments.command {
         None => screen::open(&arguments.screen),
-        Some(AnyCommand::Public(command)) => run(*command),
+        Some(AnyCommand::Public(command)) => run(*command, matches),
         Some(AnyCommand::Probe(args)) => probe::run(&args),
     }
 }
 
-fn run(command: Command) -> Result<u8, Failure> {
+fn run(command: Command, matches: &ArgMatches) -> Result<u8, Failure> {
     let text = match command {
         Command::Notes { look } => return screen::notes(&look),
         Command::Check { files, strict, format } => return commands::check(&files, strict, format),
@@ -64,7 +64,10 @@ fn run(command: Command) -> Result<u8, Failure> {
         Command::Odds(options) => return evidence::odds_of(&options),
         Command::Lab(options) => return lab::open(&options),
         Command::Import(options) => return import::import(&options),
-        Command::Export(options) => return export::export(&options).map(|()| 0),
+        Command::Export(options) => {
+            let animate = matches.subcommand().is_some_and(|(_, matches)| matches.get_flag(export::ANIMATE));
+            return export::ExportJob { options: &options, animate }.write().map(|()| 0);
+        }
         Command::Study { format } => evidence::study(format),
         Command::Summary { sets, file, contract, scenario, format } => {
             commands::summary(&sets, sets.around(contract, file.or(scenario).as_deref())?, format)?

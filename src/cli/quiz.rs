@@ -5,9 +5,9 @@ use std::path::{Path, PathBuf};
 
 use clap::{Args, Subcommand, ValueEnum};
 
-use super::kept::{Item, Outcome};
 use super::out::Out;
 use super::output::{Failure, print};
+use super::quiz_results::{QuestionResult, QuizResults};
 use super::terminal::{exporting, look, on_a_terminal, run};
 use super::values::LookOptions;
 use super::{input, room};
@@ -128,41 +128,38 @@ const RENAMED_TOPICS: [(&str, &str); 6] = [
     ("What to say in the end", "Reported status"),
 ];
 
-fn read(file: &Path) -> Result<Outcome, String> {
-    let check = |outcome: &Outcome| {
-        let Some(n) = outcome.items.iter().position(|item| item.right > item.answered) else { return Ok(()) };
-        let Item { right, answered, .. } = outcome.items[n];
+fn read(file: &Path) -> Result<QuizResults, String> {
+    let check = |results: &QuizResults| {
+        let Some(n) = results.items.iter().position(|item| item.right > item.answered) else { return Ok(()) };
+        let QuestionResult { right, answered, .. } = results.items[n];
         let message = format!("found {right}, allowed: at most {answered}, the number who answered");
         Err(json::Error::at_path(format!("items[{n}].right"), message).into())
     };
-    let mut outcome = json::checked(&input::text(file)?, check).map_err(|errors| input::in_file(file, errors))?;
-    for item in &mut outcome.items {
+    let mut results = json::checked(&input::text(file)?, check).map_err(|errors| input::in_file(file, errors))?;
+    for item in &mut results.items {
         if let Some((_, current)) = RENAMED_TOPICS.iter().find(|(former, _)| item.about.as_str() == *former) {
             item.about = Text::new(current);
         }
     }
-    Ok(outcome)
+    Ok(results)
 }
 
 /// The share of right answers before and after, and Hake's normalized gain (doi.org/10.1119/1.18809).
-fn comparison(before: &Outcome, after: &Outcome) -> String {
+fn comparison(before: &QuizResults, after: &QuizResults) -> String {
     let share = |right: u32, of: u32| (of > 0).then(|| f64::from(right) / f64::from(of));
     let percent = |share: Option<f64>| share.map_or("-".to_owned(), |share| format!("{:.0} %", share * 100.0));
-    let wide = before.items.iter().map(|item| width(&item.about)).max().unwrap_or(0).max(6);
-    let mut text = format!("{:wide$}  before   after\n", "");
+    let columns = before.items.iter().map(|item| width(&item.about)).max().unwrap_or(0).max(6);
+    let mut text = format!("{:columns$}  before   after\n", "");
     for item in &before.items {
         let then = after.items.iter().find(|other| other.about == item.about);
-        let was = share(item.right, before.people());
-        let is = then.and_then(|then| share(then.right, after.people()));
-        _ = writeln!(text, "{:wide$}  {:>6}  {:>6}", item.about.as_str(), percent(was), percent(is));
+        let was = share(item.right, before.participants());
+        let is = then.and_then(|then| share(then.right, after.participants()));
+        _ = writeln!(text, "{:columns$}  {:>6}  {:>6}", item.about.as_str(), percent(was), percent(is));
     }
-    let all = |outcome: &Outcome| {
-        let (right, all) = outcome.right_of();
-        share(right, all)
-    };
+    let all = |results: &QuizResults| share(results.right_answers(), results.possible_answers());
     let was = all(before);
     let is = all(after);
-    _ = writeln!(text, "{:wide$}  {:>6}  {:>6}", "Total", percent(was), percent(is));
+    _ = writeln!(text, "{:columns$}  {:>6}  {:>6}", "Total", percent(was), percent(is));
     match (was, is) {
         (Some(was), Some(is)) if was < 1.0 && is >= was => {
             let gained = (is - was) / (1.0 - was) * 100.0;

@@ -1,4 +1,4 @@
-//! Opens the terminal program, with everything that can be wrong found before the terminal is touched.
+//! Opens the TUI. All input is validated before the terminal is set up.
 
 use std::path::Path;
 
@@ -16,8 +16,7 @@ use crate::tui::keys::Action;
 use crate::tui::notes_view::{self, NotesView};
 use crate::tui::presenter::{NotesFolder, Presenter};
 
-/// Opens the terminal program: on a run where one is asked for, else on the lesson. Where there is no
-/// terminal that it could draw on, prints the summary instead.
+/// Opens the selected run, or else the lesson. Without a terminal, prints the summary instead.
 pub fn open(screen: &Screen) -> Result<u8, Failure> {
     let which = &screen.which;
     let file = which.file();
@@ -36,10 +35,10 @@ pub fn open(screen: &Screen) -> Result<u8, Failure> {
         _ => {}
     }
     if screen.room.room && (screen.asks_for_a_run() || screen.kiosk) {
-        return Err("--room: allowed with the lesson alone, on whose questions a room votes".to_owned().into());
+        return Err("--room only works with a lesson, and not with a run or --loop".to_owned().into());
     }
     if screen.kiosk && screen.asks_for_a_run() {
-        return Err("--loop: allowed with a lesson alone, which plays by itself".to_owned().into());
+        return Err("--loop only works with a lesson, not with a run".to_owned().into());
     }
     let lesson = input::lesson_state(screen.lesson(), screen.short)?;
     let mut own = None;
@@ -69,11 +68,11 @@ pub fn open(screen: &Screen) -> Result<u8, Failure> {
         let own = own.map_or_else(|| screen.sets.around(None, None), Ok)?;
         return print(&commands::summary(&screen.sets, own, SummaryFormat::Text)?).map(|()| 0);
     }
-    // Where nobody can follow, the talk goes on without.
+    // The talk still works if the notes cannot be shared.
     let runtime = exporting(app).telling(NotesFolder::of_this_user().and_then(Presenter::take).ok());
     let runtime = match file {
         Some((file, Kind::Scenario)) if file.as_os_str() != "-" => {
-            // Which file it is, whoever has just saved it knows.
+            // The user has just saved this file, so errors need not name it.
             let read = |file: &Path| Scenario::from_json(&input::text(file)?).map_err(|errors| errors.to_string());
             runtime.watching(file, read)
         }
@@ -82,7 +81,7 @@ pub fn open(screen: &Screen) -> Result<u8, Failure> {
     run(runtime)
 }
 
-/// Opens the second terminal, or prints what it would show.
+/// Opens the presenter notes, or prints them without a terminal.
 pub fn notes(options: &LookOptions) -> Result<u8, Failure> {
     let place = NotesFolder::of_this_user().map_err(|error| Failure::Screen(error.to_string()))?;
     if on_a_terminal() {

@@ -1,4 +1,4 @@
-//! The terminal as the commands that draw on it share it.
+//! Set-up shared by the commands that open the TUI.
 
 use std::cell::LazyCell;
 use std::ffi::OsString;
@@ -6,7 +6,7 @@ use std::io::{IsTerminal, stdin, stdout};
 
 use super::output::Failure;
 use super::values::LookOptions;
-use super::{export, kept, progress};
+use super::{challenge_progress, progress, quick_save, quiz_results};
 use crate::tui::advising::Advising;
 use crate::tui::app::{App, Save, Screen};
 use crate::tui::challenges::Challenges;
@@ -14,24 +14,24 @@ use crate::tui::runtime::Runtime;
 use crate::tui::theme::{Look, Theme};
 use crate::tui::{self, Program};
 
-/// The program with its save outside: to export the open run.
+/// Connects the TUI to the file system, so that it can export runs and save progress.
 pub(super) fn exporting(mut app: App) -> Runtime {
-    // Whoever begins with the challenges has brought them.
+    // The `challenge` command has already loaded its own.
     if app.screen != Screen::Challenges {
-        app.analysis.challenges = LazyCell::new(|| Challenges::new(Vec::new(), kept::progress()));
+        app.analysis.challenges = LazyCell::new(|| Challenges::new(Vec::new(), challenge_progress::load_or_default()));
     }
     Runtime::new(app, |app, save| match (save, app.edit()) {
-        (Save::Progress, _) => kept::keep(&app.challenges().progress).map(|()| String::new()),
-        (Save::Quiz, _) => kept::keep_quiz(app),
+        (Save::Progress, _) => challenge_progress::save(&app.challenges().progress).map(|()| String::new()),
+        (Save::Quiz, _) => quiz_results::save(app),
         (Save::Advice, _) => {
-            app.advising().and_then(Advising::advice_to_save).map_or(Ok(String::new()), export::keep_advice)
+            app.advising().and_then(Advising::advice_to_save).map_or(Ok(String::new()), quick_save::advice)
         }
-        (Save::Scenario, Some(edit)) => export::keep_scenario(edit.scenario()),
-        (Save::Page | Save::Scenario, _) => export::keep(app.trace(), app.look.ascii),
+        (Save::Scenario, Some(edit)) => quick_save::scenario(edit.scenario()),
+        (Save::Page | Save::Scenario, _) => quick_save::run(app.trace(), app.look.ascii),
     })
 }
 
-/// Runs a program on the terminal; gives the exit status.
+/// Runs a TUI and returns its exit status.
 pub(super) fn run(mut program: impl Program) -> Result<u8, Failure> {
     progress::share(None).map_err(Failure::Screen)?;
     tui::run(&mut program).map_err(|error| Failure::Screen(error.to_string()))
@@ -39,7 +39,7 @@ pub(super) fn run(mut program: impl Program) -> Result<u8, Failure> {
 
 pub(super) fn look(options: &LookOptions) -> Look {
     let theme = options.theme.unwrap_or(if no_color() { Theme::Mono } else { Theme::Default });
-    // The letters of the Linux console have room for 512 signs, and half of ours are not among them.
+    // Linux console fonts have at most 512 glyphs, and lack many that the TUI uses.
     Look { theme, ascii: options.ascii || term() == "linux", ..Look::default() }
 }
 

@@ -1,4 +1,4 @@
-//! SVG images of the screen: `--format svg` and `--format animated-svg`.
+//! SVG images of the screen: `--format svg`, with or without `--animate`.
 //!
 //! Text stays selectable. Each segment is stretched to the width of its cells, so columns align in any font. Without
 //! a theme, the image follows the viewer's light or dark preference.

@@ -8,7 +8,7 @@ const FAULTS = ['none', 'lost-ack', 'late-commit', 'redelivery'];
 
 /** The animation shows each fact from the right moment on, and the last frame if motion is reduced. */
 async function animation() {
-  const made = make('run-animated.svg', 'export', '--strategy', 'verify-then-retry', '--fault', 'late-commit', '--format', 'animated-svg');
+  const made = make('run-animated.svg', 'export', '--strategy', 'verify-then-retry', '--fault', 'late-commit', '--format', 'svg', '--animate');
   const page = await open(made.address);
   const visibleAt = (share) => page.evaluate((share) => {
     for (const layer of document.getAnimations()) {

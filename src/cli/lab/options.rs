@@ -49,7 +49,7 @@ pub struct LabOptions {
     fault: Option<Fault>,
     /// Run the client once per listed fault, or "all"
     #[arg(long, value_name = "FAULT,...", value_delimiter = ',', conflicts_with = "fault", requires = "client")]
-    #[arg(value_parser = PossibleValuesParser::new(faults::names().chain([ALL])), hide_possible_values = true)]
+    #[arg(value_parser = PossibleValuesParser::new(faults::names().chain([ALL])))]
     #[arg(help_heading = FAULTS)]
     faults: Vec<String>,
     /// Read the fault plan from a scenario file

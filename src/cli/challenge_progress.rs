@@ -1,0 +1,55 @@
+//! The file that records which challenges are solved.
+
+use std::fs;
+use std::io::ErrorKind;
+use std::path::{Path, PathBuf};
+
+use super::input;
+use super::out::write_atomically;
+use crate::lab::save;
+use crate::model::json;
+use crate::model::text::cause;
+use crate::report::json::pretty;
+use crate::tui::challenges::Progress;
+
+/// The file's path, or `None` if the user has no state directory.
+pub(super) fn path() -> Option<PathBuf> {
+    Some(retryscope_platform::files::state_dir()?.join("challenges.json"))
+}
+
+/// The saved progress, or none if it cannot be read.
+pub(super) fn load_or_default() -> Progress {
+    path().and_then(|path| load(&path).ok()).unwrap_or_default()
+}
+
+/// Reads the saved progress. A missing file means no progress.
+pub(super) fn load(path: &Path) -> Result<Progress, String> {
+    if path.try_exists().is_ok_and(|exists| !exists) {
+        return Ok(Progress::default());
+    }
+    json::from_str(&input::text(path)?)
+        .map_err(|errors| format!("{}; --reset deletes the file, --no-save ignores it", input::in_file(path, errors)))
+}
+
+/// Merges `progress` into the file. A file that cannot be read is not overwritten.
+pub(super) fn save(progress: &Progress) -> Result<(), String> {
+    let Some(path) = path() else { return Ok(()) };
+    let not_saved = |reason: String| format!("Progress was not saved: {reason}.");
+    let mut merged = load(&path).map_err(not_saved)?;
+    for (name, is_optimal) in progress {
+        *merged.entry(name.clone()).or_insert(false) |= is_optimal;
+    }
+    path.parent()
+        .map_or(Ok(()), fs::create_dir_all)
+        .and_then(|()| write_atomically(&path, &pretty(&merged)))
+        .map_err(|error| not_saved(save::problem(&path, &error)))
+}
+
+pub(super) fn delete(path: Option<&Path>) -> Result<(), String> {
+    match path.map_or(Ok(()), fs::remove_file) {
+        Err(error) if error.kind() != ErrorKind::NotFound => {
+            Err(format!("cannot delete the saved progress: {}", cause(&error)))
+        }
+        _ => Ok(()),
+    }
+}

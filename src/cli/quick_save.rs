@@ -1,0 +1,56 @@
+//! Files that the TUI saves into the current directory. Each function returns a status message.
+
+use std::io::ErrorKind;
+use std::path::{Path, PathBuf};
+
+use super::input;
+use crate::advise::Advice;
+use crate::export::{file_stem, page};
+use crate::lab::save;
+use crate::model::Scenario;
+use crate::report;
+use crate::trace::Trace;
+
+/// The number of numbered file names to try.
+const NAMES_MAX: u32 = 100;
+
+/// Saves a run as an HTML page.
+pub(super) fn run(run: &Trace, ascii: bool) -> Result<String, String> {
+    let not_exported = |reason| format!("This run was not exported: {reason}.");
+    let page = page::run(run, ascii).map_err(not_exported)?;
+    let path = write_new(&file_stem(run.scenario()), "html", &page).map_err(not_exported)?;
+    Ok(format!("Exported as a web page: {}", with_directory(&path)))
+}
+
+/// Saves a scenario file.
+pub(super) fn scenario(scenario: &Scenario) -> Result<String, String> {
+    let path = write_new(&file_stem(scenario), "json", &report::json::pretty(scenario))
+        .map_err(|reason| format!("This scenario was not saved: {reason}."))?;
+    Ok(format!("Saved as a scenario: {}", with_directory(&path)))
+}
+
+/// Saves the recommended scenario and a checklist that refers to it.
+pub(super) fn advice(advice: &Advice) -> Result<String, String> {
+    let not_saved = |reason| format!("The advice was not saved: {reason}.");
+    let scenario = write_new("retries", "json", &report::json::pretty(&advice.recommended())).map_err(not_saved)?;
+    let scenario = scenario.to_string_lossy();
+    let checklist = write_new("retries", "md", &report::advise::markdown(advice, &scenario)).map_err(not_saved)?;
+    Ok(format!("Saved {scenario} and {}.", with_directory(&checklist)))
+}
+
+/// Writes a file under the first unused name, and returns that name.
+fn write_new(stem: &str, extension: &str, content: &str) -> Result<PathBuf, String> {
+    let name = format!("{stem}.{extension}");
+    match save::numbered(Path::new(&name), 1..=NAMES_MAX, content) {
+        Ok((path, _)) => Ok(path),
+        Err(error) if error.kind() == ErrorKind::AlreadyExists => {
+            Err(format!("{NAMES_MAX} files named {stem} already exist"))
+        }
+        Err(error) => Err(format!("{name} cannot be written: {}", save::reason(&error))),
+    }
+}
+
+fn with_directory(name: &Path) -> String {
+    let directory = std::env::current_dir().unwrap_or_else(|_| PathBuf::from("."));
+    format!("{} in {}", name.display(), input::shown(&directory))
+}

@@ -1,0 +1,65 @@
+//! The file that `quiz --out` writes and `quiz compare` reads.
+
+use serde::{Deserialize, Serialize};
+
+use super::input;
+use super::out::write_atomically;
+use crate::lab::save;
+use crate::model::Text;
+use crate::report::json::pretty;
+use crate::tui::app::App;
+
+#[derive(Debug, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub(super) struct QuizResults {
+    pub(super) title: Text,
+    pub(super) items: Vec<QuestionResult>,
+}
+
+#[derive(Debug, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub(super) struct QuestionResult {
+    /// The topic, which is the same in both forms of the quiz.
+    pub(super) about: Text,
+    pub(super) answered: u32,
+    pub(super) right: u32,
+}
+
+impl QuizResults {
+    /// The largest number of answers to one question. A participant who skipped a question got it wrong.
+    pub(super) fn participants(&self) -> u32 {
+        self.items.iter().map(|item| item.answered).max().unwrap_or(0)
+    }
+
+    pub(super) fn right_answers(&self) -> u32 {
+        self.items.iter().fold(0, |sum, item| item.right.saturating_add(sum))
+    }
+
+    pub(super) fn possible_answers(&self) -> u32 {
+        self.participants().saturating_mul(u32::try_from(self.items.len()).unwrap_or(u32::MAX))
+    }
+}
+
+/// Saves the results if `--out` was given, and returns a status message.
+pub(super) fn save(app: &App) -> Result<String, String> {
+    let Some(path) = &app.analysis.quiz_out else { return Ok(String::new()) };
+    let lesson = app.lesson_state();
+    let items = lesson.items().map(|(beat, question, poll)| {
+        let about = beat.title.clone();
+        if lesson.room {
+            let first_round: Vec<u32> = poll.counted().map(|votes| votes[0].into()).collect();
+            QuestionResult { about, answered: first_round.iter().sum(), right: first_round[question.right] }
+        } else {
+            let answered = poll.picked.is_some().into();
+            QuestionResult { about, answered, right: (poll.picked == Some(question.right)).into() }
+        }
+    });
+    let results = QuizResults { title: lesson.lesson.title.clone(), items: items.collect() };
+    write_atomically(path, &pretty(&results)).map_err(|error| save::problem(path, &error))?;
+    Ok(format!(
+        "{} of {} answers are right. Saved to {}. The next page shows each answer.",
+        results.right_answers(),
+        results.possible_answers(),
+        input::shown(path)
+    ))
+}
