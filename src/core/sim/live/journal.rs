@@ -118,7 +118,7 @@ impl Recorder for Journal {
                 }
             }
             EventKind::ServiceCrashed { .. } | EventKind::Unheard { .. } | EventKind::Held { until: None, .. } => {
-                self.lost = true
+                self.lost = true;
             }
             EventKind::Reported(_) | EventKind::Ended { .. } => room += RESERVED_EVENTS,
             _ => {}

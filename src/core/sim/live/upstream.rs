@@ -89,7 +89,7 @@ impl Live {
             is_forwarded = !matches!(fault, ServiceOutcome::Crash | ServiceOutcome::ErrorAfter);
             match (fault, outcome) {
                 (ServiceOutcome::Crash, _) => {
-                    run.record(agent, EventKind::ServiceCrashed { request, key_recorded: false })
+                    run.record(agent, EventKind::ServiceCrashed { request, key_recorded: false });
                 }
                 (ServiceOutcome::ErrorAfter, _) | (_, UpstreamOutcome::Failed) => {
                     run.record(agent, EventKind::Failed { request, replayed: false });

@@ -1,0 +1,47 @@
+//! Programs and files made for earlier releases keep working.
+//!
+//! Each release has a directory of fixtures, which `capture.py` recorded from that release's own binary.
+
+mod commands;
+mod files;
+mod json;
+mod lab;
+mod library;
+
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::process::{Command, Stdio};
+
+use serde::de::DeserializeOwned;
+
+const FIRST: &str = "bb32724";
+const SECOND: &str = "7bc0d075";
+const RELEASES: [&str; 2] = [FIRST, SECOND];
+
+fn fixtures(release: &str) -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/compat").join(release)
+}
+
+fn read(release: &str, name: &str) -> String {
+    fs::read_to_string(fixtures(release).join(name)).unwrap_or_else(|error| panic!("{release}/{name}: {error}"))
+}
+
+fn read_lines<T: DeserializeOwned>(release: &str, name: &str) -> Vec<T> {
+    let values: Vec<T> = read(release, name).lines().map(|line| serde_json::from_str(line).unwrap()).collect();
+    assert!(!values.is_empty(), "{release}/{name} is empty");
+    values
+}
+
+/// The current program, to be run in a release's directory.
+fn program(release: &str) -> Command {
+    let mut program = Command::new(env!("CARGO_BIN_EXE_retryscope"));
+    program.current_dir(fixtures(release)).stdin(Stdio::null());
+    program
+}
+
+/// The standard output of a command that must succeed.
+fn stdout_of(command: &mut Command) -> String {
+    let output = command.output().unwrap();
+    assert!(output.status.success(), "{command:?}: {}", String::from_utf8_lossy(&output.stderr));
+    String::from_utf8(output.stdout).unwrap()
+}
