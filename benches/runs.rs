@@ -7,7 +7,7 @@ use divan::Bencher;
 use divan::counter::ItemsCount;
 use retryscope::advise::prevent::prevent;
 use retryscope::model::{Fault, Scenario, Strategy, Time};
-use retryscope::search::mend::NEVER;
+use retryscope::search::fix::NEVER;
 use retryscope::sim::{Simulator, simulate};
 use retryscope::tui::app::App;
 use retryscope::tui::lesson::LessonState;

@@ -703,10 +703,7 @@ fn output_files_are_written_atomically() {
 fn notes_reports_an_unusable_runtime_directory() {
     let place = file("notes", "retryscope", "");
     let (status, _, err) = capture(program().arg("notes").env("XDG_RUNTIME_DIR", place.parent().unwrap()));
-    assert!(
-        status == 1 && err.contains("must be a directory of this user that nobody else can open"),
-        "{status} {err}"
-    );
+    assert!(status == 1 && err.contains("must be a directory that only this user can open"), "{status} {err}");
 }
 
 #[cfg(unix)]

@@ -8,14 +8,14 @@ use std::path::{Path, PathBuf};
 use std::sync::Mutex;
 
 use retryscope::model::by_name::Preset as _;
-use retryscope::model::{Contract, Scenario, gallery};
+use retryscope::model::{Contract, Fault, Scenario, Strategy, gallery};
 use retryscope::tui::keys::{Place, RULES, TABLE};
 use strum::VariantArray as _;
 
 /// Tests run concurrently, and some rewrite pages.
 static WRITING: Mutex<()> = Mutex::new(());
 
-/// A page of the project's own, such as `docs/keys.md`.
+/// The path of a page, such as `docs/keys.md`.
 fn page(name: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join(name)
 }
@@ -29,8 +29,8 @@ fn read(name: &str) -> String {
 fn assert_shows(name: &str, begin: &str, end: &str, right: &str) {
     let text = read(name);
     let _writing = WRITING.lock();
-    let (head, rest) = text.split_once(begin).expect("the begin of the part");
-    let (shown, tail) = rest.split_once(end).expect("the end of the part");
+    let (head, rest) = text.split_once(begin).expect("the start marker");
+    let (shown, tail) = rest.split_once(end).expect("the end marker");
     if std::env::var_os("UPDATE_README").is_some() {
         fs::write(page(name), format!("{head}{begin}{right}{end}{tail}")).expect("to write the page");
     } else {
@@ -52,6 +52,26 @@ fn it_lists_the_keys() {
         }
     }
     assert_shows("docs/keys.md", "<!-- keys: kept current by tests/readme.rs -->", "<!-- end of keys -->", &list);
+}
+
+#[test]
+fn the_readme_shows_the_sixteen_runs() {
+    let mut table = "\n| Strategy |".to_owned();
+    for fault in Fault::presets() {
+        write!(table, " {} |", fault.name).expect("a string");
+    }
+    table.push_str("\n|---|--:|--:|--:|--:|\n");
+    for strategy in Strategy::presets() {
+        write!(table, "| {} |", strategy.name.as_str().replace('-', " ")).expect("a string");
+        for fault in Fault::presets() {
+            let run = retryscope::sim::simulate(&Scenario::new(strategy.clone(), fault)).expect("a short run");
+            let charges = run.ledger().len();
+            let emphasis = if charges == 1 { "" } else { "**" };
+            write!(table, " {emphasis}{charges}{emphasis} |").expect("a string");
+        }
+        table.push('\n');
+    }
+    assert_shows("README.md", "<!-- runs: kept current by tests/readme.rs -->", "<!-- end of runs -->", &table);
 }
 
 fn labels(keys: &str) -> String {
@@ -82,7 +102,7 @@ fn documented_counts_are_current() {
     for name in Contract::names() {
         assert!(contracts.contains(&format!("`{name}`")), "docs/contracts.md does not list {name}");
     }
-    assert_eq!(retryscope::advise::questions().len(), 10, "the README speaks of ten questions");
+    assert_eq!(retryscope::advise::questions().len(), 10, "the help and docs say that there are ten questions");
 }
 
 #[test]

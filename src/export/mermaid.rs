@@ -5,34 +5,34 @@
 
 use crate::model::Time;
 use crate::trace::story::key_words;
-use crate::trace::{Delivery, Event, EventKind, Message, Notice, OutcomeKind, Payload, Trace};
+use crate::trace::{Delivery, Event, EventKind, Message, OutcomeKind, Payload, Trace};
 
 pub fn diagram(run: &Trace) -> String {
     let mut lines = vec![
         "sequenceDiagram".to_owned(),
         format!("    title {}", escape(&run.title())),
         "    participant A as Agent".to_owned(),
-        "    participant W as Wire".to_owned(),
+        "    participant W as Network".to_owned(),
         "    participant S as Service".to_owned(),
         "    participant L as Ledger".to_owned(),
     ];
     for event in run.events() {
-        lines.extend(statement(run, event).map(|(arrow, said)| format!("    {arrow}: {}", escape(&said))));
+        lines.extend(statement(run, event).map(|(arrow, text)| format!("    {arrow}: {}", escape(&text))));
     }
-    let ends = |said: &str| format!("    Note over A,L: {}", escape(said));
-    if let Some(said) = run.incomplete_outcome() {
-        lines.push(ends(&said));
+    let conclusion = |text: &str| format!("    Note over A,L: {}", escape(text));
+    if let Some(text) = run.incomplete_outcome() {
+        lines.push(conclusion(&text));
         return lines.join("\n") + "\n";
     }
     let agents = run.agent_results();
     let tasks = run.scenario().tasks();
     for (task, charges) in tasks.iter().zip(run.tally().charged_each(run.scenario())) {
-        let whose = if tasks.len() == 1 { String::new() } else { format!("{}: ", task.id) };
-        let charges = whose + &task.effect().counted(charges);
+        let prefix = if tasks.len() == 1 { String::new() } else { format!("{}: ", task.id) };
+        let charges = prefix + &task.effect().counted(charges);
         for agent in agents.iter().filter(|agent| *agent.task == task.id) {
             let who = if agents.len() == 1 { "the agent".to_owned() } else { format!("agent {}", agent.number) };
             let kind = agent.kind.map_or("", OutcomeKind::words);
-            lines.push(ends(&format!("{charges}, {who} said {}: {kind}", agent.said())));
+            lines.push(conclusion(&format!("{charges}, {who} reported {}: {kind}", agent.said())));
         }
     }
     lines.join("\n") + "\n"
@@ -45,40 +45,42 @@ fn statement(trace: &Trace, event: &Event) -> Option<(String, String)> {
         1 => String::new(),
         _ => format!("{}: ", event.agent),
     };
-    let note = |whom: &str, words: String| Some((format!("Note over {whom}"), format!("{at} {agent}{words}")));
+    let note =
+        |participant: &str, words: String| Some((format!("Note over {participant}"), format!("{at} {agent}{words}")));
+    let name = |message| trace.message_label(message);
     match event.what {
         EventKind::AttemptStarted { attempt, key, .. } => {
             note("A", format!("attempt {attempt}, {}", key_words(trace, key)))
         }
-        EventKind::Sent(message) => leaves(trace, &message),
-        EventKind::Arrived(id) => Some(arrives(trace, trace.message(id), at, "")),
-        EventKind::ArrivedToNobody(id) => Some(arrives(trace, trace.message(id), at, ", to nobody")),
+        EventKind::Sent(message) => departure(trace, &message),
+        EventKind::Arrived(id) => Some(arrival(trace, trace.message(id), at, "")),
+        EventKind::ArrivedToNobody(id) => Some(arrival(trace, trace.message(id), at, ", ignored")),
         EventKind::Committed { charge, request, .. } => {
             let noun = &trace.task_of(event.agent).effect().noun;
-            Some(("S->>L".to_owned(), format!("{at} {noun} {charge} for {request}")))
+            Some(("S->>L".to_owned(), format!("{at} {noun} {charge} for {}", name(request))))
         }
-        EventKind::Stood { charge } => note("L", format!("{charge} stands from before")),
+        EventKind::Stood { charge } => note("L", format!("{charge} already existed")),
         EventKind::Replayed { charge: Some(charge), request } => {
-            note("S", format!("key of {request} is known: {charge} again"))
+            note("S", format!("replays {charge} for {}", name(request)))
         }
         EventKind::Replayed { charge: None, request } => {
-            note("S", format!("key of {request} is known: done, without effect"))
+            note("S", format!("replays a success without an effect for {}", name(request)))
         }
-        EventKind::Refused { refusal, request } => note("S", format!("refuses {request}: {refusal}")),
+        EventKind::Refused { refusal, request } => note("S", format!("refuses {}: {refusal}", name(request))),
         EventKind::Read { lookup, found, lag } => {
-            let old = if lag.is_zero() { String::new() } else { format!(", in a copy {} old", lag.human()) };
+            let stale = if lag.is_zero() { String::new() } else { format!(", from a replica {} behind", lag.human()) };
             let found = found.map_or_else(|| "no match".to_owned(), |charge| charge.to_string());
-            note("L", format!("read for {lookup}{old}: {found}"))
+            note("L", format!("read for {}{stale}: {found}", name(lookup)))
         }
-        EventKind::Failed { request, .. } => note("S", format!("server error on {request}")),
-        EventKind::ServiceCrashed { request, .. } => note("S", format!("crashes on {request}")),
-        EventKind::Unheard { message } => note("S", format!("is down, {message} comes to nothing")),
-        EventKind::ReadFailed { lookup } => note("L", format!("cannot be read for {lookup}")),
-        EventKind::Held { request, .. } => note("S", format!("{request} waits for the first with its key")),
-        EventKind::Remembered => note("A", "remembers a success".to_owned()),
-        EventKind::Resending { attempt, .. } => {
-            note("A", format!("the transport gives up attempt {attempt}'s request"))
+        EventKind::Failed { request, .. } => note("S", format!("server error on {}", name(request))),
+        EventKind::ServiceCrashed { request, .. } => note("S", format!("crashes on {}", name(request))),
+        EventKind::Unheard { message } => note("S", format!("is down and drops {}", name(message))),
+        EventKind::ReadFailed { lookup } => note("L", format!("read error for {}", name(lookup))),
+        EventKind::Held { request, .. } => {
+            note("S", format!("{} waits for an earlier request with its key", name(request)))
         }
+        EventKind::Remembered => note("A", "uses a cached success".to_owned()),
+        EventKind::Resending { attempt, .. } => note("A", format!("the HTTP library retries attempt {attempt}")),
         EventKind::HarnessCrashed { .. } => note("A", "the agent crashes".to_owned()),
         EventKind::HarnessResumed { .. } => note("A", "the agent resumes".to_owned()),
         EventKind::TimedOut { attempt } => note("A", format!("attempt {attempt} times out")),
@@ -92,7 +94,7 @@ fn statement(trace: &Trace, event: &Event) -> Option<(String, String)> {
     }
 }
 
-const fn ends(message: &Message) -> (&'static str, &'static str) {
+const fn endpoints(message: &Message) -> (&'static str, &'static str) {
     if message.is_outbound() { ("A", "S") } else { ("S", "A") }
 }
 
@@ -101,44 +103,41 @@ fn is_direct(trace: &Trace, message: &Message) -> bool {
     !copy && trace.is_on_time(message) && !trace.is_unseen(message.id)
 }
 
-fn leaves(trace: &Trace, message: &Message) -> Option<(String, String)> {
-    let (from, _) = ends(message);
-    let named = format!("{} {}", message.sent_at, named(message));
+fn departure(trace: &Trace, message: &Message) -> Option<(String, String)> {
+    let (from, _) = endpoints(message);
+    let label = format!("{} {}", message.sent_at, label(trace, message));
     match message.delivery {
         Delivery::Lost if trace.is_unseen(message.id) => {
-            Some((format!("{from}-)W"), format!("{named}, then not seen")))
+            Some((format!("{from}-)W"), format!("{label}, then not seen")))
         }
-        Delivery::Lost => Some((format!("{from}-xW"), format!("{named} is lost"))),
+        Delivery::Lost => Some((format!("{from}-xW"), format!("{label} is lost"))),
         // If only the arrival was observed, there is no departure to draw.
         Delivery::Arrives(_) if is_direct(trace, message) || trace.is_unseen(message.id) => None,
         Delivery::Arrives(at) => {
-            Some((format!("{from}-)W"), format!("{named}, takes {}", (at - message.sent_at).human())))
+            Some((format!("{from}-)W"), format!("{label}, takes {}", (at - message.sent_at).human())))
         }
     }
 }
 
-fn arrives(trace: &Trace, message: &Message, at: Time, more: &str) -> (String, String) {
-    let (from, to) = ends(message);
-    let named = named(message);
+fn arrival(trace: &Trace, message: &Message, at: Time, suffix: &str) -> (String, String) {
+    let (from, to) = endpoints(message);
+    let label = label(trace, message);
     if is_direct(trace, message) {
-        (format!("{from}->>{to}"), format!("{} to {at} {named}{more}", message.sent_at))
+        (format!("{from}->>{to}"), format!("{} to {at} {label}{suffix}", message.sent_at))
     } else {
-        (format!("W->>{to}"), format!("{at} {named} arrives{more}"))
+        (format!("W->>{to}"), format!("{at} {label} arrives{suffix}"))
     }
 }
 
-fn named(message: &Message) -> String {
-    let id = message.id;
-    match message.payload {
-        Payload::Request { copy_of: Some(original), .. } => format!("{id} copy of {original}"),
-        Payload::Request { .. } | Payload::Lookup { .. } => format!("{id} {}", message.word()),
-        Payload::Response { to, .. } => format!("{id} {} to {to}", message.word()),
-        Payload::Notice { call, notice: Notice::Progress, .. } => format!("{id} progress of call {call}"),
-        Payload::Notice { call, notice: Notice::Cancel, .. } => format!("{id} cancel call {call}"),
-        Payload::LookupFailed { to } => format!("{id} failed, to {to}"),
-        Payload::Finding { to, found: Some(_), .. } => format!("{id} found, to {to}"),
-        Payload::Finding { to, found: None, .. } => format!("{id} not found, to {to}"),
-    }
+/// The name of a message as on screen, with the agent if there are several.
+fn label(trace: &Trace, message: &Message) -> String {
+    let result = match message.payload {
+        Payload::Finding { found: Some(_), .. } => ": found",
+        Payload::Finding { found: None, .. } => ": no match",
+        _ => "",
+    };
+    let owner = if trace.agents().len() == 1 { String::new() } else { format!(" ({})", message.agent) };
+    format!("{}{owner}{result}", trace.message_label(message.id))
 }
 
 /// Escapes text for Mermaid: special characters become entity codes such as `#35;`.

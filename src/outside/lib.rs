@@ -1,5 +1,10 @@
-//! What meets the world outside: the lab that real clients call, the traces of what really happened, and what is said of a
-//! run in text, JSON and Markdown.
+//! The parts of retryscope that deal with real systems. Use them through the `retryscope` crate.
+//!
+//! - [`evidence`]: the pure rules that group requests into tasks and count their effects.
+//! - [`import`]: reads traces, logs and agent transcripts.
+//! - [`report`]: formats results as text, JSON, Markdown and `JUnit`.
+//! - [`lab`]: a mock API and a reverse proxy that inject faults into a real client's requests.
+//! - [`probe`]: tests how a real service handles idempotency keys.
 
 pub mod evidence;
 pub mod import;

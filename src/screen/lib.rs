@@ -1,4 +1,4 @@
-//! The terminal program. It and `outside` rest on the core alone, and are built side by side.
+//! The TUI of retryscope. Use it through the `retryscope` crate.
 
 pub mod tui;
 

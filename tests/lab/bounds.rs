@@ -5,7 +5,7 @@ use std::net::TcpStream;
 use std::thread;
 use std::time::Duration;
 
-use retryscope::lab::ask::BODY_BYTES_MAX;
+use retryscope::lab::api::BODY_BYTES_MAX;
 
 use crate::service::{ACME, pay};
 use crate::wire::{charges, connect, exchange, open, request, setup};

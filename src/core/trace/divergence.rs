@@ -85,7 +85,7 @@ fn observed_divergence(one: &Trace, other: &Trace) -> Option<Divergence> {
     let ledger_known = one.knows_ledger() && other.knows_ledger();
     let report_known = !one.misses_report() && !other.misses_report();
     let [mut own, mut theirs] = [one, other].map(|trace| {
-        let told = move |event: &Event| {
+        let comparable = move |event: &Event| {
             let (agent, what, carried) = as_logged(seen(event, |id| trace.message(id).payload)?)?;
             let is_known = match (what, carried) {
                 (ledger_event!() | service_event!(), _)
@@ -95,7 +95,7 @@ fn observed_divergence(one: &Trace, other: &Trace) -> Option<Divergence> {
             };
             is_known.then_some((*event, (agent, what, carried)))
         };
-        trace.events().iter().filter_map(told)
+        trace.events().iter().filter_map(comparable)
     });
     let mut last = [Time::ZERO; 2];
     loop {

@@ -246,7 +246,7 @@ impl Timeline {
     }
 
     fn charge(&mut self, charge: Charge) {
-        debug_assert_eq!(charge.id.index(), self.ledger.len(), "charges are numbered as they stand in the ledger");
+        debug_assert_eq!(charge.id.index(), self.ledger.len(), "charges are numbered in ledger order");
         self.ledger.push(charge);
     }
 

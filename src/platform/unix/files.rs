@@ -34,7 +34,7 @@ pub fn ensure_private_dir(dir: &Path) -> io::Result<()> {
         Ok(found) if found.is_dir() && found.uid() == getuid().as_raw() && found.mode() & 0o777 == 0o700 => {
             return Ok(());
         }
-        Ok(_) => "must be a directory of this user that nobody else can open (mode 0700)".to_owned(),
+        Ok(_) => "must be a directory that only this user can open (mode 0700)".to_owned(),
         Err(error) => cause(&created.err().unwrap_or(error)),
     };
     Err(io::Error::other(format!("{}: {problem}", Text::new(&dir.to_string_lossy()))))

@@ -125,7 +125,7 @@ impl Interner {
             Query::Charge(charge) => LookupQuery::Charge(*charge),
             Query::Customer(name) | Query::Newest(Newest { customer: Some(name), .. }) => {
                 // The empty name is reserved for charges without a customer.
-                let known = self.customers.get(name).filter(|_| !name.is_empty());
+                let known = if name.is_empty() { None } else { self.customers.get(name) };
                 LookupQuery::Customer(known.copied().unwrap_or(u32::MAX))
             }
             Query::Like(args, since) => {

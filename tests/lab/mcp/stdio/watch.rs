@@ -69,7 +69,7 @@ fn watching_uses_a_private_socket() {
     let (process, _) = watcher(&dir);
     let output = process.wait_with_output().unwrap();
     let problem = String::from_utf8_lossy(&output.stderr).into_owned();
-    assert!(!output.status.success() && problem.contains("nobody else can open"), "{problem}");
+    assert!(!output.status.success() && problem.contains("only this user can open"), "{problem}");
 }
 
 /// The official SDKs pass only a few variables to a server, and neither `XDG_RUNTIME_DIR` nor `TMPDIR`.
