@@ -74,14 +74,19 @@ impl NotesFolder {
         }
     }
 
-    /// The latest notes of the newest running presenter, if any.
+    /// The latest notes of the newest running presenter, if any. A running talk timer is brought up to date.
     pub fn listen(&self) -> Option<Prompt> {
         files::ensure_private_dir(&self.0).ok()?;
         self.numbers().ok()?.into_iter().filter(|number| self.is_running(*number)).find_map(|number| {
             let file = File::open(self.file(number, "json")).ok()?;
+            let age = file.metadata().ok()?.modified().ok()?.elapsed().unwrap_or_default();
             let mut text = String::new();
             io::Read::read_to_string(&mut io::Read::take(file, BYTES_MAX), &mut text).ok()?;
-            serde_json::from_str(&text).ok()
+            let mut prompt: Prompt = serde_json::from_str(&text).ok()?;
+            if prompt.talked_s > 0 {
+                prompt.talked_s = prompt.talked_s.saturating_add(age.as_secs());
+            }
+            Some(prompt)
         })
     }
 }
@@ -164,6 +169,21 @@ mod tests {
         drop(rehearsal);
         assert_eq!(folder.listen(), None, "gone");
         assert_eq!(fs::read_dir(&folder.0).unwrap().count(), 0);
+        fs::remove_dir_all(folder.0).unwrap();
+    }
+
+    #[test]
+    fn a_running_timer_includes_the_time_since_the_last_update() {
+        let folder = folder("timer");
+        let mut presenter = Presenter::take(folder.clone()).unwrap();
+        for (published, expected) in [(0, 0..1), (5, 605..665)] {
+            presenter.tell(Prompt { talked_s: published, ..prompt("note") }).unwrap();
+            let file = File::options().write(true).open(folder.file(presenter.number, "json")).unwrap();
+            file.set_modified(std::time::SystemTime::now() - std::time::Duration::from_secs(600)).unwrap();
+            drop(file);
+            assert!(expected.contains(&folder.listen().unwrap().talked_s));
+        }
+        drop(presenter);
         fs::remove_dir_all(folder.0).unwrap();
     }
 

@@ -14,8 +14,9 @@ use super::{ControlFlow, Program, view};
 use crate::model::Scenario;
 
 const FILE_POLL_INTERVAL: Duration = Duration::from_millis(250);
-/// How often the presenter's talk timer is updated.
-const TIMER_INTERVAL: Duration = Duration::from_secs(1);
+/// A long sleep, which makes the event loop measure the time between keys for the talk timer. The notes view counts the
+/// seconds in between, so an idle lesson does no work.
+const TIMER_INTERVAL: Duration = Duration::from_secs(24 * 3_600);
 
 struct WatchedFile {
     path: PathBuf,
@@ -61,9 +62,11 @@ impl Runtime {
 
     /// Updates the presenter's notes. A failure disables them rather than ending the talk.
     fn update_presenter(&mut self) {
-        if let Some(presenter) = &mut self.presenter
-            && presenter.tell(self.app.prompt()).is_err()
-        {
+        let Some(presenter) = &mut self.presenter else { return };
+        let mut prompt = self.app.prompt();
+        // Zero would mean that the timer has not started.
+        prompt.talked_s = prompt.talked_s.max(self.app.talks().into());
+        if presenter.tell(prompt).is_err() {
             self.presenter = None;
         }
     }
