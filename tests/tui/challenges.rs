@@ -243,10 +243,20 @@ fn the_target_is_shown_in_full_at_60x18() {
 fn all_fault_choices_fit_on_small_screens() {
     let mut app = app("naive-retry", "none", Look::default());
     press(&mut app, "j Enter");
-    for size in [(44, 16), (60, 16), (80, 16), (80, 24)] {
+    let choices = [
+        "arrives on time",
+        "is lost",
+        "has its response lost",
+        "is reset",
+        "arrives late, after 90 s",
+        "arrives twice",
+    ];
+    for size in [(44, 16), (60, 16), (60, 18), (80, 16), (80, 24), (120, 40)] {
         let shown = text(&paint(&app, size));
-        for choice in ["arrives on time", "is lost", "has its response", "is reset", "arrives late", "arrives twice"] {
-            assert!(shown.contains(choice), "{choice}\n{shown}");
+        for choice in choices {
+            // At the minimum width, the first 16 characters tell the choices apart.
+            let expected = if size.0 < 60 { choice[..choice.len().min(16)].trim_end_matches(" af") } else { choice };
+            assert!(shown.contains(expected), "{choice}\n{shown}");
         }
     }
 }

@@ -232,41 +232,41 @@ fn the_future_is_hidden_and_shown() {
         press(&mut app, names);
         writeln!(story, "{names}\n{}", ladder(&app)).expect("a string");
     }
-    assert_snapshot!(story, @r"
+    assert_snapshot!(story, @"
     h
     agent   attempt 1────────────────────────────────────────────//───────────────
-            │ request 1 delayed
-            ╰▶
+            ╰▶ request 1 delayed
+            ·
             ·
             ·
     service ──//─────────────────────────────────────────────────//───────────────
     ]
     agent   1━timeout────────────────────────────────────────────//───────────────
-            │ request 1 delayed
-            ╰─────▶
+            ╰─────▶ request 1 delayed
+                  ·
                   ·
                   ·
     service ──//─────────────────────────────────────────────────//───────────────
     ] ] ] ]
     agent   1━timeout··lookup━━━━━━━━━━━━━━attempt 2━━───────────//───────────────
-            │          │                   ▲│        ·
-            ╰──────────┼request 1 delayed──┼┼────────▶  response 2
-                       ╰lookup───╮╭no match╯╰────────╮╭▶
-                                 ▼│         request 2▼│
+            ╰request 1─│ delayed ──────────▲│────────▶
+                       │ lookup    no match││ request 2 response 2
+                       ╰─────────╮╭────────╯╰────────╮╭▶
+                                 ▼│                  ▼│
     service ──//─────────────────lookup──────────────ch_1────────//───────────────
     End
     agent   1━timeout··lookup━━━━━━━━━━━━━━attempt 2━━━━━━━━━━━✓ completed────────
-            │          │                   ▲│                  ▲               ▲
-            ╰──────────┼request 1 delayed──┼┼──────────────────┼─────╮         │
-                       ╰lookup───╮╭no match╯╰────────╮╭────────╯     │╭────────╯
-                                 ▼│         request 2▼│ response 2   ▼│ response 1
+            ╰request 1─│ delayed ──────────▲│──────────────────▲─────╮         ▲
+                       │ lookup    no match││ request 2        │     │         │
+                       ╰─────────╮╭────────╯╰────────╮╭────────╯     │╭────────╯
+                                 ▼│                  ▼│ response 2   ▼│ response 1
     service ──//─────────────────lookup──────────────ch_1━━━━━━━━//━━ch_2━━━━━━━━━
     Home h
     agent   1─timeout──lookup──────────────attempt 2───────────✓ completed────────
-            │          │                   ▲│                  ▲               ▲
-            ╰▶─────────┼request 1 delayed──┼┼──────────────────┼─────╮         │
-            ·          ╰lookup───╮╭no match╯╰────────╮╭────────╯     │╭────────╯
-            ·                    ▼│         request 2▼│ response 2   ▼│ response 1
+            ╰▶─────────│request 1 delayed──▲│──────────────────▲─────╮         ▲
+            ·          │ lookup    no match││ request 2        │     │         │
+            ·          ╰─────────╮╭────────╯╰────────╮╭────────╯     │╭────────╯
+            ·                    ▼│                  ▼│ response 2   ▼│ response 1
     service ──//─────────────────lookup──────────────ch_1────────//──ch_2─────────
     ");
 }

@@ -108,7 +108,7 @@ fn call(strategy: &Strategy, task: &Task) -> String {
 }
 
 fn sleep(strategy: &Strategy) -> String {
-    let mut arguments = vec![strategy.backoff.human()];
+    let mut arguments = vec![strategy.backoff.human().replace(' ', "")];
     if strategy.verify != Verify::None && strategy.verify_after > SimDuration::ZERO {
         arguments.push(format!("until {} after the call", strategy.verify_after.human()));
     }

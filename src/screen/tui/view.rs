@@ -29,7 +29,9 @@ mod maps;
 mod narration;
 mod outcome;
 mod pane;
+mod panes;
 mod parameters;
+mod preview;
 mod run;
 mod scene;
 mod selectors;
@@ -37,7 +39,6 @@ mod status;
 mod summary;
 mod text_block;
 mod what_if;
-mod whole;
 mod why;
 
 pub(super) use lines::write;

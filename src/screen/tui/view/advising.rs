@@ -16,7 +16,7 @@ use ratatui::layout::{Constraint, Rect};
 use ratatui::text::Line;
 
 use super::lines::{self, Words, columns_in};
-use super::{chrome, list, whole};
+use super::{chrome, list, preview};
 use crate::advise::{Advice, TOO_LONG, checklist};
 use crate::model::text::width;
 use crate::tui::advising::Advising;
@@ -52,7 +52,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
     }
     let below = lines::lower(lines::paragraph(frame, bottom, &text), 1);
     if let Some(trace) = advising.told.latest.as_ref().and_then(|assessment| assessment.shown.as_ref()) {
-        whole::draw(frame, if is_wide { right } else { below }, look, trace);
+        preview::draw(frame, if is_wide { right } else { below }, look, trace);
     }
 }
 

@@ -8,7 +8,7 @@ use ratatui::text::Line;
 
 use super::lines::{Words, columns_in, wrapped};
 use super::outcome::{charged, looks, told};
-use super::{chrome, list, run, whole};
+use super::{chrome, list, preview, run};
 use crate::model::Text;
 use crate::trace::Trace;
 use crate::tui::app::App;
@@ -32,7 +32,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
     });
     if let Some(case) = cases.chosen() {
         let lines = words(look, case, columns_in(right), usize::from(right.height));
-        whole::below(frame, right, look, &lines, Some(case));
+        preview::below(frame, right, look, &lines, Some(case));
     }
 }
 

@@ -12,7 +12,7 @@ use ratatui::text::Line;
 
 use super::lines::{self, Words, columns_in};
 use super::outcome::charged;
-use super::{chrome, list, whole};
+use super::{chrome, list, preview};
 use crate::challenge::{Challenge, Kind, facts};
 use crate::model::number::counted;
 use crate::sim::simulate;
@@ -45,7 +45,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
     });
     let chosen = challenges.chosen();
     let lines = description(look, chosen, columns_in(right));
-    whole::below(frame, right, look, &lines, simulate(&chosen.start()).ok().as_ref());
+    preview::below(frame, right, look, &lines, simulate(&chosen.start()).ok().as_ref());
 }
 
 fn description(look: Look, challenge: &Challenge, columns: usize) -> Vec<Line<'static>> {

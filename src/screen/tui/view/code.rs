@@ -5,19 +5,24 @@ use ratatui::layout::Rect;
 use ratatui::style::Modifier;
 
 use super::layout::split;
-use super::lines::{Words, extent, write};
+use super::lines::{Words, extent, lower, write};
 use super::{Scene, list, pane};
-use crate::tui::app::App;
+use crate::model::Strategy;
 use crate::tui::pseudocode::{self, Change, CodeLine};
 use crate::tui::theme::{Look, StyleRole};
 
 /// The width of the longest first line. Without a border, the title goes to its right.
 const FIRST_LINE_MAX: u16 = 40;
 
-pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, scene: &Scene<'_>) {
+/// The height of the pane, with its border, if it shows no changes.
+pub(super) fn rows(scene: &Scene<'_>) -> u16 {
+    let scenario = scene.trace.scenario();
+    extent(pseudocode::diff(&scenario.strategy, None, &scenario.task).len() + 2)
+}
+
+pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, scene: &Scene<'_>, previous: Option<&Strategy>) {
     let look = scene.look;
     let scenario = scene.trace.scenario();
-    let previous = app.previous_strategy();
     let mut lines = pseudocode::diff(&scenario.strategy, previous, &scenario.task);
     if lines.len() > area.height.into() {
         lines.retain(|line| line.change != Change::Removed);
@@ -35,7 +40,8 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, scene: &Scene<'
         write(frame, corner, &Words::new(look).say(StyleRole::Dim, title.clone()).line());
         area
     } else {
-        pane::padded(border.draw(frame, area), lines.len())
+        let inner = pane::padded(border.draw(frame, area));
+        lower(inner, usize::from(lines.len() + 2 <= inner.height.into()))
     };
     let step = pseudocode::current_step(scene.trace, &scene.world);
     let current = lines.iter().position(|line| Some(line.step) == step);

@@ -5,7 +5,7 @@ use ratatui::layout::Rect;
 use ratatui::text::Line;
 
 use super::lines::{Words, beside, columns_in};
-use super::{chrome, run, whole};
+use super::{chrome, preview, run};
 use crate::tui::app::App;
 use crate::tui::theme::StyleRole;
 
@@ -29,5 +29,5 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, first: usize) {
         rest.truncate(usize::from(body.height) - 1);
         rest.push(Line::styled(format!("{} more lines", hidden + 1), look.style(StyleRole::Key)));
     }
-    whole::below(frame, body, look, &rest, (hidden == 0 && app.tells_end()).then_some(trace));
+    preview::below(frame, body, look, &rest, (hidden == 0 && app.tells_end()).then_some(trace));
 }

@@ -6,7 +6,8 @@ use ratatui::text::Line;
 
 use super::lines::{Words, columns_in, cut, extent, first, lower, paragraph, styled, tail, wrap};
 use super::outcome::{charged, told};
-use super::{Scene, chrome, ladder, list, run, what_if};
+use super::preview::{self, StatusBand};
+use super::{Scene, chrome, list, run, what_if};
 use crate::challenge::{Challenge, facts};
 use crate::model::number::counted;
 use crate::model::text::Text;
@@ -25,8 +26,8 @@ const LABEL: usize = 22;
 const FOOT: u16 = 3;
 /// The height of that area in a challenge.
 const CHALLENGE_FOOT: u16 = 5;
-/// The minimum width of a fault option.
-const CHOICE_MIN: u16 = 20;
+/// The width of the longest fault option, with its markers.
+const CHOICE_COLUMNS: u16 = 29;
 
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
     let Some(edit) = app.edit() else { return };
@@ -58,7 +59,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
     let rows = placing.map_or(edit.rows().len(), |placing| 1 + placing.alternatives.as_ref().map_or(3, Vec::len));
     let foot = if open.is_some() { CHALLENGE_FOOT } else { FOOT };
     // Options may use several columns, but must stay wide enough to distinguish.
-    let across = usize::from(list.width / CHOICE_MIN).max(1);
+    let across = usize::from(list.width / CHOICE_COLUMNS).max(2);
     let least = placing.map_or(0, |placing| 1 + extent(placing.listed().div_ceil(across)));
     let high = extent(rows).min(list.height.saturating_sub(foot).max(least));
     let [fields, foot] = Layout::vertical([Constraint::Length(high), Constraint::Fill(1)]).areas(list);
@@ -71,7 +72,8 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
     }
     draw_foot(frame, foot, app, edit, open);
     let marked = placing.and_then(|placing| placing.in_flight()).map(|message| message.id);
-    ladder::draw(frame, ladder, &Scene { marked, ..Scene::of(app, app.trace()) });
+    let band = if open.is_some() { StatusBand::Hidden } else { StatusBand::Shown };
+    preview::draw_current(frame, ladder, &Scene { marked, ..Scene::of(app, app.trace()) }, band);
 }
 
 fn field(look: Look, edit: &Edit, row: &Row, chosen: bool, columns: usize) -> Words {

@@ -13,7 +13,7 @@ const WITH_CODE: Size = Size::new(120, 40);
 const WITH_FULL_FONT: Size = Size::new(196, 46);
 /// The width from which the Events pane is shown.
 const WITH_EVENTS: u16 = 186;
-const CODE_COLUMNS: u16 = 52;
+pub(super) const CODE_COLUMNS: u16 = 52;
 const WIDTH_MAX: u16 = 196;
 pub(super) const SELECTOR_ROWS: u16 = 2;
 /// A timeline needs a row each for the agent, the messages and the service.
@@ -180,7 +180,7 @@ fn top_panes(area: Rect) -> [Rect; 3] {
     [text, Rect::ZERO, code]
 }
 
-fn three_panes(area: Rect) -> [Rect; 3] {
+pub(super) fn three_panes(area: Rect) -> [Rect; 3] {
     let side = area.width.div_ceil(3);
     let [agent, rest] = split(area, side);
     let [in_flight, ledger] = split(rest, rest.width.saturating_sub(side));

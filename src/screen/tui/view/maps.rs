@@ -19,7 +19,7 @@ use ratatui::Frame;
 use ratatui::layout::{Constraint, Layout, Rect};
 
 use super::lines::{Words, lower};
-use super::{chrome, whole, write};
+use super::{chrome, preview, write};
 use crate::tui::app::App;
 use crate::tui::maps::Tab;
 use crate::tui::theme::{Glyph, Look, StyleRole};
@@ -50,7 +50,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
         && let Some(run) = app.evidence_run()
     {
         chrome::rule(frame, Rect { height: 1, ..rest }, look, &[(0, "Enter opens this run")], Glyph::TeeDown);
-        whole::draw(frame, lower(rest, 1), look, &run);
+        preview::draw(frame, lower(rest, 1), look, &run);
     }
 }
 

@@ -4,7 +4,7 @@ use ratatui::Frame;
 use ratatui::layout::{Margin, Rect};
 use ratatui::style::Style;
 
-use super::lines::{alone, cells, cut, diff_option, lower, put};
+use super::lines::{alone, cells, cut, diff_option, put};
 use crate::tui::theme::symbols::{DOWN, LEFT, RIGHT, UP};
 use crate::tui::theme::{Glyph, Look, StyleRole};
 
@@ -71,9 +71,8 @@ pub(super) fn fill(frame: &mut Frame<'_>, area: Rect, symbol: &str, style: Style
     }
 }
 
-/// Adds padding to the inside of a pane if it is wide, or taller than its `rows` of content.
-pub(super) fn padded(inner: Rect, rows: usize) -> Rect {
+/// Adds side margins to the inside of a wide pane.
+pub(super) fn padded(inner: Rect) -> Rect {
     const WIDE: u16 = 54;
-    let inner = inner.inner(Margin::new(u16::from(inner.width >= WIDE), 0));
-    lower(inner, usize::from(rows + 2 <= inner.height.into()))
+    inner.inner(Margin::new(u16::from(inner.width >= WIDE), 0))
 }

@@ -20,9 +20,7 @@ use super::lines::{columns_in, lower, paragraph, write_all};
 use super::maps::risk;
 use super::pane::{self, Border};
 use super::text_block::TextBlock;
-use super::{
-    Scene, agent, calls, chrome, code, event_log, in_flight, ladder, ledger, lesson, narration, selectors, status,
-};
+use super::{Scene, calls, chrome, code, event_log, ladder, lesson, narration, panes, selectors, status};
 use crate::lesson::Pane;
 use crate::trace::Trace;
 use crate::tui::app::{App, Click, Medium};
@@ -32,10 +30,6 @@ use crate::tui::theme::{Glyph, Look, StyleRole};
 
 /// Terminals narrower than this get shorter titles.
 pub(super) const NARROW: u16 = 70;
-/// Panes with fewer rows use the status band as their bottom border.
-const CLOSED_PANE_MIN: u16 = 7;
-/// The rows of content that a pane keeps before it gets padding.
-const PANE_ROWS: usize = 9;
 /// The fewest rows of a timeline with a border and a scale.
 const BORDERED_TIMELINE_MIN: u16 = layout::TIMELINE_MIN + 2;
 
@@ -71,12 +65,16 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
     if !layout.code.is_empty() {
         Border::new(app.look, narration::heading(app)).draw(frame, layout.text_pane);
         event_log::draw(frame, layout.events, &scene);
-        code::draw(frame, layout.code, app, &scene);
+        code::draw(frame, layout.code, &scene, app.previous_strategy());
     }
-    draw_panes(frame, &layout, app, &scene);
+    panes::draw(frame, layout.panes, &scene, highlighted_pane(app));
+    if layout.panes[0].height < panes::CLOSED_MIN {
+        // The status band doubles as the bottom border of the panes.
+        pane::edge(frame, layout.status, app.look, UP, app.look.style(StyleRole::Dim));
+    }
     status::draw(frame, layout.status, &scene);
     if layout.code.is_empty() && app.shows_code() {
-        code::draw(frame, layout.timeline, app, &scene);
+        code::draw(frame, layout.timeline, &scene, app.previous_strategy());
     } else {
         draw_timeline(frame, layout.timeline, app, &scene);
     }
@@ -92,26 +90,9 @@ pub(super) fn click_at(area: Rect, app: &App, position: Position) -> Option<Clic
     selectors::cell_at(layout.selectors, app, position).map(Click::Run)
 }
 
-/// The border of a pane, highlighted if the lesson points to it.
-fn border<'a>(app: &App, pane: Pane, title: &'a str) -> Border<'a> {
-    let is_highlighted = !app.plays_out() && app.lesson().and_then(LessonState::pane) == Some(pane);
-    Border { is_highlighted, ..Border::new(app.look, title) }
-}
-
-fn draw_panes(frame: &mut Frame<'_>, layout: &RunLayout, app: &App, scene: &Scene<'_>) {
-    let [left, middle, right] = layout.panes;
-    let is_open = left.height < CLOSED_PANE_MIN;
-    let mut inside =
-        |area, pane, title| pane::padded(Border { is_open, ..border(app, pane, title) }.draw(frame, area), PANE_ROWS);
-    let left = inside(left, Pane::Agent, "Agent");
-    let middle = inside(middle, Pane::Wire, "In flight");
-    let right = inside(right, Pane::Ledger, "Ledger");
-    agent::draw(frame, left, scene);
-    in_flight::draw(frame, middle, scene);
-    ledger::draw(frame, right, scene);
-    if is_open {
-        pane::edge(frame, layout.status, app.look, UP, app.look.style(StyleRole::Dim));
-    }
+/// The pane that the lesson points to.
+fn highlighted_pane(app: &App) -> Option<Pane> {
+    if app.plays_out() { None } else { app.lesson()?.pane() }
 }
 
 fn draw_timeline(frame: &mut Frame<'_>, mut area: Rect, app: &App, scene: &Scene<'_>) {
@@ -130,7 +111,8 @@ fn draw_timeline(frame: &mut Frame<'_>, mut area: Rect, app: &App, scene: &Scene
         Some(lesson) if !lesson.is_quiz() => format!("Timeline: {}", name(app.look, scene.trace)),
         _ => "Timeline".to_owned(),
     };
-    border(app, Pane::Ladder, &title).draw(frame, area);
+    let is_highlighted = highlighted_pane(app) == Some(Pane::Ladder);
+    Border { is_highlighted, ..Border::new(app.look, &title) }.draw(frame, area);
     // The scale is drawn on the bottom border.
     ladder::draw(frame, lower(area, 1), scene);
 }

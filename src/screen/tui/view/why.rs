@@ -5,7 +5,8 @@ use ratatui::layout::{Constraint, Layout, Rect};
 use ratatui::text::Line;
 
 use super::lines::{self, Words, columns_in, cut, extent, paragraph, styled, tabs, write_all};
-use super::{Scene, chrome, ladder, list, run, write};
+use super::preview::{self, StatusBand};
+use super::{Scene, chrome, list, run, write};
 use crate::model::text::width;
 use crate::trace::Link;
 use crate::trace::cause::LinkKind;
@@ -44,7 +45,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
     let body = chrome::page(frame, area, app, &title, &chrome::clock(app));
     let heights = [Constraint::Length(words), Constraint::Length(1), Constraint::Fill(1)];
     let [panel, rule, ladder] = Layout::vertical(heights).areas(body);
-    let mut titles = vec![(0, "Timeline")];
+    let mut titles = vec![(0, if preview::is_large(ladder) { "" } else { "Timeline" })];
     if why.charges.is_empty() {
         let none = scenario.task.effect().counted(0);
         let text = if app.trace().knows_ledger() {
@@ -72,7 +73,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
         paragraph(frame, foot, &lines);
     }
     chrome::rule(frame, rule, look, &titles, Glyph::TeeUp);
-    ladder::draw(frame, ladder, &Scene::of(app, app.trace()));
+    preview::draw_current(frame, ladder, &Scene::of(app, app.trace()), StatusBand::Shown);
 }
 
 /// Draws the causes, with each sentence `beside` its title or below it.

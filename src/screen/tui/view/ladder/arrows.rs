@@ -9,6 +9,9 @@ use crate::tui::theme::{Glyph, StyleRole};
 use crate::tui::view::Scene;
 use crate::tui::view::lines::extent;
 
+const HORIZONTAL: u8 = LEFT | RIGHT;
+const VERTICAL: u8 = UP | DOWN;
+
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Shape {
     Empty,
@@ -100,11 +103,13 @@ impl Arrows {
         usize::from(row) * usize::from(self.columns) + usize::from(column)
     }
 
-    /// Lines merge into junctions, and never cover an arrowhead.
+    /// Lines merge into junctions and never cover an arrowhead. At a crossing, the vertical line passes in front.
     fn set(&mut self, column: u16, row: u16, shape: Shape, role: StyleRole) {
         let index = self.index(column, row);
         let old = self.cells[index];
         self.cells[index] = match (old.shape, shape) {
+            (Shape::Line(HORIZONTAL), Shape::Line(VERTICAL)) => Cell { shape, role },
+            (Shape::Line(VERTICAL), Shape::Line(HORIZONTAL)) => old,
             (Shape::Line(before), Shape::Line(added)) => {
                 Cell { shape: Shape::Line(before | added), role: if role == StyleRole::Dim { old.role } else { role } }
             }
@@ -129,7 +134,7 @@ impl Arrows {
         let (source_rows, target_rows) = if message.is_outbound() { (above, below) } else { (below, above) };
         let (source, target) = if message.is_outbound() { (UP, DOWN) } else { (DOWN, UP) };
         for row in source_rows {
-            self.set(start, row, Shape::Line(UP | DOWN), role);
+            self.set(start, row, Shape::Line(VERTICAL), role);
         }
         for column in start..=end {
             let sides = if column == start { source } else { LEFT } | if column == end { target } else { RIGHT };
@@ -144,7 +149,7 @@ impl Arrows {
             (Some(at), Some(role)) if at > scene.until => self.set(end, track, Shape::Arrowhead(RIGHT), role),
             (Some(_), Some(role)) => {
                 for row in target_rows {
-                    self.set(end, row, Shape::Line(UP | DOWN), role);
+                    self.set(end, row, Shape::Line(VERTICAL), role);
                 }
                 self.set(end, if target == DOWN { self.rows - 1 } else { 0 }, Shape::Arrowhead(target), role);
             }
@@ -157,13 +162,39 @@ impl Arrows {
 
     /// Writes the longest label that fits next to the line or on it.
     fn add_label(&mut self, scene: &Scene<'_>, route: &Route<'_>) {
+        let role = current_role(scene, route);
+        if route.role == StyleRole::Late && self.add_delay_label(scene, route, role) {
+            return;
+        }
         for label in arrow_labels(scene.trace, route) {
-            if let Some((first, row)) = self.label_position(route, extent(label.len())) {
-                for (letter, column) in label.chars().zip(first..) {
-                    self.set(column, row, Shape::Letter(letter), current_role(scene, route));
-                }
-                return;
+            if let Some((column, row)) = self.label_position(route, extent(label.len())) {
+                return self.write(column, row, &label, role);
             }
+        }
+    }
+
+    /// Names a delayed message at the start of its line, and adds "delayed" in the next free stretch. The name then stays
+    /// in place as other messages cross the line. Returns `false` if the name does not fit there.
+    fn add_delay_label(&mut self, scene: &Scene<'_>, route: &Route<'_>, role: StyleRole) -> bool {
+        const SUFFIX: &str = " delayed ";
+        let name = scene.trace.message_label(route.message.id);
+        let is_free = |column, length| self.is_all(column, route.track, length, Shape::Line(HORIZONTAL));
+        let name_end = route.start + 1 + extent(name.len());
+        if name_end > route.end || !is_free(route.start + 1, extent(name.len())) {
+            return false;
+        }
+        let length = extent(SUFFIX.len());
+        let suffix_start = (name_end..route.end.saturating_sub(length)).find(|column| is_free(*column, length));
+        self.write(route.start + 1, route.track, &name, role);
+        if let Some(column) = suffix_start {
+            self.write(column, route.track, SUFFIX, role);
+        }
+        true
+    }
+
+    fn write(&mut self, first_column: u16, row: u16, text: &str, role: StyleRole) {
+        for (letter, column) in text.chars().zip(first_column..) {
+            self.set(column, row, Shape::Letter(letter), role);
         }
     }
 
@@ -184,12 +215,16 @@ impl Arrows {
         let below = || beside(Some(track + 1));
         let inline = || {
             let mut columns = start + 1..=end.saturating_sub(length);
-            Some((columns.find(|column| self.is_all(*column, track, length, Shape::Line(LEFT | RIGHT)))?, track))
+            Some((columns.find(|column| self.is_all(*column, track, length, Shape::Line(HORIZONTAL)))?, track))
+        };
+        let past_tip = || {
+            let end_of_line = (start..end).find(|column| self.cells[self.index(*column, track)].shape == Shape::Empty);
+            free(end_of_line.map(|column| column + 1), Some(track))
         };
         if message.arrives_at().is_none() {
             after().or_else(above).or_else(below)
         } else if route.role == StyleRole::Late && end - start > length {
-            inline().or_else(above).or_else(below)
+            inline().or_else(past_tip).or_else(above).or_else(below)
         } else if end - start >= length / 2 {
             above().or_else(inline).or_else(below)
         } else if message.is_outbound() {

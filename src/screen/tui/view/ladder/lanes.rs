@@ -51,8 +51,8 @@ pub struct Lane {
     pub marks: Vec<Mark>,
 }
 
-/// How far a mark may move right: the width of a charge's id.
-const SHIFT_MAX: u16 = 4;
+/// How far a mark may move right: the width of a charge's id and a gap.
+const SHIFT_MAX: u16 = 5;
 
 impl Lane {
     fn stretch(&mut self, from: Time, until: Time, glyph: Glyph, role: StyleRole) {
@@ -70,7 +70,7 @@ impl Lane {
             let last = axis.columns.saturating_sub(mark.columns());
             let column = axis.column(mark.at).min(last);
             mark.column = if column < free && free <= last.min(column + SHIFT_MAX) { free } else { column };
-            free = mark.column + mark.columns();
+            free = mark.column + mark.columns() + u16::from(mark.word.len() > 2);
         }
         // In a crowded lane, keep the first mark and leave a gap between the remaining words.
         let first = marks.first().cloned();

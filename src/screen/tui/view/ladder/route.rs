@@ -70,6 +70,10 @@ pub(super) fn routes<'a>(trace: &'a Trace, axis: &Axis, rows: u16, until: Time) 
 /// Prefers a free row, then one that leaves room for arrowheads and labels, then the middle (higher if delayed).
 fn choose_track(free_from: &[u16], start: u16, message: &Message, role: StyleRole) -> u16 {
     let rows = u16::try_from(free_from.len()).unwrap_or(u16::MAX);
+    // With few rows, a delayed request takes the top one. That leaves a row for the labels of the messages it passes.
+    if role == StyleRole::Late && message.is_outbound() && (3..=4).contains(&rows) && free_from[0] <= start {
+        return 0;
+    }
     let preferred = if role == StyleRole::Late { rows / 4 } else { rows / 2 };
     let arrowhead_row = if message.is_outbound() { rows - 1 } else { 0 };
     let cost = |row: &u16| {
