@@ -324,6 +324,9 @@ pub fn elsewhere(place: Place, event: &KeyEvent) -> Option<String> {
     };
     let at_hand = [Place::Ask, Place::Run, Place::Lesson, Place::Summary, Place::Cases, Place::Compare, Place::Edit];
     let does = match at_hand.iter().filter(|there| **there != place).find_map(known) {
+        _ if CODE_KEYS.split(' ').any(|key| Some(key) == name(event).as_deref()) => {
+            format!("on a simulated run: {CODE_HELP}")
+        }
         Some(found) => format!("{}: {}", found.places[0].into_str(), found.help),
         None => "press ? for help".to_owned(),
     };

@@ -62,7 +62,7 @@ fn title_page(text: &mut TextBlock, app: &App, columns: usize) {
 }
 
 fn button(app: &App, key: &str, key_columns: usize, label: &str, columns: usize) -> Line<'static> {
-    let key = Words::new(app.look).swatch(format!(" {key} "), app.look.filled(StyleRole::Key)).upto(key_columns + 3);
+    let key = Words::new(app.look).say(StyleRole::Key, format!(" {key}")).upto(key_columns + 3);
     key.cut(StyleRole::Text, label, columns).line()
 }
 

@@ -109,11 +109,11 @@ impl Arrows {
         let old = self.cells[index];
         self.cells[index] = match (old.shape, shape) {
             (Shape::Line(HORIZONTAL), Shape::Line(VERTICAL)) => Cell { shape, role },
-            (Shape::Line(VERTICAL), Shape::Line(HORIZONTAL)) => old,
+            (Shape::Line(VERTICAL), Shape::Line(HORIZONTAL))
+            | (Shape::Arrowhead(_) | Shape::Glyph(_), Shape::Line(_)) => old,
             (Shape::Line(before), Shape::Line(added)) => {
                 Cell { shape: Shape::Line(before | added), role: if role == StyleRole::Dim { old.role } else { role } }
             }
-            (Shape::Arrowhead(_) | Shape::Glyph(_), Shape::Line(_)) => old,
             _ => Cell { shape, role },
         };
     }

@@ -108,15 +108,19 @@ impl Table {
         self.draw_names(frame, app, selected);
         for cell in self.cells() {
             cell::draw(frame, self.area_of(cell), app, cell);
-            if selected == Some(cell) || is_marked(app, cell) {
-                self.highlight(frame, app.look, cell);
+        }
+        let is_highlighted = |cell| selected == Some(cell) || is_marked(app, cell);
+        for strategy in self.strategies.clone() {
+            let column: Vec<Cell> = self.faults.clone().map(|fault| Cell { strategy, fault }).collect();
+            for cells in column.split(|cell| !is_highlighted(*cell)) {
+                self.highlight(frame, app.look, cells);
             }
         }
     }
 
     fn draw_lines(&self, frame: &mut Frame<'_>, look: Look) {
         let mut line = |area: Rect, sides| {
-            fill(frame, area.intersection(self.area), look.junction(sides), look.style(StyleRole::Dim))
+            fill(frame, area.intersection(self.area), look.junction(sides), look.style(StyleRole::Dim));
         };
         let [left, right] = [self.strategies.start, self.strategies.end].map(|strategy| self.left_of(strategy));
         let [top, bottom] = [self.faults.start, self.faults.end].map(|fault| self.top_of(fault));
@@ -163,22 +167,18 @@ impl Table {
         }
     }
 
-    fn highlight(&self, frame: &mut Frame<'_>, look: Look, cell: Cell) {
-        let area = self.area_of(cell);
-        if area.is_empty() {
-            return;
-        }
+    /// Draws one outline around vertically adjacent cells, and arrows that point to each.
+    fn highlight(&self, frame: &mut Frame<'_>, look: Look, cells: &[Cell]) {
+        let areas = cells.iter().map(|cell| self.area_of(*cell)).filter(|area| !area.is_empty());
+        let Some(area) = areas.clone().reduce(Rect::union) else { return };
         if self.has_rules {
             let outline = Rect::new(area.x - 1, area.y - 1, area.width + 2, area.height + 2);
             Border { is_highlighted: true, ..Border::new(look, "") }.draw(frame, outline);
         }
-        for (x, side) in [(area.x - 1, RIGHT), (area.right(), LEFT)] {
-            fill(
-                frame,
-                Rect::new(x, area.y + (area.height - 1) / 2, 1, 1),
-                look.arrowhead(side),
-                look.style(StyleRole::Key),
-            );
+        for row in areas.map(|area| area.y + (area.height - 1) / 2) {
+            for (x, side) in [(area.x - 1, RIGHT), (area.right(), LEFT)] {
+                fill(frame, Rect::new(x, row, 1, 1), look.arrowhead(side), look.style(StyleRole::Key));
+            }
         }
     }
 }
