@@ -253,7 +253,7 @@ fn leaving_explores_the_same_run_and_f5_resumes_the_page() {
     assert_eq!(screen(&app), before, "a clicker's button for the start takes nothing away");
 }
 
-/// A clicker sends only PgDn, PgUp, F5, Esc and the key that blanks the screen.
+/// A clicker sends only page up, page down, F5, Esc and the key that blanks the screen.
 #[test]
 fn a_clicker_alone_gives_the_whole_lesson() {
     let mut app = lesson();

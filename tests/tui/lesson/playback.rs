@@ -36,7 +36,8 @@ fn page_turns_animate_briefly_and_answers_pause_at_each_event() {
 #[test]
 fn any_key_skips_an_animation_and_stays_on_the_page() {
     for key in ["→", "space", "z", "2", "f", "Esc", "?", ".", "t"] {
-        for (mut app, expected_page, ms) in [(lesson(), 2, 1_000), (first_question(), 6, 35_000)] {
+        for (open, expected_page, ms) in [(lesson as fn() -> App, 2, 1_000), (first_question, 6, 35_000)] {
+            let mut app = open();
             press(&mut app, "PgDn");
             assert!(app.is_animating());
             press(&mut app, key);
