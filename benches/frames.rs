@@ -10,7 +10,7 @@ use retryscope::tui::app::{App, Screen};
 use retryscope::tui::keys::Action;
 use retryscope::tui::lesson::LessonState;
 use retryscope::tui::picture::Canvas;
-use retryscope::tui::theme::Look;
+use retryscope::tui::theme::Appearance;
 use retryscope::tui::view;
 
 #[global_allocator]
@@ -27,7 +27,7 @@ fn app() -> App {
     let strategy = Strategy::preset("verify-then-retry").expect("a preset");
     let fault = Fault::preset("late-commit").expect("a preset");
     let mut app =
-        App::new(&Scenario::new(strategy, fault), LessonState::built_in(), Look::default()).expect("a short run");
+        App::new(&Scenario::new(strategy, fault), LessonState::built_in(), Appearance::default()).expect("a short run");
     app.set_clock(Time::from_ms(37_000));
     app
 }
@@ -51,7 +51,7 @@ fn longest_app() -> App {
     let mut app = App::new(
         &Scenario::new(strategy, Fault::preset("none").expect("a preset")),
         LessonState::built_in(),
-        Look::default(),
+        Appearance::default(),
     )
     .expect("a run below the cap");
     app.set_clock(Time::from_ms(app.trace().end().as_ms() / 2 + 500));

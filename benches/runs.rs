@@ -12,7 +12,7 @@ use retryscope::sim::{Simulator, simulate};
 use retryscope::tui::app::App;
 use retryscope::tui::lesson::LessonState;
 use retryscope::tui::picture::Canvas;
-use retryscope::tui::theme::Look;
+use retryscope::tui::theme::Appearance;
 use retryscope::tui::view;
 
 #[global_allocator]
@@ -38,7 +38,7 @@ fn counting(bencher: Bencher) {
 #[divan::bench(args = ["c", "w", "x", ""])]
 fn frames(bencher: Bencher, keys: &str) {
     let scenario = Scenario::new(Strategy::presets()[1].clone(), Fault::presets()[2].clone());
-    let mut app = App::new(&scenario, LessonState::built_in(), Look::default()).expect("a short run");
+    let mut app = App::new(&scenario, LessonState::built_in(), Appearance::default()).expect("a short run");
     app.set_clock(Time::from_ms(if keys == "x" { 10_000 } else { 92_000 }));
     for key in keys.chars() {
         app.key(KeyEvent::new(KeyCode::Char(key), KeyModifiers::NONE));

@@ -15,7 +15,7 @@ use crate::sim::simulate;
 use crate::tui::app::App;
 use crate::tui::challenges::{Challenges, Progress};
 use crate::tui::lesson::LessonState;
-use crate::tui::theme::Look;
+use crate::tui::theme::Appearance;
 
 #[derive(Debug, Default, Args)]
 #[command(args_conflicts_with_subcommands = true)]
@@ -82,7 +82,7 @@ pub fn open(options: &ChallengeOptions) -> Result<u8, Failure> {
 }
 
 /// Creates the TUI on a run, with the built-in lesson available.
-pub(super) fn around(scenario: &Scenario, look: Look) -> Result<App, Failure> {
+pub(super) fn around(scenario: &Scenario, look: Appearance) -> Result<App, Failure> {
     Ok(App::new(scenario, LessonState::built_in(), look).map_err(|error| error.to_string())?)
 }
 

@@ -17,7 +17,7 @@ use crate::model::{Time, gallery};
 use crate::sim::simulate;
 use crate::trace::Trace;
 use crate::tui::picture::Picture;
-use crate::tui::theme::{Look, Theme};
+use crate::tui::theme::{Appearance, Theme};
 use crate::tui::view::SIZE_MIN;
 
 pub(super) const EXAMPLES: &str = "\
@@ -213,7 +213,8 @@ impl ExportJob<'_> {
 
     fn render_screen(&self, run: Trace) -> Result<String, String> {
         let options = self.options;
-        let look = Look { theme: options.theme.unwrap_or_default(), ascii: options.ascii, ..Look::default() };
+        let look =
+            Appearance { theme: options.theme.unwrap_or_default(), ascii: options.ascii, ..Appearance::default() };
         let Size(columns, rows) = options.size.unwrap_or(SIZE_DEFAULT);
         let size = (columns, rows);
         let screen = options.screen.unwrap_or(if options.matrix { Screen::Summary } else { Screen::Run });

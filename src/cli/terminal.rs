@@ -11,7 +11,7 @@ use crate::tui::advising::Advising;
 use crate::tui::app::{App, Save, Screen};
 use crate::tui::challenges::Challenges;
 use crate::tui::runtime::Runtime;
-use crate::tui::theme::{Look, Theme};
+use crate::tui::theme::{Appearance, Theme};
 use crate::tui::{self, Program};
 
 /// Connects the TUI to the file system, so that it can export runs and save progress.
@@ -37,10 +37,10 @@ pub(super) fn run(mut program: impl Program) -> Result<u8, Failure> {
     tui::run(&mut program).map_err(|error| Failure::Screen(error.to_string()))
 }
 
-pub(super) fn look(options: &LookOptions) -> Look {
+pub(super) fn look(options: &LookOptions) -> Appearance {
     let theme = options.theme.unwrap_or(if no_color() { Theme::Mono } else { Theme::Default });
     // Linux console fonts have at most 512 glyphs, and lack many that the TUI uses.
-    Look { theme, ascii: options.ascii || term() == "linux", ..Look::default() }
+    Appearance { theme, ascii: options.ascii || term() == "linux", ..Appearance::default() }
 }
 
 fn term() -> OsString {

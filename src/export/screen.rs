@@ -5,7 +5,7 @@ use crate::trace::Trace;
 use crate::tui::app::App;
 use crate::tui::keys::Action;
 use crate::tui::lesson::LessonState;
-use crate::tui::theme::Look;
+use crate::tui::theme::Appearance;
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, clap::ValueEnum)]
 pub enum Screen {
@@ -50,7 +50,7 @@ impl Screen {
     }
 
     /// Opens this screen with the clock at `at` (default: the end of the run).
-    pub fn open(self, trace: Trace, at: Option<Time>, look: Look) -> App {
+    pub fn open(self, trace: Trace, at: Option<Time>, look: Appearance) -> App {
         let mut app = App::showing(trace, LessonState::built_in(), look);
         let end = app.trace().end();
         app.set_clock(at.unwrap_or(end));

@@ -10,6 +10,7 @@ pub mod challenges;
 pub mod choice;
 pub mod clock;
 pub mod compare;
+mod deprecated;
 pub mod edit;
 pub mod grid;
 mod input;
@@ -42,7 +43,7 @@ use retryscope_platform::{SIGHUP, Signal, signals};
 
 use input::{Inbox, Message};
 use terminal::Screen;
-use theme::Look;
+use theme::Appearance;
 
 use crate::model::text;
 
@@ -74,7 +75,7 @@ pub trait Program {
     fn paste(&mut self, _text: &str) {}
 
     /// The display settings, which the event loop adapts to the terminal's background and character support.
-    fn look(&mut self) -> &mut Look;
+    fn look(&mut self) -> &mut Appearance;
 
     /// Receives the drawable size in cells, at start-up and after each resize.
     fn resized(&mut self, _size: Size) {}

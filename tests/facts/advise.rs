@@ -17,13 +17,13 @@ use retryscope::tui::app::{App, Screen};
 use retryscope::tui::keys::{Action, Direction};
 use retryscope::tui::lesson::LessonState;
 use retryscope::tui::picture::Picture;
-use retryscope::tui::theme::Look;
+use retryscope::tui::theme::Appearance;
 use serde_json::json;
 
 fn opened(strategy: &str, fault: &str) -> App {
     let strategy = Strategy::preset(strategy).expect("a strategy");
     let scenario = Scenario::new(strategy, Fault::preset(fault).expect("a fault"));
-    App::new(&scenario, LessonState::built_in(), Look::default()).expect("a short run")
+    App::new(&scenario, LessonState::built_in(), Appearance::default()).expect("a short run")
 }
 
 fn answered(scenario: &Scenario, question: &str, answer: &str) -> Scenario {
@@ -58,7 +58,7 @@ fn a_preset_contract_keeps_its_name_until_an_answer_changes_it() {
     let other = answered(&stripe, "kept", "30d");
     assert_eq!((other.contract.name.as_str(), other.contract.source.is_none()), ("your-service", true));
     // Changing an answer and changing it back restores the name.
-    let mut app = App::new(&stripe, LessonState::built_in(), Look::default()).expect("a short run");
+    let mut app = App::new(&stripe, LessonState::built_in(), Appearance::default()).expect("a short run");
     app.update(Some(Action::Advise));
     let named = |app: &App| app.advising().expect("open").scenario().contract == stripe.contract;
     for (key, is_named) in [(Direction::Down, true), (Direction::Right, false), (Direction::Left, true)] {

@@ -13,7 +13,7 @@ use retryscope::sim::simulate;
 use retryscope::trace::{EventKind, Snapshot, Trace};
 use retryscope::tui::lesson::LessonState;
 use retryscope::tui::picture::Picture;
-use retryscope::tui::theme::{Look, Theme};
+use retryscope::tui::theme::{Appearance, Theme};
 use serde_json::Value;
 
 const BYTES_MAX: usize = 500_000;
@@ -32,7 +32,7 @@ fn run(scenario: &Scenario) -> Trace {
 }
 
 fn screen(scenario: &Scenario, at: Option<Time>) -> retryscope::tui::app::App {
-    Screen::Run.open(run(scenario), at, Look::default())
+    Screen::Run.open(run(scenario), at, Appearance::default())
 }
 
 /// All formats of one run.
@@ -253,7 +253,8 @@ fn a_crash_does_not_extend_spans_that_had_already_ended() {
 
 #[test]
 fn the_pictures_are_up_to_date() {
-    let open = |screen: Screen| screen.open(run(&scenario("verify-then-retry", "late-commit")), None, Look::default());
+    let open =
+        |screen: Screen| screen.open(run(&scenario("verify-then-retry", "late-commit")), None, Appearance::default());
     let title = "verify then retry under late-commit";
     for (name, right) in [
         ("late-commit", svg::animation(&mut open(Screen::Run), (100, 30), None, title).expect("few instants")),

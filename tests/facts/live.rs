@@ -23,7 +23,7 @@ use retryscope::tui::keys::{self, Action};
 use retryscope::tui::lesson::LessonState;
 use retryscope::tui::live::Feed;
 use retryscope::tui::picture::Picture;
-use retryscope::tui::theme::Look;
+use retryscope::tui::theme::Appearance;
 
 /// The result of a lookup.
 type Finding = Result<Option<ChargeId>, &'static str>;
@@ -305,7 +305,7 @@ fn the_screen_says_why_a_client_was_charged_twice_and_goes_on_saying_so() {
     live.advance(at(1_560)).report(agent, Report::Completed);
     let live = Arc::new(live);
     let open = || {
-        let mut app = App::showing(live.trace().clone(), LessonState::built_in(), Look::default());
+        let mut app = App::showing(live.trace().clone(), LessonState::built_in(), Appearance::default());
         app.go_live(Box::new(LongAfter(live.clone())));
         app
     };

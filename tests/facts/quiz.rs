@@ -10,7 +10,7 @@ use retryscope::tui::app::{App, Save};
 use retryscope::tui::keys::{Action, Place};
 use retryscope::tui::lesson::{LessonState, PageKind};
 use retryscope::tui::picture::Picture;
-use retryscope::tui::theme::Look;
+use retryscope::tui::theme::Appearance;
 use serde_json::json;
 
 /// A named guessing rule, which returns whether it guesses a question correctly.
@@ -109,7 +109,7 @@ fn the_right_answers_agree_with_the_simulator() {
 fn answers_are_hidden_until_the_results_page() {
     let quiz = form(0);
     let right: Vec<usize> = quiz.beats.iter().map(|beat| beat.question.as_ref().expect("a question").right).collect();
-    let mut app = App::teach(LessonState::quiz(quiz), Look::default()).expect("short runs");
+    let mut app = App::teach(LessonState::quiz(quiz), Appearance::default()).expect("short runs");
     for (n, right) in right.iter().enumerate() {
         assert_eq!(app.lesson_state().page().kind, PageKind::Question);
         let output = Picture::of(&app, (100, 34)).text();

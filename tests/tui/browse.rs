@@ -12,7 +12,7 @@ use retryscope::trace::OutcomeKind;
 use retryscope::tui::Program;
 use retryscope::tui::app::{App, Screen};
 use retryscope::tui::runtime::Runtime;
-use retryscope::tui::theme::Look;
+use retryscope::tui::theme::Appearance;
 
 use crate::paint::{SIZE, app, key, open, opened, paint, pane, press, row, screen, text};
 use crate::sizes::SIZES;
@@ -29,7 +29,7 @@ fn case(number: &str) -> Scenario {
 }
 
 fn at_end(scenario: &Scenario) -> App {
-    let mut app = open(scenario, Look::default());
+    let mut app = open(scenario, Appearance::default());
     press(&mut app, "End");
     app
 }
@@ -85,7 +85,7 @@ fn contracts_cycle_in_both_directions() {
 
 #[test]
 fn switching_contract_keeps_the_clock() {
-    let mut app = app("pinned-intent-key", "lost-ack", Look::default());
+    let mut app = app("pinned-intent-key", "lost-ack", Appearance::default());
     app.set_clock(Time::from_ms(33_000));
     press(&mut app, "P P");
     assert_eq!(app.at(), Time::from_ms(33_000));
@@ -195,7 +195,7 @@ fn every_case_shows_its_sources_at_every_size() {
 
 #[test]
 fn the_details_list_all_parameters() {
-    let mut app = open(&case("16"), Look::default());
+    let mut app = open(&case("16"), Appearance::default());
     press(&mut app, "d");
     assert_snapshot!("details-80x24", screen(&app));
     let first = row(&paint(&app, SIZE), 1);
@@ -221,7 +221,7 @@ fn the_details_are_those_of_the_chosen_run() {
     press(&mut app, "c ↑ d");
     assert!(screen(&app).contains("Strategy   Naive retry."));
     let two = r#"{"strategy": "naive-retry", "fault": "none", "others": [{"strategy": "escalate-at-once"}]}"#;
-    let mut app = open(&json::from_str(two).expect("a scenario"), Look::default());
+    let mut app = open(&json::from_str(two).expect("a scenario"), Appearance::default());
     press(&mut app, "d");
     assert!(screen(&app).contains("Strategy   Agent 2: Escalate at once."), "{}", screen(&app));
 }
@@ -329,7 +329,7 @@ fn calls_with_different_arguments_are_compared_in_a_table() {
 
 #[test]
 fn warnings_are_plain_and_long_numbers_end_in_an_ellipsis() {
-    let app = open(&case("07"), Look::default());
+    let app = open(&case("07"), Appearance::default());
     assert!(
         screen(&app).contains(" Warning: The strategy sends an idempotency key, but the service ignores it."),
         "{}",
@@ -343,7 +343,7 @@ fn warnings_are_plain_and_long_numbers_end_in_an_ellipsis() {
             "crash": {"at": "5s", "resumeAfter": "10s", "key": "kept", "progress": "lost"}},
             "fault": "outage", "contract": "stripe-v1", "horizon": "2h", "seed": 7, "others": [{"startsAt": "1s"}]}"#,
     );
-    let shown = screen(&open(&long.expect("a scenario"), Look::default()));
+    let shown = screen(&open(&long.expect("a scenario"), Appearance::default()));
     assert!(shown.contains("… d: more"), "{shown}");
 }
 
@@ -351,7 +351,7 @@ fn warnings_are_plain_and_long_numbers_end_in_an_ellipsis() {
 
 #[test]
 fn a_saved_file_is_shown_and_a_wrong_one_leaves_the_last_good_run() {
-    let mut app = open(&case("03"), Look::default());
+    let mut app = open(&case("03"), Appearance::default());
     press(&mut app, "]");
     let at = app.at();
     let mut typos = case("03").to_expanded_json();
@@ -379,7 +379,7 @@ fn a_saved_file_is_shown_and_a_wrong_one_leaves_the_last_good_run() {
 /// Editing a policy in a file updates the open analysis.
 #[test]
 fn reloading_keeps_the_current_screen() {
-    let mut app = open(&case("03"), Look::default());
+    let mut app = open(&case("03"), Appearance::default());
     for (key, asked) in
         [("c", Screen::Compare), ("w", Screen::Why), ("x", Screen::WhatIf), ("s", Screen::Summary), ("i", Screen::Edit)]
     {
@@ -403,7 +403,7 @@ fn reloading_keeps_the_current_screen() {
 /// In the editor a reload can be undone. A lesson or challenge ignores it.
 #[test]
 fn reloading_preserves_edits_lessons_and_challenges() {
-    let mut app = open(&case("03"), Look::default());
+    let mut app = open(&case("03"), Appearance::default());
     press(&mut app, "i ↓ →");
     let own = app.trace().scenario().clone();
     app.reload(Ok(case("18")));
@@ -431,7 +431,7 @@ fn a_file_saved_during_a_lesson_is_announced_but_not_loaded() {
     let file = std::env::temp_dir().join(format!("retryscope-saved-{}.json", std::process::id()));
     let save = |name: &str| std::fs::write(&file, case(name).to_expanded_json().to_string()).expect("a file");
     save("03");
-    let mut runtime = Runtime::new(open(&case("03"), Look::default()), |_, _| Ok(String::new()))
+    let mut runtime = Runtime::new(open(&case("03"), Appearance::default()), |_, _| Ok(String::new()))
         .watching(&file, |file| {
             Scenario::from_json(&std::fs::read_to_string(file).expect("a file")).map_err(|error| error.to_string())
         });
@@ -578,7 +578,7 @@ fn a_duplicate_counts_whatever_is_wrong_for_another_agent() {
             "strategy": "timeout-is-success"
         }]
     }"#;
-    let mut app = open(&json::from_str(scenario).expect("a scenario"), Look::default());
+    let mut app = open(&json::from_str(scenario).expect("a scenario"), Appearance::default());
     assert_eq!(app.trace().tally().charged_each(app.trace().scenario()), [2, 0]);
     assert_eq!(app.trace().worst(), OutcomeKind::FalseSuccess, "what is worst hides the duplicate");
     let several = app.grid().cells().filter(|cell| {
@@ -595,7 +595,7 @@ fn reloading_removes_a_deleted_strategy_from_the_grid() {
     let preset = Scenario::presets().next().expect("a preset");
     let mut own = preset.clone();
     own.strategy.name = Text::new("mine");
-    let mut app = open(&own, Look::default());
+    let mut app = open(&own, Appearance::default());
     assert_eq!(app.grid().strategies.len(), 5);
     app.reload(Ok(preset));
     assert_eq!(app.grid().strategies.len(), 4);

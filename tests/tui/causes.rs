@@ -14,12 +14,12 @@ use retryscope::trace::{Observed, Snapshot};
 use retryscope::tui::app::{App, Screen};
 use retryscope::tui::lesson::LessonState;
 use retryscope::tui::picture::Picture;
-use retryscope::tui::theme::Look;
+use retryscope::tui::theme::Appearance;
 
 use crate::paint::{self, paint, press, screen, text};
 
 fn open(strategy: &str, fault: &str, secs: u64) -> App {
-    let mut app = paint::app(strategy, fault, Look::default());
+    let mut app = paint::app(strategy, fault, Appearance::default());
     app.set_clock(Time::from_ms(secs * 1_000));
     app
 }
@@ -79,7 +79,7 @@ fn the_duplicate_is_selected_even_if_it_is_not_the_last_charge() {
     let file = r#"{"strategy": "naive-retry", "fault": "lost-ack",
         "others": [{"startsAt": "1m", "task": {"id": "task-43", "tool": "create_charge", "args": {"customer": "bolt"}}}]}"#;
     let scenario = Scenario::from_json(file).expect("a scenario");
-    let mut app = App::new(&scenario, LessonState::built_in(), Look::default()).expect("a short run");
+    let mut app = App::new(&scenario, LessonState::built_in(), Appearance::default()).expect("a short run");
     press(&mut app, "End w");
     let why = app.analysis.why.as_ref().expect("an explanation");
     assert_eq!((why.charges.len(), why.charge), (3, 1));
@@ -111,7 +111,7 @@ fn a_recorded_duplicate_gets_advice_about_keys() {
         let text = format!(r#"{{"strategy": "naive-retry", "fault": {lost}, "contract": {{"keys": "{keys}"}}}}"#);
         let mut trace = simulate(&Scenario::from_json(&text).expect("a scenario")).expect("a short run");
         trace.observe(Observed::whole(Text::new("a file")));
-        let mut app = App::showing(trace, LessonState::built_in(), Look::default());
+        let mut app = App::showing(trace, LessonState::built_in(), Appearance::default());
         press(&mut app, "End w");
         let shown = screen(&app).split_whitespace().collect::<Vec<_>>().join(" ");
         assert!(shown.contains(told), "{shown}");
@@ -188,7 +188,7 @@ fn what_if_covers_lookups_and_rewinds_to_the_last_message() {
 #[test]
 fn what_if_needs_a_message_in_flight() {
     let file = r#"{"strategy": "naive-retry", "fault": "none", "network": {"latency": "0s"}}"#;
-    let mut app = paint::open(&Scenario::from_json(file).expect("a scenario"), Look::default());
+    let mut app = paint::open(&Scenario::from_json(file).expect("a scenario"), Appearance::default());
     press(&mut app, "End x");
     assert_eq!(app.screen, Screen::Run);
     assert!(screen(&app).contains("No message has been in flight yet"), "{}", screen(&app));
@@ -238,7 +238,7 @@ fn compare_cycles_the_fault_and_opens_a_row() {
 fn a_recorded_run_is_compared_with_simulated_ones() {
     let mut trace = open("naive-retry", "lost-ack", 0).trace().clone();
     trace.observe(Observed::whole(Text::new("a file")));
-    let mut app = App::showing(trace, LessonState::built_in(), Look::default());
+    let mut app = App::showing(trace, LessonState::built_in(), Appearance::default());
     press(&mut app, "c");
     assert!(screen(&app).contains("4 strategies under lost-ack"), "{}", screen(&app));
     press(&mut app, "2 Enter");
@@ -279,7 +279,7 @@ fn playing_goes_to_the_end_of_the_longest_run() {
 fn compare_scrolls_to_the_selected_row() {
     let strategy = Strategy { max_attempts: Attempts::new(7), ..Strategy::presets()[0].clone() };
     let scenario = Scenario::new(strategy, Fault::presets()[2].clone());
-    let mut app = paint::open(&scenario, Look::default());
+    let mut app = paint::open(&scenario, Appearance::default());
     press(&mut app, "c");
     assert!(text(&paint(&app, (60, 18))).contains("▸5 naive retry"), "{}", text(&paint(&app, (60, 18))));
     press(&mut app, "1");
@@ -321,7 +321,7 @@ fn every_case_is_explained_and_has_its_smallest_change() {
 fn runs_that_have_no_room_beside_the_others_are_counted() {
     let own = r#"{"strategy": "naive-retry", "fault": [{"call": 1, "request": "lose"}]}"#;
     let scenario = Scenario::from_json(own).expect("a scenario");
-    let mut app = App::new(&scenario, LessonState::built_in(), Look::default()).expect("a short run");
+    let mut app = App::new(&scenario, LessonState::built_in(), Appearance::default()).expect("a short run");
     press(&mut app, "c Tab");
     let hidden = |rows| Picture::of(&app, (60, rows)).text().lines().any(|line| line.starts_with(" 1 more "));
     assert_eq!([18, 19].map(hidden), [true, false]);

@@ -11,7 +11,7 @@ use retryscope::trace::Message;
 use retryscope::tui::app::{Save, Screen, Told};
 use retryscope::tui::challenges::{Challenges, Progress};
 use retryscope::tui::keys::Place;
-use retryscope::tui::theme::Look;
+use retryscope::tui::theme::Appearance;
 
 use crate::paint::{app, paint, press, screen, text};
 
@@ -199,7 +199,7 @@ fn fault_challenges_can_be_solved_on_the_timeline() {
 #[test]
 fn user_challenges_have_separate_progress() {
     let first = || vec![Challenge::built_in().swap_remove(0)];
-    let mut app = app("naive-retry", "none", Look::default());
+    let mut app = app("naive-retry", "none", Appearance::default());
     app.show_challenges(Challenges::new(first(), Progress::default()));
     press(&mut app, "Enter → ↓ Enter");
     let progress = app.challenges().progress.clone();
@@ -231,7 +231,7 @@ fn the_target_is_shown_in_full_at_60x18() {
     for challenge in Challenge::built_in().into_iter().filter(|challenge| challenge.kind == Kind::Read) {
         let left: Vec<String> =
             facts(&challenge.truth().expect("a short run")).iter().map(ToString::to_string).collect();
-        let mut app = app("naive-retry", "none", Look::default());
+        let mut app = app("naive-retry", "none", Appearance::default());
         app.show_challenges(Challenges::new(vec![challenge], Progress::default()));
         press(&mut app, "Enter");
         let told = text(&paint(&app, (60, 18))).split_whitespace().collect::<Vec<_>>().join(" ");
@@ -241,7 +241,7 @@ fn the_target_is_shown_in_full_at_60x18() {
 
 #[test]
 fn all_fault_choices_fit_on_small_screens() {
-    let mut app = app("naive-retry", "none", Look::default());
+    let mut app = app("naive-retry", "none", Appearance::default());
     press(&mut app, "j Enter");
     let choices = [
         "arrives on time",
@@ -263,7 +263,7 @@ fn all_fault_choices_fit_on_small_screens() {
 
 #[test]
 fn solving_a_challenge_by_keyboard_saves_progress() {
-    let mut app = app("naive-retry", "none", Look::default());
+    let mut app = app("naive-retry", "none", Appearance::default());
     press(&mut app, "j");
     assert_eq!(app.screen, Screen::Challenges);
     assert_snapshot!("list-80x24", screen(&app));
@@ -303,7 +303,7 @@ fn solving_a_challenge_by_keyboard_saves_progress() {
 #[test]
 fn an_incorrect_policy_is_shown_under_its_counterexample() {
     let all: Vec<Challenge> = vec![challenge("Fix naive retry")];
-    let mut app = app("naive-retry", "none", Look::default());
+    let mut app = app("naive-retry", "none", Appearance::default());
     app.show_challenges(Challenges::new(all, Progress::default()));
     press(&mut app, "Enter =");
     let screen = text(&paint(&app, (100, 30)));
@@ -386,7 +386,7 @@ fn the_command_lists_progress_keeps_a_damaged_file_and_checks_user_files() {
 
 #[test]
 fn other_screens_return_to_the_open_challenge() {
-    let mut app = app("naive-retry", "none", Look::default());
+    let mut app = app("naive-retry", "none", Appearance::default());
     press(&mut app, "j Enter → ↓ Enter");
     let done = screen(&app);
     for keys in ["s Esc", "s s", "o Esc", "o Enter Esc Esc", "e e"] {
@@ -399,7 +399,7 @@ fn other_screens_return_to_the_open_challenge() {
 
 #[test]
 fn an_abandoned_challenge_does_not_grade_other_runs() {
-    let mut app = app("naive-retry", "lost-ack", Look::default());
+    let mut app = app("naive-retry", "lost-ack", Appearance::default());
     press(&mut app, "j 6 Enter s 4 Enter i");
     assert_eq!(app.screen, Screen::Edit);
     press(&mut app, "= Esc");
@@ -444,7 +444,7 @@ fn style_problems_are_warnings_and_the_challenge_still_opens() {
     let challenge = Challenge::from_json(&file.to_string()).expect("a challenge");
     let paths: Vec<String> = challenge.warnings().into_iter().map(|warning| warning.path).collect();
     assert_eq!(paths, ["name", "ask", "hints"]);
-    let mut app = app("naive-retry", "none", Look::default());
+    let mut app = app("naive-retry", "none", Appearance::default());
     app.show_challenges(Challenges::new(vec![challenge], Progress::default()));
     assert!(screen(&app).contains("name name"));
     press(&mut app, "Enter");

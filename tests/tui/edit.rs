@@ -10,7 +10,7 @@ use retryscope::tui::ControlFlow;
 use retryscope::tui::app::{App, Save, Screen, Told};
 use retryscope::tui::choice::Way;
 use retryscope::tui::edit::{Edit, RowKind, ValueKind, rows};
-use retryscope::tui::theme::Look;
+use retryscope::tui::theme::Appearance;
 use serde_json::{Value, json};
 
 use crate::paint::{app, paint, press, screen, text};
@@ -34,7 +34,7 @@ fn go_to(app: &mut App, label: &str) {
 }
 
 fn open(strategy: &str, fault: &str) -> App {
-    let mut app = app(strategy, fault, Look::default());
+    let mut app = app(strategy, fault, Appearance::default());
     press(&mut app, "End i");
     assert_eq!(app.screen, Screen::Edit);
     app
@@ -157,7 +157,7 @@ fn edits_can_be_saved_and_a_recorded_run_cannot_be_edited() {
     let mut trace = app.trace().clone();
     trace.observe(Observed::whole(Text::new("a file")));
     let lesson = retryscope::tui::lesson::LessonState::built_in();
-    let mut app = App::showing(trace, lesson, Look::default());
+    let mut app = App::showing(trace, lesson, Appearance::default());
     press(&mut app, "i");
     assert_eq!(app.screen, Screen::Run);
     assert!(matches!(&app.told, Some(Told::News(news)) if news.contains("was recorded")));
@@ -333,7 +333,7 @@ fn the_clock_stays_where_it_was_or_at_the_end_of_a_shorter_run() {
 fn a_custom_strategy_stays_listed_while_a_preset_is_edited() {
     let file = r#"{"strategy": {"name": "mine", "key": "none"}, "fault": "lost-ack", "contract": {"name": "ours", "keys": "ignored"}}"#;
     let mine = Scenario::from_json(file).expect("a scenario");
-    let mut app = app("naive-retry", "lost-ack", Look::default());
+    let mut app = app("naive-retry", "lost-ack", Appearance::default());
     app.reload(Ok(mine.clone()));
     press(&mut app, "1 i");
     go_to(&mut app, "timeout");
@@ -354,7 +354,7 @@ fn cycling_through_presets_returns_to_a_custom_value() {
     let file = r#"{"strategy": {"name": "mine", "key": "none", "maxAttempts": 7},
         "fault": [{"call": 1, "request": {"delay": "77s"}}], "contract": {"name": "ours", "keys": "ignored"}}"#;
     let mine = Scenario::from_json(file).expect("a scenario");
-    let mut app = app("naive-retry", "lost-ack", Look::default());
+    let mut app = app("naive-retry", "lost-ack", Appearance::default());
     app.reload(Ok(mine.clone()));
     press(&mut app, "i");
     for field in ["strategy", "fault", "contract", "request"] {

@@ -15,13 +15,13 @@ use retryscope::tui::keys::{Action, Place};
 use retryscope::tui::lesson::{LessonState, PageKind};
 use retryscope::tui::notes_view::NotesView;
 use retryscope::tui::presenter::{NotesFolder, Presenter};
-use retryscope::tui::theme::Look;
+use retryscope::tui::theme::Appearance;
 use retryscope::tui::{ControlFlow, Program};
 
 use crate::paint::{SIZE, paint, press, row, screen, text};
 
 fn lesson() -> App {
-    App::teach(LessonState::built_in(), Look::default()).expect("short runs")
+    App::teach(LessonState::built_in(), Appearance::default()).expect("short runs")
 }
 
 /// Turns the page and lets its animation finish.
@@ -402,7 +402,7 @@ fn an_explanation_never_points_at_an_empty_in_flight_pane() {
 fn a_second_terminal_shows_the_notes_and_the_next_page() {
     let folder = std::env::temp_dir().join(format!("retryscope-notes-{}", std::process::id()));
     let place = NotesFolder(folder.clone());
-    let mut notes_view = NotesView::new(place.clone(), Look::default());
+    let mut notes_view = NotesView::new(place.clone(), Appearance::default());
     let picture = |notes_view: &NotesView| {
         let mut terminal = Terminal::new(TestBackend::new(60, 18)).expect("a buffer");
         terminal.draw(|frame| notes_view.draw(frame)).expect("a buffer");

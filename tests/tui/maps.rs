@@ -19,7 +19,7 @@ use retryscope::tui::maps::Tab;
 use retryscope::tui::maps::heat::own_place;
 use retryscope::tui::maps::policy::{POLICIES, Policies};
 use retryscope::tui::maps::work::AnyTask;
-use retryscope::tui::theme::Look;
+use retryscope::tui::theme::Appearance;
 use retryscope::tui::view::SIZE_MIN;
 
 use crate::paint::{self, app, key, open, opened, paint, row, screen, text};
@@ -63,7 +63,7 @@ fn each_tab_matches_its_snapshots() {
 
 #[test]
 fn in_ascii() {
-    let mut app = app("naive-retry", "late-commit", Look { ascii: true, ..Look::default() });
+    let mut app = app("naive-retry", "late-commit", Appearance { ascii: true, ..Appearance::default() });
     press(&mut app, "e 2");
     assert_snapshot!("map-80x24-ascii", text(&at(&mut app, (80, 24))));
 }
@@ -95,7 +95,7 @@ fn the_risk_lane_follows_the_run() {
 
 #[test]
 fn the_certificate_has_its_bounds() {
-    let mut app = app("pinned-intent-key", "none", Look::default());
+    let mut app = app("pinned-intent-key", "none", Appearance::default());
     press(&mut app, "e");
     let certificate =
         |app: &mut App| ["None of", "Searched: at most", "Every fault"].map(|part| rows_with(app, part)).join("\n");
@@ -214,7 +214,7 @@ fn a_policy_too_large_to_search_is_not_judged() {
     let mut scenario = scenario("pinned-intent-key", "none");
     scenario.contract = Contract::preset("stripe-v1").expect("a preset");
     scenario.strategy.max_attempts = Attempts::new(1_000);
-    let mut app = open(&scenario, Look::default());
+    let mut app = open(&scenario, Appearance::default());
     press(&mut app, "y");
     assert!(rows_with(&mut app, "Not checked").contains("too long to search"));
 }
@@ -356,7 +356,7 @@ fn a_custom_contract_gets_its_own_page() {
 fn prior_charges_are_kept_under_every_contract() {
     let scenario = r#"{"strategy": "guard", "fault": "none",
         "contract": {"name": "own", "ledger": [{"customer": "acme", "amountCents": 4900}]}}"#;
-    let mut app = open(&Scenario::from_json(scenario).expect("a scenario"), Look::default());
+    let mut app = open(&Scenario::from_json(scenario).expect("a scenario"), Appearance::default());
     let before = app.trace().scenario().contract.ledger.clone();
     assert_eq!(before.len(), 1);
     // The list of contracts is available without waiting.
@@ -391,14 +391,14 @@ fn the_marked_cell_has_the_outcome_of_the_current_run() {
         }
     }
     assert!(marked > 5_000, "{marked}");
-    let mut app = app("naive-retry", "redelivery", Look::default());
+    let mut app = app("naive-retry", "redelivery", Appearance::default());
     press(&mut app, "e 2");
     assert!(text(&at(&mut app, (80, 24))).contains("current run: off the map"));
     // This also holds for values between the round ones.
     for timeout in [1, 4, 33] {
         let mut scenario = scenario("naive-retry", "late-commit");
         (scenario.strategy.timeout, scenario.network.latency) = (SimDuration::secs(timeout), SimDuration::ms(2_500));
-        let mut app = open(&scenario, Look::default());
+        let mut app = open(&scenario, Appearance::default());
         press(&mut app, "e 2");
         at(&mut app, (100, 30));
         let map = app.evidence.heat.task.latest.as_ref().expect("a map");
@@ -409,7 +409,8 @@ fn the_marked_cell_has_the_outcome_of_the_current_run() {
 
 #[test]
 fn finer_cells_are_offered_where_there_are_colours() {
-    for (look, offered) in [(Look::default(), true), (Look { ascii: true, ..Look::default() }, false)] {
+    for (look, offered) in [(Appearance::default(), true), (Appearance { ascii: true, ..Appearance::default() }, false)]
+    {
         let mut app = app("naive-retry", "late-commit", look);
         press(&mut app, "e 2");
         assert_eq!(text(&at(&mut app, (80, 24))).contains("z finer"), offered);

@@ -14,11 +14,11 @@ use retryscope::model::{Fault, Scenario, Strategy};
 use retryscope::tui::app::App;
 use retryscope::tui::lesson::LessonState;
 use retryscope::tui::theme::rgb::{Rgb, rgb};
-use retryscope::tui::theme::{Look, Theme};
+use retryscope::tui::theme::{Appearance, Theme};
 use retryscope::tui::{ControlFlow, view};
 
 /// Opens the run of a preset strategy and fault.
-pub(crate) fn app(strategy: &str, fault: &str, look: Look) -> App {
+pub(crate) fn app(strategy: &str, fault: &str, look: Appearance) -> App {
     let strategy = Strategy::preset(strategy).expect("a strategy");
     let fault = Fault::preset(fault).expect("a fault");
     open(&Scenario::new(strategy, fault), look)
@@ -26,11 +26,11 @@ pub(crate) fn app(strategy: &str, fault: &str, look: Look) -> App {
 
 /// Opens verify then retry under a late commit.
 pub(crate) fn opened() -> App {
-    app("verify-then-retry", "late-commit", Look::default())
+    app("verify-then-retry", "late-commit", Appearance::default())
 }
 
 /// Opens a scenario.
-pub(crate) fn open(scenario: &Scenario, look: Look) -> App {
+pub(crate) fn open(scenario: &Scenario, look: Appearance) -> App {
     // Parsed once, because the tests create thousands of apps.
     static LESSON: LazyLock<Lesson> = LazyLock::new(Lesson::built_in);
     App::new(scenario, LessonState::new(LESSON.clone()), look).expect("a short run")
@@ -86,7 +86,7 @@ pub(crate) fn paint(app: &App, (columns, rows): (u16, u16)) -> Buffer {
 }
 
 /// Checks for control characters, overflow at the right edge, and violations of the theme.
-fn assert_sound(buffer: &Buffer, look: Look) {
+fn assert_sound(buffer: &Buffer, look: Appearance) {
     let painted = look.ground().bg.is_some();
     for (n, cell) in buffer.content.iter().enumerate() {
         let symbol = cell.symbol();

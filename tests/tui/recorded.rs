@@ -12,7 +12,7 @@ use retryscope::trace::{Report, Trace};
 use retryscope::tui::app::{App, Screen};
 use retryscope::tui::lesson::LessonState;
 use retryscope::tui::live::Feed;
-use retryscope::tui::theme::Look;
+use retryscope::tui::theme::Appearance;
 
 use crate::paint::{find, open, paint, press, row, text};
 
@@ -24,7 +24,7 @@ fn imported(file: &str) -> App {
     let kept = import::read(file.as_bytes(), &import::Asked::default(), &|_| {}).expect("a form that is known");
     let task = import::gather(&kept).expect("a task");
     let trace = import::trace(&task, import::propose(&task, None).scenario, Text::new("a file"));
-    App::showing(trace, LessonState::built_in(), Look::default())
+    App::showing(trace, LessonState::built_in(), Appearance::default())
 }
 
 /// Two calls for one task that both committed and timed out.
@@ -125,7 +125,7 @@ fn esc_restores_the_previous_run() {
         "l → → Esc Esc",
         "o Enter l Esc Esc Esc",
     ] {
-        let mut app = open(&own, Look::default());
+        let mut app = open(&own, Appearance::default());
         // Move to another cell of the grid.
         press(&mut app, "f ] ] ]");
         let open = |app: &App| (app.trace().scenario().clone(), app.at(), app.grid().faults.clone(), app.future);
@@ -165,7 +165,7 @@ fn a_live_run_is_not_drawn_beyond_the_clock() {
     let mut live = Live::new(scenario, FaultSchedule::AsPlanned, 100);
     live.advance(Time::ZERO).request(AgentId::default(), None, Args::of("acme", 4_900), false).expect("there is room");
     live.advance(Time::from_ms(9_000));
-    let mut app = App::showing(live.trace().clone(), LessonState::built_in(), Look::default());
+    let mut app = App::showing(live.trace().clone(), LessonState::built_in(), Appearance::default());
     app.go_live(Box::new(Lab(Vec::new())));
     let said = text(&paint(&app, (120, 40)));
     let column = |sign| said.lines().find_map(|row| row.chars().position(|c| c == sign)).expect("a clock");
@@ -205,7 +205,7 @@ fn a_charge_for_each_of_two_tasks_is_not_called_wrong() {
         assert!(live.respond_upstream(request, UpstreamOutcome::Done));
         live.advance(at(9));
     }
-    let mut app = App::showing(live.trace().clone(), LessonState::built_in(), Look::default());
+    let mut app = App::showing(live.trace().clone(), LessonState::built_in(), Appearance::default());
     for keys in ["End", "g"] {
         press(&mut app, keys);
         let screen = paint(&app, (120, 40));
@@ -241,7 +241,7 @@ fn each_customer_counts_as_a_task() {
         }
         live.advance(Time::from_ms(60_000)).report(AgentId::default(), Report::Completed);
         live.finish(Time::from_ms(70_000));
-        let mut app = App::showing(live.trace().clone(), LessonState::built_in(), Look::default());
+        let mut app = App::showing(live.trace().clone(), LessonState::built_in(), Appearance::default());
         press(&mut app, "End");
         let said = text(&paint(&app, (120, 40)));
         assert!(says.iter().all(|words| said.contains(words)), "{says:?}\n{said}");

@@ -8,14 +8,14 @@ use retryscope::tui::Program;
 use retryscope::tui::app::{App, Screen};
 use retryscope::tui::lesson::LessonState;
 use retryscope::tui::runtime::Runtime;
-use retryscope::tui::theme::Look;
+use retryscope::tui::theme::Appearance;
 
 use crate::paint::{SIZE, app, find, key, open, opened, paint, pane, press, row, screen, text};
 
 const SIZES: [(u16, u16); 5] = [(80, 24), (100, 30), (120, 40), (160, 50), (200, 55)];
 
 fn lesson() -> App {
-    App::teach(LessonState::built_in(), Look::default()).expect("a valid lesson")
+    App::teach(LessonState::built_in(), Appearance::default()).expect("a valid lesson")
 }
 
 fn pane_rows(app: &App, size: (u16, u16)) -> [u16; 4] {
@@ -36,7 +36,7 @@ fn the_panes_are_in_the_same_rows_on_every_page_and_in_every_run() {
         press(&mut app, "→");
     }
     for scenario in Scenario::presets().chain(gallery::cases().map(|(_, case)| case)) {
-        let mut app = open(&scenario, Look::default());
+        let mut app = open(&scenario, Appearance::default());
         press(&mut app, "End");
         check(&app);
     }
@@ -73,7 +73,7 @@ fn the_core_controls_are_visible_at_every_width() {
 #[test]
 fn every_message_of_the_16_runs_has_an_arrowhead_and_the_first_attempts_have_labels() {
     for scenario in Scenario::presets() {
-        let mut app = open(&scenario, Look::default());
+        let mut app = open(&scenario, Appearance::default());
         press(&mut app, "End");
         for size in SIZES {
             let timeline = pane(&paint(&app, size), "Timeline").join("\n");
@@ -98,7 +98,7 @@ fn the_agent_pane_is_the_same_in_runs_that_the_agent_cannot_tell_apart() {
     for (faults, until) in [(["lost-ack", "late-commit"], 34), (["none", "redelivery"], 4)] {
         for second in 0..=until {
             let [one, other] = faults.map(|fault| {
-                let mut app = app("naive-retry", fault, Look::default());
+                let mut app = app("naive-retry", fault, Appearance::default());
                 app.set_clock(Time::from_ms(second * 1_000));
                 pane(&paint(&app, (120, 40)), "Agent")
             });
@@ -121,7 +121,7 @@ fn the_ledger_shows_each_decision_and_the_stored_keys() {
         (drift, "{}", ["request 2: refused", "d3b53e → ch_1"]),
     ] {
         let file = format!(r#"{{"strategy": {strategy}, "fault": "lost-ack", "contract": {contract}}}"#);
-        let mut app = open(&Scenario::from_json(&file).expect("a scenario"), Look::default());
+        let mut app = open(&Scenario::from_json(&file).expect("a scenario"), Appearance::default());
         press(&mut app, "End");
         let ledger = pane(&paint(&app, SIZE), "Ledger").join("\n");
         assert!(expected.iter().all(|part| ledger.contains(part)), "{expected:?}\n{ledger}");

@@ -11,7 +11,7 @@ use ratatui::style::{Color, Modifier};
 use retryscope::model::{Scenario, Time};
 use retryscope::tui::app::{App, Overlay, Screen};
 use retryscope::tui::theme::rgb::rgb;
-use retryscope::tui::theme::{Look, Theme};
+use retryscope::tui::theme::{Appearance, Theme};
 
 use crate::paint::{app, contrast, find, open, paint, press, screen, text};
 
@@ -31,13 +31,13 @@ const KEY_MOMENTS: [(&str, &str, u64); 4] = [
 ];
 
 fn at(strategy: &str, fault: &str, second: u64, theme: Theme) -> App {
-    let mut app = app(strategy, fault, Look { theme, ..Look::default() });
+    let mut app = app(strategy, fault, Appearance { theme, ..Appearance::default() });
     app.set_clock(Time::from_ms(second * 1_000));
     app
 }
 
 /// The text, a map with one letter per style, and its legend. A dot is plain text and a space is empty.
-fn with_styles(buffer: &Buffer, look: Look) -> String {
+fn with_styles(buffer: &Buffer, look: Appearance) -> String {
     let ground = look.ground();
     let fg = ground.fg.unwrap_or(Color::Reset);
     let bg = ground.bg.unwrap_or(Color::Reset);
@@ -151,7 +151,7 @@ fn every_screen_uses_the_effect_noun_of_the_scenario() {
     let moments = ["Home ] ] ] ]", "End"].into_iter();
     let stories = moments.flat_map(|moment| at_an_instant.map(|keys| format!("{moment} {keys}")));
     for keys in stories.chain(["e Tab Tab Tab", "y =", "y ↓ ↓ ↓ ↓ → ="].map(str::to_owned)) {
-        let mut app = open(&email, Look::default());
+        let mut app = open(&email, Appearance::default());
         app.resized(Size::new(160, 60));
         for name in keys.split_whitespace() {
             press(&mut app, name);

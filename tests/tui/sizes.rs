@@ -5,7 +5,7 @@ use retryscope::model::task::{Args, Name};
 use retryscope::model::text::Text;
 use retryscope::model::{Fault, Scenario, Strategy, TICK, Task, Time, gallery};
 use retryscope::tui::app::{App, Screen};
-use retryscope::tui::theme::{Look, Theme};
+use retryscope::tui::theme::{Appearance, Theme};
 use retryscope::tui::view::SIZE_MIN;
 
 use crate::paint::{self, opened, paint, press, text};
@@ -62,7 +62,7 @@ const SCREENS: [&str; 45] = [
 /// A key never appears without its attempt, nor an origin without its charge.
 #[test]
 fn a_detail_line_never_appears_without_its_entry() {
-    let mut app = paint::app("new-key-per-attempt", "lost-ack", Look::default());
+    let mut app = paint::app("new-key-per-attempt", "lost-ack", Appearance::default());
     press(&mut app, "End");
     for rows in 14..40 {
         let screen = text(&paint(&app, (80, rows)));
@@ -82,14 +82,14 @@ const ODD: [(u16, u16); 8] = [(1, 200), (500, 3), (300, 100), (44, 200), (500, 1
 pub(crate) const SIZES: [(u16, u16); 5] = [SIZE_MIN, (60, 18), (80, 24), (120, 40), (200, 60)];
 
 /// Each theme, and ASCII with colours and without.
-pub(crate) const LOOKS: [Look; 7] = [
-    Look { theme: Theme::Default, ascii: false, on_light: false },
-    Look { theme: Theme::Default, ascii: true, on_light: true },
-    Look { theme: Theme::Light, ascii: false, on_light: true },
-    Look { theme: Theme::Dark, ascii: false, on_light: false },
-    Look { theme: Theme::HighContrast, ascii: false, on_light: false },
-    Look { theme: Theme::Mono, ascii: false, on_light: false },
-    Look { theme: Theme::Mono, ascii: true, on_light: false },
+pub(crate) const LOOKS: [Appearance; 7] = [
+    Appearance { theme: Theme::Default, ascii: false, on_light: false },
+    Appearance { theme: Theme::Default, ascii: true, on_light: true },
+    Appearance { theme: Theme::Light, ascii: false, on_light: true },
+    Appearance { theme: Theme::Dark, ascii: false, on_light: false },
+    Appearance { theme: Theme::HighContrast, ascii: false, on_light: false },
+    Appearance { theme: Theme::Mono, ascii: false, on_light: false },
+    Appearance { theme: Theme::Mono, ascii: true, on_light: false },
 ];
 
 fn seconds(app: &mut App, secs: u64) {
@@ -125,7 +125,7 @@ fn every_screen_renders_at_sampled_sizes_and_in_every_theme() {
 #[test]
 fn every_run_renders_at_and_after_each_event() {
     for (n, scenario) in Scenario::presets().chain(gallery::cases().map(|(_, case)| case)).enumerate() {
-        let mut app = paint::open(&scenario, Look::default());
+        let mut app = paint::open(&scenario, Appearance::default());
         let mut instants: Vec<Time> =
             app.trace().events().iter().flat_map(|event| [event.at, event.at + TICK]).collect();
         instants.dedup();
@@ -164,7 +164,7 @@ fn each_policy_has_its_key_and_its_verify_at_every_width() {
 /// A truncated time would be misread.
 #[test]
 fn the_backoff_deadline_is_never_truncated() {
-    let mut app = paint::app("naive-retry", "lost-ack", Look::default());
+    let mut app = paint::app("naive-retry", "lost-ack", Appearance::default());
     seconds(&mut app, 30);
     for columns in SIZE_MIN.0..=100 {
         let said = text(&paint(&app, (columns, 24)));
@@ -178,7 +178,7 @@ fn the_backoff_deadline_is_never_truncated() {
 /// Both horizontally and vertically.
 #[test]
 fn truncated_text_ends_with_an_ellipsis() {
-    let mut app = paint::app("naive-retry", "lost-ack", Look::default());
+    let mut app = paint::app("naive-retry", "lost-ack", Appearance::default());
     press(&mut app, "End");
     let said = text(&paint(&app, SIZE_MIN));
     assert!(said.contains("timed o…│"), "{said}");
@@ -209,7 +209,7 @@ fn named(name: &str) -> App {
     let short: String = Text::new(if name.is_empty() { "x" } else { name }).chars().take(Name::LONGEST).collect();
     let task = Task { id: Name::new(&short).unwrap(), tool: Name::new(&short).unwrap(), args, effect: None };
     let scenario = Scenario { name: Text::new(name), task, ..Scenario::new(strategy, fault) };
-    paint::open(&scenario, Look::default())
+    paint::open(&scenario, Appearance::default())
 }
 
 fn hostile() -> Vec<String> {

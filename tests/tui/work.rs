@@ -11,7 +11,7 @@ use retryscope::trace::{Message, Payload, Trace, work};
 use retryscope::tui::app::App;
 use retryscope::tui::lesson::LessonState;
 use retryscope::tui::live::Feed;
-use retryscope::tui::theme::Look;
+use retryscope::tui::theme::Appearance;
 use retryscope::tui::view::SIZE_MIN;
 
 use crate::paint::{open, paint, press};
@@ -40,7 +40,7 @@ const SCREENS: [&str; 11] = ["", "u", "b", "d", "?", "s", "w", "w ↓", "x", "x 
 fn a_frame_costs_the_same_however_long_the_run_is() {
     for keys in SCREENS {
         for share in [0, 3, 5, 10] {
-            let mut app = open(&long(1_000), Look::default());
+            let mut app = open(&long(1_000), Appearance::default());
             app.set_clock(Time::from_ms(app.trace().end().as_ms() / 10 * share + 500));
             press(&mut app, keys);
             // Build the lazy index before measuring.
@@ -56,7 +56,7 @@ fn a_frame_costs_the_same_however_long_the_run_is() {
 #[test]
 fn a_step_of_the_clock_costs_the_same_however_long_the_run_is() {
     for keys in ["", "w", "x Enter", "c"] {
-        let mut app = open(&long(1_000), Look::default());
+        let mut app = open(&long(1_000), Appearance::default());
         app.set_clock(Time::from_ms(app.trace().end().as_ms() / 2));
         press(&mut app, keys);
         paint(&app, (120, 40));
@@ -109,7 +109,7 @@ fn the_lab_stays_responsive_at_its_event_limit() {
     let mut trace = Trace::new(std::sync::Arc::new(scenario));
     trace.observe(growing.0.trace().observed().expect("it is seen").clone());
     growing.catch_up(&mut trace, &mut 0);
-    let mut app = App::showing(trace, LessonState::built_in(), Look::default());
+    let mut app = App::showing(trace, LessonState::built_in(), Appearance::default());
     app.go_live(Box::new(growing));
     paint(&app, (120, 40));
     // Freeze the view, open other screens, then follow again.
@@ -152,7 +152,7 @@ fn what_if_simulates_only_the_selected_message() {
         ..CallFault::none(Call::try_from(n).expect("a small number"))
     };
     scenario.fault.plan.calls = (1..=8).map(call).collect();
-    let mut app = open(&scenario, Look::default());
+    let mut app = open(&scenario, Appearance::default());
     app.set_clock(Time::from_ms(15_000));
     paint(&app, (120, 40));
     press(&mut app, "x");

@@ -13,7 +13,7 @@ use crate::tui::app::{App, Medium};
 use crate::tui::choice::Way;
 use crate::tui::keys::Action;
 use crate::tui::lesson::{LessonState, PageKind};
-use crate::tui::theme::Look;
+use crate::tui::theme::Appearance;
 
 const KEYS: &str = "<kbd>&larr;</kbd> <kbd>&rarr;</kbd> or <kbd>PageUp</kbd> <kbd>PageDown</kbd> turn the page, \
     <kbd>1</kbd> to <kbd>4</kbd> answer, <kbd>&lt;</kbd> <kbd>&gt;</kbd> tick, \
@@ -22,7 +22,8 @@ const TOUCH: &str = "Swipe left for the next page, right for the previous one.";
 
 /// Renders a lesson as one HTML page. The advanced chapters, if any, are linked from its last page.
 pub fn lesson(lesson: &LessonState, ascii: bool) -> Result<String, String> {
-    let mut app = App::teach(lesson.clone(), Look { ascii, ..Look::default() }).map_err(|error| error.to_string())?;
+    let mut app =
+        App::teach(lesson.clone(), Appearance { ascii, ..Appearance::default() }).map_err(|error| error.to_string())?;
     app.medium = Medium::Page;
     let title = &lesson.lesson.title;
     let mut recorder = Recorder::default();

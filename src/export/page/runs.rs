@@ -11,7 +11,7 @@ use crate::sim::simulate;
 use crate::trace::{OutcomeKind, Trace};
 use crate::tui::app::{App, Medium};
 use crate::tui::lesson::LessonState;
-use crate::tui::theme::Look;
+use crate::tui::theme::Appearance;
 
 const KEYS: &str = "<kbd>&larr;</kbd> <kbd>&rarr;</kbd> one step, <kbd>PageUp</kbd> <kbd>PageDown</kbd> one event, \
     <kbd>space</kbd> plays, <kbd>Home</kbd> <kbd>End</kbd>, <kbd>t</kbd> theme";
@@ -67,7 +67,7 @@ pub fn matrix(ascii: bool) -> Result<String, String> {
 }
 
 fn strip(film: &mut Film, run: &Trace, ascii: bool) -> Result<Strip, String> {
-    let look = Look { ascii, ..Look::default() };
+    let look = Appearance { ascii, ..Appearance::default() };
     let mut app = App::showing(run.clone(), LessonState::built_in(), look);
     app.medium = Medium::Page;
     let steps = stops(run)?.into_iter().map(|at| {

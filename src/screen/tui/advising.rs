@@ -8,9 +8,6 @@ use crate::model::{Contract, Scenario};
 use crate::sim::simulate;
 use crate::trace::Trace;
 
-#[deprecated(note = "use `Assessment`")]
-pub use Assessment as Told;
-
 #[derive(Debug)]
 pub struct Advising {
     pub questions: Vec<Question>,

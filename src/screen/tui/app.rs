@@ -27,7 +27,7 @@ use super::keys::{self, Action, Place};
 use super::lesson::{LessonState, PageKind};
 use super::live::Live;
 use super::maps::{Evidence, Tab};
-use super::theme::Look;
+use super::theme::Appearance;
 use super::what_if::WhatIf;
 use crate::model::{Scenario, Time};
 use crate::sim::{TooManyEvents, simulate};
@@ -46,7 +46,7 @@ pub struct App {
     pub overlay: Option<Overlay>,
     pub analysis: Analysis,
     pub evidence: Evidence,
-    pub look: Look,
+    pub look: Appearance,
     /// Whether future events are shown, dimmed. A lesson page overrides this.
     pub future: bool,
     lesson: LessonState,
@@ -148,12 +148,12 @@ pub enum Told {
 
 impl App {
     /// Simulates a scenario and opens it paused at the start, without starting the lesson.
-    pub fn new(scenario: &Scenario, lesson: LessonState, look: Look) -> Result<Self, TooManyEvents> {
+    pub fn new(scenario: &Scenario, lesson: LessonState, look: Appearance) -> Result<Self, TooManyEvents> {
         Ok(Self::showing(simulate(scenario)?, lesson, look))
     }
 
     /// Opens a run paused at the start.
-    pub fn showing(trace: Trace, lesson: LessonState, look: Look) -> Self {
+    pub fn showing(trace: Trace, lesson: LessonState, look: Appearance) -> Self {
         let grid = Grid::around(trace);
         Self {
             grid,
@@ -182,7 +182,7 @@ impl App {
         }
     }
 
-    pub fn teach(lesson: LessonState, look: Look) -> Result<Self, TooManyEvents> {
+    pub fn teach(lesson: LessonState, look: Appearance) -> Result<Self, TooManyEvents> {
         let mut app = Self::new(&lesson.beat().scenario.clone(), lesson, look)?;
         app.mode = Mode::Lesson;
         app.resume();

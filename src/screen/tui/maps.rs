@@ -13,7 +13,7 @@ use ratatui::layout::Size;
 use strum::{IntoStaticStr, VariantArray};
 
 use super::choice::{Way, turned};
-use super::theme::Look;
+use super::theme::Appearance;
 use crate::advise;
 use crate::model::{Scenario, Text};
 use work::AnyTask;
@@ -52,7 +52,7 @@ pub struct Evidence {
 
 impl Evidence {
     /// Shows `scenario` in the current tab, starting background work if needed.
-    pub fn open(&mut self, scenario: &Scenario, look: Look) {
+    pub fn open(&mut self, scenario: &Scenario, look: Appearance) {
         // Its own fault plan, name and story do not matter.
         let plain = Scenario { name: Text::new(""), ..advise::without_fault(scenario) };
         match self.tab {

@@ -19,7 +19,7 @@ use ratatui::text::Line;
 
 use super::keys::{self, Action, Place};
 use super::presenter::{NotesFolder, Prompt};
-use super::theme::{Look, StyleRole};
+use super::theme::{Appearance, StyleRole};
 use super::view::lines::{columns_in, lower, paragraph, wrap};
 use super::view::{chrome, spell, write};
 use super::{ControlFlow, Program};
@@ -30,11 +30,11 @@ const POLL_INTERVAL: Duration = Duration::from_millis(200);
 pub struct NotesView {
     place: NotesFolder,
     prompt: Option<Prompt>,
-    look: Look,
+    look: Appearance,
 }
 
 impl NotesView {
-    pub fn new(place: NotesFolder, look: Look) -> Self {
+    pub fn new(place: NotesFolder, look: Appearance) -> Self {
         Self { prompt: place.listen(), place, look }
     }
 }
@@ -107,7 +107,7 @@ impl Program for NotesView {
         action.map_or(ControlFlow::Continue, Action::control_flow)
     }
 
-    fn look(&mut self) -> &mut Look {
+    fn look(&mut self) -> &mut Appearance {
         &mut self.look
     }
 

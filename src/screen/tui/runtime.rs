@@ -9,7 +9,7 @@ use ratatui::layout::{Position, Rect, Size};
 
 use super::app::{App, Save};
 use super::presenter::Presenter;
-use super::theme::Look;
+use super::theme::Appearance;
 use super::{ControlFlow, Program, view};
 use crate::model::Scenario;
 
@@ -102,7 +102,7 @@ impl Program for Runtime {
         self.app.paste(text);
     }
 
-    fn look(&mut self) -> &mut Look {
+    fn look(&mut self) -> &mut Appearance {
         &mut self.app.look
     }
 

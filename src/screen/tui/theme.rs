@@ -3,6 +3,7 @@
 pub mod rgb;
 pub(super) mod symbols;
 
+pub use crate::tui::deprecated::theme::Look;
 use clap::ValueEnum;
 use ratatui::style::{Color, Modifier, Style};
 
@@ -139,7 +140,7 @@ const WHITE: Color = Color::Indexed(231);
 
 /// Appearance settings.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Look {
+pub struct Appearance {
     pub theme: Theme,
     pub ascii: bool,
     /// Whether the terminal's background is light, which makes its own yellow and cyan hard to read.
@@ -177,7 +178,7 @@ impl Theme {
     }
 }
 
-impl Look {
+impl Appearance {
     /// Whether colours or Unicode are unavailable.
     pub fn is_plain(self) -> bool {
         self.ascii || self.theme == Theme::Mono

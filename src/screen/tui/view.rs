@@ -50,7 +50,7 @@ pub(super) use scene::Scene;
 
 use super::app::{App, Click, Overlay, Screen};
 use super::picture::Picture;
-use super::theme::{Glyph, Look, StyleRole};
+use super::theme::{Appearance, Glyph, StyleRole};
 
 /// The smallest supported terminal, in columns and rows.
 pub const SIZE_MIN: (u16, u16) = (44, 16);
@@ -83,7 +83,7 @@ pub fn draw(frame: &mut Frame<'_>, app: &App) {
 }
 
 /// In ASCII mode, replaces the symbols in text that does not come from the theme.
-pub(super) fn spell(frame: &mut Frame<'_>, look: Look) {
+pub(super) fn spell(frame: &mut Frame<'_>, look: Appearance) {
     if !look.ascii {
         return;
     }
@@ -123,7 +123,7 @@ pub fn caption_text(app: &App) -> (StyleRole, String) {
     (role, lines.join(" "))
 }
 
-fn too_small(frame: &mut Frame<'_>, area: Rect, look: Look) {
+fn too_small(frame: &mut Frame<'_>, area: Rect, look: Appearance) {
     let words = [
         format!("Too small: {}x{}.", area.width, area.height),
         format!("Needs {}x{}.", SIZE_MIN.0, SIZE_MIN.1),

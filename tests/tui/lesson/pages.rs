@@ -4,7 +4,7 @@ use retryscope::lesson::{Lesson, paragraph};
 use retryscope::model::Text;
 use retryscope::tui::app::{App, Screen};
 use retryscope::tui::lesson::{LessonState, PageKind};
-use retryscope::tui::theme::Look;
+use retryscope::tui::theme::Appearance;
 
 use super::{forward, lesson, page, words};
 use crate::paint::{SIZE, paint, press, screen, text};
@@ -134,7 +134,7 @@ fn a_lesson_with_overlong_text_can_still_be_presented() {
     }
     let mut state = LessonState::new(lesson);
     state.room = true;
-    each_page(App::teach(state, Look::default()).expect("short runs"), |app| {
+    each_page(App::teach(state, Appearance::default()).expect("short runs"), |app| {
         for size in [(44, 16), SIZE, (120, 40)] {
             let shown = text(&paint(app, size));
             assert!(shown.contains("lengthy") && shown.contains("quit"), "{shown}");

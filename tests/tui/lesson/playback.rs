@@ -7,7 +7,7 @@ use retryscope::model::Time;
 use retryscope::tui::app::{App, Screen};
 use retryscope::tui::keys::Place;
 use retryscope::tui::lesson::LessonState;
-use retryscope::tui::theme::Look;
+use retryscope::tui::theme::Appearance;
 
 use super::{first_question, forward, lesson, page};
 use crate::paint::press;
@@ -71,7 +71,7 @@ fn a_strategy_and_fault_can_be_picked_from_the_title_page() {
 #[test]
 fn paging_stops_on_the_summary_which_links_to_the_advanced_chapters() {
     for (main, pages) in [(Lesson::built_in(), 22), (Lesson::built_in().short(), 18)] {
-        let mut app = App::teach(LessonState::with_advanced_chapters(main), Look::default()).expect("short runs");
+        let mut app = App::teach(LessonState::with_advanced_chapters(main), Appearance::default()).expect("short runs");
         for _ in 0..30 {
             forward(&mut app);
         }

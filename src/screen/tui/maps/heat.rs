@@ -10,7 +10,7 @@ use crate::search::map::{Axis, Map, PARAMETERS, Parameter};
 use crate::tui::choice::{Way, turned};
 use crate::tui::clock::ROUND;
 use crate::tui::keys::Direction;
-use crate::tui::theme::Look;
+use crate::tui::theme::Appearance;
 
 /// Cells computed between cancellation checks.
 const CHUNK_CELLS: usize = 256;
@@ -62,12 +62,12 @@ impl Default for Heat {
 
 impl Heat {
     /// Map rows per terminal row.
-    pub fn per_row(&self, look: Look) -> usize {
+    pub fn per_row(&self, look: Appearance) -> usize {
         if self.fine && !look.is_plain() { 2 } else { 1 }
     }
 
     /// Computes a map that fills the screen.
-    pub fn open(&mut self, scenario: &Scenario, screen: Size, look: Look) {
+    pub fn open(&mut self, scenario: &Scenario, screen: Size, look: Appearance) {
         // The bar, the tabs and the keys have a row each.
         let [_, _, cells, ..] = parts(Rect::new(0, 0, screen.width, screen.height.saturating_sub(3)));
         let columns = usize::from(cells.width).clamp(4, CELLS_MAX.0);
@@ -198,7 +198,7 @@ mod tests {
     #[test]
     fn inapplicable_parameters_are_skipped() {
         let mut heat = Heat::default();
-        heat.open(&late(), Size::new(80, 24), Look::default());
+        heat.open(&late(), Size::new(80, 24), Appearance::default());
         let mut seen = Vec::new();
         for _ in 0..PARAMETERS.len() {
             heat.turn(0, Way::Forward);

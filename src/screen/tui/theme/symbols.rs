@@ -1,6 +1,6 @@
 //! Box-drawing characters and arrowheads, with their ASCII fallbacks.
 
-use super::Look;
+use super::Appearance;
 
 // The sides of a cell that a line touches, as bit flags.
 pub(in crate::tui) const UP: u8 = 1;
@@ -8,7 +8,7 @@ pub(in crate::tui) const DOWN: u8 = 2;
 pub(in crate::tui) const LEFT: u8 = 4;
 pub(in crate::tui) const RIGHT: u8 = 8;
 
-impl Look {
+impl Appearance {
     /// The character that joins the given sides of a cell.
     pub(in crate::tui) const fn junction(self, sides: u8) -> &'static str {
         const UNICODE: [&str; 16] = [" ", "│", "│", "│", "─", "╯", "╮", "┤", "─", "╰", "╭", "├", "─", "┴", "┬", "┼"];

@@ -21,7 +21,7 @@ use crate::advise::{Advice, TOO_LONG, checklist};
 use crate::model::text::width;
 use crate::tui::advising::Advising;
 use crate::tui::app::App;
-use crate::tui::theme::{Glyph, Look, StyleRole};
+use crate::tui::theme::{Appearance, Glyph, StyleRole};
 
 /// The list of questions shrinks to this many rows to make room for the advice.
 const LIST_ROWS_MIN: usize = 3;
@@ -57,7 +57,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
 }
 
 /// The current question, then the verdict or the fix. A long fix replaces the question.
-fn panel(look: Look, advising: &Advising, columns: usize, rows: usize) -> Vec<Line<'static>> {
+fn panel(look: Appearance, advising: &Advising, columns: usize, rows: usize) -> Vec<Line<'static>> {
     let question = question(look, advising, columns);
     match advising.mend_known() {
         Some(advice) if !advice.is_safe() => {
@@ -69,7 +69,7 @@ fn panel(look: Look, advising: &Advising, columns: usize, rows: usize) -> Vec<Li
 }
 
 /// The question and all its choices.
-fn question(look: Look, advising: &Advising, columns: usize) -> Vec<Line<'static>> {
+fn question(look: Appearance, advising: &Advising, columns: usize) -> Vec<Line<'static>> {
     let question = advising.question();
     let effect = advising.scenario().task.effect();
     let selected = question.given(advising.scenario());
@@ -83,7 +83,7 @@ fn question(look: Look, advising: &Advising, columns: usize) -> Vec<Line<'static
     text
 }
 
-fn verdict(look: Look, advising: &Advising, columns: usize) -> Vec<Line<'static>> {
+fn verdict(look: Appearance, advising: &Advising, columns: usize) -> Vec<Line<'static>> {
     let wrapped = |role, text: &str| lines::wrapped(look, role, text, columns);
     let progress = |activity: &str| {
         let then = if advising.saves { ", then saving" } else { "" };
@@ -114,7 +114,7 @@ fn verdict(look: Look, advising: &Advising, columns: usize) -> Vec<Line<'static>
 }
 
 /// As many whole steps of the fix as fit in `rows`, and the keys that act on it.
-fn fix(look: Look, advice: &Advice, columns: usize, rows: usize) -> Vec<Line<'static>> {
+fn fix(look: Appearance, advice: &Advice, columns: usize, rows: usize) -> Vec<Line<'static>> {
     let keys = lines::wrapped(look, StyleRole::Dim, "= previews the fix. Ctrl-S saves the full checklist.", columns);
     let mut text = Vec::new();
     for line in advice.fix_lines() {
@@ -131,6 +131,6 @@ fn fix(look: Look, advice: &Advice, columns: usize, rows: usize) -> Vec<Line<'st
     [text, keys].concat()
 }
 
-fn list_item(look: Look, marker: &'static str, text: &str, columns: usize) -> Vec<Line<'static>> {
+fn list_item(look: Appearance, marker: &'static str, text: &str, columns: usize) -> Vec<Line<'static>> {
     lines::beside(Words::new(look).say(StyleRole::Key, marker), marker.len(), StyleRole::Text, text, columns)
 }

@@ -17,7 +17,7 @@ use super::{Scene, chrome};
 use crate::model::{AgentId, Effect, Text};
 use crate::trace::Done;
 use crate::trace::world::Attempt;
-use crate::tui::theme::{Glyph, Look, StyleRole};
+use crate::tui::theme::{Appearance, Glyph, StyleRole};
 
 /// The columns of the names on the left.
 const NAMES: u16 = 13;
@@ -88,7 +88,7 @@ impl Call {
 }
 
 /// The keys, then each argument that is not always the same, then the rest in one row.
-fn table(look: Look, calls: &[Call], wide: usize) -> Vec<Line<'static>> {
+fn table(look: Appearance, calls: &[Call], wide: usize) -> Vec<Line<'static>> {
     let mut names: Vec<&str> = Vec::new();
     for (name, _) in calls.iter().flat_map(|call| &call.fields) {
         if !name.is_empty() && !names.contains(&name.as_str()) {

@@ -12,7 +12,7 @@ use super::{chrome, list, preview, run};
 use crate::model::Text;
 use crate::trace::Trace;
 use crate::tui::app::App;
-use crate::tui::theme::{Look, StyleRole};
+use crate::tui::theme::{Appearance, StyleRole};
 
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
     let look = app.look;
@@ -37,7 +37,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
 }
 
 /// The description of a case, with blank lines if there is room.
-fn words(look: Look, case: &Trace, columns: usize, rows: usize) -> Vec<Line<'static>> {
+fn words(look: Appearance, case: &Trace, columns: usize, rows: usize) -> Vec<Line<'static>> {
     let said = |role, text: &str| wrapped(look, role, text, columns);
     let scenario = case.scenario();
     let kind = case.worst();

@@ -19,7 +19,7 @@ use crate::sim::simulate;
 use crate::trace::Trace;
 use crate::tui::app::App;
 use crate::tui::challenges::Open;
-use crate::tui::theme::{Glyph, Look, StyleRole};
+use crate::tui::theme::{Appearance, Glyph, StyleRole};
 
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
     let look = app.look;
@@ -48,7 +48,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
     preview::below(frame, right, look, &lines, simulate(&chosen.start()).ok().as_ref());
 }
 
-fn description(look: Look, challenge: &Challenge, columns: usize) -> Vec<Line<'static>> {
+fn description(look: Appearance, challenge: &Challenge, columns: usize) -> Vec<Line<'static>> {
     let say = |role, text: &str| lines::wrapped(look, role, text, columns);
     let mut lines = say(StyleRole::Title, &challenge.name);
     let most = match challenge.faults.get() {
@@ -74,7 +74,7 @@ pub(super) fn given(challenge: &Challenge) -> Option<String> {
 }
 
 /// Whether the player has solved the challenge. The run's own verdict would read backwards: here a duplicate can be a win.
-pub(super) fn status(look: Look, open: &Open, trace: &Trace, columns: usize) -> Line<'static> {
+pub(super) fn status(look: Appearance, open: &Open, trace: &Trace, columns: usize) -> Line<'static> {
     let words = Words::new(look);
     let words = if open.judged.as_ref().is_some_and(|grade| grade.score.is_some()) {
         words.glyph(StyleRole::Good, Glyph::Done).say(StyleRole::Good, " Solved!")

@@ -9,7 +9,7 @@ use super::{footer, pane, write};
 use crate::model::text::width;
 use crate::tui::app::{App, Screen, Told};
 
-use crate::tui::theme::{Glyph, Look, StyleRole};
+use crate::tui::theme::{Appearance, Glyph, StyleRole};
 
 /// The separator between the parts of a title.
 const GAP: &str = "  ";
@@ -22,7 +22,7 @@ const LIST_ROWS: u16 = 6;
 const MESSAGE_ROWS: usize = 4;
 
 /// Draws the title bar.
-pub(in crate::tui) fn bar(frame: &mut Frame<'_>, row: Rect, look: Look, mut left: &str, right: &str) {
+pub(in crate::tui) fn bar(frame: &mut Frame<'_>, row: Rect, look: Appearance, mut left: &str, right: &str) {
     let room = usize::from(row.width).saturating_sub(width(right) + 6);
     // Drop trailing parts of the title until it fits.
     while width(left) > room
@@ -99,7 +99,7 @@ pub(in crate::tui) fn clock(app: &App) -> String {
 }
 
 /// Draws a horizontal rule with titles at given columns, and a joint before each but the first.
-pub(in crate::tui) fn rule(frame: &mut Frame<'_>, row: Rect, look: Look, titles: &[(u16, &str)], joint: Glyph) {
+pub(in crate::tui) fn rule(frame: &mut Frame<'_>, row: Rect, look: Appearance, titles: &[(u16, &str)], joint: Glyph) {
     fill(frame, row, look, Glyph::Horizontal);
     for (n, (x, title)) in titles.iter().enumerate().filter(|(_, (x, _))| *x < row.width) {
         if n > 0 {
@@ -115,7 +115,7 @@ pub(in crate::tui) fn rule(frame: &mut Frame<'_>, row: Rect, look: Look, titles:
     }
 }
 
-fn fill(frame: &mut Frame<'_>, area: Rect, look: Look, glyph: Glyph) {
+fn fill(frame: &mut Frame<'_>, area: Rect, look: Appearance, glyph: Glyph) {
     pane::fill(frame, area, look.glyph(glyph), look.style(StyleRole::Dim));
 }
 
@@ -123,7 +123,7 @@ fn fill(frame: &mut Frame<'_>, area: Rect, look: Look, glyph: Glyph) {
 pub(super) fn side_by_side<const N: usize>(
     frame: &mut Frame<'_>,
     area: Rect,
-    look: Look,
+    look: Appearance,
     widths: [Constraint; N],
 ) -> [Rect; N] {
     let layout = Layout::horizontal(widths).spacing(1);
@@ -134,7 +134,7 @@ pub(super) fn side_by_side<const N: usize>(
 }
 
 /// Splits an area for a list and its description: side by side, or stacked if it is narrow.
-pub(super) fn list_and_words(frame: &mut Frame<'_>, area: Rect, look: Look) -> [Rect; 2] {
+pub(super) fn list_and_words(frame: &mut Frame<'_>, area: Rect, look: Appearance) -> [Rect; 2] {
     if area.width >= SIDE_BY_SIDE {
         let list = Constraint::Length((area.width * 9 / 20).min(LIST_MAX));
         return side_by_side(frame, area, look, [list, Constraint::Fill(1)]);

@@ -9,7 +9,7 @@ use super::lines::{Words, extent, lower, write};
 use super::{Scene, list, pane};
 use crate::model::Strategy;
 use crate::tui::pseudocode::{self, Change, CodeLine};
-use crate::tui::theme::{Look, StyleRole};
+use crate::tui::theme::{Appearance, StyleRole};
 
 /// The width of the longest first line. Without a border, the title goes to its right.
 const FIRST_LINE_MAX: u16 = 40;
@@ -56,7 +56,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, scene: &Scene<'_>, previou
 }
 
 /// The diff marker and the line, with the key and the keywords highlighted.
-fn highlight(look: Look, line: &CodeLine) -> Words {
+fn highlight(look: Appearance, line: &CodeLine) -> Words {
     let words = Words::new(look);
     let (marker, role) = match line.change {
         Change::Same => ("  ", StyleRole::Text),

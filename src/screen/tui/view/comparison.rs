@@ -8,7 +8,7 @@ use super::outcome::{looks, reported};
 use super::{Scene, caption};
 use crate::model::{Participants, Scenario};
 use crate::trace::{Divergence, Report, Tally, Trace, Verdict, story};
-use crate::tui::theme::{Glyph, Look, StyleRole};
+use crate::tui::theme::{Appearance, Glyph, StyleRole};
 
 /// A run's counts, beliefs and reports, as far as they fit. Several values read `1 / 0 charges`.
 pub(super) fn state(scene: &Scene<'_>, columns: usize) -> Words {
@@ -53,7 +53,7 @@ pub(super) fn state(scene: &Scene<'_>, columns: usize) -> Words {
 }
 
 /// The final count per task, with the outcome's glyph and optionally the verdict.
-pub(super) fn charges(look: Look, tally: &Tally, scenario: &Scenario, with_verdict: bool) -> Words {
+pub(super) fn charges(look: Appearance, tally: &Tally, scenario: &Scenario, with_verdict: bool) -> Words {
     let marks = looks(tally.worst(&Participants::new(scenario)));
     let verdicts = tally.by_task.iter().take(scenario.tasks().len()).map(|charges| Verdict::of((*charges).into()));
     let wrong = verdicts.max().filter(|verdict| with_verdict && *verdict != Verdict::ExactlyOnce);
@@ -82,7 +82,7 @@ pub(super) fn reports(reports: &[Option<Report>]) -> (StyleRole, String) {
 }
 
 /// The agents' reports, or the placeholder if none has reported.
-fn report(look: Look, all: &[Option<Report>], has_label: bool, placeholder: &'static str) -> Words {
+fn report(look: Appearance, all: &[Option<Report>], has_label: bool, placeholder: &'static str) -> Words {
     if all.iter().all(Option::is_none) {
         return Words::new(look).say(StyleRole::Dim, placeholder);
     }
@@ -92,7 +92,7 @@ fn report(look: Look, all: &[Option<Report>], has_label: bool, placeholder: &'st
 }
 
 /// A dim label, an optional glyph and a value.
-fn piece(look: Look, label: &'static str, role: StyleRole, glyph: Option<Glyph>, text: String) -> Words {
+fn piece(look: Appearance, label: &'static str, role: StyleRole, glyph: Option<Glyph>, text: String) -> Words {
     let words = Words::new(look).say(StyleRole::Dim, label);
     match glyph {
         Some(glyph) => words.glyph(role, glyph).say(role, format!(" {text}")),
@@ -101,7 +101,7 @@ fn piece(look: Look, label: &'static str, role: StyleRole, glyph: Option<Glyph>,
 }
 
 /// Joins as many parts as fit.
-fn join(look: Look, pieces: impl IntoIterator<Item = Words>, columns: usize) -> Words {
+fn join(look: Appearance, pieces: impl IntoIterator<Item = Words>, columns: usize) -> Words {
     let mut words = Words::new(look);
     for piece in pieces {
         let apart = if words.width() > 0 { "  " } else { "" };

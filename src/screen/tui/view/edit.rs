@@ -14,7 +14,7 @@ use crate::model::text::Text;
 use crate::tui::app::App;
 use crate::tui::challenges::Open;
 use crate::tui::edit::{Edit, Row, RowKind, shown};
-use crate::tui::theme::{Glyph, Look, StyleRole};
+use crate::tui::theme::{Appearance, Glyph, StyleRole};
 
 /// The width from which the fields and the timeline are side by side.
 const WIDE: u16 = 110;
@@ -76,7 +76,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
     preview::draw_current(frame, ladder, &Scene { marked, ..Scene::of(app, app.trace()) }, band);
 }
 
-fn field(look: Look, edit: &Edit, row: &Row, chosen: bool, columns: usize) -> Words {
+fn field(look: Appearance, edit: &Edit, row: &Row, chosen: bool, columns: usize) -> Words {
     let indent = " ".repeat(1 + 2 * row.depth);
     let label = format!("{indent}{}", Text::new(&row.label));
     let role = match (row.depth, &row.kind) {

@@ -11,7 +11,7 @@ use crate::model::text::width;
 use crate::trace::OutcomeKind;
 use crate::tui::app::App;
 use crate::tui::keys::{self, Action, Binding, Place};
-use crate::tui::theme::{Glyph, Look, StyleRole};
+use crate::tui::theme::{Appearance, Glyph, StyleRole};
 
 /// The width of the key names.
 const LABELS: usize = 9;
@@ -104,7 +104,7 @@ struct Entry {
 }
 
 impl Entry {
-    fn line(&self, look: Look, columns: usize) -> Line<'static> {
+    fn line(&self, look: Appearance, columns: usize) -> Line<'static> {
         let words = Words::new(look);
         if self.label.is_empty() {
             return words.say(self.role, self.description).line();
@@ -115,7 +115,7 @@ impl Entry {
     }
 }
 
-fn key(look: Look, keys: &'static str, description: &'static str) -> Entry {
+fn key(look: Appearance, keys: &'static str, description: &'static str) -> Entry {
     // The first key, and as many aliases as fit.
     let label = keys
         .split(' ')
@@ -125,7 +125,7 @@ fn key(look: Look, keys: &'static str, description: &'static str) -> Entry {
 }
 
 /// The symbols of the timeline and of the outcomes.
-fn symbols(look: Look) -> Vec<Entry> {
+fn symbols(look: Appearance) -> Vec<Entry> {
     let sign = |role, label: &str, description| Entry { role, label: label.to_owned(), description };
     let glyph = |role, glyph, description| sign(role, look.glyph(glyph), description);
     let mut symbols = vec![
@@ -167,7 +167,7 @@ mod tests {
     #[test]
     fn timeline_symbols_are_unambiguous() {
         for ascii in [false, true] {
-            let mut shown = symbols(Look { ascii, ..Look::default() });
+            let mut shown = symbols(Appearance { ascii, ..Appearance::default() });
             shown.truncate(shown.iter().position(|entry| entry.description == "Outcomes").expect("a heading"));
             let mut labels: Vec<String> =
                 shown.into_iter().map(|entry| entry.label).filter(|label| !label.is_empty()).collect();

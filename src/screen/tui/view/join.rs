@@ -10,7 +10,7 @@ use super::chrome;
 use super::lines::{extent, lower, wrapped};
 use crate::tui::app::App;
 use crate::tui::ballot::Phones;
-use crate::tui::theme::{Glyph, Look, StyleRole};
+use crate::tui::theme::{Appearance, Glyph, StyleRole};
 
 /// The margin around the code, in modules: the standard width, then the least that phones can read.
 const QUIET_ZONES: [usize; 2] = [4, 2];
@@ -39,7 +39,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
 }
 
 /// The address is plain text on one line, so that it can be copied or clicked.
-fn instructions(look: Look, phones: &Phones, columns: u16) -> Vec<Line<'static>> {
+fn instructions(look: Appearance, phones: &Phones, columns: u16) -> Vec<Line<'static>> {
     let mut lines = vec![Line::styled(phones.address.clone(), look.style(StyleRole::Key))];
     let columns = usize::from(columns.saturating_sub(2));
     lines.extend(wrapped(look, StyleRole::Text, phones.reach, columns));
@@ -54,7 +54,7 @@ fn draw_centered(frame: &mut Frame<'_>, area: Rect, lines: Vec<Line<'static>>) {
 
 /// The QR code. A module is half a cell, or two cells if `large`. `None` if the address is too long, or if half cells
 /// are needed in ASCII mode.
-fn code(look: Look, phones: &Phones, quiet: usize, large: bool) -> Option<Vec<Line<'static>>> {
+fn code(look: Appearance, phones: &Phones, quiet: usize, large: bool) -> Option<Vec<Line<'static>>> {
     if look.ascii && !large {
         return None;
     }
@@ -67,7 +67,7 @@ fn code(look: Look, phones: &Phones, quiet: usize, large: bool) -> Option<Vec<Li
         x.zip(y).is_some_and(|(x, y)| x < side && y < side && colours[y * side + x].select(true, false))
     };
     let whole = side + 2 * quiet;
-    let paper = Look::paper(phones.has_colours);
+    let paper = Appearance::paper(phones.has_colours);
     if large {
         // Set the background too, so that a module is solid with any glyph.
         let ink = Style { bg: paper.fg, ..paper };

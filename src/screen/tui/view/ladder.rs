@@ -35,7 +35,7 @@ use super::Scene;
 use super::lines::{extent, put};
 use crate::model::text::width;
 use crate::model::{SimDuration, Time};
-use crate::tui::theme::{Glyph, Look, StyleRole};
+use crate::tui::theme::{Appearance, Glyph, StyleRole};
 
 /// The width of the lane names, with their margins.
 pub(super) const NAMES: u16 = 9;
@@ -116,7 +116,7 @@ struct Painter<'a> {
     scene: &'a Scene<'a>,
     chart: Rect,
     axis: &'a Axis,
-    look: Look,
+    look: Appearance,
     /// The instant at which the runs diverge, unless it is in the hidden future.
     divergence: Option<Time>,
 }

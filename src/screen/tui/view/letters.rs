@@ -5,7 +5,7 @@ use ratatui::Frame;
 use ratatui::layout::{Rect, Size};
 
 use super::lines::extent;
-use crate::tui::theme::{Look, StyleRole};
+use crate::tui::theme::{Appearance, StyleRole};
 
 /// The size of a letter with one pixel per cell.
 pub(super) const FULL: Size = Size::new(8, 8);
@@ -13,7 +13,14 @@ pub(super) const FULL: Size = Size::new(8, 8);
 pub(super) const QUARTER: Size = Size::new(4, 4);
 
 /// Draws one line of block letters, clipped to the area.
-pub(super) fn draw_centered(frame: &mut Frame<'_>, area: Rect, look: Look, size: Size, text: &str, role: StyleRole) {
+pub(super) fn draw_centered(
+    frame: &mut Frame<'_>,
+    area: Rect,
+    look: Appearance,
+    size: Size,
+    text: &str,
+    role: StyleRole,
+) {
     let across = 8 / size.width;
     let down = 8 / size.height;
     let start = area.x + area.width.saturating_sub(extent(text.chars().count()) * size.width) / 2;

@@ -13,16 +13,16 @@ use ratatui::text::{Line, Span as Styled};
 pub(in crate::tui) use crate::model::text::wrap;
 use crate::model::text::{fit, width};
 use crate::model::{SimDuration, Time};
-use crate::tui::theme::{Glyph, Look, StyleRole};
+use crate::tui::theme::{Appearance, Glyph, StyleRole};
 
 /// A builder for a line of styled spans.
 pub(in crate::tui) struct Words {
-    pub(in crate::tui) look: Look,
+    pub(in crate::tui) look: Appearance,
     spans: Vec<Styled<'static>>,
 }
 
 impl Words {
-    pub(in crate::tui) const fn new(look: Look) -> Self {
+    pub(in crate::tui) const fn new(look: Appearance) -> Self {
         Self { look, spans: Vec::new() }
     }
 
@@ -81,7 +81,7 @@ impl Words {
     }
 
     /// Starts a list row, with a marker if it is selected.
-    pub(super) fn of_choice(look: Look, is_chosen: bool) -> Self {
+    pub(super) fn of_choice(look: Appearance, is_chosen: bool) -> Self {
         Self::new(look).say(StyleRole::Key, if is_chosen { look.glyph(Glyph::Chosen) } else { " " })
     }
 
@@ -96,7 +96,7 @@ pub(in crate::tui) fn left(span: SimDuration) -> String {
 }
 
 /// Truncates text with an ellipsis, at a word boundary if that keeps most of it.
-pub(in crate::tui) fn cut(look: Look, text: &str, columns: usize) -> String {
+pub(in crate::tui) fn cut(look: Appearance, text: &str, columns: usize) -> String {
     let ellipsis = look.glyph(Glyph::Ellipsis);
     let cut = fit(text, columns, ellipsis);
     let kept = cut.strip_suffix(ellipsis).filter(|kept| text[kept.len()..].starts_with(char::is_alphanumeric));
@@ -108,7 +108,7 @@ pub(in crate::tui) fn cut(look: Look, text: &str, columns: usize) -> String {
 }
 
 /// Truncates a key in the middle, because keys usually differ at the end.
-pub(in crate::tui) fn cut_key(look: Look, key: &str, columns: usize) -> String {
+pub(in crate::tui) fn cut_key(look: Appearance, key: &str, columns: usize) -> String {
     const TAIL: usize = 12;
     if width(key) <= columns {
         return key.to_owned();
@@ -126,7 +126,7 @@ pub(super) fn tail(text: &str, chars: usize) -> &str {
 }
 
 /// Wraps text to at most `rows`, with an ellipsis if it is cut. Every input line gets a row before any gets two.
-pub(in crate::tui) fn first(look: Look, text: &str, columns: usize, rows: usize) -> Vec<String> {
+pub(in crate::tui) fn first(look: Appearance, text: &str, columns: usize, rows: usize) -> Vec<String> {
     let mut lines = Vec::new();
     let parts: Vec<&str> = text.splitn(rows, '\n').collect();
     for (part, later) in parts.iter().zip((0..parts.len()).rev()) {
@@ -176,7 +176,7 @@ pub(in crate::tui) fn wrap_address(text: &str, columns: usize) -> Vec<String> {
 
 /// A row of tabs. If they do not all fit, it starts at the selected one.
 pub(super) fn tabs(
-    look: Look,
+    look: Appearance,
     chosen: usize,
     columns: usize,
     names: impl Iterator<Item = (StyleRole, String)> + Clone,
@@ -198,7 +198,7 @@ pub(super) fn tabs(
 }
 
 /// Packs pieces into as few lines as possible, in order.
-pub(super) fn flow(look: Look, pieces: Vec<Words>, columns: usize) -> Vec<Line<'static>> {
+pub(super) fn flow(look: Appearance, pieces: Vec<Words>, columns: usize) -> Vec<Line<'static>> {
     let mut lines: Vec<Words> = Vec::new();
     for piece in pieces {
         let has_room = |line: &mut Words| line.width() + 3 + piece.width() <= columns;
@@ -225,7 +225,7 @@ pub(super) fn percent(part: u64, whole: u64) -> String {
 pub(super) fn newest(
     frame: &mut Frame<'_>,
     area: Rect,
-    look: Look,
+    look: Appearance,
     all: usize,
     mut newest_first: impl Iterator<Item = [Option<Line<'static>>; 2]>,
 ) {
@@ -250,11 +250,11 @@ pub(super) fn newest(
     write_all(frame, area, lines.iter().rev());
 }
 
-pub(super) fn styled(look: Look, role: StyleRole, lines: Vec<String>) -> impl Iterator<Item = Line<'static>> {
+pub(super) fn styled(look: Appearance, role: StyleRole, lines: Vec<String>) -> impl Iterator<Item = Line<'static>> {
     lines.into_iter().map(move |line| Line::styled(line, look.style(role)))
 }
 
-pub(in crate::tui) fn wrapped(look: Look, role: StyleRole, text: &str, columns: usize) -> Vec<Line<'static>> {
+pub(in crate::tui) fn wrapped(look: Appearance, role: StyleRole, text: &str, columns: usize) -> Vec<Line<'static>> {
     styled(look, role, wrap_address(text, columns)).collect()
 }
 
@@ -305,7 +305,7 @@ pub(in crate::tui) fn lower(area: Rect, rows: usize) -> Rect {
 }
 
 /// The first of `texts` that fits in `columns`, or else the last one, truncated.
-pub(super) fn best_fit(look: Look, texts: &[impl AsRef<str>], columns: usize) -> String {
+pub(super) fn best_fit(look: Appearance, texts: &[impl AsRef<str>], columns: usize) -> String {
     let best = texts.iter().find(|text| width(text.as_ref()) <= columns).or(texts.last());
     best.map_or_else(String::new, |text| cut(look, text.as_ref(), columns))
 }
@@ -317,7 +317,7 @@ pub(super) fn centered(frame: &mut Frame<'_>, area: Rect, text: &str, style: Sty
 }
 
 /// Like [`cut_key`], but to one of a few fixed lengths, so that a key looks the same in panes of similar width.
-pub(super) fn short_key(look: Look, key: &str, columns: usize) -> String {
+pub(super) fn short_key(look: Appearance, key: &str, columns: usize) -> String {
     let length = [width(key), 26, 16, 10].into_iter().find(|length| *length <= columns);
     cut_key(look, key, length.unwrap_or(columns))
 }
@@ -328,7 +328,7 @@ mod tests {
 
     #[test]
     fn a_text_is_cut_between_words_where_most_of_it_is_left() {
-        let cut = |text, columns| cut(Look::default(), text, columns);
+        let cut = |text, columns| cut(Appearance::default(), text, columns);
         assert_eq!(cut("the finding is lost", 17), "the finding is…");
         assert_eq!(cut("the finding is lost", 15), "the finding is…");
         assert_eq!(cut("the finding is lost", 19), "the finding is lost");

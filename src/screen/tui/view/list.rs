@@ -7,13 +7,13 @@ use ratatui::layout::{Constraint, Layout, Rect};
 use ratatui::text::Line;
 
 use super::lines::{Words, extent, indented, write};
-use crate::tui::theme::{Look, StyleRole};
+use crate::tui::theme::{Appearance, StyleRole};
 
 /// Draws the rows around the selection and a count of the hidden ones. `row` receives an index and a width.
 pub(super) fn draw(
     frame: &mut Frame<'_>,
     area: Rect,
-    look: Look,
+    look: Appearance,
     (choice, all): (usize, usize),
     row: impl Fn(usize, usize) -> Words,
 ) {

@@ -22,7 +22,7 @@ use super::lines::{Words, lower};
 use super::{chrome, preview, write};
 use crate::tui::app::App;
 use crate::tui::maps::Tab;
-use crate::tui::theme::{Glyph, Look, StyleRole};
+use crate::tui::theme::{Appearance, Glyph, StyleRole};
 
 /// The minimum height of the selected run's preview.
 const RUN_MIN: u16 = 3;
@@ -54,7 +54,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
     }
 }
 
-fn draw_tabs(frame: &mut Frame<'_>, row: Rect, look: Look, open: Tab) {
+fn draw_tabs(frame: &mut Frame<'_>, row: Rect, look: Appearance, open: Tab) {
     let mut words = Words::new(look);
     for (tab, n) in Tab::ALL.into_iter().zip(1..) {
         let roles = if tab == open { [StyleRole::Cursor; 2] } else { [StyleRole::Key, StyleRole::Dim] };

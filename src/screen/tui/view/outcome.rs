@@ -6,7 +6,7 @@ use ratatui::style::{Modifier, Style};
 
 use super::lines::Words;
 use crate::trace::{Belief, OutcomeKind, Refusal, Report, Trace};
-use crate::tui::theme::{Glyph, Look, StyleRole, Theme};
+use crate::tui::theme::{Appearance, Glyph, StyleRole, Theme};
 
 #[derive(Clone, Copy)]
 pub(super) struct Looks {
@@ -32,7 +32,7 @@ pub(super) const fn looks(kind: OutcomeKind) -> Looks {
     Looks { role, glyph, word, short }
 }
 
-pub(super) fn told(look: Look, kind: OutcomeKind, text: impl Display) -> Words {
+pub(super) fn told(look: Appearance, kind: OutcomeKind, text: impl Display) -> Words {
     let Looks { role, glyph, .. } = looks(kind);
     Words::new(look).glyph(role, glyph).say(role, format!(" {text}"))
 }
@@ -44,7 +44,7 @@ pub(super) fn charged(trace: &Trace) -> String {
 }
 
 /// The style of a map cell. Correct outcomes are not filled, so that they differ by more than red and green.
-pub(super) fn filled(look: Look, role: StyleRole) -> Style {
+pub(super) fn filled(look: Appearance, role: StyleRole) -> Style {
     let style = look.style(role);
     match role {
         StyleRole::Dim => style,

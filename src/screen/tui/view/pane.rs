@@ -6,12 +6,12 @@ use ratatui::style::Style;
 
 use super::lines::{alone, cells, cut, diff_option, put};
 use crate::tui::theme::symbols::{DOWN, LEFT, RIGHT, UP};
-use crate::tui::theme::{Glyph, Look, StyleRole};
+use crate::tui::theme::{Appearance, Glyph, StyleRole};
 
 /// A rounded border with a title.
 #[derive(Clone, Copy)]
 pub(super) struct Border<'a> {
-    pub(super) look: Look,
+    pub(super) look: Appearance,
     pub(super) title: &'a str,
     pub(super) is_highlighted: bool,
     /// Omits the bottom edge, which saves a row.
@@ -19,7 +19,7 @@ pub(super) struct Border<'a> {
 }
 
 impl<'a> Border<'a> {
-    pub(super) const fn new(look: Look, title: &'a str) -> Self {
+    pub(super) const fn new(look: Appearance, title: &'a str) -> Self {
         Self { look, title, is_highlighted: false, is_open: false }
     }
 
@@ -53,7 +53,7 @@ impl<'a> Border<'a> {
 }
 
 /// Draws a horizontal edge in the first row of `area`, with corners that turn to the `vertical` sides.
-pub(super) fn edge(frame: &mut Frame<'_>, area: Rect, look: Look, vertical: u8, style: Style) {
+pub(super) fn edge(frame: &mut Frame<'_>, area: Rect, look: Appearance, vertical: u8, style: Style) {
     let row = Rect { height: 1, ..area };
     fill(frame, row, look.junction(LEFT | RIGHT), style);
     fill(frame, Rect { width: 1, ..row }, look.junction(vertical | RIGHT), style);

@@ -7,10 +7,10 @@ use crate::model::strategy::{RetryOn, SuccessCache, Transport};
 use crate::model::text::width;
 use crate::model::{Contract, Effect, Scenario, SimDuration, Strategy};
 use crate::trace::Trace;
-use crate::tui::theme::{Glyph, Look};
+use crate::tui::theme::{Appearance, Glyph};
 
 /// The fault, the basic parameters, then all non-default settings. A recorded client's own settings are unknown.
-pub(super) fn lines(look: Look, trace: &Trace, columns: usize) -> Vec<String> {
+pub(super) fn lines(look: Appearance, trace: &Trace, columns: usize) -> Vec<String> {
     let scenario = trace.scenario();
     let is_recorded = trace.observed().is_some();
     let Scenario { strategy, contract, .. } = scenario;

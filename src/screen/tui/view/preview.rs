@@ -8,7 +8,7 @@ use super::lines::{Words, beside, columns_in, extent, lower, paragraph};
 use super::pane::Border;
 use super::{Scene, code, ladder, layout, panes, status};
 use crate::trace::{Event, EventKind, Trace, story};
-use crate::tui::theme::{Look, StyleRole};
+use crate::tui::theme::{Appearance, StyleRole};
 
 const COLUMNS_MIN: u16 = 40;
 const TIMELINE_MIN: u16 = 8;
@@ -30,7 +30,7 @@ pub(super) enum StatusBand {
 }
 
 /// Draws a finished run.
-pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, look: Look, trace: &Trace) {
+pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, look: Appearance, trace: &Trace) {
     if area.height < EVENTS_MIN || area.width < COLUMNS_MIN {
         return;
     }
@@ -51,7 +51,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, look: Look, trace: &Trace)
 }
 
 /// Draws text, and a finished run below it.
-pub(super) fn below(frame: &mut Frame<'_>, area: Rect, look: Look, text: &[Line<'_>], trace: Option<&Trace>) {
+pub(super) fn below(frame: &mut Frame<'_>, area: Rect, look: Appearance, text: &[Line<'_>], trace: Option<&Trace>) {
     let rest = paragraph(frame, area, text);
     if let Some(trace) = trace {
         draw(frame, lower(rest, 1), look, trace);

@@ -26,7 +26,7 @@ use crate::trace::Trace;
 use crate::tui::app::{App, Click, Medium};
 use crate::tui::lesson::{LessonState, PageKind};
 use crate::tui::theme::symbols::UP;
-use crate::tui::theme::{Glyph, Look, StyleRole};
+use crate::tui::theme::{Appearance, Glyph, StyleRole};
 
 /// Terminals narrower than this get shorter titles.
 pub(super) const NARROW: u16 = 70;
@@ -131,6 +131,6 @@ pub(super) fn title(app: &App, columns: u16) -> String {
 }
 
 /// The strategy (or the source of a recorded run) and the fault.
-pub(super) fn name(look: Look, trace: &Trace) -> String {
+pub(super) fn name(look: Appearance, trace: &Trace) -> String {
     format!("{} {} {}", trace.client_name(), look.glyph(Glyph::Times), trace.scenario().fault.name)
 }

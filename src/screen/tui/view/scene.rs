@@ -7,7 +7,7 @@ use crate::trace::world::Gap;
 use crate::trace::{Key, MessageId, Snapshot, Trace, Verdict};
 use crate::tui::app::App;
 use crate::tui::lesson::PageKind;
-use crate::tui::theme::{Glyph, Look, StyleRole};
+use crate::tui::theme::{Appearance, Glyph, StyleRole};
 use crate::tui::view::lines::{Words, best_fit, short_key};
 use crate::tui::view::outcome::believed;
 
@@ -15,7 +15,7 @@ use crate::tui::view::outcome::believed;
 pub(crate) struct Scene<'a> {
     pub(crate) trace: &'a Trace,
     pub(crate) world: Snapshot<'a>,
-    pub(crate) look: Look,
+    pub(crate) look: Appearance,
     pub(crate) future: bool,
     /// The end of the timeline. In a live run it is later than the last event.
     pub(crate) until: Time,
@@ -33,7 +33,7 @@ impl<'a> Scene<'a> {
         Self { trace, world, look: app.look, future: app.shows_future(), until, beliefs: !asks, marked: None }
     }
 
-    pub(crate) fn whole(look: Look, trace: &'a Trace) -> Self {
+    pub(crate) fn whole(look: Appearance, trace: &'a Trace) -> Self {
         let world = Snapshot::at(trace, trace.end());
         let until = trace.end();
         Self { trace, world, look, future: true, until, beliefs: true, marked: None }

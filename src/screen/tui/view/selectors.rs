@@ -14,7 +14,7 @@ use crate::model::text::width;
 use crate::tui::app::App;
 use crate::tui::grid::Cell;
 use crate::tui::keys::Place;
-use crate::tui::theme::{Glyph, Look, StyleRole};
+use crate::tui::theme::{Appearance, Glyph, StyleRole};
 
 const LABEL_COLUMNS: u16 = 10;
 const ALWAYS_LABELLED: u16 = 100;
@@ -104,7 +104,7 @@ fn row(area: Rect, label: Words, choices: &[Choice], selected: usize) -> Vec<Ite
     items
 }
 
-fn option(look: Look, choice: &Choice, is_selected: bool, limit: usize) -> Words {
+fn option(look: Appearance, choice: &Choice, is_selected: bool, limit: usize) -> Words {
     let name = cut(look, &choice.name, limit);
     let words = Words::new(look);
     if is_selected {

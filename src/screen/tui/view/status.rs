@@ -10,7 +10,7 @@ use super::outcome::reported;
 use super::{Scene, layout, pane};
 use crate::model::text::width;
 use crate::trace::Report;
-use crate::tui::theme::{Glyph, Look, StyleRole};
+use crate::tui::theme::{Appearance, Glyph, StyleRole};
 
 /// One half of the band.
 struct Status {
@@ -24,11 +24,11 @@ struct Status {
 }
 
 impl Status {
-    fn style(&self, look: Look) -> Style {
+    fn style(&self, look: Appearance) -> Style {
         if self.is_filled { look.filled(self.role) } else { look.style(self.role) }
     }
 
-    fn draw(&self, frame: &mut Frame<'_>, area: Rect, look: Look) {
+    fn draw(&self, frame: &mut Frame<'_>, area: Rect, look: Appearance) {
         if self.is_filled {
             pane::fill(frame, area, " ", self.style(look));
         } else if area.height >= 3 {
@@ -43,7 +43,7 @@ impl Status {
         );
     }
 
-    fn draw_large(&self, frame: &mut Frame<'_>, area: Rect, look: Look, font: Size) {
+    fn draw_large(&self, frame: &mut Frame<'_>, area: Rect, look: Appearance, font: Size) {
         self.draw(frame, Rect { height: 1, ..area }, look);
         let fits = |text: &&String| letters::is_supported(text) && extent(width(text)) * font.width <= area.width;
         if let Some(figure) = self.figures.iter().find(fits) {

@@ -4,7 +4,7 @@ use ratatui::text::Line;
 
 use super::lines::{Words, extent, wrap};
 use crate::tui::keys::Action;
-use crate::tui::theme::{Look, StyleRole};
+use crate::tui::theme::{Appearance, StyleRole};
 
 /// Sections get their rows in this order.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -99,7 +99,7 @@ impl TextBlock {
 }
 
 /// Wraps text and highlights the parts between backticks as code. Unpaired backticks stay as they are.
-pub(super) fn prose(look: Look, role: StyleRole, text: &str, columns: usize) -> Vec<Line<'static>> {
+pub(super) fn prose(look: Appearance, role: StyleRole, text: &str, columns: usize) -> Vec<Line<'static>> {
     let is_paired = text.matches('`').count().is_multiple_of(2);
     let mut is_code = false;
     let highlight = |line: String| {

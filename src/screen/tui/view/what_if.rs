@@ -9,7 +9,7 @@ use super::{chrome, compare, comparison, list, run, write};
 use crate::sim::alternatives::Alternative;
 use crate::trace::Message;
 use crate::tui::app::App;
-use crate::tui::theme::{Glyph, Look, StyleRole};
+use crate::tui::theme::{Appearance, Glyph, StyleRole};
 use crate::tui::what_if::WhatIf;
 
 /// The widths of the table's columns.
@@ -99,7 +99,7 @@ fn row(
     words
 }
 
-fn alternative(look: Look, widths: (usize, usize), with_verdict: bool, one: &Alternative) -> Words {
+fn alternative(look: Appearance, widths: (usize, usize), with_verdict: bool, one: &Alternative) -> Words {
     let head = Words::new(look).cut(StyleRole::Text, &one.words, DELIVERY_COLUMNS - 1);
     let parts = match one.diverges_at {
         _ if one.is_present() => (StyleRole::Dim, "original".to_owned()),

@@ -12,7 +12,7 @@ use crate::trace::Link;
 use crate::trace::cause::LinkKind;
 use crate::trace::world::Charge;
 use crate::tui::app::App;
-use crate::tui::theme::{Glyph, Look, StyleRole};
+use crate::tui::theme::{Appearance, Glyph, StyleRole};
 use crate::tui::why::Why;
 
 /// The width of the longest title of a cause.
@@ -77,7 +77,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
 }
 
 /// Draws the causes, with each sentence `beside` its title or below it.
-fn draw_chain(frame: &mut Frame<'_>, area: Rect, look: Look, why: &Why, beside: bool) {
+fn draw_chain(frame: &mut Frame<'_>, area: Rect, look: Appearance, why: &Why, beside: bool) {
     let [tabs, body] = Layout::vertical([Constraint::Length(1), Constraint::Fill(1)]).areas(area);
     let columns = usize::from(area.width);
     let rows = usize::from(body.height);
@@ -105,7 +105,7 @@ fn draw_chain(frame: &mut Frame<'_>, area: Rect, look: Look, why: &Why, beside: 
 }
 
 /// A tab for each charge.
-fn charges(look: Look, why: &Why, columns: usize) -> Line<'static> {
+fn charges(look: Appearance, why: &Why, columns: usize) -> Line<'static> {
     let name = |(n, one): (usize, &Charge)| {
         // `nth` counts per task, and is 0 for a pre-existing charge.
         let role = match one.nth {
@@ -120,7 +120,13 @@ fn charges(look: Look, why: &Why, columns: usize) -> Line<'static> {
 }
 
 /// The lines of each cause. Those that are not `open` are truncated to one line.
-fn links(look: Look, why: &Why, columns: usize, beside: bool, open: impl Fn(usize) -> bool) -> Vec<Vec<Line<'static>>> {
+fn links(
+    look: Appearance,
+    why: &Why,
+    columns: usize,
+    beside: bool,
+    open: impl Fn(usize) -> bool,
+) -> Vec<Vec<Line<'static>>> {
     let instants = why.links.iter().map(|link| link.at.to_string().len()).max().unwrap_or(0);
     let lines = |(n, link): (usize, &Link)| {
         let (at_role, text_role) =
@@ -156,7 +162,7 @@ const fn role(kind: LinkKind) -> StyleRole {
 }
 
 /// The suggested fix, in at most `rows`.
-fn advice(look: Look, why: &Why, columns: usize, rows: usize) -> Vec<Line<'static>> {
+fn advice(look: Appearance, why: &Why, columns: usize, rows: usize) -> Vec<Line<'static>> {
     let say = |role, text: &str| styled(look, role, lines::first(look, text, columns, rows)).collect();
     let (wrong, task) = match (&why.said, why.wrong, &why.advice) {
         (Some(said), ..) => return say(StyleRole::Title, said),

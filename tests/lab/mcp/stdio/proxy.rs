@@ -9,7 +9,7 @@ use retryscope::tui::app::App;
 use retryscope::tui::keys::Action;
 use retryscope::tui::lesson::LessonState;
 use retryscope::tui::picture::Picture;
-use retryscope::tui::theme::Look;
+use retryscope::tui::theme::Appearance;
 use serde_json::json;
 
 use super::{Lab, TempDir, acme, charge_count, start_proxy};
@@ -74,7 +74,7 @@ fn different_arguments_are_different_tasks() {
         let trace = input::record(&record).unwrap();
         assert_eq!((trace.ledger().len(), trace.knows_ledger()), (2, true));
         assert_eq!(trace.verdict(), if repeated { Verdict::Duplicate } else { Verdict::ExactlyOnce });
-        let mut app = App::showing(trace, LessonState::built_in(), Look::default());
+        let mut app = App::showing(trace, LessonState::built_in(), Appearance::default());
         app.update(Some(Action::End));
         let screen = Picture::of(&app, (100, 30)).text();
         assert_eq!((screen.contains("2 executions"), screen.contains("DUPLICATE")), (true, repeated), "{screen}");

@@ -2,7 +2,7 @@
 
 use super::lanes::Mark;
 use crate::model::text::width;
-use crate::tui::theme::{Glyph, Look, StyleRole};
+use crate::tui::theme::{Appearance, Glyph, StyleRole};
 use crate::tui::view::lines::extent;
 
 /// How many later marks are checked, since the right edge can push one in front of its predecessors.
@@ -21,7 +21,7 @@ impl Label<'_> {
 }
 
 /// A label for each mark. A spelled-out label always covers the column of its mark.
-pub(super) fn of(look: Look, marks: &[Mark], columns: u16) -> Vec<Label<'_>> {
+pub(super) fn of(look: Appearance, marks: &[Mark], columns: u16) -> Vec<Label<'_>> {
     let short = |mark: &Mark| format!("{}{}", mark.glyph.map_or("", |glyph| look.glyph(glyph)), mark.word);
     let mut labels: Vec<_> = marks.iter().map(|mark| Label { mark, column: mark.column, text: short(mark) }).collect();
     // Symbols get the space first, because a number is understood without its noun.

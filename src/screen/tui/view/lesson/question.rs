@@ -14,7 +14,7 @@ use crate::model::text::width;
 use crate::tui::app::App;
 use crate::tui::keys::Action;
 use crate::tui::lesson::{LessonState, PageKind};
-use crate::tui::theme::{Glyph, Look, StyleRole};
+use crate::tui::theme::{Appearance, Glyph, StyleRole};
 use crate::tui::view::lines::{self, Words, best_fit};
 use crate::tui::view::text_block::{Priority, TextBlock, prose};
 use crate::tui::view::{Scene, caption};
@@ -137,7 +137,7 @@ fn with_votes(words: Words, lesson: &LessonState, option: usize, columns: usize)
 }
 
 /// As many whole sentences as fit on a line.
-fn hint(look: Look, text: &str, columns: usize) -> Line<'static> {
+fn hint(look: Appearance, text: &str, columns: usize) -> Line<'static> {
     let fitting = lines::sentences(text, |part| width(part) <= columns);
     Words::new(look).cut(StyleRole::Dim, if fitting.is_empty() { text } else { fitting }, columns).line()
 }

@@ -4,12 +4,12 @@ use ratatui::text::Line;
 
 use crate::tui::app::App;
 use crate::tui::lesson::Score;
-use crate::tui::theme::{Glyph, Look, StyleRole};
+use crate::tui::theme::{Appearance, Glyph, StyleRole};
 use crate::tui::view::lines::{Words, cut, styled, wrapped};
 use crate::tui::view::text_block::{Priority, TextBlock};
 
 /// The score of the user or the room. Empty if nobody answered.
-pub(in crate::tui::view) fn lines(look: Look, score: &Score, columns: usize) -> Vec<Line<'static>> {
+pub(in crate::tui::view) fn lines(look: Appearance, score: &Score, columns: usize) -> Vec<Line<'static>> {
     let lines = sentences(score).iter().map(|sentence| cut(look, sentence, columns)).collect();
     styled(look, StyleRole::Text, lines).collect()
 }

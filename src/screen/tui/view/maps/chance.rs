@@ -11,7 +11,7 @@ use crate::search::odds::Odds;
 use crate::trace::OutcomeKind;
 use crate::tui::app::App;
 use crate::tui::maps::chance::Row;
-use crate::tui::theme::{Glyph, Look, StyleRole};
+use crate::tui::theme::{Appearance, Glyph, StyleRole};
 use crate::tui::view::lines::{Words, columns_in, cut, flow, lower, paragraph, wrapped};
 use crate::tui::view::outcome::{Looks, filled, looks, told};
 use crate::tui::view::{chrome, list, write};
@@ -76,7 +76,7 @@ impl Columns {
         Self { name, bar: room.saturating_sub(taken(figures)), figures, most }
     }
 
-    fn head(&self, look: Look) -> Line<'static> {
+    fn head(&self, look: Appearance) -> Line<'static> {
         let name = self.name;
         let bar = self.bar + 1;
         let [key, verify] = POLICY;
@@ -87,7 +87,7 @@ impl Columns {
         Line::styled(figures.fold(text, |text, figure| text + &figure), look.style(StyleRole::Dim))
     }
 
-    fn row(&self, look: Look, row: &Row) -> Words {
+    fn row(&self, look: Appearance, row: &Row) -> Words {
         let strategy = &row.strategy;
         let [key, verify] = POLICY;
         let words = Words::new(look).say(StyleRole::Title, cut(look, &strategy.title(), self.name - 1)).upto(self.name);
@@ -155,7 +155,7 @@ fn figure(of: f64) -> String {
 }
 
 /// The selected strategy's figures and the assumptions, shortened on a `low` screen.
-fn details(look: Look, app: &App, columns: usize, low: bool) -> Vec<Line<'static>> {
+fn details(look: Appearance, app: &App, columns: usize, low: bool) -> Vec<Line<'static>> {
     let chance = &app.evidence.chance;
     let mut lines = match chance.rows().get(chance.choice).and_then(|row| row.odds) {
         Some(Some(odds)) => outcomes(look, &odds, columns, low),
@@ -171,7 +171,7 @@ fn details(look: Look, app: &App, columns: usize, low: bool) -> Vec<Line<'static
     lines
 }
 
-fn outcomes(look: Look, odds: &Odds, columns: usize, low: bool) -> Vec<Line<'static>> {
+fn outcomes(look: Appearance, odds: &Odds, columns: usize, low: bool) -> Vec<Line<'static>> {
     let kinds = OutcomeKind::ALL.into_iter().filter(|kind| odds.of(*kind) > 0.0);
     let kinds = kinds.map(|kind| told(look, kind, format!("{} {kind}", tasks(odds.of(kind)))));
     let of = Words::new(look).say(StyleRole::Text, "Of 10,000 tasks:");

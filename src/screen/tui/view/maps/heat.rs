@@ -22,7 +22,7 @@ use crate::search::map::{self, Map};
 use crate::trace::{OutcomeKind, Trace};
 use crate::tui::app::App;
 use crate::tui::maps::heat::{Heat, own_place, parts};
-use crate::tui::theme::{Glyph, Look, StyleRole};
+use crate::tui::theme::{Appearance, Glyph, StyleRole};
 use crate::tui::view::lines::{
     self, Words, alone, columns_in, diff_option, extent, flow, of_each, paragraph, percent, put, wrapped,
 };
@@ -59,7 +59,7 @@ fn signs() -> impl Iterator<Item = (Glyph, StyleRole)> {
 }
 
 /// Renders each cell as a glyph on its outcome's colour.
-fn draw_cells(frame: &mut Frame<'_>, area: Rect, look: Look, heat: &Heat, map: &Map) {
+fn draw_cells(frame: &mut Frame<'_>, area: Rect, look: Appearance, heat: &Heat, map: &Map) {
     // Looked up once, and not for each of ten thousand cells.
     let signs: Vec<_> = signs().map(|(glyph, role)| (look.glyph(glyph), filled(look, role))).collect();
     let own = own_place(map);
@@ -88,7 +88,7 @@ fn draw_cells(frame: &mut Frame<'_>, area: Rect, look: Look, heat: &Heat, map: &
 }
 
 /// Renders two map cells per terminal cell, using colour only. Correct outcomes have no fill.
-fn draw_halves(frame: &mut Frame<'_>, area: Rect, look: Look, heat: &Heat, map: &Map) {
+fn draw_halves(frame: &mut Frame<'_>, area: Rect, look: Appearance, heat: &Heat, map: &Map) {
     let colour = |role| if role == StyleRole::Good { None } else { look.style(role).fg };
     let colours: Vec<_> = signs().map(|(_, role)| colour(role)).collect();
     let columns = map.x.values.len();
@@ -118,7 +118,7 @@ fn draw_halves(frame: &mut Frame<'_>, area: Rect, look: Look, heat: &Heat, map: 
 }
 
 /// Labels the y axis at round values and at the cursor.
-fn draw_y_axis(frame: &mut Frame<'_>, area: Rect, look: Look, heat: &Heat, map: &Map) {
+fn draw_y_axis(frame: &mut Frame<'_>, area: Rect, look: Appearance, heat: &Heat, map: &Map) {
     let values = &map.y.values;
     let cursor = heat.cursor.1;
     let per_row = heat.per_row(look);
@@ -137,7 +137,7 @@ fn draw_y_axis(frame: &mut Frame<'_>, area: Rect, look: Look, heat: &Heat, map: 
 }
 
 /// Labels the x axis at the cursor, and at round values that do not overlap it.
-fn draw_x_axis(frame: &mut Frame<'_>, row: Rect, look: Look, heat: &Heat, map: &Map) {
+fn draw_x_axis(frame: &mut Frame<'_>, row: Rect, look: Appearance, heat: &Heat, map: &Map) {
     let columns = usize::from(row.width).min(map.x.values.len());
     let apart = round_step(&map.x.values, 10);
     let text = |column: usize| text(&map.x, column);
@@ -175,7 +175,7 @@ fn text(axis: &map::Axis, n: usize) -> String {
 }
 
 /// The legend, with each outcome's share of the map, as a list or as wrapped text.
-fn legend(look: Look, map: &Map, columns: usize, is_list: bool) -> Vec<Line<'static>> {
+fn legend(look: Appearance, map: &Map, columns: usize, is_list: bool) -> Vec<Line<'static>> {
     let all = map.cells.len() as u64;
     let words = || Words::new(look);
     let kinds = OutcomeKind::ALL.into_iter().filter(|kind| map.counts.of(*kind) > 0);
@@ -200,7 +200,7 @@ fn legend(look: Look, map: &Map, columns: usize, is_list: bool) -> Vec<Line<'sta
 }
 
 /// Describes the run under the cursor: outcome, parameter values and explanation.
-fn describe_cell(look: Look, heat: &Heat, map: &Map, run: Option<&Trace>, columns: usize) -> Vec<Line<'static>> {
+fn describe_cell(look: Appearance, heat: &Heat, map: &Map, run: Option<&Trace>, columns: usize) -> Vec<Line<'static>> {
     let Some(run) = run else {
         return wrapped(look, StyleRole::Dim, "The run under the cursor has too many events.", columns);
     };

@@ -13,7 +13,7 @@ use crate::search::map::{KEYS, VERIFIES};
 use crate::trace::OutcomeKind;
 use crate::tui::app::App;
 use crate::tui::maps::policy::{POLICIES, Policies, bounds, key_and_verify};
-use crate::tui::theme::{Glyph, Look, StyleRole};
+use crate::tui::theme::{Appearance, Glyph, StyleRole};
 use crate::tui::view::lines::{Words, cut, extent, lower, paragraph, wrapped};
 use crate::tui::view::outcome::filled;
 use crate::tui::view::write;
@@ -88,7 +88,13 @@ fn grade(found: Option<&Option<Findings>>) -> Grade {
 }
 
 /// The current grid, given the label width and the cell size.
-fn page(look: Look, policy: &Policies, names: usize, cell_width: usize, cell_height: usize) -> Vec<Line<'static>> {
+fn page(
+    look: Appearance,
+    policy: &Policies,
+    names: usize,
+    cell_width: usize,
+    cell_height: usize,
+) -> Vec<Line<'static>> {
     let own = policy.own();
     let room = cell_width.saturating_sub(1);
     let head = VERIFIES.into_iter().enumerate().fold(Words::new(look), |head, (n, verify)| {
@@ -129,7 +135,7 @@ fn detail(found: Option<&Option<Findings>>) -> String {
 }
 
 /// Renders the thumbnails that fit, including the current page's. Returns the height that all of them need.
-fn draw_thumbnails(frame: &mut Frame<'_>, area: Rect, look: Look, policy: &Policies) -> u16 {
+fn draw_thumbnails(frame: &mut Frame<'_>, area: Rect, look: Appearance, policy: &Policies) -> u16 {
     let across = usize::from(area.width / THUMBNAIL.0);
     let down = usize::from((area.height + 1) / THUMBNAIL.1);
     let shown = across * down;
@@ -160,7 +166,7 @@ fn draw_thumbnails(frame: &mut Frame<'_>, area: Rect, look: Look, policy: &Polic
 }
 
 /// The selected policy's result, its results under all contracts, and the bounds.
-fn details(look: Look, policy: &Policies, scenario: &Scenario, columns: usize) -> Vec<Line<'static>> {
+fn details(look: Appearance, policy: &Policies, scenario: &Scenario, columns: usize) -> Vec<Line<'static>> {
     let (key, verify) = key_and_verify(policy.cursor);
     let name = format!("{}, {}: ", key.words(), verify.words().replace("by key", "verify by key"));
     let Grade { role, .. } = grade(policy.found());

@@ -13,7 +13,7 @@ use crate::trace::OutcomeKind;
 use crate::tui::app::App;
 use crate::tui::maps::search::Search;
 use crate::tui::maps::work::AnyTask;
-use crate::tui::theme::{Glyph, Look, StyleRole};
+use crate::tui::theme::{Appearance, Glyph, StyleRole};
 use crate::tui::view::lines::{Words, columns_in, flow, paragraph, percent, wrapped};
 use crate::tui::view::outcome::{Looks, looks, told};
 
@@ -46,7 +46,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) -> Rect {
 }
 
 /// The question and progress, or the result once the search is complete.
-fn verdict(look: Look, search: &Search, columns: usize) -> Vec<Line<'static>> {
+fn verdict(look: Appearance, search: &Search, columns: usize) -> Vec<Line<'static>> {
     let question = format!("Is there a fault plan that ends in {}?", search.forbids().0);
     let mut lines = wrapped(look, StyleRole::Title, &question, columns);
     let plans = |found: &Findings| counted(found.plans(), "plan");
@@ -73,7 +73,7 @@ fn verdict(look: Look, search: &Search, columns: usize) -> Vec<Line<'static>> {
     lines
 }
 
-fn answer(look: Look, search: &Search, findings: &Findings, columns: usize) -> Vec<Line<'static>> {
+fn answer(look: Appearance, search: &Search, findings: &Findings, columns: usize) -> Vec<Line<'static>> {
     let (role, glyph, how_many) = match findings.forbidden {
         0 => (StyleRole::Good, Glyph::Done, "None".to_owned()),
         n => (StyleRole::Bad, Glyph::Failed, thousands(n)),
@@ -97,7 +97,7 @@ fn answer(look: Look, search: &Search, findings: &Findings, columns: usize) -> V
     wrapped(look, role, &text, columns)
 }
 
-fn progress_bar(look: Look, (done, of): (usize, usize), label: &str, columns: usize) -> Line<'static> {
+fn progress_bar(look: Appearance, (done, of): (usize, usize), label: &str, columns: usize) -> Line<'static> {
     let room = columns.saturating_sub(width(label) + 8).min(60);
     let part = (done * 1_000).checked_div(of).unwrap_or(0) as u64;
     let words = Words::new(look).bar(StyleRole::Request, room, part, Glyph::TimerFull, Glyph::TimerEmpty);
@@ -105,7 +105,7 @@ fn progress_bar(look: Look, (done, of): (usize, usize), label: &str, columns: us
 }
 
 /// Plans per outcome, as bars.
-fn shares(look: Look, found: &Findings, columns: usize) -> Vec<Line<'static>> {
+fn shares(look: Appearance, found: &Findings, columns: usize) -> Vec<Line<'static>> {
     let plans = found.plans();
     let room = columns.saturating_sub(NAMES + FIGURES + 1);
     let line = |(kind, count): (OutcomeKind, u64)| {

@@ -9,7 +9,7 @@ use crate::trace::OutcomeKind;
 use crate::tui::app::App;
 use crate::tui::grid::{Cell, Grid};
 use crate::tui::lesson::LessonState;
-use crate::tui::theme::{Look, StyleRole};
+use crate::tui::theme::{Appearance, StyleRole};
 use crate::tui::view::lesson;
 use crate::tui::view::lines::{Words, best_fit, cut, first, flow, styled, wrapped};
 use crate::tui::view::outcome::told;
@@ -64,7 +64,7 @@ fn fix(app: &App, columns: usize) -> Option<Line<'static>> {
 }
 
 /// The contract's guarantees and, for a preset that the user switched to, their source.
-fn contract(look: Look, grid: &Grid, columns: usize, rows: usize) -> Vec<Line<'static>> {
+fn contract(look: Appearance, grid: &Grid, columns: usize, rows: usize) -> Vec<Line<'static>> {
     let contract = &grid.base.contract;
     let is_own = grid.is_under_own();
     let text = format!(

@@ -10,7 +10,7 @@ use super::cell;
 use crate::tui::app::App;
 use crate::tui::grid::{Cell, Grid};
 use crate::tui::theme::symbols::{DOWN, LEFT, RIGHT, UP};
-use crate::tui::theme::{Look, StyleRole};
+use crate::tui::theme::{Appearance, StyleRole};
 use crate::tui::view::letters::QUARTER;
 use crate::tui::view::lines::{Words, centered, cut, extent, first, lower, write};
 use crate::tui::view::list;
@@ -118,7 +118,7 @@ impl Table {
         }
     }
 
-    fn draw_lines(&self, frame: &mut Frame<'_>, look: Look) {
+    fn draw_lines(&self, frame: &mut Frame<'_>, look: Appearance) {
         let mut line = |area: Rect, sides| {
             fill(frame, area.intersection(self.area), look.junction(sides), look.style(StyleRole::Dim));
         };
@@ -168,7 +168,7 @@ impl Table {
     }
 
     /// Draws one outline around vertically adjacent cells, and arrows that point to each.
-    fn highlight(&self, frame: &mut Frame<'_>, look: Look, cells: &[Cell]) {
+    fn highlight(&self, frame: &mut Frame<'_>, look: Appearance, cells: &[Cell]) {
         let areas = cells.iter().map(|cell| self.area_of(*cell)).filter(|area| !area.is_empty());
         let Some(area) = areas.clone().reduce(Rect::union) else { return };
         if self.has_rules {
