@@ -9,7 +9,7 @@ use std::sync::Mutex;
 
 use retryscope::model::by_name::Preset as _;
 use retryscope::model::{Contract, Fault, Scenario, Strategy, gallery};
-use retryscope::tui::keys::{Place, RULES, TABLE};
+use retryscope::tui::keys::{KeyContext, RULES, TABLE};
 use strum::VariantArray as _;
 
 /// Tests run concurrently, and some rewrite pages.
@@ -44,7 +44,7 @@ fn it_lists_the_keys() {
     for (keys, meaning) in RULES {
         writeln!(list, "| {} | {meaning} |", labels(keys)).expect("a string");
     }
-    for place in Place::VARIANTS {
+    for place in KeyContext::VARIANTS {
         let title = place.into_str();
         write!(list, "\n| {title} | |\n|---|---|\n").expect("a string");
         for binding in TABLE.iter().filter(|binding| binding.places.contains(place) && !binding.help.is_empty()) {

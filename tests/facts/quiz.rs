@@ -7,7 +7,7 @@ use retryscope::model::text::width;
 use retryscope::sim::simulate;
 use retryscope::trace::{Belief, Report, Snapshot};
 use retryscope::tui::app::{App, Save};
-use retryscope::tui::keys::{Action, Place};
+use retryscope::tui::keys::{Action, KeyContext};
 use retryscope::tui::lesson::{LessonState, PageKind};
 use retryscope::tui::picture::Picture;
 use retryscope::tui::theme::Appearance;
@@ -124,7 +124,7 @@ fn answers_are_hidden_until_the_results_page() {
         for action in [Action::Close, Action::Details, Action::Summary, Action::Cases, Action::Evidence, Action::Kiosk]
         {
             app.update(Some(action));
-            assert_eq!((app.place(), app.overlay, app.is_kiosk()), (Place::Ask, None, false), "{action:?}");
+            assert_eq!((app.place(), app.overlay, app.is_kiosk()), (KeyContext::Ask, None, false), "{action:?}");
         }
         app.update(Some(Action::PageForward));
     }

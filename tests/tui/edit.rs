@@ -303,7 +303,7 @@ fn reloading_a_run_over_the_event_limit_is_reported() {
 fn the_editor_shows_the_future_after_a_question() {
     let mut app = open("naive-retry", "lost-ack");
     press(&mut app, "Esc l");
-    while app.place() != retryscope::tui::keys::Place::Ask {
+    while app.place() != retryscope::tui::keys::KeyContext::Ask {
         press(&mut app, "PgDn");
     }
     while app.player.playing {

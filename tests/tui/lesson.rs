@@ -11,7 +11,7 @@ use retryscope::lesson::{Lesson, Pane};
 use retryscope::sim::simulate;
 use retryscope::trace::Snapshot;
 use retryscope::tui::app::{App, Screen};
-use retryscope::tui::keys::{Action, Place};
+use retryscope::tui::keys::{Action, KeyContext};
 use retryscope::tui::lesson::{LessonState, PageKind};
 use retryscope::tui::notes_view::NotesView;
 use retryscope::tui::presenter::{NotesFolder, Presenter};
@@ -245,7 +245,7 @@ fn leaving_explores_the_same_run_and_f5_resumes_the_page() {
     let at = app.at();
     let before = screen(&app);
     press(&mut app, "Esc");
-    assert_eq!((app.place(), app.at()), (Place::Run, at), "the same run at the same clock");
+    assert_eq!((app.place(), app.at()), (KeyContext::Run, at), "the same run at the same clock");
     assert_eq!(press(&mut app, "End 4 f Esc"), ControlFlow::Continue, "Esc never quits");
     press(&mut app, "F5");
     assert_eq!((page(&app), app.at(), screen(&app)), (page_before, at, before.clone()));
@@ -261,7 +261,7 @@ fn a_clicker_alone_gives_the_whole_lesson() {
         let before = page(&app);
         for strayed in ["Esc", "Esc . . Esc"] {
             press(&mut app, strayed);
-            assert_ne!(app.place(), Place::Lesson, "page {before}, {strayed:?}");
+            assert_ne!(app.place(), KeyContext::Lesson, "page {before}, {strayed:?}");
             press(&mut app, "PgDn");
             assert_eq!((page(&app), app.lesson().is_some()), (before, true), "the next button goes back to the page");
         }
@@ -271,7 +271,7 @@ fn a_clicker_alone_gives_the_whole_lesson() {
     let shown = screen(&app);
     assert!(shown.contains("Challenges") && !shown.contains("You got"), "nobody was asked to predict: {shown}");
     press(&mut app, "Esc → PgDn");
-    assert_eq!(app.place(), Place::Summary, "any other key starts exploring");
+    assert_eq!(app.place(), KeyContext::Summary, "any other key starts exploring");
 }
 
 #[test]
@@ -362,7 +362,7 @@ fn a_locked_lesson_ignores_all_but_the_presentation_keys() {
     for key in ["Esc", "F5", "Home", "q", "s", "?"] {
         assert_eq!(
             (press(&mut app, key), app.overlay, app.place(), page(&app)),
-            (ControlFlow::Continue, None, Place::Ask, before),
+            (ControlFlow::Continue, None, KeyContext::Ask, before),
             "{key}"
         );
     }
@@ -379,7 +379,7 @@ fn a_locked_lesson_ignores_all_but_the_presentation_keys() {
     assert!(!screen(&app).contains("Esc"), "the title page offers no disabled key: {}", screen(&app));
     press(&mut app, "Ctrl-L");
     press(&mut app, "Esc");
-    assert_eq!(app.place(), Place::Run);
+    assert_eq!(app.place(), KeyContext::Run);
 }
 
 #[test]

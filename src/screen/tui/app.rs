@@ -23,7 +23,7 @@ use super::ControlFlow;
 use super::choice::Way;
 use super::clock::{self, Player};
 use super::grid::Grid;
-use super::keys::{self, Action, Place};
+use super::keys::{self, Action, KeyContext};
 use super::lesson::{LessonState, PageKind};
 use super::live::Live;
 use super::maps::{Evidence, Tab};
@@ -212,25 +212,25 @@ impl App {
         }
     }
 
-    pub fn place(&self) -> Place {
+    pub fn place(&self) -> KeyContext {
         match (self.lesson(), self.screen) {
-            _ if matches!(self.overlay, Some(Overlay::Details(_))) => Place::Details,
-            (Some(lesson), _) if lesson.page().kind == PageKind::Question => Place::Ask,
-            (Some(_), _) => Place::Lesson,
-            (None, Screen::Run) if self.live.is_some() => Place::Live,
-            (None, Screen::Run) if self.is_observed() => Place::Observed,
-            (None, Screen::Run) => Place::Run,
-            (None, Screen::Summary) => Place::Summary,
-            (None, Screen::Cases) => Place::Cases,
-            (None, Screen::Why) => Place::Why,
-            (None, Screen::WhatIf) => Place::WhatIf,
-            (None, Screen::Compare) => Place::Compare,
+            _ if matches!(self.overlay, Some(Overlay::Details(_))) => KeyContext::Details,
+            (Some(lesson), _) if lesson.page().kind == PageKind::Question => KeyContext::Ask,
+            (Some(_), _) => KeyContext::Lesson,
+            (None, Screen::Run) if self.live.is_some() => KeyContext::Live,
+            (None, Screen::Run) if self.is_observed() => KeyContext::Observed,
+            (None, Screen::Run) => KeyContext::Run,
+            (None, Screen::Summary) => KeyContext::Summary,
+            (None, Screen::Cases) => KeyContext::Cases,
+            (None, Screen::Why) => KeyContext::Why,
+            (None, Screen::WhatIf) => KeyContext::WhatIf,
+            (None, Screen::Compare) => KeyContext::Compare,
             (None, Screen::Evidence) => self.tab_place(),
-            (None, Screen::Edit) if self.challenges().placing().is_some() => Place::Ladder,
-            (None, Screen::Edit) if self.edit().is_some_and(|edit| edit.typed.is_some()) => Place::Typing,
-            (None, Screen::Edit) => Place::Edit,
-            (None, Screen::Challenges) => Place::Challenges,
-            (None, Screen::Advice) => Place::Advice,
+            (None, Screen::Edit) if self.challenges().placing().is_some() => KeyContext::Ladder,
+            (None, Screen::Edit) if self.edit().is_some_and(|edit| edit.typed.is_some()) => KeyContext::Typing,
+            (None, Screen::Edit) => KeyContext::Edit,
+            (None, Screen::Challenges) => KeyContext::Challenges,
+            (None, Screen::Advice) => KeyContext::Advice,
         }
     }
 
@@ -238,16 +238,16 @@ impl App {
     pub fn listed(&self) -> usize {
         let Analysis { why, what_if, compare, .. } = &self.analysis;
         let listed = match self.place() {
-            Place::Ask => Some(self.lesson.poll().hands.len()),
-            Place::Run | Place::Summary | Place::Lesson => Some(self.grid.strategies.len()),
-            Place::Search | Place::Map | Place::Policies | Place::Odds => Some(Tab::ALL.len()),
-            Place::Why => why.as_ref().map(|why| why.links.len()),
-            Place::WhatIf => what_if.as_ref().map(WhatIf::listed),
-            Place::Compare => compare.as_ref().map(|compare| compare.runs.rows.len()),
-            Place::Cases => Some(self.analysis.cases.listed().count()),
-            Place::Challenges => Some(self.challenges().each().len()),
-            Place::Ladder => self.challenges().placing().map(WhatIf::listed),
-            Place::Advice => self.advising().map(|advising| advising.questions.len()),
+            KeyContext::Ask => Some(self.lesson.poll().hands.len()),
+            KeyContext::Run | KeyContext::Summary | KeyContext::Lesson => Some(self.grid.strategies.len()),
+            KeyContext::Search | KeyContext::Map | KeyContext::Policies | KeyContext::Odds => Some(Tab::ALL.len()),
+            KeyContext::Why => why.as_ref().map(|why| why.links.len()),
+            KeyContext::WhatIf => what_if.as_ref().map(WhatIf::listed),
+            KeyContext::Compare => compare.as_ref().map(|compare| compare.runs.rows.len()),
+            KeyContext::Cases => Some(self.analysis.cases.listed().count()),
+            KeyContext::Challenges => Some(self.challenges().each().len()),
+            KeyContext::Ladder => self.challenges().placing().map(WhatIf::listed),
+            KeyContext::Advice => self.advising().map(|advising| advising.questions.len()),
             _ => None,
         };
         listed.unwrap_or(0)
@@ -376,7 +376,7 @@ impl App {
         let action = if turns_back { Some(Action::Lesson) } else { keys::action(place, &key) };
         let flow = self.update(action);
         if action.is_none() && !asleep && !self.is_locked() {
-            self.told = keys::elsewhere(place, &key).map(Told::Elsewhere);
+            self.told = keys::unbound_key_hint(place, &key).map(Told::Elsewhere);
         }
         flow
     }

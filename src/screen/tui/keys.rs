@@ -7,6 +7,7 @@ use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 
 use super::ControlFlow;
 use super::choice::{Way, stepped};
+pub use crate::tui::deprecated::keys::{Place, elsewhere};
 pub(in crate::tui) use layouts::latin;
 pub(super) use table::{CODE_HELP, CODE_KEYS};
 pub use table::{RULES, TABLE};
@@ -115,7 +116,7 @@ impl Direction {
 /// The context of a key press. The names and their order are the headings of `docs/keys.md`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, strum::IntoStaticStr, strum::VariantArray)]
 #[strum(const_into_str)]
-pub enum Place {
+pub enum KeyContext {
     #[strum(serialize = "in the lesson")]
     Lesson,
     #[strum(serialize = "at a question")]
@@ -164,7 +165,7 @@ pub enum Place {
     Anywhere,
 }
 
-impl Place {
+impl KeyContext {
     /// The contexts whose bindings apply here, in display order.
     fn places(self) -> impl Iterator<Item = Self> {
         let (before, after) = match self {
@@ -181,7 +182,7 @@ impl Place {
 #[derive(Clone, Copy, Debug)]
 pub struct Binding {
     /// The contexts in which it applies. Hints name the first.
-    pub places: &'static [Place],
+    pub places: &'static [KeyContext],
     /// Space-separated key names on a Latin layout. The footer shows the first. `1-9` is any digit, for
     /// [`Action::Nth`].
     pub keys: &'static str,
@@ -226,12 +227,14 @@ impl Action {
     }
 
     /// Whether it is one of the basic controls, which the footer and the help list first.
-    pub(super) const fn is_core_at(self, place: Place) -> bool {
+    pub(super) const fn is_core_at(self, place: KeyContext) -> bool {
         match place {
-            Place::Run => matches!(self, Self::Tick(_) | Self::Play | Self::Nth(_) | Self::Fault(_) | Self::Summary),
-            Place::Observed => matches!(self, Self::Tick(_) | Self::Play),
-            Place::Lesson => matches!(self, Self::PageForward | Self::PageBack | Self::Tick(_)),
-            Place::Ask => matches!(self, Self::PageForward | Self::PageBack | Self::Nth(_)),
+            KeyContext::Run => {
+                matches!(self, Self::Tick(_) | Self::Play | Self::Nth(_) | Self::Fault(_) | Self::Summary)
+            }
+            KeyContext::Observed => matches!(self, Self::Tick(_) | Self::Play),
+            KeyContext::Lesson => matches!(self, Self::PageForward | Self::PageBack | Self::Tick(_)),
+            KeyContext::Ask => matches!(self, Self::PageForward | Self::PageBack | Self::Nth(_)),
             _ => false,
         }
     }
@@ -253,11 +256,11 @@ impl Action {
 }
 
 /// The bindings that apply in a context, in display order.
-pub fn at(place: Place) -> impl Iterator<Item = &'static Binding> {
+pub fn at(place: KeyContext) -> impl Iterator<Item = &'static Binding> {
     place.places().flat_map(|place| TABLE.iter().filter(move |binding| binding.places.contains(&place)))
 }
 
-pub fn action(place: Place, event: &KeyEvent) -> Option<Action> {
+pub fn action(place: KeyContext, event: &KeyEvent) -> Option<Action> {
     let action = binding(place, event)?.action;
     Some(match (action, event.code) {
         (Action::Nth(_), KeyCode::Char(digit)) => Action::Nth(digit.to_digit(10).map_or(0, |n| n as usize - 1)),
@@ -265,7 +268,7 @@ pub fn action(place: Place, event: &KeyEvent) -> Option<Action> {
     })
 }
 
-fn binding(place: Place, event: &KeyEvent) -> Option<&'static Binding> {
+fn binding(place: KeyContext, event: &KeyEvent) -> Option<&'static Binding> {
     let name = name(event)?;
     let is_digit = matches!(name.as_bytes(), [b'1'..=b'9']);
     // Case matters only if both cases are bound.
@@ -316,13 +319,21 @@ pub fn label(key: &'static str, ascii: bool) -> &'static str {
 }
 
 /// A hint for an unbound key, naming the screen on which it does work.
-pub fn elsewhere(place: Place, event: &KeyEvent) -> Option<String> {
+pub fn unbound_key_hint(place: KeyContext, event: &KeyEvent) -> Option<String> {
     let KeyCode::Char(_) = event.code else { return None };
-    let known = |there: &Place| {
+    let known = |there: &KeyContext| {
         let action = binding(*there, event)?.action;
         at(*there).find(|binding| !binding.help.is_empty() && binding.action == action)
     };
-    let at_hand = [Place::Ask, Place::Run, Place::Lesson, Place::Summary, Place::Cases, Place::Compare, Place::Edit];
+    let at_hand = [
+        KeyContext::Ask,
+        KeyContext::Run,
+        KeyContext::Lesson,
+        KeyContext::Summary,
+        KeyContext::Cases,
+        KeyContext::Compare,
+        KeyContext::Edit,
+    ];
     let does = match at_hand.iter().filter(|there| **there != place).find_map(known) {
         _ if CODE_KEYS.split(' ').any(|key| Some(key) == name(event).as_deref()) => {
             format!("on a simulated run: {CODE_HELP}")
@@ -334,12 +345,12 @@ pub fn elsewhere(place: Place, event: &KeyEvent) -> Option<String> {
 }
 
 /// The binding of a key, given by its name in the table.
-pub(super) fn named(place: Place, name: &str) -> Option<&'static Binding> {
+pub(super) fn named(place: KeyContext, name: &str) -> Option<&'static Binding> {
     at(place).find(|binding| binding.keys.split(' ').any(|key| key == name))
 }
 
 /// Whether the key toggles the Code pane. The lowercase letter does too, if it is otherwise unbound.
-pub(super) fn is_code_key(place: Place, event: &KeyEvent) -> bool {
+pub(super) fn is_code_key(place: KeyContext, event: &KeyEvent) -> bool {
     let Some(name) = name(event) else { return false };
     named(place, &name).is_none() && CODE_KEYS.split(' ').any(|key| key.eq_ignore_ascii_case(&name))
 }
@@ -370,7 +381,7 @@ mod tests {
 
     #[test]
     fn modifiers_other_than_shift_change_the_key() {
-        let meant = |c, modifiers| action(Place::Run, &KeyEvent::new(KeyCode::Char(c), modifiers));
+        let meant = |c, modifiers| action(KeyContext::Run, &KeyEvent::new(KeyCode::Char(c), modifiers));
         for modifiers in [KeyModifiers::CONTROL, KeyModifiers::ALT, KeyModifiers::SUPER] {
             assert_eq!(meant('q', modifiers), None, "{modifiers}");
         }
@@ -381,7 +392,7 @@ mod tests {
 
     #[test]
     fn no_key_means_two_things_on_one_screen() {
-        for place in Place::VARIANTS {
+        for place in KeyContext::VARIANTS {
             let keys: Vec<&str> = at(*place).flat_map(|binding| binding.keys.split(' ')).collect();
             for (n, key) in keys.iter().enumerate() {
                 assert!(!keys[..n].contains(key), "{key:?} is bound twice on {place:?}");
@@ -404,7 +415,7 @@ mod tests {
                     | Action::Tab(Forward)
                     | Action::Move(Down | Right)
             );
-            let is_refused = binding.places == [Place::Observed] && binding.action == Action::WhatIf;
+            let is_refused = binding.places == [KeyContext::Observed] && binding.action == Action::WhatIf;
             for key in binding.keys.split(' ') {
                 let holds = match key {
                     "→" | "PgDn" => goes_on,

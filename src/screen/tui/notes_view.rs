@@ -17,7 +17,7 @@ use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::text::Line;
 
-use super::keys::{self, Action, Place};
+use super::keys::{self, Action, KeyContext};
 use super::presenter::{NotesFolder, Prompt};
 use super::theme::{Appearance, StyleRole};
 use super::view::lines::{columns_in, lower, paragraph, wrap};
@@ -100,7 +100,7 @@ impl Program for NotesView {
     }
 
     fn key(&mut self, key: KeyEvent) -> ControlFlow {
-        let action = keys::action(Place::Anywhere, &key);
+        let action = keys::action(KeyContext::Anywhere, &key);
         if action == Some(Action::Theme) {
             self.look.theme = self.look.theme.next();
         }

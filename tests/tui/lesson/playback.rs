@@ -5,7 +5,7 @@ use std::time::Duration;
 use retryscope::lesson::Lesson;
 use retryscope::model::Time;
 use retryscope::tui::app::{App, Screen};
-use retryscope::tui::keys::Place;
+use retryscope::tui::keys::KeyContext;
 use retryscope::tui::lesson::LessonState;
 use retryscope::tui::theme::Appearance;
 
@@ -65,7 +65,7 @@ fn a_strategy_and_fault_can_be_picked_from_the_title_page() {
     press(&mut app, "2 f");
     let scenario = app.trace().scenario();
     assert_eq!((&*scenario.strategy.name, &*scenario.fault.name), ("verify-then-retry", "late-commit"));
-    assert_eq!((app.place(), app.at()), (Place::Run, Time::ZERO));
+    assert_eq!((app.place(), app.at()), (KeyContext::Run, Time::ZERO));
 }
 
 #[test]

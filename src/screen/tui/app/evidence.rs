@@ -4,17 +4,17 @@ use super::{Analysis, App, Screen};
 use crate::model::Scenario;
 use crate::sim::simulate;
 use crate::trace::Trace;
-use crate::tui::keys::{Action, Place};
+use crate::tui::keys::{Action, KeyContext};
 use crate::tui::maps::Tab;
 use crate::tui::maps::work::AnyTask;
 
 impl App {
-    pub(super) const fn tab_place(&self) -> Place {
+    pub(super) const fn tab_place(&self) -> KeyContext {
         match self.evidence.tab {
-            Tab::Search => Place::Search,
-            Tab::Map => Place::Map,
-            Tab::Policies => Place::Policies,
-            Tab::Odds => Place::Odds,
+            Tab::Search => KeyContext::Search,
+            Tab::Map => KeyContext::Map,
+            Tab::Policies => KeyContext::Policies,
+            Tab::Odds => KeyContext::Odds,
         }
     }
 

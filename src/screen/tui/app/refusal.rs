@@ -6,7 +6,7 @@ use crate::tui::keys::Action::{
     self, Advise, Big, Cases, Challenges, Chapter, Close, Compare, Count, Details, Evidence, Grain, Hand, Kiosk,
     Lesson, Move, Notes, Nth, Open, PageBack, PageForward, Summary, WhatIf,
 };
-use crate::tui::keys::{Direction, Place};
+use crate::tui::keys::{Direction, KeyContext};
 use crate::tui::lesson::{LessonState, PageKind};
 
 impl App {
@@ -21,7 +21,7 @@ impl App {
     pub(in crate::tui) fn refusal(&self, action: Action) -> Option<&'static str> {
         match self.lesson() {
             // The arrows scroll the details.
-            _ if matches!(action, Move(_)) && self.place() == Place::Details => None,
+            _ if matches!(action, Move(_)) && self.place() == KeyContext::Details => None,
             // The key skips the playback.
             Some(_) if action == PageForward && self.plays_out() => None,
             Some(lesson) => refused_in_lesson(lesson, action),
@@ -39,9 +39,9 @@ impl App {
     fn lists_too_few(&self, action: Action) -> Option<&'static str> {
         let Analysis { why, what_if, .. } = &self.analysis;
         let listed = match self.place() {
-            Place::Why => why.as_ref()?.charges.len(),
-            Place::WhatIf => what_if.as_ref()?.messages.len(),
-            Place::Search | Place::Map | Place::Policies | Place::Odds if action == Open => {
+            KeyContext::Why => why.as_ref()?.charges.len(),
+            KeyContext::WhatIf => what_if.as_ref()?.messages.len(),
+            KeyContext::Search | KeyContext::Map | KeyContext::Policies | KeyContext::Odds if action == Open => {
                 usize::from(self.evidence_opens().is_some())
             }
             _ => return None,

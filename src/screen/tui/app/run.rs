@@ -4,7 +4,7 @@ use super::{App, Screen};
 use crate::model::{Strategy, Time};
 use crate::tui::choice::{Way, turned};
 use crate::tui::grid::Cell;
-use crate::tui::keys::{Action, Place};
+use crate::tui::keys::{Action, KeyContext};
 
 /// The target of a mouse click.
 #[derive(Clone, Copy, Debug)]
@@ -94,7 +94,7 @@ impl App {
 
     /// Whether the current screen can show the strategy's code.
     pub(in crate::tui) fn has_code(&self) -> bool {
-        self.screen == Screen::Run && !self.is_observed() && self.place() != Place::Details
+        self.screen == Screen::Run && !self.is_observed() && self.place() != KeyContext::Details
     }
 
     pub(in crate::tui) fn shows_code(&self) -> bool {

@@ -5,7 +5,7 @@ use std::time::Duration;
 use super::{App, Overlay, Save};
 use crate::model::Time;
 use crate::tui::advising::Advising;
-use crate::tui::keys::Place;
+use crate::tui::keys::KeyContext;
 use crate::tui::maps::work::AnyTask;
 use crate::tui::{ballot, clock, live, maps};
 
@@ -59,7 +59,7 @@ impl App {
         let works = self.evidence.is_running() || advises || advice.is_some_and(AnyTask::is_running);
         let look = works.then_some(maps::work::POLL_EVERY);
         let live = self.live.as_ref().map(|_| live::LOOK_EVERY);
-        let votes = self.place() == Place::Ask || self.overlay == Some(Overlay::Join);
+        let votes = self.place() == KeyContext::Ask || self.overlay == Some(Overlay::Join);
         let votes = (votes && self.analysis.phones.is_some()).then_some(ballot::LOOK_EVERY);
         let step = if self.overlay.is_none() { self.player.wait() } else { None };
         [step, page, look, live, votes].into_iter().flatten().min()

@@ -1,15 +1,15 @@
 //! The key table: every binding with its action and help text.
 
 use super::Direction::{Down, Left, Right, Up};
-use super::Place::{
+use super::KeyContext::{
     Advice, Anywhere, Ask, Cases, Challenges, Clock, Compare, Details, Edit, Evidence, Ladder, Lesson, Live, Map,
     Observed, Odds, Policies, Run, Search, Summary, Typing, WhatIf, Why,
 };
-use super::{Action, Binding, Place};
+use super::{Action, Binding, KeyContext};
 use crate::tui::choice::Way::{Back, Forward};
 
 const fn row(
-    places: &'static [Place],
+    places: &'static [KeyContext],
     keys: &'static str,
     action: Action,
     help: &'static str,
@@ -32,15 +32,15 @@ pub const RULES: &[(&str, &str)] = &[
 pub(in crate::tui) const CODE_KEYS: &str = "C {";
 pub(in crate::tui) const CODE_HELP: &str = "show code or timeline";
 
-const LISTS: &[Place] = &[Cases, Challenges];
-const NUMBERED: &[Place] = &[Compare, Summary, Cases, Challenges];
+const LISTS: &[KeyContext] = &[Cases, Challenges];
+const NUMBERED: &[KeyContext] = &[Compare, Summary, Cases, Challenges];
 /// Screens on which Enter opens the selected run.
-const OPENING: &[Place] = &[Summary, Cases, WhatIf, Search, Map, Policies, Odds];
+const OPENING: &[KeyContext] = &[Summary, Cases, WhatIf, Search, Map, Policies, Odds];
 /// Screens on which Esc returns to the run.
-const BESIDE_THE_RUN: &[Place] = &[Cases, Summary, Challenges, Why, WhatIf, Compare];
-const PAGED: &[Place] = &[Policies, Odds];
+const BESIDE_THE_RUN: &[KeyContext] = &[Cases, Summary, Challenges, Why, WhatIf, Compare];
+const PAGED: &[KeyContext] = &[Policies, Odds];
 /// Screens that link to the advice questionnaire.
-const BEFORE_ADVICE: &[Place] = &[Run, Summary, Cases, Challenges, Lesson];
+const BEFORE_ADVICE: &[KeyContext] = &[Run, Summary, Cases, Challenges, Lesson];
 
 /// Every binding. No key is bound twice on one screen.
 pub const TABLE: &[Binding] = &[

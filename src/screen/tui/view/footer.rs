@@ -7,7 +7,7 @@ use super::layout;
 use super::lines::{Words, write};
 use crate::model::text::width;
 use crate::tui::app::App;
-use crate::tui::keys::{self, Action, Binding, Place};
+use crate::tui::keys::{self, Action, Binding, KeyContext};
 use crate::tui::theme::StyleRole;
 
 /// Entries get their columns in this order.
@@ -78,7 +78,7 @@ fn entry(app: &App, binding: &Binding) -> Option<Entry> {
     let place = app.place();
     let label = match binding.action {
         Action::Lock if app.is_locked() => "unlock",
-        Action::Nth(_) if place == Place::Ask => "answer",
+        Action::Nth(_) if place == KeyContext::Ask => "answer",
         _ => binding.footer?,
     };
     if !is_offered(app, binding) {
@@ -91,15 +91,15 @@ fn entry(app: &App, binding: &Binding) -> Option<Entry> {
     let rank = match (binding.places, binding.action) {
         (_, Action::Help | Action::Quit | Action::Close | Action::Lock) => Rank::Exit,
         (_, action) if action.is_core_at(place) => Rank::Core,
-        ([Place::Clock], _) if place != Place::Run => Rank::Clock,
-        ([Place::Anywhere], _) => Rank::Global,
+        ([KeyContext::Clock], _) if place != KeyContext::Run => Rank::Clock,
+        ([KeyContext::Anywhere], _) => Rank::Global,
         _ => Rank::Screen,
     };
     Some(Entry { key, label, rank })
 }
 
 fn is_offered(app: &App, binding: &Binding) -> bool {
-    use Place::{Ask, Cases, Lesson, Map, Odds, Policies, Search, Summary, Typing};
+    use KeyContext::{Ask, Cases, Lesson, Map, Odds, Policies, Search, Summary, Typing};
     match (binding.action, app.place()) {
         // A screen does not list the key that opens it, and the lesson has its links on the last page.
         (Action::Lesson | Action::Evidence | Action::Cases, Lesson | Ask)

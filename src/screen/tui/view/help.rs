@@ -10,7 +10,7 @@ use super::{chrome, layout};
 use crate::model::text::width;
 use crate::trace::OutcomeKind;
 use crate::tui::app::App;
-use crate::tui::keys::{self, Action, Binding, Place};
+use crate::tui::keys::{self, Action, Binding, KeyContext};
 use crate::tui::theme::{Appearance, Glyph, StyleRole};
 
 /// The width of the key names.
@@ -61,7 +61,7 @@ fn sections(app: &App, screen: Rect) -> [Vec<Entry>; 3] {
         let section = match action {
             Action::Help | Action::Quit if has_basics => &mut basic,
             _ if action.is_core_at(place) => &mut basic,
-            _ if places.contains(&Place::Anywhere) => &mut global,
+            _ if places.contains(&KeyContext::Anywhere) => &mut global,
             _ => &mut local,
         };
         section.push(key(look, keys, help));

@@ -13,7 +13,7 @@ use super::{layout, list};
 use crate::model::text::width;
 use crate::tui::app::App;
 use crate::tui::grid::Cell;
-use crate::tui::keys::Place;
+use crate::tui::keys::KeyContext;
 use crate::tui::theme::{Appearance, Glyph, StyleRole};
 
 const LABEL_COLUMNS: u16 = 10;
@@ -52,7 +52,7 @@ fn items(area: Rect, app: &App) -> Vec<Item> {
     let (Some(upper), Some(lower)) = (rows.next(), rows.next()) else { return Vec::new() };
     let grid = app.grid();
     // At a question, the digits select an answer.
-    let has_digits = app.place() != Place::Ask;
+    let has_digits = app.place() != KeyContext::Ask;
     let strategies = grid.strategies.iter().enumerate().map(|(index, strategy)| Choice {
         shortcut: if has_digits && index < 9 { format!("{} ", index + 1) } else { String::new() },
         name: strategy.title(),
