@@ -8,7 +8,7 @@ use retryscope::model::{Scenario, SimDuration, Text, Time, gallery};
 use retryscope::trace::observed::Observed;
 use retryscope::tui::ControlFlow;
 use retryscope::tui::app::{App, Save, Screen, Told};
-use retryscope::tui::choice::Way;
+use retryscope::tui::choice::StepDirection;
 use retryscope::tui::edit::{Edit, RowKind, ValueKind, rows};
 use retryscope::tui::theme::Appearance;
 use serde_json::{Value, json};
@@ -238,8 +238,8 @@ proptest! {
         for (deed, place) in deeds {
             edit.move_to(place.index(edit.rows().len()));
             match deed {
-                0 | 1 => edit.step(Way::Forward),
-                2 => edit.step(Way::Back),
+                0 | 1 => edit.step(StepDirection::Forward),
+                2 => edit.step(StepDirection::Back),
                 3 => edit.remove(),
                 4 => _ = if place.index(2) == 1 { edit.redo() } else { edit.undo() },
                 _ => {

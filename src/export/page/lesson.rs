@@ -10,7 +10,7 @@ use crate::export::stops::stops;
 use crate::lesson::{Choice, ResolvedQuestion, paragraph};
 use crate::model::Text;
 use crate::tui::app::{App, Medium};
-use crate::tui::choice::Way;
+use crate::tui::choice::StepDirection;
 use crate::tui::keys::Action;
 use crate::tui::lesson::{LessonState, PageKind};
 use crate::tui::theme::Appearance;
@@ -28,7 +28,7 @@ pub fn lesson(lesson: &LessonState, ascii: bool) -> Result<String, String> {
     let title = &lesson.lesson.title;
     let mut recorder = Recorder::default();
     let mut strips = vec![Strip { name: title.to_string(), steps: recorder.part(&mut app) }];
-    app.update(Some(Action::Chapter(Way::Forward)));
+    app.update(Some(Action::Chapter(StepDirection::Forward)));
     if app.lesson_state().is_advanced() {
         strips.push(Strip { name: "Advanced chapters".to_owned(), steps: recorder.part(&mut app) });
     }

@@ -1,6 +1,6 @@
 //! The state of the advice screen: the current answers and their background assessment.
 
-use super::choice::{Way, turned};
+use super::choice::{StepDirection, wrapping_step};
 use super::grid::named_contracts;
 use super::maps::work::Task;
 use crate::advise::{self, Advice, Question};
@@ -125,9 +125,9 @@ impl Advising {
     }
 
     /// Selects the next or previous valid answer to the current question.
-    pub fn turn(&mut self, way: Way) {
+    pub fn turn(&mut self, way: StepDirection) {
         let question = self.question();
-        let next = |place: usize| turned(place, question.answers.len(), way);
+        let next = |place: usize| wrapping_step(place, question.answers.len(), way);
         let first = question.given(self.scenario()).map_or(0, next);
         let mut refused = None;
         for place in std::iter::successors(Some(first), |place| Some(next(*place))).take(question.answers.len()) {
@@ -148,10 +148,10 @@ impl Advising {
         self.refused = refused;
     }
 
-    pub fn turn_contract(&mut self, way: Way) {
+    pub fn turn_contract(&mut self, way: StepDirection) {
         let all = named_contracts(&self.scenario().contract);
         let now = all.iter().position(|preset| preset.name == self.scenario().contract.name);
-        let next = now.map_or(0, |now| turned(now, all.len(), way));
+        let next = now.map_or(0, |now| wrapping_step(now, all.len(), way));
         self.service.clone_from(&all[next]);
         self.set_answers(Scenario { contract: all[next].clone(), ..self.scenario().clone() });
     }

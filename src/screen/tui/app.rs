@@ -20,7 +20,7 @@ use crossterm::event::{KeyCode, KeyEvent};
 use ratatui::layout::Size;
 
 use super::ControlFlow;
-use super::choice::Way;
+use super::choice::StepDirection;
 use super::clock::{self, Player};
 use super::grid::Grid;
 use super::keys::{self, Action, KeyContext};
@@ -296,10 +296,10 @@ impl App {
         }
         let at = self.at;
         match action {
-            Action::Tick(Way::Forward) => self.step(clock::next_stop(&self.on_screen(), at)),
-            Action::Tick(Way::Back) => self.step(clock::stop_before(&self.on_screen(), at)),
-            Action::Event(Way::Forward) => self.step(clock::next_event(&self.on_screen(), at).unwrap_or(at)),
-            Action::Event(Way::Back) => self.step(clock::event_before(&self.on_screen(), at).unwrap_or(at)),
+            Action::Tick(StepDirection::Forward) => self.step(clock::next_stop(&self.on_screen(), at)),
+            Action::Tick(StepDirection::Back) => self.step(clock::stop_before(&self.on_screen(), at)),
+            Action::Event(StepDirection::Forward) => self.step(clock::next_event(&self.on_screen(), at).unwrap_or(at)),
+            Action::Event(StepDirection::Back) => self.step(clock::event_before(&self.on_screen(), at).unwrap_or(at)),
             Action::Start => self.step(Time::ZERO),
             Action::End => self.step(self.end_on_screen()),
             Action::Play => self.play(),

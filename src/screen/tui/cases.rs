@@ -1,6 +1,6 @@
 //! The state of the browser for the built-in cases.
 
-use super::choice::{Way, turned};
+use super::choice::{StepDirection, wrapping_step};
 use crate::model::{Text, gallery};
 use crate::sim::simulate;
 use crate::trace::Trace;
@@ -48,10 +48,10 @@ impl Cases {
     }
 
     /// Cycles the filter. The selected case stays selected if it is still listed.
-    pub fn turn_kind(&mut self, way: Way) {
+    pub fn turn_kind(&mut self, way: StepDirection) {
         let chosen = self.chosen().map(|case| case.scenario().name.clone());
         let place = self.kind.map_or(0, |kind| kind + 1);
-        self.kind = turned(place, self.kinds.len() + 1, way).checked_sub(1);
+        self.kind = wrapping_step(place, self.kinds.len() + 1, way).checked_sub(1);
         let place = self.listed().position(|case| Some(&case.scenario().name) == chosen.as_ref());
         self.choice = place.unwrap_or(0);
     }
@@ -67,12 +67,12 @@ mod tests {
         cases.choice = cases.all.len() - 1;
         let mut listed = 0;
         for _ in 0..cases.kinds.len() {
-            cases.turn_kind(Way::Forward);
+            cases.turn_kind(StepDirection::Forward);
             assert!(cases.chosen().is_some(), "{:?}", cases.kind());
             listed += cases.listed().count();
         }
         assert_eq!(listed, cases.all.iter().flat_map(kinds_of).count());
-        cases.turn_kind(Way::Forward);
+        cases.turn_kind(StepDirection::Forward);
         assert_eq!((cases.kind(), cases.listed().count()), (None, cases.all.len()));
     }
 }

@@ -1,21 +1,23 @@
 //! Moving a selection through a list.
 
+pub use crate::tui::deprecated::choice::{Way, stepped, turned};
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Way {
+pub enum StepDirection {
     Forward,
     Back,
 }
 
 /// The next or previous index in a list of length `all`, wrapping around.
-pub fn turned(place: usize, all: usize, way: Way) -> usize {
-    let by = if way == Way::Forward { 1 } else { all.saturating_sub(1) };
+pub fn wrapping_step(place: usize, all: usize, way: StepDirection) -> usize {
+    let by = if way == StepDirection::Forward { 1 } else { all.saturating_sub(1) };
     (place + by).checked_rem(all).unwrap_or(0)
 }
 
 /// The next or previous index in a list of length `all`, stopping at the ends.
-pub fn stepped(place: usize, all: usize, way: Way) -> usize {
+pub fn clamped_step(place: usize, all: usize, way: StepDirection) -> usize {
     match way {
-        Way::Forward => (place + 1).min(all.saturating_sub(1)),
-        Way::Back => place.saturating_sub(1),
+        StepDirection::Forward => (place + 1).min(all.saturating_sub(1)),
+        StepDirection::Back => place.saturating_sub(1),
     }
 }

@@ -4,7 +4,7 @@
 
 use std::time::Duration;
 
-use super::choice::{Way, stepped};
+use super::choice::{StepDirection, clamped_step};
 use crate::model::{TICK, Time};
 use crate::trace::Trace;
 
@@ -92,8 +92,8 @@ impl Player {
         self.autoplay.is_some()
     }
 
-    pub fn turn_speed(&mut self, way: Way) {
-        self.speed = stepped(self.speed, Self::SPEEDS.len(), way);
+    pub fn turn_speed(&mut self, way: StepDirection) {
+        self.speed = clamped_step(self.speed, Self::SPEEDS.len(), way);
     }
 
     pub fn toggle(&mut self) {

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use rayon::prelude::*;
 
-use super::choice::{Way, turned};
+use super::choice::{StepDirection, wrapping_step};
 use super::grid::{Cell, Grid};
 use crate::trace::{Divergence, IdlePeriods, Trace, first_divergence};
 
@@ -105,11 +105,11 @@ impl Compare {
     }
 
     /// The neighbouring cell along the dimension that all rows share.
-    pub fn turned(&self, grid: &Grid, way: Way) -> Cell {
+    pub fn turned(&self, grid: &Grid, way: StepDirection) -> Cell {
         let cell = self.base();
         match self.by {
-            By::Strategies => Cell { fault: turned(cell.fault, grid.faults.len(), way), ..cell },
-            By::Faults => Cell { strategy: turned(cell.strategy, grid.strategies.len(), way), ..cell },
+            By::Strategies => Cell { fault: wrapping_step(cell.fault, grid.faults.len(), way), ..cell },
+            By::Faults => Cell { strategy: wrapping_step(cell.strategy, grid.strategies.len(), way), ..cell },
         }
     }
 }

@@ -11,3 +11,12 @@ pub(super) mod keys {
     #[deprecated(note = "use `unbound_key_hint`")]
     pub use crate::tui::keys::unbound_key_hint as elsewhere;
 }
+
+pub(super) mod choice {
+    #[deprecated(note = "use `StepDirection`")]
+    pub use crate::tui::choice::StepDirection as Way;
+    #[deprecated(note = "use `clamped_step`")]
+    pub use crate::tui::choice::clamped_step as stepped;
+    #[deprecated(note = "use `wrapping_step`")]
+    pub use crate::tui::choice::wrapping_step as turned;
+}

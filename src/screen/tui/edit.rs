@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 
 use serde_json::{Map, Value, json};
 
-use super::choice::Way;
+use super::choice::StepDirection;
 use crate::model::by_name::Preset as _;
 use crate::model::{Contract, Fault, FaultPlan, Scenario, Strategy};
 
@@ -83,21 +83,21 @@ impl Edit {
     }
 
     /// Moves to the next or previous top-level section, wrapping around.
-    pub fn move_to_part(&mut self, way: Way) {
+    pub fn move_to_part(&mut self, way: StepDirection) {
         let cursor = self.cursor;
         let mut parts = (0..self.rows.len()).filter(|row| self.rows[*row].depth == 0);
         let part = match way {
-            Way::Forward => parts.find(|row| *row > cursor),
-            Way::Back => parts.clone().rfind(|row| *row < cursor).or(parts.next_back()),
+            StepDirection::Forward => parts.find(|row| *row > cursor),
+            StepDirection::Back => parts.clone().rfind(|row| *row < cursor).or(parts.next_back()),
         };
         self.move_to(part.unwrap_or(0));
     }
 
     /// Changes the field to its next or previous valid value.
-    pub fn step(&mut self, way: Way) {
+    pub fn step(&mut self, way: StepDirection) {
         let mut row = self.row().clone();
         match &row.kind {
-            RowKind::Addition if way == Way::Forward => return self.add(&row),
+            RowKind::Addition if way == StepDirection::Forward => return self.add(&row),
             RowKind::Member(word) => return self.toggle(&row, word),
             _ => {}
         }

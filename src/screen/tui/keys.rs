@@ -6,7 +6,7 @@ mod table;
 use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 
 use super::ControlFlow;
-use super::choice::{Way, stepped};
+use super::choice::{StepDirection, clamped_step};
 pub use crate::tui::deprecated::keys::{Place, elsewhere};
 pub(in crate::tui) use layouts::latin;
 pub(super) use table::{CODE_HELP, CODE_KEYS};
@@ -18,15 +18,15 @@ const PAGE: usize = 5;
 /// The meaning of a key. [`TABLE`] describes its effect on each screen.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Action {
-    Tick(Way),
-    Event(Way),
+    Tick(StepDirection),
+    Event(StepDirection),
     Start,
     End,
     Play,
-    Speed(Way),
+    Speed(StepDirection),
     /// Selects a strategy, answer, row or tab by its index.
     Nth(usize),
-    Fault(Way),
+    Fault(StepDirection),
     /// Shows or hides future events.
     Future,
     Summary,
@@ -36,7 +36,7 @@ pub enum Action {
     Close,
     Move(Direction),
     Open,
-    Contract(Way),
+    Contract(StepDirection),
     ContractOwn,
     EveryStrategy,
     EveryFault,
@@ -50,9 +50,9 @@ pub enum Action {
     PageForward,
     PageBack,
     /// Moves between lesson chapters or editor sections.
-    Chapter(Way),
+    Chapter(StepDirection),
     FirstPage,
-    Hand(Way),
+    Hand(StepDirection),
     Room,
     Join,
     Count,
@@ -60,15 +60,15 @@ pub enum Action {
     Big,
     Kiosk,
     Evidence,
-    Tab(Way),
+    Tab(StepDirection),
     /// Changes the search's limit on calls.
-    Calls(Way),
+    Calls(StepDirection),
     /// Changes the search's limit on faults.
-    Faults(Way),
+    Faults(StepDirection),
     /// Changes the map's x-axis parameter.
-    Across(Way),
+    Across(StepDirection),
     /// Changes the map's y-axis parameter.
-    Upward(Way),
+    Upward(StepDirection),
     Grain,
     /// Shows or hides the duplicate risk below the timeline.
     Odds,
@@ -97,18 +97,18 @@ pub enum Direction {
 
 impl Direction {
     /// Right and down are forward.
-    pub const fn way(self) -> Way {
+    pub const fn way(self) -> StepDirection {
         match self {
-            Self::Right | Self::Down => Way::Forward,
-            Self::Left | Self::Up => Way::Back,
+            Self::Right | Self::Down => StepDirection::Forward,
+            Self::Left | Self::Up => StepDirection::Back,
         }
     }
 
     /// The neighbouring cell in a table, stopping at the edges.
     pub fn step(self, (column, row): (usize, usize), (columns, rows): (usize, usize)) -> (usize, usize) {
         match self {
-            Self::Left | Self::Right => (stepped(column, columns, self.way()), row),
-            Self::Up | Self::Down => (column, stepped(row, rows, self.way())),
+            Self::Left | Self::Right => (clamped_step(column, columns, self.way()), row),
+            Self::Up | Self::Down => (column, clamped_step(row, rows, self.way())),
         }
     }
 }
@@ -243,7 +243,7 @@ impl Action {
     pub fn moves(self, place: &mut usize, all: usize) -> bool {
         let last = all.saturating_sub(1);
         *place = match self {
-            Self::Move(direction @ (Direction::Up | Direction::Down)) => stepped(*place, all, direction.way()),
+            Self::Move(direction @ (Direction::Up | Direction::Down)) => clamped_step(*place, all, direction.way()),
             Self::Move(Direction::Left) => place.saturating_sub(PAGE),
             Self::Move(Direction::Right) => last.min(*place + PAGE),
             Self::Nth(n) => last.min(n),
@@ -387,7 +387,7 @@ mod tests {
         }
         assert_eq!(meant('c', KeyModifiers::CONTROL), Some(Action::Interrupt));
         assert_eq!(meant('Q', KeyModifiers::SHIFT), Some(Action::Quit));
-        assert_eq!(meant('F', KeyModifiers::SHIFT), Some(Action::Fault(Way::Back)));
+        assert_eq!(meant('F', KeyModifiers::SHIFT), Some(Action::Fault(StepDirection::Back)));
     }
 
     #[test]
@@ -404,7 +404,7 @@ mod tests {
     #[test]
     fn a_key_means_one_thing_on_every_screen() {
         use Direction::{Down, Right};
-        use Way::Forward;
+        use StepDirection::Forward;
         for binding in TABLE {
             let goes_on = matches!(
                 binding.action,

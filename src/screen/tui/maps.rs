@@ -12,7 +12,7 @@ pub mod work;
 use ratatui::layout::Size;
 use strum::{IntoStaticStr, VariantArray};
 
-use super::choice::{Way, turned};
+use super::choice::{StepDirection, wrapping_step};
 use super::theme::Appearance;
 use crate::advise;
 use crate::model::{Scenario, Text};
@@ -32,8 +32,8 @@ pub enum Tab {
 impl Tab {
     pub const ALL: [Self; Self::VARIANTS.len()] = *Self::VARIANTS.first_chunk().unwrap();
 
-    pub fn turn(self, way: Way) -> Self {
-        Self::ALL[turned(self as usize, Self::ALL.len(), way)]
+    pub fn turn(self, way: StepDirection) -> Self {
+        Self::ALL[wrapping_step(self as usize, Self::ALL.len(), way)]
     }
 }
 

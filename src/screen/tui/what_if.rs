@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::choice::{stepped, turned};
+use super::choice::{clamped_step, wrapping_step};
 use super::compare::{Row, Runs};
 use super::keys::{Action, Direction};
 use crate::model::Time;
@@ -93,9 +93,11 @@ impl WhatIf {
     pub fn choose(&mut self, trace: &Trace, action: Action) -> bool {
         match action {
             Action::Move(direction @ (Direction::Left | Direction::Right)) => {
-                self.choose_message(trace, turned(self.message, self.messages.len(), direction.way()));
+                self.choose_message(trace, wrapping_step(self.message, self.messages.len(), direction.way()));
             }
-            Action::Move(direction) => self.alternative = stepped(self.alternative, self.listed(), direction.way()),
+            Action::Move(direction) => {
+                self.alternative = clamped_step(self.alternative, self.listed(), direction.way())
+            }
             Action::Nth(alternative) => self.alternative = alternative,
             _ => return false,
         }

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use super::choice::{Way, turned};
+use super::choice::{StepDirection, wrapping_step};
 use super::maps::work::Task;
 use crate::advise::prevent::{Prevention, prevent};
 use crate::model::strategy::KeyPolicy;
@@ -70,21 +70,21 @@ impl Why {
     }
 
     /// Moves through the causes, continuing with the neighbouring charge at either end.
-    pub fn step(&mut self, trace: &Trace, way: Way) {
+    pub fn step(&mut self, trace: &Trace, way: StepDirection) {
         match way {
-            Way::Forward if self.link + 1 < self.links.len() => self.link += 1,
-            Way::Forward if self.charge + 1 < self.charges.len() => self.choose(trace, self.charge + 1),
-            Way::Back if self.link > 0 => self.link -= 1,
-            Way::Back if self.charge > 0 => {
+            StepDirection::Forward if self.link + 1 < self.links.len() => self.link += 1,
+            StepDirection::Forward if self.charge + 1 < self.charges.len() => self.choose(trace, self.charge + 1),
+            StepDirection::Back if self.link > 0 => self.link -= 1,
+            StepDirection::Back if self.charge > 0 => {
                 self.choose(trace, self.charge - 1);
                 self.link = self.links.len().saturating_sub(1);
             }
-            Way::Forward | Way::Back => {}
+            StepDirection::Forward | StepDirection::Back => {}
         }
     }
 
-    pub fn turn(&mut self, trace: &Trace, way: Way) {
-        self.choose(trace, turned(self.charge, self.charges.len(), way));
+    pub fn turn(&mut self, trace: &Trace, way: StepDirection) {
+        self.choose(trace, wrapping_step(self.charge, self.charges.len(), way));
     }
 
     fn choose(&mut self, trace: &Trace, charge: usize) {

@@ -4,7 +4,7 @@ use super::{App, Overlay, Screen, Told};
 use crate::model::Contract;
 use crate::sim::details::{self, Paragraph};
 use crate::trace::Trace;
-use crate::tui::choice::{Way, stepped, turned};
+use crate::tui::choice::{StepDirection, clamped_step, wrapping_step};
 use crate::tui::grid::{Cell, Sets};
 use crate::tui::keys::Action;
 
@@ -29,9 +29,9 @@ impl App {
         true
     }
 
-    pub(super) fn turn_contract(&mut self, way: Way) {
+    pub(super) fn turn_contract(&mut self, way: StepDirection) {
         let contracts = self.grid.contracts();
-        self.show_under(contracts[turned(self.grid.contract_place(), contracts.len(), way)].clone());
+        self.show_under(contracts[wrapping_step(self.grid.contract_place(), contracts.len(), way)].clone());
     }
 
     /// Opens the summary of these strategies and faults.
@@ -121,14 +121,14 @@ impl App {
         let way = match action {
             Action::Tick(way) | Action::Event(way) | Action::Tab(way) => way,
             Action::Move(direction) => direction.way(),
-            Action::PageForward => Way::Forward,
-            Action::PageBack => Way::Back,
+            Action::PageForward => StepDirection::Forward,
+            Action::PageBack => StepDirection::Back,
             Action::Close | Action::Help => {
                 self.overlay = None;
                 return;
             }
             _ => return,
         };
-        self.overlay = Some(Overlay::Help(stepped(page, usize::MAX, way)));
+        self.overlay = Some(Overlay::Help(clamped_step(page, usize::MAX, way)));
     }
 }

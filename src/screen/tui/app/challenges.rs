@@ -2,7 +2,7 @@
 
 use super::{App, Save, Screen};
 use crate::tui::challenges::{Challenges, Open};
-use crate::tui::choice::Way;
+use crate::tui::choice::StepDirection;
 use crate::tui::edit::Edit;
 use crate::tui::keys::{Action, Direction};
 
@@ -36,7 +36,7 @@ impl App {
             return needs_challenge;
         }
         match action {
-            Action::Chapter(Way::Forward) => self.analysis.challenges.turn_placing(self.grid.open()),
+            Action::Chapter(StepDirection::Forward) => self.analysis.challenges.turn_placing(self.grid.open()),
             Action::Hint => self.analysis.challenges.turn_hint(),
             Action::Judge => self.judge_all(),
             Action::Close => self.toggle_challenges(),

@@ -4,7 +4,7 @@ use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 
 use super::{App, Save, Screen};
 use crate::model::text::is_hidden;
-use crate::tui::choice::Way;
+use crate::tui::choice::StepDirection;
 use crate::tui::edit::{Edit, Row, RowKind, ValueKind};
 use crate::tui::keys::{Action, Direction, latin};
 
@@ -81,7 +81,9 @@ impl App {
         let rows = edit.rows().len();
         match action {
             Action::Move(direction @ (Direction::Left | Direction::Right)) => edit.step(direction.way()),
-            Action::Open if edit.row().kind == RowKind::Addition || !takes_text(edit.row()) => edit.step(Way::Forward),
+            Action::Open if edit.row().kind == RowKind::Addition || !takes_text(edit.row()) => {
+                edit.step(StepDirection::Forward)
+            }
             Action::Open => edit.begin_to_type(),
             Action::Remove => edit.remove(),
             Action::Undo => _ = edit.undo(),

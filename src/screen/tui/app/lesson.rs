@@ -8,7 +8,7 @@ use ratatui::layout::Size;
 
 use super::{App, Mode, Overlay, Screen, Told};
 use crate::model::{Text, Time};
-use crate::tui::choice::Way;
+use crate::tui::choice::StepDirection;
 use crate::tui::keys::Action;
 use crate::tui::lesson::{LessonState, PageKind};
 use crate::tui::presenter::Prompt;
@@ -142,8 +142,8 @@ impl App {
             Action::PageForward => self.page_forward(),
             Action::PageBack if plays_out => lesson.back_in_time(),
             Action::PageBack => lesson.back(),
-            Action::Chapter(Way::Forward) => lesson.chapter_forward(),
-            Action::Chapter(Way::Back) => lesson.chapter_back(),
+            Action::Chapter(StepDirection::Forward) => lesson.chapter_forward(),
+            Action::Chapter(StepDirection::Back) => lesson.chapter_back(),
             Action::FirstPage => self.go_to_first_page(),
             Action::Kiosk => self.kiosk = Some(Duration::ZERO),
             _ => return false,

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use super::{App, Screen, Told};
 use crate::model::by_name::Preset;
 use crate::model::{Fault, FaultPlan, Span, Time};
-use crate::tui::choice::{Way, turned};
+use crate::tui::choice::{StepDirection, wrapping_step};
 use crate::tui::keys::Action;
 use crate::tui::live::{Feed, Live};
 
@@ -104,12 +104,12 @@ impl App {
         true
     }
 
-    fn arm(&mut self, way: Way) {
+    fn arm(&mut self, way: StepDirection) {
         let Some(live) = &mut self.live else { return };
         // A plan that speaks of no call has nothing to strike the next one with.
         let strikes = |fault: &Fault| !fault.plan.calls.is_empty() || fault.plan == FaultPlan::default();
         let faults: Vec<Fault> = Fault::all().into_iter().filter(strikes).collect();
-        let next = turned(live.armed.map_or(0, |(armed, _)| armed), faults.len(), way);
+        let next = wrapping_step(live.armed.map_or(0, |(armed, _)| armed), faults.len(), way);
         live.armed = Some((next, live.now));
         let fault = &faults[next];
         live.feed.arm(fault);

@@ -1,7 +1,7 @@
 //! Reasons why a bound key is currently unavailable. The footer and the help omit such keys.
 
 use super::{Analysis, App, Screen, Told};
-use crate::tui::choice::Way;
+use crate::tui::choice::StepDirection;
 use crate::tui::keys::Action::{
     self, Advise, Big, Cases, Challenges, Chapter, Close, Compare, Count, Details, Evidence, Grain, Hand, Kiosk,
     Lesson, Move, Notes, Nth, Open, PageBack, PageForward, Summary, WhatIf,
@@ -72,10 +72,10 @@ impl App {
 fn refused_in_lesson(lesson: &LessonState, action: Action) -> Option<&'static str> {
     match action {
         PageForward if lesson.is_at_end() && !lesson.is_quiz() => Some("This is the last page."),
-        Chapter(Way::Forward) if lesson.beat().chapter + 1 == lesson.lesson.chapters.len() => {
+        Chapter(StepDirection::Forward) if lesson.beat().chapter + 1 == lesson.lesson.chapters.len() => {
             Some("This is the last chapter.")
         }
-        PageBack | Chapter(Way::Back) if lesson.is_first_page() => Some("This is the first page."),
+        PageBack | Chapter(StepDirection::Back) if lesson.is_first_page() => Some("This is the first page."),
         Count | Hand(_) if !lesson.room => Some("Press v to start counting hands."),
         Nth(_) | Move(_) if lesson.is_answered() => Some("Already revealed. Press Home twice to start over."),
         // These screens would give the answer away.

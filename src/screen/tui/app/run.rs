@@ -2,7 +2,7 @@
 
 use super::{App, Screen};
 use crate::model::{Strategy, Time};
-use crate::tui::choice::{Way, turned};
+use crate::tui::choice::{StepDirection, wrapping_step};
 use crate::tui::grid::Cell;
 use crate::tui::keys::{Action, KeyContext};
 
@@ -32,9 +32,11 @@ impl App {
         let is_at_end = self.at >= self.end_of_run() && !self.is_observed();
         match action {
             Action::Nth(strategy) => self.choose(Cell { strategy, fault }),
-            Action::Tab(way) => self.choose(Cell { strategy: turned(strategy, strategies, way), fault }),
-            Action::Fault(way) => self.choose(Cell { strategy, fault: turned(fault, faults, way) }),
-            Action::Tick(Way::Forward) | Action::Event(Way::Forward) if is_at_end => self.show_summary(),
+            Action::Tab(way) => self.choose(Cell { strategy: wrapping_step(strategy, strategies, way), fault }),
+            Action::Fault(way) => self.choose(Cell { strategy, fault: wrapping_step(fault, faults, way) }),
+            Action::Tick(StepDirection::Forward) | Action::Event(StepDirection::Forward) if is_at_end => {
+                self.show_summary()
+            }
             Action::Summary => self.show_summary(),
             Action::Close if self.returns_to_summary() => self.show_summary(),
             Action::Close => return self.go_back(),

@@ -4,7 +4,7 @@ use serde_json::Value;
 
 use super::form::{Row, RowKind, ValueKind};
 use crate::model::SimDuration;
-use crate::tui::choice::Way;
+use crate::tui::choice::StepDirection;
 
 /// Round durations, in milliseconds.
 const SPANS: [u64; 36] = [
@@ -39,12 +39,12 @@ pub(super) fn keep(own: &mut Vec<(String, Value)>, row: &mut Row) {
 }
 
 /// The candidates in one direction, nearest first. `null` removes the field.
-pub(super) fn ahead(row: &Row, way: Way) -> Vec<Value> {
+pub(super) fn ahead(row: &Row, way: StepDirection) -> Vec<Value> {
     let now = row.value.as_ref().or(row.default.as_ref()).cloned().unwrap_or_default();
     std::iter::successors(next(row, &now, way), |now| next(row, now, way)).take(CANDIDATES_MAX).collect()
 }
 
-fn next(row: &Row, now: &Value, way: Way) -> Option<Value> {
+fn next(row: &Row, now: &Value, way: StepDirection) -> Option<Value> {
     let may_be_absent = row.kind == RowKind::Optional && row.default.is_none();
     let is_it = |kind: &ValueKind| matches!(kind, ValueKind::Composite(own) if own == now);
     let place =
@@ -53,10 +53,10 @@ fn next(row: &Row, now: &Value, way: Way) -> Option<Value> {
         return Some(within);
     }
     match (place, way) {
-        (Some(place), Way::Forward) => row.accepts.get(place + 1).map(initial_value),
-        (None, Way::Forward) => row.accepts.first().map(initial_value),
-        (Some(place @ 1..), Way::Back) => Some(initial_value(&row.accepts[place - 1])),
-        (Some(_) | None, Way::Back) => (may_be_absent && !now.is_null()).then_some(Value::Null),
+        (Some(place), StepDirection::Forward) => row.accepts.get(place + 1).map(initial_value),
+        (None, StepDirection::Forward) => row.accepts.first().map(initial_value),
+        (Some(place @ 1..), StepDirection::Back) => Some(initial_value(&row.accepts[place - 1])),
+        (Some(_) | None, StepDirection::Back) => (may_be_absent && !now.is_null()).then_some(Value::Null),
     }
 }
 
@@ -75,19 +75,19 @@ fn is_of_kind(kind: &ValueKind, value: &Value) -> bool {
 }
 
 /// The next value of the same kind.
-fn next_of_kind(kind: &ValueKind, value: &Value, way: Way) -> Option<Value> {
+fn next_of_kind(kind: &ValueKind, value: &Value, way: StepDirection) -> Option<Value> {
     match kind {
         ValueKind::Number(least, most) => {
             let now = value.as_u64()?;
-            let next = if way == Way::Back { now.checked_sub(1)? } else { now + 1 };
+            let next = if way == StepDirection::Back { now.checked_sub(1)? } else { now + 1 };
             (*least..=*most).contains(&next).then(|| next.into())
         }
         ValueKind::Span => {
             let now = value.as_str()?.parse::<SimDuration>().ok()?.as_ms();
             let mut spans = SPANS.into_iter().chain(DAYS.map(|days| days * 86_400_000));
             let next = match way {
-                Way::Forward => spans.find(|span| *span > now),
-                Way::Back => spans.rfind(|span| *span < now),
+                StepDirection::Forward => spans.find(|span| *span > now),
+                StepDirection::Back => spans.rfind(|span| *span < now),
             };
             next.map(|span| SimDuration::ms(span).to_string().into())
         }

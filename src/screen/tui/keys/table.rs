@@ -6,7 +6,7 @@ use super::KeyContext::{
     Observed, Odds, Policies, Run, Search, Summary, Typing, WhatIf, Why,
 };
 use super::{Action, Binding, KeyContext};
-use crate::tui::choice::Way::{Back, Forward};
+use crate::tui::choice::StepDirection::{Back, Forward};
 
 const fn row(
     places: &'static [KeyContext],

@@ -2,7 +2,7 @@
 
 use super::{LessonState, PageKind};
 use crate::lesson::{Choice, Pane, ResolvedQuestion};
-use crate::tui::choice::{Way, stepped};
+use crate::tui::choice::{StepDirection, clamped_step};
 
 /// The answers to one question.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -92,7 +92,7 @@ impl LessonState {
         if !room {
             poll.answer(option);
         } else if !phones {
-            self.count_hand(Way::Forward);
+            self.count_hand(StepDirection::Forward);
         }
     }
 
@@ -102,25 +102,25 @@ impl LessonState {
     }
 
     /// Moves the selection. For a single user this also picks the option.
-    pub fn choose(&mut self, way: Way) {
+    pub fn choose(&mut self, way: StepDirection) {
         let room = self.room;
         let Some(poll) = self.open_poll() else { return };
-        let choice = poll.choice.map_or(0, |choice| stepped(choice, poll.hands.len(), way));
+        let choice = poll.choice.map_or(0, |choice| clamped_step(choice, poll.hands.len(), way));
         poll.choice = Some(choice);
         if !room {
             poll.answer(choice);
         }
     }
 
-    pub fn count_hand(&mut self, way: Way) {
+    pub fn count_hand(&mut self, way: StepDirection) {
         if !self.room {
             return;
         }
         let Some(poll) = self.open_poll() else { return };
         let hands = &mut poll.hands[*poll.choice.get_or_insert(0)][poll.count];
         *hands = match way {
-            Way::Forward => HANDS_MAX.min(*hands + 1),
-            Way::Back => hands.saturating_sub(1),
+            StepDirection::Forward => HANDS_MAX.min(*hands + 1),
+            StepDirection::Back => hands.saturating_sub(1),
         };
     }
 

@@ -5,7 +5,7 @@ use crate::model::by_name::Preset;
 use crate::model::{Contract, Scenario, Strategy};
 use crate::search::Chances;
 use crate::search::odds::{self, odds_in_time};
-use crate::tui::choice::{Way, turned};
+use crate::tui::choice::{StepDirection, wrapping_step};
 use crate::tui::grid::{named_contracts, own_first};
 
 /// The pruning threshold. The resulting error bound is shown.
@@ -68,8 +68,8 @@ impl Odds {
         self.contracts.get(self.contract)
     }
 
-    pub fn turn_contract(&mut self, way: Way) {
-        self.contract = turned(self.contract, self.contracts.len(), way);
+    pub fn turn_contract(&mut self, way: StepDirection) {
+        self.contract = wrapping_step(self.contract, self.contracts.len(), way);
         self.task.renew();
     }
 

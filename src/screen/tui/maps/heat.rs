@@ -7,7 +7,7 @@ use ratatui::layout::{Constraint, Layout, Rect, Size};
 use super::work::Task;
 use crate::model::Scenario;
 use crate::search::map::{Axis, Map, PARAMETERS, Parameter};
-use crate::tui::choice::{Way, turned};
+use crate::tui::choice::{StepDirection, wrapping_step};
 use crate::tui::clock::ROUND;
 use crate::tui::keys::Direction;
 use crate::tui::theme::Appearance;
@@ -123,10 +123,10 @@ impl Heat {
     }
 
     /// Cycles the parameter of the x (0) or y (1) axis, skipping the other axis's and any that do not apply.
-    pub fn turn(&mut self, axis: usize, way: Way) {
+    pub fn turn(&mut self, axis: usize, way: StepDirection) {
         let Some(Map { base, .. }) = &self.task.latest else { return };
         let other = self.parameters[1 - axis];
-        let turns = iter::successors(Some(self.parameters[axis]), |n| Some(turned(*n, PARAMETERS.len(), way)));
+        let turns = iter::successors(Some(self.parameters[axis]), |n| Some(wrapping_step(*n, PARAMETERS.len(), way)));
         let mut turns = turns.skip(1).take(PARAMETERS.len());
         self.parameters[axis] =
             turns.find(|n| *n != other && matters(&PARAMETERS[*n], base)).unwrap_or(self.parameters[axis]);
@@ -201,7 +201,7 @@ mod tests {
         heat.open(&late(), Size::new(80, 24), Appearance::default());
         let mut seen = Vec::new();
         for _ in 0..PARAMETERS.len() {
-            heat.turn(0, Way::Forward);
+            heat.turn(0, StepDirection::Forward);
             seen.push(PARAMETERS[heat.parameters[0]].name);
         }
         assert!(!seen.contains(&"resends") && !seen.contains(&"lateness"), "{seen:?}");

@@ -6,7 +6,7 @@ use crate::model::{Contract, Scenario, Strategy, Text};
 use crate::search::explore::{Exploration, Findings};
 use crate::search::map::{KEYS, VERIFIES};
 use crate::search::{Bounds, Forbid};
-use crate::tui::choice::{Way, turned};
+use crate::tui::choice::{StepDirection, wrapping_step};
 use crate::tui::grid::named_contracts;
 use crate::tui::keys::Direction;
 
@@ -116,8 +116,8 @@ impl Policies {
     }
 
     /// Shows the next or previous contract, and computes that page first.
-    pub fn turn_page(&mut self, way: Way) {
-        self.page = turned(self.page, self.contracts.len(), way);
+    pub fn turn_page(&mut self, way: StepDirection) {
+        self.page = wrapping_step(self.page, self.contracts.len(), way);
         self.task.poll();
         if self.shown().len() < POLICIES {
             self.task.renew();

@@ -7,7 +7,7 @@ use crate::model::Scenario;
 use crate::search::explore::{Exploration, Findings, is_affordable};
 use crate::search::{Bounds, Forbid};
 use crate::trace::OutcomeKind;
-use crate::tui::choice::{Way, turned};
+use crate::tui::choice::{StepDirection, wrapping_step};
 use crate::tui::keys::Action;
 
 /// Search chunks between progress updates.
@@ -90,7 +90,7 @@ impl Search {
             Action::Play => self.task.renew(),
             Action::Calls(way) => self.bounds.calls = step_within(self.bounds.calls, 1..=CALLS_MAX, way),
             Action::Faults(way) => self.bounds.faults = step_within(self.bounds.faults, 0..=FAULTS_MAX, way),
-            Action::Fault(way) => self.forbidden = turned(self.forbidden, FORBIDDEN.len(), way),
+            Action::Fault(way) => self.forbidden = wrapping_step(self.forbidden, FORBIDDEN.len(), way),
             _ => return false,
         }
         true
@@ -106,7 +106,7 @@ impl Search {
     }
 }
 
-fn step_within(n: u32, range: RangeInclusive<u32>, way: Way) -> u32 {
-    let next = if way == Way::Forward { n + 1 } else { n.saturating_sub(1) };
+fn step_within(n: u32, range: RangeInclusive<u32>, way: StepDirection) -> u32 {
+    let next = if way == StepDirection::Forward { n + 1 } else { n.saturating_sub(1) };
     next.clamp(*range.start(), *range.end())
 }

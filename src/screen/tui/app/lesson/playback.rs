@@ -5,7 +5,7 @@ use std::time::Duration;
 use crate::lesson::View;
 use crate::model::{Scenario, TICK, Time};
 use crate::tui::app::{App, Save, Screen, Told};
-use crate::tui::choice::Way;
+use crate::tui::choice::StepDirection;
 use crate::tui::clock;
 use crate::tui::compare::By;
 use crate::tui::keys::Action;
@@ -61,10 +61,10 @@ impl App {
     }
 
     /// Steps the clock by one tick, but not past an open question, which would give the answer away.
-    pub(super) fn tick_in_lesson(&mut self, way: Way) {
+    pub(super) fn tick_in_lesson(&mut self, way: StepDirection) {
         let target = match way {
-            Way::Forward => clock::next_stop(&self.on_screen(), self.at),
-            Way::Back => clock::stop_before(&self.on_screen(), self.at),
+            StepDirection::Forward => clock::next_stop(&self.on_screen(), self.at),
+            StepDirection::Back => clock::stop_before(&self.on_screen(), self.at),
         };
         if self.lesson.page().kind == PageKind::Question && target > self.page_time() {
             self.told = Some(Told::Elsewhere("Make your prediction, then turn the page.".to_owned()));
