@@ -8,7 +8,7 @@ use super::output::Failure;
 use super::values::LookOptions;
 use super::{challenge_progress, progress, quick_save, quiz_results};
 use crate::tui::advising::Advising;
-use crate::tui::app::{App, Save, Screen};
+use crate::tui::app::{App, SaveRequest, Screen};
 use crate::tui::challenges::Challenges;
 use crate::tui::runtime::Runtime;
 use crate::tui::theme::{Appearance, Theme};
@@ -21,13 +21,13 @@ pub(super) fn exporting(mut app: App) -> Runtime {
         app.analysis.challenges = LazyCell::new(|| Challenges::new(Vec::new(), challenge_progress::load_or_default()));
     }
     Runtime::new(app, |app, save| match (save, app.edit()) {
-        (Save::Progress, _) => challenge_progress::save(&app.challenges().progress).map(|()| String::new()),
-        (Save::Quiz, _) => quiz_results::save(app),
-        (Save::Advice, _) => {
+        (SaveRequest::Progress, _) => challenge_progress::save(&app.challenges().progress).map(|()| String::new()),
+        (SaveRequest::Quiz, _) => quiz_results::save(app),
+        (SaveRequest::Advice, _) => {
             app.advising().and_then(Advising::advice_to_save).map_or(Ok(String::new()), quick_save::advice)
         }
-        (Save::Scenario, Some(edit)) => quick_save::scenario(edit.scenario()),
-        (Save::Page | Save::Scenario, _) => quick_save::run(app.trace(), app.look.ascii),
+        (SaveRequest::Scenario, Some(edit)) => quick_save::scenario(edit.scenario()),
+        (SaveRequest::Page | SaveRequest::Scenario, _) => quick_save::run(app.trace(), app.look.ascii),
     })
 }
 

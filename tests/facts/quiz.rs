@@ -6,7 +6,7 @@ use retryscope::lesson::{self, Lesson, ResolvedBeat, ResolvedQuestion};
 use retryscope::model::text::width;
 use retryscope::sim::simulate;
 use retryscope::trace::{Belief, Report, Snapshot};
-use retryscope::tui::app::{App, Save};
+use retryscope::tui::app::{App, SaveRequest};
 use retryscope::tui::keys::{Action, KeyContext};
 use retryscope::tui::lesson::{LessonState, PageKind};
 use retryscope::tui::picture::Picture;
@@ -128,7 +128,7 @@ fn answers_are_hidden_until_the_results_page() {
         }
         app.update(Some(Action::PageForward));
     }
-    assert_eq!((app.lesson_state().page().kind, app.take_save()), (PageKind::Results, Some(Save::Quiz)));
+    assert_eq!((app.lesson_state().page().kind, app.take_save()), (PageKind::Results, Some(SaveRequest::Quiz)));
     for size in [(60, 18), (80, 24), (120, 40)] {
         insta::assert_snapshot!(format!("result-{}x{}", size.0, size.1), Picture::of(&app, size).text());
     }

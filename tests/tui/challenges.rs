@@ -8,7 +8,7 @@ use retryscope::search::explore::every_plan;
 use retryscope::sim::alternatives::alternatives;
 use retryscope::sim::simulate;
 use retryscope::trace::Message;
-use retryscope::tui::app::{Save, Screen, Told};
+use retryscope::tui::app::{SaveRequest, Screen, StatusMessage};
 use retryscope::tui::challenges::{Challenges, Progress};
 use retryscope::tui::keys::KeyContext;
 use retryscope::tui::theme::Appearance;
@@ -276,7 +276,7 @@ fn solving_a_challenge_by_keyboard_saves_progress() {
     // Lose response 1.
     press(&mut app, "→ ↓ Enter");
     assert_snapshot!("done-60x18", text(&paint(&app, (60, 18))));
-    assert_eq!(app.take_save(), Some(Save::Progress));
+    assert_eq!(app.take_save(), Some(SaveRequest::Progress));
     let progress = app.challenges().progress.clone();
     assert_eq!(progress, Progress::from([("One answer too few".to_owned(), true)]));
     // Removing and re-injecting the fault saves nothing new. The field editor shows the same plan.
@@ -297,7 +297,7 @@ fn solving_a_challenge_by_keyboard_saves_progress() {
     press(&mut app, "Esc i");
     assert!(app.edit().is_some_and(|edit| edit.rows().len() > 40), "outside of challenges all can be edited");
     press(&mut app, "h");
-    assert!(matches!(&app.told, Some(Told::News(news)) if news.contains("No challenge is open")));
+    assert!(matches!(&app.told, Some(StatusMessage::News(news)) if news.contains("No challenge is open")));
 }
 
 #[test]

@@ -7,7 +7,7 @@ use proptest::prelude::*;
 use retryscope::model::{Scenario, SimDuration, Text, Time, gallery};
 use retryscope::trace::observed::Observed;
 use retryscope::tui::ControlFlow;
-use retryscope::tui::app::{App, Save, Screen, Told};
+use retryscope::tui::app::{App, SaveRequest, Screen, StatusMessage};
 use retryscope::tui::choice::StepDirection;
 use retryscope::tui::edit::{Edit, RowKind, ValueKind, rows};
 use retryscope::tui::theme::Appearance;
@@ -149,7 +149,7 @@ fn faults_and_optional_fields_can_be_added_and_removed() {
 fn edits_can_be_saved_and_a_recorded_run_cannot_be_edited() {
     let mut app = open("naive-retry", "lost-ack");
     press(&mut app, "↓ → Ctrl-S");
-    assert_eq!(app.take_save(), Some(Save::Scenario));
+    assert_eq!(app.take_save(), Some(SaveRequest::Scenario));
     assert_eq!(
         Scenario::from_json(&json!(edited(&app).scenario()).to_string()).expect("it can be read"),
         *app.trace().scenario()
@@ -160,7 +160,7 @@ fn edits_can_be_saved_and_a_recorded_run_cannot_be_edited() {
     let mut app = App::showing(trace, lesson, Appearance::default());
     press(&mut app, "i");
     assert_eq!(app.screen, Screen::Run);
-    assert!(matches!(&app.told, Some(Told::News(news)) if news.contains("was recorded")));
+    assert!(matches!(&app.told, Some(StatusMessage::News(news)) if news.contains("was recorded")));
 }
 
 /// Collects a schema's field names, except those of the metadata types.

@@ -14,7 +14,7 @@ use retryscope::search::risk::Risk;
 use retryscope::search::{Bounds, Forbid};
 use retryscope::sim::simulate;
 use retryscope::trace::OutcomeKind;
-use retryscope::tui::app::{App, Save, Screen};
+use retryscope::tui::app::{App, SaveRequest, Screen};
 use retryscope::tui::maps::Tab;
 use retryscope::tui::maps::heat::own_place;
 use retryscope::tui::maps::policy::{POLICIES, Policies};
@@ -228,7 +228,7 @@ fn saving_advice_waits_for_the_search() {
     assert_eq!(app.take_save(), None);
     app.settle();
     app.advance(Duration::ZERO);
-    assert_eq!(app.take_save(), Some(Save::Advice));
+    assert_eq!(app.take_save(), Some(SaveRequest::Advice));
 }
 
 #[test]

@@ -33,6 +33,7 @@ use crate::model::{Scenario, Time};
 use crate::sim::{TooManyEvents, simulate};
 use crate::trace::Trace;
 
+pub use crate::tui::deprecated::app::{Save, Told};
 pub use analysis::Analysis;
 pub(super) use run::Click;
 use run::RunState;
@@ -62,12 +63,12 @@ pub struct App {
     /// A destructive action that waits for a second key press as confirmation.
     asks: Option<Action>,
     pub medium: Medium,
-    pub told: Option<Told>,
+    pub told: Option<StatusMessage>,
     /// Whether the last saved version of the scenario file is invalid.
     pub file_is_wrong: bool,
     /// The navigation history that Esc unwinds, newest last.
     opened_from: Vec<HistoryEntry>,
-    save: Option<Save>,
+    save: Option<SaveRequest>,
     /// The source of new events, if the run is live.
     pub(super) live: Option<Live>,
 }
@@ -86,7 +87,7 @@ struct HistoryEntry {
 
 /// A request to write a file. The runtime performs it, because the state does no I/O.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Save {
+pub enum SaveRequest {
     Page,
     Scenario,
     Advice,
@@ -137,7 +138,7 @@ pub enum Overlay {
 
 /// A message that is shown until the next key press.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Told {
+pub enum StatusMessage {
     /// An error. It replaces the caption.
     Problem(String),
     /// A confirmation. It replaces the caption.
@@ -287,8 +288,8 @@ impl App {
         if let Action::Nth(n) = action
             && n >= listed
         {
-            self.told =
-                (listed > 0).then(|| Told::Elsewhere(format!("There is no {} here: the last is {listed}.", n + 1)));
+            self.told = (listed > 0)
+                .then(|| StatusMessage::Elsewhere(format!("There is no {} here: the last is {listed}.", n + 1)));
             return;
         }
         if self.act_on_observed(action) || self.refuses(action) || self.act_on_screen(action) {
@@ -332,7 +333,7 @@ impl App {
             Action::Theme => self.look.theme = self.look.theme.next(),
             Action::Notes => self.notes = !self.notes,
             Action::Big => self.big = Some(!self.is_large_on(self.evidence.size.unwrap_or_default())),
-            Action::Export => self.save = Some(Save::Page),
+            Action::Export => self.save = Some(SaveRequest::Page),
             _ => {}
         }
     }
@@ -356,7 +357,7 @@ impl App {
     }
 
     fn tell(&mut self, news: &str) {
-        self.told = Some(Told::News(news.to_owned()));
+        self.told = Some(StatusMessage::News(news.to_owned()));
     }
 
     pub fn key(&mut self, key: KeyEvent) -> ControlFlow {
@@ -376,7 +377,7 @@ impl App {
         let action = if turns_back { Some(Action::Lesson) } else { keys::action(place, &key) };
         let flow = self.update(action);
         if action.is_none() && !asleep && !self.is_locked() {
-            self.told = keys::unbound_key_hint(place, &key).map(Told::Elsewhere);
+            self.told = keys::unbound_key_hint(place, &key).map(StatusMessage::Elsewhere);
         }
         flow
     }

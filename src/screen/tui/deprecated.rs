@@ -20,3 +20,10 @@ pub(super) mod choice {
     #[deprecated(note = "use `wrapping_step`")]
     pub use crate::tui::choice::wrapping_step as turned;
 }
+
+pub(super) mod app {
+    #[deprecated(note = "use `SaveRequest`")]
+    pub use crate::tui::app::SaveRequest as Save;
+    #[deprecated(note = "use `StatusMessage`")]
+    pub use crate::tui::app::StatusMessage as Told;
+}

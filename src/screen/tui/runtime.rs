@@ -7,7 +7,7 @@ use crossterm::event::KeyEvent;
 use ratatui::Frame;
 use ratatui::layout::{Position, Rect, Size};
 
-use super::app::{App, Save};
+use super::app::{App, SaveRequest};
 use super::presenter::Presenter;
 use super::theme::Appearance;
 use super::{ControlFlow, Program, view};
@@ -33,11 +33,11 @@ pub struct Runtime {
     presenter: Option<Presenter>,
     file: Option<WatchedFile>,
     /// Writes a file and returns a success or error message.
-    export: fn(&App, Save) -> Result<String, String>,
+    export: fn(&App, SaveRequest) -> Result<String, String>,
 }
 
 impl Runtime {
-    pub const fn new(app: App, export: fn(&App, Save) -> Result<String, String>) -> Self {
+    pub const fn new(app: App, export: fn(&App, SaveRequest) -> Result<String, String>) -> Self {
         Self { app, presenter: None, file: None, export }
     }
 

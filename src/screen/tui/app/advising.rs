@@ -1,6 +1,6 @@
 //! Actions on the advice screen.
 
-use super::{App, Save, Screen};
+use super::{App, SaveRequest, Screen};
 use crate::tui::advising::Advising;
 use crate::tui::keys::{Action, Direction};
 
@@ -19,7 +19,7 @@ impl App {
             Action::Export => {
                 advising.save();
                 if advising.take_save() {
-                    self.save = Some(Save::Advice);
+                    self.save = Some(SaveRequest::Advice);
                 }
             }
             Action::Open => {

@@ -1,6 +1,6 @@
 //! Actions on the summary, the contracts, the cases, the details and the help.
 
-use super::{App, Overlay, Screen, Told};
+use super::{App, Overlay, Screen, StatusMessage};
 use crate::model::Contract;
 use crate::sim::details::{self, Paragraph};
 use crate::trace::Trace;
@@ -44,7 +44,7 @@ impl App {
     /// Switches every run to another contract, keeping the clock.
     pub(super) fn show_under(&mut self, contract: Contract) {
         if let Err(error) = self.replace_run(self.grid.with(contract, self.grid.sets.clone())) {
-            self.told = Some(Told::Problem(format!("This contract cannot be shown: {error}.")));
+            self.told = Some(StatusMessage::Problem(format!("This contract cannot be shown: {error}.")));
             return;
         }
         self.player.pause();

@@ -1,6 +1,6 @@
 //! Actions in the list of challenges and in an open challenge.
 
-use super::{App, Save, Screen};
+use super::{App, SaveRequest, Screen};
 use crate::tui::challenges::{Challenges, Open};
 use crate::tui::choice::StepDirection;
 use crate::tui::edit::Edit;
@@ -96,7 +96,7 @@ impl App {
     /// Grades the edited run and shows it to its end.
     pub(super) fn judge_run(&mut self) {
         if self.analysis.challenges.judge_run(self.grid.open()) {
-            self.save = Some(Save::Progress);
+            self.save = Some(SaveRequest::Progress);
         }
         self.set_clock(self.trace().end());
     }
@@ -109,7 +109,7 @@ impl App {
         }
         // Record the grade last, because showing the counterexample clears it.
         if self.analysis.challenges.take(Some(judged)) {
-            self.save = Some(Save::Progress);
+            self.save = Some(SaveRequest::Progress);
         }
     }
 }

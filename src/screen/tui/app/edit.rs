@@ -2,7 +2,7 @@
 
 use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 
-use super::{App, Save, Screen};
+use super::{App, SaveRequest, Screen};
 use crate::model::text::is_hidden;
 use crate::tui::choice::StepDirection;
 use crate::tui::edit::{Edit, Row, RowKind, ValueKind};
@@ -89,7 +89,7 @@ impl App {
             Action::Undo => _ = edit.undo(),
             Action::Redo => _ = edit.redo(),
             Action::Chapter(way) => edit.move_to_part(way),
-            Action::Export => self.save = Some(Save::Scenario),
+            Action::Export => self.save = Some(SaveRequest::Scenario),
             _ if action.moves(&mut edit.cursor, rows) => {}
             _ => return false,
         }

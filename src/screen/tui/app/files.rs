@@ -1,6 +1,6 @@
 //! The state's side of file handling: reloading a saved scenario, and requests to write a file.
 
-use super::{App, Mode, Save, Screen, Told};
+use super::{App, Mode, SaveRequest, Screen, StatusMessage};
 use crate::model::Scenario;
 
 impl App {
@@ -16,7 +16,7 @@ impl App {
             Ok(scenario) => scenario,
             Err(error) => {
                 self.file_is_wrong = true;
-                return self.told = Some(Told::Problem(format!("Not shown: {error}")));
+                return self.told = Some(StatusMessage::Problem(format!("Not shown: {error}")));
             }
         };
         let at = self.at;
@@ -32,11 +32,11 @@ impl App {
             self.show_edited();
             // Report the error even if the editor is closed.
             let refused = self.edit().and_then(|edit| edit.refused.clone());
-            self.told = refused.map(|why| Told::Problem(format!("Not shown: {why}")));
+            self.told = refused.map(|why| StatusMessage::Problem(format!("Not shown: {why}")));
         } else {
             self.open_anew(&scenario);
         }
-        self.file_is_wrong = matches!(self.told, Some(Told::Problem(_)));
+        self.file_is_wrong = matches!(self.told, Some(StatusMessage::Problem(_)));
         self.step(at.min(self.trace().end()));
         match (screen, by) {
             (Screen::Edit, _) if self.file_is_wrong => {}
@@ -50,7 +50,7 @@ impl App {
     }
 
     /// Takes the pending request to write a file.
-    pub fn take_save(&mut self) -> Option<Save> {
+    pub fn take_save(&mut self) -> Option<SaveRequest> {
         self.save.take()
     }
 
@@ -58,8 +58,8 @@ impl App {
     pub fn saved(&mut self, went: Result<String, String>) {
         match went {
             Ok(message) if message.is_empty() => {}
-            Ok(message) => self.told = Some(Told::News(message)),
-            Err(problem) => self.told = Some(Told::Problem(problem)),
+            Ok(message) => self.told = Some(StatusMessage::News(message)),
+            Err(problem) => self.told = Some(StatusMessage::Problem(problem)),
         }
     }
 }

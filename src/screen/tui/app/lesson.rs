@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use ratatui::layout::Size;
 
-use super::{App, Mode, Overlay, Screen, Told};
+use super::{App, Mode, Overlay, Screen, StatusMessage};
 use crate::model::{Text, Time};
 use crate::tui::choice::StepDirection;
 use crate::tui::keys::Action;
@@ -172,7 +172,7 @@ impl App {
         let is_confirmed = self.asks.take().is_some();
         if self.lesson.items().any(|(.., poll)| !poll.is_unanswered()) {
             let message = if is_confirmed { "All answers cleared." } else { "Press Home again to clear all answers." };
-            self.told = Some(Told::Elsewhere(message.to_owned()));
+            self.told = Some(StatusMessage::Elsewhere(message.to_owned()));
         }
         if is_confirmed {
             self.lesson.restart();
@@ -207,7 +207,7 @@ impl App {
         }
         self.asks = Some(Action::Quit);
         self.overlay = None;
-        self.told = Some(Told::Elsewhere("Press q again to quit and discard all answers.".to_owned()));
+        self.told = Some(StatusMessage::Elsewhere("Press q again to quit and discard all answers.".to_owned()));
         true
     }
 

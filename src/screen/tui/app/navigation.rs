@@ -1,6 +1,6 @@
 //! Opening and closing screens and runs, and the history that Esc unwinds.
 
-use super::{App, HistoryEntry, Mode, Overlay, RunState, Screen, Told};
+use super::{App, HistoryEntry, Mode, Overlay, RunState, Screen, StatusMessage};
 use crate::model::{Scenario, Time};
 use crate::sim::TooManyEvents;
 use crate::tui::grid::{Cell, Grid};
@@ -63,7 +63,7 @@ impl App {
     pub(super) fn choose(&mut self, cell: Cell) {
         self.player.pause();
         if self.grid.run(cell).is_none() {
-            self.told = Some(Told::Problem(format!("This run cannot be shown: {TooManyEvents}.")));
+            self.told = Some(StatusMessage::Problem(format!("This run cannot be shown: {TooManyEvents}.")));
             return;
         }
         if cell.strategy != self.grid.chosen.strategy {
@@ -115,7 +115,7 @@ impl App {
         self.run = RunState::default();
         match self.replace_run(Grid::new(scenario.clone())) {
             Ok(()) => self.at = Time::ZERO,
-            Err(error) => self.told = Some(Told::Problem(format!("This run cannot be shown: {error}."))),
+            Err(error) => self.told = Some(StatusMessage::Problem(format!("This run cannot be shown: {error}."))),
         }
     }
 

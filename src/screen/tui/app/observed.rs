@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::{App, Screen, Told};
+use super::{App, Screen, StatusMessage};
 use crate::model::by_name::Preset;
 use crate::model::{Fault, FaultPlan, Span, Time};
 use crate::tui::choice::{StepDirection, wrapping_step};
@@ -55,7 +55,7 @@ impl App {
             live.armed = live.armed.map(|(fault, _)| (fault, Time::ZERO));
         }
         if trace.event_count() > before && live.armed.is_none_or(|(_, at)| now >= at + ARMED_TOLD) {
-            self.told.take_if(|told| matches!(told, Told::News(_)));
+            self.told.take_if(|told| matches!(told, StatusMessage::News(_)));
         }
         live.now = Time::from_ms(now.as_ms() / CLOCK_MS * CLOCK_MS).max(trace.end());
         if is_fresh || live.follows {

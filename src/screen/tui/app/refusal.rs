@@ -1,6 +1,6 @@
 //! Reasons why a bound key is currently unavailable. The footer and the help omit such keys.
 
-use super::{Analysis, App, Screen, Told};
+use super::{Analysis, App, Screen, StatusMessage};
 use crate::tui::choice::StepDirection;
 use crate::tui::keys::Action::{
     self, Advise, Big, Cases, Challenges, Chapter, Close, Compare, Count, Details, Evidence, Grain, Hand, Kiosk,
@@ -12,7 +12,7 @@ use crate::tui::lesson::{LessonState, PageKind};
 impl App {
     /// Shows the reason if the action is unavailable, and returns whether it is.
     pub(super) fn refuses(&mut self, action: Action) -> bool {
-        let told = if self.lesson().is_some() { Told::Elsewhere } else { Told::News };
+        let told = if self.lesson().is_some() { StatusMessage::Elsewhere } else { StatusMessage::News };
         let Some(why) = self.refusal(action) else { return false };
         self.told = Some(told(why.to_owned()));
         true

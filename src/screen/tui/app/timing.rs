@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use super::{App, Overlay, Save};
+use super::{App, Overlay, SaveRequest};
 use crate::model::Time;
 use crate::tui::advising::Advising;
 use crate::tui::keys::KeyContext;
@@ -34,7 +34,7 @@ impl App {
         self.sync_phones();
         self.tasks().for_each(AnyTask::poll);
         if self.analysis.advising.as_mut().is_some_and(Advising::take_save) {
-            self.save = Some(Save::Advice);
+            self.save = Some(SaveRequest::Advice);
         }
         let end = self.end_on_screen();
         let until = self.player.until().unwrap_or(end).min(end);

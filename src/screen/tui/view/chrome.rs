@@ -7,7 +7,7 @@ use ratatui::text::Line;
 use super::lines::{columns_in, cut, extent, first, paragraph, styled};
 use super::{footer, pane, write};
 use crate::model::text::width;
-use crate::tui::app::{App, Screen, Told};
+use crate::tui::app::{App, Screen, StatusMessage};
 
 use crate::tui::theme::{Appearance, Glyph, StyleRole};
 
@@ -65,9 +65,9 @@ pub(super) fn parts(area: Rect, app: &App) -> [Rect; 3] {
 /// The status message that replaces the footer, unless the caption shows it.
 fn told(app: &App, area: Rect) -> Vec<Line<'static>> {
     let (role, text) = match &app.told {
-        Some(Told::Elsewhere(text)) => (StyleRole::Late, text),
-        Some(Told::Problem(text)) if !has_caption(app) => (StyleRole::Bad, text),
-        Some(Told::News(text)) if !has_caption(app) => (StyleRole::Title, text),
+        Some(StatusMessage::Elsewhere(text)) => (StyleRole::Late, text),
+        Some(StatusMessage::Problem(text)) if !has_caption(app) => (StyleRole::Bad, text),
+        Some(StatusMessage::News(text)) if !has_caption(app) => (StyleRole::Title, text),
         _ => return Vec::new(),
     };
     styled(app.look, role, first(app.look, text, columns_in(area), MESSAGE_ROWS)).collect()

@@ -7,7 +7,7 @@ use super::text_block::{Priority, TextBlock};
 use super::{Scene, caption, lesson, parameters};
 use crate::model::Time;
 use crate::model::text::width;
-use crate::tui::app::{App, Medium, Told};
+use crate::tui::app::{App, Medium, StatusMessage};
 use crate::tui::lesson::PageKind;
 use crate::tui::theme::{Glyph, StyleRole};
 
@@ -64,8 +64,8 @@ fn line(app: &App, role: StyleRole, text: &str, columns: usize) -> Line<'static>
 /// A status message, which replaces the caption.
 fn notice(app: &App, columns: usize, rows: usize) -> Option<Vec<Line<'static>>> {
     let (role, text) = match &app.told {
-        Some(Told::Problem(problem)) => (StyleRole::Bad, problem.as_str()),
-        Some(Told::News(news)) => (StyleRole::Title, news.as_str()),
+        Some(StatusMessage::Problem(problem)) => (StyleRole::Bad, problem.as_str()),
+        Some(StatusMessage::News(news)) => (StyleRole::Title, news.as_str()),
         _ => (StyleRole::Title, app.live_awaits()?),
     };
     Some(styled(app.look, role, lines::first(app.look, text, columns, rows)).collect())

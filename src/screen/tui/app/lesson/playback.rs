@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use crate::lesson::View;
 use crate::model::{Scenario, TICK, Time};
-use crate::tui::app::{App, Save, Screen, Told};
+use crate::tui::app::{App, SaveRequest, Screen, StatusMessage};
 use crate::tui::choice::StepDirection;
 use crate::tui::clock;
 use crate::tui::compare::By;
@@ -67,7 +67,7 @@ impl App {
             StepDirection::Back => clock::stop_before(&self.on_screen(), self.at),
         };
         if self.lesson.page().kind == PageKind::Question && target > self.page_time() {
-            self.told = Some(Told::Elsewhere("Make your prediction, then turn the page.".to_owned()));
+            self.told = Some(StatusMessage::Elsewhere("Make your prediction, then turn the page.".to_owned()));
         } else {
             self.step(target);
         }
@@ -82,7 +82,7 @@ impl App {
         self.show_page();
         match self.lesson.page().kind {
             PageKind::Answer => self.animate_from(start, &ANSWER),
-            PageKind::Results if self.lesson.is_quiz() => self.save = Some(Save::Quiz),
+            PageKind::Results if self.lesson.is_quiz() => self.save = Some(SaveRequest::Quiz),
             _ if self.screen == Screen::Run && !self.lesson.is_quiz() => self.animate_from(start, &PAGE_TURN),
             _ => {}
         }
