@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use crate::challenge::{Challenge, Judged, Kind};
 use crate::trace::{MessageId, Trace};
+pub use crate::tui::deprecated::challenges::Open;
 use crate::tui::what_if::WhatIf;
 
 /// The solved challenges, each with whether the solution was optimal. Keys of user files start with `own: `.
@@ -31,7 +32,7 @@ pub struct Challenges {
     pub progress: Progress,
     /// Whether progress is saved to disk.
     pub is_kept: bool,
-    pub open: Option<Open>,
+    pub open: Option<OpenChallenge>,
 }
 
 impl Default for Challenges {
@@ -41,7 +42,7 @@ impl Default for Challenges {
 }
 
 #[derive(Debug, Default)]
-pub struct Open {
+pub struct OpenChallenge {
     /// The number of the hint on screen; 0 shows the instructions.
     pub hints: usize,
     pub judged: Option<Judged>,
@@ -82,7 +83,7 @@ impl Challenges {
         &self.all[self.choice.min(self.all.len() - 1)]
     }
 
-    pub fn opened(&self) -> Option<(&Challenge, &Open)> {
+    pub fn opened(&self) -> Option<(&Challenge, &OpenChallenge)> {
         self.open.as_ref().map(|open| (self.chosen(), open))
     }
 

@@ -27,3 +27,8 @@ pub(super) mod app {
     #[deprecated(note = "use `StatusMessage`")]
     pub use crate::tui::app::StatusMessage as Told;
 }
+
+pub(super) mod challenges {
+    #[deprecated(note = "use `OpenChallenge`")]
+    pub use crate::tui::challenges::OpenChallenge as Open;
+}

@@ -1,7 +1,7 @@
 //! Actions in the list of challenges and in an open challenge.
 
 use super::{App, SaveRequest, Screen};
-use crate::tui::challenges::{Challenges, Open};
+use crate::tui::challenges::{Challenges, OpenChallenge};
 use crate::tui::choice::StepDirection;
 use crate::tui::edit::Edit;
 use crate::tui::keys::{Action, Direction};
@@ -59,7 +59,7 @@ impl App {
             return action.moves(&mut challenges.choice, all);
         }
         let challenge = challenges.chosen().clone();
-        challenges.open = Some(Open::default());
+        challenges.open = Some(OpenChallenge::default());
         self.open_from_here(&challenge.start());
         self.set_clock(self.trace().end());
         self.analysis.edit = Some(Edit::within(&challenge.start(), challenge.open_part()));

@@ -18,7 +18,7 @@ use crate::model::number::counted;
 use crate::sim::simulate;
 use crate::trace::Trace;
 use crate::tui::app::App;
-use crate::tui::challenges::Open;
+use crate::tui::challenges::OpenChallenge;
 use crate::tui::theme::{Appearance, Glyph, StyleRole};
 
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
@@ -74,7 +74,7 @@ pub(super) fn given(challenge: &Challenge) -> Option<String> {
 }
 
 /// Whether the player has solved the challenge. The run's own verdict would read backwards: here a duplicate can be a win.
-pub(super) fn status(look: Appearance, open: &Open, trace: &Trace, columns: usize) -> Line<'static> {
+pub(super) fn status(look: Appearance, open: &OpenChallenge, trace: &Trace, columns: usize) -> Line<'static> {
     let words = Words::new(look);
     let words = if open.judged.as_ref().is_some_and(|grade| grade.score.is_some()) {
         words.glyph(StyleRole::Good, Glyph::Done).say(StyleRole::Good, " Solved!")
@@ -85,7 +85,7 @@ pub(super) fn status(look: Appearance, open: &Open, trace: &Trace, columns: usiz
 }
 
 /// The feedback on a solution, the current hint, or the instructions.
-pub(super) fn task(challenge: &Challenge, open: &Open) -> (StyleRole, String) {
+pub(super) fn task(challenge: &Challenge, open: &OpenChallenge) -> (StyleRole, String) {
     let hint = open.hints.checked_sub(1).and_then(|n| challenge.hints.get(n));
     match (&open.judged, hint) {
         (Some(grade), _) if grade.score.is_some() => {

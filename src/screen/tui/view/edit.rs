@@ -12,7 +12,7 @@ use crate::challenge::{Challenge, facts};
 use crate::model::number::counted;
 use crate::model::text::Text;
 use crate::tui::app::App;
-use crate::tui::challenges::Open;
+use crate::tui::challenges::OpenChallenge;
 use crate::tui::edit::{Edit, Row, RowKind, shown};
 use crate::tui::theme::{Appearance, Glyph, StyleRole};
 
@@ -112,7 +112,7 @@ fn field(look: Appearance, edit: &Edit, row: &Row, chosen: bool, columns: usize)
 }
 
 /// Draws the outcome, followed by an error, the challenge's task or the field's help.
-fn draw_foot(frame: &mut Frame<'_>, area: Rect, app: &App, edit: &Edit, open: Option<(&Challenge, &Open)>) {
+fn draw_foot(frame: &mut Frame<'_>, area: Rect, app: &App, edit: &Edit, open: Option<(&Challenge, &OpenChallenge)>) {
     let look = app.look;
     let columns = columns_in(area);
     let mut lines = vec![verdict(app, columns)];
