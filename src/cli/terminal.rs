@@ -7,7 +7,7 @@ use std::io::{IsTerminal, stdin, stdout};
 use super::output::Failure;
 use super::values::LookOptions;
 use super::{challenge_progress, progress, quick_save, quiz_results};
-use crate::tui::advising::Advising;
+use crate::tui::advising::AdviceState;
 use crate::tui::app::{App, SaveRequest, Screen};
 use crate::tui::challenges::Challenges;
 use crate::tui::runtime::Runtime;
@@ -24,7 +24,7 @@ pub(super) fn exporting(mut app: App) -> Runtime {
         (SaveRequest::Progress, _) => challenge_progress::save(&app.challenges().progress).map(|()| String::new()),
         (SaveRequest::Quiz, _) => quiz_results::save(app),
         (SaveRequest::Advice, _) => {
-            app.advising().and_then(Advising::advice_to_save).map_or(Ok(String::new()), quick_save::advice)
+            app.advising().and_then(AdviceState::advice_to_save).map_or(Ok(String::new()), quick_save::advice)
         }
         (SaveRequest::Scenario, Some(edit)) => quick_save::scenario(edit.scenario()),
         (SaveRequest::Page | SaveRequest::Scenario, _) => quick_save::run(app.trace(), app.look.ascii),

@@ -7,9 +7,10 @@ use crate::advise::{self, Advice, Question};
 use crate::model::{Contract, Scenario};
 use crate::sim::simulate;
 use crate::trace::Trace;
+pub use crate::tui::deprecated::advising::{Advising, Told};
 
 #[derive(Debug)]
-pub struct Advising {
+pub struct AdviceState {
     pub questions: Vec<Question>,
     pub cursor: usize,
     /// The open run that prefilled the answers.
@@ -43,7 +44,7 @@ impl Assessment {
     }
 }
 
-impl Advising {
+impl AdviceState {
     pub fn new(scenario: Scenario) -> Self {
         let questions = advise::questions();
         let service = scenario.contract.clone();

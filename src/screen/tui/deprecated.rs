@@ -32,3 +32,10 @@ pub(super) mod challenges {
     #[deprecated(note = "use `OpenChallenge`")]
     pub use crate::tui::challenges::OpenChallenge as Open;
 }
+
+pub(super) mod advising {
+    #[deprecated(note = "use `AdviceState`")]
+    pub use crate::tui::advising::AdviceState as Advising;
+    #[deprecated(note = "use `Assessment`")]
+    pub use crate::tui::advising::Assessment as Told;
+}

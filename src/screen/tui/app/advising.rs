@@ -1,11 +1,11 @@
 //! Actions on the advice screen.
 
 use super::{App, SaveRequest, Screen};
-use crate::tui::advising::Advising;
+use crate::tui::advising::AdviceState;
 use crate::tui::keys::{Action, Direction};
 
 impl App {
-    pub fn advising(&self) -> Option<&Advising> {
+    pub fn advising(&self) -> Option<&AdviceState> {
         self.analysis.advising.as_ref()
     }
 
@@ -37,7 +37,7 @@ impl App {
     pub(super) fn update_advice(&mut self) {
         let run = self.grid.open().scenario();
         if self.screen == Screen::Advice && !self.advising().is_some_and(|advising| advising.is_about(run)) {
-            self.analysis.advising = Some(Advising::new(crate::advise::without_fault(run)));
+            self.analysis.advising = Some(AdviceState::new(crate::advise::without_fault(run)));
         }
     }
 }

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use super::{App, Overlay, Screen};
 use crate::model::{SimDuration, Time};
 use crate::trace::{Snapshot, Trace};
-use crate::tui::advising::Advising;
+use crate::tui::advising::AdviceState;
 use crate::tui::ballot::Phones;
 use crate::tui::cases::Cases;
 use crate::tui::challenges::Challenges;
@@ -31,7 +31,7 @@ pub struct Analysis {
     pub quiz_out: Option<PathBuf>,
     pub phones: Option<Phones>,
     pub challenges: LazyCell<Challenges>,
-    pub advising: Option<Advising>,
+    pub advising: Option<AdviceState>,
 }
 
 impl App {

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use super::{App, Overlay, SaveRequest};
 use crate::model::Time;
-use crate::tui::advising::Advising;
+use crate::tui::advising::AdviceState;
 use crate::tui::keys::KeyContext;
 use crate::tui::maps::work::AnyTask;
 use crate::tui::{ballot, clock, live, maps};
@@ -33,7 +33,7 @@ impl App {
         self.follow();
         self.sync_phones();
         self.tasks().for_each(AnyTask::poll);
-        if self.analysis.advising.as_mut().is_some_and(Advising::take_save) {
+        if self.analysis.advising.as_mut().is_some_and(AdviceState::take_save) {
             self.save = Some(SaveRequest::Advice);
         }
         let end = self.end_on_screen();

@@ -19,7 +19,7 @@ use super::lines::{self, Words, columns_in};
 use super::{chrome, list, preview};
 use crate::advise::{Advice, TOO_LONG, checklist};
 use crate::model::text::width;
-use crate::tui::advising::Advising;
+use crate::tui::advising::AdviceState;
 use crate::tui::app::App;
 use crate::tui::theme::{Appearance, Glyph, StyleRole};
 
@@ -57,7 +57,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
 }
 
 /// The current question, then the verdict or the fix. A long fix replaces the question.
-fn panel(look: Appearance, advising: &Advising, columns: usize, rows: usize) -> Vec<Line<'static>> {
+fn panel(look: Appearance, advising: &AdviceState, columns: usize, rows: usize) -> Vec<Line<'static>> {
     let question = question(look, advising, columns);
     match advising.mend_known() {
         Some(advice) if !advice.is_safe() => {
@@ -69,7 +69,7 @@ fn panel(look: Appearance, advising: &Advising, columns: usize, rows: usize) -> 
 }
 
 /// The question and all its choices.
-fn question(look: Appearance, advising: &Advising, columns: usize) -> Vec<Line<'static>> {
+fn question(look: Appearance, advising: &AdviceState, columns: usize) -> Vec<Line<'static>> {
     let question = advising.question();
     let effect = advising.scenario().task.effect();
     let selected = question.given(advising.scenario());
@@ -83,7 +83,7 @@ fn question(look: Appearance, advising: &Advising, columns: usize) -> Vec<Line<'
     text
 }
 
-fn verdict(look: Appearance, advising: &Advising, columns: usize) -> Vec<Line<'static>> {
+fn verdict(look: Appearance, advising: &AdviceState, columns: usize) -> Vec<Line<'static>> {
     let wrapped = |role, text: &str| lines::wrapped(look, role, text, columns);
     let progress = |activity: &str| {
         let then = if advising.saves { ", then saving" } else { "" };
