@@ -7,6 +7,7 @@ use rayon::prelude::*;
 use super::choice::{StepDirection, wrapping_step};
 use super::grid::{Cell, Grid};
 use crate::trace::{Divergence, IdlePeriods, Trace, first_divergence};
+pub use crate::tui::deprecated::compare::By;
 
 /// Runs that share one clock and one time axis.
 #[derive(Clone, Debug)]
@@ -57,7 +58,7 @@ impl Row {
 
 /// The dimension that varies between the rows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum By {
+pub enum CompareBy {
     /// The strategies, under one fault.
     Strategies,
     /// The faults, under one strategy.
@@ -66,7 +67,7 @@ pub enum By {
 
 #[derive(Clone, Debug)]
 pub struct Compare {
-    pub by: By,
+    pub by: CompareBy,
     /// The cell from which the comparison was opened.
     base: Cell,
     pub runs: Runs,
@@ -74,10 +75,10 @@ pub struct Compare {
 
 impl Compare {
     /// Compares the runs in the row or column of `base`. An open recorded run comes first.
-    pub fn new(grid: &Grid, base: Cell, by: By) -> Self {
+    pub fn new(grid: &Grid, base: Cell, by: CompareBy) -> Self {
         let cells: Vec<Cell> = match by {
-            By::Strategies => (0..grid.strategies.len()).map(|strategy| Cell { strategy, ..base }).collect(),
-            By::Faults => (0..grid.faults.len()).map(|fault| Cell { fault, ..base }).collect(),
+            CompareBy::Strategies => (0..grid.strategies.len()).map(|strategy| Cell { strategy, ..base }).collect(),
+            CompareBy::Faults => (0..grid.faults.len()).map(|fault| Cell { fault, ..base }).collect(),
         };
         let row = if grid.shows_seen { 0 } else { cells.iter().position(|cell| *cell == base).unwrap_or(0) };
         let recorded = grid.shows_seen.then(|| Row::of("as recorded", "the recorded run", grid.open()));
@@ -86,11 +87,11 @@ impl Compare {
             let strategy = &grid.strategies[cell.strategy];
             let fault = &grid.faults[cell.fault];
             let (name, note) = match by {
-                By::Strategies => (strategy.title(), strategy.brief()),
-                By::Faults => (fault.name.to_string(), String::new()),
+                CompareBy::Strategies => (strategy.title(), strategy.brief()),
+                CompareBy::Faults => (fault.name.to_string(), String::new()),
             };
             // Unquoted, "none" would negate the sentence.
-            let is_none = by == By::Faults && fault.plan.is_empty();
+            let is_none = by == CompareBy::Faults && fault.plan.is_empty();
             let subject = if is_none { format!("\"{name}\"") } else { name.clone() };
             // Build the trace's lazy index on this thread.
             let trace = grid.run(cell).cloned().inspect(|trace| _ = trace.idle());
@@ -108,8 +109,8 @@ impl Compare {
     pub fn turned(&self, grid: &Grid, way: StepDirection) -> Cell {
         let cell = self.base();
         match self.by {
-            By::Strategies => Cell { fault: wrapping_step(cell.fault, grid.faults.len(), way), ..cell },
-            By::Faults => Cell { strategy: wrapping_step(cell.strategy, grid.strategies.len(), way), ..cell },
+            CompareBy::Strategies => Cell { fault: wrapping_step(cell.fault, grid.faults.len(), way), ..cell },
+            CompareBy::Faults => Cell { strategy: wrapping_step(cell.strategy, grid.strategies.len(), way), ..cell },
         }
     }
 }

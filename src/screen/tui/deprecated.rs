@@ -39,3 +39,8 @@ pub(super) mod advising {
     #[deprecated(note = "use `Assessment`")]
     pub use crate::tui::advising::Assessment as Told;
 }
+
+pub(super) mod compare {
+    #[deprecated(note = "use `CompareBy`")]
+    pub use crate::tui::compare::CompareBy as By;
+}

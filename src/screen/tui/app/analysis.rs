@@ -12,7 +12,7 @@ use crate::tui::ballot::Phones;
 use crate::tui::cases::Cases;
 use crate::tui::challenges::Challenges;
 use crate::tui::clock;
-use crate::tui::compare::{By, Compare, Runs};
+use crate::tui::compare::{Compare, CompareBy, Runs};
 use crate::tui::edit::Edit;
 use crate::tui::grid::Cell;
 use crate::tui::keys::{Action, Direction};
@@ -104,11 +104,11 @@ impl App {
 
     pub(super) fn open_compare(&mut self) {
         self.player.pause();
-        self.compare(self.grid.chosen, By::Strategies);
+        self.compare(self.grid.chosen, CompareBy::Strategies);
     }
 
     /// Compares the runs in a cell's row or column.
-    pub(super) fn compare(&mut self, cell: Cell, by: By) {
+    pub(super) fn compare(&mut self, cell: Cell, by: CompareBy) {
         self.analysis.compare = Some(Compare::new(&self.grid, cell, by));
         self.screen = Screen::Compare;
         // The compared runs may all end earlier.
@@ -165,7 +165,7 @@ impl App {
             Action::Compare => {
                 let cell = compare.base();
                 let by = compare.by;
-                self.compare(cell, if by == By::Strategies { By::Faults } else { By::Strategies });
+                self.compare(cell, if by == CompareBy::Strategies { CompareBy::Faults } else { CompareBy::Strategies });
             }
             Action::Open => {
                 let cell = compare.runs.rows[compare.runs.row].cell;

@@ -10,7 +10,7 @@ use super::{Scene, chrome, comparison, ladder, lesson, list, run, write};
 use crate::sim::TooManyEvents;
 use crate::trace::Trace;
 use crate::tui::app::{App, Screen};
-use crate::tui::compare::{By, Compare, Runs};
+use crate::tui::compare::{Compare, CompareBy, Runs};
 use crate::tui::theme::StyleRole;
 
 /// The minimum height of a run: name, messages and service.
@@ -71,8 +71,8 @@ fn title(app: &App, compare: &Compare) -> String {
     let cell = compare.base();
     let grid = app.grid();
     match compare.by {
-        By::Strategies => format!("{} strategies under {}", grid.strategies.len(), grid.faults[cell.fault].name),
-        By::Faults => format!("{}: {} faults", grid.strategies[cell.strategy].title(), grid.faults.len()),
+        CompareBy::Strategies => format!("{} strategies under {}", grid.strategies.len(), grid.faults[cell.fault].name),
+        CompareBy::Faults => format!("{}: {} faults", grid.strategies[cell.strategy].title(), grid.faults.len()),
     }
 }
 

@@ -7,7 +7,7 @@ use crate::model::{Scenario, TICK, Time};
 use crate::tui::app::{App, SaveRequest, Screen, StatusMessage};
 use crate::tui::choice::StepDirection;
 use crate::tui::clock;
-use crate::tui::compare::By;
+use crate::tui::compare::CompareBy;
 use crate::tui::keys::Action;
 use crate::tui::lesson::PageKind;
 
@@ -125,8 +125,8 @@ impl App {
         match self.lesson.beat().screen {
             View::Run => self.screen = Screen::Run,
             View::Summary => self.screen = Screen::Summary,
-            View::CompareStrategies => self.compare(self.grid.chosen, By::Strategies),
-            View::CompareFaults => self.compare(self.grid.chosen, By::Faults),
+            View::CompareStrategies => self.compare(self.grid.chosen, CompareBy::Strategies),
+            View::CompareFaults => self.compare(self.grid.chosen, CompareBy::Faults),
         }
     }
 
