@@ -44,3 +44,8 @@ pub(super) mod compare {
     #[deprecated(note = "use `CompareBy`")]
     pub use crate::tui::compare::CompareBy as By;
 }
+
+pub(super) mod presenter {
+    #[deprecated(note = "use `PresenterNotes`")]
+    pub use crate::tui::presenter::PresenterNotes as Prompt;
+}

@@ -18,7 +18,7 @@ use ratatui::layout::Rect;
 use ratatui::text::Line;
 
 use super::keys::{self, Action, KeyContext};
-use super::presenter::{NotesFolder, Prompt};
+use super::presenter::{NotesFolder, PresenterNotes};
 use super::theme::{Appearance, StyleRole};
 use super::view::lines::{columns_in, lower, paragraph, wrap};
 use super::view::{chrome, spell, write};
@@ -29,7 +29,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(200);
 #[derive(Debug)]
 pub struct NotesView {
     place: NotesFolder,
-    prompt: Option<Prompt>,
+    prompt: Option<PresenterNotes>,
     look: Appearance,
 }
 
@@ -40,7 +40,7 @@ impl NotesView {
 }
 
 /// The notes in lines of at most `columns`, each with its role.
-pub fn lines(prompt: Option<&Prompt>, columns: usize) -> Vec<(StyleRole, String)> {
+pub fn lines(prompt: Option<&PresenterNotes>, columns: usize) -> Vec<(StyleRole, String)> {
     let Some(prompt) = prompt else {
         let waiting = "No presenter yet. Start retryscope in another terminal, as the same user; its notes appear here. \
                        A quiz has no notes.";

@@ -11,6 +11,7 @@ use retryscope_platform::files;
 use serde::{Deserialize, Serialize};
 
 use crate::model::Text;
+pub use crate::tui::deprecated::presenter::Prompt;
 
 /// The size limit of a notes file, in bytes.
 const BYTES_MAX: u64 = 1 << 20;
@@ -18,7 +19,7 @@ const BYTES_MAX: u64 = 1 << 20;
 /// The current page, its notes and the next page.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
-pub struct Prompt {
+pub struct PresenterNotes {
     pub title: Text,
     /// Elapsed time of the talk, in seconds.
     pub talked_s: u64,
@@ -42,7 +43,7 @@ pub struct Presenter {
     folder: NotesFolder,
     number: u32,
     _lock: File,
-    published: Option<Prompt>,
+    published: Option<PresenterNotes>,
 }
 
 impl NotesFolder {
@@ -75,14 +76,14 @@ impl NotesFolder {
     }
 
     /// The latest notes of the newest running presenter, if any. A running talk timer is brought up to date.
-    pub fn listen(&self) -> Option<Prompt> {
+    pub fn listen(&self) -> Option<PresenterNotes> {
         files::ensure_private_dir(&self.0).ok()?;
         self.numbers().ok()?.into_iter().filter(|number| self.is_running(*number)).find_map(|number| {
             let file = File::open(self.file(number, "json")).ok()?;
             let age = file.metadata().ok()?.modified().ok()?.elapsed().unwrap_or_default();
             let mut text = String::new();
             io::Read::read_to_string(&mut io::Read::take(file, BYTES_MAX), &mut text).ok()?;
-            let mut prompt: Prompt = serde_json::from_str(&text).ok()?;
+            let mut prompt: PresenterNotes = serde_json::from_str(&text).ok()?;
             if prompt.talked_s > 0 {
                 prompt.talked_s = prompt.talked_s.saturating_add(age.as_secs());
             }
@@ -110,7 +111,7 @@ impl Presenter {
     }
 
     /// Publishes the notes if they changed. The file is replaced atomically.
-    pub fn tell(&mut self, prompt: Prompt) -> io::Result<()> {
+    pub fn tell(&mut self, prompt: PresenterNotes) -> io::Result<()> {
         if self.published.as_ref() == Some(&prompt) {
             return Ok(());
         }
@@ -133,8 +134,8 @@ impl Drop for Presenter {
 mod tests {
     use super::*;
 
-    fn prompt(note: &str) -> Prompt {
-        Prompt {
+    fn prompt(note: &str) -> PresenterNotes {
+        PresenterNotes {
             title: Text::new("A lesson"),
             talked_s: 0,
             say: vec![Text::new("Look.")],
@@ -177,7 +178,7 @@ mod tests {
         let folder = folder("timer");
         let mut presenter = Presenter::take(folder.clone()).unwrap();
         for (published, expected) in [(0, 0..1), (5, 605..665)] {
-            presenter.tell(Prompt { talked_s: published, ..prompt("note") }).unwrap();
+            presenter.tell(PresenterNotes { talked_s: published, ..prompt("note") }).unwrap();
             let file = File::options().write(true).open(folder.file(presenter.number, "json")).unwrap();
             file.set_modified(std::time::SystemTime::now() - std::time::Duration::from_secs(600)).unwrap();
             drop(file);

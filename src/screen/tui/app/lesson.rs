@@ -11,7 +11,7 @@ use crate::model::{Text, Time};
 use crate::tui::choice::StepDirection;
 use crate::tui::keys::Action;
 use crate::tui::lesson::{LessonState, PageKind};
-use crate::tui::presenter::Prompt;
+use crate::tui::presenter::PresenterNotes;
 
 impl App {
     /// The lesson, if it currently controls the screen.
@@ -46,7 +46,7 @@ impl App {
         !self.lesson.is_first_page() || !self.talked.is_zero()
     }
 
-    pub fn prompt(&self) -> Prompt {
+    pub fn prompt(&self) -> PresenterNotes {
         let beat = self.lesson.beat();
         let count = self.lesson.poll().count;
         let answers =
@@ -64,7 +64,7 @@ impl App {
         let words = self.lesson.words();
         let after = self.lesson.next_words();
         let (say, next) = if self.plays_out() { (&[][..], words) } else { (words, after) };
-        Prompt {
+        PresenterNotes {
             title: Text::new(&self.lesson.title()),
             talked_s: self.talked.as_secs(),
             say: say.to_vec(),
