@@ -8,7 +8,7 @@ use serde::{Serialize, Serializer};
 
 use crate::model::number::place;
 use crate::tui::app::App;
-use crate::tui::picture::{Ink, Picture};
+use crate::tui::picture::{ResolvedStyle, Picture};
 use crate::tui::theme::Theme;
 
 /// The themes of an exported page. The first is the default.
@@ -30,7 +30,7 @@ pub(super) fn in_themes(app: &mut App, themes: &[Theme], size: (u16, u16)) -> Ve
 }
 
 /// The style of a cell in each theme.
-pub(super) type CellStyle = Vec<Ink>;
+pub(super) type CellStyle = Vec<ResolvedStyle>;
 
 /// Adjacent cells with the same style.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]

@@ -19,7 +19,7 @@ use sha2::{Digest, Sha256};
 use super::film::{Film, SIZES, THEMES};
 use super::markup::{escape, fill};
 use crate::tui::app::App;
-use crate::tui::picture::Ink;
+use crate::tui::picture::ResolvedStyle;
 use crate::tui::theme::StyleRole;
 use crate::tui::view::caption_text;
 
@@ -140,7 +140,7 @@ fn cell_styles(film: &Film) -> String {
     style
 }
 
-fn declarations(ink: Ink, with_font: bool) -> String {
+fn declarations(ink: ResolvedStyle, with_font: bool) -> String {
     let mut style = format!("color:{};background:{}", ink.text, ink.ground);
     for (is, on) in [(ink.bold, ";font-weight:bold"), (ink.underlined, ";text-decoration:underline")] {
         style.push_str(if is && with_font { on } else { "" });

@@ -49,3 +49,8 @@ pub(super) mod presenter {
     #[deprecated(note = "use `PresenterNotes`")]
     pub use crate::tui::presenter::PresenterNotes as Prompt;
 }
+
+pub(super) mod picture {
+    #[deprecated(note = "use `ResolvedStyle`")]
+    pub use crate::tui::picture::ResolvedStyle as Ink;
+}

@@ -8,13 +8,14 @@ use ratatui::{Frame, Terminal, TerminalOptions, Viewport};
 
 use super::theme::rgb::{GROUND, Rgb, TEXT, rgb};
 use crate::model::text::width;
+pub use crate::tui::deprecated::picture::Ink;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Picture(Buffer);
 
 /// A cell's final style, with dim and reverse applied to the colours.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct Ink {
+pub struct ResolvedStyle {
     pub text: Rgb,
     pub ground: Rgb,
     pub bold: bool,
@@ -37,12 +38,12 @@ impl Picture {
     }
 
     /// The symbol, width and style of each cell in a row.
-    pub fn row(&self, y: u16) -> impl Iterator<Item = (&str, u16, Ink)> {
+    pub fn row(&self, y: u16) -> impl Iterator<Item = (&str, u16, ResolvedStyle)> {
         // Most cells have the same style as their neighbour.
-        let mut last: Option<(&Cell, Ink)> = None;
+        let mut last: Option<(&Cell, ResolvedStyle)> = None;
         self.cells(y).map(move |(columns, cell)| {
             let same =
-                |(last, _): &(&Cell, Ink)| (last.fg, last.bg, last.modifier) == (cell.fg, cell.bg, cell.modifier);
+                |(last, _): &(&Cell, ResolvedStyle)| (last.fg, last.bg, last.modifier) == (cell.fg, cell.bg, cell.modifier);
             let ink = last.filter(same).map_or_else(|| ink(cell), |(_, ink)| ink);
             last = Some((cell, ink));
             (cell.symbol(), columns, ink)
@@ -130,11 +131,11 @@ fn encode<'a>(cells: impl Iterator<Item = (u16, u16, &'a Cell)>) -> String {
     String::from_utf8(bytes).expect("the backend writes UTF-8")
 }
 
-fn ink(cell: &Cell) -> Ink {
+fn ink(cell: &Cell) -> ResolvedStyle {
     let ground = rgb(cell.bg).unwrap_or(GROUND);
     let text = rgb(cell.fg).unwrap_or(TEXT);
     let has = |modifier| cell.modifier.contains(modifier);
     let text = if has(Modifier::DIM) { text.over(ground, DIM) } else { text };
     let (text, ground) = if has(Modifier::REVERSED) { (ground, text) } else { (text, ground) };
-    Ink { text, ground, bold: has(Modifier::BOLD), underlined: has(Modifier::UNDERLINED) }
+    ResolvedStyle { text, ground, bold: has(Modifier::BOLD), underlined: has(Modifier::UNDERLINED) }
 }
