@@ -16,7 +16,7 @@ use retryscope::sim::simulate;
 use retryscope::trace::OutcomeKind;
 use retryscope::tui::app::{App, SaveRequest, Screen};
 use retryscope::tui::maps::Tab;
-use retryscope::tui::maps::heat::own_place;
+use retryscope::tui::maps::heat::current_cell;
 use retryscope::tui::maps::policy::{POLICIES, Policies};
 use retryscope::tui::maps::work::AnyTask;
 use retryscope::tui::theme::Appearance;
@@ -402,7 +402,7 @@ fn the_marked_cell_has_the_outcome_of_the_current_run() {
         press(&mut app, "e 2");
         at(&mut app, (100, 30));
         let map = app.evidence.heat.task.latest.as_ref().expect("a map");
-        let (column, row) = own_place(map).expect("on the map");
+        let (column, row) = current_cell(map).expect("on the map");
         assert_eq!(map.cell(column, row).map(|cell| cell.kind), Some(app.trace().worst()), "{timeout}");
     }
 }

@@ -54,3 +54,10 @@ pub(super) mod picture {
     #[deprecated(note = "use `ResolvedStyle`")]
     pub use crate::tui::picture::ResolvedStyle as Ink;
 }
+
+pub(super) mod heat {
+    #[deprecated(note = "use `HeatMap`")]
+    pub use crate::tui::maps::heat::HeatMap as Heat;
+    #[deprecated(note = "use `current_cell`")]
+    pub use crate::tui::maps::heat::current_cell as own_place;
+}

@@ -41,7 +41,7 @@ impl Tab {
 pub struct Evidence {
     pub tab: Tab,
     pub search: search::Search,
-    pub heat: heat::Heat,
+    pub heat: heat::HeatMap,
     pub policy: policy::Policies,
     pub chance: chance::Odds,
     /// The duplicate risk lane of the run screen.

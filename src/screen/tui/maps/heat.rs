@@ -9,6 +9,7 @@ use crate::model::Scenario;
 use crate::search::map::{Axis, Map, PARAMETERS, Parameter};
 use crate::tui::choice::{StepDirection, wrapping_step};
 use crate::tui::clock::ROUND;
+pub use crate::tui::deprecated::heat::{Heat, own_place};
 use crate::tui::keys::Direction;
 use crate::tui::theme::Appearance;
 
@@ -32,7 +33,7 @@ pub fn parts(tab: Rect) -> [Rect; 6] {
 }
 
 /// The current run's cell, if both of its values are on the map.
-pub fn own_place(map: &Map) -> Option<(usize, usize)> {
+pub fn current_cell(map: &Map) -> Option<(usize, usize)> {
     let place = |axis: &Axis| nearest(axis, axis.parameter.get(&map.base)?);
     Some((place(&map.x)?, place(&map.y)?))
 }
@@ -45,7 +46,7 @@ fn nearest(axis: &Axis, value: u64) -> Option<usize> {
 }
 
 #[derive(Debug)]
-pub struct Heat {
+pub struct HeatMap {
     /// The x and y parameters, as indices into [`PARAMETERS`].
     pub parameters: [usize; 2],
     /// Use half-height cells, if the terminal supports colour and Unicode.
@@ -54,13 +55,13 @@ pub struct Heat {
     pub cursor: (usize, usize),
 }
 
-impl Default for Heat {
+impl Default for HeatMap {
     fn default() -> Self {
         Self { parameters: [0, 1], fine: false, task: Task::default(), cursor: (0, 0) }
     }
 }
 
-impl Heat {
+impl HeatMap {
     /// Map rows per terminal row.
     pub fn per_row(&self, look: Appearance) -> usize {
         if self.fine && !look.is_plain() { 2 } else { 1 }
@@ -93,7 +94,7 @@ impl Heat {
         let values = known.map(|map| (map.x.values[self.cursor.0], map.y.values[self.cursor.1]));
         let mut map = Map::new(scenario.clone(), x, y);
         let kept = values.and_then(|(x, y)| Some((nearest(&map.x, x)?, nearest(&map.y, y)?)));
-        self.cursor = kept.or(own_place(&map)).unwrap_or((0, map.y.values.len() - 1));
+        self.cursor = kept.or(current_cell(&map)).unwrap_or((0, map.y.values.len() - 1));
         self.task.start(Some(map.clone()), move |publisher| {
             while map.advance(CHUNK_CELLS) && publisher.publish(map.clone(), map.progress()) {}
             publisher.publish(map.clone(), map.progress());
@@ -107,7 +108,7 @@ impl Heat {
 
     /// Moves the cursor to the current run.
     pub fn home(&mut self) {
-        self.cursor = self.task.latest.as_ref().and_then(own_place).unwrap_or(self.cursor);
+        self.cursor = self.task.latest.as_ref().and_then(current_cell).unwrap_or(self.cursor);
     }
 
     /// The scenario under the cursor.
@@ -197,7 +198,7 @@ mod tests {
 
     #[test]
     fn inapplicable_parameters_are_skipped() {
-        let mut heat = Heat::default();
+        let mut heat = HeatMap::default();
         heat.open(&late(), Size::new(80, 24), Appearance::default());
         let mut seen = Vec::new();
         for _ in 0..PARAMETERS.len() {

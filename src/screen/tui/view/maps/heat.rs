@@ -21,7 +21,7 @@ use crate::model::text::{capital, width, wrap};
 use crate::search::map::{self, Map};
 use crate::trace::{OutcomeKind, Trace};
 use crate::tui::app::App;
-use crate::tui::maps::heat::{Heat, own_place, parts};
+use crate::tui::maps::heat::{HeatMap, current_cell, parts};
 use crate::tui::theme::{Appearance, Glyph, StyleRole};
 use crate::tui::view::lines::{
     self, Words, alone, columns_in, diff_option, extent, flow, of_each, paragraph, percent, put, wrapped,
@@ -59,10 +59,10 @@ fn signs() -> impl Iterator<Item = (Glyph, StyleRole)> {
 }
 
 /// Renders each cell as a glyph on its outcome's colour.
-fn draw_cells(frame: &mut Frame<'_>, area: Rect, look: Appearance, heat: &Heat, map: &Map) {
+fn draw_cells(frame: &mut Frame<'_>, area: Rect, look: Appearance, heat: &HeatMap, map: &Map) {
     // Looked up once, and not for each of ten thousand cells.
     let signs: Vec<_> = signs().map(|(glyph, role)| (look.glyph(glyph), filled(look, role))).collect();
-    let own = own_place(map);
+    let own = current_cell(map);
     for ((runs, row), row_area) in map.cells.chunks(map.x.values.len()).zip(0..).zip(area.rows()) {
         let shown = lines::cells(frame.buffer_mut(), row_area);
         let shown = &mut shown[..runs.len().min(usize::from(area.width))];
@@ -88,11 +88,11 @@ fn draw_cells(frame: &mut Frame<'_>, area: Rect, look: Appearance, heat: &Heat, 
 }
 
 /// Renders two map cells per terminal cell, using colour only. Correct outcomes have no fill.
-fn draw_halves(frame: &mut Frame<'_>, area: Rect, look: Appearance, heat: &Heat, map: &Map) {
+fn draw_halves(frame: &mut Frame<'_>, area: Rect, look: Appearance, heat: &HeatMap, map: &Map) {
     let colour = |role| if role == StyleRole::Good { None } else { look.style(role).fg };
     let colours: Vec<_> = signs().map(|(_, role)| colour(role)).collect();
     let columns = map.x.values.len();
-    let own = own_place(map);
+    let own = current_cell(map);
     for ((runs, row), row_area) in map.cells.chunks(2 * columns).zip((0..).step_by(2)).zip(area.rows()) {
         for (column, cell) in lines::cells(frame.buffer_mut(), row_area).iter_mut().enumerate().take(columns) {
             let Some(above) = runs.get(column) else { return };
@@ -118,7 +118,7 @@ fn draw_halves(frame: &mut Frame<'_>, area: Rect, look: Appearance, heat: &Heat,
 }
 
 /// Labels the y axis at round values and at the cursor.
-fn draw_y_axis(frame: &mut Frame<'_>, area: Rect, look: Appearance, heat: &Heat, map: &Map) {
+fn draw_y_axis(frame: &mut Frame<'_>, area: Rect, look: Appearance, heat: &HeatMap, map: &Map) {
     let values = &map.y.values;
     let cursor = heat.cursor.1;
     let per_row = heat.per_row(look);
@@ -137,7 +137,7 @@ fn draw_y_axis(frame: &mut Frame<'_>, area: Rect, look: Appearance, heat: &Heat,
 }
 
 /// Labels the x axis at the cursor, and at round values that do not overlap it.
-fn draw_x_axis(frame: &mut Frame<'_>, row: Rect, look: Appearance, heat: &Heat, map: &Map) {
+fn draw_x_axis(frame: &mut Frame<'_>, row: Rect, look: Appearance, heat: &HeatMap, map: &Map) {
     let columns = usize::from(row.width).min(map.x.values.len());
     let apart = round_step(&map.x.values, 10);
     let text = |column: usize| text(&map.x, column);
@@ -187,7 +187,7 @@ fn legend(look: Appearance, map: &Map, columns: usize, is_list: bool) -> Vec<Lin
             sign.upto(if is_list { 18 } else { 0 }).say(StyleRole::Dim, percent(map.counts.of(kind), all))
         })
         .collect();
-    signs.push(match own_place(map) {
+    signs.push(match current_cell(map) {
         Some(_) => words().glyph(StyleRole::Title, Glyph::Own).say(StyleRole::Text, " current run"),
         None => words().say(StyleRole::Dim, "current run: off the map"),
     });
@@ -200,7 +200,13 @@ fn legend(look: Appearance, map: &Map, columns: usize, is_list: bool) -> Vec<Lin
 }
 
 /// Describes the run under the cursor: outcome, parameter values and explanation.
-fn describe_cell(look: Appearance, heat: &Heat, map: &Map, run: Option<&Trace>, columns: usize) -> Vec<Line<'static>> {
+fn describe_cell(
+    look: Appearance,
+    heat: &HeatMap,
+    map: &Map,
+    run: Option<&Trace>,
+    columns: usize,
+) -> Vec<Line<'static>> {
     let Some(run) = run else {
         return wrapped(look, StyleRole::Dim, "The run under the cursor has too many events.", columns);
     };
