@@ -4,9 +4,10 @@ use std::fmt::Debug;
 use std::time::Duration;
 
 use crate::lesson::Choice;
+pub use crate::tui::deprecated::ballot::LOOK_EVERY;
 use crate::tui::lesson::{LessonState, PageKind};
 
-pub const LOOK_EVERY: Duration = Duration::from_millis(250);
+pub const POLL_INTERVAL: Duration = Duration::from_millis(250);
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Question {

@@ -61,3 +61,8 @@ pub(super) mod heat {
     #[deprecated(note = "use `current_cell`")]
     pub use crate::tui::maps::heat::current_cell as own_place;
 }
+
+pub(super) mod ballot {
+    #[deprecated(note = "use `POLL_INTERVAL`")]
+    pub use crate::tui::ballot::POLL_INTERVAL as LOOK_EVERY;
+}
