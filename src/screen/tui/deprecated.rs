@@ -66,3 +66,8 @@ pub(super) mod ballot {
     #[deprecated(note = "use `POLL_INTERVAL`")]
     pub use crate::tui::ballot::POLL_INTERVAL as LOOK_EVERY;
 }
+
+pub(super) mod live {
+    #[deprecated(note = "use `POLL_INTERVAL`")]
+    pub use crate::tui::live::POLL_INTERVAL as LOOK_EVERY;
+}

@@ -4,8 +4,9 @@ use std::time::Duration;
 
 use crate::model::Time;
 pub use crate::trace::feed::Feed;
+pub use crate::tui::deprecated::live::LOOK_EVERY;
 
-pub const LOOK_EVERY: Duration = Duration::from_millis(50);
+pub const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 #[derive(Debug)]
 pub struct Live {
