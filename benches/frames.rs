@@ -110,7 +110,7 @@ fn evidence<const SHEET: usize>(bencher: Bencher, size: (u16, u16)) {
     app.resized(Size::new(size.0, size.1));
     app.update(Some(Action::Evidence));
     app.update(Some(Action::Nth(SHEET)));
-    app.settle();
+    app.finish_tasks();
     draw(bencher, &app, size);
 }
 
@@ -119,7 +119,7 @@ fn evidence<const SHEET: usize>(bencher: Bencher, size: (u16, u16)) {
 fn risk(bencher: Bencher, size: (u16, u16)) {
     let mut app = app();
     app.update(Some(Action::Odds));
-    app.settle();
+    app.finish_tasks();
     draw(bencher, &app, size);
 }
 

@@ -194,7 +194,7 @@ fn three_hundred_phones_vote_at_once() {
 
 #[test]
 fn discarding_cookies_is_rate_limited_and_shown_to_the_speaker() {
-    let mut app = App::teach(LessonState::built_in(), Appearance::default()).expect("short runs");
+    let mut app = App::with_lesson(LessonState::built_in(), Appearance::default()).expect("short runs");
     let room = room();
     app.open_room(Phones::new(room.clone(), "http://192.0.2.1:4243".to_owned(), ""));
     app.update(Some(Action::PageForward));
@@ -243,7 +243,7 @@ fn counted(app: &App) -> String {
 #[test]
 fn votes_stay_hidden_until_shown_and_a_second_round_follows() {
     let room = room();
-    let mut app = App::teach(LessonState::built_in(), Appearance::default()).expect("short runs");
+    let mut app = App::with_lesson(LessonState::built_in(), Appearance::default()).expect("short runs");
     let reach = "Anyone on this network can join. Voting is anonymous.";
     app.open_room(Phones::new(room.clone(), "http://192.168.100.100:4243".to_owned(), reach));
     for size in [(60, 18), (80, 24), (120, 40), (200, 60)] {
@@ -356,7 +356,7 @@ fn a_vote_during_a_page_turn_counts() {
     for lesson in
         [LessonState::new(retryscope::lesson::Lesson::built_in()), LessonState::quiz(LessonState::built_in().lesson)]
     {
-        let mut app = App::teach(lesson, Appearance::default()).expect("short runs");
+        let mut app = App::with_lesson(lesson, Appearance::default()).expect("short runs");
         app.open_room(Phones::new(LastMoment::default(), "http://192.168.100.100:4243".to_owned(), "Anyone can join."));
         app.update(Some(Action::PageForward));
         while !app.lesson_state().is_at_end() {
@@ -372,7 +372,7 @@ fn voting_waits_for_the_join_screen_and_quitting_needs_confirmation() {
     let room = room();
     let mut phone = Phone::joined(room.address());
     let mut app =
-        App::teach(LessonState::quiz(LessonState::built_in().lesson), Appearance::default()).expect("short runs");
+        App::with_lesson(LessonState::quiz(LessonState::built_in().lesson), Appearance::default()).expect("short runs");
     app.open_room(Phones::new(room, "http://192.168.100.100:4243".to_owned(), "Anyone can join."));
     let mut is_open = || !phone.ask("GET", "/question", "", "").body.contains("null}");
     assert!(!is_open(), "the code is still on the screen");
@@ -391,8 +391,9 @@ fn voting_waits_for_the_join_screen_and_quitting_needs_confirmation() {
 fn the_qr_code_is_black_on_white_in_every_theme() {
     for theme in Theme::value_variants().iter().copied() {
         for ascii in [false, true] {
-            let mut app = App::teach(LessonState::built_in(), Appearance { theme, ascii, ..Appearance::default() })
-                .expect("short runs");
+            let mut app =
+                App::with_lesson(LessonState::built_in(), Appearance { theme, ascii, ..Appearance::default() })
+                    .expect("short runs");
             app.open_room(Phones::new(room(), "http://192.168.100.100:4243".to_owned(), "Anyone can join."));
             let code = |size| Picture::of(&app, size).ansi().contains("38;5;16;48;5;231m");
             assert_eq!((code((80, 24)), code((120, 40))), (!ascii, true), "{theme:?}, ASCII: {ascii}");
@@ -405,7 +406,7 @@ fn the_qr_code_is_black_on_white_in_every_theme() {
 
 #[test]
 fn the_join_key_explains_how_to_open_a_room() {
-    let mut app = App::teach(LessonState::built_in(), Appearance::default()).expect("short runs");
+    let mut app = App::with_lesson(LessonState::built_in(), Appearance::default()).expect("short runs");
     app.update(Some(Action::Join));
     assert!(screen(&app, 80, 24).contains("--room"));
 }

@@ -223,7 +223,7 @@ impl ExportJob<'_> {
         let mut app = screen.open(run, at, look);
         // The resolution of a map depends on the screen size.
         app.resized(size.into());
-        app.settle();
+        app.finish_tasks();
         Ok(match options.format {
             Format::Svg if self.animate => svg::animation(&mut app, size, options.theme, &title)?,
             Format::Svg => svg::picture(&mut app, size, options.theme, &title),

@@ -77,7 +77,7 @@ pub fn open(options: &QuizOptions) -> Result<u8, Failure> {
     }
     let quiz = lesson::from_str(options.form.text()).map_err(|errors| errors.to_string())?;
     let title = quiz.title.clone();
-    let mut app = App::teach(LessonState::quiz(quiz), look(&options.look)).map_err(|error| error.to_string())?;
+    let mut app = App::with_lesson(LessonState::quiz(quiz), look(&options.look)).map_err(|error| error.to_string())?;
     room::open(&options.room, &mut app)?;
     if !on_a_terminal() {
         if options.out.is_some() {

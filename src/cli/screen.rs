@@ -47,7 +47,7 @@ pub fn open(screen: &Screen) -> Result<u8, Failure> {
         own = Some(run.scenario().clone());
         App::showing(run, lesson, look(&screen.look))
     } else {
-        App::teach(lesson, look(&screen.look)).map_err(|error| error.to_string())?
+        App::with_lesson(lesson, look(&screen.look)).map_err(|error| error.to_string())?
     };
     if let Some(at) = screen.at {
         app.set_clock(at);
@@ -69,12 +69,12 @@ pub fn open(screen: &Screen) -> Result<u8, Failure> {
         return print(&commands::summary(&screen.sets, own, SummaryFormat::Text)?).map(|()| 0);
     }
     // The talk still works if the notes cannot be shared.
-    let runtime = exporting(app).telling(NotesFolder::of_this_user().and_then(Presenter::take).ok());
+    let runtime = exporting(app).with_presenter(NotesFolder::of_this_user().and_then(Presenter::register).ok());
     let runtime = match file {
         Some((file, Kind::Scenario)) if file.as_os_str() != "-" => {
             // The user has just saved this file, so errors need not name it.
             let read = |file: &Path| Scenario::from_json(&input::text(file)?).map_err(|errors| errors.to_string());
-            runtime.watching(file, read)
+            runtime.with_watched_file(file, read)
         }
         _ => runtime,
     };
@@ -87,7 +87,7 @@ pub fn notes(options: &LookOptions) -> Result<u8, Failure> {
     if on_a_terminal() {
         return run(NotesView::new(place, look(options)));
     }
-    let lines = notes_view::lines(place.listen().as_ref(), 78);
+    let lines = notes_view::lines(place.latest_notes().as_ref(), 78);
     let lines: Vec<String> = lines.into_iter().map(|(_, line)| line).collect();
     print(&format!("{}\n", lines.join("\n").trim_end())).map(|()| 0)
 }

@@ -8,7 +8,7 @@ use serde::{Serialize, Serializer};
 
 use crate::model::number::place;
 use crate::tui::app::App;
-use crate::tui::picture::{ResolvedStyle, Picture};
+use crate::tui::picture::{Picture, ResolvedStyle};
 use crate::tui::theme::Theme;
 
 /// The themes of an exported page. The first is the default.

@@ -57,7 +57,7 @@ impl Screen {
         for action in self.actions() {
             app.update(Some(*action));
         }
-        app.settle();
+        app.finish_tasks();
         app
     }
 }

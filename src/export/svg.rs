@@ -8,7 +8,7 @@ mod animation;
 use std::collections::BTreeMap;
 use std::fmt::{self, Write};
 
-use super::film::{ResolvedStyle, Segment, THEMES, in_themes, row};
+use super::film::{CellStyle, Segment, THEMES, in_themes, row};
 use super::markup::escape;
 use crate::tui::app::App;
 use crate::tui::picture::Picture;
@@ -47,7 +47,7 @@ fn write_header(
     out: &mut String,
     (columns, rows): (u16, u16),
     title: &str,
-    looks: &[ResolvedStyle],
+    looks: &[CellStyle],
     backgrounds: &[Rgb],
 ) -> fmt::Result {
     let width = px(u32::from(columns) * CELL.0);
@@ -71,7 +71,7 @@ fn write_header(
     writeln!(out, "</style>\n<rect class=\"ground\" width=\"{width}\" height=\"{height}\"/>")
 }
 
-fn write_segments(out: &mut String, segments: &[Segment], looks: &[ResolvedStyle], ground: Rgb) -> fmt::Result {
+fn write_segments(out: &mut String, segments: &[Segment], looks: &[CellStyle], ground: Rgb) -> fmt::Result {
     for Segment { at, columns, look, .. } in segments.iter().filter(|segment| looks[segment.look][0].ground != ground) {
         let x = px(at.0 * CELL.0);
         let y = px(at.1 * CELL.1);
@@ -93,12 +93,12 @@ fn write_segments(out: &mut String, segments: &[Segment], looks: &[ResolvedStyle
 }
 
 /// The background color of the image in each theme.
-fn backgrounds(segments: &[Segment], looks: &[ResolvedStyle]) -> Vec<Rgb> {
+fn backgrounds(segments: &[Segment], looks: &[CellStyle]) -> Vec<Rgb> {
     let themes = looks.first().map_or(1, Vec::len);
     (0..themes).map(|theme| dominant_background(segments, looks, theme)).collect()
 }
 
-fn dominant_background(segments: &[Segment], looks: &[ResolvedStyle], theme: usize) -> Rgb {
+fn dominant_background(segments: &[Segment], looks: &[CellStyle], theme: usize) -> Rgb {
     let mut columns: BTreeMap<Rgb, u32> = BTreeMap::new();
     for segment in segments {
         *columns.entry(looks[segment.look][theme].ground).or_default() += segment.columns;
@@ -106,7 +106,7 @@ fn dominant_background(segments: &[Segment], looks: &[ResolvedStyle], theme: usi
     columns.into_iter().max_by_key(|(ground, columns)| (*columns, *ground)).unwrap_or_default().0
 }
 
-fn styles(looks: &[ResolvedStyle], theme: usize, ground: Rgb) -> String {
+fn styles(looks: &[CellStyle], theme: usize, ground: Rgb) -> String {
     let mut styles = format!(".ground{{fill:{ground}}}\n");
     for (n, look) in looks.iter().enumerate() {
         let ink = look[theme];

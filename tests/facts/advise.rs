@@ -411,7 +411,7 @@ fn the_screen_can_answer_judge_fix_and_play() {
     let mut app = opened("naive-retry", "none");
     app.update(Some(Action::Advise));
     let is_safe = |app: &mut App| {
-        app.settle();
+        app.finish_tasks();
         app.advising().expect("open").told.latest.as_ref().expect("it is known").advice.is_safe()
     };
     assert!(!is_safe(&mut app));
@@ -431,7 +431,7 @@ fn the_screen_can_answer_judge_fix_and_play() {
     app.update(Some(Action::Move(Direction::Left)));
     assert!(!is_safe(&mut app));
     app.update(Some(Action::Judge));
-    app.settle();
+    app.finish_tasks();
     let summary = Picture::of(&app, (100, 30)).text();
     assert!(summary.contains("- Client key: one key per intent, derived from the task"), "{summary}");
     // With the fix applied, it is safe.
@@ -552,7 +552,7 @@ fn saving_after_previewing_the_fix_keeps_the_original_answers() {
     let mut app = opened("naive-retry", "none");
     for action in [Action::Advise, Action::Judge, Action::Judge, Action::Export] {
         app.update(Some(action));
-        app.settle();
+        app.finish_tasks();
     }
     let advice = app.advising().expect("open").advice_to_save().expect("advice");
     let fixed = advice.recommended().strategy;
@@ -567,7 +567,7 @@ fn saving_after_previewing_the_fix_keeps_the_original_answers() {
 fn the_screen_lists_every_choice_of_the_current_question() {
     let mut app = opened("naive-retry", "none");
     app.update(Some(Action::Advise));
-    app.settle();
+    app.finish_tasks();
     for question in questions() {
         for size in [(60, 18), (80, 24), (200, 55)] {
             let screen = Picture::of(&app, size).text();

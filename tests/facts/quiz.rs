@@ -109,7 +109,7 @@ fn the_right_answers_agree_with_the_simulator() {
 fn answers_are_hidden_until_the_results_page() {
     let quiz = form(0);
     let right: Vec<usize> = quiz.beats.iter().map(|beat| beat.question.as_ref().expect("a question").right).collect();
-    let mut app = App::teach(LessonState::quiz(quiz), Appearance::default()).expect("short runs");
+    let mut app = App::with_lesson(LessonState::quiz(quiz), Appearance::default()).expect("short runs");
     for (n, right) in right.iter().enumerate() {
         assert_eq!(app.lesson_state().page().kind, PageKind::Question);
         let output = Picture::of(&app, (100, 34)).text();
@@ -124,7 +124,7 @@ fn answers_are_hidden_until_the_results_page() {
         for action in [Action::Close, Action::Details, Action::Summary, Action::Cases, Action::Evidence, Action::Kiosk]
         {
             app.update(Some(action));
-            assert_eq!((app.place(), app.overlay, app.is_kiosk()), (KeyContext::Ask, None, false), "{action:?}");
+            assert_eq!((app.key_context(), app.overlay, app.is_kiosk()), (KeyContext::Ask, None, false), "{action:?}");
         }
         app.update(Some(Action::PageForward));
     }
@@ -145,7 +145,7 @@ fn answers_are_hidden_until_the_results_page() {
     for _ in 0..7 {
         app.update(Some(Action::PageForward));
     }
-    assert!(app.plays_out() && app.lesson_state().poll().picked.is_none());
+    assert!(app.is_playing_answer() && app.lesson_state().poll().picked.is_none());
     app.update(Some(Action::PageBack));
     assert_eq!(app.lesson_state().score(), score);
     // The results are now the first page. Restarting asks the questions again.

@@ -70,7 +70,7 @@ fn contracts_cycle_in_both_directions() {
         press(&mut app, "p");
     }
     assert_eq!(names, Contract::names());
-    assert!(app.grid().is_under_own());
+    assert!(app.grid().has_own_contract());
     for name in names.iter().rev() {
         press(&mut app, "P");
         assert_eq!(app.grid().base.contract.name.as_str(), name);
@@ -96,7 +96,7 @@ fn switching_contract_keeps_the_clock() {
         "{shown}"
     );
     press(&mut app, "0");
-    assert!(screen(&app).contains("1 charge") && app.grid().is_under_own());
+    assert!(screen(&app).contains("1 charge") && app.grid().has_own_contract());
     press(&mut app, "]");
     assert!(!screen(&app).contains("Contract 1 of"), "it is told once");
 }
@@ -432,7 +432,7 @@ fn a_file_saved_during_a_lesson_is_announced_but_not_loaded() {
     let save = |name: &str| std::fs::write(&file, case(name).to_expanded_json().to_string()).expect("a file");
     save("03");
     let mut runtime = Runtime::new(open(&case("03"), Appearance::default()), |_, _| Ok(String::new()))
-        .watching(&file, |file| {
+        .with_watched_file(&file, |file| {
             Scenario::from_json(&std::fs::read_to_string(file).expect("a file")).map_err(|error| error.to_string())
         });
     let mut press = |names: &str| {

@@ -34,7 +34,7 @@ fn secs(app: &App) -> u64 {
 fn the_late_charge_is_explained_by_the_read_back_before_the_commit() {
     let mut app = open("verify-then-retry", "late-commit", 92);
     press(&mut app, "w ↓ ↓");
-    app.settle();
+    app.finish_tasks();
     press(&mut app, "↓");
     assert_snapshot!("why", screen(&app));
     let flat = screen(&app).split_whitespace().collect::<Vec<_>>().join(" ");

@@ -283,11 +283,11 @@ fn solving_a_challenge_by_keyboard_saves_progress() {
     press(&mut app, "Del");
     assert_eq!(app.trace().tally().charges, 1);
     press(&mut app, "↓ Enter Tab");
-    assert_eq!((app.trace().tally().charges, app.place()), (2, KeyContext::Edit));
+    assert_eq!((app.trace().tally().charges, app.key_context()), (2, KeyContext::Edit));
     let response = app.edit().expect("fields").rows().iter().find(|row| row.label == "response").cloned();
     assert_eq!(response.and_then(|row| row.value), Some("lose".into()));
     press(&mut app, "Tab u");
-    assert_eq!((app.trace().tally().charges, app.place()), (1, KeyContext::Ladder));
+    assert_eq!((app.trace().tally().charges, app.key_context()), (1, KeyContext::Ladder));
     assert_eq!(app.take_save(), None);
     assert!(!screen(&app).contains("change"), "all is as it was: {}", screen(&app));
     press(&mut app, "U u");

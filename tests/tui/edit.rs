@@ -253,7 +253,7 @@ proptest! {
         let last = edit.scenario().clone();
         while edit.undo() {}
         prop_assert_eq!(edit.scenario(), &first);
-        prop_assert!(edit.rows().iter().all(|row| edit.former(row).is_none()), "nothing is marked as changed");
+        prop_assert!(edit.rows().iter().all(|row| edit.original_value(row).is_none()), "nothing is marked as changed");
         // Redo must reach the last state.
         prop_assert_eq!(edit.changes(), 0);
         while edit.scenario() != &last {
@@ -266,7 +266,7 @@ proptest! {
 fn typing_clears_the_status_message_and_accepts_pastes() {
     let mut app = open("naive-retry", "lost-ack");
     go_to(&mut app, "timeout");
-    app.saved(Ok("Saved as a scenario.".to_owned()));
+    app.show_save_result(Ok("Saved as a scenario.".to_owned()));
     press(&mut app, "4");
     assert!(!screen(&app).contains("Saved as"));
     press(&mut app, "Back");
@@ -303,7 +303,7 @@ fn reloading_a_run_over_the_event_limit_is_reported() {
 fn the_editor_shows_the_future_after_a_question() {
     let mut app = open("naive-retry", "lost-ack");
     press(&mut app, "Esc l");
-    while app.place() != retryscope::tui::keys::KeyContext::Ask {
+    while app.key_context() != retryscope::tui::keys::KeyContext::Ask {
         press(&mut app, "PgDn");
     }
     while app.player.playing {

@@ -21,7 +21,7 @@ use retryscope::tui::{ControlFlow, Program};
 use crate::paint::{SIZE, paint, press, row, screen, text};
 
 fn lesson() -> App {
-    App::teach(LessonState::built_in(), Appearance::default()).expect("short runs")
+    App::with_lesson(LessonState::built_in(), Appearance::default()).expect("short runs")
 }
 
 /// Turns the page and lets its animation finish.
@@ -125,9 +125,9 @@ fn a_wrong_answer_is_explained_and_cannot_be_changed_afterwards() {
     press(&mut app, "2");
     insta::assert_snapshot!("question-picked", text_area(&app));
     press(&mut app, "PgDn");
-    assert!(app.plays_out(), "it is played out first");
+    assert!(app.is_playing_answer(), "it is played out first");
     press(&mut app, "PgDn");
-    assert!(!app.plays_out(), "a second press skips the animation");
+    assert!(!app.is_playing_answer(), "a second press skips the animation");
     insta::assert_snapshot!("wrong-answer", text_area(&app));
     assert_eq!((app.lesson_state().score().answered, app.lesson_state().score().right), (1, 0));
     press(&mut app, "PgUp 3");
@@ -173,7 +173,7 @@ fn screens_opened_over_a_page_return_to_it() {
         press(&mut app, keys);
         assert!(screen(&app) != before, "{keys}");
         // Otherwise Esc would stop the search instead.
-        app.settle();
+        app.finish_tasks();
         press(&mut app, "Esc");
         assert_eq!(screen(&app), before, "{keys}");
     }
@@ -245,7 +245,7 @@ fn leaving_explores_the_same_run_and_f5_resumes_the_page() {
     let at = app.at();
     let before = screen(&app);
     press(&mut app, "Esc");
-    assert_eq!((app.place(), app.at()), (KeyContext::Run, at), "the same run at the same clock");
+    assert_eq!((app.key_context(), app.at()), (KeyContext::Run, at), "the same run at the same clock");
     assert_eq!(press(&mut app, "End 4 f Esc"), ControlFlow::Continue, "Esc never quits");
     press(&mut app, "F5");
     assert_eq!((page(&app), app.at(), screen(&app)), (page_before, at, before.clone()));
@@ -261,7 +261,7 @@ fn a_clicker_alone_gives_the_whole_lesson() {
         let before = page(&app);
         for strayed in ["Esc", "Esc . . Esc"] {
             press(&mut app, strayed);
-            assert_ne!(app.place(), KeyContext::Lesson, "page {before}, {strayed:?}");
+            assert_ne!(app.key_context(), KeyContext::Lesson, "page {before}, {strayed:?}");
             press(&mut app, "PgDn");
             assert_eq!((page(&app), app.lesson().is_some()), (before, true), "the next button goes back to the page");
         }
@@ -271,7 +271,7 @@ fn a_clicker_alone_gives_the_whole_lesson() {
     let shown = screen(&app);
     assert!(shown.contains("Challenges") && !shown.contains("You got"), "nobody was asked to predict: {shown}");
     press(&mut app, "Esc → PgDn");
-    assert_eq!(app.place(), KeyContext::Summary, "any other key starts exploring");
+    assert_eq!(app.key_context(), KeyContext::Summary, "any other key starts exploring");
 }
 
 #[test]
@@ -361,7 +361,7 @@ fn a_locked_lesson_ignores_all_but_the_presentation_keys() {
     let before = page(&app);
     for key in ["Esc", "F5", "Home", "q", "s", "?"] {
         assert_eq!(
-            (press(&mut app, key), app.overlay, app.place(), page(&app)),
+            (press(&mut app, key), app.overlay, app.key_context(), page(&app)),
             (ControlFlow::Continue, None, KeyContext::Ask, before),
             "{key}"
         );
@@ -379,7 +379,7 @@ fn a_locked_lesson_ignores_all_but_the_presentation_keys() {
     assert!(!screen(&app).contains("Esc"), "the title page offers no disabled key: {}", screen(&app));
     press(&mut app, "Ctrl-L");
     press(&mut app, "Esc");
-    assert_eq!(app.place(), KeyContext::Run);
+    assert_eq!(app.key_context(), KeyContext::Run);
 }
 
 #[test]
@@ -410,30 +410,30 @@ fn a_second_terminal_shows_the_notes_and_the_next_page() {
     };
     insta::assert_snapshot!("notes-waiting", picture(&notes_view));
 
-    let mut presenter = Presenter::take(place).expect("nobody else presents");
+    let mut presenter = Presenter::register(place).expect("nobody else presents");
     let mut app = lesson();
     press(&mut app, "] ] ] → v + +");
     app.advance(Duration::from_secs(754));
-    presenter.tell(app.prompt()).expect("the folder is ours");
+    presenter.publish(app.presenter_notes()).expect("the folder is ours");
     notes_view.advance(Duration::ZERO);
     insta::assert_snapshot!("notes-at-a-question", picture(&notes_view));
     // While the answer plays, its narration is listed as "Next".
     press(&mut app, "PgDn");
-    let told = app.prompt();
+    let told = app.presenter_notes();
     let lesson_state = app.lesson_state();
-    assert_eq!((&*told.say, &*told.next), (&[][..], lesson_state.words()));
+    assert_eq!((&*told.say, &*told.next), (&[][..], lesson_state.narration()));
     press(&mut app, "PgUp");
     // The notes say so if the audience cannot see the page.
     for (keys, said) in [(".", "The screen is blank."), (". s", "F5 goes back to this page.")] {
         press(&mut app, keys);
-        presenter.tell(app.prompt()).expect("the folder is ours");
+        presenter.publish(app.presenter_notes()).expect("the folder is ours");
         notes_view.advance(Duration::ZERO);
         assert!(picture(&notes_view).contains(said), "{}", picture(&notes_view));
     }
     // The timer resets only when the answers are cleared.
     for (keys, talked) in [("F5 Home", "talking 12:34"), ("Home", "talking 00:00")] {
         press(&mut app, keys);
-        presenter.tell(app.prompt()).expect("the folder is ours");
+        presenter.publish(app.presenter_notes()).expect("the folder is ours");
         notes_view.advance(Duration::ZERO);
         assert!(picture(&notes_view).contains(talked), "{}", picture(&notes_view));
     }

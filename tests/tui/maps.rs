@@ -29,14 +29,14 @@ use crate::screens::SIZES;
 fn press(app: &mut App, names: &str) {
     for name in names.split_whitespace() {
         app.key(key(name));
-        app.settle();
+        app.finish_tasks();
     }
 }
 
 /// Resizes the app and renders it.
 fn at(app: &mut App, (columns, rows): (u16, u16)) -> Buffer {
     app.resized(Size::new(columns, rows));
-    app.settle();
+    app.finish_tasks();
     paint(app, (columns, rows))
 }
 
@@ -226,7 +226,7 @@ fn saving_advice_waits_for_the_search() {
     let shown = text(&paint(&app, (60, 18)));
     assert!(shown.contains("Searching fault plans, then saving."), "{shown}");
     assert_eq!(app.take_save(), None);
-    app.settle();
+    app.finish_tasks();
     app.advance(Duration::ZERO);
     assert_eq!(app.take_save(), Some(SaveRequest::Advice));
 }
@@ -313,7 +313,7 @@ fn policies_page_by_page_and_the_same_whichever_is_first() {
     let mut other = opened();
     // Change page while the first ones are still being computed.
     paint::press(&mut other, "e 3 p p P p p");
-    other.settle();
+    other.finish_tasks();
     assert_eq!(app.evidence.policy.pages(), other.evidence.policy.pages());
     let foot = |app: &mut App| {
         let screen = at(app, (80, 24));

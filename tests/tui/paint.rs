@@ -87,7 +87,7 @@ pub(crate) fn paint(app: &App, (columns, rows): (u16, u16)) -> Buffer {
 
 /// Checks for control characters, overflow at the right edge, and violations of the theme.
 fn assert_sound(buffer: &Buffer, look: Appearance) {
-    let painted = look.ground().bg.is_some();
+    let painted = look.background().bg.is_some();
     for (n, cell) in buffer.content.iter().enumerate() {
         let symbol = cell.symbol();
         if !matches!(symbol.as_bytes(), [b' '..=b'~']) {

@@ -132,7 +132,7 @@ fn esc_restores_the_previous_run() {
         let before = open(&app);
         for key in keys.split(' ') {
             press(&mut app, key);
-            app.settle();
+            app.finish_tasks();
         }
         assert_eq!((app.screen, open(&app)), (Screen::Run, before), "{keys}");
     }

@@ -15,7 +15,7 @@ use crate::paint::{SIZE, app, find, key, open, opened, paint, pane, press, row, 
 const SIZES: [(u16, u16); 5] = [(80, 24), (100, 30), (120, 40), (160, 50), (200, 55)];
 
 fn lesson() -> App {
-    App::teach(LessonState::built_in(), Appearance::default()).expect("a valid lesson")
+    App::with_lesson(LessonState::built_in(), Appearance::default()).expect("a valid lesson")
 }
 
 fn pane_rows(app: &App, size: (u16, u16)) -> [u16; 4] {

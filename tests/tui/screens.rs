@@ -38,7 +38,7 @@ fn at(strategy: &str, fault: &str, second: u64, theme: Theme) -> App {
 
 /// The text, a map with one letter per style, and its legend. A dot is plain text and a space is empty.
 fn with_styles(buffer: &Buffer, look: Appearance) -> String {
-    let ground = look.ground();
+    let ground = look.background();
     let fg = ground.fg.unwrap_or(Color::Reset);
     let bg = ground.bg.unwrap_or(Color::Reset);
     let mut legend: Vec<String> = Vec::new();
@@ -155,7 +155,7 @@ fn every_screen_uses_the_effect_noun_of_the_scenario() {
         app.resized(Size::new(160, 60));
         for name in keys.split_whitespace() {
             press(&mut app, name);
-            app.settle();
+            app.finish_tasks();
             let shown = text(&paint(&app, (160, 60)));
             let of_money = |line: &&str| {
                 ["charg", "pays", "paid", "customer", "amount"].iter().any(|word| line.to_lowercase().contains(word))

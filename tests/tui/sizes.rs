@@ -105,7 +105,7 @@ fn every_screen_renders_at_sampled_sizes_and_in_every_theme() {
         let mut app = opened();
         seconds(&mut app, 37);
         press(&mut app, keys);
-        app.settle();
+        app.finish_tasks();
         for (m, size) in sizes.iter().enumerate() {
             // Below the minimum, all screens show the same message.
             let small = size.0 < SIZE_MIN.0 || size.1 < SIZE_MIN.1;

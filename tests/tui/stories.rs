@@ -362,7 +362,7 @@ fn a_case_that_plays_is_paused_on_the_way_back_to_the_list() {
 /// Checks that the clock is at a stop, the selection is in the grid, and the screen renders.
 fn assert_valid(app: &App) {
     let at = app.at();
-    let on_screen = app.on_screen();
+    let on_screen = app.visible_runs();
     assert!(at <= on_screen.iter().map(|trace| trace.end()).max().expect("a run"));
     let on_tick = at.as_ms().is_multiple_of(1_000);
     assert!(on_tick || on_screen.iter().any(|trace| trace.events().iter().any(|event| event.at == at)));
@@ -372,7 +372,7 @@ fn assert_valid(app: &App) {
     assert_eq!(&app.grid().scenario(app.grid().chosen), app.trace().scenario());
     let is_seen = app.overlay.is_none() && matches!(app.screen, Screen::Run | Screen::WhatIf | Screen::Compare);
     // An answer's playback is suspended under an overlay.
-    assert!(!app.player.playing || is_seen || app.plays_out(), "it plays unseen");
+    assert!(!app.player.playing || is_seen || app.is_playing_answer(), "it plays unseen");
     paint(app, SIZE);
 }
 

@@ -22,8 +22,8 @@ const TOUCH: &str = "Swipe left for the next page, right for the previous one.";
 
 /// Renders a lesson as one HTML page. The advanced chapters, if any, are linked from its last page.
 pub fn lesson(lesson: &LessonState, ascii: bool) -> Result<String, String> {
-    let mut app =
-        App::teach(lesson.clone(), Appearance { ascii, ..Appearance::default() }).map_err(|error| error.to_string())?;
+    let mut app = App::with_lesson(lesson.clone(), Appearance { ascii, ..Appearance::default() })
+        .map_err(|error| error.to_string())?;
     app.medium = Medium::Page;
     let title = &lesson.lesson.title;
     let mut recorder = Recorder::default();
@@ -61,7 +61,7 @@ impl Recorder {
         let lesson = app.lesson_state();
         let (number, count) = lesson.progress();
         let at = format!("Page {number} of {count}: {}", lesson.beat().title);
-        let caption = lesson.words().iter().map(Text::as_str).collect::<Vec<_>>().join("\n");
+        let caption = lesson.narration().iter().map(Text::as_str).collect::<Vec<_>>().join("\n");
         let mut step = Step { frame, at, caption, event: true, play, ..Step::default() };
         match (&lesson.beat().question, lesson.page().kind) {
             (Some(question), PageKind::Question) => {
@@ -103,7 +103,7 @@ fn transcribe(chapters: &mut Vec<(String, String)>, lesson: &LessonState) {
         chapters.push((lesson.lesson.chapters[beat.chapter].title.to_string(), String::new()));
     }
     let Some((_, text)) = chapters.last_mut() else { return };
-    writeln!(text, "{}", paragraph(lesson.words())).expect("a string");
+    writeln!(text, "{}", paragraph(lesson.narration())).expect("a string");
     let Some(question) = &beat.question else { return };
     match lesson.page().kind {
         PageKind::Text | PageKind::Results => {}

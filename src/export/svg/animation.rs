@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use std::fmt::{self, Write};
 
 use super::{backgrounds, write_header, write_segments};
-use crate::export::film::{ResolvedStyle, Segment, THEMES, in_themes, row};
+use crate::export::film::{CellStyle, Segment, THEMES, in_themes, row};
 use crate::export::stops::stops;
 use crate::tui::app::App;
 use crate::tui::theme::Theme;
@@ -57,7 +57,7 @@ pub fn animation(app: &mut App, size: (u16, u16), theme: Option<Theme>, title: &
     Ok(out)
 }
 
-fn write(out: &mut String, size: (u16, u16), title: &str, looks: &[ResolvedStyle], mut frames: Vec<Frame>) -> fmt::Result {
+fn write(out: &mut String, size: (u16, u16), title: &str, looks: &[CellStyle], mut frames: Vec<Frame>) -> fmt::Result {
     let backgrounds = backgrounds(&frames[0].segments, looks);
     for frame in &mut frames {
         frame

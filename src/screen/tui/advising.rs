@@ -66,7 +66,7 @@ impl AdviceState {
     }
 
     /// Starts the search if one is due.
-    pub fn go_on(&mut self) {
+    pub fn start_search(&mut self) {
         if !self.told.is_due() {
             return;
         }
@@ -89,7 +89,7 @@ impl AdviceState {
     }
 
     /// The advice including its fix, once the search has ended.
-    pub fn mend_known(&self) -> Option<&Advice> {
+    pub fn completed_advice(&self) -> Option<&Advice> {
         if !self.mended || !self.told.is_over() {
             return None;
         }
@@ -98,7 +98,7 @@ impl AdviceState {
 
     /// The advice for the checklist. Applying a fix only previews it, so the checklist still lists it as work to do.
     pub fn advice_to_save(&self) -> Option<&Advice> {
-        self.applied.as_ref().or_else(|| self.mend_known())
+        self.applied.as_ref().or_else(|| self.completed_advice())
     }
 
     pub(super) const fn is_preview(&self) -> bool {
@@ -126,7 +126,7 @@ impl AdviceState {
     }
 
     /// Selects the next or previous valid answer to the current question.
-    pub fn turn(&mut self, way: StepDirection) {
+    pub fn cycle_answer(&mut self, way: StepDirection) {
         let question = self.question();
         let next = |place: usize| wrapping_step(place, question.answers.len(), way);
         let first = question.given(self.scenario()).map_or(0, next);
@@ -149,7 +149,7 @@ impl AdviceState {
         self.refused = refused;
     }
 
-    pub fn turn_contract(&mut self, way: StepDirection) {
+    pub fn cycle_contract(&mut self, way: StepDirection) {
         let all = named_contracts(&self.scenario().contract);
         let now = all.iter().position(|preset| preset.name == self.scenario().contract.name);
         let next = now.map_or(0, |now| wrapping_step(now, all.len(), way));
@@ -157,7 +157,7 @@ impl AdviceState {
         self.set_answers(Scenario { contract: all[next].clone(), ..self.scenario().clone() });
     }
 
-    pub fn mend(&mut self) {
+    pub fn request_fix(&mut self) {
         if !std::mem::replace(&mut self.mended, true) {
             self.told.renew();
         }
@@ -166,13 +166,13 @@ impl AdviceState {
     /// Requests that the checklist be saved.
     pub fn save(&mut self) {
         if !self.is_preview() {
-            self.mend();
+            self.request_fix();
         }
         self.saves = true;
     }
 
     /// Applies the recommended policy to the answers.
-    pub fn adopt(&mut self) {
+    pub fn apply_fix(&mut self) {
         // A fix never changes the answers about the service.
         let contract = self.scenario().contract.clone();
         if let Some(advice) = self.advice_to_save().filter(|advice| !advice.is_safe()).cloned() {

@@ -183,7 +183,7 @@ impl App {
         }
     }
 
-    pub fn teach(lesson: LessonState, look: Appearance) -> Result<Self, TooManyEvents> {
+    pub fn with_lesson(lesson: LessonState, look: Appearance) -> Result<Self, TooManyEvents> {
         let mut app = Self::new(&lesson.beat().scenario.clone(), lesson, look)?;
         app.mode = Mode::Lesson;
         app.resume();
@@ -213,7 +213,7 @@ impl App {
         }
     }
 
-    pub fn place(&self) -> KeyContext {
+    pub fn key_context(&self) -> KeyContext {
         match (self.lesson(), self.screen) {
             _ if matches!(self.overlay, Some(Overlay::Details(_))) => KeyContext::Details,
             (Some(lesson), _) if lesson.page().kind == PageKind::Question => KeyContext::Ask,
@@ -227,7 +227,7 @@ impl App {
             (None, Screen::WhatIf) => KeyContext::WhatIf,
             (None, Screen::Compare) => KeyContext::Compare,
             (None, Screen::Evidence) => self.tab_place(),
-            (None, Screen::Edit) if self.challenges().placing().is_some() => KeyContext::Ladder,
+            (None, Screen::Edit) if self.challenges().fault_picker().is_some() => KeyContext::Ladder,
             (None, Screen::Edit) if self.edit().is_some_and(|edit| edit.typed.is_some()) => KeyContext::Typing,
             (None, Screen::Edit) => KeyContext::Edit,
             (None, Screen::Challenges) => KeyContext::Challenges,
@@ -236,9 +236,9 @@ impl App {
     }
 
     /// The number of items that the digit keys select from.
-    pub fn listed(&self) -> usize {
+    pub fn selectable_count(&self) -> usize {
         let Analysis { why, what_if, compare, .. } = &self.analysis;
-        let listed = match self.place() {
+        let listed = match self.key_context() {
             KeyContext::Ask => Some(self.lesson.poll().hands.len()),
             KeyContext::Run | KeyContext::Summary | KeyContext::Lesson => Some(self.grid.strategies.len()),
             KeyContext::Search | KeyContext::Map | KeyContext::Policies | KeyContext::Odds => Some(Tab::ALL.len()),
@@ -247,7 +247,7 @@ impl App {
             KeyContext::Compare => compare.as_ref().map(|compare| compare.runs.rows.len()),
             KeyContext::Cases => Some(self.analysis.cases.listed().count()),
             KeyContext::Challenges => Some(self.challenges().each().len()),
-            KeyContext::Ladder => self.challenges().placing().map(WhatIf::listed),
+            KeyContext::Ladder => self.challenges().fault_picker().map(WhatIf::listed),
             KeyContext::Advice => self.advising().map(|advising| advising.questions.len()),
             _ => None,
         };
@@ -259,7 +259,7 @@ impl App {
         self.told = None;
         self.analysis.edit.iter_mut().for_each(|edit| edit.refused = None);
         let kiosk = self.kiosk.take().is_some();
-        let action = action.filter(|action| !self.is_locked() || action.holds_in_a_talk());
+        let action = action.filter(|action| !self.is_locked() || action.works_while_locked());
         self.asks = self.asks.filter(|asked| action == Some(*asked));
         if action == Some(Action::Quit) && self.stays() {
             return ControlFlow::Continue;
@@ -281,10 +281,10 @@ impl App {
     }
 
     fn act(&mut self, action: Action) {
-        if self.turns_back() && !matches!(action, Action::Blank | Action::Close) {
+        if self.page_keys_resume() && !matches!(action, Action::Blank | Action::Close) {
             self.mode = Mode::Free;
         }
-        let listed = self.listed();
+        let listed = self.selectable_count();
         if let Action::Nth(n) = action
             && n >= listed
         {
@@ -297,10 +297,14 @@ impl App {
         }
         let at = self.at;
         match action {
-            Action::Tick(StepDirection::Forward) => self.step(clock::next_stop(&self.on_screen(), at)),
-            Action::Tick(StepDirection::Back) => self.step(clock::stop_before(&self.on_screen(), at)),
-            Action::Event(StepDirection::Forward) => self.step(clock::next_event(&self.on_screen(), at).unwrap_or(at)),
-            Action::Event(StepDirection::Back) => self.step(clock::event_before(&self.on_screen(), at).unwrap_or(at)),
+            Action::Tick(StepDirection::Forward) => self.step(clock::next_stop(&self.visible_runs(), at)),
+            Action::Tick(StepDirection::Back) => self.step(clock::stop_before(&self.visible_runs(), at)),
+            Action::Event(StepDirection::Forward) => {
+                self.step(clock::next_event(&self.visible_runs(), at).unwrap_or(at))
+            }
+            Action::Event(StepDirection::Back) => {
+                self.step(clock::event_before(&self.visible_runs(), at).unwrap_or(at))
+            }
             Action::Start => self.step(Time::ZERO),
             Action::End => self.step(self.end_on_screen()),
             Action::Play => self.play(),
@@ -365,7 +369,7 @@ impl App {
         if self.types(&key) {
             return ControlFlow::Continue;
         }
-        let place = self.place();
+        let place = self.key_context();
         let asleep = self.overlay.is_some() || self.is_kiosk();
         if !asleep && self.has_code() && keys::is_code_key(place, &key) {
             let shows_code = !self.run.shows_code;
@@ -373,7 +377,7 @@ impl App {
             self.run.shows_code = shows_code;
             return flow;
         }
-        let turns_back = self.turns_back() && !asleep && matches!(key.code, KeyCode::PageDown | KeyCode::PageUp);
+        let turns_back = self.page_keys_resume() && !asleep && matches!(key.code, KeyCode::PageDown | KeyCode::PageUp);
         let action = if turns_back { Some(Action::Lesson) } else { keys::action(place, &key) };
         let flow = self.update(action);
         if action.is_none() && !asleep && !self.is_locked() {

@@ -77,7 +77,7 @@ impl Phones {
     }
 
     /// Publishes the current question, if any, and copies all votes into the lesson.
-    pub fn attend(&mut self, lesson: &mut LessonState, is_shown: bool) {
+    pub fn sync(&mut self, lesson: &mut LessonState, is_shown: bool) {
         // Turning back to a question reopens it, in case the speaker advanced too early.
         let page = lesson.page();
         let count = lesson.poll().count;

@@ -97,12 +97,12 @@ impl Challenges {
     }
 
     /// The fault picker, if the open challenge is being played on the timeline.
-    pub fn placing(&self) -> Option<&WhatIf> {
+    pub fn fault_picker(&self) -> Option<&WhatIf> {
         self.open.as_ref()?.placing.as_ref()
     }
 
     /// Switches between the timeline and the field editor.
-    pub fn turn_placing(&mut self, trace: &Trace) {
+    pub fn toggle_fault_picker(&mut self, trace: &Trace) {
         let places = self.chosen().kind != Kind::Mend;
         if let Some(open) = &mut self.open {
             let on_timeline = open.placing.is_none() && places;
@@ -111,7 +111,7 @@ impl Challenges {
     }
 
     /// Shows the next hint, or the instructions after the last one.
-    pub fn turn_hint(&mut self) {
+    pub fn next_hint(&mut self) {
         let all = self.chosen().hints.len();
         if let Some(open) = &mut self.open {
             open.judged = None;
@@ -120,17 +120,17 @@ impl Challenges {
     }
 
     /// Grades the current run. Returns whether progress needs saving.
-    pub fn judge_run(&mut self, trace: &Trace) -> bool {
+    pub fn grade_run(&mut self, trace: &Trace) -> bool {
         // Keep the selected message across the change of run.
         if let Some(placing) = self.open.as_mut().and_then(|open| open.placing.as_mut()) {
             let chosen = placing.in_flight().map_or(MessageId::from_index(0), |message| message.id);
             *placing = WhatIf::of_all(trace, chosen);
         }
-        self.take(self.chosen().judge_run(trace))
+        self.record_grade(self.chosen().judge_run(trace))
     }
 
     /// Records a grade. Returns whether progress improved and needs saving.
-    pub fn take(&mut self, judged: Option<Judged>) -> bool {
+    pub fn record_grade(&mut self, judged: Option<Judged>) -> bool {
         let name = self.progress_key(self.chosen());
         let Some(open) = &mut self.open else { return false };
         let done = judged.as_ref().filter(|judged| judged.score.is_some()).map(|judged| judged.at_par);

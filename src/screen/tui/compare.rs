@@ -106,7 +106,7 @@ impl Compare {
     }
 
     /// The neighbouring cell along the dimension that all rows share.
-    pub fn turned(&self, grid: &Grid, way: StepDirection) -> Cell {
+    pub fn neighbour(&self, grid: &Grid, way: StepDirection) -> Cell {
         let cell = self.base();
         match self.by {
             CompareBy::Strategies => Cell { fault: wrapping_step(cell.fault, grid.faults.len(), way), ..cell },

@@ -69,7 +69,7 @@ impl Edit {
     }
 
     /// The original value of a changed field; `null` if it was absent.
-    pub fn former(&self, row: &Row) -> Option<Value> {
+    pub fn original_value(&self, row: &Row) -> Option<Value> {
         let has_parts = matches!(row.value, Some(Value::Object(_) | Value::Array(_)));
         if has_parts || matches!(row.kind, RowKind::Addition | RowKind::Member(_)) {
             return None;
@@ -113,7 +113,7 @@ impl Edit {
     }
 
     /// Starts text input with the current value, unless that is an object.
-    pub fn begin_to_type(&mut self) {
+    pub fn start_typing(&mut self) {
         let row = self.row();
         let now = row.value.as_ref().or(row.default.as_ref());
         self.typed = Some(now.filter(|now| !now.is_object()).map(shown).unwrap_or_default());
@@ -241,7 +241,7 @@ impl Edit {
         self.refresh_rows();
     }
 
-    pub fn place(&mut self, plan: FaultPlan) {
+    pub fn set_plan(&mut self, plan: FaultPlan) {
         let mut scenario = self.scenario().clone();
         scenario.fault.plan = plan;
         self.apply(scenario);

@@ -200,7 +200,7 @@ impl Grid {
         }
     }
 
-    pub fn is_under_own(&self) -> bool {
+    pub fn has_own_contract(&self) -> bool {
         self.own.iter().any(|own| own.contract == self.base.contract)
     }
 
@@ -211,7 +211,7 @@ impl Grid {
     }
 
     /// The index of the current contract in [`Self::contracts`].
-    pub fn contract_place(&self) -> usize {
+    pub fn contract_index(&self) -> usize {
         self.contracts().iter().position(|contract| *contract == self.base.contract).unwrap_or(0)
     }
 }
@@ -247,7 +247,7 @@ mod tests {
         let mine = Contract { name: crate::model::Text::new("mine"), ..Contract::default() };
         let grid = Grid::new(Scenario { contract: mine.clone(), ..base() });
         assert_eq!(grid.contracts().len(), Contract::names().len() + 1);
-        assert_eq!((&grid.contracts()[0], grid.contract_place()), (&mine, 0));
+        assert_eq!((&grid.contracts()[0], grid.contract_index()), (&mine, 0));
     }
 
     #[test]

@@ -205,7 +205,7 @@ impl Action {
     }
 
     /// Whether it works while the lesson is locked against accidental key presses.
-    pub const fn holds_in_a_talk(self) -> bool {
+    pub const fn works_while_locked(self) -> bool {
         matches!(
             self,
             Self::PageForward
@@ -240,7 +240,7 @@ impl Action {
     }
 
     /// Moves the selection in a list of length `all`. Returns whether the action is a movement.
-    pub fn moves(self, place: &mut usize, all: usize) -> bool {
+    pub fn move_selection(self, place: &mut usize, all: usize) -> bool {
         let last = all.saturating_sub(1);
         *place = match self {
             Self::Move(direction @ (Direction::Up | Direction::Down)) => clamped_step(*place, all, direction.way()),

@@ -179,11 +179,11 @@ impl LessonState {
         &self.lesson.beats[self.page().beat]
     }
 
-    pub fn words(&self) -> &[Text] {
+    pub fn narration(&self) -> &[Text] {
         self.words_of(self.page())
     }
 
-    pub fn next_words(&self) -> &[Text] {
+    pub fn next_narration(&self) -> &[Text] {
         if self.is_at_end() { &[] } else { self.words_of(self.pages[self.open + 1]) }
     }
 
@@ -234,7 +234,7 @@ impl LessonState {
 
     /// Turns back from an answer that is still animating. Reopens the question if nothing was picked, so that turning
     /// the page too early costs nothing.
-    pub fn back_in_time(&mut self) {
+    pub fn back_before_reveal(&mut self) {
         self.back();
         if let Some(poll) = self.open_poll() {
             poll.is_closed = poll.picked.is_some();

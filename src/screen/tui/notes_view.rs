@@ -21,21 +21,21 @@ use super::keys::{self, Action, KeyContext};
 use super::presenter::{NotesFolder, PresenterNotes};
 use super::theme::{Appearance, StyleRole};
 use super::view::lines::{columns_in, lower, paragraph, wrap};
-use super::view::{chrome, spell, write};
+use super::view::{chrome, replace_non_ascii, write};
 use super::{ControlFlow, Program};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
 #[derive(Debug)]
 pub struct NotesView {
-    place: NotesFolder,
+    folder: NotesFolder,
     prompt: Option<PresenterNotes>,
     look: Appearance,
 }
 
 impl NotesView {
-    pub fn new(place: NotesFolder, look: Appearance) -> Self {
-        Self { prompt: place.listen(), place, look }
+    pub fn new(folder: NotesFolder, look: Appearance) -> Self {
+        Self { prompt: folder.latest_notes(), folder, look }
     }
 }
 
@@ -81,7 +81,7 @@ pub fn lines(prompt: Option<&PresenterNotes>, columns: usize) -> Vec<(StyleRole,
 impl Program for NotesView {
     fn draw(&self, frame: &mut Frame<'_>) {
         let area = frame.area();
-        frame.buffer_mut().set_style(area, self.look.ground());
+        frame.buffer_mut().set_style(area, self.look.background());
         let (title, page) = match &self.prompt {
             Some(prompt) => {
                 let talked = format!("talking {:02}:{:02}", prompt.talked_s / 60, prompt.talked_s % 60);
@@ -96,7 +96,7 @@ impl Program for NotesView {
         paragraph(frame, lower(body, 1), &lines);
         let last = Rect { y: area.bottom().saturating_sub(1), height: area.height.min(1), ..area };
         write(frame, last, &Line::styled(" t theme  q quit", self.look.style(StyleRole::Dim)));
-        spell(frame, self.look);
+        replace_non_ascii(frame, self.look);
     }
 
     fn key(&mut self, key: KeyEvent) -> ControlFlow {
@@ -112,7 +112,7 @@ impl Program for NotesView {
     }
 
     fn advance(&mut self, _: Duration) {
-        self.prompt = self.place.listen();
+        self.prompt = self.folder.latest_notes();
     }
 
     fn wake(&self) -> Option<Duration> {

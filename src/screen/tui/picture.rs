@@ -42,8 +42,9 @@ impl Picture {
         // Most cells have the same style as their neighbour.
         let mut last: Option<(&Cell, ResolvedStyle)> = None;
         self.cells(y).map(move |(columns, cell)| {
-            let same =
-                |(last, _): &(&Cell, ResolvedStyle)| (last.fg, last.bg, last.modifier) == (cell.fg, cell.bg, cell.modifier);
+            let same = |(last, _): &(&Cell, ResolvedStyle)| {
+                (last.fg, last.bg, last.modifier) == (cell.fg, cell.bg, cell.modifier)
+            };
             let ink = last.filter(same).map_or_else(|| ink(cell), |(_, ink)| ink);
             last = Some((cell, ink));
             (cell.symbol(), columns, ink)

@@ -76,7 +76,7 @@ impl NotesFolder {
     }
 
     /// The latest notes of the newest running presenter, if any. A running talk timer is brought up to date.
-    pub fn listen(&self) -> Option<PresenterNotes> {
+    pub fn latest_notes(&self) -> Option<PresenterNotes> {
         files::ensure_private_dir(&self.0).ok()?;
         self.numbers().ok()?.into_iter().filter(|number| self.is_running(*number)).find_map(|number| {
             let file = File::open(self.file(number, "json")).ok()?;
@@ -94,7 +94,7 @@ impl NotesFolder {
 
 impl Presenter {
     /// Registers as the newest presenter.
-    pub fn take(folder: NotesFolder) -> io::Result<Self> {
+    pub fn register(folder: NotesFolder) -> io::Result<Self> {
         files::ensure_private_dir(&folder.0)?;
         // Register one at a time, or a presenter that has not locked its file yet would look stale.
         let _registration = files::lock_dir(&folder.0)?;
@@ -111,7 +111,7 @@ impl Presenter {
     }
 
     /// Publishes the notes if they changed. The file is replaced atomically.
-    pub fn tell(&mut self, prompt: PresenterNotes) -> io::Result<()> {
+    pub fn publish(&mut self, prompt: PresenterNotes) -> io::Result<()> {
         if self.published.as_ref() == Some(&prompt) {
             return Ok(());
         }
@@ -155,20 +155,20 @@ mod tests {
     #[test]
     fn the_newest_presenter_is_followed_and_one_that_has_gone_replaced() {
         let folder = folder("hears");
-        assert_eq!(folder.listen(), None, "nobody yet");
-        let mut rehearsal = Presenter::take(folder.clone()).unwrap();
-        rehearsal.tell(prompt("one")).unwrap();
-        rehearsal.tell(prompt("two")).unwrap();
-        assert_eq!(folder.listen(), Some(prompt("two")));
-        let mut talk = Presenter::take(folder.clone()).unwrap();
-        assert_eq!(folder.listen(), Some(prompt("two")), "the newest has said nothing yet");
-        talk.tell(prompt("three")).unwrap();
-        rehearsal.tell(prompt("four")).unwrap();
-        assert_eq!(folder.listen(), Some(prompt("three")));
+        assert_eq!(folder.latest_notes(), None, "nobody yet");
+        let mut rehearsal = Presenter::register(folder.clone()).unwrap();
+        rehearsal.publish(prompt("one")).unwrap();
+        rehearsal.publish(prompt("two")).unwrap();
+        assert_eq!(folder.latest_notes(), Some(prompt("two")));
+        let mut talk = Presenter::register(folder.clone()).unwrap();
+        assert_eq!(folder.latest_notes(), Some(prompt("two")), "the newest has said nothing yet");
+        talk.publish(prompt("three")).unwrap();
+        rehearsal.publish(prompt("four")).unwrap();
+        assert_eq!(folder.latest_notes(), Some(prompt("three")));
         drop(talk);
-        assert_eq!(folder.listen(), Some(prompt("four")));
+        assert_eq!(folder.latest_notes(), Some(prompt("four")));
         drop(rehearsal);
-        assert_eq!(folder.listen(), None, "gone");
+        assert_eq!(folder.latest_notes(), None, "gone");
         assert_eq!(fs::read_dir(&folder.0).unwrap().count(), 0);
         fs::remove_dir_all(folder.0).unwrap();
     }
@@ -176,13 +176,13 @@ mod tests {
     #[test]
     fn a_running_timer_includes_the_time_since_the_last_update() {
         let folder = folder("timer");
-        let mut presenter = Presenter::take(folder.clone()).unwrap();
+        let mut presenter = Presenter::register(folder.clone()).unwrap();
         for (published, expected) in [(0, 0..1), (5, 605..665)] {
-            presenter.tell(PresenterNotes { talked_s: published, ..prompt("note") }).unwrap();
+            presenter.publish(PresenterNotes { talked_s: published, ..prompt("note") }).unwrap();
             let file = File::options().write(true).open(folder.file(presenter.number, "json")).unwrap();
             file.set_modified(std::time::SystemTime::now() - std::time::Duration::from_secs(600)).unwrap();
             drop(file);
-            assert!(expected.contains(&folder.listen().unwrap().talked_s));
+            assert!(expected.contains(&folder.latest_notes().unwrap().talked_s));
         }
         drop(presenter);
         fs::remove_dir_all(folder.0).unwrap();
@@ -191,11 +191,11 @@ mod tests {
     #[test]
     fn stale_notes_are_ignored_and_removed() {
         let folder = folder("killed");
-        drop(Presenter::take(folder.clone()).unwrap());
+        drop(Presenter::register(folder.clone()).unwrap());
         fs::write(folder.file(7, "lock"), "").unwrap();
         fs::write(folder.file(7, "json"), serde_json::to_vec(&prompt("old")).unwrap()).unwrap();
-        assert_eq!(folder.listen(), None);
-        let next = Presenter::take(folder.clone()).unwrap();
+        assert_eq!(folder.latest_notes(), None);
+        let next = Presenter::register(folder.clone()).unwrap();
         assert_eq!((next.number, folder.file(7, "json").exists()), (8, false));
         drop(next);
         fs::remove_dir_all(folder.0).unwrap();
@@ -207,13 +207,13 @@ mod tests {
         use std::os::unix::fs::MetadataExt;
 
         let folder = folder("private");
-        let mut presenter = Presenter::take(folder.clone()).unwrap();
-        presenter.tell(prompt("secret")).unwrap();
+        let mut presenter = Presenter::register(folder.clone()).unwrap();
+        presenter.publish(prompt("secret")).unwrap();
         assert_eq!(fs::metadata(&folder.0).unwrap().mode() & 0o777, 0o700);
         assert_eq!(fs::metadata(folder.file(presenter.number, "json")).unwrap().mode() & 0o777, 0o600);
         drop(presenter);
         fs::set_permissions(&folder.0, std::os::unix::fs::PermissionsExt::from_mode(0o755)).unwrap();
-        assert!(Presenter::take(folder.clone()).is_err(), "a folder that others can enter is refused");
+        assert!(Presenter::register(folder.clone()).is_err(), "a folder that others can enter is refused");
         fs::remove_dir_all(folder.0).unwrap();
     }
 }

@@ -41,14 +41,14 @@ impl Runtime {
         Self { app, presenter: None, file: None, export }
     }
 
-    pub fn telling(mut self, presenter: Option<Presenter>) -> Self {
+    pub fn with_presenter(mut self, presenter: Option<Presenter>) -> Self {
         self.presenter = presenter;
         self.update_presenter();
         self
     }
 
     /// Reloads the file whenever it is saved.
-    pub fn watching(mut self, file: &Path, reload: fn(&Path) -> Result<Scenario, String>) -> Self {
+    pub fn with_watched_file(mut self, file: &Path, reload: fn(&Path) -> Result<Scenario, String>) -> Self {
         self.file = Some(WatchedFile { path: file.to_owned(), version: file_version(file), is_missed: false, reload });
         self
     }
@@ -56,17 +56,17 @@ impl Runtime {
     fn save(&mut self) {
         if let Some(save) = self.app.take_save() {
             let result = (self.export)(&self.app, save);
-            self.app.saved(result);
+            self.app.show_save_result(result);
         }
     }
 
     /// Updates the presenter's notes. A failure disables them rather than ending the talk.
     fn update_presenter(&mut self) {
         let Some(presenter) = &mut self.presenter else { return };
-        let mut prompt = self.app.prompt();
+        let mut prompt = self.app.presenter_notes();
         // Zero would mean that the timer has not started.
-        prompt.talked_s = prompt.talked_s.max(self.app.talks().into());
-        if presenter.tell(prompt).is_err() {
+        prompt.talked_s = prompt.talked_s.max(self.app.is_talk_timer_running().into());
+        if presenter.publish(prompt).is_err() {
             self.presenter = None;
         }
     }
@@ -125,7 +125,9 @@ impl Program for Runtime {
                 }
             }
             if follows && std::mem::take(&mut file.is_missed) {
-                self.app.saved(Ok("The scenario file was saved meanwhile. Save it again to open it here.".to_owned()));
+                self.app.show_save_result(Ok(
+                    "The scenario file was saved meanwhile. Save it again to open it here.".to_owned()
+                ));
             }
         }
         self.update_presenter();
@@ -133,7 +135,7 @@ impl Program for Runtime {
 
     fn wake(&self) -> Option<Duration> {
         let file = self.file.as_ref().map(|_| FILE_POLL_INTERVAL);
-        let talk = (self.presenter.is_some() && self.app.talks()).then_some(TIMER_INTERVAL);
+        let talk = (self.presenter.is_some() && self.app.is_talk_timer_running()).then_some(TIMER_INTERVAL);
         [self.app.wake(), file, talk].into_iter().flatten().min()
     }
 }

@@ -190,7 +190,7 @@ impl Appearance {
     }
 
     /// The background style of the whole screen.
-    pub fn ground(self) -> Style {
+    pub fn background(self) -> Style {
         let ground = match self.theme {
             Theme::Default | Theme::Mono => return Style::new(),
             Theme::Light => 231,
@@ -201,15 +201,15 @@ impl Appearance {
     }
 
     /// The selection style: reverse video that overrides any colours.
-    pub fn chosen(self) -> Style {
-        let Style { fg, bg, .. } = self.ground();
+    pub fn selection(self) -> Style {
+        let Style { fg, bg, .. } = self.background();
         Style { fg: fg.or(Some(Color::Reset)), bg: bg.or(Some(Color::Reset)), ..self.style(StyleRole::Cursor) }
             .remove_modifier(Modifier::DIM | Modifier::UNDERLINED)
     }
 
     /// The style of a QR code: black on white in every theme. Without colours it is reverse video, which assumes a dark
     /// terminal.
-    pub const fn paper(has_colours: bool) -> Style {
+    pub const fn qr_code(has_colours: bool) -> Style {
         if has_colours { Style::new().fg(BLACK).bg(WHITE) } else { Style::new().add_modifier(Modifier::REVERSED) }
     }
 

@@ -59,8 +59,8 @@ pub fn draw(frame: &mut Frame<'_>, app: &App) {
     let area = frame.area();
     let look = app.look;
     // Some themes keep the terminal's background.
-    if look.ground() != Style::new() {
-        frame.buffer_mut().set_style(area, look.ground());
+    if look.background() != Style::new() {
+        frame.buffer_mut().set_style(area, look.background());
     }
     match (app.overlay, app.screen) {
         (Some(Overlay::Blank), _) => {}
@@ -79,11 +79,11 @@ pub fn draw(frame: &mut Frame<'_>, app: &App) {
         (None, Screen::Challenges) => challenges::draw(frame, area, app),
         (None, Screen::Advice) => advising::draw(frame, area, app),
     }
-    spell(frame, look);
+    replace_non_ascii(frame, look);
 }
 
 /// In ASCII mode, replaces the symbols in text that does not come from the theme.
-pub(super) fn spell(frame: &mut Frame<'_>, look: Appearance) {
+pub(super) fn replace_non_ascii(frame: &mut Frame<'_>, look: Appearance) {
     if !look.ascii {
         return;
     }

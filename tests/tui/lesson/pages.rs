@@ -38,7 +38,7 @@ fn every_page_matches_its_snapshot() {
 fn no_text_is_truncated_on_small_screens() {
     each_page(lesson(), |app| {
         let lesson = app.lesson_state();
-        let mut expected = vec![paragraph(lesson.words()).replace('`', "")];
+        let mut expected = vec![paragraph(lesson.narration()).replace('`', "")];
         match (&lesson.beat().question, lesson.page().kind) {
             (Some(question), PageKind::Question) => {
                 expected.push(question.ask.to_string());
@@ -82,7 +82,7 @@ fn the_panes_stay_in_place_whatever_is_answered() {
 #[test]
 fn the_large_view_appears_only_on_request_and_keeps_the_panes() {
     for look in LOOKS {
-        let mut app = App::teach(LessonState::built_in(), look).expect("short runs");
+        let mut app = App::with_lesson(LessonState::built_in(), look).expect("short runs");
         assert!(!app.is_large_on((200, 55).into()));
         press(&mut app, "g");
         each_page(app, |app| {
@@ -134,7 +134,7 @@ fn a_lesson_with_overlong_text_can_still_be_presented() {
     }
     let mut state = LessonState::new(lesson);
     state.room = true;
-    each_page(App::teach(state, Appearance::default()).expect("short runs"), |app| {
+    each_page(App::with_lesson(state, Appearance::default()).expect("short runs"), |app| {
         for size in [(44, 16), SIZE, (120, 40)] {
             let shown = text(&paint(app, size));
             assert!(shown.contains("lengthy") && shown.contains("quit"), "{shown}");

@@ -19,7 +19,7 @@ fn page_turns_animate_briefly_and_answers_pause_at_each_event() {
     while !app.lesson_state().is_at_end() {
         press(&mut app, "PgDn");
         assert_eq!(app.is_animating(), app.screen == Screen::Run, "page {}", page(&app));
-        let is_answer = app.plays_out();
+        let is_answer = app.is_playing_answer();
         let start = app.at();
         let mut elapsed = Duration::ZERO;
         while let Some(wait) = app.wake() {
@@ -65,13 +65,14 @@ fn a_strategy_and_fault_can_be_picked_from_the_title_page() {
     press(&mut app, "2 f");
     let scenario = app.trace().scenario();
     assert_eq!((&*scenario.strategy.name, &*scenario.fault.name), ("verify-then-retry", "late-commit"));
-    assert_eq!((app.place(), app.at()), (KeyContext::Run, Time::ZERO));
+    assert_eq!((app.key_context(), app.at()), (KeyContext::Run, Time::ZERO));
 }
 
 #[test]
 fn paging_stops_on_the_summary_which_links_to_the_advanced_chapters() {
     for (main, pages) in [(Lesson::built_in(), 22), (Lesson::built_in().short(), 18)] {
-        let mut app = App::teach(LessonState::with_advanced_chapters(main), Appearance::default()).expect("short runs");
+        let mut app =
+            App::with_lesson(LessonState::with_advanced_chapters(main), Appearance::default()).expect("short runs");
         for _ in 0..30 {
             forward(&mut app);
         }

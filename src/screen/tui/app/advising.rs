@@ -12,10 +12,10 @@ impl App {
     pub(super) fn act_in_advice(&mut self, action: Action) -> bool {
         let Some(advising) = &mut self.analysis.advising else { return false };
         match action {
-            Action::Move(direction @ (Direction::Left | Direction::Right)) => advising.turn(direction.way()),
-            Action::Contract(way) => advising.turn_contract(way),
-            Action::Judge if advising.mended => advising.adopt(),
-            Action::Judge => advising.mend(),
+            Action::Move(direction @ (Direction::Left | Direction::Right)) => advising.cycle_answer(direction.way()),
+            Action::Contract(way) => advising.cycle_contract(way),
+            Action::Judge if advising.mended => advising.apply_fix(),
+            Action::Judge => advising.request_fix(),
             Action::Export => {
                 advising.save();
                 if advising.take_save() {
@@ -27,7 +27,7 @@ impl App {
                 self.open_from_here(&run);
                 self.play();
             }
-            _ if action.moves(&mut advising.cursor, advising.questions.len()) => advising.refused = None,
+            _ if action.move_selection(&mut advising.cursor, advising.questions.len()) => advising.refused = None,
             _ => return false,
         }
         true

@@ -50,13 +50,13 @@ impl App {
         let is_covered = self.overlay == Some(Overlay::Join);
         if let Some(phones) = &mut self.analysis.phones {
             // Voting opens once the question has been on screen. A later overlay does not close it.
-            phones.attend(&mut self.lesson, in_lesson && (!is_covered || phones.asked.is_some()));
+            phones.sync(&mut self.lesson, in_lesson && (!is_covered || phones.asked.is_some()));
         }
         self.sync_phone_results();
     }
 
     /// The runs on screen, which share one clock.
-    pub fn on_screen(&self) -> Vec<&Trace> {
+    pub fn visible_runs(&self) -> Vec<&Trace> {
         self.beside().map_or_else(|| vec![self.trace()], |runs| runs.traces().collect())
     }
 
@@ -156,9 +156,11 @@ impl App {
     pub(super) fn act_in_compare(&mut self, action: Action) -> bool {
         let Some(compare) = &mut self.analysis.compare else { return false };
         match action {
-            Action::Move(_) | Action::Nth(_) => _ = action.moves(&mut compare.runs.row, compare.runs.rows.len()),
+            Action::Move(_) | Action::Nth(_) => {
+                _ = action.move_selection(&mut compare.runs.row, compare.runs.rows.len())
+            }
             Action::Fault(way) => {
-                let cell = compare.turned(&self.grid, way);
+                let cell = compare.neighbour(&self.grid, way);
                 let by = compare.by;
                 self.compare(cell, by);
             }
@@ -182,7 +184,7 @@ impl App {
     }
 
     pub(crate) fn end_on_screen(&self) -> Time {
-        let end = clock::end(&self.on_screen());
+        let end = clock::end(&self.visible_runs());
         if self.screen == Screen::Run { end.max(self.end_of_run()) } else { end }
     }
 }

@@ -31,7 +31,7 @@ impl App {
 
     pub(super) fn turn_contract(&mut self, way: StepDirection) {
         let contracts = self.grid.contracts();
-        self.show_under(contracts[wrapping_step(self.grid.contract_place(), contracts.len(), way)].clone());
+        self.show_under(contracts[wrapping_step(self.grid.contract_index(), contracts.len(), way)].clone());
     }
 
     /// Opens the summary of these strategies and faults.
@@ -48,7 +48,7 @@ impl App {
             return;
         }
         self.player.pause();
-        let place = self.grid.contract_place() + 1;
+        let place = self.grid.contract_index() + 1;
         let all = self.grid.contracts().len();
         let contract = &self.grid.base.contract;
         // The summary describes the contract itself.
@@ -75,7 +75,7 @@ impl App {
                     self.open_from_here(&scenario);
                 }
             }
-            _ => return action.moves(&mut cases.choice, all),
+            _ => return action.move_selection(&mut cases.choice, all),
         }
         true
     }
@@ -84,7 +84,7 @@ impl App {
 
     /// Scrolls the details. Other actions close them and then apply as usual.
     pub(super) fn act_in_details(&mut self, mut first: usize, action: Action) {
-        if action.moves(&mut first, self.details().len()) {
+        if action.move_selection(&mut first, self.details().len()) {
             self.overlay = Some(Overlay::Details(first));
             return;
         }
@@ -98,11 +98,11 @@ impl App {
 
     /// The paragraphs of the details page. The outcome is omitted while the future is hidden.
     pub fn details(&self) -> Vec<Paragraph> {
-        details::of(self.told_of(), self.tells_end())
+        details::of(self.detailed_run(), self.details_show_outcome())
     }
 
     /// The run that the details describe: the selected one in a list, or else the current one.
-    pub fn told_of(&self) -> &Trace {
+    pub fn detailed_run(&self) -> &Trace {
         let chosen = match self.screen {
             Screen::Cases => self.analysis.cases.chosen(),
             Screen::Summary => self.grid.run(self.grid.choice).map(|run| &**run),
@@ -112,7 +112,7 @@ impl App {
     }
 
     /// Whether the details include the outcome. The cases and the summary show it anyway.
-    pub fn tells_end(&self) -> bool {
+    pub fn details_show_outcome(&self) -> bool {
         self.shows_future() || (self.lesson().is_none() && matches!(self.screen, Screen::Cases | Screen::Summary))
     }
 

@@ -36,8 +36,8 @@ impl App {
             return needs_challenge;
         }
         match action {
-            Action::Chapter(StepDirection::Forward) => self.analysis.challenges.turn_placing(self.grid.open()),
-            Action::Hint => self.analysis.challenges.turn_hint(),
+            Action::Chapter(StepDirection::Forward) => self.analysis.challenges.toggle_fault_picker(self.grid.open()),
+            Action::Hint => self.analysis.challenges.next_hint(),
             Action::Judge => self.judge_all(),
             Action::Close => self.toggle_challenges(),
             _ => return self.act_on_timeline(action),
@@ -56,7 +56,7 @@ impl App {
         let challenges = &mut *self.analysis.challenges;
         let all = challenges.each().len();
         if action != Action::Open {
-            return action.moves(&mut challenges.choice, all);
+            return action.move_selection(&mut challenges.choice, all);
         }
         let challenge = challenges.chosen().clone();
         challenges.open = Some(OpenChallenge::default());
@@ -64,7 +64,7 @@ impl App {
         self.set_clock(self.trace().end());
         self.analysis.edit = Some(Edit::within(&challenge.start(), challenge.open_part()));
         self.screen = Screen::Edit;
-        self.analysis.challenges.turn_placing(self.grid.open());
+        self.analysis.challenges.toggle_fault_picker(self.grid.open());
         true
     }
 
@@ -87,7 +87,7 @@ impl App {
         let plan =
             placing.chosen().filter(|chosen| !chosen.is_present()).map(|chosen| chosen.scenario.fault.plan.clone());
         if let (Some(plan), Some(edit)) = (plan, &mut self.analysis.edit) {
-            edit.place(plan);
+            edit.set_plan(plan);
             self.show_edited();
         }
         true
@@ -95,7 +95,7 @@ impl App {
 
     /// Grades the edited run and shows it to its end.
     pub(super) fn judge_run(&mut self) {
-        if self.analysis.challenges.judge_run(self.grid.open()) {
+        if self.analysis.challenges.grade_run(self.grid.open()) {
             self.save = Some(SaveRequest::Progress);
         }
         self.set_clock(self.trace().end());
@@ -108,7 +108,7 @@ impl App {
             self.show_edited();
         }
         // Record the grade last, because showing the counterexample clears it.
-        if self.analysis.challenges.take(Some(judged)) {
+        if self.analysis.challenges.record_grade(Some(judged)) {
             self.save = Some(SaveRequest::Progress);
         }
     }

@@ -84,13 +84,13 @@ impl App {
             Action::Open if edit.row().kind == RowKind::Addition || !takes_text(edit.row()) => {
                 edit.step(StepDirection::Forward)
             }
-            Action::Open => edit.begin_to_type(),
+            Action::Open => edit.start_typing(),
             Action::Remove => edit.remove(),
             Action::Undo => _ = edit.undo(),
             Action::Redo => _ = edit.redo(),
             Action::Chapter(way) => edit.move_to_part(way),
             Action::Export => self.save = Some(SaveRequest::Scenario),
-            _ if action.moves(&mut edit.cursor, rows) => {}
+            _ if action.move_selection(&mut edit.cursor, rows) => {}
             _ => return false,
         }
         if *edit.scenario() != before {

@@ -34,10 +34,10 @@ impl App {
             (Action::Move(direction), Tab::Policies) => evidence.policy.step(direction),
             (Action::Move(_), Tab::Odds) => {
                 let all = evidence.chance.rows().len();
-                return action.moves(&mut evidence.chance.choice, all);
+                return action.move_selection(&mut evidence.chance.choice, all);
             }
             (Action::Open, _) => {
-                if let Some(scenario) = self.evidence_opens() {
+                if let Some(scenario) = self.evidence_scenario() {
                     self.open_from_here(&scenario);
                 }
             }
@@ -56,7 +56,7 @@ impl App {
             self.analysis.why = None;
         }
         if let Some(advising) = &mut self.analysis.advising {
-            if self.screen == Screen::Advice { advising.go_on() } else { advising.told.leave() }
+            if self.screen == Screen::Advice { advising.start_search() } else { advising.told.leave() }
         }
         if self.screen == Screen::Evidence && free {
             self.evidence.open(self.grid.open().scenario(), self.look);
@@ -71,7 +71,7 @@ impl App {
     }
 
     /// Blocks until all background tasks have finished. For exports and tests.
-    pub fn settle(&mut self) {
+    pub fn finish_tasks(&mut self) {
         self.tasks().for_each(AnyTask::finish);
     }
 
@@ -92,15 +92,15 @@ impl App {
 
     /// The run selected on the current tab. `None` if there is none or it exceeds the event limit.
     pub fn evidence_run(&self) -> Option<Trace> {
-        simulate(&self.evidence_opens()?).ok()
+        simulate(&self.evidence_scenario()?).ok()
     }
 
-    pub fn evidence_opens(&self) -> Option<Scenario> {
+    pub fn evidence_scenario(&self) -> Option<Scenario> {
         let own = self.trace().scenario();
         match self.evidence.tab {
             Tab::Search => self.evidence.search.counterexample(),
             Tab::Map => self.evidence.heat.chosen(),
-            Tab::Policies => self.evidence.policy.opens(own),
+            Tab::Policies => self.evidence.policy.selected_scenario(own),
             Tab::Odds => self.evidence.chance.chosen(own),
         }
     }

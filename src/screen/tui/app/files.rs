@@ -55,7 +55,7 @@ impl App {
     }
 
     /// Shows the result of writing a file.
-    pub fn saved(&mut self, went: Result<String, String>) {
+    pub fn show_save_result(&mut self, went: Result<String, String>) {
         match went {
             Ok(message) if message.is_empty() => {}
             Ok(message) => self.told = Some(StatusMessage::News(message)),

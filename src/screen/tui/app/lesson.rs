@@ -29,7 +29,7 @@ impl App {
     }
 
     /// The time until the next automatic page turn, in loop mode.
-    pub fn turns_in(&self) -> Option<Duration> {
+    pub fn time_to_next_page(&self) -> Option<Duration> {
         if self.player.playing {
             return None;
         }
@@ -37,16 +37,16 @@ impl App {
     }
 
     /// Whether the page keys resume the lesson, so that a clicker recovers from an accidental Esc.
-    pub fn turns_back(&self) -> bool {
+    pub fn page_keys_resume(&self) -> bool {
         self.mode == Mode::Left
     }
 
     /// Whether the talk timer runs. It starts when the first page is left.
-    pub fn talks(&self) -> bool {
+    pub fn is_talk_timer_running(&self) -> bool {
         !self.lesson.is_first_page() || !self.talked.is_zero()
     }
 
-    pub fn prompt(&self) -> PresenterNotes {
+    pub fn presenter_notes(&self) -> PresenterNotes {
         let beat = self.lesson.beat();
         let count = self.lesson.poll().count;
         let answers =
@@ -56,14 +56,14 @@ impl App {
             Some(Overlay::Blank) => Some("The screen is blank. Press any key to restore it."),
             Some(_) => Some("An overlay covers the page. Esc closes it."),
             None if self.mode != Mode::Lesson => Some("You have left the lesson. F5 goes back to this page."),
-            None if self.plays_out() => Some("The answer is playing. Any key skips ahead."),
+            None if self.is_playing_answer() => Some("The answer is playing. Any key skips ahead."),
             None if self.is_locked() => Some("Locked to the presentation keys. Ctrl-L unlocks."),
             None => None,
         };
         // While an answer plays, its narration is still to come.
-        let words = self.lesson.words();
-        let after = self.lesson.next_words();
-        let (say, next) = if self.plays_out() { (&[][..], words) } else { (words, after) };
+        let words = self.lesson.narration();
+        let after = self.lesson.next_narration();
+        let (say, next) = if self.is_playing_answer() { (&[][..], words) } else { (words, after) };
         PresenterNotes {
             title: Text::new(&self.lesson.title()),
             talked_s: self.talked.as_secs(),
@@ -77,7 +77,7 @@ impl App {
 
     /// Phones show the result only once the answer has finished playing.
     pub(super) fn sync_phone_results(&mut self) {
-        let is_revealed = self.lesson.page().kind == PageKind::Answer && !self.plays_out();
+        let is_revealed = self.lesson.page().kind == PageKind::Answer && !self.is_playing_answer();
         if let Some(phones) = &mut self.analysis.phones {
             phones.show_answer(&self.lesson, is_revealed);
         }
@@ -127,7 +127,7 @@ impl App {
     }
 
     pub(super) fn act_in_lesson(&mut self, action: Action) -> bool {
-        let plays_out = self.plays_out();
+        let plays_out = self.is_playing_answer();
         let lesson = &mut self.lesson;
         match action {
             Action::Nth(n) if lesson.page().kind == PageKind::Question => lesson.pick(n),
@@ -135,12 +135,12 @@ impl App {
             Action::Tick(way) => self.tick_in_lesson(way),
             Action::Move(direction) => lesson.choose(direction.way()),
             Action::Hand(way) => lesson.count_hand(way),
-            Action::Count => lesson.turn_count(),
+            Action::Count => lesson.switch_round(),
             Action::Room if lesson.phones => lesson.show_votes(),
             Action::Room => lesson.room = !lesson.room,
             Action::Lock => lesson.locked = !lesson.locked,
             Action::PageForward => self.page_forward(),
-            Action::PageBack if plays_out => lesson.back_in_time(),
+            Action::PageBack if plays_out => lesson.back_before_reveal(),
             Action::PageBack => lesson.back(),
             Action::Chapter(StepDirection::Forward) => lesson.chapter_forward(),
             Action::Chapter(StepDirection::Back) => lesson.chapter_back(),
@@ -213,7 +213,7 @@ impl App {
 
     fn reading_time(&self) -> Duration {
         let beat = self.lesson.beat();
-        let words = self.lesson.words().iter().map(|text| text.split_whitespace().count()).sum::<usize>();
+        let words = self.lesson.narration().iter().map(|text| text.split_whitespace().count()).sum::<usize>();
         let question = beat.question.as_ref().map_or(0, |question| 8 + 6 * question.options.len());
         Duration::from_millis(2_500 + 350 * (words + question) as u64)
     }

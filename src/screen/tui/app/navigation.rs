@@ -8,7 +8,7 @@ use crate::tui::grid::{Cell, Grid};
 impl App {
     pub(super) fn open_overlay(&mut self, overlay: Overlay) {
         // An answer's playback is only suspended. Stopping it would show the explanation at the wrong time.
-        if !self.plays_out() {
+        if !self.is_playing_answer() {
             self.player.pause();
         }
         self.overlay = Some(overlay);
@@ -77,7 +77,7 @@ impl App {
         let mut before = self.before(self.screen);
         let cell = self.grid.cells().find(|cell| self.grid.scenario(*cell) == *scenario);
         match cell {
-            Some(cell) if self.grid.is_under_own() => self.choose(cell),
+            Some(cell) if self.grid.has_own_contract() => self.choose(cell),
             _ => self.open_anew(scenario),
         }
         if self.screen == Screen::Advice {

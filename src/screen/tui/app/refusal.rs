@@ -21,9 +21,9 @@ impl App {
     pub(in crate::tui) fn refusal(&self, action: Action) -> Option<&'static str> {
         match self.lesson() {
             // The arrows scroll the details.
-            _ if matches!(action, Move(_)) && self.place() == KeyContext::Details => None,
+            _ if matches!(action, Move(_)) && self.key_context() == KeyContext::Details => None,
             // The key skips the playback.
-            Some(_) if action == PageForward && self.plays_out() => None,
+            Some(_) if action == PageForward && self.is_playing_answer() => None,
             Some(lesson) => refused_in_lesson(lesson, action),
             None if action == Grain && self.look.is_plain() => Some("The finer map needs colours and Unicode."),
             None if matches!(action, Notes | Big) && !matches!(self.screen, Screen::Run | Screen::Summary) => {
@@ -38,11 +38,11 @@ impl App {
     /// The reason if a list is empty, or has no other item to move to.
     fn lists_too_few(&self, action: Action) -> Option<&'static str> {
         let Analysis { why, what_if, .. } = &self.analysis;
-        let listed = match self.place() {
+        let listed = match self.key_context() {
             KeyContext::Why => why.as_ref()?.charges.len(),
             KeyContext::WhatIf => what_if.as_ref()?.messages.len(),
             KeyContext::Search | KeyContext::Map | KeyContext::Policies | KeyContext::Odds if action == Open => {
-                usize::from(self.evidence_opens().is_some())
+                usize::from(self.evidence_scenario().is_some())
             }
             _ => return None,
         };

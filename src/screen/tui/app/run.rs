@@ -96,7 +96,7 @@ impl App {
 
     /// Whether the current screen can show the strategy's code.
     pub(in crate::tui) fn has_code(&self) -> bool {
-        self.screen == Screen::Run && !self.is_observed() && self.place() != KeyContext::Details
+        self.screen == Screen::Run && !self.is_observed() && self.key_context() != KeyContext::Details
     }
 
     pub(in crate::tui) fn shows_code(&self) -> bool {

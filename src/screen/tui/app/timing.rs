@@ -29,7 +29,7 @@ impl App {
     }
 
     pub fn advance(&mut self, elapsed: Duration) {
-        self.talked += if self.talks() { elapsed } else { Duration::ZERO };
+        self.talked += if self.is_talk_timer_running() { elapsed } else { Duration::ZERO };
         self.follow();
         self.sync_phones();
         self.tasks().for_each(AnyTask::poll);
@@ -40,8 +40,8 @@ impl App {
         let until = self.player.until().unwrap_or(end).min(end);
         if self.overlay.is_none() {
             for _ in 0..self.player.pass(elapsed) {
-                self.at = clock::next_stop(&self.on_screen(), self.at).min(until);
-                if self.on_screen().iter().any(|trace| !trace.events_at(self.at).is_empty()) && self.player.dwell() {
+                self.at = clock::next_stop(&self.visible_runs(), self.at).min(until);
+                if self.visible_runs().iter().any(|trace| !trace.events_at(self.at).is_empty()) && self.player.dwell() {
                     break;
                 }
             }
@@ -53,13 +53,13 @@ impl App {
     }
 
     pub fn wake(&self) -> Option<Duration> {
-        let page = self.turns_in().map(|left| left.min(Duration::from_secs(1)));
+        let page = self.time_to_next_page().map(|left| left.min(Duration::from_secs(1)));
         let advice = self.analysis.why.as_ref().and_then(|why| why.advice.as_ref());
         let advises = self.advising().is_some_and(|advising| advising.told.is_running());
         let works = self.evidence.is_running() || advises || advice.is_some_and(AnyTask::is_running);
         let look = works.then_some(maps::work::POLL_EVERY);
         let live = self.live.as_ref().map(|_| live::POLL_INTERVAL);
-        let votes = self.place() == KeyContext::Ask || self.overlay == Some(Overlay::Join);
+        let votes = self.key_context() == KeyContext::Ask || self.overlay == Some(Overlay::Join);
         let votes = (votes && self.analysis.phones.is_some()).then_some(ballot::POLL_INTERVAL);
         let step = if self.overlay.is_none() { self.player.wait() } else { None };
         [step, page, look, live, votes].into_iter().flatten().min()

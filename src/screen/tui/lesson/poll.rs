@@ -40,7 +40,7 @@ const HANDS_MAX: u16 = 9_999;
 
 impl LessonState {
     /// The number of participants: 1, or in a room the highest turnout of any question.
-    pub fn people(&self) -> u32 {
+    pub fn participants(&self) -> u32 {
         let votes = |poll: &Poll| poll.counted().map(|votes| u32::from(votes[0])).sum();
         if self.room { self.polls.iter().map(votes).max().unwrap_or(0) } else { 1 }
     }
@@ -139,7 +139,7 @@ impl LessonState {
     }
 
     /// Switches between the two rounds. Hides the votes so that they do not bias the second round.
-    pub fn turn_count(&mut self) {
+    pub fn switch_round(&mut self) {
         let poll = self.poll_mut();
         poll.is_shown = false;
         poll.count = 1 - poll.count;

@@ -91,7 +91,7 @@ impl Policies {
     }
 
     /// The scenario that Enter opens: the counterexample if there is one, otherwise `of` with the selected policy.
-    pub fn opens(&self, of: &Scenario) -> Option<Scenario> {
+    pub fn selected_scenario(&self, of: &Scenario) -> Option<Scenario> {
         let scenario = at(of, self.cursor, self.contracts.get(self.page)?);
         let smallest = &self.found()?.as_ref()?.smallest;
         Some(smallest.as_ref().map(|smallest| smallest.scenario(&scenario)).unwrap_or(scenario))

@@ -15,7 +15,7 @@ use ratatui::Frame;
 use ratatui::layout::{Constraint, Rect};
 use ratatui::text::Line;
 
-use super::lines::{self, Words, columns_in};
+use super::lines::{self, LineBuilder, columns_in};
 use super::{chrome, list, preview};
 use crate::advise::{Advice, TOO_LONG, checklist};
 use crate::model::text::width;
@@ -42,11 +42,11 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
     let [top, rule, bottom] = list::above(left, questions.len(), text.len(), LIST_ROWS_MIN);
     let label_width = questions.iter().map(|question| width(&question.label)).max().unwrap_or(0);
     list::draw(frame, top, look, (advising.cursor, questions.len()), |n, room| {
-        let label = Words::new(look).say(StyleRole::Dim, questions[n].label.to_string()).upto(label_width + 2);
+        let label = LineBuilder::new(look).text(StyleRole::Dim, questions[n].label.to_string()).pad_to(label_width + 2);
         label.cut(StyleRole::Text, &questions[n].answer_text(scenario), room)
     });
     chrome::rule(frame, rule, look, &[], Glyph::TeeUp);
-    if is_wide && let Some(advice) = advising.mend_known() {
+    if is_wide && let Some(advice) = advising.completed_advice() {
         text.push(Line::default());
         text.extend(checklist::of(advice).iter().flat_map(|item| list_item(look, "[ ] ", item, columns)));
     }
@@ -59,7 +59,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
 /// The current question, then the verdict or the fix. A long fix replaces the question.
 fn panel(look: Appearance, advising: &AdviceState, columns: usize, rows: usize) -> Vec<Line<'static>> {
     let question = question(look, advising, columns);
-    match advising.mend_known() {
+    match advising.completed_advice() {
         Some(advice) if !advice.is_safe() => {
             let fix = fix(look, advice, columns, rows);
             if question.len() + fix.len() <= rows { [question, fix].concat() } else { fix }
@@ -76,7 +76,7 @@ fn question(look: Appearance, advising: &AdviceState, columns: usize) -> Vec<Lin
     let mut text = lines::wrapped(look, StyleRole::Title, &effect.reword(&question.ask), columns);
     let choices = question.answers.iter().enumerate().map(|(n, answer)| {
         let (role, mark) = if selected == Some(n) { (StyleRole::Key, "(x)") } else { (StyleRole::Text, "( )") };
-        Words::new(look).cut(role, &format!("{mark} {}", effect.reword(&answer.say)), columns)
+        LineBuilder::new(look).cut(role, &format!("{mark} {}", effect.reword(&answer.say)), columns)
     });
     text.extend(lines::flow(look, choices.collect(), columns));
     text.push(Line::default());
@@ -132,5 +132,5 @@ fn fix(look: Appearance, advice: &Advice, columns: usize, rows: usize) -> Vec<Li
 }
 
 fn list_item(look: Appearance, marker: &'static str, text: &str, columns: usize) -> Vec<Line<'static>> {
-    lines::beside(Words::new(look).say(StyleRole::Key, marker), marker.len(), StyleRole::Text, text, columns)
+    lines::beside(LineBuilder::new(look).text(StyleRole::Key, marker), marker.len(), StyleRole::Text, text, columns)
 }

@@ -4,7 +4,7 @@ use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::text::Line;
 
-use super::lines::{self, Words, best_fit, extent, lower, newest};
+use super::lines::{self, LineBuilder, best_fit, draw_newest, extent, lower};
 use super::outcome::{believed, refusal_label, reported};
 use super::{Scene, write};
 use crate::model::text::width;
@@ -47,10 +47,10 @@ fn draw_several(frame: &mut Frame<'_>, area: Rect, scene: &Scene<'_>) {
 /// `agent 2 unknown` or `agent 2 completed`.
 fn heading(scene: &Scene<'_>, agent: AgentId, columns: usize) -> Line<'static> {
     let role = if agent.index() == 0 { StyleRole::Request } else { StyleRole::Other };
-    let words = Words::new(scene.look).say(role, format!(" {agent} "));
+    let words = LineBuilder::new(scene.look).text(role, format!(" {agent} "));
     match scene.world.report_of(agent) {
         Some((_, report)) => words.cut(reported(report).0, &report.to_string(), columns).line(),
-        None if scene.beliefs => words.say(StyleRole::Dim, scene.world.belief_of(agent).word()).line(),
+        None if scene.beliefs => words.text(StyleRole::Dim, scene.world.belief_of(agent).word()).line(),
         None => words.line(),
     }
 }
@@ -88,12 +88,12 @@ fn draw_history(frame: &mut Frame<'_>, area: Rect, scene: &Scene<'_>, agent: Age
 
             if (attempt.key.is_none() && !shows_missing) || key_rows == 0 {
                 let state = attempt_state(scene, &attempt, columns.saturating_sub(width(&changed)));
-                return [None, Some(state.fitting(StyleRole::Late, changed, columns).line())];
+                return [None, Some(state.text_if_fits(StyleRole::Late, changed, columns).line())];
             }
             key_rows -= 1;
             let key = key(scene, index, columns.saturating_sub(width(&changed)).max(columns / 2));
             [
-                Some(key.fitting(StyleRole::Title, changed, columns).line()),
+                Some(key.text_if_fits(StyleRole::Title, changed, columns).line()),
                 Some(attempt_state(scene, &attempt, columns).line()),
             ]
         }
@@ -102,20 +102,20 @@ fn draw_history(frame: &mut Frame<'_>, area: Rect, scene: &Scene<'_>, agent: Age
             [None, scene.trace.event(index).and_then(|event| other_event(scene, event, columns))]
         }
     });
-    newest(frame, area, scene.look, total, std::iter::once([None, wait]).chain(lines));
+    draw_newest(frame, area, scene.look, total, std::iter::once([None, wait]).chain(lines));
     total
 }
 
 /// An attempt's key. Real clients' keys are hard to compare by eye, so they are labelled "same" or "new".
-fn key(scene: &Scene<'_>, index: usize, columns: usize) -> Words {
+fn key(scene: &Scene<'_>, index: usize, columns: usize) -> LineBuilder {
     let key = scene.world.attempt(index).key;
     let previous =
         if index > 0 && scene.trace.observed().is_some() { scene.world.attempt(index - 1).key } else { None };
-    let words = Words::new(scene.look).say(StyleRole::Text, "   ");
+    let words = LineBuilder::new(scene.look).text(StyleRole::Text, "   ");
     let words = match previous {
         None => words,
-        Some(_) if previous == key => words.say(StyleRole::Good, "same "),
-        Some(_) => words.say(StyleRole::Title, "new "),
+        Some(_) if previous == key => words.text(StyleRole::Good, "same "),
+        Some(_) => words.text(StyleRole::Title, "new "),
     };
     scene.with_key(words, key, columns)
 }
@@ -134,8 +134,10 @@ fn other_event(scene: &Scene<'_>, event: &Event, columns: usize) -> Option<Line<
     let entry = |glyph, role, text| Some(scene.entry(event.at, glyph, role, text, columns));
     match event.what {
         EventKind::Resending { until, .. } => {
-            let words = scene.margin(event.at == scene.world.at).say(StyleRole::Text, "  ");
-            Some(words.glyph(StyleRole::Late, Glyph::More).say(StyleRole::Late, " SDK retry").at(until, columns).line())
+            let words = scene.margin(event.at == scene.world.at).text(StyleRole::Text, "  ");
+            Some(
+                words.glyph(StyleRole::Late, Glyph::More).text(StyleRole::Late, " SDK retry").at(until, columns).line(),
+            )
         }
         EventKind::NothingToRead { .. } => entry(Glyph::Lookup, StyleRole::Lost, "cannot look up"),
         EventKind::Remembered => entry(Glyph::Done, StyleRole::Good, "cached success"),
@@ -158,14 +160,14 @@ fn wait(scene: &Scene<'_>, agent: AgentId, columns: usize) -> Option<Line<'stati
         Activity::Down { until } => (" down", until),
         _ => return None,
     };
-    let words = Words::new(scene.look).say(StyleRole::Text, text);
-    Some(words.fitting(StyleRole::Dim, format!(" until {until}"), columns).line())
+    let words = LineBuilder::new(scene.look).text(StyleRole::Text, text);
+    Some(words.text_if_fits(StyleRole::Dim, format!(" until {until}"), columns).line())
 }
 
-fn attempt_state(scene: &Scene<'_>, attempt: &Attempt, columns: usize) -> Words {
+fn attempt_state(scene: &Scene<'_>, attempt: &Attempt, columns: usize) -> LineBuilder {
     let is_new = attempt.ended.map_or(attempt.started_at, |(at, _)| at) == scene.world.at;
     let noun = if columns >= WIDE { "attempt " } else { "" };
-    let words = scene.margin(is_new).say(StyleRole::Title, format!("{noun}{} ", attempt.number));
+    let words = scene.margin(is_new).text(StyleRole::Title, format!("{noun}{} ", attempt.number));
     let Some((at, end)) = attempt.ended else { return with_timer(words, scene, attempt, columns) };
     let (role, glyph, text): (_, _, &str) = match end {
         AttemptEnd::TimedOut => (StyleRole::Unknown, Glyph::TimedOut, "timed out"),
@@ -178,21 +180,21 @@ fn attempt_state(scene: &Scene<'_>, attempt: &Attempt, columns: usize) -> Words 
             Response::Broken { .. } => (StyleRole::Lost, Glyph::Trouble, "disconnected"),
         },
     };
-    words.glyph(role, glyph).say(role, format!(" {text}")).at(at, columns)
+    words.glyph(role, glyph).text(role, format!(" {text}")).at(at, columns)
 }
 
 /// Appends the time until the timeout, or the time waited if the timeout is unknown.
-fn with_timer(words: Words, scene: &Scene<'_>, attempt: &Attempt, columns: usize) -> Words {
+fn with_timer(words: LineBuilder, scene: &Scene<'_>, attempt: &Attempt, columns: usize) -> LineBuilder {
     let now = scene.world.at;
     let Some(deadline) = attempt.times_out_at else {
-        let waited = format!(" {}", lines::left(now.since(attempt.started_at)));
-        return words.say(StyleRole::Request, "waiting").fitting(StyleRole::Text, waited, columns);
+        let waited = format!(" {}", lines::time_left(now.since(attempt.started_at)));
+        return words.text(StyleRole::Request, "waiting").text_if_fits(StyleRole::Text, waited, columns);
     };
     let remaining = deadline.since(now);
-    let text = format!(" {:>4} left", lines::left(remaining));
+    let text = format!(" {:>4} left", lines::time_left(remaining));
     let length = columns.saturating_sub(words.width() + text.len()).min(15);
     let permille = (remaining.as_ms() * 1_000).checked_div(deadline.since(attempt.started_at).as_ms()).unwrap_or(0);
-    words.bar(StyleRole::Request, length, permille, Glyph::TimerFull, Glyph::TimerEmpty).say(StyleRole::Text, text)
+    words.bar(StyleRole::Request, length, permille, Glyph::TimerFull, Glyph::TimerEmpty).text(StyleRole::Text, text)
 }
 
 fn lookup(scene: &Scene<'_>, lookup: &Lookup, columns: usize) -> Line<'static> {
@@ -205,11 +207,11 @@ fn lookup(scene: &Scene<'_>, lookup: &Lookup, columns: usize) -> Line<'static> {
         Some(LookupEnd::Found(None)) => (StyleRole::Lookup, "no match"),
     };
     let at = lookup.ended.map_or(lookup.asked_at, |(at, _)| at);
-    let mut words = scene.margin(at == scene.world.at).say(StyleRole::Title, "lookup");
+    let mut words = scene.margin(at == scene.world.at).text(StyleRole::Title, "lookup");
     if columns >= WIDE {
-        words = words.upto(" attempt 1 ".len()).glyph(role, Glyph::Lookup);
+        words = words.pad_to(" attempt 1 ".len()).glyph(role, Glyph::Lookup);
     }
-    words.say(role, format!(" {text}")).at(at, columns).line()
+    words.text(role, format!(" {text}")).at(at, columns).line()
 }
 
 /// The conclusion that the agent can draw from its own observations, true or not.
@@ -223,5 +225,5 @@ fn belief(scene: &Scene<'_>, columns: usize) -> Line<'static> {
     };
     let label = if belief == Belief::Unknown { " Outcome: " } else { " Believes: " };
     let text = best_fit(scene.look, &[&*text, belief.word()], columns.saturating_sub(label.len()));
-    Words::new(scene.look).say(StyleRole::Dim, label).say(believed(belief, false).0, text).line()
+    LineBuilder::new(scene.look).text(StyleRole::Dim, label).text(believed(belief, false).0, text).line()
 }

@@ -12,7 +12,7 @@ use ratatui::layout::{Constraint, Layout, Rect};
 use ratatui::text::Line;
 use serde_json::Value;
 
-use super::lines::{Words, cut, cut_key, extent, write_all};
+use super::lines::{LineBuilder, cut, cut_key, extent, write_all};
 use super::{Scene, chrome};
 use crate::model::{AgentId, Effect, Text};
 use crate::trace::Done;
@@ -98,16 +98,16 @@ fn table(look: Appearance, calls: &[Call], wide: usize) -> Vec<Line<'static>> {
     let differs = |name: &&str| calls.windows(2).any(|two| two[0].field(name) != two[1].field(name));
     let (other, same): (Vec<&str>, Vec<&str>) = names.into_iter().partition(differs);
     let row = |name: &str, values: Vec<String>| {
-        let mut words = Words::new(look).cut(StyleRole::Dim, &format!(" {name}"), usize::from(NAMES) - 1);
+        let mut words = LineBuilder::new(look).cut(StyleRole::Dim, &format!(" {name}"), usize::from(NAMES) - 1);
         for (n, value) in values.iter().enumerate() {
-            words = words.upto(usize::from(NAMES) + 2 + n * wide);
+            words = words.pad_to(usize::from(NAMES) + 2 + n * wide);
             let fit = |room| if name == "key" { cut_key(look, value, room) } else { cut(look, value, room) };
             words = match n.checked_sub(1).map(|before| &values[before] == value) {
-                None => words.say(StyleRole::Text, fit(wide - 2)),
-                Some(true) if value == NONE => words.say(StyleRole::Dim, NONE),
-                Some(true) => words.say(StyleRole::Dim, "same"),
+                None => words.text(StyleRole::Text, fit(wide - 2)),
+                Some(true) if value == NONE => words.text(StyleRole::Dim, NONE),
+                Some(true) => words.text(StyleRole::Dim, "same"),
                 Some(false) => {
-                    words.glyph(StyleRole::Late, Glyph::Differs).say(StyleRole::Late, format!(" {}", fit(wide - 4)))
+                    words.glyph(StyleRole::Late, Glyph::Differs).text(StyleRole::Late, format!(" {}", fit(wide - 4)))
                 }
             };
         }
@@ -120,7 +120,7 @@ fn table(look: Appearance, calls: &[Call], wide: usize) -> Vec<Line<'static>> {
         // What is the same in all is told once.
         let label = if other.is_empty() { "ask for" } else { "the rest" };
         let all = same.iter().map(|name| calls[0].field(name)).collect::<Vec<_>>().join(", ");
-        let words = Words::new(look).say(StyleRole::Dim, format!(" {label}")).upto(usize::from(NAMES) + 2);
+        let words = LineBuilder::new(look).text(StyleRole::Dim, format!(" {label}")).pad_to(usize::from(NAMES) + 2);
         lines.push(words.cut(StyleRole::Text, &all, usize::from(NAMES) + wide * calls.len()).line());
     }
     lines

@@ -3,8 +3,8 @@
 use ratatui::text::Line;
 
 use super::Scene;
-use super::lines::{self, left, sentences, wrap};
-use super::outcome::looks;
+use super::lines::{self, sentences, time_left, wrap};
+use super::outcome::outcome_style;
 use crate::model::text::capital;
 use crate::model::{AgentId, Time};
 use crate::trace::world::{Activity, Gap};
@@ -50,7 +50,7 @@ fn of_instant(scene: &Scene<'_>) -> (StyleRole, String, Option<String>) {
         let role = if world.is_duplicate() { StyleRole::Bad } else { StyleRole::Unknown };
         (role, text, Some(format!("Outcome: {known}.")))
     } else if world.ended && fresh {
-        (looks(trace.worst()).role, text, Some(outcome(trace)))
+        (outcome_style(trace.worst()).role, text, Some(outcome(trace)))
     } else if let Some(agent) = turned_wrong(scene) {
         (StyleRole::Bad, text, Some(wrong(scene, agent)))
     } else if fresh {
@@ -124,7 +124,7 @@ fn between_events(scene: &Scene<'_>) -> String {
     match world.doing_of(agent) {
         Activity::Attempting(number) => {
             let until = world.last_attempt_of(agent).and_then(|attempt| attempt.times_out_at);
-            let more = until.map(|until| format!("; it times out in {}", left(until.since(world.at))));
+            let more = until.map(|until| format!("; it times out in {}", time_left(until.since(world.at))));
             format!("{name} is waiting for the response to request {number}{}.", more.unwrap_or_default())
         }
         Activity::Pausing { until } => format!("{name} backs off until {until}."),
@@ -170,7 +170,7 @@ pub(super) fn lines(scene: &Scene<'_>, columns: usize, rows: usize) -> (StyleRol
     let lines = tries.find(|lines| lines.len() <= rows).unwrap_or_else(|| {
         let text = if more.is_empty() { &text } else { &more };
         let whole = sentences(text, |part| wrap(part, columns).len() <= rows);
-        lines::first(scene.look, if whole.is_empty() { text } else { whole }, columns, rows)
+        lines::wrap_to_rows(scene.look, if whole.is_empty() { text } else { whole }, columns, rows)
     });
     (role, lines)
 }

@@ -6,8 +6,8 @@ use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::text::Line;
 
-use super::lines::{Words, columns_in, wrapped};
-use super::outcome::{charged, looks, told};
+use super::lines::{LineBuilder, columns_in, wrapped};
+use super::outcome::{charged, outcome_label, outcome_style};
 use super::{chrome, list, preview, run};
 use crate::model::Text;
 use crate::trace::Trace;
@@ -24,10 +24,10 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
     };
     let kind = cases.kind().map_or("all", |kind| &**kind);
     let body = chrome::page(frame, area, app, &title, &format!("kind: {kind}"));
-    let [left, right] = chrome::list_and_words(frame, body, look);
+    let [left, right] = chrome::list_and_description(frame, body, look);
     list::draw(frame, left, look, (cases.choice, listed.len()), |n, room| {
-        let marks = looks(listed[n].worst());
-        let words = Words::new(look).glyph(marks.role, marks.glyph);
+        let marks = outcome_style(listed[n].worst());
+        let words = LineBuilder::new(look).glyph(marks.role, marks.glyph);
         words.cut(StyleRole::Text, &format!(" {}", listed[n].scenario().name), room)
     });
     if let Some(case) = cases.chosen() {
@@ -41,7 +41,7 @@ fn words(look: Appearance, case: &Trace, columns: usize, rows: usize) -> Vec<Lin
     let said = |role, text: &str| wrapped(look, role, text, columns);
     let scenario = case.scenario();
     let kind = case.worst();
-    let outcome = told(look, kind, kind).say(StyleRole::Text, format!(", {}", charged(case)));
+    let outcome = outcome_label(look, kind, kind).text(StyleRole::Text, format!(", {}", charged(case)));
     let mut parts = vec![[said(StyleRole::Title, &scenario.name), vec![outcome.line()]].concat()];
     let mut small_print = Vec::new();
     if let Some(about) = &scenario.about {

@@ -10,7 +10,7 @@ use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::text::Line;
 
-use super::lines::{self, Words, columns_in};
+use super::lines::{self, LineBuilder, columns_in};
 use super::outcome::charged;
 use super::{chrome, list, preview};
 use crate::challenge::{Challenge, Kind, facts};
@@ -31,17 +31,17 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
     let title = counted(all.len(), "challenge");
     let state = format!("{done} solved{well}");
     let body = chrome::page(frame, area, app, &title, &state);
-    let [left, right] = chrome::list_and_words(frame, body, look);
+    let [left, right] = chrome::list_and_description(frame, body, look);
     list::draw(frame, left, look, (challenges.choice, all.len()), |n, room| {
         let (challenge, done) = all[n];
         let words = match done {
-            Some(true) => Words::new(look).glyph(StyleRole::Good, Glyph::Done),
-            Some(false) => Words::new(look).glyph(StyleRole::Good, Glyph::Fresh),
-            None => Words::new(look).say(StyleRole::Text, " "),
+            Some(true) => LineBuilder::new(look).glyph(StyleRole::Good, Glyph::Done),
+            Some(false) => LineBuilder::new(look).glyph(StyleRole::Good, Glyph::Fresh),
+            None => LineBuilder::new(look).text(StyleRole::Text, " "),
         };
         let kind = challenge.kind.word();
         let words = words.cut(StyleRole::Text, &format!(" {}", challenge.name), room.saturating_sub(kind.len() + 1));
-        words.upto(room.saturating_sub(kind.len())).say(StyleRole::Dim, kind)
+        words.pad_to(room.saturating_sub(kind.len())).text(StyleRole::Dim, kind)
     });
     let chosen = challenges.chosen();
     let lines = description(look, chosen, columns_in(right));
@@ -75,11 +75,11 @@ pub(super) fn given(challenge: &Challenge) -> Option<String> {
 
 /// Whether the player has solved the challenge. The run's own verdict would read backwards: here a duplicate can be a win.
 pub(super) fn status(look: Appearance, open: &OpenChallenge, trace: &Trace, columns: usize) -> Line<'static> {
-    let words = Words::new(look);
+    let words = LineBuilder::new(look);
     let words = if open.judged.as_ref().is_some_and(|grade| grade.score.is_some()) {
-        words.glyph(StyleRole::Good, Glyph::Done).say(StyleRole::Good, " Solved!")
+        words.glyph(StyleRole::Good, Glyph::Done).text(StyleRole::Good, " Solved!")
     } else {
-        words.say(StyleRole::Late, "Not solved yet.")
+        words.text(StyleRole::Late, "Not solved yet.")
     };
     words.cut(StyleRole::Text, &format!(" This run: {}.", charged(trace)), columns).line()
 }

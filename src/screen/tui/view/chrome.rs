@@ -4,7 +4,7 @@ use ratatui::Frame;
 use ratatui::layout::{Constraint, Layout, Rect};
 use ratatui::text::Line;
 
-use super::lines::{columns_in, cut, extent, first, paragraph, styled};
+use super::lines::{columns_in, cut, extent, paragraph, styled, wrap_to_rows};
 use super::{footer, pane, write};
 use crate::model::text::width;
 use crate::tui::app::{App, Screen, StatusMessage};
@@ -49,7 +49,7 @@ pub(in crate::tui) fn page(frame: &mut Frame<'_>, area: Rect, app: &App, title: 
     match told(app, area) {
         told if told.is_empty() => footer::draw(frame, keys, app),
         told => {
-            pane::fill(frame, keys, " ", app.look.ground());
+            pane::fill(frame, keys, " ", app.look.background());
             paragraph(frame, keys, &told);
         }
     }
@@ -70,7 +70,7 @@ fn told(app: &App, area: Rect) -> Vec<Line<'static>> {
         Some(StatusMessage::News(text)) if !has_caption(app) => (StyleRole::Title, text),
         _ => return Vec::new(),
     };
-    styled(app.look, role, first(app.look, text, columns_in(area), MESSAGE_ROWS)).collect()
+    styled(app.look, role, wrap_to_rows(app.look, text, columns_in(area), MESSAGE_ROWS)).collect()
 }
 
 fn has_caption(app: &App) -> bool {
@@ -83,7 +83,7 @@ pub(in crate::tui) fn clock(app: &App) -> String {
     if app.lesson().is_some() && !app.player.playing && !app.is_kiosk() {
         return app.at().to_string();
     }
-    if let Some(left) = app.turns_in() {
+    if let Some(left) = app.time_to_next_page() {
         let left = left.as_millis().div_ceil(1_000);
         return format!("{}  {}auto, next in {left} s", app.at(), app.look.glyph(Glyph::Playing));
     }
@@ -134,7 +134,7 @@ pub(super) fn side_by_side<const N: usize>(
 }
 
 /// Splits an area for a list and its description: side by side, or stacked if it is narrow.
-pub(super) fn list_and_words(frame: &mut Frame<'_>, area: Rect, look: Appearance) -> [Rect; 2] {
+pub(super) fn list_and_description(frame: &mut Frame<'_>, area: Rect, look: Appearance) -> [Rect; 2] {
     if area.width >= SIDE_BY_SIDE {
         let list = Constraint::Length((area.width * 9 / 20).min(LIST_MAX));
         return side_by_side(frame, area, look, [list, Constraint::Fill(1)]);

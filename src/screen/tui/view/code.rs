@@ -5,7 +5,7 @@ use ratatui::layout::Rect;
 use ratatui::style::Modifier;
 
 use super::layout::split;
-use super::lines::{Words, extent, lower, write};
+use super::lines::{LineBuilder, extent, lower, write};
 use super::{Scene, list, pane};
 use crate::model::Strategy;
 use crate::tui::pseudocode::{self, Change, CodeLine};
@@ -37,7 +37,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, scene: &Scene<'_>, previou
     let border = pane::Border { is_open: lines.len() + 2 > area.height.into(), ..pane::Border::new(look, &title) };
     let inner = if lines.len() >= area.height.into() {
         let [_, corner] = split(area, area.width.saturating_sub(extent(title.len() + 1)).max(FIRST_LINE_MAX));
-        write(frame, corner, &Words::new(look).say(StyleRole::Dim, title.clone()).line());
+        write(frame, corner, &LineBuilder::new(look).text(StyleRole::Dim, title.clone()).line());
         area
     } else {
         let inner = pane::padded(border.draw(frame, area));
@@ -47,17 +47,17 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, scene: &Scene<'_>, previou
     let current = lines.iter().position(|line| Some(line.step) == step);
     for (index, row) in list::window(current.unwrap_or(0), lines.len(), inner.height).zip(inner.rows()) {
         let is_current = current == Some(index);
-        let line = Words::of_choice(look, is_current).and(highlight(look, &lines[index])).line();
+        let line = LineBuilder::list_row(look, is_current).append(highlight(look, &lines[index])).line();
         write(frame, row, &line);
         if is_current {
-            frame.buffer_mut().set_style(split(row, extent(line.width() + 1))[0], look.chosen());
+            frame.buffer_mut().set_style(split(row, extent(line.width() + 1))[0], look.selection());
         }
     }
 }
 
 /// The diff marker and the line, with the key and the keywords highlighted.
-fn highlight(look: Appearance, line: &CodeLine) -> Words {
-    let words = Words::new(look);
+fn highlight(look: Appearance, line: &CodeLine) -> LineBuilder {
+    let words = LineBuilder::new(look);
     let (marker, role) = match line.change {
         Change::Same => ("  ", StyleRole::Text),
         Change::Added => ("+ ", StyleRole::Good),
@@ -65,16 +65,16 @@ fn highlight(look: Appearance, line: &CodeLine) -> Words {
             let style = look.style(StyleRole::Lost).add_modifier(Modifier::CROSSED_OUT);
             let code = line.text.trim_start();
             return words
-                .say(StyleRole::Bad, "-")
-                .upto(2 + line.text.len() - code.len())
-                .swatch(code.to_owned(), style);
+                .text(StyleRole::Bad, "-")
+                .pad_to(2 + line.text.len() - code.len())
+                .styled_text(code.to_owned(), style);
         }
     };
-    line.text.split_inclusive(' ').fold(words.say(role, marker), |words, token| match token {
-        "key " | "key, " => words.swatch(token.to_owned(), look.code()),
+    line.text.split_inclusive(' ').fold(words.text(role, marker), |words, token| match token {
+        "key " | "key, " => words.styled_text(token.to_owned(), look.code()),
         "for " | "in " | "to " | "if " | "or " | "return " if line.change == Change::Same => {
-            words.say(StyleRole::Request, token.to_owned())
+            words.text(StyleRole::Request, token.to_owned())
         }
-        _ => words.say(role, token.to_owned()),
+        _ => words.text(role, token.to_owned()),
     })
 }

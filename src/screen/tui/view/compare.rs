@@ -5,7 +5,7 @@ use ratatui::layout::{Constraint, Layout, Rect};
 
 use super::ladder::Plan;
 use super::ladder::axis::Axis;
-use super::lines::{Words, extent};
+use super::lines::{LineBuilder, extent};
 use super::{Scene, chrome, comparison, ladder, lesson, list, run, write};
 use crate::sim::TooManyEvents;
 use crate::trace::Trace;
@@ -63,7 +63,7 @@ pub(super) fn draw_runs(frame: &mut Frame<'_>, area: Rect, app: &App, runs: &Run
     let hidden = runs.rows.len().saturating_sub(shown.into());
     if hidden > 0 {
         // The scale's row is empty below the lane names.
-        write(frame, scale, &Words::new(app.look).say(StyleRole::Dim, format!(" {hidden} more")).line());
+        write(frame, scale, &LineBuilder::new(app.look).text(StyleRole::Dim, format!(" {hidden} more")).line());
     }
 }
 
@@ -103,19 +103,19 @@ fn draw_row(frame: &mut Frame<'_>, area: Rect, app: &App, runs: &Runs, n: usize,
     let chosen = n == runs.row && is_list && app.lesson().is_none();
     let [head, chart] = Layout::vertical([Constraint::Length(1), Constraint::Fill(1)]).areas(area);
     let columns = usize::from(head.width);
-    let words = Words::of_choice(app.look, chosen);
+    let words = LineBuilder::list_row(app.look, chosen);
     let role = if chosen { StyleRole::Cursor } else { StyleRole::Title };
     let row = &runs.rows[n];
     let name = if is_list { format!("{} {}", n + 1, row.name) } else { row.name.clone() };
-    let words = words.cut(role, &name, (NAME - 1).min(columns / 2 + 1)).upto(NAME.min(columns / 2 + 2));
+    let words = words.cut(role, &name, (NAME - 1).min(columns / 2 + 1)).pad_to(NAME.min(columns / 2 + 2));
     let note = note(runs, n, columns.saturating_sub(NAME + STATE));
     let apart = if note.is_empty() { "" } else { "  " };
-    let words = words.say(StyleRole::Text, format!("{note}{apart}"));
+    let words = words.text(StyleRole::Text, format!("{note}{apart}"));
     let Some(trace) = &row.trace else {
         return write(frame, head, &words.cut(StyleRole::Bad, &format!("  {TooManyEvents}"), columns).line());
     };
     let scene = Scene::of(app, trace);
     let state = comparison::state(&scene, columns.saturating_sub(words.width()));
-    write(frame, head, &words.and(state).line());
+    write(frame, head, &words.append(state).line());
     ladder::draw_planned(frame, chart, &scene, plan);
 }

@@ -3,15 +3,15 @@
 use ratatui::Frame;
 use ratatui::layout::Rect;
 
-use super::lines::{Words, columns_in, of_each, paragraph, wrapped};
-use super::outcome::{looks, reported};
+use super::lines::{LineBuilder, columns_in, join_values, paragraph, wrapped};
+use super::outcome::{outcome_style, reported};
 use super::{Scene, caption};
 use crate::model::{Participants, Scenario};
 use crate::trace::{Divergence, Report, Tally, Trace, Verdict, story};
 use crate::tui::theme::{Appearance, Glyph, StyleRole};
 
 /// A run's counts, beliefs and reports, as far as they fit. Several values read `1 / 0 charges`.
-pub(super) fn state(scene: &Scene<'_>, columns: usize) -> Words {
+pub(super) fn state(scene: &Scene<'_>, columns: usize) -> LineBuilder {
     let world = &scene.world;
     let look = scene.look;
     let all: Vec<_> = scene.trace.agents().map(|agent| scene.believed(agent)).collect();
@@ -19,7 +19,7 @@ pub(super) fn state(scene: &Scene<'_>, columns: usize) -> Words {
     let of = |role| all.iter().find(|(one, ..)| *one == role);
     let worst = of(StyleRole::Bad).or_else(|| of(StyleRole::Unknown)).or(all.last());
     let (role, glyph) = worst.map_or((StyleRole::Dim, None), |(role, glyph, _)| (*role, *glyph));
-    let beliefs = of_each(all.iter().map(|(.., word)| (*word).to_owned()));
+    let beliefs = join_values(all.iter().map(|(.., word)| (*word).to_owned()));
     let charges = world.charged_each();
     let knows_ledger = scene.trace.unknown_verdict_reason().is_none();
     let wrong = charges.iter().filter_map(|charges| scene.wrong(*charges)).max();
@@ -53,8 +53,8 @@ pub(super) fn state(scene: &Scene<'_>, columns: usize) -> Words {
 }
 
 /// The final count per task, with the outcome's glyph and optionally the verdict.
-pub(super) fn charges(look: Appearance, tally: &Tally, scenario: &Scenario, with_verdict: bool) -> Words {
-    let marks = looks(tally.worst(&Participants::new(scenario)));
+pub(super) fn charges(look: Appearance, tally: &Tally, scenario: &Scenario, with_verdict: bool) -> LineBuilder {
+    let marks = outcome_style(tally.worst(&Participants::new(scenario)));
     let verdicts = tally.by_task.iter().take(scenario.tasks().len()).map(|charges| Verdict::of((*charges).into()));
     let wrong = verdicts.max().filter(|verdict| with_verdict && *verdict != Verdict::ExactlyOnce);
     let counted = counted(scenario.task.effect().counted_each(&tally.charged_each(scenario)), wrong);
@@ -78,13 +78,13 @@ pub(super) fn reports(reports: &[Option<Report>]) -> (StyleRole, String) {
     };
     let has = |role: &StyleRole| reports.iter().flatten().any(|report| reported(*report).0 == *role);
     let worst = [StyleRole::Bad, StyleRole::Unknown, StyleRole::Honest].into_iter().find(has);
-    (worst.unwrap_or(StyleRole::Good), of_each(reports.iter().map(describe)))
+    (worst.unwrap_or(StyleRole::Good), join_values(reports.iter().map(describe)))
 }
 
 /// The agents' reports, or the placeholder if none has reported.
-fn report(look: Appearance, all: &[Option<Report>], has_label: bool, placeholder: &'static str) -> Words {
+fn report(look: Appearance, all: &[Option<Report>], has_label: bool, placeholder: &'static str) -> LineBuilder {
     if all.iter().all(Option::is_none) {
-        return Words::new(look).say(StyleRole::Dim, placeholder);
+        return LineBuilder::new(look).text(StyleRole::Dim, placeholder);
     }
 
     let (role, text) = reports(all);
@@ -92,23 +92,23 @@ fn report(look: Appearance, all: &[Option<Report>], has_label: bool, placeholder
 }
 
 /// A dim label, an optional glyph and a value.
-fn piece(look: Appearance, label: &'static str, role: StyleRole, glyph: Option<Glyph>, text: String) -> Words {
-    let words = Words::new(look).say(StyleRole::Dim, label);
+fn piece(look: Appearance, label: &'static str, role: StyleRole, glyph: Option<Glyph>, text: String) -> LineBuilder {
+    let words = LineBuilder::new(look).text(StyleRole::Dim, label);
     match glyph {
-        Some(glyph) => words.glyph(role, glyph).say(role, format!(" {text}")),
-        None => words.say(role, text),
+        Some(glyph) => words.glyph(role, glyph).text(role, format!(" {text}")),
+        None => words.text(role, text),
     }
 }
 
 /// Joins as many parts as fit.
-fn join(look: Appearance, pieces: impl IntoIterator<Item = Words>, columns: usize) -> Words {
-    let mut words = Words::new(look);
+fn join(look: Appearance, pieces: impl IntoIterator<Item = LineBuilder>, columns: usize) -> LineBuilder {
+    let mut words = LineBuilder::new(look);
     for piece in pieces {
         let apart = if words.width() > 0 { "  " } else { "" };
         if words.width() + apart.len() + piece.width() > columns {
             break;
         }
-        words = words.say(StyleRole::Text, apart).and(piece);
+        words = words.text(StyleRole::Text, apart).append(piece);
     }
     words
 }

@@ -4,7 +4,7 @@ use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::text::Line;
 
-use super::lines::{Words, beside, columns_in};
+use super::lines::{LineBuilder, beside, columns_in};
 use super::{chrome, preview, run};
 use crate::tui::app::App;
 use crate::tui::theme::StyleRole;
@@ -13,12 +13,12 @@ const HEADINGS: usize = 11;
 
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, first: usize) {
     let look = app.look;
-    let trace = app.told_of();
+    let trace = app.detailed_run();
     let body = chrome::page(frame, area, app, &format!("Details  {}", run::name(look, trace)), "");
     let columns = columns_in(body);
     let lines = app.details().into_iter().map(|(heading, text)| {
         let role = if heading == "Warning" { StyleRole::Late } else { StyleRole::Text };
-        beside(Words::new(look).say(StyleRole::Title, heading), HEADINGS, role, &text, columns)
+        beside(LineBuilder::new(look).text(StyleRole::Title, heading), HEADINGS, role, &text, columns)
     });
     let lines: Vec<Vec<Line<'static>>> = lines.collect();
     // Scrolling stops at the last paragraph.
@@ -29,5 +29,5 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, first: usize) {
         rest.truncate(usize::from(body.height) - 1);
         rest.push(Line::styled(format!("{} more lines", hidden + 1), look.style(StyleRole::Key)));
     }
-    preview::below(frame, body, look, &rest, (hidden == 0 && app.tells_end()).then_some(trace));
+    preview::below(frame, body, look, &rest, (hidden == 0 && app.details_show_outcome()).then_some(trace));
 }

@@ -4,8 +4,8 @@ use ratatui::Frame;
 use ratatui::layout::{Constraint, Layout, Rect};
 use ratatui::text::Line;
 
-use super::lines::{Words, columns_in, cut, extent, first, lower, paragraph, styled, tail, wrap};
-use super::outcome::{charged, told};
+use super::lines::{LineBuilder, columns_in, cut, extent, lower, paragraph, styled, tail, wrap, wrap_to_rows};
+use super::outcome::{charged, outcome_label};
 use super::preview::{self, StatusBand};
 use super::{Scene, chrome, list, run, what_if};
 use crate::challenge::{Challenge, facts};
@@ -36,7 +36,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
         n => format!("{}  ", counted(n, "change")),
     };
     let open = app.challenges().opened();
-    let placing = app.challenges().placing();
+    let picker = app.challenges().fault_picker();
     let title = match open {
         Some((challenge, _)) => format!("{}: {}", challenge.kind.word(), challenge.name),
         None => format!("edit  {}", run::name(app.look, app.trace())),
@@ -45,7 +45,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
     let [list, ladder] = if area.width >= WIDE {
         chrome::side_by_side(frame, middle, app.look, [Constraint::Length(FIELDS), Constraint::Fill(1)])
     } else {
-        let share = match placing {
+        let share = match picker {
             Some(_) if middle.height < 15 => 35,
             Some(_) => 40,
             None => 45,
@@ -56,27 +56,27 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
         [list, ladder]
     };
     // The text follows directly below the list.
-    let rows = placing.map_or(edit.rows().len(), |placing| 1 + placing.alternatives.as_ref().map_or(3, Vec::len));
+    let rows = picker.map_or(edit.rows().len(), |picker| 1 + picker.alternatives.as_ref().map_or(3, Vec::len));
     let foot = if open.is_some() { CHALLENGE_FOOT } else { FOOT };
     // Options may use several columns, but must stay wide enough to distinguish.
     let across = usize::from(list.width / CHOICE_COLUMNS).max(2);
-    let least = placing.map_or(0, |placing| 1 + extent(placing.listed().div_ceil(across)));
+    let least = picker.map_or(0, |picker| 1 + extent(picker.listed().div_ceil(across)));
     let high = extent(rows).min(list.height.saturating_sub(foot).max(least));
     let [fields, foot] = Layout::vertical([Constraint::Length(high), Constraint::Fill(1)]).areas(list);
     let foot = lower(foot, usize::from(foot.height > CHALLENGE_FOOT));
-    match placing {
-        Some(placing) => what_if::draw_placing(frame, fields, app, placing),
+    match picker {
+        Some(picker) => what_if::draw_fault_picker(frame, fields, app, picker),
         None => list::draw(frame, fields, app.look, (edit.cursor, edit.rows().len()), |n, room| {
             field(app.look, edit, &edit.rows()[n], n == edit.cursor, room)
         }),
     }
     draw_foot(frame, foot, app, edit, open);
-    let marked = placing.and_then(|placing| placing.in_flight()).map(|message| message.id);
+    let marked = picker.and_then(|picker| picker.in_flight()).map(|message| message.id);
     let band = if open.is_some() { StatusBand::Hidden } else { StatusBand::Shown };
     preview::draw_current(frame, ladder, &Scene { marked, ..Scene::of(app, app.trace()) }, band);
 }
 
-fn field(look: Appearance, edit: &Edit, row: &Row, chosen: bool, columns: usize) -> Words {
+fn field(look: Appearance, edit: &Edit, row: &Row, chosen: bool, columns: usize) -> LineBuilder {
     let indent = " ".repeat(1 + 2 * row.depth);
     let label = format!("{indent}{}", Text::new(&row.label));
     let role = match (row.depth, &row.kind) {
@@ -84,10 +84,10 @@ fn field(look: Appearance, edit: &Edit, row: &Row, chosen: bool, columns: usize)
         (_, RowKind::Addition) => StyleRole::Dim,
         _ => StyleRole::Text,
     };
-    let words = Words::new(look).cut(role, &label, LABEL).upto(LABEL + 1);
+    let words = LineBuilder::new(look).cut(role, &label, LABEL).pad_to(LABEL + 1);
     if chosen && let Some(typed) = &edit.typed {
         let typed = tail(typed, columns.saturating_sub(words.width() + 1));
-        return words.say(StyleRole::Title, format!("{typed}_"));
+        return words.text(StyleRole::Title, format!("{typed}_"));
     }
     let (role, value) = match (&row.value, &row.default) {
         _ if row.kind == RowKind::Addition => (StyleRole::Dim, String::new()),
@@ -102,7 +102,7 @@ fn field(look: Appearance, edit: &Edit, row: &Row, chosen: bool, columns: usize)
     };
     // Values from a file may contain control characters.
     let words = words.cut(role, &Text::new(&value), columns.saturating_sub(1));
-    match edit.former(row) {
+    match edit.original_value(row) {
         None => words,
         Some(former) => {
             let former = if former.is_null() { "none".to_owned() } else { shown(&former) };
@@ -126,16 +126,16 @@ fn draw_foot(frame: &mut Frame<'_>, area: Rect, app: &App, edit: &Edit, open: Op
                 let facts: Vec<String> = facts(app.trace()).iter().map(ToString::to_string).collect();
                 let yours = format!("Yours:  {}.", facts.join(", "));
                 // The target facts get their rows first.
-                lines = styled(look, StyleRole::Title, first(look, &given, columns, FOOT.into())).collect();
+                lines = styled(look, StyleRole::Title, wrap_to_rows(look, &given, columns, FOOT.into())).collect();
                 let taken = lines.len() + wrap(&task.1, columns).len();
                 let left = usize::from(area.height).saturating_sub(taken).max(1);
-                lines.extend(styled(look, StyleRole::Dim, first(look, &yours, columns, left)));
+                lines.extend(styled(look, StyleRole::Dim, wrap_to_rows(look, &yours, columns, left)));
             }
             task
         }
     };
     let rows = if open.is_some() && edit.refused.is_none() { usize::from(area.height) } else { usize::from(FOOT) };
-    lines.extend(styled(look, role, first(look, &text, columns, rows.saturating_sub(lines.len()))));
+    lines.extend(styled(look, role, wrap_to_rows(look, &text, columns, rows.saturating_sub(lines.len()))));
     paragraph(frame, area, &lines);
 }
 
@@ -144,5 +144,5 @@ fn verdict(app: &App, columns: usize) -> Line<'static> {
     let trace = app.trace();
     let kind = trace.worst();
     let said = cut(look, &format!("{kind}, {}", charged(trace)), columns.saturating_sub(3));
-    told(look, kind, said).line()
+    outcome_label(look, kind, said).line()
 }

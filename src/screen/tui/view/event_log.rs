@@ -5,7 +5,7 @@ use ratatui::layout::{Margin, Rect};
 use ratatui::text::Line;
 
 use super::Scene;
-use super::lines::{Words, beside, lower, write, write_all};
+use super::lines::{LineBuilder, beside, lower, write, write_all};
 use super::pane::Border;
 use crate::model::SimDuration;
 use crate::trace::story;
@@ -26,7 +26,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, scene: &Scene<'_>) {
         std::iter::successors(scene.trace.event_before(now + SimDuration::ms(1)), |at| scene.trace.event_before(*at));
     let mut lines = Vec::new();
     for at in instants.take(inner.height.into()) {
-        let time = Words::new(look).say(StyleRole::Dim, at.to_string());
+        let time = LineBuilder::new(look).text(StyleRole::Dim, at.to_string());
         let indent = time.width() + 2;
         let role = if at == now { StyleRole::Text } else { StyleRole::Dim };
         let entry = beside(time, indent, role, &story::headline(scene.trace, at), inner.width.into());

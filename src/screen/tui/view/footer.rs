@@ -4,7 +4,7 @@ use ratatui::Frame;
 use ratatui::layout::Rect;
 
 use super::layout;
-use super::lines::{Words, write};
+use super::lines::{LineBuilder, write};
 use crate::model::text::width;
 use crate::tui::app::App;
 use crate::tui::keys::{self, Action, Binding, KeyContext};
@@ -55,16 +55,16 @@ pub(super) fn draw(frame: &mut Frame<'_>, row: Rect, app: &App) {
         remaining.is_some()
     });
     shown.sort_unstable();
-    let mut words = Words::new(app.look).say(StyleRole::Text, margin);
+    let mut words = LineBuilder::new(app.look).text(StyleRole::Text, margin);
     for Entry { key, label, .. } in shown.into_iter().map(|index| &entries[index]) {
-        words = words.say(StyleRole::Key, key.clone()).say(StyleRole::Text, format!(" {label}{gap}"));
+        words = words.text(StyleRole::Key, key.clone()).text(StyleRole::Text, format!(" {label}{gap}"));
     }
     write(frame, row, &words.line());
 }
 
 /// The entries in display order: core controls, other keys, then back, help and quit.
 fn entries(app: &App, screen: Rect) -> Vec<Entry> {
-    let mut entries: Vec<Entry> = keys::at(app.place()).filter_map(|binding| entry(app, binding)).collect();
+    let mut entries: Vec<Entry> = keys::at(app.key_context()).filter_map(|binding| entry(app, binding)).collect();
     if app.has_code() && !layout::has_code(screen, app) {
         let label = if app.shows_code() { "hide" } else { "code" };
         let rank = if app.lesson().is_some() || screen.width >= 80 { Rank::Core } else { Rank::Screen };
@@ -75,7 +75,7 @@ fn entries(app: &App, screen: Rect) -> Vec<Entry> {
 }
 
 fn entry(app: &App, binding: &Binding) -> Option<Entry> {
-    let place = app.place();
+    let place = app.key_context();
     let label = match binding.action {
         Action::Lock if app.is_locked() => "unlock",
         Action::Nth(_) if place == KeyContext::Ask => "answer",
@@ -85,7 +85,7 @@ fn entry(app: &App, binding: &Binding) -> Option<Entry> {
         return None;
     }
     let key = match binding.keys.split(' ').next()? {
-        "1-9" => format!("1-{}", app.listed().min(9)),
+        "1-9" => format!("1-{}", app.selectable_count().min(9)),
         key => keys::footer_label(key, binding.action, app.look.ascii).to_owned(),
     };
     let rank = match (binding.places, binding.action) {
@@ -100,7 +100,7 @@ fn entry(app: &App, binding: &Binding) -> Option<Entry> {
 
 fn is_offered(app: &App, binding: &Binding) -> bool {
     use KeyContext::{Ask, Cases, Lesson, Map, Odds, Policies, Search, Summary, Typing};
-    match (binding.action, app.place()) {
+    match (binding.action, app.key_context()) {
         // A screen does not list the key that opens it, and the lesson has its links on the last page.
         (Action::Lesson | Action::Evidence | Action::Cases, Lesson | Ask)
         | (Action::Evidence, Search | Map | Policies | Odds)
@@ -111,6 +111,6 @@ fn is_offered(app: &App, binding: &Binding) -> bool {
         (Action::Tick(_) | Action::Nth(_) | Action::Fault(_), Lesson) if !app.has_code() => false,
         // While typing, letters are text.
         (_, Typing) => binding.places.contains(&Typing),
-        (action, _) => app.refusal(action).is_none() && (!app.is_locked() || action.holds_in_a_talk()),
+        (action, _) => app.refusal(action).is_none() && (!app.is_locked() || action.works_while_locked()),
     }
 }

@@ -4,8 +4,8 @@ use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::text::Line;
 
-use super::lines::{Words, extent, write_all};
-use super::outcome::looks;
+use super::lines::{LineBuilder, extent, write_all};
+use super::outcome::outcome_style;
 use super::{chrome, layout};
 use crate::model::text::width;
 use crate::trace::OutcomeKind;
@@ -48,7 +48,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, page: usize) {
 /// The keys of this screen with the basic ones first, the global keys, and the symbols.
 fn sections(app: &App, screen: Rect) -> [Vec<Entry>; 3] {
     let look = app.look;
-    let place = app.place();
+    let place = app.key_context();
     let available = keys::at(place).filter(|binding| !binding.help.is_empty() && app.refusal(binding.action).is_none());
     let has_basics = keys::at(place).any(|binding| binding.action.is_core_at(place));
     let mut basic = vec![heading("Basics")];
@@ -105,12 +105,12 @@ struct Entry {
 
 impl Entry {
     fn line(&self, look: Appearance, columns: usize) -> Line<'static> {
-        let words = Words::new(look);
+        let words = LineBuilder::new(look);
         if self.label.is_empty() {
-            return words.say(self.role, self.description).line();
+            return words.text(self.role, self.description).line();
         }
         // Keep a space before the next column.
-        let words = words.say(self.role, format!("{:>LABELS$}", self.label));
+        let words = words.text(self.role, format!("{:>LABELS$}", self.label));
         words.cut(StyleRole::Text, &format!(" {}", self.description), columns.saturating_sub(1)).line()
     }
 }
@@ -154,7 +154,7 @@ fn symbols(look: Appearance) -> Vec<Entry> {
         sign(StyleRole::Title, "", "Outcomes"),
     ];
     symbols.extend(OutcomeKind::ALL.into_iter().map(|kind| {
-        let marks = looks(kind);
+        let marks = outcome_style(kind);
         glyph(marks.role, marks.glyph, kind.words())
     }));
     symbols

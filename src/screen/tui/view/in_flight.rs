@@ -5,7 +5,7 @@ use ratatui::layout::Rect;
 use ratatui::text::Line;
 
 use super::ladder::{message_labels, message_role};
-use super::lines::{Words, best_fit, newest};
+use super::lines::{LineBuilder, best_fit, draw_newest};
 use super::outcome::refusal_label;
 use super::{Scene, write};
 use crate::trace::world::InFlight;
@@ -23,7 +23,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, scene: &Scene<'_>) {
     let entries = messages.iter().rev().map(|on_wire| {
         [has_details.then(|| details(scene, on_wire, columns)), Some(progress(scene, on_wire, columns))]
     });
-    newest(frame, area, scene.look, messages.len() * (1 + usize::from(has_details)), entries);
+    draw_newest(frame, area, scene.look, messages.len() * (1 + usize::from(has_details)), entries);
 }
 
 /// `request 1  ────▶·····`. Requests move right, towards the ledger, and responses left.
@@ -32,36 +32,36 @@ fn progress(scene: &Scene<'_>, on_wire: &InFlight, columns: usize) -> Line<'stat
     let message = &on_wire.message;
     let role = message_role(scene.trace, message);
     let label = best_fit(look, &message_labels(scene.trace, message), columns.saturating_sub(8));
-    let head = scene.margin(message.sent_at == scene.world.at).say(StyleRole::Title, label + " ");
-    let head = head.upto(" response 1 ".len().min(columns.saturating_sub(6)));
+    let head = scene.margin(message.sent_at == scene.world.at).text(StyleRole::Title, label + " ");
+    let head = head.pad_to(" response 1 ".len().min(columns.saturating_sub(6)));
     if scene.trace.is_unseen(message.id) {
-        return head.glyph(StyleRole::Dim, Glyph::Unsure).say(StyleRole::Dim, " not seen").line();
+        return head.glyph(StyleRole::Dim, Glyph::Unsure).text(StyleRole::Dim, " not seen").line();
     }
     if message.arrives_at().is_none() {
-        return head.glyph(StyleRole::Bad, Glyph::Lost).say(StyleRole::Bad, " lost").line();
+        return head.glyph(StyleRole::Bad, Glyph::Lost).text(StyleRole::Bad, " lost").line();
     }
     let length = columns.saturating_sub(head.width() + 2);
     let covered = usize::try_from(on_wire.progress(scene.world.at)).unwrap_or(0) * length / 1_000;
     let behind = look.glyph(Glyph::Horizontal).repeat(covered);
     let ahead = look.glyph(Glyph::Dot).repeat(length - covered);
     if message.is_outbound() {
-        head.say(role, behind).say(role, look.arrowhead(RIGHT)).say(StyleRole::Dim, ahead).line()
+        head.text(role, behind).text(role, look.arrowhead(RIGHT)).text(StyleRole::Dim, ahead).line()
     } else {
-        head.say(StyleRole::Dim, ahead).say(role, look.arrowhead(LEFT)).say(role, behind).line()
+        head.text(StyleRole::Dim, ahead).text(role, look.arrowhead(LEFT)).text(role, behind).line()
     }
 }
 
 fn details(scene: &Scene<'_>, on_wire: &InFlight, columns: usize) -> Line<'static> {
     let message = &on_wire.message;
-    let mut words = Words::new(scene.look).say(StyleRole::Text, "   ");
+    let mut words = LineBuilder::new(scene.look).text(StyleRole::Text, "   ");
     if scene.trace.agents().len() > 1 {
-        words = words.say(StyleRole::Dim, format!("{} ", message.agent));
+        words = words.text(StyleRole::Dim, format!("{} ", message.agent));
     }
     let words = match message.payload {
         Payload::Request { key, .. } => scene.with_key(words, key, columns),
         _ => words.cut(StyleRole::Text, &contents(message), columns),
     };
-    if on_wire.awaited { words } else { words.fitting(StyleRole::Dim, ", not awaited".to_owned(), columns) }.line()
+    if on_wire.awaited { words } else { words.text_if_fits(StyleRole::Dim, ", not awaited".to_owned(), columns) }.line()
 }
 
 fn contents(message: &Message) -> String {

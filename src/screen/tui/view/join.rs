@@ -67,7 +67,7 @@ fn code(look: Appearance, phones: &Phones, quiet: usize, large: bool) -> Option<
         x.zip(y).is_some_and(|(x, y)| x < side && y < side && colours[y * side + x].select(true, false))
     };
     let whole = side + 2 * quiet;
-    let paper = Appearance::paper(phones.has_colours);
+    let paper = Appearance::qr_code(phones.has_colours);
     if large {
         // Set the background too, so that a module is solid with any glyph.
         let ink = Style { bg: paper.fg, ..paper };

@@ -3,7 +3,7 @@
 use ratatui::text::Line;
 
 use super::Scene;
-use super::lines::{Words, best_fit, short_key};
+use super::lines::{LineBuilder, best_fit, short_key};
 use crate::model::Time;
 use crate::model::contract::StoredOutcomes;
 use crate::model::text::width;
@@ -62,7 +62,7 @@ pub(super) fn lines(scene: &Scene<'_>, columns: usize, rows: usize) -> Vec<Line<
         };
         let value = format!(" {} {value}", look.right_arrow());
         let key = short_key(look, &scene.trace.key_text(entry.key), columns.saturating_sub(1 + width(&value)));
-        Words::new(look).swatch(format!(" {key}"), look.code()).say(StyleRole::Text, value).line()
+        LineBuilder::new(look).styled_text(format!(" {key}"), look.code()).text(StyleRole::Text, value).line()
     };
     std::iter::once(heading(state)).chain(shown.iter().map(line)).collect()
 }

@@ -6,7 +6,7 @@ use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::text::Line;
 
-use super::lines::{Words, best_fit, cut, lower, newest, write_all};
+use super::lines::{LineBuilder, best_fit, cut, draw_newest, lower, write_all};
 use super::outcome::refusal_label;
 use super::{Scene, key_store};
 use crate::model::contract::Retention;
@@ -61,9 +61,9 @@ fn draw_log(frame: &mut Frame<'_>, area: Rect, scene: &Scene<'_>, entries: usize
     let mut newest_first: Vec<_> = events.take(rows).chain(expiries.take(rows)).collect();
     newest_first.sort_by_key(|(at, _)| Reverse(*at));
     let outage = is_down(scene)
-        .then(|| scene.margin(false).glyph(StyleRole::Lost, Glyph::Down).say(StyleRole::Lost, " service down").line());
+        .then(|| scene.margin(false).glyph(StyleRole::Lost, Glyph::Down).text(StyleRole::Lost, " service down").line());
     let lines = std::iter::once([None, outage]).chain(newest_first.into_iter().map(|(_, lines)| lines));
-    newest(frame, area, scene.look, entries + if has_origins { world.ledger.len() } else { 0 }, lines);
+    draw_newest(frame, area, scene.look, entries + if has_origins { world.ledger.len() } else { 0 }, lines);
 }
 
 /// Counts the requests that are running or blocked. Neither state outlasts the processing time or the key's lock.
@@ -106,9 +106,9 @@ fn decision(scene: &Scene<'_>, event: &Event, columns: usize) -> Option<Line<'st
         | EventKind::Ended { .. } => return None,
     };
     let label = format!("{}: ", scene.trace.message_label(event.what.message()?));
-    let words = scene.margin(event.at == now).fitting(StyleRole::Text, label, columns.saturating_sub(text.len()));
+    let words = scene.margin(event.at == now).text_if_fits(StyleRole::Text, label, columns.saturating_sub(text.len()));
     let time = event.what.until().map_or_else(|| format!(" {}", event.at), |until| format!(" until {until}"));
-    Some(words.say(role, text.to_owned()).fitting(StyleRole::Dim, time, columns).line())
+    Some(words.text(role, text.to_owned()).text_if_fits(StyleRole::Dim, time, columns).line())
 }
 
 /// `ch_1 acme $49.00 00:02`. Without an origin line below it, it also says whether the charge is new.
@@ -123,26 +123,26 @@ fn charge(scene: &Scene<'_>, charge: &Charge, has_origin: bool, columns: usize) 
         1 => StyleRole::Good,
         _ => StyleRole::Bad,
     };
-    let mut words = scene.margin(is_new && charge.at == scene.world.at).say(role, format!("{} ", charge.id));
+    let mut words = scene.margin(is_new && charge.at == scene.world.at).text(role, format!("{} ", charge.id));
     let customer = shown.join(" ");
     let customer = if customer.is_empty() && args.customer().is_some() { "(no name)" } else { &customer };
     let room = columns.saturating_sub(words.width() + width(&amount) + 1);
     if room > 0 && !customer.is_empty() {
-        words = words.say(StyleRole::Text, cut(scene.look, customer, room.min(CUSTOMER_MAX)) + " ");
+        words = words.text(StyleRole::Text, cut(scene.look, customer, room.min(CUSTOMER_MAX)) + " ");
     }
     words = words.cut(role, &amount, columns);
     if !has_origin {
-        words = words.fitting(StyleRole::Text, if is_new { " new" } else { " old" }.to_owned(), columns);
+        words = words.text_if_fits(StyleRole::Text, if is_new { " new" } else { " old" }.to_owned(), columns);
     }
     if is_new { words.at(charge.at, columns) } else { words }.line()
 }
 
 /// The request that created a charge.
 fn origin(scene: &Scene<'_>, charge: &Charge, columns: usize) -> Line<'static> {
-    let words = Words::new(scene.look).say(StyleRole::Text, "   ");
-    let Some(request) = charge.request else { return words.say(StyleRole::Dim, "pre-existing").line() };
+    let words = LineBuilder::new(scene.look).text(StyleRole::Text, "   ");
+    let Some(request) = charge.request else { return words.text(StyleRole::Dim, "pre-existing").line() };
     let source =
         if scene.trace.agents().len() > 1 { charge.agent.to_string() } else { scene.trace.message_label(request) };
     let texts = [format!("new, from {source}"), format!("new: {source}"), "new".to_owned()];
-    words.say(StyleRole::Text, best_fit(scene.look, &texts, columns.saturating_sub(3))).line()
+    words.text(StyleRole::Text, best_fit(scene.look, &texts, columns.saturating_sub(3))).line()
 }

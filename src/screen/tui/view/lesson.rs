@@ -8,7 +8,7 @@ use ratatui::layout::Rect;
 use ratatui::text::Line;
 pub(super) use score::lines as score;
 
-use super::lines::{self, Words, columns_in, cut, extent, lower, paragraph, styled};
+use super::lines::{self, LineBuilder, columns_in, cut, extent, lower, paragraph, styled};
 use super::text_block::{Priority, TextBlock, prose};
 use super::{Scene, caption};
 use crate::model::text::width;
@@ -29,7 +29,9 @@ pub(super) fn page(text: &mut TextBlock, app: &App, scene: &Scene<'_>, columns: 
             narration(text, app, StyleRole::Text, columns);
             question::ask(text, app, question, columns);
         }
-        (PageKind::Answer, Some(question)) if app.plays_out() => question::playback(text, scene, question, columns),
+        (PageKind::Answer, Some(question)) if app.is_playing_answer() => {
+            question::playback(text, scene, question, columns)
+        }
         (PageKind::Answer, Some(question)) => {
             question::reveal(text, app, question, columns);
             narration(text, app, StyleRole::Title, columns);
@@ -62,13 +64,13 @@ fn title_page(text: &mut TextBlock, app: &App, columns: usize) {
 }
 
 fn button(app: &App, key: &str, key_columns: usize, label: &str, columns: usize) -> Line<'static> {
-    let key = Words::new(app.look).say(StyleRole::Key, format!(" {key}")).upto(key_columns + 3);
+    let key = LineBuilder::new(app.look).text(StyleRole::Key, format!(" {key}")).pad_to(key_columns + 3);
     key.cut(StyleRole::Text, label, columns).line()
 }
 
 /// Adds the page's sentences, each on its own line if there is room.
 pub(super) fn narration(text: &mut TextBlock, app: &App, role: StyleRole, columns: usize) {
-    let sentences: Vec<&str> = app.lesson_state().words().iter().map(|sentence| &**sentence).collect();
+    let sentences: Vec<&str> = app.lesson_state().narration().iter().map(|sentence| &**sentence).collect();
     let separate = sentences.iter().flat_map(|sentence| prose(app.look, role, sentence, columns)).collect();
     text.add_expandable(Priority::Required, prose(app.look, role, &sentences.join(" "), columns), separate);
 }
@@ -105,7 +107,8 @@ pub(super) fn notes(app: &App, columns: usize, rows: usize) -> impl Iterator<Ite
         lesson if !lesson.begun => "the lesson has not started. F5 or l opens it.",
         lesson => lesson.beat().note.as_ref().map_or("none for this page.", |note| &**note),
     };
-    let lines = if app.notes { lines::first(app.look, &format!("Note: {note}"), columns, rows) } else { Vec::new() };
+    let lines =
+        if app.notes { lines::wrap_to_rows(app.look, &format!("Note: {note}"), columns, rows) } else { Vec::new() };
     styled(app.look, StyleRole::Late, lines)
 }
 

@@ -4,7 +4,7 @@ mod buffer;
 
 use std::borrow::{Borrow, Cow};
 
-pub(in crate::tui) use buffer::{alone, cells, diff_option, put, write};
+pub(in crate::tui) use buffer::{cells, diff_option, put, replacing, write};
 use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
@@ -16,38 +16,38 @@ use crate::model::{SimDuration, Time};
 use crate::tui::theme::{Appearance, Glyph, StyleRole};
 
 /// A builder for a line of styled spans.
-pub(in crate::tui) struct Words {
+pub(in crate::tui) struct LineBuilder {
     pub(in crate::tui) look: Appearance,
     spans: Vec<Styled<'static>>,
 }
 
-impl Words {
+impl LineBuilder {
     pub(in crate::tui) const fn new(look: Appearance) -> Self {
         Self { look, spans: Vec::new() }
     }
 
-    pub(in crate::tui) fn say(mut self, role: StyleRole, text: impl Into<Cow<'static, str>>) -> Self {
+    pub(in crate::tui) fn text(mut self, role: StyleRole, text: impl Into<Cow<'static, str>>) -> Self {
         self.spans.push(Styled::styled(text, self.look.style(role)));
         self
     }
 
     pub(in crate::tui) fn glyph(self, role: StyleRole, glyph: Glyph) -> Self {
         let sign = self.look.glyph(glyph);
-        self.say(role, sign)
+        self.text(role, sign)
     }
 
     /// Appends text in an explicit style.
-    pub(in crate::tui) fn swatch(mut self, sign: impl Into<Cow<'static, str>>, style: Style) -> Self {
+    pub(in crate::tui) fn styled_text(mut self, sign: impl Into<Cow<'static, str>>, style: Style) -> Self {
         self.spans.push(Styled::styled(sign, style));
         self
     }
 
-    pub(super) fn upto(self, column: usize) -> Self {
+    pub(super) fn pad_to(self, column: usize) -> Self {
         let blanks = column.saturating_sub(self.width());
-        self.say(StyleRole::Text, " ".repeat(blanks))
+        self.text(StyleRole::Text, " ".repeat(blanks))
     }
 
-    pub(super) fn and(mut self, more: Self) -> Self {
+    pub(super) fn append(mut self, more: Self) -> Self {
         self.spans.extend(more.spans);
         self
     }
@@ -57,19 +57,19 @@ impl Words {
     }
 
     /// Appends text if the line then fits in `columns`.
-    pub(super) fn fitting(self, role: StyleRole, text: String, columns: usize) -> Self {
-        if self.width() + width(&text) <= columns { self.say(role, text) } else { self }
+    pub(super) fn text_if_fits(self, role: StyleRole, text: String, columns: usize) -> Self {
+        if self.width() + width(&text) <= columns { self.text(role, text) } else { self }
     }
 
     /// Appends text, truncated so that the line fits in `columns`.
     pub(super) fn cut(self, role: StyleRole, text: &str, columns: usize) -> Self {
         let text = cut(self.look, text, columns.saturating_sub(self.width()));
-        self.say(role, text)
+        self.text(role, text)
     }
 
     /// Appends a dim timestamp if it fits.
     pub(super) fn at(self, at: Time, columns: usize) -> Self {
-        self.fitting(StyleRole::Dim, format!(" {at}"), columns)
+        self.text_if_fits(StyleRole::Dim, format!(" {at}"), columns)
     }
 
     /// Appends a progress bar that is `part` thousandths full.
@@ -77,12 +77,12 @@ impl Words {
         let filled = usize::try_from(part.min(1_000) * columns as u64 / 1_000).unwrap_or(columns);
         let full = self.look.glyph(full).repeat(filled);
         let rest = self.look.glyph(rest).repeat(columns - filled);
-        self.say(role, full).say(StyleRole::Dim, rest)
+        self.text(role, full).text(StyleRole::Dim, rest)
     }
 
     /// Starts a list row, with a marker if it is selected.
-    pub(super) fn of_choice(look: Appearance, is_chosen: bool) -> Self {
-        Self::new(look).say(StyleRole::Key, if is_chosen { look.glyph(Glyph::Chosen) } else { " " })
+    pub(super) fn list_row(look: Appearance, is_chosen: bool) -> Self {
+        Self::new(look).text(StyleRole::Key, if is_chosen { look.glyph(Glyph::Chosen) } else { " " })
     }
 
     pub(in crate::tui) fn line(self) -> Line<'static> {
@@ -91,7 +91,7 @@ impl Words {
 }
 
 /// Formats a remaining time, in clock notation from ten minutes up.
-pub(in crate::tui) fn left(span: SimDuration) -> String {
+pub(in crate::tui) fn time_left(span: SimDuration) -> String {
     if span < SimDuration::secs(600) { span.human() } else { (Time::ZERO + span).to_string() }
 }
 
@@ -126,7 +126,7 @@ pub(super) fn tail(text: &str, chars: usize) -> &str {
 }
 
 /// Wraps text to at most `rows`, with an ellipsis if it is cut. Every input line gets a row before any gets two.
-pub(in crate::tui) fn first(look: Appearance, text: &str, columns: usize, rows: usize) -> Vec<String> {
+pub(in crate::tui) fn wrap_to_rows(look: Appearance, text: &str, columns: usize, rows: usize) -> Vec<String> {
     let mut lines = Vec::new();
     let parts: Vec<&str> = text.splitn(rows, '\n').collect();
     for (part, later) in parts.iter().zip((0..parts.len()).rev()) {
@@ -142,7 +142,7 @@ pub(in crate::tui) fn first(look: Appearance, text: &str, columns: usize, rows: 
 }
 
 /// Joins values with slashes, or gives a single one if all are equal.
-pub(super) fn of_each(said: impl Iterator<Item = String>) -> String {
+pub(super) fn join_values(said: impl Iterator<Item = String>) -> String {
     let mut said: Vec<String> = said.collect();
     if said.iter().all(|one| *one == said[0]) {
         said.truncate(1);
@@ -157,7 +157,7 @@ pub(in crate::tui) fn sentences(text: &str, fits: impl Fn(&str) -> bool) -> &str
 }
 
 /// Wraps text, breaking long URLs after a slash.
-pub(in crate::tui) fn wrap_address(text: &str, columns: usize) -> Vec<String> {
+pub(in crate::tui) fn wrap_with_urls(text: &str, columns: usize) -> Vec<String> {
     let mut broken = String::with_capacity(text.len());
     for word in text.split(' ') {
         let mut column = 0;
@@ -187,25 +187,26 @@ pub(super) fn tabs(
         taken <= columns
     };
     let first = if names.clone().all(&mut fits) { 0 } else { chosen };
-    let mut words = Words::new(look).say(StyleRole::Dim, if first > 0 { look.glyph(Glyph::Ellipsis) } else { " " });
+    let mut words =
+        LineBuilder::new(look).text(StyleRole::Dim, if first > 0 { look.glyph(Glyph::Ellipsis) } else { " " });
     for (role, name) in names.skip(first) {
         if words.width() > columns {
             break;
         }
-        words = words.say(role, name);
+        words = words.text(role, name);
     }
     words.line()
 }
 
 /// Packs pieces into as few lines as possible, in order.
-pub(super) fn flow(look: Appearance, pieces: Vec<Words>, columns: usize) -> Vec<Line<'static>> {
-    let mut lines: Vec<Words> = Vec::new();
+pub(super) fn flow(look: Appearance, pieces: Vec<LineBuilder>, columns: usize) -> Vec<Line<'static>> {
+    let mut lines: Vec<LineBuilder> = Vec::new();
     for piece in pieces {
-        let has_room = |line: &mut Words| line.width() + 3 + piece.width() <= columns;
-        let before = lines.pop_if(has_room).map(|line| line.say(StyleRole::Text, "   "));
-        lines.push(before.unwrap_or_else(|| Words::new(look)).and(piece));
+        let has_room = |line: &mut LineBuilder| line.width() + 3 + piece.width() <= columns;
+        let before = lines.pop_if(has_room).map(|line| line.text(StyleRole::Text, "   "));
+        lines.push(before.unwrap_or_else(|| LineBuilder::new(look)).append(piece));
     }
-    lines.into_iter().map(Words::line).collect()
+    lines.into_iter().map(LineBuilder::line).collect()
 }
 
 /// Formats a percentage, with a decimal near 0 and 100.
@@ -222,7 +223,7 @@ pub(super) fn percent(part: u64, whole: u64) -> String {
 
 /// Draws the end of a log of `all` lines, below a count of the omitted ones. Each entry is `[detail, line]`. The detail
 /// goes below its line and never appears without it.
-pub(super) fn newest(
+pub(super) fn draw_newest(
     frame: &mut Frame<'_>,
     area: Rect,
     look: Appearance,
@@ -255,15 +256,21 @@ pub(super) fn styled(look: Appearance, role: StyleRole, lines: Vec<String>) -> i
 }
 
 pub(in crate::tui) fn wrapped(look: Appearance, role: StyleRole, text: &str, columns: usize) -> Vec<Line<'static>> {
-    styled(look, role, wrap_address(text, columns)).collect()
+    styled(look, role, wrap_with_urls(text, columns)).collect()
 }
 
 /// A heading followed by text with a hanging indent at `column`.
-pub(super) fn beside(head: Words, column: usize, role: StyleRole, text: &str, columns: usize) -> Vec<Line<'static>> {
+pub(super) fn beside(
+    head: LineBuilder,
+    column: usize,
+    role: StyleRole,
+    text: &str,
+    columns: usize,
+) -> Vec<Line<'static>> {
     let look = head.look;
-    let heads = std::iter::once(head).chain(std::iter::repeat_with(|| Words::new(look)));
-    let lines = wrap_address(text, columns.saturating_sub(column)).into_iter().zip(heads);
-    lines.map(|(line, head)| head.upto(column).say(role, line).line()).collect()
+    let heads = std::iter::once(head).chain(std::iter::repeat_with(|| LineBuilder::new(look)));
+    let lines = wrap_with_urls(text, columns.saturating_sub(column)).into_iter().zip(heads);
+    lines.map(|(line, head)| head.pad_to(column).text(role, line).line()).collect()
 }
 
 /// Writes lines from the top of an area, with an ellipsis if some do not fit.

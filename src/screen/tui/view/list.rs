@@ -6,7 +6,7 @@ use ratatui::Frame;
 use ratatui::layout::{Constraint, Layout, Rect};
 use ratatui::text::Line;
 
-use super::lines::{Words, extent, indented, write};
+use super::lines::{LineBuilder, extent, indented, write};
 use crate::tui::theme::{Appearance, StyleRole};
 
 /// Draws the rows around the selection and a count of the hidden ones. `row` receives an index and a width.
@@ -15,15 +15,15 @@ pub(super) fn draw(
     area: Rect,
     look: Appearance,
     (choice, all): (usize, usize),
-    row: impl Fn(usize, usize) -> Words,
+    row: impl Fn(usize, usize) -> LineBuilder,
 ) {
     let cut = all > usize::from(area.height);
     let shown = window(choice, all, area.height.saturating_sub(u16::from(cut)));
     let room = usize::from(area.width).saturating_sub(2);
     for (n, place) in shown.clone().zip(area.rows()) {
-        write(frame, place, &Words::of_choice(look, n == choice).and(row(n, room)).line());
+        write(frame, place, &LineBuilder::list_row(look, n == choice).append(row(n, room)).line());
         if n == choice {
-            frame.buffer_mut().set_style(indented(place), look.chosen());
+            frame.buffer_mut().set_style(indented(place), look.selection());
         }
     }
     if cut && area.height > 1 {

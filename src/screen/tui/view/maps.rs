@@ -18,7 +18,7 @@ mod search;
 use ratatui::Frame;
 use ratatui::layout::{Constraint, Layout, Rect};
 
-use super::lines::{Words, lower};
+use super::lines::{LineBuilder, lower};
 use super::{chrome, preview, write};
 use crate::tui::app::App;
 use crate::tui::maps::Tab;
@@ -55,13 +55,13 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
 }
 
 fn draw_tabs(frame: &mut Frame<'_>, row: Rect, look: Appearance, open: Tab) {
-    let mut words = Words::new(look);
+    let mut words = LineBuilder::new(look);
     for (tab, n) in Tab::ALL.into_iter().zip(1..) {
         let roles = if tab == open { [StyleRole::Cursor; 2] } else { [StyleRole::Key, StyleRole::Dim] };
         words = words
-            .say(roles[0], format!(" {n}"))
-            .say(roles[1], format!(" {} ", tab.into_str()))
-            .say(StyleRole::Text, " ");
+            .text(roles[0], format!(" {n}"))
+            .text(roles[1], format!(" {} ", tab.into_str()))
+            .text(StyleRole::Text, " ");
     }
     write(frame, Rect { x: row.x + 1, width: row.width.saturating_sub(1), ..row }, &words.line());
 }

@@ -68,7 +68,7 @@ fn notice(app: &App, columns: usize, rows: usize) -> Option<Vec<Line<'static>>> 
         Some(StatusMessage::News(news)) => (StyleRole::Title, news.as_str()),
         _ => (StyleRole::Title, app.live_awaits()?),
     };
-    Some(styled(app.look, role, lines::first(app.look, text, columns, rows)).collect())
+    Some(styled(app.look, role, lines::wrap_to_rows(app.look, text, columns, rows)).collect())
 }
 
 /// The lab's address and, until the first request arrives, a sample command.
@@ -77,7 +77,7 @@ fn lab_instructions(app: &App, columns: usize) -> Vec<Line<'static>> {
     let instructions = live.feed.says();
     let mut parts = instructions.lines();
     let mut lines: Vec<_> = live.feed.trouble().iter().map(|error| line(app, StyleRole::Bad, error, columns)).collect();
-    let address = lines::first(app.look, parts.next().unwrap_or_default(), columns, 2);
+    let address = lines::wrap_to_rows(app.look, parts.next().unwrap_or_default(), columns, 2);
     lines.extend(styled(app.look, StyleRole::Key, address));
     if app.trace().event_count() == 0 {
         for command in parts {
@@ -94,7 +94,7 @@ fn hint(app: &App) -> Option<String> {
     let right = app.look.right_arrow();
     Some(match app.at() {
         _ if app.is_observed() || app.lesson().is_some() => return None,
-        _ if app.turns_back() => format!("{right} steps the clock. PgDn or F5 returns to the lesson."),
+        _ if app.page_keys_resume() => format!("{right} steps the clock. PgDn or F5 returns to the lesson."),
         at if at >= app.end_of_run() => format!("End of the run: {right} opens the summary, Home rewinds."),
         _ if app.returns_to_summary() => format!("{right} steps the clock. Esc returns to the summary."),
         _ if app.lesson_state().begun => format!("{right} steps, ] jumps to the next event, l returns to the lesson."),

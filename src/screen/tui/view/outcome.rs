@@ -4,12 +4,12 @@ use std::fmt::Display;
 
 use ratatui::style::{Modifier, Style};
 
-use super::lines::Words;
+use super::lines::LineBuilder;
 use crate::trace::{Belief, OutcomeKind, Refusal, Report, Trace};
 use crate::tui::theme::{Appearance, Glyph, StyleRole, Theme};
 
 #[derive(Clone, Copy)]
-pub(super) struct Looks {
+pub(super) struct OutcomeStyle {
     pub(super) role: StyleRole,
     pub(super) glyph: Glyph,
     /// The label in a summary cell.
@@ -19,7 +19,7 @@ pub(super) struct Looks {
 }
 
 /// An outcome looks the same on every screen.
-pub(super) const fn looks(kind: OutcomeKind) -> Looks {
+pub(super) const fn outcome_style(kind: OutcomeKind) -> OutcomeStyle {
     let (role, glyph, word, short) = match kind {
         OutcomeKind::Right => (StyleRole::Good, Glyph::Done, "ok", "ok"),
         OutcomeKind::HonestUnknown => (StyleRole::Honest, Glyph::Honest, "honest unknown", "unknown"),
@@ -29,12 +29,12 @@ pub(super) const fn looks(kind: OutcomeKind) -> Looks {
         OutcomeKind::LoudDuplicate => (StyleRole::Bad, Glyph::LoudDuplicate, "DUPLICATE", "DUPLICATE"),
         OutcomeKind::QuietDuplicate => (StyleRole::Bad, Glyph::Failed, "DUPLICATE", "DUPLICATE"),
     };
-    Looks { role, glyph, word, short }
+    OutcomeStyle { role, glyph, word, short }
 }
 
-pub(super) fn told(look: Appearance, kind: OutcomeKind, text: impl Display) -> Words {
-    let Looks { role, glyph, .. } = looks(kind);
-    Words::new(look).glyph(role, glyph).say(role, format!(" {text}"))
+pub(super) fn outcome_label(look: Appearance, kind: OutcomeKind, text: impl Display) -> LineBuilder {
+    let OutcomeStyle { role, glyph, .. } = outcome_style(kind);
+    LineBuilder::new(look).glyph(role, glyph).text(role, format!(" {text}"))
 }
 
 /// The final count for each task.

@@ -4,7 +4,7 @@ use ratatui::Frame;
 use ratatui::layout::{Margin, Rect};
 use ratatui::style::Style;
 
-use super::lines::{alone, cells, cut, diff_option, put};
+use super::lines::{cells, cut, diff_option, put, replacing};
 use crate::tui::theme::symbols::{DOWN, LEFT, RIGHT, UP};
 use crate::tui::theme::{Appearance, Glyph, StyleRole};
 
@@ -62,7 +62,7 @@ pub(super) fn edge(frame: &mut Frame<'_>, area: Rect, look: Appearance, vertical
 
 /// Fills an area with a one-column symbol.
 pub(super) fn fill(frame: &mut Frame<'_>, area: Rect, symbol: &str, style: Style) {
-    let style = alone(style);
+    let style = replacing(style);
     let diff_option = diff_option(symbol.is_ascii());
     for row in area.intersection(frame.area()).rows() {
         for cell in cells(frame.buffer_mut(), row) {

@@ -4,7 +4,7 @@ use ratatui::Frame;
 use ratatui::layout::{Margin, Rect};
 use ratatui::text::Line;
 
-use super::lines::{Words, beside, columns_in, extent, lower, paragraph};
+use super::lines::{LineBuilder, beside, columns_in, extent, lower, paragraph};
 use super::pane::Border;
 use super::{Scene, code, ladder, layout, panes, status};
 use crate::trace::{Event, EventKind, Trace, story};
@@ -131,7 +131,7 @@ fn events(scene: &Scene<'_>, area: Rect) -> Vec<Line<'static>> {
         .collect();
     let indent = timed.iter().map(|(time, _)| time.len() + 2).max().unwrap_or(0);
     let lines = timed.into_iter().flat_map(|(time, event)| {
-        let time = Words::new(scene.look).say(StyleRole::Dim, time);
+        let time = LineBuilder::new(scene.look).text(StyleRole::Dim, time);
         let role = if event.at <= scene.world.at { StyleRole::Text } else { StyleRole::Dim };
         beside(time, indent, role, &story::sentence(scene.trace, event), columns_in(area))
     });

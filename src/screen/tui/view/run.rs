@@ -92,7 +92,7 @@ pub(super) fn click_at(area: Rect, app: &App, position: Position) -> Option<Clic
 
 /// The pane that the lesson points to.
 fn highlighted_pane(app: &App) -> Option<Pane> {
-    if app.plays_out() { None } else { app.lesson()?.pane() }
+    if app.is_playing_answer() { None } else { app.lesson()?.pane() }
 }
 
 fn draw_timeline(frame: &mut Frame<'_>, mut area: Rect, app: &App, scene: &Scene<'_>) {

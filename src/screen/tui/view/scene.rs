@@ -8,7 +8,7 @@ use crate::trace::{Key, MessageId, Snapshot, Trace, Verdict};
 use crate::tui::app::App;
 use crate::tui::lesson::PageKind;
 use crate::tui::theme::{Appearance, Glyph, StyleRole};
-use crate::tui::view::lines::{Words, best_fit, short_key};
+use crate::tui::view::lines::{LineBuilder, best_fit, short_key};
 use crate::tui::view::outcome::believed;
 
 /// The input of every pane.
@@ -74,27 +74,27 @@ impl<'a> Scene<'a> {
     }
 
     /// Appends a request's idempotency key, as the full header if it fits in `columns`.
-    pub(super) fn with_key(&self, words: Words, key: Option<Key>, columns: usize) -> Words {
+    pub(super) fn with_key(&self, words: LineBuilder, key: Option<Key>, columns: usize) -> LineBuilder {
         const HEADER: &str = "Idempotency-Key: ";
         let room = columns.saturating_sub(words.width());
         let Some(key) = key else {
-            return words.say(StyleRole::Unseen, best_fit(self.look, &["no idempotency key", "no key"], room));
+            return words.text(StyleRole::Unseen, best_fit(self.look, &["no idempotency key", "no key"], room));
         };
         let key = self.trace.key_text(key);
         let label = if HEADER.len() + key.len() <= room { HEADER } else { "key " };
         let key = short_key(self.look, &key, room.saturating_sub(label.len()));
-        words.say(StyleRole::Text, label).swatch(key, self.look.code())
+        words.text(StyleRole::Text, label).styled_text(key, self.look.code())
     }
 
     /// Starts a pane's line, with a marker if it has just changed.
-    pub(crate) fn margin(&self, fresh: bool) -> Words {
-        let words = Words::new(self.look);
-        if fresh { words.glyph(StyleRole::Title, Glyph::Fresh) } else { words.say(StyleRole::Text, " ") }
+    pub(crate) fn margin(&self, fresh: bool) -> LineBuilder {
+        let words = LineBuilder::new(self.look);
+        if fresh { words.glyph(StyleRole::Title, Glyph::Fresh) } else { words.text(StyleRole::Text, " ") }
     }
 
     /// A pane's line for an event, with its time if that fits.
     pub(crate) fn entry(&self, at: Time, glyph: Glyph, role: StyleRole, text: &str, columns: usize) -> Line<'static> {
-        let words = self.margin(at == self.world.at).glyph(role, glyph).say(role, format!(" {text}"));
+        let words = self.margin(at == self.world.at).glyph(role, glyph).text(role, format!(" {text}"));
         words.at(at, columns).line()
     }
 }

@@ -8,7 +8,7 @@
 use ratatui::Frame;
 use ratatui::layout::{Position, Rect};
 
-use super::lines::{Words, cut, extent, write};
+use super::lines::{LineBuilder, cut, extent, write};
 use super::{layout, list};
 use crate::model::text::width;
 use crate::tui::app::App;
@@ -25,7 +25,7 @@ const NAME_MIN: usize = 6;
 /// A label or an option, at its position.
 struct Item {
     area: Rect,
-    words: Words,
+    words: LineBuilder,
     opens: Option<Cell>,
 }
 
@@ -52,7 +52,7 @@ fn items(area: Rect, app: &App) -> Vec<Item> {
     let (Some(upper), Some(lower)) = (rows.next(), rows.next()) else { return Vec::new() };
     let grid = app.grid();
     // At a question, the digits select an answer.
-    let has_digits = app.place() != KeyContext::Ask;
+    let has_digits = app.key_context() != KeyContext::Ask;
     let strategies = grid.strategies.iter().enumerate().map(|(index, strategy)| Choice {
         shortcut: if has_digits && index < 9 { format!("{} ", index + 1) } else { String::new() },
         name: strategy.title(),
@@ -63,15 +63,15 @@ fn items(area: Rect, app: &App) -> Vec<Item> {
         name: fault.name.to_string(),
         opens: Cell { fault: index, ..grid.chosen },
     });
-    let label = |text| Words::new(app.look).say(StyleRole::Dim, text);
+    let label = |text| LineBuilder::new(app.look).text(StyleRole::Dim, text);
     let mut items = row(upper, label(" Strategy"), &strategies.collect::<Vec<_>>(), grid.chosen.strategy);
-    let label = label(" Fault  ").say(StyleRole::Key, "f");
+    let label = label(" Fault  ").text(StyleRole::Key, "f");
     items.extend(row(lower, label, &faults.collect::<Vec<_>>(), grid.chosen.fault));
     items
 }
 
 /// Lays out one selector. If it is too wide, it drops the label, then shortens names, then scrolls.
-fn row(area: Rect, label: Words, choices: &[Choice], selected: usize) -> Vec<Item> {
+fn row(area: Rect, label: LineBuilder, choices: &[Choice], selected: usize) -> Vec<Item> {
     let look = label.look;
     let limit_of = |index, limit| if index == selected { NAME_MAX } else { limit };
     let columns = |shown: std::ops::Range<usize>, limit: usize| {
@@ -95,7 +95,7 @@ fn row(area: Rect, label: Words, choices: &[Choice], selected: usize) -> Vec<Ite
         let words = if shown.contains(&index) {
             option(look, choice, index == selected, limit_of(index, limit.unwrap_or(NAME_MAX)))
         } else {
-            Words::new(look).glyph(StyleRole::Dim, Glyph::Ellipsis)
+            LineBuilder::new(look).glyph(StyleRole::Dim, Glyph::Ellipsis)
         };
         let [area, remaining] = layout::split(rest, extent(words.width()));
         items.push(Item { area, words, opens: Some(choice.opens) });
@@ -104,12 +104,12 @@ fn row(area: Rect, label: Words, choices: &[Choice], selected: usize) -> Vec<Ite
     items
 }
 
-fn option(look: Appearance, choice: &Choice, is_selected: bool, limit: usize) -> Words {
+fn option(look: Appearance, choice: &Choice, is_selected: bool, limit: usize) -> LineBuilder {
     let name = cut(look, &choice.name, limit);
-    let words = Words::new(look);
+    let words = LineBuilder::new(look);
     if is_selected {
-        words.swatch(format!("[{}{name}]", choice.shortcut), look.filled(StyleRole::Key))
+        words.styled_text(format!("[{}{name}]", choice.shortcut), look.filled(StyleRole::Key))
     } else {
-        words.say(StyleRole::Key, format!(" {}", choice.shortcut)).say(StyleRole::Text, name + " ")
+        words.text(StyleRole::Key, format!(" {}", choice.shortcut)).text(StyleRole::Text, name + " ")
     }
 }

@@ -5,7 +5,7 @@ use ratatui::layout::{Rect, Size};
 use ratatui::style::Style;
 
 use super::letters::{self, FULL, QUARTER};
-use super::lines::{best_fit, centered, extent, lower, of_each};
+use super::lines::{best_fit, centered, extent, join_values, lower};
 use super::outcome::reported;
 use super::{Scene, layout, pane};
 use crate::model::text::width;
@@ -85,8 +85,8 @@ fn report(scene: &Scene<'_>) -> Status {
         scene.trace.agents().map(|agent| Some(scene.world.report_of(agent)?.1)).collect();
     let missing = if scene.misses_report() { "not observed" } else { "nothing yet" };
     let texts = reports.iter().map(|report| report.map_or_else(|| missing.to_owned(), |report| report.to_string()));
-    let full = of_each(texts.clone());
-    let short = of_each(texts.map(|text| text.split(':').next().unwrap_or_default().to_owned()));
+    let full = join_values(texts.clone());
+    let short = join_values(texts.map(|text| text.split(':').next().unwrap_or_default().to_owned()));
     let worst = reports.iter().flatten().max_by_key(|report| **report != Report::Completed);
     Status {
         texts: vec![format!("Reported: {full}"), format!("Reported: {short}"), short.clone()],

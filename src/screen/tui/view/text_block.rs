@@ -2,7 +2,7 @@
 
 use ratatui::text::Line;
 
-use super::lines::{Words, extent, wrap};
+use super::lines::{LineBuilder, extent, wrap};
 use crate::tui::keys::Action;
 use crate::tui::theme::{Appearance, StyleRole};
 
@@ -103,10 +103,10 @@ pub(super) fn prose(look: Appearance, role: StyleRole, text: &str, columns: usiz
     let is_paired = text.matches('`').count().is_multiple_of(2);
     let mut is_code = false;
     let highlight = |line: String| {
-        let mut words = Words::new(look);
+        let mut words = LineBuilder::new(look);
         for (index, part) in line.split(|c| is_paired && c == '`').enumerate() {
             is_code ^= index > 0;
-            words = words.swatch(part.to_owned(), if is_code { look.code() } else { look.style(role) });
+            words = words.styled_text(part.to_owned(), if is_code { look.code() } else { look.style(role) });
         }
         words.line()
     };

@@ -4,7 +4,7 @@ use ratatui::Frame;
 use ratatui::layout::{Constraint, Layout, Rect};
 use ratatui::text::Line;
 
-use super::lines::{Words, columns_in, cut, extent, lower, paragraph, tabs, wrapped, write_all};
+use super::lines::{LineBuilder, columns_in, cut, extent, lower, paragraph, tabs, wrapped, write_all};
 use super::{chrome, compare, comparison, list, run, write};
 use crate::sim::alternatives::Alternative;
 use crate::trace::Message;
@@ -46,7 +46,7 @@ fn draw_list(frame: &mut Frame<'_>, area: Rect, app: &App, what_if: &WhatIf) {
             return;
         }
     };
-    let asked = Words::new(look).cut(
+    let asked = LineBuilder::new(look).cut(
         StyleRole::Title,
         &format!("What if {}", app.trace().message_label(message.id)),
         DELIVERY_COLUMNS - 2,
@@ -61,7 +61,7 @@ fn draw_list(frame: &mut Frame<'_>, area: Rect, app: &App, what_if: &WhatIf) {
     let loud = counts(true, 23);
     let with_verdict = columns > DELIVERY_COLUMNS + loud + REPORT_COLUMNS + DIVERGENCE_COLUMNS;
     let widths = (columns, if with_verdict { loud } else { quiet });
-    let ledger = Words::new(look).say(StyleRole::Dim, "ledger");
+    let ledger = LineBuilder::new(look).text(StyleRole::Dim, "ledger");
     let said = |text: &str| (StyleRole::Dim, text.to_owned());
     let head = row(widths, asked, ledger, &said("report"), said("differs at"));
     let rows = paragraph(frame, area, &[head.line()]);
@@ -81,26 +81,26 @@ fn messages(app: &App, what_if: &WhatIf, columns: usize) -> Line<'static> {
 /// A table row: delivery, ledger, report and time of divergence. Trailing columns are dropped if they do not fit.
 fn row(
     (columns, ledger): (usize, usize),
-    head: Words,
-    charges: Words,
+    head: LineBuilder,
+    charges: LineBuilder,
     report: &(StyleRole, String),
     parts: (StyleRole, String),
-) -> Words {
+) -> LineBuilder {
     let column = DELIVERY_COLUMNS + ledger;
-    let mut words = head.upto(DELIVERY_COLUMNS).and(charges);
+    let mut words = head.pad_to(DELIVERY_COLUMNS).append(charges);
     if columns > column + REPORT_COLUMNS {
-        words = words.upto(column);
+        words = words.pad_to(column);
         let end = words.width() + REPORT_COLUMNS - 1;
         words = words.cut(report.0, &report.1, end);
     }
     if columns > column + REPORT_COLUMNS + DIVERGENCE_COLUMNS {
-        words = words.upto(column + REPORT_COLUMNS).say(parts.0, parts.1);
+        words = words.pad_to(column + REPORT_COLUMNS).text(parts.0, parts.1);
     }
     words
 }
 
-fn alternative(look: Appearance, widths: (usize, usize), with_verdict: bool, one: &Alternative) -> Words {
-    let head = Words::new(look).cut(StyleRole::Text, &one.words, DELIVERY_COLUMNS - 1);
+fn alternative(look: Appearance, widths: (usize, usize), with_verdict: bool, one: &Alternative) -> LineBuilder {
+    let head = LineBuilder::new(look).cut(StyleRole::Text, &one.words, DELIVERY_COLUMNS - 1);
     let parts = match one.diverges_at {
         _ if one.is_present() => (StyleRole::Dim, "original".to_owned()),
         Some(at) => (StyleRole::Divergence, at.to_string()),
@@ -111,16 +111,16 @@ fn alternative(look: Appearance, widths: (usize, usize), with_verdict: bool, one
 }
 
 /// Draws a challenge's messages and the faults available for the selected one.
-pub(super) fn draw_placing(frame: &mut Frame<'_>, area: Rect, app: &App, placing: &WhatIf) {
+pub(super) fn draw_fault_picker(frame: &mut Frame<'_>, area: Rect, app: &App, picker: &WhatIf) {
     let look = app.look;
     if area.is_empty() {
         return;
     }
     let columns = usize::from(area.width);
-    write(frame, area, &messages(app, placing, columns));
+    write(frame, area, &messages(app, picker, columns));
     let rest = lower(area, 1);
     let room = usize::from(area.height).saturating_sub(1).max(1);
-    let list = match &placing.alternatives {
+    let list = match &picker.alternatives {
         Ok(list) => list,
         Err(fixed) => {
             paragraph(frame, rest, &wrapped(look, StyleRole::Dim, &fixed.to_string(), columns.saturating_sub(2)));
@@ -131,15 +131,15 @@ pub(super) fn draw_placing(frame: &mut Frame<'_>, area: Rect, app: &App, placing
     let across = list.len().div_ceil(room).max(1);
     let high = list.len().div_ceil(across);
     let wide = columns / across;
-    let placed = |words: Words, n: usize| {
+    let placed = |words: LineBuilder, n: usize| {
         let one = &list[n];
-        let chosen = n == placing.alternative;
+        let chosen = n == picker.alternative;
         let role = |role| if chosen { StyleRole::Cursor } else { role };
         let present = if one.is_present() { look.glyph(Glyph::Done) } else { " " };
-        let words = words.upto(n / high * wide).and(Words::of_choice(look, chosen));
+        let words = words.pad_to(n / high * wide).append(LineBuilder::list_row(look, chosen));
         let text = format!(" {} ", cut(look, &one.words, wide.saturating_sub(5)));
-        words.say(role(StyleRole::Good), present).say(role(StyleRole::Text), text)
+        words.text(role(StyleRole::Good), present).text(role(StyleRole::Text), text)
     };
-    let rows = (0..high).map(|n| (n..list.len()).step_by(high).fold(Words::new(look), placed).line());
+    let rows = (0..high).map(|n| (n..list.len()).step_by(high).fold(LineBuilder::new(look), placed).line());
     write_all(frame, rest, rows);
 }

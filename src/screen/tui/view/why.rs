@@ -4,7 +4,7 @@ use ratatui::Frame;
 use ratatui::layout::{Constraint, Layout, Rect};
 use ratatui::text::Line;
 
-use super::lines::{self, Words, columns_in, cut, extent, paragraph, styled, tabs, write_all};
+use super::lines::{self, LineBuilder, columns_in, cut, extent, paragraph, styled, tabs, write_all};
 use super::preview::{self, StatusBand};
 use super::{Scene, chrome, list, run, write};
 use crate::model::text::width;
@@ -131,10 +131,10 @@ fn links(
     let lines = |(n, link): (usize, &Link)| {
         let (at_role, text_role) =
             if n == why.link { (StyleRole::Title, StyleRole::Text) } else { (StyleRole::Dim, StyleRole::Dim) };
-        let words = Words::of_choice(look, n == why.link);
+        let words = LineBuilder::list_row(look, n == why.link);
         let because = if n == 0 { " " } else { look.glyph(Glyph::Because) };
-        let words = words.say(at_role, link.at.to_string()).upto(instants + 2).say(StyleRole::Dim, because);
-        let words = words.say(StyleRole::Text, " ").say(role(link.kind), link.title.clone());
+        let words = words.text(at_role, link.at.to_string()).pad_to(instants + 2).text(StyleRole::Dim, because);
+        let words = words.text(StyleRole::Text, " ").text(role(link.kind), link.title.clone());
         let is_open = open(n);
         let indent = if beside || !is_open { instants + 4 + TITLES } else { 9 };
         if !is_open {
@@ -143,9 +143,9 @@ fn links(
                 "" => cut(look, &link.sentence, columns.saturating_sub(indent + 1)),
                 said => said.to_owned(),
             };
-            return vec![words.upto(indent).say(text_role, said).line()];
+            return vec![words.pad_to(indent).text(text_role, said).line()];
         }
-        let (mut lines, head) = if beside { (Vec::new(), words) } else { (vec![words.line()], Words::new(look)) };
+        let (mut lines, head) = if beside { (Vec::new(), words) } else { (vec![words.line()], LineBuilder::new(look)) };
         lines.extend(lines::beside(head, indent, text_role, &link.sentence, columns.saturating_sub(1)));
         lines
     };
@@ -163,7 +163,7 @@ const fn role(kind: LinkKind) -> StyleRole {
 
 /// The suggested fix, in at most `rows`.
 fn advice(look: Appearance, why: &Why, columns: usize, rows: usize) -> Vec<Line<'static>> {
-    let say = |role, text: &str| styled(look, role, lines::first(look, text, columns, rows)).collect();
+    let say = |role, text: &str| styled(look, role, lines::wrap_to_rows(look, text, columns, rows)).collect();
     let (wrong, task) = match (&why.said, why.wrong, &why.advice) {
         (Some(said), ..) => return say(StyleRole::Title, said),
         (None, Some(wrong), Some(task)) => (wrong, task),
@@ -186,7 +186,7 @@ fn advice(look: Appearance, why: &Why, columns: usize, rows: usize) -> Vec<Line<
         format!("A change that prevents the {wrong} in this run:")
     };
     let mut lines: Vec<_> = say(StyleRole::Title, &lead);
-    let changes = lines::first(look, &found.changes.join("; "), columns - 2, rows - lines.len());
+    let changes = lines::wrap_to_rows(look, &found.changes.join("; "), columns - 2, rows - lines.len());
     lines.extend(styled(look, StyleRole::Good, changes.into_iter().map(|line| format!("  {line}")).collect()));
     let told = found.summary();
     let told = lines::sentences(&told, |part| lines.len() + lines::wrap(part, columns).len() <= rows);

@@ -37,7 +37,7 @@ impl App {
     }
 
     /// Whether an answer page is animating. The answer stays hidden until the animation ends.
-    pub fn plays_out(&self) -> bool {
+    pub fn is_playing_answer(&self) -> bool {
         self.is_animating() && self.lesson.page().kind == PageKind::Answer
     }
 
@@ -63,8 +63,8 @@ impl App {
     /// Steps the clock by one tick, but not past an open question, which would give the answer away.
     pub(super) fn tick_in_lesson(&mut self, way: StepDirection) {
         let target = match way {
-            StepDirection::Forward => clock::next_stop(&self.on_screen(), self.at),
-            StepDirection::Back => clock::stop_before(&self.on_screen(), self.at),
+            StepDirection::Forward => clock::next_stop(&self.visible_runs(), self.at),
+            StepDirection::Back => clock::stop_before(&self.visible_runs(), self.at),
         };
         if self.lesson.page().kind == PageKind::Question && target > self.page_time() {
             self.told = Some(StatusMessage::Elsewhere("Make your prediction, then turn the page.".to_owned()));
@@ -105,7 +105,7 @@ impl App {
         if start >= end {
             return;
         }
-        let next_event = |at: &Time| clock::next_event(&self.on_screen(), *at).filter(|next| *next < end);
+        let next_event = |at: &Time| clock::next_event(&self.visible_runs(), *at).filter(|next| *next < end);
         let events = std::iter::successors(Some(start), next_event).count();
         let pause = pace.pause.min(pace.pauses_max / u32::try_from(events).unwrap_or(u32::MAX));
         let ticks = (end - start).as_ms() / TICK.as_ms();

@@ -39,8 +39,8 @@ impl Band {
         {
             let line = Line::of(message, trace, axis, rows);
             // Skip a line that would look the same as the previous one.
-            let looks = Some((line.dot, line.wide / 2, line.role, message.is_outbound()));
-            if std::mem::replace(&mut before[usize::from(line.is_strong())], looks) == looks {
+            let appearance = Some((line.dot, line.wide / 2, line.role, message.is_outbound()));
+            if std::mem::replace(&mut before[usize::from(line.is_strong())], appearance) == appearance {
                 continue;
             }
             // A copy is a doubled line.

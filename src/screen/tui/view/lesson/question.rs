@@ -15,7 +15,7 @@ use crate::tui::app::App;
 use crate::tui::keys::Action;
 use crate::tui::lesson::{LessonState, PageKind};
 use crate::tui::theme::{Appearance, Glyph, StyleRole};
-use crate::tui::view::lines::{self, Words, best_fit};
+use crate::tui::view::lines::{self, LineBuilder, best_fit};
 use crate::tui::view::text_block::{Priority, TextBlock, prose};
 use crate::tui::view::{Scene, caption};
 
@@ -31,12 +31,12 @@ pub(super) fn ask(text: &mut TextBlock, app: &App, question: &ResolvedQuestion, 
     text.add(Priority::Required, prose(look, StyleRole::Title, &question.ask, columns));
     for (index, option) in question.options.iter().enumerate() {
         let is_selected = selected == Some(index);
-        let words = Words::of_choice(look, is_selected);
+        let words = LineBuilder::list_row(look, is_selected);
         // In a room, the selection only says whose hands are being counted.
         let words = if is_selected && !lesson.room {
-            words.swatch(format!(" {} {} ", index + 1, option.text), look.filled(StyleRole::Key))
+            words.styled_text(format!(" {} {} ", index + 1, option.text), look.filled(StyleRole::Key))
         } else {
-            words.say(StyleRole::Key, format!(" {} ", index + 1)).say(StyleRole::Text, option.text.to_string())
+            words.text(StyleRole::Key, format!(" {} ", index + 1)).text(StyleRole::Text, option.text.to_string())
         };
         text.add_button(with_votes(words, lesson, index, columns), Action::Nth(index));
     }
@@ -64,15 +64,15 @@ pub(super) fn reveal(text: &mut TextBlock, app: &App, question: &ResolvedQuestio
         let is_picked = lesson.poll().picked == Some(index) && !lesson.room;
         let label = |glyph| format!("{} {} {} ", look.glyph(glyph), index + 1, option.text);
         let mut words = if option.right {
-            Words::new(look).swatch(label(Glyph::Done), look.filled(StyleRole::Good))
+            LineBuilder::new(look).styled_text(label(Glyph::Done), look.filled(StyleRole::Good))
         } else if is_picked || visible_votes(lesson).is_some() {
-            Words::new(look).say(StyleRole::Dim, label(Glyph::Failed))
+            LineBuilder::new(look).text(StyleRole::Dim, label(Glyph::Failed))
         } else {
             continue;
         };
         if is_picked {
             let room = columns.saturating_sub(words.width());
-            words = words.say(StyleRole::Text, best_fit(look, &[" (your answer)", "(yours)", "you"], room));
+            words = words.text(StyleRole::Text, best_fit(look, &[" (your answer)", "(yours)", "you"], room));
         }
         text.add(Priority::Required, [with_votes(words, lesson, index, columns)]);
     }
@@ -117,7 +117,7 @@ fn visible_votes(lesson: &LessonState) -> Option<Vec<[u16; 2]>> {
 }
 
 /// Appends a bar and a count for each round of voting. All bars share one scale.
-fn with_votes(words: Words, lesson: &LessonState, option: usize, columns: usize) -> Line<'static> {
+fn with_votes(words: LineBuilder, lesson: &LessonState, option: usize, columns: usize) -> Line<'static> {
     let Some(votes) = visible_votes(lesson) else { return words.line() };
     let most = votes.iter().flatten().copied().max().unwrap_or(0);
     let options = lesson.beat().question.iter().flat_map(|question| &question.options);
@@ -125,13 +125,13 @@ fn with_votes(words: Words, lesson: &LessonState, option: usize, columns: usize)
     let rounds = 1 + usize::from(lesson.poll().count == 1 || votes.iter().any(|counts| counts[1] > 0));
     let digits = most.to_string().len();
     let length = (columns.saturating_sub(start) / rounds).saturating_sub(digits + 2).min(VOTE_BAR_MAX);
-    let mut words = words.upto(start);
+    let mut words = words.pad_to(start);
     for count in votes[option].into_iter().take(rounds) {
         let permille = (u64::from(count) * 1_000).checked_div(u64::from(most)).unwrap_or(0);
         if length > 0 {
-            words = words.say(StyleRole::Text, " ").bar(StyleRole::Request, length, permille, Glyph::Bar, Glyph::Dot);
+            words = words.text(StyleRole::Text, " ").bar(StyleRole::Request, length, permille, Glyph::Bar, Glyph::Dot);
         }
-        words = words.say(StyleRole::Text, format!(" {count:>digits$}"));
+        words = words.text(StyleRole::Text, format!(" {count:>digits$}"));
     }
     words.line()
 }
@@ -139,5 +139,5 @@ fn with_votes(words: Words, lesson: &LessonState, option: usize, columns: usize)
 /// As many whole sentences as fit on a line.
 fn hint(look: Appearance, text: &str, columns: usize) -> Line<'static> {
     let fitting = lines::sentences(text, |part| width(part) <= columns);
-    Words::new(look).cut(StyleRole::Dim, if fitting.is_empty() { text } else { fitting }, columns).line()
+    LineBuilder::new(look).cut(StyleRole::Dim, if fitting.is_empty() { text } else { fitting }, columns).line()
 }

@@ -5,7 +5,7 @@ use ratatui::text::Line;
 use crate::tui::app::App;
 use crate::tui::lesson::Score;
 use crate::tui::theme::{Appearance, Glyph, StyleRole};
-use crate::tui::view::lines::{Words, cut, styled, wrapped};
+use crate::tui::view::lines::{LineBuilder, cut, styled, wrapped};
 use crate::tui::view::text_block::{Priority, TextBlock};
 
 /// The score of the user or the room. Empty if nobody answered.
@@ -22,12 +22,12 @@ pub(super) fn quiz_results(text: &mut TextBlock, app: &App, columns: usize) {
     for (beat, question, poll) in lesson.items() {
         let correct = poll.counted().nth(question.right).map_or(0, |votes| votes[0]);
         let (role, glyph, result) = match poll.picked {
-            _ if lesson.room => (StyleRole::Text, Glyph::Dot, format!("{correct} of {} right", lesson.people())),
+            _ if lesson.room => (StyleRole::Text, Glyph::Dot, format!("{correct} of {} right", lesson.participants())),
             Some(picked) if picked == question.right => (StyleRole::Good, Glyph::Done, "right".to_owned()),
             Some(_) => (StyleRole::Bad, Glyph::Failed, "wrong".to_owned()),
             None => (StyleRole::Dim, Glyph::Dot, "not answered".to_owned()),
         };
-        let words = Words::new(app.look).glyph(role, glyph).say(role, format!(" {result}: "));
+        let words = LineBuilder::new(app.look).glyph(role, glyph).text(role, format!(" {result}: "));
         text.add(Priority::Required, [words.cut(StyleRole::Text, &beat.title, columns).line()]);
     }
 }

@@ -29,7 +29,7 @@ pub(in crate::tui) fn write(frame: &mut Frame<'_>, row: Rect, line: &Line<'_>) {
 }
 
 /// Makes a style replace a cell's modifiers instead of adding to them.
-pub(in crate::tui) const fn alone(style: Style) -> Style {
+pub(in crate::tui) const fn replacing(style: Style) -> Style {
     let sub_modifier = Modifier::all().difference(style.add_modifier);
     Style { sub_modifier, ..style }
 }
@@ -39,7 +39,7 @@ pub(in crate::tui) const fn alone(style: Style) -> Style {
 /// Grapheme segmentation would dominate a frame's cost, so text with one column per character takes a fast path.
 pub(in crate::tui) fn put(frame: &mut Frame<'_>, (x, y): (u16, u16), text: &str, room: usize, style: Style) -> u16 {
     let buffer = frame.buffer_mut();
-    let style = alone(style);
+    let style = replacing(style);
     let Some(columns) = plain_width(text) else {
         let taken = buffer.set_stringn(x, y, text, room, style).0.saturating_sub(x);
         for cell in cells(buffer, Rect::new(x, y, taken, 1)) {

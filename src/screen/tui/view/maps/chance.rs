@@ -12,8 +12,8 @@ use crate::trace::OutcomeKind;
 use crate::tui::app::App;
 use crate::tui::maps::chance::Row;
 use crate::tui::theme::{Appearance, Glyph, StyleRole};
-use crate::tui::view::lines::{Words, columns_in, cut, flow, lower, paragraph, wrapped};
-use crate::tui::view::outcome::{Looks, filled, looks, told};
+use crate::tui::view::lines::{LineBuilder, columns_in, cut, flow, lower, paragraph, wrapped};
+use crate::tui::view::outcome::{OutcomeStyle, filled, outcome_label, outcome_style};
 use crate::tui::view::{chrome, list, write};
 
 /// Probabilities are shown per this many tasks.
@@ -87,15 +87,17 @@ impl Columns {
         Line::styled(figures.fold(text, |text, figure| text + &figure), look.style(StyleRole::Dim))
     }
 
-    fn row(&self, look: Appearance, row: &Row) -> Words {
+    fn row(&self, look: Appearance, row: &Row) -> LineBuilder {
         let strategy = &row.strategy;
         let [key, verify] = POLICY;
-        let words = Words::new(look).say(StyleRole::Title, cut(look, &strategy.title(), self.name - 1)).upto(self.name);
+        let words = LineBuilder::new(look)
+            .text(StyleRole::Title, cut(look, &strategy.title(), self.name - 1))
+            .pad_to(self.name);
         let policy = format!("{:<key$}{:<verify$}", strategy.key.word(), strategy.verify.word());
-        let words = words.say(StyleRole::Text, policy);
+        let words = words.text(StyleRole::Text, policy);
         match row.odds {
-            None => words.say(StyleRole::Dim, look.glyph(Glyph::Ellipsis)),
-            Some(None) => words.say(StyleRole::Dim, "not applicable"),
+            None => words.text(StyleRole::Dim, look.glyph(Glyph::Ellipsis)),
+            Some(None) => words.text(StyleRole::Dim, "not applicable"),
             Some(Some(odds)) => self.figures(self.stack(words, &odds), &odds),
         }
     }
@@ -107,7 +109,7 @@ impl Columns {
         clippy::cast_sign_loss,
         reason = "a few cells"
     )]
-    fn stack(&self, mut words: Words, odds: &Odds) -> Words {
+    fn stack(&self, mut words: LineBuilder, odds: &Odds) -> LineBuilder {
         let look = words.look;
         let mut left = self.bar;
         for kind in OutcomeKind::ALL.into_iter().rev().filter(|kind| *kind != OutcomeKind::Right) {
@@ -116,18 +118,18 @@ impl Columns {
             // Give every significant outcome at least one cell.
             let cells = cells.max(usize::from(odds.of(kind) * TASKS >= 0.01)).min(left);
             left -= cells;
-            let Looks { glyph, role, .. } = looks(kind);
-            words = words.swatch(look.glyph(glyph).repeat(cells), filled(look, role));
+            let OutcomeStyle { glyph, role, .. } = outcome_style(kind);
+            words = words.styled_text(look.glyph(glyph).repeat(cells), filled(look, role));
         }
         if wrong(odds) > self.most {
             words = words.glyph(StyleRole::Bad, Glyph::Ellipsis);
         } else {
             left += 1;
         }
-        words.say(StyleRole::Text, " ".repeat(left))
+        words.text(StyleRole::Text, " ".repeat(left))
     }
 
-    fn figures(&self, words: Words, odds: &Odds) -> Words {
+    fn figures(&self, words: LineBuilder, odds: &Odds) -> LineBuilder {
         let duplicate = odds.of(OutcomeKind::QuietDuplicate) + odds.of(OutcomeKind::LoudDuplicate);
         let role = if duplicate * TASKS >= 0.005 { StyleRole::Bad } else { StyleRole::Good };
         let figures = [
@@ -137,7 +139,7 @@ impl Columns {
             (StyleRole::Text, tasks(odds.escalations)),
         ];
         let figures = figures.into_iter().zip(FIGURES).take(self.figures);
-        figures.fold(words, |words, ((role, figure), (_, columns))| words.say(role, format!("{figure:>columns$}")))
+        figures.fold(words, |words, ((role, figure), (_, columns))| words.text(role, format!("{figure:>columns$}")))
     }
 }
 
@@ -173,8 +175,8 @@ fn details(look: Appearance, app: &App, columns: usize, low: bool) -> Vec<Line<'
 
 fn outcomes(look: Appearance, odds: &Odds, columns: usize, low: bool) -> Vec<Line<'static>> {
     let kinds = OutcomeKind::ALL.into_iter().filter(|kind| odds.of(*kind) > 0.0);
-    let kinds = kinds.map(|kind| told(look, kind, format!("{} {kind}", tasks(odds.of(kind)))));
-    let of = Words::new(look).say(StyleRole::Text, "Of 10,000 tasks:");
+    let kinds = kinds.map(|kind| outcome_label(look, kind, format!("{} {kind}", tasks(odds.of(kind)))));
+    let of = LineBuilder::new(look).text(StyleRole::Text, "Of 10,000 tasks:");
     let mut lines = flow(look, std::iter::once(of).chain(kinds).collect(), columns);
     let how = match exactness(odds.error) {
         None => " Inconclusive: almost no run could be enumerated exactly.".to_owned(),

@@ -24,18 +24,18 @@ use crate::tui::app::App;
 use crate::tui::maps::heat::{HeatMap, current_cell, parts};
 use crate::tui::theme::{Appearance, Glyph, StyleRole};
 use crate::tui::view::lines::{
-    self, Words, alone, columns_in, diff_option, extent, flow, of_each, paragraph, percent, put, wrapped,
+    self, LineBuilder, columns_in, diff_option, extent, flow, join_values, paragraph, percent, put, replacing, wrapped,
 };
-use crate::tui::view::outcome::{Looks, charged, filled, looks, told};
+use crate::tui::view::outcome::{OutcomeStyle, charged, filled, outcome_label, outcome_style};
 
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
     let look = app.look;
     let heat = &app.evidence.heat;
     let Some(map) = &heat.task.latest else { return };
     let [headline, values, cells, scale, words, signs] = parts(area);
-    let axes = Words::new(look).say(StyleRole::Dim, "Y axis: ").say(StyleRole::Title, map.y.parameter.title);
-    let axes = axes.say(StyleRole::Dim, ". X axis: ").say(StyleRole::Title, map.x.parameter.title);
-    paragraph(frame, headline, &[axes.say(StyleRole::Dim, ".").line()]);
+    let axes = LineBuilder::new(look).text(StyleRole::Dim, "Y axis: ").text(StyleRole::Title, map.y.parameter.title);
+    let axes = axes.text(StyleRole::Dim, ". X axis: ").text(StyleRole::Title, map.x.parameter.title);
+    paragraph(frame, headline, &[axes.text(StyleRole::Dim, ".").line()]);
     if heat.per_row(look) == 1 {
         draw_cells(frame, cells, look, heat, map);
     } else {
@@ -54,7 +54,7 @@ fn outcome_index(run: Option<map::Cell>) -> usize {
 
 /// The glyph and style role of each outcome.
 fn signs() -> impl Iterator<Item = (Glyph, StyleRole)> {
-    let kinds = OutcomeKind::ALL.into_iter().map(looks).map(|Looks { glyph, role, .. }| (glyph, role));
+    let kinds = OutcomeKind::ALL.into_iter().map(outcome_style).map(|OutcomeStyle { glyph, role, .. }| (glyph, role));
     kinds.chain([(Glyph::IsTooLong, StyleRole::Dim)])
 }
 
@@ -74,7 +74,7 @@ fn draw_cells(frame: &mut Frame<'_>, area: Rect, look: Appearance, heat: &HeatMa
         let crossed = if row == heat.cursor.1 { 0..shown.len() } else { heat.cursor.0..heat.cursor.0 + 1 };
         for (column, cell) in shown.iter_mut().enumerate().skip(crossed.start).take(crossed.len()) {
             if (column, row) == heat.cursor {
-                cell.set_style(alone(look.style(StyleRole::Cursor)));
+                cell.set_style(replacing(look.style(StyleRole::Cursor)));
             } else if own != Some((column, row)) {
                 cell.modifier.toggle(Modifier::REVERSED);
             }
@@ -104,7 +104,7 @@ fn draw_halves(frame: &mut Frame<'_>, area: Rect, look: Appearance, heat: &HeatM
                 let is_own = own.is_some_and(is_here);
                 (if is_own { Glyph::Own } else { Glyph::Chosen }, look.style(StyleRole::Cursor))
             } else if own.is_some_and(is_here) {
-                (Glyph::Own, Style { fg: above, ..look.chosen() })
+                (Glyph::Own, Style { fg: above, ..look.selection() })
             } else {
                 match (above, below) {
                     (None, None) => (Glyph::Done, look.style(StyleRole::Good)),
@@ -177,25 +177,26 @@ fn text(axis: &map::Axis, n: usize) -> String {
 /// The legend, with each outcome's share of the map, as a list or as wrapped text.
 fn legend(look: Appearance, map: &Map, columns: usize, is_list: bool) -> Vec<Line<'static>> {
     let all = map.cells.len() as u64;
-    let words = || Words::new(look);
+    let words = || LineBuilder::new(look);
     let kinds = OutcomeKind::ALL.into_iter().filter(|kind| map.counts.of(*kind) > 0);
-    let mut signs: Vec<Words> = kinds
+    let mut signs: Vec<LineBuilder> = kinds
         .map(|kind| {
-            let Looks { glyph, role, .. } = looks(kind);
-            let sign = words().swatch(look.glyph(glyph), filled(look, role)).say(role, format!(" {} ", kind.words()));
+            let OutcomeStyle { glyph, role, .. } = outcome_style(kind);
+            let sign =
+                words().styled_text(look.glyph(glyph), filled(look, role)).text(role, format!(" {} ", kind.words()));
             // Align the shares in a list.
-            sign.upto(if is_list { 18 } else { 0 }).say(StyleRole::Dim, percent(map.counts.of(kind), all))
+            sign.pad_to(if is_list { 18 } else { 0 }).text(StyleRole::Dim, percent(map.counts.of(kind), all))
         })
         .collect();
     signs.push(match current_cell(map) {
-        Some(_) => words().glyph(StyleRole::Title, Glyph::Own).say(StyleRole::Text, " current run"),
-        None => words().say(StyleRole::Dim, "current run: off the map"),
+        Some(_) => words().glyph(StyleRole::Title, Glyph::Own).text(StyleRole::Text, " current run"),
+        None => words().text(StyleRole::Dim, "current run: off the map"),
     });
     if map.counts.all() < all {
-        signs.push(words().glyph(StyleRole::Dim, Glyph::IsTooLong).say(StyleRole::Dim, " too many events"));
+        signs.push(words().glyph(StyleRole::Dim, Glyph::IsTooLong).text(StyleRole::Dim, " too many events"));
     }
     let shares = wrap("Shares of cells, not probabilities.", columns);
-    signs.extend(shares.into_iter().map(|line| words().say(StyleRole::Dim, line)));
+    signs.extend(shares.into_iter().map(|line| words().text(StyleRole::Dim, line)));
     flow(look, signs, if is_list { 0 } else { columns })
 }
 
@@ -212,13 +213,13 @@ fn describe_cell(
     };
     let kind = run.worst();
     let effect = run.scenario().task.effect();
-    let words = told(look, kind, kind.words()).say(StyleRole::Text, ": ");
+    let words = outcome_label(look, kind, kind.words()).text(StyleRole::Text, ": ");
     let [(x, across), (y, upward)] = [(&map.x, heat.cursor.0), (&map.y, heat.cursor.1)]
         .map(|(axis, n)| (axis.parameter, axis.parameter.human(axis.values[n])));
     let long = format!("{} {across}, {} {upward}", x.title, y.title);
     let short = format!("{} {across}, {} {upward}", x.name, y.name);
     let numbers = if words.width() + width(&long) <= columns { long } else { short };
-    let mut lines = vec![words.say(StyleRole::Title, numbers).line()];
+    let mut lines = vec![words.text(StyleRole::Title, numbers).line()];
     let numbers = capital(&result_sentence(run));
     let say = |text: &str| wrapped(look, StyleRole::Text, text, columns);
     let all = say(&format!("{numbers} {}", effect.reword(kind.meaning())));
@@ -238,7 +239,7 @@ fn result_sentence(run: &Trace) -> String {
         (_, all) => {
             let who = if all.len() == 1 { "the agent reports" } else { "the agents report" };
             let each = all.iter().map(|report| report.map_or("nothing".to_owned(), |report| report.to_string()));
-            format!("; {who} {}", of_each(each))
+            format!("; {who} {}", join_values(each))
         }
     };
     format!("{}{timeouts}{replays}{reports}.", charged(run))

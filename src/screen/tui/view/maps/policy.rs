@@ -14,7 +14,7 @@ use crate::trace::OutcomeKind;
 use crate::tui::app::App;
 use crate::tui::maps::policy::{POLICIES, Policies, bounds, key_and_verify};
 use crate::tui::theme::{Appearance, Glyph, StyleRole};
-use crate::tui::view::lines::{Words, cut, extent, lower, paragraph, wrapped};
+use crate::tui::view::lines::{LineBuilder, cut, extent, lower, paragraph, wrapped};
 use crate::tui::view::outcome::filled;
 use crate::tui::view::write;
 
@@ -35,7 +35,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) -> Rect {
     let place = format!("Contract {} of {}.", policy.page + 1, policy.contracts.len());
     let all_else = if is_narrow { "." } else { ". Other settings unchanged." };
     let axes = format!(" Rows: key. Columns: lookup{all_else}");
-    let head = Words::new(look).say(StyleRole::Title, place).say(StyleRole::Dim, axes);
+    let head = LineBuilder::new(look).text(StyleRole::Title, place).text(StyleRole::Dim, axes);
     let body = paragraph(frame, area, &[head.line()]);
     let cell_height = if body.height < LOW { 1 } else { 2 };
     let names = if is_narrow { NAMES - 4 } else { NAMES };
@@ -46,7 +46,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) -> Rect {
     let x = table.x + 1 + names + column * cell_width;
     let y = table.y + 1 + row * cell_height;
     let chosen = Rect { x, y, width: cell_width.saturating_sub(1), height: cell_height }.intersection(table);
-    frame.buffer_mut().set_style(chosen, look.chosen());
+    frame.buffer_mut().set_style(chosen, look.selection());
     let beside = table.right() + 3;
     let beside = Rect { x: beside, width: body.right().saturating_sub(beside), ..body };
     let pages = draw_thumbnails(frame, beside, look, policy);
@@ -97,29 +97,30 @@ fn page(
 ) -> Vec<Line<'static>> {
     let own = policy.own();
     let room = cell_width.saturating_sub(1);
-    let head = VERIFIES.into_iter().enumerate().fold(Words::new(look), |head, (n, verify)| {
+    let head = VERIFIES.into_iter().enumerate().fold(LineBuilder::new(look), |head, (n, verify)| {
         let words = verify.words();
         let short = words.rsplit([' ', '-']).next().unwrap_or(words);
-        head.upto(names + n * cell_width)
-            .say(StyleRole::Title, cut(look, if words.len() > room { short } else { words }, room))
+        head.pad_to(names + n * cell_width)
+            .text(StyleRole::Title, cut(look, if words.len() > room { short } else { words }, room))
     });
     let mut lines = vec![head.line()];
     for (key, name) in KEYS.into_iter().enumerate() {
-        let mut rows = [Words::new(look).say(StyleRole::Title, cut(look, name.words(), names - 1)), Words::new(look)];
+        let mut rows =
+            [LineBuilder::new(look).text(StyleRole::Title, cut(look, name.words(), names - 1)), LineBuilder::new(look)];
         for (n, column) in (key * VERIFIES.len()..).zip(0..VERIFIES.len()) {
             let found = policy.shown().get(n);
             let Grade { glyph, role, word, short } = grade(found);
             let is_own = found.is_some() && own == Some((policy.page, n));
             let word = if word.len() + 2 > room { short } else { word };
-            let [first, second] = rows.map(|words| words.upto(names + column * cell_width));
+            let [first, second] = rows.map(|words| words.pad_to(names + column * cell_width));
             let first =
-                first.glyph(role, glyph).say(StyleRole::Title, if is_own { look.glyph(Glyph::Own) } else { " " });
+                first.glyph(role, glyph).text(StyleRole::Title, if is_own { look.glyph(Glyph::Own) } else { " " });
             rows = [
-                first.say(role, cut(look, word, room.saturating_sub(2))),
-                second.say(StyleRole::Dim, cut(look, &detail(found), room)),
+                first.text(role, cut(look, word, room.saturating_sub(2))),
+                second.text(StyleRole::Dim, cut(look, &detail(found), room)),
             ];
         }
-        lines.extend(rows.map(Words::line).into_iter().take(cell_height));
+        lines.extend(rows.map(LineBuilder::line).into_iter().take(cell_height));
     }
     lines
 }
@@ -148,13 +149,13 @@ fn draw_thumbnails(frame: &mut Frame<'_>, area: Rect, look: Appearance, policy: 
         let y = area.y + THUMBNAIL.1 * extent(at / across);
         let is_open = n == policy.page;
         let name = cut(look, &policy.contracts[n].name, usize::from(THUMBNAIL.0) - 1);
-        let name = Words::new(look).say(if is_open { StyleRole::Cursor } else { StyleRole::Dim }, name);
+        let name = LineBuilder::new(look).text(if is_open { StyleRole::Cursor } else { StyleRole::Dim }, name);
         let signs = (0..POLICIES).step_by(VERIFIES.len()).map(|first| {
-            (first..first + VERIFIES.len()).fold(Words::new(look), |words, n| {
+            (first..first + VERIFIES.len()).fold(LineBuilder::new(look), |words, n| {
                 let Grade { glyph, role, .. } = grade(page.get(n));
                 let is_chosen = is_open && policy.cursor == n;
                 let style = if is_chosen { look.style(StyleRole::Cursor) } else { filled(look, role) };
-                words.swatch(format!("{} ", look.glyph(glyph)), style)
+                words.styled_text(format!("{} ", look.glyph(glyph)), style)
             })
         });
         let rows = Rect { x, y, width: THUMBNAIL.0, height: THUMBNAIL.1 }.intersection(area).rows();

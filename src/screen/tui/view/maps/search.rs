@@ -14,8 +14,8 @@ use crate::tui::app::App;
 use crate::tui::maps::search::Search;
 use crate::tui::maps::work::AnyTask;
 use crate::tui::theme::{Appearance, Glyph, StyleRole};
-use crate::tui::view::lines::{Words, columns_in, flow, paragraph, percent, wrapped};
-use crate::tui::view::outcome::{Looks, looks, told};
+use crate::tui::view::lines::{LineBuilder, columns_in, flow, paragraph, percent, wrapped};
+use crate::tui::view::outcome::{OutcomeStyle, outcome_label, outcome_style};
 
 /// The widths of an outcome's label, and of its count and share.
 const NAMES: usize = 18;
@@ -30,7 +30,8 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) -> Rect {
     let mut lines = verdict(look, search, columns);
     let found = search.task.latest.as_ref().and_then(|found| found.as_ref());
     if let Some(found) = found {
-        let in_short = counts(found).map(|(kind, count)| told(look, kind, format!("{} {kind}", thousands(count))));
+        let in_short =
+            counts(found).map(|(kind, count)| outcome_label(look, kind, format!("{} {kind}", thousands(count))));
         lines.extend(if low { flow(look, in_short.collect(), columns) } else { shares(look, found, columns) });
     }
     // A low screen shows no shares.
@@ -100,8 +101,8 @@ fn answer(look: Appearance, search: &Search, findings: &Findings, columns: usize
 fn progress_bar(look: Appearance, (done, of): (usize, usize), label: &str, columns: usize) -> Line<'static> {
     let room = columns.saturating_sub(width(label) + 8).min(60);
     let part = (done * 1_000).checked_div(of).unwrap_or(0) as u64;
-    let words = Words::new(look).bar(StyleRole::Request, room, part, Glyph::TimerFull, Glyph::TimerEmpty);
-    words.say(StyleRole::Text, format!(" {:>3} % {label}", part / 10)).line()
+    let words = LineBuilder::new(look).bar(StyleRole::Request, room, part, Glyph::TimerFull, Glyph::TimerEmpty);
+    words.text(StyleRole::Text, format!(" {:>3} % {label}", part / 10)).line()
 }
 
 /// Plans per outcome, as bars.
@@ -109,14 +110,14 @@ fn shares(look: Appearance, found: &Findings, columns: usize) -> Vec<Line<'stati
     let plans = found.plans();
     let room = columns.saturating_sub(NAMES + FIGURES + 1);
     let line = |(kind, count): (OutcomeKind, u64)| {
-        let Looks { glyph, role, .. } = looks(kind);
+        let OutcomeStyle { glyph, role, .. } = outcome_style(kind);
         // Give every outcome at least one cell.
         let cells = usize::try_from(count * room as u64 / plans).unwrap_or(room).max(1);
         let fill = look.glyph(if look.ascii { glyph } else { Glyph::Bar }).repeat(cells);
-        told(look, kind, format!("{:<1$}", kind.words(), NAMES - 2))
-            .say(role, format!("{:>9}", thousands(count)))
-            .say(StyleRole::Dim, format!("{:>8}", percent(count, plans)))
-            .say(role, format!(" {fill}"))
+        outcome_label(look, kind, format!("{:<1$}", kind.words(), NAMES - 2))
+            .text(role, format!("{:>9}", thousands(count)))
+            .text(StyleRole::Dim, format!("{:>8}", percent(count, plans)))
+            .text(role, format!(" {fill}"))
             .line()
     };
     counts(found).map(line).collect()

@@ -8,8 +8,8 @@ use crate::tui::app::App;
 use crate::tui::grid::Cell;
 use crate::tui::theme::StyleRole;
 use crate::tui::view::letters::{self, QUARTER};
-use crate::tui::view::lines::{best_fit, centered, extent, lower, of_each};
-use crate::tui::view::outcome::looks;
+use crate::tui::view::lines::{best_fit, centered, extent, join_values, lower};
+use crate::tui::view::outcome::outcome_style;
 use crate::tui::view::{layout, pane};
 
 /// The width that the text keeps next to a count in block letters.
@@ -21,7 +21,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, mut area: Rect, app: &App, cell: Cell)
         return centered(frame, area, "too long", look.style(StyleRole::Bad));
     };
     let scenario = &app.grid().base;
-    let outcome = looks(kind);
+    let outcome = outcome_style(kind);
     let counts = tally.charged_each(scenario);
     let number = counts.iter().map(u32::to_string).collect::<Vec<_>>().join("/");
     let is_alarm = outcome.role == StyleRole::Bad;
@@ -46,8 +46,8 @@ pub(super) fn draw(frame: &mut Frame<'_>, mut area: Rect, app: &App, cell: Cell)
     }
     let describe = |report: &Option<Report>| report.map_or_else(|| "nothing".to_owned(), |report| report.to_string());
     let reports: Vec<String> = tally.said(scenario).iter().map(describe).collect();
-    let short = of_each(reports.iter().map(|report| report.split(':').next().unwrap_or_default().to_owned()));
-    let full = of_each(reports.into_iter());
+    let short = join_values(reports.iter().map(|report| report.split(':').next().unwrap_or_default().to_owned()));
+    let full = join_values(reports.into_iter());
     let report = [format!("reported: {full}"), full, short];
 
     area = lower(area, usize::from(area.height.saturating_sub(2) / 2));

@@ -11,8 +11,8 @@ use crate::tui::grid::{Cell, Grid};
 use crate::tui::lesson::LessonState;
 use crate::tui::theme::{Appearance, StyleRole};
 use crate::tui::view::lesson;
-use crate::tui::view::lines::{Words, best_fit, cut, first, flow, styled, wrapped};
-use crate::tui::view::outcome::told;
+use crate::tui::view::lines::{LineBuilder, best_fit, cut, flow, styled, wrap_to_rows, wrapped};
+use crate::tui::view::outcome::outcome_label;
 use crate::tui::view::text_block::{Priority, TextBlock};
 
 const CONTRACT_NAME_MAX: usize = 40;
@@ -32,7 +32,7 @@ pub(super) fn text(app: &App, columns: usize, screen_rows: u16) -> TextBlock {
         text.add(Priority::High, selection(app, columns));
         text.add(Priority::High, lesson::score(look, &app.lesson_state().score(), columns));
     }
-    if !grid.is_under_own() {
+    if !grid.has_own_contract() {
         let rows = if screen_rows < 30 { 4 } else { 8 };
         text.add(Priority::Required, contract(look, grid, columns, rows));
     } else if app.lesson().is_none() {
@@ -40,7 +40,7 @@ pub(super) fn text(app: &App, columns: usize, screen_rows: u16) -> TextBlock {
     }
     if app.lesson().is_none() {
         let reuse = grid.base.task.effect().reword(&key_reuse(&grid.base.contract));
-        let priority = if grid.is_under_own() { Priority::Low } else { Priority::Required };
+        let priority = if grid.has_own_contract() { Priority::Low } else { Priority::Required };
         text.add(priority, wrapped(look, StyleRole::Dim, &reuse, columns));
     }
     text.add(Priority::Required, lesson::notes(app, columns, lesson::NOTE_ROWS));
@@ -66,10 +66,10 @@ fn fix(app: &App, columns: usize) -> Option<Line<'static>> {
 /// The contract's guarantees and, for a preset that the user switched to, their source.
 fn contract(look: Appearance, grid: &Grid, columns: usize, rows: usize) -> Vec<Line<'static>> {
     let contract = &grid.base.contract;
-    let is_own = grid.is_under_own();
+    let is_own = grid.has_own_contract();
     let text = format!(
         "Contract {} of {}{}: {}. {}",
-        grid.contract_place() + 1,
+        grid.contract_index() + 1,
         grid.contracts().len(),
         if is_own { "" } else { ", what if" },
         cut(look, &contract.name, CONTRACT_NAME_MAX),
@@ -78,7 +78,7 @@ fn contract(look: Appearance, grid: &Grid, columns: usize, rows: usize) -> Vec<L
     let (source, assumptions) = if is_own { (None, None) } else { sources(contract) };
     let mut sources: Vec<_> =
         [source, assumptions].iter().flatten().flat_map(|text| wrapped(look, StyleRole::Dim, text, columns)).collect();
-    let guarantees = first(look, &text, columns, rows - sources.len().min(1));
+    let guarantees = wrap_to_rows(look, &text, columns, rows - sources.len().min(1));
     if guarantees.len() + sources.len() > rows {
         sources = wrapped(look, StyleRole::Dim, "d shows the source and the assumptions.", columns);
     }
@@ -90,10 +90,14 @@ fn selection(app: &App, columns: usize) -> Option<Line<'static>> {
     let grid = app.grid();
     let (_, kind) = grid.outcome(grid.choice)?;
     let meaning = grid.base.task.effect().reword(kind.meaning());
-    let words = Words::new(app.look).say(StyleRole::Text, "Selected: ").and(told(app.look, kind, format!("{kind}. ")));
+    let words = LineBuilder::new(app.look).text(StyleRole::Text, "Selected: ").append(outcome_label(
+        app.look,
+        kind,
+        format!("{kind}. "),
+    ));
     let texts = [format!("{meaning} Enter opens it."), "Enter opens it.".to_owned()];
     let room = columns.saturating_sub(words.width());
-    Some(words.say(StyleRole::Text, best_fit(app.look, &texts, room)).line())
+    Some(words.text(StyleRole::Text, best_fit(app.look, &texts, room)).line())
 }
 
 /// The number of duplicates, and a line with any other outcomes that are not correct.
@@ -112,7 +116,7 @@ fn totals(app: &App, columns: usize) -> Vec<Line<'static>> {
         [OutcomeKind::FalseSuccess, OutcomeKind::FalseFailure, OutcomeKind::HonestFailure, OutcomeKind::HonestUnknown];
     let others = others.into_iter().filter(|kind| counts.of(*kind) > 0).map(|kind| {
         let plural = if kind == OutcomeKind::FalseSuccess { "es" } else { "s" };
-        told(look, kind, format!("{kind}{plural} {}", counts.of(kind)))
+        outcome_label(look, kind, format!("{kind}{plural} {}", counts.of(kind)))
     });
     [wrapped(look, role, &totals, columns), flow(look, others.collect(), columns)].concat()
 }

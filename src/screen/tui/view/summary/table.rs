@@ -12,7 +12,7 @@ use crate::tui::grid::{Cell, Grid};
 use crate::tui::theme::symbols::{DOWN, LEFT, RIGHT, UP};
 use crate::tui::theme::{Appearance, StyleRole};
 use crate::tui::view::letters::QUARTER;
-use crate::tui::view::lines::{Words, centered, cut, extent, first, lower, write};
+use crate::tui::view::lines::{LineBuilder, centered, cut, extent, lower, wrap_to_rows, write};
 use crate::tui::view::list;
 use crate::tui::view::pane::{Border, fill};
 
@@ -149,7 +149,8 @@ impl Table {
         let style = |is_selected| if is_selected { look.filled(StyleRole::Key) } else { look.style(StyleRole::Title) };
         for strategy in self.strategies.clone() {
             let header = Rect::new(self.left_of(strategy) + 1, self.area.y, self.column_pitch - 1, self.header_rows);
-            let lines = first(look, &grid.strategies[strategy].title(), header.width.into(), header.height.into());
+            let lines =
+                wrap_to_rows(look, &grid.strategies[strategy].title(), header.width.into(), header.height.into());
             for (line, row) in lines.iter().rev().zip(header.intersection(self.area).rows().rev()) {
                 centered(frame, row, line, style(selected.is_some_and(|cell| cell.strategy == strategy)));
             }
@@ -162,7 +163,9 @@ impl Table {
             write(
                 frame,
                 row,
-                &Words::new(look).swatch(name, style(selected.is_some_and(|cell| cell.fault == fault))).line(),
+                &LineBuilder::new(look)
+                    .styled_text(name, style(selected.is_some_and(|cell| cell.fault == fault)))
+                    .line(),
             );
         }
     }

@@ -1,0 +1,297 @@
+//! The earlier names of renamed methods.
+
+use std::io;
+use std::path::Path;
+use std::time::Duration;
+
+use ratatui::style::Style;
+use serde_json::Value;
+
+use crate::advise::Advice;
+use crate::challenge::Judged;
+use crate::model::{FaultPlan, Scenario, Text};
+use crate::sim::TooManyEvents;
+use crate::trace::Trace;
+use crate::tui::advising::AdviceState;
+use crate::tui::app::App;
+use crate::tui::ballot::Phones;
+use crate::tui::challenges::Challenges;
+use crate::tui::choice::StepDirection;
+use crate::tui::compare::Compare;
+use crate::tui::edit::{Edit, Row};
+use crate::tui::grid::{Cell, Grid};
+use crate::tui::keys::{Action, KeyContext};
+use crate::tui::lesson::LessonState;
+use crate::tui::maps::policy::Policies;
+use crate::tui::presenter::{NotesFolder, Presenter, PresenterNotes};
+use crate::tui::runtime::Runtime;
+use crate::tui::theme::Appearance;
+use crate::tui::what_if::WhatIf;
+
+impl App {
+    #[deprecated(note = "use `key_context`")]
+    pub fn place(&self) -> KeyContext {
+        self.key_context()
+    }
+
+    #[deprecated(note = "use `detailed_run`")]
+    pub fn told_of(&self) -> &Trace {
+        self.detailed_run()
+    }
+
+    #[deprecated(note = "use `details_show_outcome`")]
+    pub fn tells_end(&self) -> bool {
+        self.details_show_outcome()
+    }
+
+    #[deprecated(note = "use `with_lesson`")]
+    pub fn teach(lesson: LessonState, look: Appearance) -> Result<Self, TooManyEvents> {
+        Self::with_lesson(lesson, look)
+    }
+
+    #[deprecated(note = "use `is_playing_answer`")]
+    pub fn plays_out(&self) -> bool {
+        self.is_playing_answer()
+    }
+
+    #[deprecated(note = "use `page_keys_resume`")]
+    pub fn turns_back(&self) -> bool {
+        self.page_keys_resume()
+    }
+
+    #[deprecated(note = "use `is_talk_timer_running`")]
+    pub fn talks(&self) -> bool {
+        self.is_talk_timer_running()
+    }
+
+    #[deprecated(note = "use `time_to_next_page`")]
+    pub fn turns_in(&self) -> Option<Duration> {
+        self.time_to_next_page()
+    }
+
+    #[deprecated(note = "use `selectable_count`")]
+    pub fn listed(&self) -> usize {
+        self.selectable_count()
+    }
+
+    #[deprecated(note = "use `presenter_notes`")]
+    pub fn prompt(&self) -> PresenterNotes {
+        self.presenter_notes()
+    }
+
+    #[deprecated(note = "use `finish_tasks`")]
+    pub fn settle(&mut self) {
+        self.finish_tasks();
+    }
+
+    #[deprecated(note = "use `evidence_scenario`")]
+    pub fn evidence_opens(&self) -> Option<Scenario> {
+        self.evidence_scenario()
+    }
+
+    #[deprecated(note = "use `show_save_result`")]
+    pub fn saved(&mut self, went: Result<String, String>) {
+        self.show_save_result(went);
+    }
+
+    #[deprecated(note = "use `visible_runs`")]
+    pub fn on_screen(&self) -> Vec<&Trace> {
+        self.visible_runs()
+    }
+}
+
+impl AdviceState {
+    #[deprecated(note = "use `start_search`")]
+    pub fn go_on(&mut self) {
+        self.start_search();
+    }
+
+    #[deprecated(note = "use `request_fix`")]
+    pub fn mend(&mut self) {
+        self.request_fix();
+    }
+
+    #[deprecated(note = "use `completed_advice`")]
+    pub fn mend_known(&self) -> Option<&Advice> {
+        self.completed_advice()
+    }
+
+    #[deprecated(note = "use `apply_fix`")]
+    pub fn adopt(&mut self) {
+        self.apply_fix();
+    }
+
+    #[deprecated(note = "use `cycle_answer`")]
+    pub fn turn(&mut self, way: StepDirection) {
+        self.cycle_answer(way);
+    }
+
+    #[deprecated(note = "use `cycle_contract`")]
+    pub fn turn_contract(&mut self, way: StepDirection) {
+        self.cycle_contract(way);
+    }
+}
+
+impl Action {
+    #[deprecated(note = "use `works_while_locked`")]
+    pub const fn holds_in_a_talk(self) -> bool {
+        self.works_while_locked()
+    }
+
+    #[deprecated(note = "use `move_selection`")]
+    pub fn moves(self, place: &mut usize, all: usize) -> bool {
+        self.move_selection(place, all)
+    }
+}
+
+impl Presenter {
+    #[deprecated(note = "use `register`")]
+    pub fn take(folder: NotesFolder) -> io::Result<Self> {
+        Self::register(folder)
+    }
+
+    #[deprecated(note = "use `publish`")]
+    pub fn tell(&mut self, prompt: PresenterNotes) -> io::Result<()> {
+        self.publish(prompt)
+    }
+}
+
+impl NotesFolder {
+    #[deprecated(note = "use `latest_notes`")]
+    pub fn listen(&self) -> Option<PresenterNotes> {
+        self.latest_notes()
+    }
+}
+
+impl Runtime {
+    #[deprecated(note = "use `with_presenter`")]
+    pub fn telling(self, presenter: Option<Presenter>) -> Self {
+        self.with_presenter(presenter)
+    }
+
+    #[deprecated(note = "use `with_watched_file`")]
+    pub fn watching(self, file: &Path, reload: fn(&Path) -> Result<Scenario, String>) -> Self {
+        self.with_watched_file(file, reload)
+    }
+}
+
+impl Challenges {
+    #[deprecated(note = "use `record_grade`")]
+    pub fn take(&mut self, judged: Option<Judged>) -> bool {
+        self.record_grade(judged)
+    }
+
+    #[deprecated(note = "use `fault_picker`")]
+    pub fn placing(&self) -> Option<&WhatIf> {
+        self.fault_picker()
+    }
+
+    #[deprecated(note = "use `toggle_fault_picker`")]
+    pub fn turn_placing(&mut self, trace: &Trace) {
+        self.toggle_fault_picker(trace);
+    }
+
+    #[deprecated(note = "use `next_hint`")]
+    pub fn turn_hint(&mut self) {
+        self.next_hint();
+    }
+
+    #[deprecated(note = "use `grade_run`")]
+    pub fn judge_run(&mut self, trace: &Trace) -> bool {
+        self.grade_run(trace)
+    }
+}
+
+impl Compare {
+    #[deprecated(note = "use `neighbour`")]
+    pub fn turned(&self, grid: &Grid, way: StepDirection) -> Cell {
+        self.neighbour(grid, way)
+    }
+}
+
+impl Grid {
+    #[deprecated(note = "use `contract_index`")]
+    pub fn contract_place(&self) -> usize {
+        self.contract_index()
+    }
+
+    #[deprecated(note = "use `has_own_contract`")]
+    pub fn is_under_own(&self) -> bool {
+        self.has_own_contract()
+    }
+}
+
+impl Appearance {
+    #[deprecated(note = "use `background`")]
+    pub fn ground(self) -> Style {
+        self.background()
+    }
+
+    #[deprecated(note = "use `selection`")]
+    pub fn chosen(self) -> Style {
+        self.selection()
+    }
+
+    #[deprecated(note = "use `qr_code`")]
+    pub const fn paper(has_colours: bool) -> Style {
+        Self::qr_code(has_colours)
+    }
+}
+
+impl LessonState {
+    #[deprecated(note = "use `narration`")]
+    pub fn words(&self) -> &[Text] {
+        self.narration()
+    }
+
+    #[deprecated(note = "use `next_narration`")]
+    pub fn next_words(&self) -> &[Text] {
+        self.next_narration()
+    }
+
+    #[deprecated(note = "use `back_before_reveal`")]
+    pub fn back_in_time(&mut self) {
+        self.back_before_reveal();
+    }
+
+    #[deprecated(note = "use `switch_round`")]
+    pub fn turn_count(&mut self) {
+        self.switch_round();
+    }
+
+    #[deprecated(note = "use `participants`")]
+    pub fn people(&self) -> u32 {
+        self.participants()
+    }
+}
+
+impl Edit {
+    #[deprecated(note = "use `start_typing`")]
+    pub fn begin_to_type(&mut self) {
+        self.start_typing();
+    }
+
+    #[deprecated(note = "use `original_value`")]
+    pub fn former(&self, row: &Row) -> Option<Value> {
+        self.original_value(row)
+    }
+
+    #[deprecated(note = "use `set_plan`")]
+    pub fn place(&mut self, plan: FaultPlan) {
+        self.set_plan(plan);
+    }
+}
+
+impl Phones {
+    #[deprecated(note = "use `sync`")]
+    pub fn attend(&mut self, lesson: &mut LessonState, is_shown: bool) {
+        self.sync(lesson, is_shown);
+    }
+}
+
+impl Policies {
+    #[deprecated(note = "use `selected_scenario`")]
+    pub fn opens(&self, of: &Scenario) -> Option<Scenario> {
+        self.selected_scenario(of)
+    }
+}
