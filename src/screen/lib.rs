@@ -1,4 +1,4 @@
-//! The TUI of retryscope. Use it through the `retryscope` crate.
+//! The terminal UI. It depends only on the core and platform crates, so it builds in parallel with `outside`.
 
 pub mod tui;
 

@@ -70,8 +70,7 @@ pub(crate) fn key(name: &str) -> KeyEvent {
 }
 
 fn char_of(name: &str) -> char {
-    let mut chars = name.chars();
-    chars.next().filter(|_| chars.next().is_none()).unwrap_or_else(|| panic!("no key is called {name}"))
+    name.parse().unwrap_or_else(|_| panic!("no key is called {name}"))
 }
 
 /// Renders the app and checks the invariants of every screen.

@@ -46,18 +46,13 @@ impl Assessment {
 
 impl AdviceState {
     pub fn new(scenario: Scenario) -> Self {
-        let questions = advise::questions();
-        let service = scenario.contract.clone();
-        let run = scenario.clone();
-        let told = Task::default();
-        let answered = scenario;
         Self {
-            questions,
+            questions: advise::questions(),
             cursor: 0,
-            run,
-            service,
-            answered,
-            told,
+            run: scenario.clone(),
+            service: scenario.contract.clone(),
+            answered: scenario,
+            told: Task::default(),
             mended: false,
             saves: false,
             refused: None,
@@ -77,9 +72,9 @@ impl AdviceState {
             if !advise::is_affordable(&answered) {
                 return;
             }
-            let told = Assessment::of(ask(&answered, &publisher.stop));
+            let assessment = Assessment::of(ask(&answered, &publisher.stop));
             if !publisher.is_stopped() {
-                publisher.publish(told, (1, 1));
+                publisher.publish(assessment, (1, 1));
             }
         });
     }
@@ -117,8 +112,8 @@ impl AdviceState {
     /// The run to play: the counterexample if there is one.
     pub fn open(&mut self) -> Scenario {
         self.run.clone_from(&self.answered);
-        let told = self.told.latest.as_ref();
-        told.and_then(|told| told.advice.counterexample()).unwrap_or_else(|| self.answered.clone())
+        let latest = self.told.latest.as_ref();
+        latest.and_then(|latest| latest.advice.counterexample()).unwrap_or_else(|| self.answered.clone())
     }
 
     pub fn question(&self) -> &Question {
@@ -128,11 +123,11 @@ impl AdviceState {
     /// Selects the next or previous valid answer to the current question.
     pub fn cycle_answer(&mut self, way: StepDirection) {
         let question = self.question();
-        let next = |place: usize| wrapping_step(place, question.answers.len(), way);
+        let next = |index: usize| wrapping_step(index, question.answers.len(), way);
         let first = question.given(self.scenario()).map_or(0, next);
         let mut refused = None;
-        for place in std::iter::successors(Some(first), |place| Some(next(*place))).take(question.answers.len()) {
-            let answer = &question.answers[place];
+        for index in std::iter::successors(Some(first), |index| Some(next(*index))).take(question.answers.len()) {
+            let answer = &question.answers[index];
             match answer.apply(self.scenario()) {
                 Ok(mut scenario) => {
                     // Restore the contract's name if the answers match it again.

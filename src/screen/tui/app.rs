@@ -61,13 +61,13 @@ pub struct App {
     /// The talk timer: time since the lesson's first page was left.
     talked: Duration,
     /// A destructive action that waits for a second key press as confirmation.
-    asks: Option<Action>,
+    pending_confirmation: Option<Action>,
     pub medium: Medium,
     pub told: Option<StatusMessage>,
     /// Whether the last saved version of the scenario file is invalid.
     pub file_is_wrong: bool,
     /// The navigation history that Esc unwinds, newest last.
-    opened_from: Vec<HistoryEntry>,
+    history: Vec<HistoryEntry>,
     save: Option<SaveRequest>,
     /// The source of new events, if the run is live.
     pub(super) live: Option<Live>,
@@ -173,11 +173,11 @@ impl App {
             big: None,
             kiosk: None,
             talked: Duration::ZERO,
-            asks: None,
+            pending_confirmation: None,
             medium: Medium::Terminal,
             told: None,
             file_is_wrong: false,
-            opened_from: Vec::new(),
+            history: Vec::new(),
             save: None,
             live: None,
         }
@@ -226,7 +226,7 @@ impl App {
             (None, Screen::Why) => KeyContext::Why,
             (None, Screen::WhatIf) => KeyContext::WhatIf,
             (None, Screen::Compare) => KeyContext::Compare,
-            (None, Screen::Evidence) => self.tab_place(),
+            (None, Screen::Evidence) => self.tab_context(),
             (None, Screen::Edit) if self.challenges().fault_picker().is_some() => KeyContext::Ladder,
             (None, Screen::Edit) if self.edit().is_some_and(|edit| edit.typed.is_some()) => KeyContext::Typing,
             (None, Screen::Edit) => KeyContext::Edit,
@@ -260,8 +260,8 @@ impl App {
         self.analysis.edit.iter_mut().for_each(|edit| edit.refused = None);
         let kiosk = self.kiosk.take().is_some();
         let action = action.filter(|action| !self.is_locked() || action.works_while_locked());
-        self.asks = self.asks.filter(|asked| action == Some(*asked));
-        if action == Some(Action::Quit) && self.stays() {
+        self.pending_confirmation = self.pending_confirmation.filter(|asked| action == Some(*asked));
+        if action == Some(Action::Quit) && self.confirms_quit() {
             return ControlFlow::Continue;
         }
         let flow = action.map_or(ControlFlow::Continue, Action::control_flow);
@@ -292,7 +292,7 @@ impl App {
                 .then(|| StatusMessage::Elsewhere(format!("There is no {} here: the last is {listed}.", n + 1)));
             return;
         }
-        if self.act_on_observed(action) || self.refuses(action) || self.act_on_screen(action) {
+        if self.act_on_observed(action) || self.reject_if_unavailable(action) || self.act_on_screen(action) {
             return;
         }
         let at = self.at;
@@ -366,22 +366,22 @@ impl App {
 
     pub fn key(&mut self, key: KeyEvent) -> ControlFlow {
         self.told = None;
-        if self.types(&key) {
+        if self.handle_text_input(&key) {
             return ControlFlow::Continue;
         }
-        let place = self.key_context();
+        let context = self.key_context();
         let asleep = self.overlay.is_some() || self.is_kiosk();
-        if !asleep && self.has_code() && keys::is_code_key(place, &key) {
+        if !asleep && self.has_code() && keys::is_code_key(context, &key) {
             let shows_code = !self.run.shows_code;
             let flow = self.update(None);
             self.run.shows_code = shows_code;
             return flow;
         }
         let turns_back = self.page_keys_resume() && !asleep && matches!(key.code, KeyCode::PageDown | KeyCode::PageUp);
-        let action = if turns_back { Some(Action::Lesson) } else { keys::action(place, &key) };
+        let action = if turns_back { Some(Action::Lesson) } else { keys::action(context, &key) };
         let flow = self.update(action);
         if action.is_none() && !asleep && !self.is_locked() {
-            self.told = keys::unbound_key_hint(place, &key).map(StatusMessage::Elsewhere);
+            self.told = keys::unbound_key_hint(context, &key).map(StatusMessage::Elsewhere);
         }
         flow
     }

@@ -50,10 +50,10 @@ impl Cases {
     /// Cycles the filter. The selected case stays selected if it is still listed.
     pub fn turn_kind(&mut self, way: StepDirection) {
         let chosen = self.chosen().map(|case| case.scenario().name.clone());
-        let place = self.kind.map_or(0, |kind| kind + 1);
-        self.kind = wrapping_step(place, self.kinds.len() + 1, way).checked_sub(1);
-        let place = self.listed().position(|case| Some(&case.scenario().name) == chosen.as_ref());
-        self.choice = place.unwrap_or(0);
+        let index = self.kind.map_or(0, |kind| kind + 1);
+        self.kind = wrapping_step(index, self.kinds.len() + 1, way).checked_sub(1);
+        let index = self.listed().position(|case| Some(&case.scenario().name) == chosen.as_ref());
+        self.choice = index.unwrap_or(0);
     }
 }
 

@@ -103,9 +103,9 @@ impl Challenges {
 
     /// Switches between the timeline and the field editor.
     pub fn toggle_fault_picker(&mut self, trace: &Trace) {
-        let places = self.chosen().kind != Kind::Mend;
+        let injects_faults = self.chosen().kind != Kind::Mend;
         if let Some(open) = &mut self.open {
-            let on_timeline = open.placing.is_none() && places;
+            let on_timeline = open.placing.is_none() && injects_faults;
             open.placing = on_timeline.then(|| WhatIf::of_all(trace, MessageId::from_index(0)));
         }
     }

@@ -9,15 +9,15 @@ pub enum StepDirection {
 }
 
 /// The next or previous index in a list of length `all`, wrapping around.
-pub fn wrapping_step(place: usize, all: usize, way: StepDirection) -> usize {
-    let by = if way == StepDirection::Forward { 1 } else { all.saturating_sub(1) };
-    (place + by).checked_rem(all).unwrap_or(0)
+pub fn wrapping_step(index: usize, len: usize, way: StepDirection) -> usize {
+    let offset = if way == StepDirection::Forward { 1 } else { len.saturating_sub(1) };
+    (index + offset).checked_rem(len).unwrap_or(0)
 }
 
 /// The next or previous index in a list of length `all`, stopping at the ends.
-pub fn clamped_step(place: usize, all: usize, way: StepDirection) -> usize {
+pub fn clamped_step(index: usize, len: usize, way: StepDirection) -> usize {
     match way {
-        StepDirection::Forward => (place + 1).min(all.saturating_sub(1)),
-        StepDirection::Back => place.saturating_sub(1),
+        StepDirection::Forward => (index + 1).min(len.saturating_sub(1)),
+        StepDirection::Back => index.saturating_sub(1),
     }
 }

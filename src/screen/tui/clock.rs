@@ -55,7 +55,7 @@ struct Autoplay {
     /// In ticks per second.
     speed: u32,
     /// The pause at each event.
-    dwells: Duration,
+    event_pause: Duration,
     left: Duration,
 }
 
@@ -80,15 +80,15 @@ impl Player {
     }
 
     /// Plays up to `until` at the given speed, but at least 4 ticks per second, pausing for `dwells` at each event.
-    pub fn play_until(&mut self, until: Time, ticks_a_second: u64, dwells: Duration) {
+    pub fn play_until(&mut self, until: Time, ticks_a_second: u64, event_pause: Duration) {
         let speed = u32::try_from(ticks_a_second).unwrap_or(u32::MAX).max(4);
-        let autoplay = Some(Autoplay { until, speed, dwells, left: Duration::ZERO });
+        let autoplay = Some(Autoplay { until, speed, event_pause, left: Duration::ZERO });
         *self = Self { playing: true, accumulated: Duration::ZERO, autoplay, ..*self };
     }
 
     /// Starts the pause at an event. Returns false in normal playback, which does not pause.
     pub fn dwell(&mut self) -> bool {
-        self.autoplay.iter_mut().for_each(|autoplay| autoplay.left = autoplay.dwells);
+        self.autoplay.iter_mut().for_each(|autoplay| autoplay.left = autoplay.event_pause);
         self.autoplay.is_some()
     }
 

@@ -29,7 +29,7 @@ pub struct Edit {
     history: Vec<Scenario>,
     now: usize,
     /// Custom values by JSON pointer, kept so that cycling through the presets returns to them.
-    own: Vec<(String, Value)>,
+    custom_values: Vec<(String, Value)>,
     rows: Vec<Row>,
     pub cursor: usize,
     pub typed: Option<String>,
@@ -46,7 +46,7 @@ impl Edit {
         let first = scenario.to_expanded_json();
         let rows = rows_of(&first, part);
         let history = vec![scenario.clone()];
-        Self { part, first, history, now: 0, own: Vec::new(), rows, cursor: 0, typed: None, refused: None }
+        Self { part, first, history, now: 0, custom_values: Vec::new(), rows, cursor: 0, typed: None, refused: None }
     }
 
     pub fn scenario(&self) -> &Scenario {
@@ -103,10 +103,10 @@ impl Edit {
         }
         // The serialised form names presets, which is how they appear among the accepted values.
         row.value = json!(self.scenario()).pointer(&row.pointer).cloned().or(row.value);
-        steps::keep(&mut self.own, &mut row);
+        steps::keep(&mut self.custom_values, &mut row);
         let tried = steps::ahead(&row, way).into_iter().map(|value| match value {
             Value::Null => self.without(&row.pointer),
-            value => self.with(&row.pointer, |place| *place = value),
+            value => self.with(&row.pointer, |target| *target = value),
         });
         let found = first_valid(tried);
         self.apply_result(found);
@@ -123,7 +123,7 @@ impl Edit {
     pub fn enter(&mut self) -> bool {
         let Some(text) = self.typed.clone() else { return false };
         let row = self.row().clone();
-        let found = self.with(&row.pointer, |place| *place = steps::typed(&row, &text));
+        let found = self.with(&row.pointer, |target| *target = steps::typed(&row, &text));
         if found.is_ok() {
             self.typed = None;
         }
@@ -135,7 +135,8 @@ impl Edit {
     pub fn remove(&mut self) {
         let row = self.row().clone();
         if row.value.is_none() || !matches!(row.kind, RowKind::Item | RowKind::Optional) {
-            return self.refused = Some("This field cannot be removed.".to_owned());
+            self.refused = Some("This field cannot be removed.".to_owned());
+            return;
         }
         let found = self.without(&row.pointer);
         self.apply_result(found);
@@ -150,12 +151,12 @@ impl Edit {
         self.go_to(Some(self.now + 1))
     }
 
-    fn go_to(&mut self, place: Option<usize>) -> bool {
-        let Some(place) = place.filter(|place| *place < self.history.len()) else {
+    fn go_to(&mut self, index: Option<usize>) -> bool {
+        let Some(index) = index.filter(|index| *index < self.history.len()) else {
             self.refused = Some("Nothing more to undo or redo.".to_owned());
             return false;
         };
-        self.now = place;
+        self.now = index;
         self.refresh_rows();
         true
     }
@@ -182,14 +183,14 @@ impl Edit {
     }
 
     fn toggle(&mut self, row: &Row, word: &str) {
-        let usual = self.rows.iter().find(|one| one.pointer == row.pointer).and_then(|list| list.default.clone());
+        let default = self.rows.iter().find(|one| one.pointer == row.pointer).and_then(|list| list.default.clone());
         let found = self.with(&row.pointer, |list| {
             if list.is_null() {
-                *list = usual.unwrap_or_else(|| json!([]));
+                *list = default.unwrap_or_else(|| json!([]));
             }
             let Some(list) = list.as_array_mut() else { return };
             match list.iter().position(|one| one == word) {
-                Some(place) => _ = list.remove(place),
+                Some(index) => _ = list.remove(index),
                 None => list.push(word.into()),
             }
         });
@@ -199,8 +200,8 @@ impl Edit {
     /// The scenario with the value at `pointer` changed.
     fn with(&self, pointer: &str, change: impl FnOnce(&mut Value)) -> Result<Scenario, String> {
         let mut document = self.scenario().to_expanded_json();
-        if let Some(place) = value_at(&mut document, pointer) {
-            change(place);
+        if let Some(target) = value_at(&mut document, pointer) {
+            change(target);
         }
         self.read(document)
     }
@@ -210,7 +211,7 @@ impl Edit {
         let (around, name) = pointer.rsplit_once('/').unwrap_or_default();
         match document.pointer_mut(around) {
             Some(Value::Object(object)) => _ = object.remove(name),
-            Some(Value::Array(list)) => _ = name.parse().map(|place: usize| list.remove(place)),
+            Some(Value::Array(list)) => _ = name.parse().map(|index: usize| list.remove(index)),
             _ => {}
         }
         self.read(document)
@@ -332,16 +333,16 @@ fn numbered(sample: &Value, n: u64) -> Value {
 
 /// The value at `pointer`, creating missing objects on the way.
 fn value_at<'a>(document: &'a mut Value, pointer: &str) -> Option<&'a mut Value> {
-    let mut place = document;
+    let mut target = document;
     for step in pointer.split('/').skip(1) {
-        if place.is_null() {
-            *place = Value::Object(Map::new());
+        if target.is_null() {
+            *target = Value::Object(Map::new());
         }
-        place = match place {
+        target = match target {
             Value::Object(object) => object.entry(step).or_insert(Value::Null),
             Value::Array(list) => list.get_mut(step.parse::<usize>().ok()?)?,
             _ => return None,
         };
     }
-    Some(place)
+    Some(target)
 }

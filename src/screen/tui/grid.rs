@@ -78,8 +78,8 @@ impl Grid {
             grid.seen = Some(Arc::new(run));
             grid.shows_seen = true;
         } else {
-            let place = grid.index(grid.chosen);
-            grid.runs[place] = Some(Arc::new(run)).into();
+            let index = grid.index(grid.chosen);
+            grid.runs[index] = Some(Arc::new(run)).into();
         }
         grid
     }
@@ -90,19 +90,22 @@ impl Grid {
         let mut faults = sets.faults.clone();
         if sets.every_strategy {
             for strategy in &Strategy::all() {
-                place(&mut strategies, strategy);
+                find_or_push(&mut strategies, strategy);
             }
         }
         if sets.every_fault {
             for fault in &Fault::all() {
-                place(&mut faults, fault);
+                find_or_push(&mut faults, fault);
             }
         }
         for own in &own {
-            place(&mut strategies, &own.strategy);
-            place(&mut faults, &own.fault);
+            find_or_push(&mut strategies, &own.strategy);
+            find_or_push(&mut faults, &own.fault);
         }
-        let chosen = Cell { strategy: place(&mut strategies, &base.strategy), fault: place(&mut faults, &base.fault) };
+        let chosen = Cell {
+            strategy: find_or_push(&mut strategies, &base.strategy),
+            fault: find_or_push(&mut faults, &base.fault),
+        };
         let all = strategies.len() * faults.len();
         let mut grid = Self {
             base,
@@ -132,14 +135,14 @@ impl Grid {
     pub fn title(&self) -> String {
         let sets = &self.sets;
         let all = self.outcomes.len();
-        let few = sets.strategies.len() * sets.faults.len();
+        let standard = sets.strategies.len() * sets.faults.len();
         let strategies = self.strategies[sets.strategies.len()..].iter().map(Strategy::title);
         let faults = self.faults[sets.faults.len()..].iter().map(|fault| fault.name.to_string());
-        let brought: Vec<String> = strategies.chain(faults).filter(|name| !name.is_empty()).collect();
-        if brought.is_empty() || sets.every_strategy || sets.every_fault {
+        let custom_names: Vec<String> = strategies.chain(faults).filter(|name| !name.is_empty()).collect();
+        if custom_names.is_empty() || sets.every_strategy || sets.every_fault {
             return format!("the {all} runs");
         }
-        format!("the {few} runs, plus {} with {}", all - few, brought.join(" and "))
+        format!("the {standard} runs, plus {} with {}", all - standard, custom_names.join(" and "))
     }
 
     /// This grid with another contract or other sets. The selection is kept if possible.
@@ -183,9 +186,9 @@ impl Grid {
         self.chosen = cell;
         self.shows_seen = false;
         let set = if at == self.clock[1] { self.clock[0] } else { at };
-        let stands = clock::stop_before(&[self.open()], set.min(self.open().end()) + SimDuration::ms(1));
-        self.clock = [set, stands];
-        stands
+        let actual = clock::stop_before(&[self.open()], set.min(self.open().end()) + SimDuration::ms(1));
+        self.clock = [set, actual];
+        actual
     }
 
     const fn index(&self, cell: Cell) -> usize {
@@ -229,7 +232,7 @@ pub fn own_first<T: Clone + PartialEq>(own: &T, mut all: Vec<T>) -> Vec<T> {
 }
 
 /// The index of `own` in `presets`, appending it if it is missing.
-fn place<T: Clone + PartialEq>(presets: &mut Vec<T>, own: &T) -> usize {
+fn find_or_push<T: Clone + PartialEq>(presets: &mut Vec<T>, own: &T) -> usize {
     number::place(presets, |preset| preset == own, || own.clone())
 }
 

@@ -167,7 +167,7 @@ pub enum KeyContext {
 
 impl KeyContext {
     /// The contexts whose bindings apply here, in display order.
-    fn places(self) -> impl Iterator<Item = Self> {
+    fn scopes(self) -> impl Iterator<Item = Self> {
         let (before, after) = match self {
             Self::Run | Self::Observed | Self::WhatIf | Self::Compare => (Some(Self::Clock), None),
             Self::Ask => (None, Some(Self::Lesson)),
@@ -227,8 +227,8 @@ impl Action {
     }
 
     /// Whether it is one of the basic controls, which the footer and the help list first.
-    pub(super) const fn is_core_at(self, place: KeyContext) -> bool {
-        match place {
+    pub(super) const fn is_core_at(self, context: KeyContext) -> bool {
+        match context {
             KeyContext::Run => {
                 matches!(self, Self::Tick(_) | Self::Play | Self::Nth(_) | Self::Fault(_) | Self::Summary)
             }
@@ -240,12 +240,12 @@ impl Action {
     }
 
     /// Moves the selection in a list of length `all`. Returns whether the action is a movement.
-    pub fn move_selection(self, place: &mut usize, all: usize) -> bool {
-        let last = all.saturating_sub(1);
-        *place = match self {
-            Self::Move(direction @ (Direction::Up | Direction::Down)) => clamped_step(*place, all, direction.way()),
-            Self::Move(Direction::Left) => place.saturating_sub(PAGE),
-            Self::Move(Direction::Right) => last.min(*place + PAGE),
+    pub fn move_selection(self, index: &mut usize, len: usize) -> bool {
+        let last = len.saturating_sub(1);
+        *index = match self {
+            Self::Move(direction @ (Direction::Up | Direction::Down)) => clamped_step(*index, len, direction.way()),
+            Self::Move(Direction::Left) => index.saturating_sub(PAGE),
+            Self::Move(Direction::Right) => last.min(*index + PAGE),
             Self::Nth(n) => last.min(n),
             Self::Start => 0,
             Self::End => last,
@@ -256,24 +256,24 @@ impl Action {
 }
 
 /// The bindings that apply in a context, in display order.
-pub fn at(place: KeyContext) -> impl Iterator<Item = &'static Binding> {
-    place.places().flat_map(|place| TABLE.iter().filter(move |binding| binding.places.contains(&place)))
+pub fn at(context: KeyContext) -> impl Iterator<Item = &'static Binding> {
+    context.scopes().flat_map(|context| TABLE.iter().filter(move |binding| binding.places.contains(&context)))
 }
 
-pub fn action(place: KeyContext, event: &KeyEvent) -> Option<Action> {
-    let action = binding(place, event)?.action;
+pub fn action(context: KeyContext, event: &KeyEvent) -> Option<Action> {
+    let action = binding(context, event)?.action;
     Some(match (action, event.code) {
         (Action::Nth(_), KeyCode::Char(digit)) => Action::Nth(digit.to_digit(10).map_or(0, |n| n as usize - 1)),
         _ => action,
     })
 }
 
-fn binding(place: KeyContext, event: &KeyEvent) -> Option<&'static Binding> {
+fn binding(context: KeyContext, event: &KeyEvent) -> Option<&'static Binding> {
     let name = name(event)?;
     let is_digit = matches!(name.as_bytes(), [b'1'..=b'9']);
     // Case matters only if both cases are bound.
     let alike = if is_digit { "1-9".to_owned() } else { name.to_lowercase() };
-    named(place, &name).or_else(|| named(place, &alike))
+    named(context, &name).or_else(|| named(context, &alike))
 }
 
 /// A key's name in the table, if it can have one.
@@ -319,13 +319,13 @@ pub fn label(key: &'static str, ascii: bool) -> &'static str {
 }
 
 /// A hint for an unbound key, naming the screen on which it does work.
-pub fn unbound_key_hint(place: KeyContext, event: &KeyEvent) -> Option<String> {
+pub fn unbound_key_hint(context: KeyContext, event: &KeyEvent) -> Option<String> {
     let KeyCode::Char(_) = event.code else { return None };
-    let known = |there: &KeyContext| {
-        let action = binding(*there, event)?.action;
-        at(*there).find(|binding| !binding.help.is_empty() && binding.action == action)
+    let known = |other: &KeyContext| {
+        let action = binding(*other, event)?.action;
+        at(*other).find(|binding| !binding.help.is_empty() && binding.action == action)
     };
-    let at_hand = [
+    let candidates = [
         KeyContext::Ask,
         KeyContext::Run,
         KeyContext::Lesson,
@@ -334,7 +334,7 @@ pub fn unbound_key_hint(place: KeyContext, event: &KeyEvent) -> Option<String> {
         KeyContext::Compare,
         KeyContext::Edit,
     ];
-    let does = match at_hand.iter().filter(|there| **there != place).find_map(known) {
+    let does = match candidates.iter().filter(|other| **other != context).find_map(known) {
         _ if CODE_KEYS.split(' ').any(|key| Some(key) == name(event).as_deref()) => {
             format!("on a simulated run: {CODE_HELP}")
         }
@@ -345,14 +345,14 @@ pub fn unbound_key_hint(place: KeyContext, event: &KeyEvent) -> Option<String> {
 }
 
 /// The binding of a key, given by its name in the table.
-pub(super) fn named(place: KeyContext, name: &str) -> Option<&'static Binding> {
-    at(place).find(|binding| binding.keys.split(' ').any(|key| key == name))
+pub(super) fn named(context: KeyContext, name: &str) -> Option<&'static Binding> {
+    at(context).find(|binding| binding.keys.split(' ').any(|key| key == name))
 }
 
 /// Whether the key toggles the Code pane. The lowercase letter does too, if it is otherwise unbound.
-pub(super) fn is_code_key(place: KeyContext, event: &KeyEvent) -> bool {
+pub(super) fn is_code_key(context: KeyContext, event: &KeyEvent) -> bool {
     let Some(name) = name(event) else { return false };
-    named(place, &name).is_none() && CODE_KEYS.split(' ').any(|key| key.eq_ignore_ascii_case(&name))
+    named(context, &name).is_none() && CODE_KEYS.split(' ').any(|key| key.eq_ignore_ascii_case(&name))
 }
 
 /// Like [`label`], but names both directions of the tick keys.
@@ -392,10 +392,10 @@ mod tests {
 
     #[test]
     fn no_key_means_two_things_on_one_screen() {
-        for place in KeyContext::VARIANTS {
-            let keys: Vec<&str> = at(*place).flat_map(|binding| binding.keys.split(' ')).collect();
+        for context in KeyContext::VARIANTS {
+            let keys: Vec<&str> = at(*context).flat_map(|binding| binding.keys.split(' ')).collect();
             for (n, key) in keys.iter().enumerate() {
-                assert!(!keys[..n].contains(key), "{key:?} is bound twice on {place:?}");
+                assert!(!keys[..n].contains(key), "{key:?} is bound twice on {context:?}");
             }
         }
     }

@@ -53,8 +53,8 @@ impl Picture {
 
     /// The cells of a row, skipping those covered by a wide character.
     fn cells(&self, y: u16) -> impl Iterator<Item = (u16, &Cell)> {
-        let wide = usize::from(self.0.area.width);
-        let row = &self.0.content[usize::from(y) * wide..][..wide];
+        let row_width = usize::from(self.0.area.width);
+        let row = &self.0.content[usize::from(y) * row_width..][..row_width];
         let mut x = 0;
         std::iter::from_fn(move || {
             let cell = row.get(x)?;
@@ -66,7 +66,7 @@ impl Picture {
 
     /// Plain text without trailing spaces.
     pub fn text(&self) -> String {
-        let row = |y| self.row(y).map(|(sign, ..)| sign).collect::<String>();
+        let row = |y| self.row(y).map(|(symbol, ..)| symbol).collect::<String>();
         (0..self.0.area.height).map(|y| row(y).trim_end().to_owned() + "\n").collect()
     }
 

@@ -57,7 +57,7 @@ pub enum StyleRole {
 }
 
 macro_rules! glyphs {
-    ($($name:ident $sign:literal $ascii:literal,)*) => {
+    ($($name:ident $symbol:literal $ascii:literal,)*) => {
         /// A symbol with an ASCII fallback.
         #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
         pub enum Glyph {
@@ -67,7 +67,7 @@ macro_rules! glyphs {
         impl Glyph {
             const fn forms(self) -> (&'static str, &'static str) {
                 match self {
-                    $(Self::$name => ($sign, $ascii),)*
+                    $(Self::$name => ($symbol, $ascii),)*
                 }
             }
         }
@@ -150,7 +150,7 @@ pub struct Appearance {
 impl StyleRole {
     /// The colour in each theme, in the order of [`Theme`]: one ANSI colour, then three xterm-256 indices.
     const fn colours(self) -> [Color; 4] {
-        let (own, light, dark, high_contrast) = match self {
+        let (ansi, light, dark, high_contrast) = match self {
             Self::Text | Self::Title | Self::Cursor => (Color::Reset, 234, 253, 231),
             Self::Dim => (Color::Reset, 242, 245, 252),
             Self::Request | Self::Key => (Color::Cyan, 25, 80, 51),
@@ -162,7 +162,7 @@ impl StyleRole {
             Self::Honest => (Color::Cyan, 23, 116, 87),
             Self::Other => (Color::LightBlue, 94, 216, 215),
         };
-        [own, Color::Indexed(light), Color::Indexed(dark), Color::Indexed(high_contrast)]
+        [ansi, Color::Indexed(light), Color::Indexed(dark), Color::Indexed(high_contrast)]
     }
 }
 
@@ -185,8 +185,8 @@ impl Appearance {
     }
 
     pub const fn glyph(self, glyph: Glyph) -> &'static str {
-        let (sign, twin) = glyph.forms();
-        if self.ascii { twin } else { sign }
+        let (symbol, fallback) = glyph.forms();
+        if self.ascii { fallback } else { symbol }
     }
 
     /// The background style of the whole screen.

@@ -87,8 +87,8 @@ pub(super) fn replace_non_ascii(frame: &mut Frame<'_>, look: Appearance) {
     if !look.ascii {
         return;
     }
-    for (sign, glyph) in [("\u{d7}", Glyph::Times), ("\u{2026}", Glyph::Ellipsis)] {
-        let cells = frame.buffer_mut().content.iter_mut().filter(|cell| cell.symbol() == sign);
+    for (symbol, glyph) in [("\u{d7}", Glyph::Times), ("\u{2026}", Glyph::Ellipsis)] {
+        let cells = frame.buffer_mut().content.iter_mut().filter(|cell| cell.symbol() == symbol);
         cells.for_each(|cell| _ = cell.set_symbol(look.glyph(glyph)));
     }
 }

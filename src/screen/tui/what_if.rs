@@ -56,8 +56,8 @@ impl WhatIf {
     pub fn of_all(trace: &Trace, chosen: MessageId) -> Self {
         let is_copy = |message: &&Message| matches!(message.payload, Payload::Request { copy_of: Some(_), .. });
         let messages: Vec<Message> = trace.messages().filter(|message| !is_copy(message)).copied().collect();
-        let place = messages.partition_point(|message| message.id <= chosen).saturating_sub(1);
-        let mut what_if = Self::of(trace, trace.end(), messages, place);
+        let index = messages.partition_point(|message| message.id <= chosen).saturating_sub(1);
+        let mut what_if = Self::of(trace, trace.end(), messages, index);
         what_if.choose_first(true);
         what_if
     }

@@ -8,7 +8,7 @@ use crate::advise::prevent::{Prevention, prevent};
 use crate::model::strategy::KeyPolicy;
 use crate::model::text::capital;
 use crate::model::{Scenario, Strategy, Time};
-use crate::search::mend::is_unsafe;
+use crate::search::fix::is_unsafe;
 use crate::sim::simulate;
 use crate::trace::world::Charge;
 use crate::trace::{Key, Link, OutcomeKind, Payload, Snapshot, Trace, cause};
@@ -52,7 +52,7 @@ impl Why {
             advice: (wrong.is_some() && trace.observed().is_none()).then(|| search(trace)),
             said: match trace.observed() {
                 Some(_) if world.is_duplicate() => Some(advice_for_recording(trace)),
-                Some(seen) if wrong.is_none() && !seen.ledger_known => {
+                Some(observed) if wrong.is_none() && !observed.ledger_known => {
                     trace.incomplete_outcome().map(|known| format!("{}.", capital(&known)))
                 }
                 None if wrong.is_some() => None,
@@ -98,9 +98,9 @@ impl Why {
 /// Advice for a duplicate in a recorded run, based on the keys that the client sent.
 fn advice_for_recording(trace: &Trace) -> String {
     let scenario = trace.scenario();
-    let made = || trace.ledger().iter().filter(|charge| charge.nth > 0);
-    let twice = made().rfind(|charge| charge.nth > 1).map(|charge| charge.task);
-    let of = |own| made().filter(move |charge| twice.is_none_or(|task| charge.task == task) == own);
+    let charges = || trace.ledger().iter().filter(|charge| charge.nth > 0);
+    let twice = charges().rfind(|charge| charge.nth > 1).map(|charge| charge.task);
+    let of = |own| charges().filter(move |charge| twice.is_none_or(|task| charge.task == task) == own);
     // Ignore keys that only other tasks used.
     let [own, others] = [true, false].map(|own| of(own).map(|charge| charge.key).collect::<BTreeSet<_>>());
     let keys: BTreeSet<Option<Key>> = trace

@@ -17,8 +17,8 @@ impl App {
             Action::Nth(strategy) => self.grid.choice.strategy = strategy,
             Action::Move(direction) => {
                 let Cell { strategy, fault } = self.grid.choice;
-                let all = (self.grid.strategies.len(), self.grid.faults.len());
-                let (strategy, fault) = direction.step((strategy, fault), all);
+                let count = (self.grid.strategies.len(), self.grid.faults.len());
+                let (strategy, fault) = direction.step((strategy, fault), count);
                 self.grid.choice = Cell { strategy, fault };
             }
             Action::EveryStrategy => self.show_sets(Sets { every_strategy: !sets.every_strategy, ..sets }),
@@ -48,13 +48,13 @@ impl App {
             return;
         }
         self.player.pause();
-        let place = self.grid.contract_index() + 1;
-        let all = self.grid.contracts().len();
+        let number = self.grid.contract_index() + 1;
+        let count = self.grid.contracts().len();
         let contract = &self.grid.base.contract;
         // The summary describes the contract itself.
         if self.screen != Screen::Summary {
             let promise = self.trace().scenario().task.effect().reword(&contract.brief());
-            self.tell(&format!("Contract {place} of {all}, {}: {promise}", contract.name));
+            self.tell(&format!("Contract {number} of {count}, {}: {promise}", contract.name));
         }
     }
 
@@ -67,7 +67,7 @@ impl App {
 
     pub(super) fn act_in_cases(&mut self, action: Action) -> bool {
         let cases = &mut *self.analysis.cases;
-        let all = cases.listed().count();
+        let count = cases.listed().count();
         match action {
             Action::Tab(way) => cases.turn_kind(way),
             Action::Open => {
@@ -75,7 +75,7 @@ impl App {
                     self.open_from_here(&scenario);
                 }
             }
-            _ => return action.move_selection(&mut cases.choice, all),
+            _ => return action.move_selection(&mut cases.choice, count),
         }
         true
     }

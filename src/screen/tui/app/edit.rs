@@ -35,7 +35,7 @@ impl App {
     }
 
     /// Handles a key as text input. Returns whether it was consumed.
-    pub(super) fn types(&mut self, key: &KeyEvent) -> bool {
+    pub(super) fn handle_text_input(&mut self, key: &KeyEvent) -> bool {
         let Some(edit) = self.open_editor() else { return false };
         let plain = !key.modifiers.intersects(KeyModifiers::CONTROL | KeyModifiers::ALT | KeyModifiers::SUPER);
         let digits = takes_digits(edit.row());
@@ -109,7 +109,7 @@ impl App {
             self.judge_run();
         } else {
             // Going back to a list would discard the edits.
-            self.opened_from.clear();
+            self.history.clear();
         }
     }
 }

@@ -9,7 +9,7 @@ use crate::tui::maps::Tab;
 use crate::tui::maps::work::AnyTask;
 
 impl App {
-    pub(super) const fn tab_place(&self) -> KeyContext {
+    pub(super) const fn tab_context(&self) -> KeyContext {
         match self.evidence.tab {
             Tab::Search => KeyContext::Search,
             Tab::Map => KeyContext::Map,

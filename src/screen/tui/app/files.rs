@@ -16,14 +16,15 @@ impl App {
             Ok(scenario) => scenario,
             Err(error) => {
                 self.file_is_wrong = true;
-                return self.told = Some(StatusMessage::Problem(format!("Not shown: {error}")));
+                self.told = Some(StatusMessage::Problem(format!("Not shown: {error}")));
+                return;
             }
         };
         let at = self.at;
         let screen = self.screen;
         let by = self.analysis.compare.as_ref().map(|compare| compare.by);
         self.told = None;
-        self.opened_from.clear();
+        self.history.clear();
         self.close_analysis();
         let edited = self.analysis.edit.as_mut().filter(|edit| edit.scenario() == self.grid.open().scenario());
         if let Some(edit) = edited {
@@ -55,8 +56,8 @@ impl App {
     }
 
     /// Shows the result of writing a file.
-    pub fn show_save_result(&mut self, went: Result<String, String>) {
-        match went {
+    pub fn show_save_result(&mut self, result: Result<String, String>) {
+        match result {
             Ok(message) if message.is_empty() => {}
             Ok(message) => self.told = Some(StatusMessage::News(message)),
             Err(problem) => self.told = Some(StatusMessage::Problem(problem)),

@@ -116,10 +116,10 @@ impl App {
 
     pub(super) fn resume(&mut self) {
         self.close_challenge();
-        if let Some(place) = self.opened_from.iter().position(|before| before.over_page) {
-            self.opened_from.truncate(place);
-        } else if self.mode == Mode::Free && self.opened_from.is_empty() {
-            self.opened_from.push(self.before(Screen::Run));
+        if let Some(index) = self.history.iter().position(|before| before.over_page) {
+            self.history.truncate(index);
+        } else if self.mode == Mode::Free && self.history.is_empty() {
+            self.history.push(self.before(Screen::Run));
         }
         self.mode = Mode::Lesson;
         self.lesson.begun = true;
@@ -169,7 +169,7 @@ impl App {
 
     /// A second consecutive press also clears the answers, which cannot be undone.
     fn go_to_first_page(&mut self) {
-        let is_confirmed = self.asks.take().is_some();
+        let is_confirmed = self.pending_confirmation.take().is_some();
         if self.lesson.items().any(|(.., poll)| !poll.is_unanswered()) {
             let message = if is_confirmed { "All answers cleared." } else { "Press Home again to clear all answers." };
             self.told = Some(StatusMessage::Elsewhere(message.to_owned()));
@@ -182,7 +182,7 @@ impl App {
             }
         } else {
             self.lesson.first_page();
-            self.asks = Some(Action::FirstPage);
+            self.pending_confirmation = Some(Action::FirstPage);
         }
     }
 
@@ -201,11 +201,11 @@ impl App {
     }
 
     /// Asks for confirmation if quitting would lose answers. Returns whether it asked.
-    pub(super) fn stays(&mut self) -> bool {
-        if self.asks.take().is_some() || !self.loses_answers() {
+    pub(super) fn confirms_quit(&mut self) -> bool {
+        if self.pending_confirmation.take().is_some() || !self.loses_answers() {
             return false;
         }
-        self.asks = Some(Action::Quit);
+        self.pending_confirmation = Some(Action::Quit);
         self.overlay = None;
         self.told = Some(StatusMessage::Elsewhere("Press q again to quit and discard all answers.".to_owned()));
         true

@@ -23,7 +23,7 @@ impl App {
             if self.lesson.is_title_page() {
                 self.step(Time::ZERO);
             }
-        } else if self.screen != Screen::Edit && self.opened_from.last().is_some_and(|before| before.over_page) {
+        } else if self.screen != Screen::Edit && self.history.last().is_some_and(|before| before.over_page) {
             self.resume();
         } else {
             self.screen = self.home();
@@ -41,10 +41,10 @@ impl App {
         let over_page = self.lesson().is_some();
         self.leave();
         if over_page {
-            self.opened_from.push(HistoryEntry { over_page, ..self.before(screen) });
+            self.history.push(HistoryEntry { over_page, ..self.before(screen) });
             self.screen = screen;
-        } else if let Some(place) = self.opened_from.iter().rposition(|before| before.screen == screen) {
-            self.opened_from.truncate(place + 1);
+        } else if let Some(index) = self.history.iter().rposition(|before| before.screen == screen) {
+            self.history.truncate(index + 1);
             self.go_back();
         } else if self.screen == screen {
             self.close();
@@ -84,7 +84,7 @@ impl App {
             // The questionnaire keeps its counterexample as the current run.
             before.grid = self.grid.clone();
         }
-        self.opened_from.push(before);
+        self.history.push(before);
         self.run.is_from_summary = false;
         self.step(Time::ZERO);
         self.screen = Screen::Run;
@@ -98,11 +98,11 @@ impl App {
 
     /// Restores the last history entry. Returns whether there was one.
     pub(super) fn go_back(&mut self) -> bool {
-        if self.opened_from.last().is_some_and(|before| before.over_page) {
+        if self.history.last().is_some_and(|before| before.over_page) {
             self.resume();
             return true;
         }
-        let Some(HistoryEntry { screen, what_if, grid, at, future, .. }) = self.opened_from.pop() else { return false };
+        let Some(HistoryEntry { screen, what_if, grid, at, future, .. }) = self.history.pop() else { return false };
         self.grid = grid;
         self.screen = screen;
         self.future = future;

@@ -11,10 +11,10 @@ use crate::tui::lesson::{LessonState, PageKind};
 
 impl App {
     /// Shows the reason if the action is unavailable, and returns whether it is.
-    pub(super) fn refuses(&mut self, action: Action) -> bool {
-        let told = if self.lesson().is_some() { StatusMessage::Elsewhere } else { StatusMessage::News };
+    pub(super) fn reject_if_unavailable(&mut self, action: Action) -> bool {
+        let message = if self.lesson().is_some() { StatusMessage::Elsewhere } else { StatusMessage::News };
         let Some(why) = self.refusal(action) else { return false };
-        self.told = Some(told(why.to_owned()));
+        self.told = Some(message(why.to_owned()));
         true
     }
 
@@ -29,14 +29,14 @@ impl App {
             None if matches!(action, Notes | Big) && !matches!(self.screen, Screen::Run | Screen::Summary) => {
                 Some("Notes and the large view work in the lesson, a run and the summary. Esc goes back.")
             }
-            None if matches!(action, Move(_) | Open) => self.lists_too_few(action),
+            None if matches!(action, Move(_) | Open) => self.empty_list_reason(action),
             None if self.is_observed() => self.refused_for_recording(action),
             None => None,
         }
     }
 
     /// The reason if a list is empty, or has no other item to move to.
-    fn lists_too_few(&self, action: Action) -> Option<&'static str> {
+    fn empty_list_reason(&self, action: Action) -> Option<&'static str> {
         let Analysis { why, what_if, .. } = &self.analysis;
         let listed = match self.key_context() {
             KeyContext::Why => why.as_ref()?.charges.len(),

@@ -20,20 +20,20 @@ const FIRST_SPAN: &str = "30s";
 const CANDIDATES_MAX: usize = 12;
 
 /// Remembers the row's custom value, and offers the remembered values instead of the schema's initial one.
-pub(super) fn keep(own: &mut Vec<(String, Value)>, row: &mut Row) {
+pub(super) fn keep(custom: &mut Vec<(String, Value)>, row: &mut Row) {
     let kind_of = |value: &Value| row.accepts.iter().position(|kind| is_of_kind(kind, value));
     if let Some(now) = row.value.clone().filter(|now| now.is_object() || now.is_array()) {
-        let alike = |left: &Value| left["name"] == now["name"] && kind_of(left) == kind_of(&now);
-        match own.iter_mut().find(|(pointer, left)| *pointer == row.pointer && alike(left)) {
-            Some((_, left)) => *left = now,
-            None => own.push((row.pointer.clone(), now)),
+        let alike = |saved: &Value| saved["name"] == now["name"] && kind_of(saved) == kind_of(&now);
+        match custom.iter_mut().find(|(pointer, saved)| *pointer == row.pointer && alike(saved)) {
+            Some((_, saved)) => *saved = now,
+            None => custom.push((row.pointer.clone(), now)),
         }
     }
-    let here = own.iter().filter(|(pointer, _)| *pointer == row.pointer).map(|(_, left)| left);
+    let here = custom.iter().filter(|(pointer, _)| *pointer == row.pointer).map(|(_, saved)| saved);
     let offered = row.accepts.iter().flat_map(|kind| {
-        let own: Vec<_> =
-            here.clone().filter(|left| is_of_kind(kind, left)).cloned().map(ValueKind::Composite).collect();
-        if own.is_empty() { vec![kind.clone()] } else { own }
+        let custom: Vec<_> =
+            here.clone().filter(|saved| is_of_kind(kind, saved)).cloned().map(ValueKind::Composite).collect();
+        if custom.is_empty() { vec![kind.clone()] } else { custom }
     });
     row.accepts = offered.collect();
 }
@@ -46,16 +46,16 @@ pub(super) fn ahead(row: &Row, way: StepDirection) -> Vec<Value> {
 
 fn next(row: &Row, now: &Value, way: StepDirection) -> Option<Value> {
     let may_be_absent = row.kind == RowKind::Optional && row.default.is_none();
-    let is_it = |kind: &ValueKind| matches!(kind, ValueKind::Composite(own) if own == now);
-    let place =
+    let is_it = |kind: &ValueKind| matches!(kind, ValueKind::Composite(custom) if custom == now);
+    let index =
         row.accepts.iter().position(is_it).or_else(|| row.accepts.iter().position(|kind| is_of_kind(kind, now)));
-    if let Some(within) = place.and_then(|place| next_of_kind(&row.accepts[place], now, way)) {
+    if let Some(within) = index.and_then(|index| next_of_kind(&row.accepts[index], now, way)) {
         return Some(within);
     }
-    match (place, way) {
-        (Some(place), StepDirection::Forward) => row.accepts.get(place + 1).map(initial_value),
+    match (index, way) {
+        (Some(index), StepDirection::Forward) => row.accepts.get(index + 1).map(initial_value),
         (None, StepDirection::Forward) => row.accepts.first().map(initial_value),
-        (Some(place @ 1..), StepDirection::Back) => Some(initial_value(&row.accepts[place - 1])),
+        (Some(index @ 1..), StepDirection::Back) => Some(initial_value(&row.accepts[index - 1])),
         (Some(_) | None, StepDirection::Back) => (may_be_absent && !now.is_null()).then_some(Value::Null),
     }
 }

@@ -129,7 +129,7 @@ impl LessonState {
         for (beat, poll) in self.polls.iter_mut().enumerate() {
             for count in [0, 1] {
                 let votes = of(beat, count, poll.votes.len());
-                poll.votes.iter_mut().zip(votes).for_each(|(kept, votes)| kept[count] = votes);
+                poll.votes.iter_mut().zip(votes).for_each(|(stored, votes)| stored[count] = votes);
             }
         }
     }

@@ -24,18 +24,18 @@ const CELLS_MAX: (usize, usize) = (160, 120);
 pub fn parts(tab: Rect) -> [Rect; 6] {
     use Constraint::{Fill, Length};
     let has_side = tab.width >= 100;
-    let (side, foot) = if has_side { (27, 0) } else { (0, 2) };
-    let rows = [Length(1), Fill(1), Length(1), Length(3), Length(foot)];
-    let [headline, middle, scale, words, foot] = Layout::vertical(rows).areas(tab);
+    let (side, bottom) = if has_side { (27, 0) } else { (0, 2) };
+    let rows = [Length(1), Fill(1), Length(1), Length(3), Length(bottom)];
+    let [headline, middle, scale, description, bottom] = Layout::vertical(rows).areas(tab);
     let [values, cells, _, side] = Layout::horizontal([Length(9), Fill(1), Length(1), Length(side)]).areas(middle);
     let scale = Rect { x: cells.x, width: cells.width, ..scale };
-    [headline, values, cells, scale, words, if has_side { side } else { foot }]
+    [headline, values, cells, scale, description, if has_side { side } else { bottom }]
 }
 
 /// The current run's cell, if both of its values are on the map.
 pub fn current_cell(map: &Map) -> Option<(usize, usize)> {
-    let place = |axis: &Axis| nearest(axis, axis.parameter.get(&map.base)?);
-    Some((place(&map.x)?, place(&map.y)?))
+    let index = |axis: &Axis| nearest(axis, axis.parameter.get(&map.base)?);
+    Some((index(&map.x)?, index(&map.y)?))
 }
 
 /// The index of the nearest axis value, unless it is more than a step away.
@@ -78,8 +78,8 @@ impl HeatMap {
             let own = parameter.get(scenario);
             let mut axis = Axis { parameter, values: values(&parameter, own.unwrap_or(0), cells) };
             // Include the run's exact value, so that its cell shows its real outcome.
-            if let Some((own, place)) = own.and_then(|own| Some((own, nearest(&axis, own)?))) {
-                axis.values[place] = own;
+            if let Some((own, index)) = own.and_then(|own| Some((own, nearest(&axis, own)?))) {
+                axis.values[index] = own;
             }
             axis
         });
@@ -93,8 +93,8 @@ impl HeatMap {
         // After a resize, keep the cursor at the same values.
         let values = known.map(|map| (map.x.values[self.cursor.0], map.y.values[self.cursor.1]));
         let mut map = Map::new(scenario.clone(), x, y);
-        let kept = values.and_then(|(x, y)| Some((nearest(&map.x, x)?, nearest(&map.y, y)?)));
-        self.cursor = kept.or(current_cell(&map)).unwrap_or((0, map.y.values.len() - 1));
+        let previous_cursor = values.and_then(|(x, y)| Some((nearest(&map.x, x)?, nearest(&map.y, y)?)));
+        self.cursor = previous_cursor.or(current_cell(&map)).unwrap_or((0, map.y.values.len() - 1));
         self.task.start(Some(map.clone()), move |publisher| {
             while map.advance(CHUNK_CELLS) && publisher.publish(map.clone(), map.progress()) {}
             publisher.publish(map.clone(), map.progress());
@@ -147,9 +147,9 @@ fn matters(parameter: &Parameter, scenario: &Scenario) -> bool {
 /// Evenly spaced round values from the minimum to somewhat beyond `own`.
 pub fn values(parameter: &Parameter, own: u64, cells: usize) -> Vec<u64> {
     let cells = cells.max(2) as u64;
-    let usual = default_axis_end(parameter);
+    let default_end = default_axis_end(parameter);
     // Leave an extreme value off the scale.
-    let reach = if own > usual * 100 { usual } else { usual.max(own + own / 3) };
+    let reach = if own > default_end * 100 { default_end } else { default_end.max(own + own / 3) };
     let needed = reach.div_ceil(cells - 1);
     let step = if parameter.is_span {
         ROUND.into_iter().find(|step| *step >= needed).unwrap_or_else(|| needed.div_ceil(3_600_000) * 3_600_000)
@@ -200,12 +200,12 @@ mod tests {
     fn inapplicable_parameters_are_skipped() {
         let mut heat = HeatMap::default();
         heat.open(&late(), Size::new(80, 24), Appearance::default());
-        let mut seen = Vec::new();
+        let mut visited = Vec::new();
         for _ in 0..PARAMETERS.len() {
             heat.turn(0, StepDirection::Forward);
-            seen.push(PARAMETERS[heat.parameters[0]].name);
+            visited.push(PARAMETERS[heat.parameters[0]].name);
         }
-        assert!(!seen.contains(&"resends") && !seen.contains(&"lateness"), "{seen:?}");
-        assert!(seen.contains(&"timeout") && seen.contains(&"seed"), "{seen:?}");
+        assert!(!visited.contains(&"resends") && !visited.contains(&"lateness"), "{visited:?}");
+        assert!(visited.contains(&"timeout") && visited.contains(&"seed"), "{visited:?}");
     }
 }

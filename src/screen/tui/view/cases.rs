@@ -38,20 +38,20 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
 
 /// The description of a case, with blank lines if there is room.
 fn words(look: Appearance, case: &Trace, columns: usize, rows: usize) -> Vec<Line<'static>> {
-    let said = |role, text: &str| wrapped(look, role, text, columns);
+    let wrap = |role, text: &str| wrapped(look, role, text, columns);
     let scenario = case.scenario();
     let kind = case.worst();
     let outcome = outcome_label(look, kind, kind).text(StyleRole::Text, format!(", {}", charged(case)));
-    let mut parts = vec![[said(StyleRole::Title, &scenario.name), vec![outcome.line()]].concat()];
+    let mut parts = vec![[wrap(StyleRole::Title, &scenario.name), vec![outcome.line()]].concat()];
     let mut small_print = Vec::new();
     if let Some(about) = &scenario.about {
-        parts.push(said(StyleRole::Text, &about.what));
+        parts.push(wrap(StyleRole::Text, &about.what));
         let kinds: Vec<&str> = about.kinds.iter().map(Text::as_str).collect();
-        small_print.extend(said(StyleRole::Dim, &format!("Kinds: {}", kinds.join(", "))));
-        small_print.extend(about.sources.iter().flat_map(|source| said(StyleRole::Dim, &format!("Source: {source}"))));
+        small_print.extend(wrap(StyleRole::Dim, &format!("Kinds: {}", kinds.join(", "))));
+        small_print.extend(about.sources.iter().flat_map(|source| wrap(StyleRole::Dim, &format!("Source: {source}"))));
     }
     let run = format!("Run: {}, contract {}", run::name(look, case), scenario.contract.name);
-    small_print.extend(said(StyleRole::Dim, &run));
+    small_print.extend(wrap(StyleRole::Dim, &run));
     parts.push(small_print);
     let has_room = parts.iter().map(Vec::len).sum::<usize>() + 4 <= rows;
     parts.join(&[Line::default()][..usize::from(has_room)])

@@ -49,16 +49,16 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
 }
 
 fn description(look: Appearance, challenge: &Challenge, columns: usize) -> Vec<Line<'static>> {
-    let say = |role, text: &str| lines::wrapped(look, role, text, columns);
-    let mut lines = say(StyleRole::Title, &challenge.name);
+    let wrap = |role, text: &str| lines::wrapped(look, role, text, columns);
+    let mut lines = wrap(StyleRole::Title, &challenge.name);
     let most = match challenge.faults.get() {
         1 => "one fault".to_owned(),
         n => format!("at most {n} faults"),
     };
-    lines.extend(say(StyleRole::Dim, &format!("{}, {most}", challenge.kind.word())));
-    lines.extend(say(StyleRole::Text, &challenge.ask));
+    lines.extend(wrap(StyleRole::Dim, &format!("{}, {most}", challenge.kind.word())));
+    lines.extend(wrap(StyleRole::Text, &challenge.ask));
     if let Some(given) = given(challenge) {
-        lines.extend(say(StyleRole::Text, &given));
+        lines.extend(wrap(StyleRole::Text, &given));
     }
     lines
 }

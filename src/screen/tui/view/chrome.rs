@@ -46,11 +46,11 @@ pub(in crate::tui) fn page(frame: &mut Frame<'_>, area: Rect, app: &App, title: 
     let is_stale = app.file_is_wrong && app.lesson().is_none();
     let mark = if is_stale { format!("saved file not shown{GAP}") } else { String::new() };
     bar(frame, top, app.look, &(mark + title), status);
-    match told(app, area) {
-        told if told.is_empty() => footer::draw(frame, keys, app),
-        told => {
+    match message(app, area) {
+        message if message.is_empty() => footer::draw(frame, keys, app),
+        message => {
             pane::fill(frame, keys, " ", app.look.background());
-            paragraph(frame, keys, &told);
+            paragraph(frame, keys, &message);
         }
     }
     body
@@ -58,12 +58,12 @@ pub(in crate::tui) fn page(frame: &mut Frame<'_>, area: Rect, app: &App, title: 
 
 /// The areas of the title bar, the body and the footer.
 pub(super) fn parts(area: Rect, app: &App) -> [Rect; 3] {
-    let below = extent(told(app, area).len().max(1));
+    let below = extent(message(app, area).len().max(1));
     Layout::vertical([Constraint::Length(1), Constraint::Fill(1), Constraint::Length(below)]).areas(area)
 }
 
 /// The status message that replaces the footer, unless the caption shows it.
-fn told(app: &App, area: Rect) -> Vec<Line<'static>> {
+fn message(app: &App, area: Rect) -> Vec<Line<'static>> {
     let (role, text) = match &app.told {
         Some(StatusMessage::Elsewhere(text)) => (StyleRole::Late, text),
         Some(StatusMessage::Problem(text)) if !has_caption(app) => (StyleRole::Bad, text),

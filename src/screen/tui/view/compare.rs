@@ -37,13 +37,13 @@ pub(super) fn draw_runs(frame: &mut Frame<'_>, area: Rect, app: &App, runs: &Run
     let count = extent(runs.rows.len()).max(1);
     // Rows that do not divide evenly among the runs go to the caption.
     let room = area.height.saturating_sub(1 + caption_min);
-    let (high, shown) = match room / count {
-        high if high >= ROW_MIN => (high, count),
+    let (row_height, shown) = match room / count {
+        row_height if row_height >= ROW_MIN => (row_height, count),
         _ => (ROW_MIN, (room / ROW_MIN).max(1)),
     };
-    let spare = room - (high * shown).min(room);
+    let spare = room - (row_height * shown).min(room);
     let caption_rows = caption_min + if caption_min == 0 { 0 } else { spare.min(if area.height > 28 { 3 } else { 2 }) };
-    let heights = [caption_rows, high * shown, 1].map(Constraint::Length);
+    let heights = [caption_rows, row_height * shown, 1].map(Constraint::Length);
     let [caption, body, scale] = Layout::vertical(heights).areas(area);
     if caption_min > 0 {
         draw_caption(frame, caption, app, runs);
@@ -53,8 +53,8 @@ pub(super) fn draw_runs(frame: &mut Frame<'_>, area: Rect, app: &App, runs: &Run
     // The divergence marker would distract from a lesson page.
     let divergence = if app.lesson().is_none() { runs.parts.map(|(_, parts)| parts.at) } else { None };
     let plan = Plan { axis: &axis, has_scale: false, divergence };
-    for (top, n) in body.rows().step_by(high.into()).zip(list::window(runs.row, runs.rows.len(), shown)) {
-        let row = Rect { height: high, ..top }.intersection(body);
+    for (top, n) in body.rows().step_by(row_height.into()).zip(list::window(runs.row, runs.rows.len(), shown)) {
+        let row = Rect { height: row_height, ..top }.intersection(body);
         draw_row(frame, row, app, runs, n, &plan);
     }
     if let Some(trace) = runs.traces().next() {
@@ -80,7 +80,7 @@ fn title(app: &App, compare: &Compare) -> String {
 fn note(runs: &Runs, n: usize, room: usize) -> String {
     let widest = |lead| runs.rows.iter().map(|row| short(&row.note, lead).len()).max().unwrap_or(0);
     let lead = if widest("") > room { "key " } else { "" };
-    format!("{:<wide$}", short(&runs.rows[n].note, lead), wide = widest(lead))
+    format!("{:<padded_width$}", short(&runs.rows[n].note, lead), padded_width = widest(lead))
 }
 
 fn short<'a>(note: &'a str, lead: &str) -> &'a str {

@@ -144,11 +144,11 @@ fn describe_divergence(
     scene: &Scene<'_>,
 ) -> (String, String) {
     let is_shown = |divergence: &Divergence| scene.future || divergence.at <= scene.world.at;
-    let Some((place, divergence)) = parts.filter(|(_, divergence)| is_shown(divergence)) else {
+    let Some((index, divergence)) = parts.filter(|(_, divergence)| is_shown(divergence)) else {
         let identical = if scene.future { "Identical to the end" } else { "Identical so far" };
         return (identical.to_owned(), String::new());
     };
-    let difference = runs.first().zip(runs.get(place)).map(|((first_name, first), (name, other))| {
+    let difference = runs.first().zip(runs.get(index)).map(|((first_name, first), (name, other))| {
         let describe = |name: &str, trace: &Trace, event: Option<_>| match event {
             Some(event) if trace.agents().len() > 1 => {
                 format!("{name} {} ({})", story::in_short(trace, &event), event.agent)

@@ -23,9 +23,9 @@ const FIELDS: u16 = 56;
 /// The width of a label, including its indent.
 const LABEL: usize = 22;
 /// The height of the outcome and the field's help text.
-const FOOT: u16 = 3;
+const PANEL_ROWS: u16 = 3;
 /// The height of that area in a challenge.
-const CHALLENGE_FOOT: u16 = 5;
+const CHALLENGE_PANEL_ROWS: u16 = 5;
 /// The width of the longest fault option, with its markers.
 const CHOICE_COLUMNS: u16 = 29;
 
@@ -57,20 +57,20 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
     };
     // The text follows directly below the list.
     let rows = picker.map_or(edit.rows().len(), |picker| 1 + picker.alternatives.as_ref().map_or(3, Vec::len));
-    let foot = if open.is_some() { CHALLENGE_FOOT } else { FOOT };
+    let panel = if open.is_some() { CHALLENGE_PANEL_ROWS } else { PANEL_ROWS };
     // Options may use several columns, but must stay wide enough to distinguish.
     let across = usize::from(list.width / CHOICE_COLUMNS).max(2);
     let least = picker.map_or(0, |picker| 1 + extent(picker.listed().div_ceil(across)));
-    let high = extent(rows).min(list.height.saturating_sub(foot).max(least));
-    let [fields, foot] = Layout::vertical([Constraint::Length(high), Constraint::Fill(1)]).areas(list);
-    let foot = lower(foot, usize::from(foot.height > CHALLENGE_FOOT));
+    let list_rows = extent(rows).min(list.height.saturating_sub(panel).max(least));
+    let [fields, panel] = Layout::vertical([Constraint::Length(list_rows), Constraint::Fill(1)]).areas(list);
+    let panel = lower(panel, usize::from(panel.height > CHALLENGE_PANEL_ROWS));
     match picker {
         Some(picker) => what_if::draw_fault_picker(frame, fields, app, picker),
         None => list::draw(frame, fields, app.look, (edit.cursor, edit.rows().len()), |n, room| {
             field(app.look, edit, &edit.rows()[n], n == edit.cursor, room)
         }),
     }
-    draw_foot(frame, foot, app, edit, open);
+    draw_panel(frame, panel, app, edit, open);
     let marked = picker.and_then(|picker| picker.in_flight()).map(|message| message.id);
     let band = if open.is_some() { StatusBand::Hidden } else { StatusBand::Shown };
     preview::draw_current(frame, ladder, &Scene { marked, ..Scene::of(app, app.trace()) }, band);
@@ -97,7 +97,7 @@ fn field(look: Appearance, edit: &Edit, row: &Row, chosen: bool, columns: usize)
             let value = shown(value);
             (StyleRole::Text, value.strip_prefix(&row.label).map_or(value.clone(), |rest| rest.trim_start().to_owned()))
         }
-        (None, Some(usual)) => (StyleRole::Dim, shown(usual)),
+        (None, Some(default)) => (StyleRole::Dim, shown(default)),
         (None, None) => (StyleRole::Dim, "none".to_owned()),
     };
     // Values from a file may contain control characters.
@@ -112,7 +112,7 @@ fn field(look: Appearance, edit: &Edit, row: &Row, chosen: bool, columns: usize)
 }
 
 /// Draws the outcome, followed by an error, the challenge's task or the field's help.
-fn draw_foot(frame: &mut Frame<'_>, area: Rect, app: &App, edit: &Edit, open: Option<(&Challenge, &OpenChallenge)>) {
+fn draw_panel(frame: &mut Frame<'_>, area: Rect, app: &App, edit: &Edit, open: Option<(&Challenge, &OpenChallenge)>) {
     let look = app.look;
     let columns = columns_in(area);
     let mut lines = vec![verdict(app, columns)];
@@ -126,7 +126,8 @@ fn draw_foot(frame: &mut Frame<'_>, area: Rect, app: &App, edit: &Edit, open: Op
                 let facts: Vec<String> = facts(app.trace()).iter().map(ToString::to_string).collect();
                 let yours = format!("Yours:  {}.", facts.join(", "));
                 // The target facts get their rows first.
-                lines = styled(look, StyleRole::Title, wrap_to_rows(look, &given, columns, FOOT.into())).collect();
+                lines =
+                    styled(look, StyleRole::Title, wrap_to_rows(look, &given, columns, PANEL_ROWS.into())).collect();
                 let taken = lines.len() + wrap(&task.1, columns).len();
                 let left = usize::from(area.height).saturating_sub(taken).max(1);
                 lines.extend(styled(look, StyleRole::Dim, wrap_to_rows(look, &yours, columns, left)));
@@ -134,7 +135,8 @@ fn draw_foot(frame: &mut Frame<'_>, area: Rect, app: &App, edit: &Edit, open: Op
             task
         }
     };
-    let rows = if open.is_some() && edit.refused.is_none() { usize::from(area.height) } else { usize::from(FOOT) };
+    let rows =
+        if open.is_some() && edit.refused.is_none() { usize::from(area.height) } else { usize::from(PANEL_ROWS) };
     lines.extend(styled(look, role, wrap_to_rows(look, &text, columns, rows.saturating_sub(lines.len()))));
     paragraph(frame, area, &lines);
 }
@@ -143,6 +145,6 @@ fn verdict(app: &App, columns: usize) -> Line<'static> {
     let look = app.look;
     let trace = app.trace();
     let kind = trace.worst();
-    let said = cut(look, &format!("{kind}, {}", charged(trace)), columns.saturating_sub(3));
-    outcome_label(look, kind, said).line()
+    let text = cut(look, &format!("{kind}, {}", charged(trace)), columns.saturating_sub(3));
+    outcome_label(look, kind, text).line()
 }

@@ -75,10 +75,10 @@ fn entries(app: &App, screen: Rect) -> Vec<Entry> {
 }
 
 fn entry(app: &App, binding: &Binding) -> Option<Entry> {
-    let place = app.key_context();
+    let context = app.key_context();
     let label = match binding.action {
         Action::Lock if app.is_locked() => "unlock",
-        Action::Nth(_) if place == KeyContext::Ask => "answer",
+        Action::Nth(_) if context == KeyContext::Ask => "answer",
         _ => binding.footer?,
     };
     if !is_offered(app, binding) {
@@ -90,8 +90,8 @@ fn entry(app: &App, binding: &Binding) -> Option<Entry> {
     };
     let rank = match (binding.places, binding.action) {
         (_, Action::Help | Action::Quit | Action::Close | Action::Lock) => Rank::Exit,
-        (_, action) if action.is_core_at(place) => Rank::Core,
-        ([KeyContext::Clock], _) if place != KeyContext::Run => Rank::Clock,
+        (_, action) if action.is_core_at(context) => Rank::Core,
+        ([KeyContext::Clock], _) if context != KeyContext::Run => Rank::Clock,
         ([KeyContext::Anywhere], _) => Rank::Global,
         _ => Rank::Screen,
     };

@@ -37,20 +37,21 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, page: usize) {
         all => format!("page {} of {all}, arrows turn, Esc closes", page + 1),
     };
     chrome::bar(frame, Rect { height: 1, ..area }, look, "Help", &closes);
-    let wide = inner.width / column_count;
+    let column_width = inner.width / column_count;
     for (n, column) in pages.get(page).copied().unwrap_or_default().iter().enumerate() {
-        let x = inner.x + wide * extent(n);
-        let lines = column.iter().map(|entry| entry.line(look, wide.into()));
-        write_all(frame, Rect { x, width: wide, ..inner }, lines);
+        let x = inner.x + column_width * extent(n);
+        let lines = column.iter().map(|entry| entry.line(look, column_width.into()));
+        write_all(frame, Rect { x, width: column_width, ..inner }, lines);
     }
 }
 
 /// The keys of this screen with the basic ones first, the global keys, and the symbols.
 fn sections(app: &App, screen: Rect) -> [Vec<Entry>; 3] {
     let look = app.look;
-    let place = app.key_context();
-    let available = keys::at(place).filter(|binding| !binding.help.is_empty() && app.refusal(binding.action).is_none());
-    let has_basics = keys::at(place).any(|binding| binding.action.is_core_at(place));
+    let context = app.key_context();
+    let available =
+        keys::at(context).filter(|binding| !binding.help.is_empty() && app.refusal(binding.action).is_none());
+    let has_basics = keys::at(context).any(|binding| binding.action.is_core_at(context));
     let mut basic = vec![heading("Basics")];
     let mut local = vec![heading("On this screen")];
     let mut global = vec![heading("Everywhere")];
@@ -60,7 +61,7 @@ fn sections(app: &App, screen: Rect) -> [Vec<Entry>; 3] {
     for Binding { places, keys, action, help, .. } in available {
         let section = match action {
             Action::Help | Action::Quit if has_basics => &mut basic,
-            _ if action.is_core_at(place) => &mut basic,
+            _ if action.is_core_at(context) => &mut basic,
             _ if places.contains(&KeyContext::Anywhere) => &mut global,
             _ => &mut local,
         };
@@ -126,18 +127,18 @@ fn key(look: Appearance, keys: &'static str, description: &'static str) -> Entry
 
 /// The symbols of the timeline and of the outcomes.
 fn symbols(look: Appearance) -> Vec<Entry> {
-    let sign = |role, label: &str, description| Entry { role, label: label.to_owned(), description };
-    let glyph = |role, glyph, description| sign(role, look.glyph(glyph), description);
+    let symbol = |role, label: &str, description| Entry { role, label: label.to_owned(), description };
+    let glyph = |role, glyph, description| symbol(role, look.glyph(glyph), description);
     let mut symbols = vec![
-        sign(StyleRole::Title, "", "Symbols"),
-        sign(StyleRole::Title, "1 2 3", "an attempt starts"),
+        symbol(StyleRole::Title, "", "Symbols"),
+        symbol(StyleRole::Title, "1 2 3", "an attempt starts"),
         glyph(StyleRole::Unknown, Glyph::TimedOut, "timeout: outcome unknown"),
         glyph(StyleRole::Lost, Glyph::Lost, "a message is lost"),
         glyph(StyleRole::Unknown, Glyph::Unsure, "unknown or not observed"),
         glyph(StyleRole::Lookup, Glyph::Lookup, "a lookup"),
-        sign(StyleRole::Good, "ch_1", "a ledger entry"),
+        symbol(StyleRole::Good, "ch_1", "a ledger entry"),
         glyph(StyleRole::Good, Glyph::Holding, "waiting, or committed"),
-        sign(StyleRole::Response, "=ch_1", "replayed, no new effect"),
+        symbol(StyleRole::Response, "=ch_1", "replayed, no new effect"),
         glyph(StyleRole::Response, Glyph::Working, "the service is processing"),
         glyph(StyleRole::Lost, Glyph::Down, "the service or agent is down"),
         glyph(StyleRole::Bad, Glyph::Trouble, "refused, or an error"),
@@ -150,8 +151,8 @@ fn symbols(look: Appearance) -> Vec<Entry> {
         glyph(StyleRole::Title, Glyph::Now, "current time"),
         glyph(StyleRole::Title, Glyph::Fresh, "just happened"),
         glyph(StyleRole::Title, Glyph::Chosen, "selected"),
-        sign(StyleRole::Text, "", ""),
-        sign(StyleRole::Title, "", "Outcomes"),
+        symbol(StyleRole::Text, "", ""),
+        symbol(StyleRole::Title, "", "Outcomes"),
     ];
     symbols.extend(OutcomeKind::ALL.into_iter().map(|kind| {
         let marks = outcome_style(kind);

@@ -75,7 +75,7 @@ fn entries(scene: &Scene<'_>) -> Vec<Entry> {
     for event in actions[actions.len().saturating_sub(HISTORY)..].iter().filter_map(|act| act.event(scene.trace)) {
         let Some(request) = event.what.message() else { continue };
         let Payload::Request { key: Some(key), .. } = scene.trace.message(request).payload else { continue };
-        let own = entries.iter().position(|entry| entry.request == request);
+        let existing = entries.iter().position(|entry| entry.request == request);
         let stored = match event.what {
             EventKind::Began { .. } => Some(Stored::Running),
             EventKind::Committed { charge, .. } => Some(Stored::Charge(charge)),
@@ -84,12 +84,12 @@ fn entries(scene: &Scene<'_>) -> Vec<Entry> {
             }
             // An error after the commit leaves the charge stored. An error before it releases the key.
             EventKind::Failed { replayed: false, .. } => {
-                own.map(|index| entries[index].stored).filter(|stored| *stored != Stored::Running)
+                existing.map(|index| entries[index].stored).filter(|stored| *stored != Stored::Running)
             }
             EventKind::ServiceCrashed { key_recorded, .. } => key_recorded.then_some(Stored::Stuck),
             _ => continue,
         };
-        let since = own.map_or(event.at, |index| entries.remove(index).since);
+        let since = existing.map_or(event.at, |index| entries.remove(index).since);
         if let Some(stored) = stored {
             let is_live =
                 |old: &Entry| old.stored != Stored::Stuck && contract.retention.holds(event.at.since(old.since));

@@ -62,7 +62,10 @@ impl Heights {
             Medium::Terminal if app.is_observed() => (screen.height / 5).clamp(5, 8),
             Medium::Terminal => 10,
         };
-        let [mut top, mut panes, mut status, mut timeline] = [0; 4];
+        let mut top = 0;
+        let mut panes = 0;
+        let mut status = 0;
+        let mut timeline = 0;
         let mut spare = screen.height.saturating_sub(2);
         let mut grow = |rows: &mut u16, target: u16| {
             let added = target.saturating_sub(*rows).min(spare);

@@ -32,13 +32,13 @@ impl LineBuilder {
     }
 
     pub(in crate::tui) fn glyph(self, role: StyleRole, glyph: Glyph) -> Self {
-        let sign = self.look.glyph(glyph);
-        self.text(role, sign)
+        let symbol = self.look.glyph(glyph);
+        self.text(role, symbol)
     }
 
     /// Appends text in an explicit style.
-    pub(in crate::tui) fn styled_text(mut self, sign: impl Into<Cow<'static, str>>, style: Style) -> Self {
-        self.spans.push(Styled::styled(sign, style));
+    pub(in crate::tui) fn styled_text(mut self, symbol: impl Into<Cow<'static, str>>, style: Style) -> Self {
+        self.spans.push(Styled::styled(symbol, style));
         self
     }
 
@@ -99,9 +99,9 @@ pub(in crate::tui) fn time_left(span: SimDuration) -> String {
 pub(in crate::tui) fn cut(look: Appearance, text: &str, columns: usize) -> String {
     let ellipsis = look.glyph(Glyph::Ellipsis);
     let cut = fit(text, columns, ellipsis);
-    let kept = cut.strip_suffix(ellipsis).filter(|kept| text[kept.len()..].starts_with(char::is_alphanumeric));
+    let prefix = cut.strip_suffix(ellipsis).filter(|prefix| text[prefix.len()..].starts_with(char::is_alphanumeric));
     // A partial key could be mistaken for another key.
-    match kept.and_then(|kept| kept.rsplit_once(' ').or_else(|| kept.rsplit_once('-'))) {
+    match prefix.and_then(|prefix| prefix.rsplit_once(' ').or_else(|| prefix.rsplit_once('-'))) {
         Some((words, part)) if words.len() > part.len() => format!("{words}{ellipsis}"),
         _ => cut,
     }
@@ -142,12 +142,12 @@ pub(in crate::tui) fn wrap_to_rows(look: Appearance, text: &str, columns: usize,
 }
 
 /// Joins values with slashes, or gives a single one if all are equal.
-pub(super) fn join_values(said: impl Iterator<Item = String>) -> String {
-    let mut said: Vec<String> = said.collect();
-    if said.iter().all(|one| *one == said[0]) {
-        said.truncate(1);
+pub(super) fn join_values(values: impl Iterator<Item = String>) -> String {
+    let mut values: Vec<String> = values.collect();
+    if values.iter().all(|one| *one == values[0]) {
+        values.truncate(1);
     }
-    said.join(" / ")
+    values.join(" / ")
 }
 
 /// The longest prefix of whole sentences that fits. May be empty.
@@ -346,7 +346,7 @@ mod tests {
     #[test]
     fn numbers_read_well() {
         let shares = [(0, 9), (1, 9), (9, 9), (1, 20), (199, 200), (1, 100_000), (99_999, 100_000), (0, 0)];
-        let said = shares.map(|(part, whole)| percent(part, whole));
-        assert_eq!(said, ["0 %", "11 %", "100 %", "5.0 %", "99.5 %", "<0.1 %", ">99.9 %", "0 %"]);
+        let values = shares.map(|(part, whole)| percent(part, whole));
+        assert_eq!(values, ["0 %", "11 %", "100 %", "5.0 %", "99.5 %", "<0.1 %", ">99.9 %", "0 %"]);
     }
 }

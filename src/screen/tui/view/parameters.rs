@@ -15,19 +15,19 @@ pub(super) fn lines(look: Appearance, trace: &Trace, columns: usize) -> Vec<Stri
     let is_recorded = trace.observed().is_some();
     let Scenario { strategy, contract, .. } = scenario;
     let each_way = if columns < 70 { "" } else { " each way" };
-    let usual = [
+    let basics = [
         format!("timeout {}", strategy.timeout.human()),
         counted(strategy.max_attempts.get(), "attempt"),
         format!("backoff {}", strategy.backoff.human()),
         format!("latency {}{each_way}", scenario.network.latency.human()),
     ];
-    let knows = trace.knows_contract();
-    let name = if knows { &*contract.name } else { "unknown" };
+    let is_known = trace.knows_contract();
+    let name = if is_known { &*contract.name } else { "unknown" };
     let plan = &scenario.fault.plan;
     let fault = (!is_recorded || !plan.is_empty()).then(|| plan.describe()).into_iter();
-    let guarantees = knows.then(|| of_contract(contract, scenario.task.effect())).into_iter().flatten();
+    let guarantees = is_known.then(|| of_contract(contract, scenario.task.effect())).into_iter().flatten();
     let of_client = |parts: Vec<String>| if is_recorded { Vec::new() } else { parts };
-    let parts = fault.chain(of_client(usual.into())).chain([format!("contract {name}")]).chain(guarantees);
+    let parts = fault.chain(of_client(basics.into())).chain([format!("contract {name}")]).chain(guarantees);
     let parts = parts.chain(of_client(of_strategy(strategy))).chain(of_world(scenario));
     let dot = format!(" {} ", look.glyph(Glyph::Dot));
     let mut lines: Vec<String> = Vec::new();
@@ -47,12 +47,12 @@ fn of_contract(contract: &Contract, effect: &Effect) -> impl Iterator<Item = Str
         Keys::Ignored => Some("keys ignored".to_owned()),
         Keys::Refused => Some("keys refused".to_owned()),
     };
-    let kept = match contract.retention {
-        Retention::For(kept) => Some(format!("keys kept {}", kept.human())),
+    let retention = match contract.retention {
+        Retention::For(retention) => Some(format!("keys kept {}", retention.human())),
         Retention::Forever => None,
     };
     let processing = contract.processing;
-    let takes = (processing > SimDuration::ZERO).then(|| format!("{} takes {}", effect.one(), processing.human()));
+    let duration = (processing > SimDuration::ZERO).then(|| format!("{} takes {}", effect.one(), processing.human()));
     let reads = match (contract.reads.path, contract.reads.lag) {
         (ReadPath::Works, SimDuration::ZERO) => None,
         (ReadPath::Works, lag) => Some(format!("reads lag {}", lag.human())),
@@ -61,7 +61,7 @@ fn of_contract(contract: &Contract, effect: &Effect) -> impl Iterator<Item = Str
     };
     let before = contract.ledger.len();
     let before = (before > 0).then(|| format!("{} pre-existing", effect.counted(before)));
-    [keys, kept, takes, reads, before].into_iter().flatten()
+    [keys, retention, duration, reads, before].into_iter().flatten()
 }
 
 fn of_strategy(strategy: &Strategy) -> Vec<String> {

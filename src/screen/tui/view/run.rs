@@ -100,8 +100,8 @@ fn draw_timeline(frame: &mut Frame<'_>, mut area: Rect, app: &App, scene: &Scene
         // The risk strip may take the rows of the timeline's border.
         let height = area.height - risk::rows(app, area.height + 2);
         risk::draw(frame, lower(area, height.into()), app, scene);
-        let kept = height.saturating_sub(CALLS_MIN).clamp(BORDERED_TIMELINE_MIN, BORDERED_TIMELINE_MIN + 2);
-        area = calls::draw(frame, Rect { height, ..area }, scene, kept);
+        let timeline_min = height.saturating_sub(CALLS_MIN).clamp(BORDERED_TIMELINE_MIN, BORDERED_TIMELINE_MIN + 2);
+        area = calls::draw(frame, Rect { height, ..area }, scene, timeline_min);
     }
     if area.height < BORDERED_TIMELINE_MIN {
         return ladder::draw(frame, area, scene);

@@ -28,9 +28,9 @@ impl<'a> Scene<'a> {
     pub(crate) fn of(app: &App, trace: &'a Trace) -> Self {
         let until = if app.live.is_some() { app.end_of_run() } else { trace.end() };
         let world = Snapshot::at(trace, app.at());
-        let asks =
+        let is_question =
             app.lesson().is_some_and(|lesson| matches!(lesson.page().kind, PageKind::Question | PageKind::Results));
-        Self { trace, world, look: app.look, future: app.shows_future(), until, beliefs: !asks, marked: None }
+        Self { trace, world, look: app.look, future: app.shows_future(), until, beliefs: !is_question, marked: None }
     }
 
     pub(crate) fn whole(look: Appearance, trace: &'a Trace) -> Self {

@@ -46,24 +46,24 @@ fn draw_list(frame: &mut Frame<'_>, area: Rect, app: &App, what_if: &WhatIf) {
             return;
         }
     };
-    let asked = LineBuilder::new(look).cut(
+    let heading = LineBuilder::new(look).cut(
         StyleRole::Title,
         &format!("What if {}", app.trace().message_label(message.id)),
         DELIVERY_COLUMNS - 2,
     );
-    let asked = asked.glyph(StyleRole::Title, Glyph::Ellipsis);
+    let heading = heading.glyph(StyleRole::Title, Glyph::Ellipsis);
     // The verdict is spelled out only if all other columns still fit.
     let counts = |loud, least: usize| {
         let charges = all.iter().map(|one| comparison::charges(look, &one.tally, &one.scenario, loud));
         charges.map(|words| words.width() + 2).fold(least, usize::max)
     };
-    let quiet = counts(false, 12);
+    let short_width = counts(false, 12);
     let loud = counts(true, 23);
     let with_verdict = columns > DELIVERY_COLUMNS + loud + REPORT_COLUMNS + DIVERGENCE_COLUMNS;
-    let widths = (columns, if with_verdict { loud } else { quiet });
+    let widths = (columns, if with_verdict { loud } else { short_width });
     let ledger = LineBuilder::new(look).text(StyleRole::Dim, "ledger");
-    let said = |text: &str| (StyleRole::Dim, text.to_owned());
-    let head = row(widths, asked, ledger, &said("report"), said("differs at"));
+    let dim = |text: &str| (StyleRole::Dim, text.to_owned());
+    let head = row(widths, heading, ledger, &dim("report"), dim("differs at"));
     let rows = paragraph(frame, area, &[head.line()]);
     let row = |n: usize, _| alternative(look, widths, with_verdict, &all[n]);
     list::draw(frame, rows, look, (what_if.alternative, all.len()), row);
@@ -129,17 +129,18 @@ pub(super) fn draw_fault_picker(frame: &mut Frame<'_>, area: Rect, app: &App, pi
     };
     // Use several columns if there are too few rows.
     let across = list.len().div_ceil(room).max(1);
-    let high = list.len().div_ceil(across);
-    let wide = columns / across;
+    let rows_per_column = list.len().div_ceil(across);
+    let column_width = columns / across;
     let placed = |words: LineBuilder, n: usize| {
         let one = &list[n];
         let chosen = n == picker.alternative;
         let role = |role| if chosen { StyleRole::Cursor } else { role };
         let present = if one.is_present() { look.glyph(Glyph::Done) } else { " " };
-        let words = words.pad_to(n / high * wide).append(LineBuilder::list_row(look, chosen));
-        let text = format!(" {} ", cut(look, &one.words, wide.saturating_sub(5)));
+        let words = words.pad_to(n / rows_per_column * column_width).append(LineBuilder::list_row(look, chosen));
+        let text = format!(" {} ", cut(look, &one.words, column_width.saturating_sub(5)));
         words.text(role(StyleRole::Good), present).text(role(StyleRole::Text), text)
     };
-    let rows = (0..high).map(|n| (n..list.len()).step_by(high).fold(LineBuilder::new(look), placed).line());
+    let rows = (0..rows_per_column)
+        .map(|n| (n..list.len()).step_by(rows_per_column).fold(LineBuilder::new(look), placed).line());
     write_all(frame, rest, rows);
 }

@@ -24,7 +24,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
     let Some(why) = &app.analysis.why else { return };
     let look = app.look;
     let scenario = app.trace().scenario();
-    let wide = area.width >= WIDE;
+    let is_wide = area.width >= WIDE;
     let shares = [Constraint::Percentage(62), Constraint::Fill(1)];
     // The text takes the rows it needs and the timeline the rest.
     let third = area.height / 3;
@@ -34,7 +34,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
     let ends_otherwise = why.wrong.is_some() || (why.said.is_some() && app.trace().knows_ledger());
     let words = if why.charges.is_empty() {
         if ends_otherwise { 8 } else { 4 }
-    } else if wide {
+    } else if is_wide {
         let [left, _] = Layout::horizontal(shares).spacing(1).areas(area);
         let links = links(look, why, usize::from(left.width), true, |_| true);
         extent(links.iter().map(Vec::len).sum::<usize>() + 2).max(12).min(words_max)
@@ -55,12 +55,12 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
             format!("The ledger was not observed, so there is {none} to explain.")
         };
         let text = text + " Esc goes back to the run.";
-        let said = lines::wrapped(look, StyleRole::Title, &text, columns_in(panel));
-        let foot = lines::lower(paragraph(frame, lines::lower(panel, 1), &said), 1);
+        let explanation = lines::wrapped(look, StyleRole::Title, &text, columns_in(panel));
+        let advice_area = lines::lower(paragraph(frame, lines::lower(panel, 1), &explanation), 1);
         if ends_otherwise {
-            paragraph(frame, foot, &advice(look, why, columns_in(foot), foot.height.into()));
+            paragraph(frame, advice_area, &advice(look, why, columns_in(advice_area), advice_area.height.into()));
         }
-    } else if wide {
+    } else if is_wide {
         let [left, right] = chrome::side_by_side(frame, panel, look, shares);
         titles.push((right.x - area.x, ""));
         draw_chain(frame, left, look, why, true);
@@ -68,9 +68,9 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
     } else {
         let lines = advice(look, why, columns_in(panel), if area.height < 20 { 3 } else { 4 });
         let heights = [Constraint::Fill(1), Constraint::Length(extent(lines.len()))];
-        let [chain, foot] = Layout::vertical(heights).areas(panel);
+        let [chain, advice_area] = Layout::vertical(heights).areas(panel);
         draw_chain(frame, chain, look, why, false);
-        paragraph(frame, foot, &lines);
+        paragraph(frame, advice_area, &lines);
     }
     chrome::rule(frame, rule, look, &titles, Glyph::TeeUp);
     preview::draw_current(frame, ladder, &Scene::of(app, app.trace()), StatusBand::Shown);
@@ -139,11 +139,11 @@ fn links(
         let indent = if beside || !is_open { instants + 4 + TITLES } else { 9 };
         if !is_open {
             let fits = |part: &str| width(part) + indent < columns;
-            let said = match lines::sentences(&link.sentence, fits) {
+            let excerpt = match lines::sentences(&link.sentence, fits) {
                 "" => cut(look, &link.sentence, columns.saturating_sub(indent + 1)),
-                said => said.to_owned(),
+                whole => whole.to_owned(),
             };
-            return vec![words.pad_to(indent).text(text_role, said).line()];
+            return vec![words.pad_to(indent).text(text_role, excerpt).line()];
         }
         let (mut lines, head) = if beside { (Vec::new(), words) } else { (vec![words.line()], LineBuilder::new(look)) };
         lines.extend(lines::beside(head, indent, text_role, &link.sentence, columns.saturating_sub(1)));
@@ -163,19 +163,19 @@ const fn role(kind: LinkKind) -> StyleRole {
 
 /// The suggested fix, in at most `rows`.
 fn advice(look: Appearance, why: &Why, columns: usize, rows: usize) -> Vec<Line<'static>> {
-    let say = |role, text: &str| styled(look, role, lines::wrap_to_rows(look, text, columns, rows)).collect();
+    let wrap = |role, text: &str| styled(look, role, lines::wrap_to_rows(look, text, columns, rows)).collect();
     let (wrong, task) = match (&why.said, why.wrong, &why.advice) {
-        (Some(said), ..) => return say(StyleRole::Title, said),
+        (Some(sentence), ..) => return wrap(StyleRole::Title, sentence),
         (None, Some(wrong), Some(task)) => (wrong, task),
-        _ => return say(StyleRole::Good, "Nothing is wrong with the ledger so far."),
+        _ => return wrap(StyleRole::Good, "Nothing is wrong with the ledger so far."),
     };
     let found = match &task.latest {
         Some(Some(found)) => found,
-        Some(None) => return say(StyleRole::Bad, &format!("No safe change was found that prevents the {wrong}.")),
+        Some(None) => return wrap(StyleRole::Bad, &format!("No safe change was found that prevents the {wrong}.")),
         // Reserve the rows, so that the layout does not jump when the search ends.
         None => {
             let mut looking: Vec<_> =
-                say(StyleRole::Dim, &format!("Searching for a fix for the {wrong}{}", task.dots()));
+                wrap(StyleRole::Dim, &format!("Searching for a fix for the {wrong}{}", task.dots()));
             looking.resize(rows, Line::default());
             return looking;
         }
@@ -185,13 +185,13 @@ fn advice(look: Appearance, why: &Why, columns: usize, rows: usize) -> Vec<Line<
     } else {
         format!("A change that prevents the {wrong} in this run:")
     };
-    let mut lines: Vec<_> = say(StyleRole::Title, &lead);
+    let mut lines: Vec<_> = wrap(StyleRole::Title, &lead);
     let changes = lines::wrap_to_rows(look, &found.changes.join("; "), columns - 2, rows - lines.len());
     lines.extend(styled(look, StyleRole::Good, changes.into_iter().map(|line| format!("  {line}")).collect()));
-    let told = found.summary();
-    let told = lines::sentences(&told, |part| lines.len() + lines::wrap(part, columns).len() <= rows);
-    if !told.is_empty() {
-        lines.extend(lines::wrapped(look, StyleRole::Text, told, columns));
+    let summary = found.summary();
+    let summary = lines::sentences(&summary, |part| lines.len() + lines::wrap(part, columns).len() <= rows);
+    if !summary.is_empty() {
+        lines.extend(lines::wrapped(look, StyleRole::Text, summary, columns));
     }
     lines
 }

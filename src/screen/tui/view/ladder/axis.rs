@@ -42,7 +42,7 @@ const MESSAGE_COLUMNS: u64 = 12;
 const TAIL_MIN: u64 = 3;
 const TAIL_MAX: u64 = 12;
 /// How many items per position a sample keeps.
-const AT_ONE_PLACE: usize = 4;
+const SAMPLES_PER_POSITION: usize = 4;
 /// The duration of the axis for a run that takes no time.
 pub const WHOLE_MIN: SimDuration = SimDuration::secs(10);
 
@@ -121,15 +121,15 @@ impl Axis {
         if len <= width {
             return (0..len).collect();
         }
-        let mut places = vec![0];
+        let mut indices = vec![0];
         let mut first = 1;
         let ends =
             (dots..width).step_by(dots).map(|dot| until(self.time(dot as u64).back(SimDuration::ms(1))).min(len));
         for end in ends.chain([len]) {
-            places.extend(first.max(end.saturating_sub(AT_ONE_PLACE))..end);
+            indices.extend(first.max(end.saturating_sub(SAMPLES_PER_POSITION))..end);
             first = first.max(end);
         }
-        places
+        indices
     }
 
     /// The columns and the duration of each fold.
@@ -160,12 +160,12 @@ impl Axis {
 impl Scale {
     /// The scale with the shortest round step whose labels fit.
     fn fitting(open: SimDuration, columns: u64) -> Self {
-        let wide = |step: u64| (columns * step).checked_div(open.as_ms()).unwrap_or(columns);
+        let columns_of = |step: u64| (columns * step).checked_div(open.as_ms()).unwrap_or(columns);
         let shortest = if open >= SimDuration::secs(3) { 1_000 } else { 0 };
         let mut steps = ROUND
             .into_iter()
             .filter(|step| *step >= shortest)
-            .map(|step| Self { step: SimDuration::ms(step), columns: wide(step) });
+            .map(|step| Self { step: SimDuration::ms(step), columns: columns_of(step) });
         let fitting = steps.find(|scale| scale.columns >= apart_min(scale.step, Time::ZERO + open));
         // If two labels do not fit, use the full width for one step.
         fitting.unwrap_or(Self { step: open, columns })

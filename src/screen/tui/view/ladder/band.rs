@@ -95,7 +95,9 @@ impl Band {
 
     fn mark_end(&mut self, line: &Line, axis: &Axis, until: Time) {
         let at = line.end;
-        if let Some(cell) = self.cell(axis.dot(at), line.y(at)).filter(|_| at <= until) {
+        if at <= until
+            && let Some(cell) = self.cell(axis.dot(at), line.y(at))
+        {
             let end = Some(if line.unseen { Glyph::Unsure } else { Glyph::Lost });
             *cell = Cell { end, role: Some(line.role), at, ..*cell };
         }

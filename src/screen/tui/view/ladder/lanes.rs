@@ -30,7 +30,7 @@ pub struct Mark {
 }
 
 impl Mark {
-    const fn sign(at: Time, glyph: Glyph, role: StyleRole) -> Self {
+    const fn symbol(at: Time, glyph: Glyph, role: StyleRole) -> Self {
         Self { at, column: 0, glyph: Some(glyph), word: String::new(), role }
     }
 
@@ -75,10 +75,10 @@ impl Lane {
         // In a crowded lane, keep the first mark and leave a gap between the remaining words.
         let first = marks.first().cloned();
         let mut next = u16::MAX;
-        let mut apart = 0;
+        let mut gap = 0;
         for mut mark in marks.into_iter().rev() {
-            if !mark.word.is_empty() && mark.column + mark.columns() + apart > next {
-                apart = 1;
+            if !mark.word.is_empty() && mark.column + mark.columns() + gap > next {
+                gap = 1;
                 mark.word.clear();
             }
             if mark.columns() > 0 {
@@ -87,7 +87,9 @@ impl Lane {
             }
         }
         self.marks.reverse();
-        if let Some(first) = first.filter(|_| apart > 0) {
+        if gap > 0
+            && let Some(first) = first
+        {
             self.marks.retain(|mark| mark.column >= first.column + first.columns() + u16::from(!mark.word.is_empty()));
             self.marks.insert(0, first);
         }
@@ -100,11 +102,14 @@ pub fn agent(trace: &Trace, agent: AgentId, axis: &Axis, until: Time) -> Lane {
     let mut lane = Lane { until, ..Lane::default() };
     let mut marks = Vec::new();
     let role = if agent.index() == 0 { StyleRole::Request } else { StyleRole::Other };
-    let acts = trace.agent_actions(agent, until);
-    let shown: Vec<Action> =
-        axis.thinned(acts.len(), 2, |at| trace.agent_actions(agent, at).len()).into_iter().map(|n| acts[n]).collect();
-    for event in shown.iter().filter_map(|act| act.event(trace)) {
-        let mut mark = |glyph, role| marks.push(Mark::sign(event.at, glyph, role));
+    let actions = trace.agent_actions(agent, until);
+    let shown: Vec<Action> = axis
+        .thinned(actions.len(), 2, |at| trace.agent_actions(agent, at).len())
+        .into_iter()
+        .map(|n| actions[n])
+        .collect();
+    for event in shown.iter().filter_map(|action| action.event(trace)) {
+        let mut mark = |glyph, role| marks.push(Mark::symbol(event.at, glyph, role));
         match event.what {
             EventKind::Paused { until } => lane.stretch(event.at, until, Glyph::Dot, StyleRole::Dim),
             EventKind::HarnessCrashed { until } => {
@@ -118,31 +123,31 @@ pub fn agent(trace: &Trace, agent: AgentId, axis: &Axis, until: Time) -> Lane {
             attempt_event!() | wire_event!() | ledger_event!() | service_event!() | EventKind::Ended { .. } => {}
         }
     }
-    for act in &shown {
-        let ActionSubject::Attempt(place) = act.done else { continue };
-        let attempt = world.attempt(place);
+    for action in &shown {
+        let ActionSubject::Attempt(index) = action.done else { continue };
+        let attempt = world.attempt(index);
         let end = attempt.ended.map(|(at, _)| at).or(attempt.times_out_at).unwrap_or(until);
         lane.stretch(attempt.started_at, end, Glyph::Holding, role);
         marks.push(Mark::word(attempt.started_at, attempt.number.to_string(), StyleRole::Title));
         let Some((at, how)) = attempt.ended else { continue };
         marks.extend(match how {
-            AttemptEnd::TimedOut => Some(Mark::sign(at, Glyph::TimedOut, StyleRole::Unknown)),
-            AttemptEnd::Answered(Response::Refused(_)) => Some(Mark::sign(at, Glyph::Trouble, StyleRole::Bad)),
+            AttemptEnd::TimedOut => Some(Mark::symbol(at, Glyph::TimedOut, StyleRole::Unknown)),
+            AttemptEnd::Answered(Response::Refused(_)) => Some(Mark::symbol(at, Glyph::Trouble, StyleRole::Bad)),
             AttemptEnd::Answered(Response::Error { .. } | Response::Broken { .. }) => {
-                Some(Mark::sign(at, Glyph::Trouble, StyleRole::Lost))
+                Some(Mark::symbol(at, Glyph::Trouble, StyleRole::Lost))
             }
             AttemptEnd::Answered(_) | AttemptEnd::Abandoned => None,
         });
     }
-    for act in &shown {
-        let ActionSubject::Lookup(place) = act.done else { continue };
-        let lookup = world.lookup(place);
+    for action in &shown {
+        let ActionSubject::Lookup(index) = action.done else { continue };
+        let lookup = world.lookup(index);
         let end = lookup.ended.map_or(until, |(at, _)| at);
         lane.stretch(lookup.asked_at, end, Glyph::Holding, StyleRole::Lookup);
-        marks.push(Mark::sign(lookup.asked_at, Glyph::Lookup, StyleRole::Lookup));
+        marks.push(Mark::symbol(lookup.asked_at, Glyph::Lookup, StyleRole::Lookup));
         marks.extend(match lookup.ended {
-            Some((at, LookupEnd::TimedOut)) => Some(Mark::sign(at, Glyph::TimedOut, StyleRole::Unknown)),
-            Some((at, LookupEnd::Failed)) => Some(Mark::sign(at, Glyph::Trouble, StyleRole::Lost)),
+            Some((at, LookupEnd::TimedOut)) => Some(Mark::symbol(at, Glyph::TimedOut, StyleRole::Unknown)),
+            Some((at, LookupEnd::Failed)) => Some(Mark::symbol(at, Glyph::Trouble, StyleRole::Lost)),
             _ => None,
         });
     }
@@ -153,7 +158,7 @@ pub fn agent(trace: &Trace, agent: AgentId, axis: &Axis, until: Time) -> Lane {
             Report::Failed | Report::FailedBecause(_) => " failed",
             Report::UnknownEscalate => " unknown",
         };
-        marks.push(Mark { word: status.to_owned(), ..Mark::sign(at, glyph, role) });
+        marks.push(Mark { word: status.to_owned(), ..Mark::symbol(at, glyph, role) });
     }
     lane.mark(axis, marks);
     lane
@@ -164,23 +169,28 @@ pub fn ledger(trace: &Trace, axis: &Axis, until: Time) -> Lane {
     let mut lane = Lane { until, ..Lane::default() };
     let mut marks = Vec::new();
     let empty = if trace.knows_ledger() { Glyph::Horizontal } else { Glyph::Unsure };
-    lane.stretches.push(Stretch { from: Time::ZERO, until: held(trace, until), glyph: empty, role: StyleRole::Dim });
-    let books = trace.ledger_statuses(until);
-    for place in axis.thinned(books.len(), 2, |at| trace.ledger_statuses(at).len()) {
-        let (from, books_now) = books[place];
-        if books_now.empty {
+    lane.stretches.push(Stretch {
+        from: Time::ZERO,
+        until: last_interval_end(trace, until),
+        glyph: empty,
+        role: StyleRole::Dim,
+    });
+    let statuses = trace.ledger_statuses(until);
+    for index in axis.thinned(statuses.len(), 2, |at| trace.ledger_statuses(at).len()) {
+        let (from, status) = statuses[index];
+        if status.empty {
             continue;
         }
         let glyph = Glyph::Holding;
-        let role = if books_now.duplicate { StyleRole::Lost } else { StyleRole::Response };
-        let over = books.get(place + 1).map_or_else(|| held(trace, until), |next| Some(next.0));
+        let role = if status.duplicate { StyleRole::Lost } else { StyleRole::Response };
+        let over = statuses.get(index + 1).map_or_else(|| last_interval_end(trace, until), |next| Some(next.0));
         lane.stretches.push(Stretch { from, until: over, glyph, role });
     }
-    let deeds = trace.service_actions(until);
-    for place in axis.thinned(deeds.len(), 2, |at| trace.service_actions(at).len()) {
-        let Some(event) = deeds[place].event(trace) else { continue };
+    let actions = trace.service_actions(until);
+    for index in axis.thinned(actions.len(), 2, |at| trace.service_actions(at).len()) {
+        let Some(event) = actions[index].event(trace) else { continue };
         let word = |word: String, role| Mark::word(event.at, word, role);
-        let sign = |glyph, role| Mark::sign(event.at, glyph, role);
+        let symbol = |glyph, role| Mark::symbol(event.at, glyph, role);
         marks.push(match event.what {
             EventKind::Began { until, .. } => {
                 lane.stretch(event.at, until, Glyph::Working, StyleRole::Response);
@@ -197,11 +207,11 @@ pub fn ledger(trace: &Trace, axis: &Axis, until: Time) -> Lane {
             }
             EventKind::Replayed { charge: Some(charge), .. } => word(format!("={charge}"), StyleRole::Response),
             EventKind::Replayed { charge: None, .. } => word("=0".to_owned(), StyleRole::Bad),
-            EventKind::Refused { .. } => sign(Glyph::Trouble, StyleRole::Bad),
-            EventKind::Failed { .. } | EventKind::ReadFailed { .. } => sign(Glyph::Trouble, StyleRole::Lost),
-            EventKind::ServiceCrashed { .. } => sign(Glyph::Crashed, StyleRole::Bad),
-            EventKind::Unheard { .. } => sign(Glyph::Lost, StyleRole::Lost),
-            EventKind::Read { .. } => sign(Glyph::Lookup, StyleRole::Lookup),
+            EventKind::Refused { .. } => symbol(Glyph::Trouble, StyleRole::Bad),
+            EventKind::Failed { .. } | EventKind::ReadFailed { .. } => symbol(Glyph::Trouble, StyleRole::Lost),
+            EventKind::ServiceCrashed { .. } => symbol(Glyph::Crashed, StyleRole::Bad),
+            EventKind::Unheard { .. } => symbol(Glyph::Lost, StyleRole::Lost),
+            EventKind::Read { .. } => symbol(Glyph::Lookup, StyleRole::Lookup),
             attempt_event!() | agent_event!() | wire_event!() | EventKind::Ended { .. } => continue,
         });
     }
@@ -209,8 +219,8 @@ pub fn ledger(trace: &Trace, axis: &Axis, until: Time) -> Lane {
         lane.stretch(Time::ZERO + outage.from, Time::ZERO + outage.until, Glyph::Down, StyleRole::Lost);
     }
     let expiries = trace.expiries(until);
-    let places = axis.thinned(expiries.len(), 2, |at| trace.expiries(at).len()).into_iter();
-    marks.extend(places.map(|n| Mark::sign(expiries[n].0, Glyph::Expired, StyleRole::Late)));
+    let indices = axis.thinned(expiries.len(), 2, |at| trace.expiries(at).len()).into_iter();
+    marks.extend(indices.map(|n| Mark::symbol(expiries[n].0, Glyph::Expired, StyleRole::Late)));
     lane.mark(axis, marks);
     lane
 }
@@ -219,31 +229,33 @@ pub fn belief(trace: &Trace, agent: AgentId, axis: &Axis, until: Time) -> Lane {
     let beliefs = trace.beliefs(agent, until);
     let effect = trace.task_of(agent).effect();
     let mut lane = Lane { until, ..Lane::default() };
-    for place in axis.thinned(beliefs.len(), 2, |at| trace.beliefs(agent, at).len()) {
-        let (from, (belief, wrong)) = beliefs[place];
-        let (role, sign, word) = believed(belief, wrong);
+    for index in axis.thinned(beliefs.len(), 2, |at| trace.beliefs(agent, at).len()) {
+        let (from, (belief, wrong)) = beliefs[index];
+        let (role, symbol, word) = believed(belief, wrong);
         let more = match belief {
             Belief::Done | Belief::Several => format!(": {}", trace.believed_done(agent, belief)),
             Belief::Refused if wrong => format!(": no {}", effect.noun),
             Belief::Waiting | Belief::Unknown | Belief::Refused => String::new(),
         };
-        let next = beliefs.get(place + 1).map(|next| next.0);
-        let until = next.or_else(|| held(trace, until));
+        let next = beliefs.get(index + 1).map(|next| next.0);
+        let until = next.or_else(|| last_interval_end(trace, until));
         lane.stretches.push(Stretch { from, until, glyph: Glyph::Dot, role });
         // Fall back to the glyph if the word does not fit before the next one.
         let column = axis.column(from);
         let room = next.map_or(axis.columns + 1, |next| axis.column(next)).saturating_sub(column);
         let words = [format!("{word}{more}"), word.to_owned()];
         let word = words.into_iter().find(|word| word.len() < room.into());
-        let mark = word
-            .map_or_else(|| Mark::sign(from, sign.unwrap_or(Glyph::Dot), role), |word| Mark::word(from, word, role));
+        let mark = word.map_or_else(
+            || Mark::symbol(from, symbol.unwrap_or(Glyph::Dot), role),
+            |word| Mark::word(from, word, role),
+        );
         lane.marks.push(Mark { column, ..mark });
     }
     lane
 }
 
 /// The end of the last interval, which is open-ended once the run is over.
-fn held(trace: &Trace, until: Time) -> Option<Time> {
+fn last_interval_end(trace: &Trace, until: Time) -> Option<Time> {
     Some(until).filter(|until| *until < trace.end() || !trace.has_ended())
 }
 

@@ -71,8 +71,8 @@ impl Columns {
         let known = rows.iter().filter_map(|row| row.odds.flatten());
         let shares: Vec<f64> = known.map(|odds| wrong(&odds)).collect();
         // Truncate an outlier's bar, so that it does not hide the differences between the others.
-        let usual = shares.iter().copied().filter(|share| *share <= SCALE_MAX).fold(0.0, f64::max);
-        let most = if usual > 0.0 { usual } else { shares.into_iter().fold(0.0, f64::max) };
+        let largest_in_scale = shares.iter().copied().filter(|share| *share <= SCALE_MAX).fold(0.0, f64::max);
+        let most = if largest_in_scale > 0.0 { largest_in_scale } else { shares.into_iter().fold(0.0, f64::max) };
         Self { name, bar: room.saturating_sub(taken(figures)), figures, most }
     }
 

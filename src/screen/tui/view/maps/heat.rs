@@ -32,7 +32,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
     let look = app.look;
     let heat = &app.evidence.heat;
     let Some(map) = &heat.task.latest else { return };
-    let [headline, values, cells, scale, words, signs] = parts(area);
+    let [headline, values, cells, scale, words, symbols] = parts(area);
     let axes = LineBuilder::new(look).text(StyleRole::Dim, "Y axis: ").text(StyleRole::Title, map.y.parameter.title);
     let axes = axes.text(StyleRole::Dim, ". X axis: ").text(StyleRole::Title, map.x.parameter.title);
     paragraph(frame, headline, &[axes.text(StyleRole::Dim, ".").line()]);
@@ -44,16 +44,16 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
     draw_y_axis(frame, values, look, heat, map);
     draw_x_axis(frame, scale, look, heat, map);
     paragraph(frame, words, &describe_cell(look, heat, map, app.evidence_run().as_ref(), columns_in(area)));
-    paragraph(frame, signs, &legend(look, map, columns_in(signs), signs.y < words.y));
+    paragraph(frame, symbols, &legend(look, map, columns_in(symbols), symbols.y < words.y));
 }
 
-/// A cell's index into [`signs`]. The last entry is for runs with too many events.
+/// A cell's index into [`symbols`]. The last entry is for runs with too many events.
 fn outcome_index(run: Option<map::Cell>) -> usize {
     run.map_or(OutcomeKind::ALL.len(), |run| run.kind as usize)
 }
 
 /// The glyph and style role of each outcome.
-fn signs() -> impl Iterator<Item = (Glyph, StyleRole)> {
+fn symbols() -> impl Iterator<Item = (Glyph, StyleRole)> {
     let kinds = OutcomeKind::ALL.into_iter().map(outcome_style).map(|OutcomeStyle { glyph, role, .. }| (glyph, role));
     kinds.chain([(Glyph::IsTooLong, StyleRole::Dim)])
 }
@@ -61,14 +61,14 @@ fn signs() -> impl Iterator<Item = (Glyph, StyleRole)> {
 /// Renders each cell as a glyph on its outcome's colour.
 fn draw_cells(frame: &mut Frame<'_>, area: Rect, look: Appearance, heat: &HeatMap, map: &Map) {
     // Looked up once, and not for each of ten thousand cells.
-    let signs: Vec<_> = signs().map(|(glyph, role)| (look.glyph(glyph), filled(look, role))).collect();
+    let symbols: Vec<_> = symbols().map(|(glyph, role)| (look.glyph(glyph), filled(look, role))).collect();
     let own = current_cell(map);
     for ((runs, row), row_area) in map.cells.chunks(map.x.values.len()).zip(0..).zip(area.rows()) {
         let shown = lines::cells(frame.buffer_mut(), row_area);
         let shown = &mut shown[..runs.len().min(usize::from(area.width))];
         for (cell, run) in shown.iter_mut().zip(runs) {
-            let (sign, style) = signs[outcome_index(*run)];
-            cell.set_symbol(sign).set_style(style).set_diff_option(diff_option(look.ascii));
+            let (symbol, style) = symbols[outcome_index(*run)];
+            cell.set_symbol(symbol).set_style(style).set_diff_option(diff_option(look.ascii));
         }
         // Invert the cursor's row and column, so that it is visible from a distance.
         let crossed = if row == heat.cursor.1 { 0..shown.len() } else { heat.cursor.0..heat.cursor.0 + 1 };
@@ -90,7 +90,7 @@ fn draw_cells(frame: &mut Frame<'_>, area: Rect, look: Appearance, heat: &HeatMa
 /// Renders two map cells per terminal cell, using colour only. Correct outcomes have no fill.
 fn draw_halves(frame: &mut Frame<'_>, area: Rect, look: Appearance, heat: &HeatMap, map: &Map) {
     let colour = |role| if role == StyleRole::Good { None } else { look.style(role).fg };
-    let colours: Vec<_> = signs().map(|(_, role)| colour(role)).collect();
+    let colours: Vec<_> = symbols().map(|(_, role)| colour(role)).collect();
     let columns = map.x.values.len();
     let own = current_cell(map);
     for ((runs, row), row_area) in map.cells.chunks(2 * columns).zip((0..).step_by(2)).zip(area.rows()) {
@@ -99,7 +99,7 @@ fn draw_halves(frame: &mut Frame<'_>, area: Rect, look: Appearance, heat: &HeatM
             let [above, below] =
                 [*above, runs.get(column + columns).copied().flatten()].map(|run| colours[outcome_index(run)]);
             let is_here = |(x, y): (usize, usize)| x == column && (y == row || y == row + 1);
-            let (sign, style) = if is_here(heat.cursor) {
+            let (symbol, style) = if is_here(heat.cursor) {
                 // The current run keeps its marker under the cursor.
                 let is_own = own.is_some_and(is_here);
                 (if is_own { Glyph::Own } else { Glyph::Chosen }, look.style(StyleRole::Cursor))
@@ -112,7 +112,7 @@ fn draw_halves(frame: &mut Frame<'_>, area: Rect, look: Appearance, heat: &HeatM
                     _ => (Glyph::UpperHalf, Style { fg: above, bg: below, ..Style::new() }),
                 }
             };
-            cell.set_symbol(look.glyph(sign)).set_style(style).set_diff_option(diff_option(false));
+            cell.set_symbol(look.glyph(symbol)).set_style(style).set_diff_option(diff_option(false));
         }
     }
 }
@@ -179,25 +179,25 @@ fn legend(look: Appearance, map: &Map, columns: usize, is_list: bool) -> Vec<Lin
     let all = map.cells.len() as u64;
     let words = || LineBuilder::new(look);
     let kinds = OutcomeKind::ALL.into_iter().filter(|kind| map.counts.of(*kind) > 0);
-    let mut signs: Vec<LineBuilder> = kinds
+    let mut symbols: Vec<LineBuilder> = kinds
         .map(|kind| {
             let OutcomeStyle { glyph, role, .. } = outcome_style(kind);
-            let sign =
+            let symbol =
                 words().styled_text(look.glyph(glyph), filled(look, role)).text(role, format!(" {} ", kind.words()));
             // Align the shares in a list.
-            sign.pad_to(if is_list { 18 } else { 0 }).text(StyleRole::Dim, percent(map.counts.of(kind), all))
+            symbol.pad_to(if is_list { 18 } else { 0 }).text(StyleRole::Dim, percent(map.counts.of(kind), all))
         })
         .collect();
-    signs.push(match current_cell(map) {
+    symbols.push(match current_cell(map) {
         Some(_) => words().glyph(StyleRole::Title, Glyph::Own).text(StyleRole::Text, " current run"),
         None => words().text(StyleRole::Dim, "current run: off the map"),
     });
     if map.counts.all() < all {
-        signs.push(words().glyph(StyleRole::Dim, Glyph::IsTooLong).text(StyleRole::Dim, " too many events"));
+        symbols.push(words().glyph(StyleRole::Dim, Glyph::IsTooLong).text(StyleRole::Dim, " too many events"));
     }
     let shares = wrap("Shares of cells, not probabilities.", columns);
-    signs.extend(shares.into_iter().map(|line| words().text(StyleRole::Dim, line)));
-    flow(look, signs, if is_list { 0 } else { columns })
+    symbols.extend(shares.into_iter().map(|line| words().text(StyleRole::Dim, line)));
+    flow(look, symbols, if is_list { 0 } else { columns })
 }
 
 /// Describes the run under the cursor: outcome, parameter values and explanation.
@@ -221,9 +221,9 @@ fn describe_cell(
     let numbers = if words.width() + width(&long) <= columns { long } else { short };
     let mut lines = vec![words.text(StyleRole::Title, numbers).line()];
     let numbers = capital(&result_sentence(run));
-    let say = |text: &str| wrapped(look, StyleRole::Text, text, columns);
-    let all = say(&format!("{numbers} {}", effect.reword(kind.meaning())));
-    lines.extend(if all.len() <= 2 { all } else { say(&numbers) });
+    let wrap = |text: &str| wrapped(look, StyleRole::Text, text, columns);
+    let all = wrap(&format!("{numbers} {}", effect.reword(kind.meaning())));
+    lines.extend(if all.len() <= 2 { all } else { wrap(&numbers) });
     lines
 }
 

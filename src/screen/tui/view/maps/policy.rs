@@ -32,10 +32,10 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) -> Rect {
     let look = app.look;
     let policy = &app.evidence.policy;
     let is_narrow = area.width < 76;
-    let place = format!("Contract {} of {}.", policy.page + 1, policy.contracts.len());
+    let position = format!("Contract {} of {}.", policy.page + 1, policy.contracts.len());
     let all_else = if is_narrow { "." } else { ". Other settings unchanged." };
     let axes = format!(" Rows: key. Columns: lookup{all_else}");
-    let head = LineBuilder::new(look).text(StyleRole::Title, place).text(StyleRole::Dim, axes);
+    let head = LineBuilder::new(look).text(StyleRole::Title, position).text(StyleRole::Dim, axes);
     let body = paragraph(frame, area, &[head.line()]);
     let cell_height = if body.height < LOW { 1 } else { 2 };
     let names = if is_narrow { NAMES - 4 } else { NAMES };
@@ -95,7 +95,7 @@ fn page(
     cell_width: usize,
     cell_height: usize,
 ) -> Vec<Line<'static>> {
-    let own = policy.own();
+    let current = policy.own();
     let room = cell_width.saturating_sub(1);
     let head = VERIFIES.into_iter().enumerate().fold(LineBuilder::new(look), |head, (n, verify)| {
         let words = verify.words();
@@ -110,11 +110,11 @@ fn page(
         for (n, column) in (key * VERIFIES.len()..).zip(0..VERIFIES.len()) {
             let found = policy.shown().get(n);
             let Grade { glyph, role, word, short } = grade(found);
-            let is_own = found.is_some() && own == Some((policy.page, n));
+            let is_current = found.is_some() && current == Some((policy.page, n));
             let word = if word.len() + 2 > room { short } else { word };
             let [first, second] = rows.map(|words| words.pad_to(names + column * cell_width));
             let first =
-                first.glyph(role, glyph).text(StyleRole::Title, if is_own { look.glyph(Glyph::Own) } else { " " });
+                first.glyph(role, glyph).text(StyleRole::Title, if is_current { look.glyph(Glyph::Own) } else { " " });
             rows = [
                 first.text(role, cut(look, word, room.saturating_sub(2))),
                 second.text(StyleRole::Dim, cut(look, &detail(found), room)),
@@ -150,7 +150,7 @@ fn draw_thumbnails(frame: &mut Frame<'_>, area: Rect, look: Appearance, policy: 
         let is_open = n == policy.page;
         let name = cut(look, &policy.contracts[n].name, usize::from(THUMBNAIL.0) - 1);
         let name = LineBuilder::new(look).text(if is_open { StyleRole::Cursor } else { StyleRole::Dim }, name);
-        let signs = (0..POLICIES).step_by(VERIFIES.len()).map(|first| {
+        let symbols = (0..POLICIES).step_by(VERIFIES.len()).map(|first| {
             (first..first + VERIFIES.len()).fold(LineBuilder::new(look), |words, n| {
                 let Grade { glyph, role, .. } = grade(page.get(n));
                 let is_chosen = is_open && policy.cursor == n;
@@ -159,7 +159,7 @@ fn draw_thumbnails(frame: &mut Frame<'_>, area: Rect, look: Appearance, policy: 
             })
         });
         let rows = Rect { x, y, width: THUMBNAIL.0, height: THUMBNAIL.1 }.intersection(area).rows();
-        for (row, words) in rows.zip(iter::once(name).chain(signs)) {
+        for (row, words) in rows.zip(iter::once(name).chain(symbols)) {
             write(frame, row, &words.line());
         }
     }

@@ -92,9 +92,9 @@ fn answer(look: Appearance, search: &Search, findings: &Findings, columns: usize
         }
         _ => String::new(),
     };
-    let sign = look.glyph(glyph);
+    let symbol = look.glyph(glyph);
     let plans = thousands(findings.plans());
-    let text = format!("{sign} {how_many} of {plans} fault plans {end} in {what}.{falsely}{left_out}");
+    let text = format!("{symbol} {how_many} of {plans} fault plans {end} in {what}.{falsely}{left_out}");
     wrapped(look, role, &text, columns)
 }
 
