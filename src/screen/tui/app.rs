@@ -300,10 +300,10 @@ impl App {
             Action::Tick(StepDirection::Forward) => self.step(clock::next_stop(&self.visible_runs(), at)),
             Action::Tick(StepDirection::Back) => self.step(clock::stop_before(&self.visible_runs(), at)),
             Action::Event(StepDirection::Forward) => {
-                self.step(clock::next_event(&self.visible_runs(), at).unwrap_or(at))
+                self.step(clock::next_event(&self.visible_runs(), at).unwrap_or(at));
             }
             Action::Event(StepDirection::Back) => {
-                self.step(clock::event_before(&self.visible_runs(), at).unwrap_or(at))
+                self.step(clock::event_before(&self.visible_runs(), at).unwrap_or(at));
             }
             Action::Start => self.step(Time::ZERO),
             Action::End => self.step(self.end_on_screen()),

@@ -96,7 +96,7 @@ impl WhatIf {
                 self.choose_message(trace, wrapping_step(self.message, self.messages.len(), direction.way()));
             }
             Action::Move(direction) => {
-                self.alternative = clamped_step(self.alternative, self.listed(), direction.way())
+                self.alternative = clamped_step(self.alternative, self.listed(), direction.way());
             }
             Action::Nth(alternative) => self.alternative = alternative,
             _ => return false,

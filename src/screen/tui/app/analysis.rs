@@ -157,7 +157,7 @@ impl App {
         let Some(compare) = &mut self.analysis.compare else { return false };
         match action {
             Action::Move(_) | Action::Nth(_) => {
-                _ = action.move_selection(&mut compare.runs.row, compare.runs.rows.len())
+                _ = action.move_selection(&mut compare.runs.row, compare.runs.rows.len());
             }
             Action::Fault(way) => {
                 let cell = compare.neighbour(&self.grid, way);

@@ -82,7 +82,7 @@ impl App {
         match action {
             Action::Move(direction @ (Direction::Left | Direction::Right)) => edit.step(direction.way()),
             Action::Open if edit.row().kind == RowKind::Addition || !takes_text(edit.row()) => {
-                edit.step(StepDirection::Forward)
+                edit.step(StepDirection::Forward);
             }
             Action::Open => edit.start_typing(),
             Action::Remove => edit.remove(),

@@ -35,7 +35,7 @@ impl App {
             Action::Tab(way) => self.choose(Cell { strategy: wrapping_step(strategy, strategies, way), fault }),
             Action::Fault(way) => self.choose(Cell { strategy, fault: wrapping_step(fault, faults, way) }),
             Action::Tick(StepDirection::Forward) | Action::Event(StepDirection::Forward) if is_at_end => {
-                self.show_summary()
+                self.show_summary();
             }
             Action::Summary => self.show_summary(),
             Action::Close if self.returns_to_summary() => self.show_summary(),

@@ -30,7 +30,7 @@ pub(super) fn page(text: &mut TextBlock, app: &App, scene: &Scene<'_>, columns: 
             question::ask(text, app, question, columns);
         }
         (PageKind::Answer, Some(question)) if app.is_playing_answer() => {
-            question::playback(text, scene, question, columns)
+            question::playback(text, scene, question, columns);
         }
         (PageKind::Answer, Some(question)) => {
             question::reveal(text, app, question, columns);
