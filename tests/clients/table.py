@@ -129,6 +129,8 @@ def main() -> None:
     old = PAGE.read_text()
     new = re.sub(f"{BEGIN}.*?{END}", lambda _: BEGIN + sections.pop(0) + END, old, flags=re.DOTALL)
     if UPDATE:
+        if re.search(r"\| 0 \| never|, 0 attempts", new):
+            sys.exit("A client sent no request, so it probably did not start. The page was not changed.")
         PAGE.write_text(new)
     elif portable(new) != portable(old):
         sys.stderr.writelines(unified_diff(portable(old).splitlines(True), portable(new).splitlines(True)))
