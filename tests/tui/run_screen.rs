@@ -94,6 +94,20 @@ fn every_message_of_the_16_runs_has_an_arrowhead_and_the_first_attempts_have_lab
 }
 
 #[test]
+fn every_message_of_the_late_commit_has_its_full_label() {
+    let mut app = app("verify-then-retry", "late-commit", Appearance::default());
+    press(&mut app, "End");
+    for size in [(80, 24), (100, 30), (120, 40), (200, 55)] {
+        let rows = pane(&paint(&app, size), "Timeline");
+        let arrows = rows[1..rows.len() - 1].join("\n");
+        for label in ["request 1", "lookup", "no match", "request 2", "response 2", "response 1"] {
+            assert!(arrows.contains(label), "{label}\n{arrows}");
+        }
+        assert!(!arrows.contains('┼'), "crossing lines must not look joined\n{arrows}");
+    }
+}
+
+#[test]
 fn the_agent_pane_is_the_same_in_runs_that_the_agent_cannot_tell_apart() {
     for (faults, until) in [(["lost-ack", "late-commit"], 34), (["none", "redelivery"], 4)] {
         for second in 0..=until {

@@ -173,21 +173,25 @@ impl Arrows {
         }
     }
 
-    /// Names a delayed message at the start of its line, and adds "delayed" in the next free stretch. The name then stays
-    /// in place as other messages cross the line. Returns `false` if the name does not fit there.
+    /// Names a delayed message at the start of its line, so that the name stays in place as other messages cross the
+    /// line. Returns `false` if it does not fit there.
     fn add_delay_label(&mut self, scene: &Scene<'_>, route: &Route<'_>, role: StyleRole) -> bool {
-        const SUFFIX: &str = " delayed ";
         let name = scene.trace.message_label(route.message.id);
         let is_free = |column, length| self.is_all(column, route.track, length, Shape::Line(HORIZONTAL));
         let name_end = route.start + 1 + extent(name.len());
         if name_end > route.end || !is_free(route.start + 1, extent(name.len())) {
             return false;
         }
-        let length = extent(SUFFIX.len());
-        let suffix_start = (name_end..route.end.saturating_sub(length)).find(|column| is_free(*column, length));
+        let find = |suffix: &'static str, last_start: u16| {
+            let length = extent(suffix.len());
+            let mut starts = name_end..route.end.saturating_sub(length).min(last_start + 1);
+            Some((starts.find(|column| is_free(*column, length))?, suffix))
+        };
+        // Apart from the name, "delayed" could be read with the label of another message.
+        let suffix = find(" delayed ", name_end).or_else(|| find(" still in flight ", route.end));
         self.write(route.start + 1, route.track, &name, role);
-        if let Some(column) = suffix_start {
-            self.write(column, route.track, SUFFIX, role);
+        if let Some((column, text)) = suffix {
+            self.write(column, route.track, text, role);
         }
         true
     }

@@ -78,7 +78,7 @@ fn choose_track(free_from: &[u16], start: u16, message: &Message, role: StyleRol
     let arrowhead_row = if message.is_outbound() { rows - 1 } else { 0 };
     let cost = |row: &u16| {
         let is_busy = |row: u16| free_from.get(usize::from(row)).is_some_and(|free| *free > start);
-        let is_cramped = rows > 5 && (is_busy(row.saturating_sub(1)) || is_busy(row + 1));
+        let is_cramped = rows > 4 && (is_busy(row.saturating_sub(1)) || is_busy(row + 1));
         let is_edge = *row == 0 || *row == rows - 1;
         (is_busy(*row), *row == arrowhead_row, is_edge && rows > 3, is_cramped, row.abs_diff(preferred))
     };
