@@ -85,6 +85,9 @@ fn the_right_answers_agree_with_the_simulator() {
         (world.belief(), world.ledger.len())
     };
     assert_eq!([seen(&a[0]), seen(&b[0])], [(Belief::Unknown, 1), (Belief::Unknown, 0)]);
+    for (beat, other) in [(&a[0], &b[0]), (&b[0], &a[0])] {
+        assert_eq!((question(beat).reveal_run.as_ref(), question(beat).reveal_at), (Some(&other.scenario), other.at));
+    }
     for beat in a.iter().chain(&b).skip(1).filter(|beat| beat.title != a[0].title) {
         let trace = simulate(&beat.scenario).expect("a short run");
         let end = Snapshot::at(&trace, trace.end());

@@ -154,11 +154,16 @@ impl App {
         true
     }
 
-    /// Leaves the lesson for the selected strategy or fault, with the clock at the start.
-    fn select_run_from_lesson(&mut self, action: Action) {
+    /// Whether the strategy and fault keys work on the current page.
+    pub(in crate::tui) fn selects_runs_from_lesson(&self) -> bool {
         // In a room, a digit on an answer page is a hand counted too late.
         let is_late_vote = self.lesson.room && self.lesson.page().kind == PageKind::Answer;
-        if self.lesson.locked || self.lesson.is_quiz() || is_late_vote {
+        !(self.lesson.locked || self.lesson.is_quiz() || is_late_vote)
+    }
+
+    /// Leaves the lesson for the selected strategy or fault, with the clock at the start.
+    fn select_run_from_lesson(&mut self, action: Action) {
+        if !self.selects_runs_from_lesson() {
             return;
         }
         self.leave();

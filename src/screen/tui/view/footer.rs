@@ -107,7 +107,7 @@ fn is_offered(app: &App, binding: &Binding) -> bool {
         | (Action::Fault(_), Ask)
         | (Action::Summary, Summary)
         | (Action::Cases, Cases) => false,
-        (Action::Nth(_), Lesson) if app.is_locked() => false,
+        (Action::Nth(_) | Action::Fault(_), Lesson) if !app.selects_runs_from_lesson() => false,
         (Action::Tick(_) | Action::Nth(_) | Action::Fault(_), Lesson) if !app.has_code() => false,
         // While typing, letters are text.
         (_, Typing) => binding.places.contains(&Typing),
