@@ -16,7 +16,7 @@ use std::sync::atomic::AtomicBool;
 use crate::model::contract::InProgress;
 use crate::model::fault::OutageResponse;
 use crate::model::{Fault, Scenario, SimDuration, Text};
-use crate::search::mend::{Mend, Swept, is_unsafe, is_wrong};
+use crate::search::fix::{Fix, SweepResult, is_unsafe, is_wrong};
 use crate::search::{Bounds, explore};
 
 pub use deprecated::*;
@@ -31,22 +31,22 @@ pub struct Advice {
     /// The client and service that the answers describe.
     pub scenario: Scenario,
     /// The outcomes of the current policy.
-    pub now: Swept,
+    pub now: SweepResult,
     pub mend: Remedy,
     /// The least harmful policy, if the client cannot become safe on its own.
-    pub meanwhile: Option<Mend>,
+    pub meanwhile: Option<Fix>,
 }
 
 #[derive(Clone, Debug)]
 pub enum Remedy {
     Unneeded,
     /// Changing the retry policy is enough.
-    Policy(Mend),
+    Policy(Fix),
     /// One or two other answers have to change along with the policy.
     Answers {
         answers: Vec<Answer>,
         scenario: Box<Scenario>,
-        mend: Mend,
+        mend: Fix,
     },
     /// No fix was found.
     None,
@@ -125,22 +125,22 @@ impl Advice {
     /// The best scenario the user can have today: the fix if it is entirely client-side, otherwise the least harmful
     /// policy against the unchanged service.
     pub fn recommended(&self) -> Scenario {
-        let (scenario, mend) = self.achievable();
-        let strategy = mend.map_or(&scenario.strategy, |mend| &mend.strategy);
+        let (scenario, fix) = self.achievable();
+        let strategy = fix.map_or(&scenario.strategy, |fix| &fix.strategy);
         Scenario { strategy: strategy.clone(), ..for_search(scenario) }
     }
 
-    fn achievable(&self) -> (&Scenario, Option<&Mend>) {
+    fn achievable(&self) -> (&Scenario, Option<&Fix>) {
         match &self.mend {
-            Remedy::Policy(mend) => (&self.scenario, Some(mend)),
-            Remedy::Answers { answers, scenario, mend } if !needs_service_change(answers) => (scenario, Some(mend)),
+            Remedy::Policy(fix) => (&self.scenario, Some(fix)),
+            Remedy::Answers { answers, scenario, mend: fix } if !needs_service_change(answers) => (scenario, Some(fix)),
             _ => (&self.scenario, self.meanwhile.as_ref()),
         }
     }
 
     /// Whether the recommended policy escalates under any plan.
     fn escalates(&self) -> bool {
-        self.achievable().1.map_or(&self.now, |mend| &mend.swept).escalations > 0
+        self.achievable().1.map_or(&self.now, |fix| &fix.swept).escalations > 0
     }
 
     /// Whether the recommended scenario is safe.

@@ -8,19 +8,19 @@ use crate::model::strategy::{KeyPolicy, Verify};
 pub fn of(advice: &Advice) -> Vec<String> {
     let mut items = Vec::new();
     match &advice.mend {
-        Remedy::Policy(mend) => items.extend(super::changes(&advice.scenario, mend)),
-        Remedy::Answers { answers, scenario, mend } => {
+        Remedy::Policy(fix) => items.extend(super::changes(&advice.scenario, fix)),
+        Remedy::Answers { answers, scenario, mend: fix } => {
             items.extend(super::text::todo(answers, scenario));
             if !super::needs_service_change(answers) {
-                items.extend(super::changes(scenario, mend));
+                items.extend(super::changes(scenario, fix));
             }
         }
         Remedy::Unneeded | Remedy::None => {}
     }
     // Steps that help while the service is unchanged.
-    if let Some(mend) = &advice.meanwhile {
+    if let Some(fix) = &advice.meanwhile {
         let until = if matches!(advice.mend, Remedy::None) { "" } else { "Until then: " };
-        items.extend(super::changes(&advice.scenario, mend).into_iter().map(|change| format!("{until}{change}")));
+        items.extend(super::changes(&advice.scenario, fix).into_iter().map(|change| format!("{until}{change}")));
     }
     items.extend(precautions(advice));
     items
@@ -35,18 +35,18 @@ fn precautions(advice: &Advice) -> Vec<String> {
     let repeats_key = strategy.transport.as_ref().map(|transport| transport.repeats_key);
     let is_restarted = !scenario.others.is_empty() && scenario.tasks().len() == 1;
     // Whether the service can receive the same key twice.
-    let again = strategy.max_attempts.get() > 1 || strategy.crash.is_some() || is_restarted;
-    let again = sends_key && (repeats_key == Some(true) || (again && strategy.key != KeyPolicy::PerAttempt));
-    let kept = contract.retention.limit();
+    let may_repeat = strategy.max_attempts.get() > 1 || strategy.crash.is_some() || is_restarted;
+    let may_repeat = sends_key && (repeats_key == Some(true) || (may_repeat && strategy.key != KeyPolicy::PerAttempt));
+    let retention = contract.retention.limit();
     let lag = contract.reads.lag;
-    let kept_for = kept.unwrap_or_default().human();
+    let retention_text = retention.unwrap_or_default().human();
     // Do not repeat advice on SDK retries that the fix already gives.
     let fix_covers_sdk = advice.scenario.strategy.transport.is_some()
         || matches!(&advice.mend, Remedy::Answers { answers, .. } if answers.iter().any(Answer::is_of_transport));
     let items = [
         (derives, "Derive the key from the task, tool and arguments, or store it before sending the first request."),
         (
-            again && strategy.key == KeyPolicy::PerIntent,
+            may_repeat && strategy.key == KeyPolicy::PerIntent,
             "Confirm in your logs that every attempt of a task sends the same key.",
         ),
         (
@@ -54,19 +54,21 @@ fn precautions(advice: &Advice) -> Vec<String> {
             "Store the key before sending the first request, and read it back after a restart.",
         ),
         (
-            again && kept.is_some(),
-            &format!("Stop retrying and escalate within {kept_for} of the first request, before the key expires."),
+            may_repeat && retention.is_some(),
+            &format!(
+                "Stop retrying and escalate within {retention_text} of the first request, before the key expires."
+            ),
         ),
         (
-            again && contract.in_progress == InProgress::Conflict,
+            may_repeat && contract.in_progress == InProgress::Conflict,
             "Treat a 409 during the first request as \"in progress\", not as a failure.",
         ),
         (
-            again && contract.in_progress == InProgress::BothRun,
+            may_repeat && contract.in_progress == InProgress::BothRun,
             "Do not retry while the first request may still be running: the service would process both.",
         ),
         (
-            again && contract.repeat == Repeat::Conflict,
+            may_repeat && contract.repeat == Repeat::Conflict,
             if contract.reads.path == ReadPath::Works {
                 "Treat a 409 for a repeated key as \"already done\", and look the charge up."
             } else {

@@ -6,7 +6,7 @@ use super::text::{guarantee, remaining_failures, todo};
 use super::{Remedy, advise, bounds, changes, exhaustion, for_search, is_affordable};
 use crate::model::{AgentId, Scenario};
 use crate::search::Bounds;
-use crate::search::mend::{Mend, Swept, all_right, is_unsafe, is_wrong};
+use crate::search::fix::{Fix, SweepResult, all_right, is_unsafe, is_wrong};
 use crate::sim::simulate;
 use crate::trace::{OutcomeKind, Trace};
 
@@ -17,22 +17,22 @@ pub struct Prevention {
     /// The same run with the changes applied.
     pub run: Trace,
     /// The outcomes of the changed policy under other faults.
-    pub swept: Swept,
+    pub swept: SweepResult,
 }
 
 /// The smallest policy change that prevents this kind of outcome under every plan. Falls back to [`advise`]. Only
 /// returns a change that fixes this particular run.
 pub fn prevent(run: &Scenario, stop: &AtomicBool) -> Option<Prevention> {
-    let try_fix = |scenario: &Scenario, mend: Mend, todo: Vec<String>| {
-        let mended = Scenario { strategy: mend.strategy.clone(), ..scenario.clone() };
-        let run = simulate(&mended).ok().filter(|run| !run.kinds().into_iter().any(is_wrong))?;
+    let try_fix = |scenario: &Scenario, fix: Fix, todo: Vec<String>| {
+        let fixed = Scenario { strategy: fix.strategy.clone(), ..scenario.clone() };
+        let run = simulate(&fixed).ok().filter(|run| !run.kinds().into_iter().any(is_wrong))?;
         // Agents with policies of their own keep them.
         let has_own = |agent: &AgentId| agent.index() > 0 && scenario.others[agent.index() - 1].strategy.is_some();
         let (own, sharing): (Vec<AgentId>, Vec<AgentId>) = run.agents().partition(has_own);
         let whose = if own.is_empty() { String::new() } else { format!("{}: ", AgentId::named(&sharing)) };
-        let changes = changes(scenario, &mend).into_iter().map(|change| whose.clone() + &change);
+        let changes = changes(scenario, &fix).into_iter().map(|change| whose.clone() + &change);
         let changes = todo.into_iter().chain(changes).map(|change| change.trim_end_matches('.').to_owned()).collect();
-        Some(Prevention { changes, run, swept: mend.swept })
+        Some(Prevention { changes, run, swept: fix.swept })
     };
     // False failures are forbidden only if this run's problem is one.
     let is_harmed = simulate(run).is_ok_and(|run| run.kinds().into_iter().any(is_unsafe));
@@ -46,16 +46,16 @@ pub fn prevent(run: &Scenario, stop: &AtomicBool) -> Option<Prevention> {
         all_right(&for_search(run), &Bounds { faults: 0, ..bounds(run) }, is_forbidden, stop)
     };
     // Never introduce a look-alike lookup: it can match another task's charge.
-    safe.retain(|mend| !mend.strategy.verify.looks_alike() || mend.strategy.verify == own.verify);
-    safe.sort_by_cached_key(|mend| mend.size(own));
-    let policy = safe.into_iter().find_map(|mend| try_fix(run, mend, Vec::new()));
+    safe.retain(|fix| !fix.strategy.verify.looks_alike() || fix.strategy.verify == own.verify);
+    safe.sort_by_cached_key(|fix| fix.size(own));
+    let policy = safe.into_iter().find_map(|fix| try_fix(run, fix, Vec::new()));
     if policy.is_some() || !is_affordable {
         return policy;
     }
     let advice = advise(run, stop);
     let advised = match advice.mend {
-        Remedy::Policy(mend) => try_fix(run, mend, Vec::new()),
-        Remedy::Answers { answers, scenario, mend } => try_fix(&scenario, mend, todo(&answers, &scenario)),
+        Remedy::Policy(fix) => try_fix(run, fix, Vec::new()),
+        Remedy::Answers { answers, scenario, mend: fix } => try_fix(&scenario, fix, todo(&answers, &scenario)),
         Remedy::Unneeded | Remedy::None => None,
     };
     advised.or_else(|| try_fix(run, advice.meanwhile?, Vec::new()))

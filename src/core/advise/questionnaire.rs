@@ -63,19 +63,19 @@ impl Question {
 
     /// The scenario's value for this question. If the question covers several fields, names their source instead.
     fn custom_value(&self, scenario: &Scenario) -> String {
-        let mut own = scenario.to_expanded_json();
-        let mut asked = &self.answers[0].set;
-        while let Value::Object(fields) = asked {
+        let mut current = scenario.to_expanded_json();
+        let mut patch = &self.answers[0].set;
+        while let Value::Object(fields) = patch {
             let mut fields = fields.iter();
             let (Some((name, value)), None) = (fields.next(), fields.next()) else {
                 let service = self.answers.iter().any(Answer::is_of_service);
                 let name = if service { scenario.contract.name.to_string() } else { scenario.strategy.title() };
                 return format!("as in \"{name}\"");
             };
-            own = own[name].take();
-            asked = value;
+            current = current[name].take();
+            patch = value;
         }
-        serde_json::from_value(own.clone()).map_or_else(|_| json::plain(&own), SimDuration::human)
+        serde_json::from_value(current.clone()).map_or_else(|_| json::plain(&current), SimDuration::human)
     }
 }
 
@@ -135,7 +135,10 @@ pub(super) fn name_of(strategy: &Strategy, otherwise: &str) -> Text {
 
 /// Applies a JSON merge patch (RFC 7386).
 fn merge(target: &mut Value, patch: &Value) {
-    let Value::Object(patch) = patch else { return *target = patch.clone() };
+    let Value::Object(patch) = patch else {
+        *target = patch.clone();
+        return;
+    };
     if !target.is_object() {
         *target = json!({});
     }

@@ -9,7 +9,7 @@ use super::{Answer, Remedy, answered, bounds, exhaustion, for_search, is_same, n
 use crate::model::strategy::{OnExhausted, Reaction};
 use crate::model::{Contract, Scenario, Strategy, Text};
 use crate::search::Bounds;
-use crate::search::mend::{Mend, is_wrong, least_wrong};
+use crate::search::fix::{Fix, is_wrong, least_wrong};
 
 /// Prefers, in order: a policy change, another client-side change, a look-alike lookup, a change to the service.
 ///
@@ -40,17 +40,17 @@ pub(super) fn find(scenario: &Scenario, stop: &AtomicBool) -> Remedy {
 }
 
 /// The policy that fails under the fewest plans.
-pub(super) fn least_harmful(scenario: &Scenario, stop: &AtomicBool) -> Option<Mend> {
+pub(super) fn least_harmful(scenario: &Scenario, stop: &AtomicBool) -> Option<Fix> {
     let bounds = bounds(scenario);
     let mut scenario = for_search(scenario);
     let best = least_wrong(&scenario, &bounds, is_wrong, stop)?.strategy;
     // The bounded search may never run out of attempts, and then only escalating is truthful.
     scenario.strategy = Strategy { on_exhausted: OnExhausted::Escalate, ..best };
     let swept = exhaustion::sweep(&scenario, &bounds, is_wrong, stop);
-    Some(named(Mend { strategy: scenario.strategy, swept }))
+    Some(named(Fix { strategy: scenario.strategy, swept }))
 }
 
-fn smallest_safe_policy(scenario: &Scenario, bounds: &Bounds, stop: &AtomicBool) -> Option<Mend> {
+fn smallest_safe_policy(scenario: &Scenario, bounds: &Bounds, stop: &AtomicBool) -> Option<Fix> {
     let own = &scenario.strategy;
     let mut starts = vec![own.clone(), escalating(own)];
     starts.dedup();
@@ -115,7 +115,7 @@ fn one_policy(scenario: &Scenario) -> Option<Answer> {
     differ.then(|| Answer { id, say, todo, set: json!({ "others": others }) })
 }
 
-fn named(mend: Mend) -> Mend {
-    let name = name_of(&mend.strategy, "mended");
-    Mend { strategy: Strategy { name, ..mend.strategy }, ..mend }
+fn named(fix: Fix) -> Fix {
+    let name = name_of(&fix.strategy, "mended");
+    Fix { strategy: Strategy { name, ..fix.strategy }, ..fix }
 }

@@ -3,7 +3,7 @@
 use super::{Advice, Answer, Remedy, answered, bounds, needs_service_change, questions};
 use crate::model::number::{counted, thousands};
 use crate::model::{FaultPlan, Scenario, Strategy};
-use crate::search::mend::{Mend, Swept};
+use crate::search::fix::{Fix, SweepResult};
 use crate::trace::OutcomeKind;
 
 /// A description lists at most this many faulty calls.
@@ -42,10 +42,10 @@ impl Advice {
             Remedy::Unneeded => vec!["No changes are needed.".to_owned()],
             Remedy::None => vec!["No safe policy was found, even with two other answers changed.".to_owned()],
             Remedy::Policy(fix) => steps("Smallest fix:", changes(&self.scenario, fix), &fix.swept),
-            Remedy::Answers { answers, scenario, mend } => {
+            Remedy::Answers { answers, scenario, mend: fix } => {
                 let heading =
                     if needs_service_change(answers) { "The client cannot fix this alone:" } else { "Smallest fix:" };
-                steps(heading, [todo(answers, scenario), changes(scenario, mend)].concat(), &mend.swept)
+                steps(heading, [todo(answers, scenario), changes(scenario, fix)].concat(), &fix.swept)
             }
         };
         if let Some(best) = &self.meanwhile {
@@ -56,7 +56,7 @@ impl Advice {
     }
 }
 
-fn steps(heading: &str, mut changes: Vec<String>, outcomes: &Swept) -> Vec<String> {
+fn steps(heading: &str, mut changes: Vec<String>, outcomes: &SweepResult) -> Vec<String> {
     if changes.is_empty() {
         changes.push("Keep the current policy".to_owned());
     }
@@ -89,7 +89,7 @@ fn describe(plan: &FaultPlan) -> String {
     format!("{}; the same up to call {}{lookups}", start.describe(), plan.calls.len())
 }
 
-fn escalations(outcomes: &Swept) -> String {
+fn escalations(outcomes: &SweepResult) -> String {
     match outcomes.escalations {
         0 => String::new(),
         plans => format!(" It escalates in {}.", counted(plans, "plan")),
@@ -97,7 +97,7 @@ fn escalations(outcomes: &Swept) -> String {
 }
 
 /// The result for a policy that has no duplicates.
-pub(super) fn guarantee(outcomes: &Swept) -> String {
+pub(super) fn guarantee(outcomes: &SweepResult) -> String {
     let plans = thousands(outcomes.plans);
     match outcomes.false_failures {
         0 => format!("That is safe under all {plans} fault plans."),
@@ -106,7 +106,7 @@ pub(super) fn guarantee(outcomes: &Swept) -> String {
 }
 
 /// How many plans a policy still fails under, with the smallest one.
-pub(super) fn remaining_failures(outcomes: &Swept) -> Option<String> {
+pub(super) fn remaining_failures(outcomes: &SweepResult) -> Option<String> {
     let (plan, kind) = outcomes.wrong.as_ref()?;
     let failures = thousands(outcomes.wrongs);
     let plans = thousands(outcomes.plans);
@@ -119,8 +119,8 @@ pub(super) fn todo(answers: &[Answer], scenario: &Scenario) -> Vec<String> {
 }
 
 /// Lists the changes of a fix, using the questionnaire's wording for the fields that it covers.
-pub fn changes(scenario: &Scenario, mend: &Mend) -> Vec<String> {
-    let fixed = Scenario { strategy: mend.strategy.clone(), ..scenario.clone() };
+pub fn changes(scenario: &Scenario, fix: &Fix) -> Vec<String> {
+    let fixed = Scenario { strategy: fix.strategy.clone(), ..scenario.clone() };
     let all = questions();
     let mut changes = Vec::new();
     let mut answers = Vec::new();
@@ -139,21 +139,21 @@ pub fn changes(scenario: &Scenario, mend: &Mend) -> Vec<String> {
     }
     // Apply the answers together, because some are invalid on their own.
     let explained = answered(scenario, &answers).unwrap_or_else(|_| scenario.clone()).strategy;
-    let transport_change = match &mend.strategy.transport {
+    let transport_change = match &fix.strategy.transport {
         fixed if *fixed == explained.transport => None,
         Some(_) => Some("Make SDK and proxy retries send the same key"),
         None => Some("Turn off SDK and proxy retries"),
     };
     changes.extend(transport_change.map(str::to_owned));
-    let known = Strategy { transport: mend.strategy.transport.clone(), ..explained };
+    let known = Strategy { transport: fix.strategy.transport.clone(), ..explained };
     let sentences = |text: &str| {
         let text = scenario.task.effect().reword(text);
         let each = text.split(". ").map(|sentence| sentence.trim().trim_end_matches('.').to_owned());
         each.filter(|sentence| !sentence.is_empty()).collect::<Vec<_>>()
     };
     let before = sentences(&known.describe());
-    changes.extend(sentences(&mend.strategy.describe()).into_iter().filter(|sentence| !before.contains(sentence)));
-    let fixed = sentences(&mend.strategy.describe_more());
+    changes.extend(sentences(&fix.strategy.describe()).into_iter().filter(|sentence| !before.contains(sentence)));
+    let fixed = sentences(&fix.strategy.describe_more());
     let dropped = sentences(&known.describe_more()).into_iter().filter(|sentence| !fixed.contains(sentence));
     changes.extend(dropped.map(|sentence| format!("Remove this behavior: {sentence}")));
     changes

@@ -4,7 +4,7 @@ use super::{Challenge, Kind};
 use crate::model::number::{counted, thousands};
 use crate::model::{FaultPlan, Scenario, Text};
 use crate::search::bounds::Bounds;
-use crate::search::mend::{NEVER, Swept, all_right, is_unsafe, is_wrong, sweep};
+use crate::search::fix::{NEVER, SweepResult, all_right, is_unsafe, is_wrong, sweep};
 use crate::sim::simulate;
 use crate::trace::{OutcomeKind, Snapshot, Trace};
 
@@ -142,13 +142,13 @@ impl Challenge {
         right.iter().map(|policy| Score::of(&policy.swept)).min()
     }
 
-    fn swept(&self, scenario: &Scenario) -> Swept {
+    fn swept(&self, scenario: &Scenario) -> SweepResult {
         sweep(scenario, &self.bounds(), self.forbidden(), &NEVER)
     }
 }
 
 impl Score {
-    const fn of(swept: &Swept) -> Self {
+    const fn of(swept: &SweepResult) -> Self {
         Self { escalations: swept.escalations, cost: swept.calls }
     }
 }
