@@ -8,6 +8,7 @@
 //!
 //! `docs/challenges.md` describes the file format.
 
+mod deprecated;
 mod judge;
 
 use serde::{Deserialize, Serialize};
@@ -18,7 +19,8 @@ use crate::model::json::{self, Error, Errors};
 use crate::model::number::WholeNumber;
 use crate::model::{Fault, FaultPlan, Scenario, Text};
 
-pub use judge::{Judged, Score, facts};
+pub use deprecated::Judged;
+pub use judge::{Grade, Score, facts};
 
 /// An exercise: break a strategy, fix one, or reproduce an incident.
 #[derive(Clone, Debug, PartialEq, Deserialize)]

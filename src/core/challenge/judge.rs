@@ -20,8 +20,9 @@ pub struct Score {
     pub cost: u32,
 }
 
+/// The result of grading a solution.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Judged {
+pub struct Grade {
     /// `None` if the challenge is not solved.
     pub score: Option<Score>,
     /// Whether this equals the best known solution (par).
@@ -32,9 +33,9 @@ pub struct Judged {
     pub counterexample: Option<FaultPlan>,
 }
 
-impl Judged {
-    fn unsolved(told: String) -> Self {
-        Self { score: None, at_par: false, told, counterexample: None }
+impl Grade {
+    fn unsolved(feedback: String) -> Self {
+        Self { score: None, at_par: false, told: feedback, counterexample: None }
     }
 }
 
@@ -51,9 +52,9 @@ impl Challenge {
     }
 
     /// Grades the current run of a `break` or `read` challenge. `None` if it does not meet the goal.
-    pub fn judge_run(&self, trace: &Trace) -> Option<Judged> {
+    pub fn judge_run(&self, trace: &Trace) -> Option<Grade> {
         let faults = u32::try_from(trace.scenario().fault.plan.len()).unwrap_or(u32::MAX);
-        let told = match self.kind {
+        let feedback = match self.kind {
             Kind::Break if trace.kinds().into_iter().any(self.forbidden()) => {
                 format!("You caused a {}.", trace.worst())
             }
@@ -64,12 +65,12 @@ impl Challenge {
         };
         let most = self.faults.get();
         if faults > most {
-            return Some(Judged::unsolved(format!("{told} But you used {faults} faults, and the limit is {most}.")));
+            return Some(Grade::unsolved(format!("{feedback} But you used {faults} faults, and the limit is {most}.")));
         }
         let par = self.par_of_faults().unwrap_or(faults);
-        let told = if faults > par { format!("{told} It can be done with {par}.") } else { told };
+        let feedback = if faults > par { format!("{feedback} It can be done with {par}.") } else { feedback };
         let score = Some(Score { escalations: 0, cost: faults });
-        Some(Judged { score, at_par: faults <= par, told, counterexample: None })
+        Some(Grade { score, at_par: faults <= par, told: feedback, counterexample: None })
     }
 
     /// The run that a `read` challenge asks for. `None` if it has too many events.
@@ -87,33 +88,33 @@ impl Challenge {
     }
 
     /// Searches every plan to grade a fixed policy, or the claim that nothing breaks a strategy.
-    pub fn judge_all(&self, scenario: &Scenario) -> Judged {
+    pub fn judge_all(&self, scenario: &Scenario) -> Grade {
         // A run that already meets the goal needs no search.
-        if let Some(judged) = simulate(scenario).ok().and_then(|trace| self.judge_run(&trace)) {
-            return judged;
+        if let Some(grade) = simulate(scenario).ok().and_then(|trace| self.judge_run(&trace)) {
+            return grade;
         }
         let crash = |of: &Scenario| of.strategy.crash.as_ref().map(|crash| (crash.at, crash.resume_after));
         if self.kind == Kind::Mend && crash(scenario) != crash(&self.scenario) {
-            return Judged::unsolved("The crash is part of the challenge. Restore its timing.".to_owned());
+            return Grade::unsolved("The crash is part of the challenge. Restore its timing.".to_owned());
         }
         if self.kind == Kind::Read {
-            return Judged::unsolved("Inject faults until your ledger and reports match the target.".to_owned());
+            return Grade::unsolved("Inject faults until your ledger and reports match the target.".to_owned());
         }
         let swept = self.swept(scenario);
         match (self.kind, swept.wrong.clone()) {
             (Kind::Mend, Some((plan, outcome))) => {
-                let told = format!("The timeline shows a {outcome} ({}).", plan.describe());
-                Judged { counterexample: Some(plan), ..Judged::unsolved(told) }
+                let feedback = format!("The timeline shows a {outcome} ({}).", plan.describe());
+                Grade { counterexample: Some(plan), ..Grade::unsolved(feedback) }
             }
             (_, Some((plan, _))) => {
-                Judged::unsolved(format!("Keep trying: {} can break it.", counted(plan.len(), "fault")))
+                Grade::unsolved(format!("Keep trying: {} can break it.", counted(plan.len(), "fault")))
             }
-            (_, None) if swept.too_long > 0 => Judged::unsolved(format!(
+            (_, None) if swept.too_long > 0 => Grade::unsolved(format!(
                 "Unknown: {} had too many events to simulate.",
                 counted(swept.too_long, "plan")
             )),
             (Kind::Mend, None) if swept.never_works.is_some() => {
-                Judged::unsolved(swept.baseline_problem().unwrap_or_default().to_owned())
+                Grade::unsolved(swept.baseline_problem().unwrap_or_default().to_owned())
             }
             (Kind::Mend, None) => {
                 let score = Score::of(&swept);
@@ -121,17 +122,19 @@ impl Challenge {
                 let describe = |score: Score| {
                     format!("{} and at most {}", counted(score.escalations, "escalation"), counted(score.cost, "call"))
                 };
-                let mut told = format!("Correct under all {} plans, with {}.", thousands(swept.plans), describe(score));
+                let mut feedback =
+                    format!("Correct under all {} plans, with {}.", thousands(swept.plans), describe(score));
                 if par < score {
-                    told = format!("{told} The best solution has {}.", describe(par));
+                    feedback = format!("{feedback} The best solution has {}.", describe(par));
                 }
-                Judged { score: Some(score), at_par: score <= par, told, counterexample: None }
+                Grade { score: Some(score), at_par: score <= par, told: feedback, counterexample: None }
             }
             (_, None) => {
                 let plans = thousands(swept.plans);
-                let told = format!("None of the {plans} fault plans breaks it ({}).", self.bounds().brief(scenario));
+                let feedback =
+                    format!("None of the {plans} fault plans breaks it ({}).", self.bounds().brief(scenario));
                 let score = Some(Score { escalations: 0, cost: 0 });
-                Judged { score, at_par: true, told, counterexample: None }
+                Grade { score, at_par: true, told: feedback, counterexample: None }
             }
         }
     }

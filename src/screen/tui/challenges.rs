@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use crate::challenge::{Challenge, Judged, Kind};
+use crate::challenge::{Challenge, Grade, Kind};
 use crate::trace::{MessageId, Trace};
 pub use crate::tui::deprecated::challenges::Open;
 use crate::tui::what_if::WhatIf;
@@ -45,7 +45,7 @@ impl Default for Challenges {
 pub struct OpenChallenge {
     /// The number of the hint on screen; 0 shows the instructions.
     pub hints: usize,
-    pub judged: Option<Judged>,
+    pub judged: Option<Grade>,
     /// The message selected on the timeline and its possible faults. `None` while the plan is edited as fields.
     pub placing: Option<WhatIf>,
 }
@@ -130,7 +130,7 @@ impl Challenges {
     }
 
     /// Records a grade. Returns whether progress improved and needs saving.
-    pub fn record_grade(&mut self, judged: Option<Judged>) -> bool {
+    pub fn record_grade(&mut self, judged: Option<Grade>) -> bool {
         let name = self.progress_key(self.chosen());
         let Some(open) = &mut self.open else { return false };
         let done = judged.as_ref().filter(|judged| judged.score.is_some()).map(|judged| judged.at_par);

@@ -8,7 +8,7 @@ use ratatui::style::Style;
 use serde_json::Value;
 
 use crate::advise::Advice;
-use crate::challenge::Judged;
+use crate::challenge::Grade;
 use crate::model::{FaultPlan, Scenario, Text};
 use crate::sim::TooManyEvents;
 use crate::trace::Trace;
@@ -177,7 +177,7 @@ impl Runtime {
 
 impl Challenges {
     #[deprecated(note = "use `record_grade`")]
-    pub fn take(&mut self, judged: Option<Judged>) -> bool {
+    pub fn take(&mut self, judged: Option<Grade>) -> bool {
         self.record_grade(judged)
     }
 
