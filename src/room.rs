@@ -71,7 +71,7 @@ impl Room {
 
 impl tui::Ballot for Room {
     fn ask(&mut self, question: Option<Question>) {
-        self.ballot.lock().asked = question;
+        self.ballot.lock().open_question = question;
     }
 
     fn reveal(&mut self, answer: Option<Reveal>) {
@@ -91,7 +91,7 @@ impl tui::Ballot for Room {
     }
 
     fn joined(&self) -> usize {
-        self.ballot.lock().seen.len()
+        self.ballot.lock().visitors.len()
     }
 }
 
@@ -118,7 +118,7 @@ async fn handle(request: Request<Body>, from: IpAddr, ballot: &Mutex<Ballot>) ->
     if !ballot.lock().admit_request(from, Instant::now()) {
         return message_response(RATE_LIMITED);
     }
-    let device = device(&head.headers).filter(|device| ballot.lock().knows(*device));
+    let device = device(&head.headers).filter(|device| ballot.lock().is_authentic(*device));
     let mut response = match (&head.method, head.uri.path()) {
         (&Method::GET | &Method::HEAD, "/") => {
             // A missing or invalid cookie gets a new ID.
@@ -157,8 +157,8 @@ fn device(headers: &HeaderMap) -> Option<Device> {
 
 fn question_response(ballot: &mut Ballot, device: Option<Device>, from: IpAddr) -> Answered {
     let Some(device) = device else { return message_response(UNKNOWN) };
-    ballot.see(device, from);
-    let asked = ballot.asked.as_ref().map(|asked| {
+    ballot.note_visit(device, from);
+    let asked = ballot.open_question.as_ref().map(|asked| {
         let mine = ballot.vote_of(asked.number, device);
         json!({ "question": asked.number, "ask": asked.ask, "options": asked.options, "second": asked.is_second,
             "mine": mine })

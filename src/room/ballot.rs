@@ -64,14 +64,14 @@ const IDLE_TIMEOUT: Duration = Duration::from_secs(60);
 /// The open question, the devices and their votes.
 #[derive(Debug, Default)]
 pub(super) struct Ballot {
-    pub(super) asked: Option<Question>,
+    pub(super) open_question: Option<Question>,
     pub(super) revealed: Option<Reveal>,
     voters: HashMap<Device, Voter>,
     addresses: HashMap<IpAddr, TokenBucket>,
     /// The rate limit for first-time voters, by address.
     new_voters: HashMap<IpAddr, TokenBucket>,
     /// The devices that have opened the page. Only used for the "joined" counter.
-    pub(super) seen: HashMap<Device, IpAddr>,
+    pub(super) visitors: HashMap<Device, IpAddr>,
     /// The key that signs device IDs.
     secret: RandomState,
 }
@@ -96,7 +96,7 @@ impl Ballot {
     }
 
     /// Verifies the signature of a device ID.
-    pub(super) fn knows(&self, device: Device) -> bool {
+    pub(super) fn is_authentic(&self, device: Device) -> bool {
         device & u128::from(u64::MAX) == u128::from(self.secret.hash_one(device >> 64))
     }
 
@@ -136,10 +136,10 @@ impl Ballot {
     }
 
     /// Notes that a device has the page open.
-    pub(super) fn see(&mut self, device: Device, from: IpAddr) {
-        let has_room = || self.seen.values().filter(|of| **of == from).count() < DEVICES_OF_ADDRESS_MAX;
-        if !self.seen.contains_key(&device) && self.seen.len() < DEVICES_MAX && has_room() {
-            self.seen.insert(device, from);
+    pub(super) fn note_visit(&mut self, device: Device, from: IpAddr) {
+        let has_room = || self.visitors.values().filter(|of| **of == from).count() < DEVICES_OF_ADDRESS_MAX;
+        if !self.visitors.contains_key(&device) && self.visitors.len() < DEVICES_MAX && has_room() {
+            self.visitors.insert(device, from);
         }
     }
 
@@ -152,7 +152,7 @@ impl Ballot {
         option: usize,
         now: Instant,
     ) -> Result<(), Rejection> {
-        let asked = self.asked.as_ref().filter(|asked| asked.number == question).ok_or(CLOSED)?;
+        let asked = self.open_question.as_ref().filter(|asked| asked.number == question).ok_or(CLOSED)?;
         if option >= asked.options.len() {
             return Err(NO_OPTION);
         }
@@ -189,7 +189,7 @@ mod tests {
     fn new_voters_from_one_address_are_rate_limited_after_a_burst() {
         let mut ballot = Ballot::default();
         let options = ["one", "two"].map(str::to_owned).to_vec();
-        ballot.asked = Some(Question { number: 0, ask: "?".to_owned(), options, is_second: false });
+        ballot.open_question = Some(Question { number: 0, ask: "?".to_owned(), options, is_second: false });
         let hall = IpAddr::from([192, 0, 2, 1]);
         let other = IpAddr::from([192, 0, 2, 2]);
         let begun = Instant::now();

@@ -62,9 +62,9 @@ fn resolve(lesson: &Lesson, document: &json::Document<'_>) -> Resolver {
             resolver.error(format!("chapters[{chapter}].beats"), "found no beats, allowed: at least one");
         }
         for n in 0..*beats {
-            let place = format!("chapters[{chapter}].beats[{n}]");
-            match document.read_at(&place) {
-                Ok(beat) => resolver.beat(&place, chapter, title, beat),
+            let path = format!("chapters[{chapter}].beats[{n}]");
+            match document.read_at(&path) {
+                Ok(beat) => resolver.beat(&path, chapter, title, beat),
                 // Later beats that inherit this run cannot be resolved either.
                 Err(errors) => {
                     resolver.errors.extend(errors);
@@ -99,49 +99,49 @@ enum InheritedRun {
 }
 
 impl Resolver {
-    fn error(&mut self, place: impl Into<String>, message: impl Into<String>) {
-        self.errors.push(Finding::at_path(place, message));
+    fn error(&mut self, path: impl Into<String>, message: impl Into<String>) {
+        self.errors.push(Finding::at_path(path, message));
     }
 
-    fn check_text(&mut self, place: impl Into<String>, text: &str, limit: Limit) {
+    fn check_text(&mut self, path: impl Into<String>, text: &str, limit: Limit) {
         if let Some(message) = limits::text_error(text) {
-            self.error(place, message);
+            self.error(path, message);
         } else if let Some(message) = limit.overflow(text) {
-            self.warnings.push(Finding::at_path(place, message));
+            self.warnings.push(Finding::at_path(path, message));
         }
     }
 
-    fn check_narration(&mut self, place: &str, sentences: &[Text]) {
-        let place = format!("{place}.say");
+    fn check_narration(&mut self, path: &str, sentences: &[Text]) {
+        let path = format!("{path}.say");
         match sentences.len() {
-            0 => return self.error(place, "found no sentences, allowed: one or two"),
+            0 => return self.error(path, "found no sentences, allowed: one or two"),
             1..=SENTENCES_MAX => {}
-            n => self.warnings.push(Finding::at_path(&place, format!("{n} sentences; one or two are easier to read"))),
+            n => self.warnings.push(Finding::at_path(&path, format!("{n} sentences; one or two are easier to read"))),
         }
         for (n, sentence) in sentences.iter().enumerate() {
             if sentence.trim().is_empty() {
-                return self.error(format!("{place}[{n}]"), "found no words, allowed: text");
+                return self.error(format!("{path}[{n}]"), "found no words, allowed: text");
             }
         }
-        self.check_text(place, &paragraph(sentences), limits::SAY);
+        self.check_text(path, &paragraph(sentences), limits::SAY);
     }
 
-    fn beat(&mut self, place: &str, chapter: usize, title: &Text, beat: Beat) {
-        self.check_narration(place, &beat.say);
+    fn beat(&mut self, path: &str, chapter: usize, title: &Text, beat: Beat) {
+        self.check_narration(path, &beat.say);
         if let Some(note) = &beat.note {
-            self.check_text(format!("{place}.note"), note, limits::NOTE);
+            self.check_text(format!("{path}.note"), note, limits::NOTE);
         }
         if let Some(question) = &beat.question {
-            self.check_question(&format!("{place}.question"), question);
+            self.check_question(&format!("{path}.question"), question);
             if beat.future == Future::Shown {
                 let message = "found \"shown\" on a question, allowed: hidden, so that the answer is not given away";
-                self.error(format!("{place}.future"), message);
+                self.error(format!("{path}.future"), message);
             }
         }
-        self.check_marks(place, &beat.mark);
-        let Some(run) = self.current_run(place, beat.run) else { return };
-        let at = self.instant(format!("{place}.at"), beat.at, run);
-        let question = beat.question.map(|question| self.reveal(place, question, run, at));
+        self.check_marks(path, &beat.mark);
+        let Some(run) = self.current_run(path, beat.run) else { return };
+        let at = self.instant(format!("{path}.at"), beat.at, run);
+        let question = beat.question.map(|question| self.reveal(path, question, run, at));
         let Some(at) = at else { return };
         if question == Some(None) {
             return;
@@ -160,28 +160,28 @@ impl Resolver {
         });
     }
 
-    fn check_marks(&mut self, place: &str, marked: &[MarkedRun]) {
+    fn check_marks(&mut self, path: &str, marked: &[MarkedRun]) {
         for (n, run) in marked.iter().enumerate() {
             let names = [
                 ("strategy", &run.strategy, Strategy::preset(&run.strategy).is_some()),
                 ("fault", &run.fault, Fault::preset(&run.fault).is_some()),
             ];
             for (what, name, _) in names.into_iter().filter(|(.., is_known)| !is_known) {
-                self.error(format!("{place}.mark[{n}].{what}"), format!("found \"{name}\", allowed: a {what}'s name"));
+                self.error(format!("{path}.mark[{n}].{what}"), format!("found \"{name}\", allowed: a {what}'s name"));
             }
         }
     }
 
     /// The index of a scenario in `runs`. Simulates it on first use.
-    fn run_index(&mut self, place: &str, scenario: &Scenario) -> usize {
+    fn run_index(&mut self, path: &str, scenario: &Scenario) -> usize {
         let known = self.runs.iter().position(|(known, _)| known == scenario);
         known.unwrap_or_else(|| {
             if let Err(errors) = scenario.check() {
-                self.errors.extend(errors.under(&format!("{place}.run")));
+                self.errors.extend(errors.under(&format!("{path}.run")));
             }
             let trace = simulate(scenario);
             if let Err(error) = &trace {
-                self.error(format!("{place}.run"), error.to_string());
+                self.error(format!("{path}.run"), error.to_string());
             }
             self.runs.push((scenario.clone(), trace.ok()));
             self.runs.len() - 1
@@ -189,15 +189,15 @@ impl Resolver {
     }
 
     /// The index of the beat's own or inherited run, if that is valid.
-    fn current_run(&mut self, place: &str, own: Option<Scenario>) -> Option<usize> {
+    fn current_run(&mut self, path: &str, own: Option<Scenario>) -> Option<usize> {
         if let Some(scenario) = own {
-            self.current = InheritedRun::Run(self.run_index(place, &scenario));
+            self.current = InheritedRun::Run(self.run_index(path, &scenario));
         }
         match self.current {
             InheritedRun::Run(run) => Some(run),
             InheritedRun::Unreadable => None,
             InheritedRun::Unnamed => {
-                self.error(place, "found no run, allowed: a run in the first beat; later beats inherit it");
+                self.error(path, "found no run, allowed: a run in the first beat; later beats inherit it");
                 // Report this once, not for every later beat.
                 self.current = InheritedRun::Unreadable;
                 None
@@ -205,17 +205,17 @@ impl Resolver {
         }
     }
 
-    fn instant(&mut self, place: String, when: Moment, run: usize) -> Option<Time> {
+    fn instant(&mut self, path: String, when: Moment, run: usize) -> Option<Time> {
         let trace = self.runs[run].1.as_ref()?;
-        when.instant(trace).map_err(|message| self.error(place, message)).ok()
+        when.instant(trace).map_err(|message| self.error(path, message)).ok()
     }
 
     /// The checks that do not need the question's run.
-    fn check_question(&mut self, place: &str, question: &Question) {
-        self.check_text(format!("{place}.ask"), &question.ask, limits::ASK);
-        self.check_narration(&format!("{place}.reveal"), &question.reveal.say);
+    fn check_question(&mut self, path: &str, question: &Question) {
+        self.check_text(format!("{path}.ask"), &question.ask, limits::ASK);
+        self.check_narration(&format!("{path}.reveal"), &question.reveal.say);
         let options = &question.options;
-        let at = format!("{place}.options");
+        let at = format!("{path}.options");
         if !OPTIONS.contains(&options.len()) {
             self.error(at.clone(), format!("found {}, allowed: 2 to 4 options", counted(options.len(), "option")));
         }
@@ -236,18 +236,18 @@ impl Resolver {
 
     fn reveal(
         &mut self,
-        place: &str,
+        path: &str,
         question: Question,
         run: usize,
         asked_at: Option<Time>,
     ) -> Option<ResolvedQuestion> {
-        let place = format!("{place}.question.reveal");
-        let own = question.reveal.run.as_ref().map(|scenario| self.run_index(&place, scenario));
-        let place = format!("{place}.at");
-        let reveal_at = self.instant(place.clone(), question.reveal.at, own.unwrap_or(run))?;
+        let path = format!("{path}.question.reveal");
+        let own = question.reveal.run.as_ref().map(|scenario| self.run_index(&path, scenario));
+        let path = format!("{path}.at");
+        let reveal_at = self.instant(path.clone(), question.reveal.at, own.unwrap_or(run))?;
         // A reveal with its own run restarts the clock.
         if let Some(asked_at) = asked_at.filter(|asked_at| own.is_none() && reveal_at < *asked_at) {
-            self.error(place, format!("found {reveal_at}, allowed: not before the question, which is at {asked_at}"));
+            self.error(path, format!("found {reveal_at}, allowed: not before the question, which is at {asked_at}"));
         }
         Some(ResolvedQuestion {
             right: question.options.iter().position(|option| option.right)?,
