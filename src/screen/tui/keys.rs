@@ -1,183 +1,18 @@
 //! Key bindings. One table drives the dispatch, the footer and the help.
 
+mod action;
+mod context;
 mod layouts;
 mod table;
 
 use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 
-use super::ControlFlow;
-use super::choice::{StepDirection, clamped_step};
 pub use crate::tui::deprecated::keys::{Place, elsewhere};
+pub use action::{Action, Direction};
+pub use context::KeyContext;
 pub(in crate::tui) use layouts::latin;
 pub(super) use table::{CODE_HELP, CODE_KEYS};
 pub use table::{RULES, TABLE};
-
-/// The number of list rows that a page key moves.
-const PAGE: usize = 5;
-
-/// The meaning of a key. [`TABLE`] describes its effect on each screen.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Action {
-    Tick(StepDirection),
-    Event(StepDirection),
-    Start,
-    End,
-    Play,
-    Speed(StepDirection),
-    /// Selects a strategy, answer, row or tab by its index.
-    Nth(usize),
-    Fault(StepDirection),
-    /// Shows or hides future events.
-    Future,
-    Summary,
-    Theme,
-    Blank,
-    Help,
-    Close,
-    Move(Direction),
-    Open,
-    Contract(StepDirection),
-    ContractOwn,
-    EveryStrategy,
-    EveryFault,
-    Cases,
-    Details,
-    Why,
-    WhatIf,
-    Compare,
-    Lesson,
-    Lock,
-    PageForward,
-    PageBack,
-    /// Moves between lesson chapters or editor sections.
-    Chapter(StepDirection),
-    FirstPage,
-    Hand(StepDirection),
-    Room,
-    Join,
-    Count,
-    Notes,
-    Big,
-    Kiosk,
-    Evidence,
-    Tab(StepDirection),
-    /// Changes the search's limit on calls.
-    Calls(StepDirection),
-    /// Changes the search's limit on faults.
-    Faults(StepDirection),
-    /// Changes the map's x-axis parameter.
-    Across(StepDirection),
-    /// Changes the map's y-axis parameter.
-    Upward(StepDirection),
-    Grain,
-    /// Shows or hides the duplicate risk below the timeline.
-    Odds,
-    Export,
-    Edit,
-    Remove,
-    Undo,
-    Redo,
-    Challenges,
-    Advise,
-    Hint,
-    Judge,
-    Fresh,
-    Quit,
-    Interrupt,
-    Suspend,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Direction {
-    Left,
-    Right,
-    Up,
-    Down,
-}
-
-impl Direction {
-    /// Right and down are forward.
-    pub const fn way(self) -> StepDirection {
-        match self {
-            Self::Right | Self::Down => StepDirection::Forward,
-            Self::Left | Self::Up => StepDirection::Back,
-        }
-    }
-
-    /// The neighbouring cell in a table, stopping at the edges.
-    pub fn step(self, (column, row): (usize, usize), (columns, rows): (usize, usize)) -> (usize, usize) {
-        match self {
-            Self::Left | Self::Right => (clamped_step(column, columns, self.way()), row),
-            Self::Up | Self::Down => (column, clamped_step(row, rows, self.way())),
-        }
-    }
-}
-
-/// The context of a key press. The names and their order are the headings of `docs/keys.md`.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, strum::IntoStaticStr, strum::VariantArray)]
-#[strum(const_into_str)]
-pub enum KeyContext {
-    #[strum(serialize = "in the lesson")]
-    Lesson,
-    #[strum(serialize = "at a question")]
-    Ask,
-    #[strum(serialize = "on screens with a clock")]
-    Clock,
-    #[strum(serialize = "on the run screen")]
-    Run,
-    #[strum(serialize = "on a recorded run")]
-    Observed,
-    #[strum(serialize = "in the lab")]
-    Live,
-    #[strum(serialize = "why?")]
-    Why,
-    #[strum(serialize = "what if?")]
-    WhatIf,
-    #[strum(serialize = "in the comparison")]
-    Compare,
-    #[strum(serialize = "in the summary")]
-    Summary,
-    #[strum(serialize = "in the cases")]
-    Cases,
-    #[strum(serialize = "in the run details")]
-    Details,
-    #[strum(serialize = "on all evidence tabs")]
-    Evidence,
-    #[strum(serialize = "on the search tab")]
-    Search,
-    #[strum(serialize = "on the map")]
-    Map,
-    #[strum(serialize = "on the policy map")]
-    Policies,
-    #[strum(serialize = "on the odds tab")]
-    Odds,
-    #[strum(serialize = "in the editor")]
-    Edit,
-    #[strum(serialize = "while typing a value")]
-    Typing,
-    #[strum(serialize = "in the challenge list")]
-    Challenges,
-    #[strum(serialize = "on a challenge's timeline")]
-    Ladder,
-    #[strum(serialize = "in the advice questionnaire")]
-    Advice,
-    #[strum(serialize = "everywhere")]
-    Anywhere,
-}
-
-impl KeyContext {
-    /// The contexts whose bindings apply here, in display order.
-    fn scopes(self) -> impl Iterator<Item = Self> {
-        let (before, after) = match self {
-            Self::Run | Self::Observed | Self::WhatIf | Self::Compare => (Some(Self::Clock), None),
-            Self::Ask => (None, Some(Self::Lesson)),
-            Self::Search | Self::Map | Self::Policies | Self::Odds => (None, Some(Self::Evidence)),
-            _ => (None, None),
-        };
-        let anywhere = Some(Self::Anywhere).filter(|anywhere| self != *anywhere);
-        [before, Some(self), after, anywhere].into_iter().flatten()
-    }
-}
 
 #[derive(Clone, Copy, Debug)]
 pub struct Binding {
@@ -191,68 +26,6 @@ pub struct Binding {
     pub help: &'static str,
     /// The label, if the key appears in the footer.
     pub footer: Option<&'static str>,
-}
-
-impl Action {
-    pub const fn control_flow(self) -> ControlFlow {
-        match self {
-            Self::Quit => ControlFlow::Quit(0),
-            // The shell's convention: 128 + SIGINT.
-            Self::Interrupt => ControlFlow::Quit(130),
-            Self::Suspend => ControlFlow::Suspend,
-            _ => ControlFlow::Continue,
-        }
-    }
-
-    /// Whether it works while the lesson is locked against accidental key presses.
-    pub const fn works_while_locked(self) -> bool {
-        matches!(
-            self,
-            Self::PageForward
-                | Self::Tick(_)
-                | Self::PageBack
-                | Self::Chapter(_)
-                | Self::Nth(_)
-                | Self::Move(_)
-                | Self::Room
-                | Self::Count
-                | Self::Hand(_)
-                | Self::Join
-                | Self::Blank
-                | Self::Big
-                | Self::Theme
-                | Self::Lock
-                | Self::Interrupt
-        )
-    }
-
-    /// Whether it is one of the basic controls, which the footer and the help list first.
-    pub(super) const fn is_core_at(self, context: KeyContext) -> bool {
-        match context {
-            KeyContext::Run => {
-                matches!(self, Self::Tick(_) | Self::Play | Self::Nth(_) | Self::Fault(_) | Self::Summary)
-            }
-            KeyContext::Observed => matches!(self, Self::Tick(_) | Self::Play),
-            KeyContext::Lesson => matches!(self, Self::PageForward | Self::PageBack | Self::Tick(_)),
-            KeyContext::Ask => matches!(self, Self::PageForward | Self::PageBack | Self::Nth(_)),
-            _ => false,
-        }
-    }
-
-    /// Moves the selection in a list of length `all`. Returns whether the action is a movement.
-    pub fn move_selection(self, index: &mut usize, len: usize) -> bool {
-        let last = len.saturating_sub(1);
-        *index = match self {
-            Self::Move(direction @ (Direction::Up | Direction::Down)) => clamped_step(*index, len, direction.way()),
-            Self::Move(Direction::Left) => index.saturating_sub(PAGE),
-            Self::Move(Direction::Right) => last.min(*index + PAGE),
-            Self::Nth(n) => last.min(n),
-            Self::Start => 0,
-            Self::End => last,
-            _ => return false,
-        };
-        true
-    }
 }
 
 /// The bindings that apply in a context, in display order.
@@ -378,6 +151,7 @@ mod tests {
     use strum::VariantArray as _;
 
     use super::*;
+    use crate::tui::choice::StepDirection;
 
     #[test]
     fn modifiers_other_than_shift_change_the_key() {

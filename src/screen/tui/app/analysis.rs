@@ -95,7 +95,7 @@ impl App {
     pub(super) fn open_what_if(&mut self) {
         self.close_analysis();
         let Some(what_if) = WhatIf::new(self.grid.open(), self.at) else {
-            return self.tell("No message has been in flight yet.");
+            return self.notify("No message has been in flight yet.");
         };
         self.set_clock(what_if.opened_at);
         self.analysis.what_if = Some(what_if);

@@ -31,7 +31,7 @@ impl App {
         if !self.is_challenged() {
             let needs_challenge = matches!(action, Action::Hint | Action::Judge);
             if needs_challenge {
-                self.tell("No challenge is open. Press j to pick one.");
+                self.notify("No challenge is open. Press j to pick one.");
             }
             return needs_challenge;
         }

@@ -41,7 +41,7 @@ impl App {
         self.step(at.min(self.trace().end()));
         match (screen, by) {
             (Screen::Edit, _) if self.file_is_wrong => {}
-            (Screen::Edit, _) => self.tell("Reloaded the saved file. Press u to undo."),
+            (Screen::Edit, _) => self.notify("Reloaded the saved file. Press u to undo."),
             (Screen::Why, _) => self.open_why(),
             (Screen::WhatIf, _) => self.open_what_if(),
             (Screen::Compare, Some(by)) => self.compare(self.grid.chosen, by),

@@ -114,6 +114,6 @@ impl App {
         let fault = &faults[next];
         live.feed.arm(fault);
         let again = if live.feed.runs_client() { " r runs the client again." } else { "" };
-        self.tell(&format!("The next call is struck by {}: {}.{again}", fault.name, fault.plan.describe()));
+        self.notify(&format!("The next call is struck by {}: {}.{again}", fault.name, fault.plan.describe()));
     }
 }

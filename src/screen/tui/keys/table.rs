@@ -76,7 +76,7 @@ pub const TABLE: &[Binding] = &[
     row(&[Run], "x /", Action::WhatIf, "what if a message is lost?", Some("what if")),
     row(&[Run], "c F8", Action::Compare, "compare strategies or faults", Some("compare")),
     row(&[Clock], "h F7", Action::Future, "hide or show future events", None),
-    // ── One of several ──
+    // ── Lists and grids ──
     row(&[Compare], "↓", Action::Move(Down), "next row", Some("row")),
     row(&[Summary], "↓ PgDn", Action::Move(Down), "next fault", None),
     row(&[Map, Policies], "↓", Action::Move(Down), "down", None),

@@ -1,0 +1,21 @@
+//! Actions in the browser for the built-in cases.
+
+use super::App;
+use crate::tui::keys::Action;
+
+impl App {
+    pub(super) fn act_in_cases(&mut self, action: Action) -> bool {
+        let cases = &mut *self.analysis.cases;
+        let count = cases.listed().count();
+        match action {
+            Action::Tab(way) => cases.turn_kind(way),
+            Action::Open => {
+                if let Some(scenario) = cases.chosen().map(|case| case.scenario().clone()) {
+                    self.open_from_here(&scenario);
+                }
+            }
+            _ => return action.move_selection(&mut cases.choice, count),
+        }
+        true
+    }
+}

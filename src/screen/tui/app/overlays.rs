@@ -1,0 +1,59 @@
+//! Actions in the details and the help.
+
+use super::{App, Overlay, Screen};
+use crate::sim::details::{self, Paragraph};
+use crate::trace::Trace;
+use crate::tui::choice::{StepDirection, clamped_step};
+use crate::tui::keys::Action;
+
+impl App {
+    /// Scrolls the details. Other actions close them and then apply as usual.
+    pub(super) fn act_in_details(&mut self, mut first: usize, action: Action) {
+        if action.move_selection(&mut first, self.details().len()) {
+            self.overlay = Some(Overlay::Details(first));
+            return;
+        }
+        if action != Action::Theme {
+            self.overlay = None;
+        }
+        if !matches!(action, Action::Close | Action::Details) {
+            self.act(action);
+        }
+    }
+
+    /// The paragraphs of the details page. The outcome is omitted while the future is hidden.
+    pub fn details(&self) -> Vec<Paragraph> {
+        details::of(self.detailed_run(), self.details_show_outcome())
+    }
+
+    /// The run that the details describe: the selected one in a list, or else the current one.
+    pub fn detailed_run(&self) -> &Trace {
+        let chosen = match self.screen {
+            Screen::Cases => self.analysis.cases.chosen(),
+            Screen::Summary => self.grid.run(self.grid.choice).map(|run| &**run),
+            _ => self.beside().and_then(|runs| runs.rows[runs.row].trace.as_deref()),
+        };
+        chosen.unwrap_or_else(|| self.trace())
+    }
+
+    /// Whether the details include the outcome. The cases and the summary show it anyway.
+    pub fn details_show_outcome(&self) -> bool {
+        self.shows_future() || (self.lesson().is_none() && matches!(self.screen, Screen::Cases | Screen::Summary))
+    }
+
+    /// Any forward or backward key turns the pages of the help.
+    pub(super) fn act_in_help(&mut self, page: usize, action: Action) {
+        let way = match action {
+            Action::Tick(way) | Action::Event(way) | Action::Tab(way) => way,
+            Action::Move(direction) => direction.way(),
+            Action::PageForward => StepDirection::Forward,
+            Action::PageBack => StepDirection::Back,
+            Action::Close | Action::Help => {
+                self.overlay = None;
+                return;
+            }
+            _ => return,
+        };
+        self.overlay = Some(Overlay::Help(clamped_step(page, usize::MAX, way)));
+    }
+}

@@ -1,0 +1,86 @@
+//! Builds a line from styled pieces.
+
+use std::borrow::Cow;
+
+use ratatui::style::Style;
+use ratatui::text::{Line, Span};
+
+use super::cut;
+use crate::model::Time;
+use crate::model::text::width;
+use crate::tui::theme::{Appearance, Glyph, StyleRole};
+
+/// A builder for a line of styled spans.
+pub(in crate::tui) struct LineBuilder {
+    pub(in crate::tui) look: Appearance,
+    spans: Vec<Span<'static>>,
+}
+
+impl LineBuilder {
+    pub(in crate::tui) const fn new(look: Appearance) -> Self {
+        Self { look, spans: Vec::new() }
+    }
+
+    pub(in crate::tui) fn text(mut self, role: StyleRole, text: impl Into<Cow<'static, str>>) -> Self {
+        self.spans.push(Span::styled(text, self.look.style(role)));
+        self
+    }
+
+    pub(in crate::tui) fn glyph(self, role: StyleRole, glyph: Glyph) -> Self {
+        let symbol = self.look.glyph(glyph);
+        self.text(role, symbol)
+    }
+
+    /// Appends text in an explicit style.
+    pub(in crate::tui) fn styled_text(mut self, symbol: impl Into<Cow<'static, str>>, style: Style) -> Self {
+        self.spans.push(Span::styled(symbol, style));
+        self
+    }
+
+    pub(in crate::tui) fn pad_to(self, column: usize) -> Self {
+        let blanks = column.saturating_sub(self.width());
+        self.text(StyleRole::Text, " ".repeat(blanks))
+    }
+
+    pub(in crate::tui) fn append(mut self, more: Self) -> Self {
+        self.spans.extend(more.spans);
+        self
+    }
+
+    pub(in crate::tui) fn width(&self) -> usize {
+        self.spans.iter().map(|span| width(&span.content)).sum()
+    }
+
+    /// Appends text if the line then fits in `columns`.
+    pub(in crate::tui) fn text_if_fits(self, role: StyleRole, text: String, columns: usize) -> Self {
+        if self.width() + width(&text) <= columns { self.text(role, text) } else { self }
+    }
+
+    /// Appends text, truncated so that the line fits in `columns`.
+    pub(in crate::tui) fn cut(self, role: StyleRole, text: &str, columns: usize) -> Self {
+        let text = cut(self.look, text, columns.saturating_sub(self.width()));
+        self.text(role, text)
+    }
+
+    /// Appends a dim timestamp if it fits.
+    pub(in crate::tui) fn at(self, at: Time, columns: usize) -> Self {
+        self.text_if_fits(StyleRole::Dim, format!(" {at}"), columns)
+    }
+
+    /// Appends a progress bar that is `part` thousandths full.
+    pub(in crate::tui) fn bar(self, role: StyleRole, columns: usize, part: u64, full: Glyph, rest: Glyph) -> Self {
+        let filled = usize::try_from(part.min(1_000) * columns as u64 / 1_000).unwrap_or(columns);
+        let full = self.look.glyph(full).repeat(filled);
+        let rest = self.look.glyph(rest).repeat(columns - filled);
+        self.text(role, full).text(StyleRole::Dim, rest)
+    }
+
+    /// Starts a list row, with a marker if it is selected.
+    pub(in crate::tui) fn list_row(look: Appearance, is_chosen: bool) -> Self {
+        Self::new(look).text(StyleRole::Key, if is_chosen { look.glyph(Glyph::Chosen) } else { " " })
+    }
+
+    pub(in crate::tui) fn line(self) -> Line<'static> {
+        Line::from(self.spans)
+    }
+}
