@@ -58,7 +58,7 @@ impl Phone {
         stream.set_read_timeout(Some(Duration::from_secs(10))).expect("a socket");
         stream.write_all(request.as_bytes()).expect("a connection");
         let mut answer = String::new();
-        stream.read_to_string(&mut answer).expect("an answer, and its end");
+        stream.read_to_string(&mut answer).expect("a complete response");
         let (head, body) = answer.split_once("\r\n\r\n").expect("a head");
         let mut lines = head.lines();
         let status = lines.next().and_then(|line| line.split(' ').nth(1)?.parse().ok()).expect("a status");
@@ -90,12 +90,12 @@ fn a_device_has_one_vote_and_can_change_it_while_the_question_is_open() {
     let mut phone = Phone::joined(room.address());
     let waiting = phone.ask("GET", "/question", "", "");
     assert_eq!(waiting.body, "{\"question\":null}");
-    assert_eq!(phone.vote(2, 0), 409, "nothing is asked");
+    assert_eq!(phone.vote(2, 0), 409, "no question is open");
     room.ask(Some(asked(2)));
     assert_eq!((phone.vote(2, 0), phone.vote(2, 2), phone.vote(2, 3)), (200, 200, 400));
     assert_eq!(room.votes(2, 3), [0, 0, 1]);
-    let told: serde_json::Value = serde_json::from_str(&phone.ask("GET", "/question", "", "").body).expect("JSON");
-    assert_eq!((&told["mine"], &told["second"]), (&2.into(), &false.into()));
+    let response: serde_json::Value = serde_json::from_str(&phone.ask("GET", "/question", "", "").body).expect("JSON");
+    assert_eq!((&response["mine"], &response["second"]), (&2.into(), &false.into()));
     // The same device on another connection, and after the page was opened again.
     let mut again = Phone::new(room.address());
     again.cookie.clone_from(&phone.cookie);
@@ -122,7 +122,7 @@ fn only_the_question_is_served_and_invalid_requests_are_rejected() {
     assert!(header("content-security-policy").contains("default-src 'none'"));
     assert!(header("set-cookie").contains("HttpOnly") && header("set-cookie").contains("SameSite=Strict"));
     assert!(header("cache-control").contains("no-store"));
-    assert!(!page.body.contains("http:") && !page.body.contains("https:"), "nothing from elsewhere");
+    assert!(!page.body.contains("http:") && !page.body.contains("https:"), "no external resources");
     // A missing or made-up device ID is rejected.
     assert_eq!((stranger.ask("GET", "/question", "", "").status, stranger.vote(0, 0)), (403, 403));
     stranger.cookie = "Cookie: device=00000000000000000000000000000001\r\n".to_owned();
@@ -145,8 +145,8 @@ fn only_the_question_is_served_and_invalid_requests_are_rejected() {
     assert_eq!(room.votes(0, 3), [0, 0, 0]);
     // An open question includes neither the right answer nor the totals.
     let mut phone = Phone::joined(room.address());
-    let told: serde_json::Value = serde_json::from_str(&phone.ask("GET", "/question", "", "").body).expect("JSON");
-    let names: Vec<&String> = told.as_object().expect("an object").keys().collect();
+    let response: serde_json::Value = serde_json::from_str(&phone.ask("GET", "/question", "", "").body).expect("JSON");
+    let names: Vec<&String> = response.as_object().expect("an object").keys().collect();
     assert_eq!(names, ["ask", "mine", "options", "question", "second"]);
 }
 
@@ -159,7 +159,7 @@ fn votes_are_rate_limited_per_device() {
     assert_eq!(answers[..10], [200; 10]);
     assert!(answers.contains(&429), "{answers:?}");
     assert_eq!(room.votes(0, 3).iter().sum::<u16>(), 1);
-    // Others are not made to wait.
+    // Other devices are not limited.
     assert_eq!(Phone::joined(room.address()).vote(0, 1), 200);
 }
 
@@ -180,14 +180,14 @@ fn three_hundred_phones_vote_at_once() {
                     start.wait();
                     assert_eq!(phone.ask("GET", "/question", "", "").status, 200);
                     assert_eq!(phone.vote(0, n % 3), 200);
-                    assert_eq!(phone.vote(0, (n + 1) % 3), 200, "a change of mind");
+                    assert_eq!(phone.vote(0, (n + 1) % 3), 200, "a vote can be changed");
                     assert_eq!(phone.ask("GET", "/question", "", "").status, 200);
                 })
                 .expect("a thread")
         })
         .collect();
     for phone in phones {
-        phone.join().expect("a phone that was answered");
+        phone.join().expect("a response");
     }
     assert_eq!((room.votes(0, 3), room.joined()), (vec![100, 100, 100], all));
 }
@@ -218,8 +218,8 @@ fn discarding_cookies_is_rate_limited_and_shown_to_the_speaker() {
     assert!((u64::from(most)..=u64::from(most) + later).contains(&(counted as u64)), "{counted}");
     assert!(answers.iter().all(|status| [200, 429].contains(status)), "{answers:?}");
     app.advance(Duration::from_millis(250));
-    let told = screen(&app, 80, 24);
-    assert!(told.contains(&format!("{counted} voted, {counted} from one address; v shows them.")), "{told}");
+    let response = screen(&app, 80, 24);
+    assert!(response.contains(&format!("{counted} voted, {counted} from one address; v shows them.")), "{response}");
 }
 
 #[test]
@@ -249,12 +249,12 @@ fn votes_stay_hidden_until_shown_and_a_second_round_follows() {
     for size in [(60, 18), (80, 24), (120, 40), (200, 60)] {
         let page = screen(&app, size.0, size.1);
         let words = page.replace(['█', '▀', '▄'], " ").split_whitespace().collect::<Vec<_>>().join(" ");
-        assert!(words.contains(reach), "who can join is told beside the code or below it\n{page}");
+        assert!(words.contains(reach), "the join screen says who can connect\n{page}");
         assert!(page.contains("http://192.168.100.100:4243"), "the address can be copied\n{page}");
         insta::assert_snapshot!(format!("join-{}x{}", size.0, size.1), page);
     }
     app.update(Some(Action::PageForward));
-    assert_eq!(app.overlay, None, "any key goes on");
+    assert_eq!(app.overlay, None, "any key continues");
     while app.lesson().expect("the lesson").beat().question.is_none() {
         app.update(Some(Action::PageForward));
     }
@@ -310,7 +310,7 @@ fn votes_stay_hidden_until_shown_and_a_second_round_follows() {
     }
     assert_eq!(counted(&app), "1 1");
     app.update(Some(Action::Join));
-    assert_eq!(app.overlay, Some(Overlay::Join), "the way to join is a key");
+    assert_eq!(app.overlay, Some(Overlay::Join), "a key shows how to join");
     // Home clears the votes only on the second press.
     app.update(Some(Action::Close));
     app.update(Some(Action::FirstPage));

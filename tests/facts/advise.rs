@@ -9,7 +9,7 @@ use retryscope::model::contract::Retention;
 use retryscope::model::strategy::{KeyPolicy, OnExhausted, Reaction, SuccessCache, Verify};
 use retryscope::model::{Contract, Fault, Scenario, SimDuration, Strategy, gallery};
 use retryscope::report;
-use retryscope::search::mend::{Mend, NEVER, is_unsafe};
+use retryscope::search::fix::{Fix, NEVER, is_unsafe};
 use retryscope::search::{Bounds, Exploration, Forbid};
 use retryscope::sim::simulate;
 use retryscope::trace::OutcomeKind;
@@ -29,7 +29,7 @@ fn opened(strategy: &str, fault: &str) -> App {
 fn answered(scenario: &Scenario, question: &str, answer: &str) -> Scenario {
     let asked = questions().into_iter().find(|asked| asked.id == question).expect("a question");
     let given = asked.answers.iter().find(|given| given.id == answer).expect("an answer");
-    given.apply(scenario).expect("an answer that makes sense")
+    given.apply(scenario).expect("a valid answer")
 }
 
 #[test]
@@ -41,10 +41,10 @@ fn every_answer_reads_back_as_given_under_every_contract() {
             for (n, answer) in question.answers.iter().enumerate() {
                 let applied = answer.apply(&default_scenario(contract.clone()));
                 if (question.id.as_str(), answer.id.as_str()) == ("looks", "by-key") {
-                    assert!(applied.is_err(), "a client without a key has none to look for");
+                    assert!(applied.is_err(), "a client without a key cannot look it up");
                     continue;
                 }
-                let scenario = applied.expect("an answer that makes sense");
+                let scenario = applied.expect("a valid answer");
                 assert_eq!(question.given(&scenario), Some(n), "{} {} {}", contract.name, question.id, answer.id);
             }
         }
@@ -85,7 +85,7 @@ fn the_verdict_and_the_fix_agree_with_a_deeper_exhaustive_search() {
         ("github-create-issue", &[("looks", "alike")]),
     ] {
         let scenario = default_scenario(Contract::preset(contract).expect("a preset"));
-        let scenario = answers.iter().fold(scenario, |scenario, (ask, say)| answered(&scenario, ask, say));
+        let scenario = answers.iter().fold(scenario, |scenario, (ask, text)| answered(&scenario, ask, text));
         let advice = advise(&scenario, &NEVER);
         let found = explored(&scenario);
         assert_eq!(advice.is_safe(), found.forbidden == 0, "{contract} {answers:?}");
@@ -99,8 +99,8 @@ fn the_verdict_and_the_fix_agree_with_a_deeper_exhaustive_search() {
                 let found = explored(&advice.recommended());
                 assert_eq!(found.forbidden, 0, "{}", advice.fix_summary());
             }
-            Remedy::Answers { scenario, mend, .. } => {
-                let found = explored(&Scenario { strategy: mend.strategy.clone(), ..(**scenario).clone() });
+            Remedy::Answers { scenario, mend: fix, .. } => {
+                let found = explored(&Scenario { strategy: fix.strategy.clone(), ..(**scenario).clone() });
                 assert_eq!(found.forbidden, 0, "{}", advice.fix_summary());
             }
             Remedy::Unneeded => assert!(advice.is_safe()),
@@ -119,10 +119,10 @@ fn sdk_retries_do_not_hide_an_unsafe_client() {
         let scenario = answered(&scenario, "tries", "three-asks");
         let advice = advise(&answered(&answered(&scenario, "client-key", key), "waits", waits), &NEVER);
         assert_eq!(advice.is_safe(), is_safe, "{waits} {key}: {}", advice.verdict());
-        let Remedy::Policy(Mend { strategy, .. }) = &advice.mend else { continue };
+        let Remedy::Policy(Fix { strategy, .. }) = &advice.mend else { continue };
         assert_eq!(strategy.key, KeyPolicy::PerIntent, "{waits}: {}", advice.fix_summary());
         let found = Exploration::new(&advice.recommended(), Bounds::default(), Forbid::USUAL.to_vec()).finish();
-        assert_eq!(found.forbidden, 0, "further than was judged: {}", advice.fix_summary());
+        assert_eq!(found.forbidden, 0, "the deeper search disagrees: {}", advice.fix_summary());
     }
 }
 
@@ -135,11 +135,11 @@ fn the_fix_is_the_smallest_change_and_avoids_look_alike_lookups() {
             "fault": "none", "contract": "stripe-v1",
         });
         let advice = advise(&Scenario::from_json(&file.to_string()).expect("a scenario"), &NEVER);
-        let Remedy::Policy(mend) = &advice.mend else { panic!("{}", advice.fix_summary()) };
-        let changes = advise::changes(&advice.scenario, mend);
+        let Remedy::Policy(fix) = &advice.mend else { panic!("{}", advice.fix_summary()) };
+        let changes = advise::changes(&advice.scenario, fix);
         assert_eq!(changes.len(), changed, "{changes:?}");
         assert!(changes[0].starts_with("Client key: one key per intent"), "{changes:?}");
-        assert_eq!((mend.strategy.verify, mend.strategy.max_attempts.get()), (Verify::None, 4));
+        assert_eq!((fix.strategy.verify, fix.strategy.max_attempts.get()), (Verify::None, 4));
     }
 }
 
@@ -217,8 +217,8 @@ fn a_policy_that_is_always_refused_is_not_safe() {
     let scenario = answered(&answered(&scenario, "keys", "required"), "client-key", "none");
     let advice = advise(&scenario, &NEVER);
     assert!(!advice.is_safe() && advice.now.never_works.is_some(), "{}", advice.verdict());
-    let Remedy::Policy(mend) = &advice.mend else { panic!("{}", advice.fix_summary()) };
-    assert_eq!(mend.strategy.key, KeyPolicy::PerIntent);
+    let Remedy::Policy(fix) = &advice.mend else { panic!("{}", advice.fix_summary()) };
+    assert_eq!(fix.strategy.key, KeyPolicy::PerIntent);
     // Nor is it the least harmful policy.
     let both =
         [("keys", "required"), ("running", "both"), ("lookup", "no"), ("repeat", "conflict"), ("above", "restart")];
@@ -264,14 +264,14 @@ fn a_service_side_fix_comes_with_an_interim_client_policy() {
     {
         let contract = Contract::preset(contract).expect("a preset");
         let advice = advise(&answered(&default_scenario(contract.clone()), "client-key", "per-attempt"), &NEVER);
-        let Remedy::Answers { answers, scenario, mend } = &advice.mend else { panic!("{}", advice.fix_summary()) };
+        let Remedy::Answers { answers, scenario, mend: fix } = &advice.mend else { panic!("{}", advice.fix_summary()) };
         assert!(
             answers.len() == 1 && answers[0].is_of_service() && checklist::of(&advice)[0].contains(todo),
             "{}",
             advice.fix_summary()
         );
         // With the service change there are no false reports either.
-        let asked = Scenario { strategy: mend.strategy.clone(), ..(**scenario).clone() };
+        let asked = Scenario { strategy: fix.strategy.clone(), ..(**scenario).clone() };
         assert_eq!(advise::judge(&asked, &NEVER).now.false_failures, 0);
         // The interim scenario keeps the service unchanged.
         let least = advice.meanwhile.as_ref().expect("a policy");
@@ -295,14 +295,14 @@ fn a_client_that_times_out_too_soon_gets_a_longer_timeout() {
     let advice = advise(&scenario, &NEVER);
     assert!(checklist::of(&advice)[0].contains("2-minute timeout"), "{}", advice.fix_summary());
     assert!(advice.is_recommendation_safe() && advise::judge(&advice.recommended(), &NEVER).is_safe());
-    assert!(advice.meanwhile.is_none(), "it can be done today");
+    assert!(advice.meanwhile.is_none(), "a client-side fix exists");
 }
 
 #[test]
 fn races_restarts_and_sdk_retries_are_taken_into_account() {
     let advice = |answers: &[(&str, &str)]| {
         let scenario = default_scenario(Contract::preset("keyed").expect("a preset"));
-        advise(&answers.iter().fold(scenario, |scenario, (ask, say)| answered(&scenario, ask, say)), &NEVER)
+        advise(&answers.iter().fold(scenario, |scenario, (ask, text)| answered(&scenario, ask, text)), &NEVER)
     };
     let racing = advice(&[("running", "both"), ("client-key", "per-intent")]);
     assert!(!racing.is_safe(), "{}", racing.verdict());
@@ -462,8 +462,8 @@ fn retryscope(args: &[&str]) -> (String, String, Option<i32>) {
 #[test]
 fn the_printed_advice_has_a_checklist_a_counterexample_and_a_working_ci_command() {
     let file = std::env::temp_dir().join(format!("retryscope-advise-{}.json", std::process::id()));
-    let place = file.to_str().expect("a plain path");
-    let args = ["advise", "--answer", "client-key=per-attempt", "--format", "markdown", "--scenario-out", place];
+    let index = file.to_str().expect("a plain path");
+    let args = ["advise", "--answer", "client-key=per-attempt", "--format", "markdown", "--scenario-out", index];
     let (text, err, status) = retryscope(&args);
     assert_eq!((status, err.as_str()), (Some(1), ""));
     for part in ["- [ ] ", "## Counterexample", "quiet duplicate", "```json", "retryscope explore"] {
@@ -479,7 +479,7 @@ fn the_printed_advice_has_a_checklist_a_counterexample_and_a_working_ci_command(
     std::fs::write(&file, r#"{"strategy": {"key": "per-intent"}, "fault": "none"}"#).expect("a file");
     assert_eq!(statuses(), [Some(0), Some(0), Some(1)]);
     let (_, err, status) = retryscope(&args);
-    assert_eq!(status, Some(2), "not written over: {err}");
+    assert_eq!(status, Some(2), "the file is not overwritten: {err}");
     std::fs::remove_file(&file).expect("the file");
     // Without a client-side fix, the CI command comes with a warning.
     let (text, ..) = retryscope(&[

@@ -87,10 +87,10 @@ fn numbers_in_the_text_match_the_run() {
             let narrative = narrative(trace, at);
             let next = words(text).skip(1).chain([""]);
             for (word, next) in words(text).zip(next).filter(|(word, _)| word.contains(|c: char| c.is_ascii_digit())) {
-                let seen = words(&narrative)
+                let shown_screens = words(&narrative)
                     .zip(words(&narrative).skip(1))
                     .any(|two| two.0 == word && (next != "s" || two.1 == "s"));
-                assert!(seen, "at {at}: {word} in {text:?}");
+                assert!(shown_screens, "at {at}: {word} in {text:?}");
                 quotes += 1;
             }
         };
@@ -191,11 +191,11 @@ fn the_summary_marks_the_runs_with_the_pinned_key() {
 #[test]
 fn the_short_lesson_omits_only_the_extra_chapters() {
     let lesson = Lesson::built_in();
-    let kept = |beat: &ResolvedBeat| !lesson.chapters[beat.chapter].extra;
+    let remaining = |beat: &ResolvedBeat| !lesson.chapters[beat.chapter].extra;
     let all = lesson.beats.clone();
     let shown =
         |beats: Vec<ResolvedBeat>| beats.into_iter().map(|beat| (beat.scenario, beat.at, beat.say)).collect::<Vec<_>>();
     let short = lesson.clone().short().beats;
     assert!(short.len() < all.len());
-    assert_eq!(shown(short), shown(all.into_iter().filter(kept).collect()));
+    assert_eq!(shown(short), shown(all.into_iter().filter(remaining).collect()));
 }

@@ -61,7 +61,7 @@ fn found(lesson: &Value) -> Vec<String> {
 }
 
 /// Converts a JSON pointer to the path notation of error messages.
-fn place(pointer: &str) -> String {
+fn error_path(pointer: &str) -> String {
     let part = |part: &str| if part.parse::<u8>().is_ok() { format!("[{part}]") } else { format!(".{part}") };
     pointer.split('/').skip(1).map(part).collect::<String>().trim_start_matches('.').to_owned()
 }
@@ -119,12 +119,12 @@ fn invalid_values_are_reported_with_their_path() {
         ("BEAT/question/reveal/say", json!([]), "found no sentences, allowed: one or two"),
     ] {
         let pointer = pointer.replace("BEAT", "/chapters/0/beats/1");
-        assert_eq!(found(&with(&[(&pointer, value)])), [format!("{}: {message}", place(&pointer))]);
+        assert_eq!(found(&with(&[(&pointer, value)])), [format!("{}: {message}", error_path(&pointer))]);
     }
     // An embedded scenario is validated like a scenario file.
     let senseless = json!({ "strategy": { "key": "none", "verify": "by-key" }, "fault": "lost-ack" });
-    let said = found(&with(&[("/chapters/0/beats/0/run", senseless)]));
-    assert!(said[0].starts_with("chapters[0].beats[0].run.strategy.verify: found by-key, but"), "{said:?}");
+    let message = found(&with(&[("/chapters/0/beats/0/run", senseless)]));
+    assert!(message[0].starts_with("chapters[0].beats[0].run.strategy.verify: found by-key, but"), "{message:?}");
     // These errors are reported at a different path from the changed value.
     let twice = json!([option("One", true), option("two", false), option(" TWO", false)]);
     for (pointer, value, finding) in [
@@ -189,13 +189,13 @@ fn all_errors_are_reported_in_file_order() {
     ]);
     let text = serde_json::to_string_pretty(&lesson).unwrap();
     let findings = check(&text);
-    let mut places: Vec<&str> = findings.iter().map(|finding| &*finding.path).collect();
+    let mut paths: Vec<&str> = findings.iter().map(|finding| &*finding.path).collect();
     assert!(findings.is_sorted_by_key(|finding| finding.at));
-    places.sort_unstable();
+    paths.sort_unstable();
     // The second beat inherits an invalid run, so its clock position is not checked.
     let expected =
         ["chapters[0].beats[0].say", "chapters[0].beats[1].question.options", "chapters[0].beats[1].say", "title"];
-    assert_eq!(places, expected);
+    assert_eq!(paths, expected);
 }
 
 #[test]
@@ -247,7 +247,7 @@ fn style_problems_are_warnings_and_the_lesson_still_opens() {
         let text = with(&[(&pointer, value)]).to_string();
         assert_eq!(check(&text), [], "{pointer}");
         let [warning] = &warnings(&text)[..] else { panic!("expected one warning for {pointer}") };
-        assert_eq!(warning.path, place(&pointer));
+        assert_eq!(warning.path, error_path(&pointer));
         assert!(warning.message.contains(message) && warning.at.is_some(), "{warning}");
     }
 }

@@ -19,7 +19,7 @@ type Rule<'a> = (&'a str, &'a dyn Fn(&ResolvedBeat) -> bool);
 const FORMS: [&str; 2] = [include_str!("../../assets/quiz-a.json"), include_str!("../../assets/quiz-b.json")];
 
 fn form(n: usize) -> Lesson {
-    lesson::from_str(FORMS[n]).expect("a form passes the check of a lesson")
+    lesson::from_str(FORMS[n]).expect("a valid quiz form")
 }
 
 fn question(beat: &ResolvedBeat) -> &ResolvedQuestion {
@@ -46,9 +46,9 @@ fn no_guessing_rule_gets_more_than_two_of_six() {
     for n in 0..2 {
         let beats = form(n).beats;
         let size = |question: &ResolvedQuestion, option: usize| question.options[option].text.chars().count();
-        let is_most = |question: &ResolvedQuestion, sign: i64| {
-            let sizes = (0..question.options.len()).map(|option| sign * i64::try_from(size(question, option)).unwrap());
-            sizes.max() == Some(sign * i64::try_from(size(question, question.right)).unwrap())
+        let is_most = |question: &ResolvedQuestion, clue: i64| {
+            let sizes = (0..question.options.len()).map(|option| clue * i64::try_from(size(question, option)).unwrap());
+            sizes.max() == Some(clue * i64::try_from(size(question, question.right)).unwrap())
         };
         let rules: [Rule<'_>; 7] = [
             ("the longest", &|beat| is_most(question(beat), 1)),
@@ -79,12 +79,12 @@ fn is_about_charges(beat: &ResolvedBeat) -> bool {
 fn the_right_answers_agree_with_the_simulator() {
     let [a, b] = [0, 1].map(|n| form(n).beats);
     // In question 1, each form's right answer is the other form's run, and the agent cannot tell them apart.
-    let seen = |beat: &ResolvedBeat| {
+    let view = |beat: &ResolvedBeat| {
         let trace = simulate(&beat.scenario).expect("a short run");
         let world = Snapshot::at(&trace, beat.at);
         (world.belief(), world.ledger.len())
     };
-    assert_eq!([seen(&a[0]), seen(&b[0])], [(Belief::Unknown, 1), (Belief::Unknown, 0)]);
+    assert_eq!([view(&a[0]), view(&b[0])], [(Belief::Unknown, 1), (Belief::Unknown, 0)]);
     for (beat, other) in [(&a[0], &b[0]), (&b[0], &a[0])] {
         assert_eq!((question(beat).reveal_run.as_ref(), question(beat).reveal_at), (Some(&other.scenario), other.at));
     }
@@ -103,8 +103,8 @@ fn the_right_answers_agree_with_the_simulator() {
                 _ => "failed",
             }
         };
-        let said = question(beat).options.iter().filter(|option| option.text.starts_with(right));
-        assert_eq!(said.map(|option| option.right).collect::<Vec<_>>(), [true], "{}: {right}", beat.title);
+        let matching = question(beat).options.iter().filter(|option| option.text.starts_with(right));
+        assert_eq!(matching.map(|option| option.right).collect::<Vec<_>>(), [true], "{}: {right}", beat.title);
     }
 }
 
@@ -172,19 +172,19 @@ fn the_quiz_prints_as_a_handout_and_results_can_be_compared() {
     let marked = retryscope(&["quiz", "--form", "b", "--answers"]).0;
     assert_eq!(marked.matches("(right)").count(), 6);
     assert!(retryscope(&["quiz", "--ascii"]).0.is_ascii());
-    let (none, said, status) = retryscope(&["quiz", "--out", "nowhere.json"]);
-    assert_eq!((&*none, &*said, status), ("", "error: --out needs a terminal to run the quiz in\n", Some(2)));
+    let (none, matching, status) = retryscope(&["quiz", "--out", "nowhere.json"]);
+    assert_eq!((&*none, &*matching, status), ("", "error: --out needs a terminal to run the quiz in\n", Some(2)));
     for line in paper.lines().chain(marked.lines()) {
-        assert!(width(line) <= 80, "a sheet has 80 columns: {line}");
+        assert!(width(line) <= 80, "the handout is 80 columns wide: {line}");
     }
     let folder = std::env::temp_dir().join(format!("retryscope-quiz-{}", std::process::id()));
     std::fs::create_dir_all(&folder).expect("a folder");
     let file = |name: &str, right: [u32; 2]| {
-        let place = folder.join(name);
+        let index = folder.join(name);
         let items = right.map(|right| format!("{{\"about\":\"item {right}\",\"answered\":10,\"right\":{right}}}"));
         let items = items.join(",").replace("item 9", "item 4").replace("item 10", "item 2");
-        std::fs::write(&place, format!("{{\"title\":\"t\",\"items\":[{items}]}}")).expect("a file");
-        place.to_string_lossy().into_owned()
+        std::fs::write(&index, format!("{{\"title\":\"t\",\"items\":[{items}]}}")).expect("a file");
+        index.to_string_lossy().into_owned()
     };
     let before = file("before.json", [4, 2]);
     let after = file("after.json", [9, 10]);
@@ -220,7 +220,7 @@ fn the_quiz_prints_as_a_handout_and_results_can_be_compared() {
     assert_eq!(output.matches("50 %   100 %").count(), 7, "{output}");
     let wrong = file("wrong.json", [11, 2]);
     let (_, err, status) = retryscope(&["quiz", "compare", &before, &wrong]);
-    let said = "items[0].right: found 11, allowed: at most 10, the number who answered (line 1, ";
-    assert!(status == Some(2) && err.contains(said), "{err}");
+    let matching = "items[0].right: found 11, allowed: at most 10, the number who answered (line 1, ";
+    assert!(status == Some(2) && err.contains(matching), "{err}");
     std::fs::remove_dir_all(&folder).expect("the folder");
 }

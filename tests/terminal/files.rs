@@ -44,7 +44,7 @@ fn an_html_export_never_overwrites_a_file() {
     session.send(b"q");
     session.assert_exit(0);
     assert_eq!(fs::read_to_string(&page).expect("the first file"), "mine");
-    let made = fs::read_to_string(folder.join("retryscope-naive-retry-lost-ack-2.html")).expect("the page");
-    assert!(made.starts_with("<!doctype html>") && made.trim_end().ends_with("</html>"));
+    let exported = fs::read_to_string(folder.join("retryscope-naive-retry-lost-ack-2.html")).expect("the page");
+    assert!(exported.starts_with("<!doctype html>") && exported.trim_end().ends_with("</html>"));
     fs::remove_dir_all(&folder).expect("to remove the temporary file");
 }

@@ -31,7 +31,7 @@ fn every_built_in_challenge_is_solvable() {
     for challenge in &all {
         let name = &challenge.name;
         let start = simulate(&challenge.start()).expect("a short run");
-        assert_eq!(challenge.judge_run(&start), None, "{name} is not done as it begins");
+        assert_eq!(challenge.judge_run(&start), None, "{name} starts unsolved");
         match challenge.kind {
             Kind::Break => {
                 let certified = challenge.judge_all(&challenge.start());
@@ -56,7 +56,7 @@ fn every_built_in_challenge_is_solvable() {
                 assert_eq!(certified.score.is_some(), fewest.is_none(), "{name}: {}", certified.told);
             }
             Kind::Read => {
-                let done = challenge.judge_run(&challenge.truth().expect("a short run")).expect("it is what happened");
+                let done = challenge.judge_run(&challenge.truth().expect("a short run")).expect("the true run solves it");
                 assert!(done.score.is_some() && done.at_par, "{name}: {}", done.told);
                 assert_ne!(facts(&start), facts(&challenge.truth().expect("a short run")), "{name}");
             }
@@ -64,13 +64,13 @@ fn every_built_in_challenge_is_solvable() {
                 let begins = challenge.judge_all(&challenge.start());
                 assert!(
                     begins.score.is_none() || !begins.at_par,
-                    "{name} is to be fixed, or can be done better: {}",
+                    "{name} starts incorrect or suboptimal: {}",
                     begins.told
                 );
                 if let Some(plan) = begins.counterexample {
                     let scenario = Scenario { fault: Fault { plan, ..challenge.start().fault }, ..challenge.start() };
                     let worst = simulate(&scenario).expect("a short run").worst();
-                    assert!(!worst.is_honest(), "{name}: the counterexample is one, and not {worst}");
+                    assert!(!worst.is_honest(), "{name}: the counterexample must fail, but is {worst}");
                 }
                 assert!(challenge.par().is_some(), "{name} can be fixed");
             }
@@ -86,7 +86,7 @@ fn a_run_is_graded_by_its_outcome() {
         .expect("done");
     assert!(done.at_par && done.told.starts_with("You caused a quiet duplicate."), "{}", done.told);
     let again = one.judge_all(&with_plan(&one, r#"[{"call": 1, "response": "lose"}]"#));
-    assert_eq!(again, done, "what is done stays done");
+    assert_eq!(again, done, "a solved run keeps its grade");
     let nothing = simulate(&with_plan(&one, r#"[{"call": 1, "request": "lose"}]"#)).expect("a run");
     assert_eq!(one.judge_run(&nothing), None);
     let many = r#"[{"call": 1, "response": "lose"}, {"call": 2, "response": "lose"}]"#;
@@ -101,20 +101,20 @@ fn a_run_is_graded_by_its_outcome() {
 
 #[test]
 fn a_policy_is_graded_under_every_plan_against_the_best_score() {
-    let mend = challenge("Fix naive retry");
-    let wrong = mend.judge_all(&mend.start());
+    let fix_it = challenge("Fix naive retry");
+    let wrong = fix_it.judge_all(&fix_it.start());
     assert!(wrong.score.is_none() && wrong.counterexample.is_some(), "{}", wrong.told);
-    let mut better = mend.start();
+    let mut better = fix_it.start();
     better.strategy.key = retryscope::model::strategy::KeyPolicy::PerIntent;
-    let judged = mend.judge_all(&better);
+    let judged = fix_it.judge_all(&better);
     assert!(judged.score.is_some(), "{}", judged.told);
-    assert!(judged.score >= mend.par(), "nothing is better than the best");
+    assert!(judged.score >= fix_it.par(), "nothing is better than the best");
     // Under two faults, more attempts mean fewer escalations.
     let two = challenge("Survive two faults");
     let begins = two.judge_all(&two.start());
-    let par = two.par().expect("it can be done");
+    let par = two.par().expect("a solvable challenge");
     assert!(
-        begins.score.expect("it is right as it begins") > par && begins.told.contains("The best solution"),
+        begins.score.expect("the starting policy is correct") > par && begins.told.contains("The best solution"),
         "{}",
         begins.told
     );
@@ -133,16 +133,16 @@ fn grading_covers_all_agents_and_keeps_the_given_crash() {
     assert!(third.judge_all(&third.start()).told.contains("1 fault can break it"));
     let crash = r#""crash": {"at": "3s", "resumeAfter": "5s", "key": "lost", "progress": "lost"}"#;
     let crashes = of("mend", &format!(r#"{{"strategy": {{"key": "per-run", {crash}}}, "fault": "none"}}"#));
-    let mut mended = crashes.start();
-    mended.strategy.key = retryscope::model::strategy::KeyPolicy::PerIntent;
-    assert!(crashes.judge_all(&mended).score.is_some());
-    mended.strategy.crash = None;
-    assert!(crashes.judge_all(&mended).score.is_none());
+    let mut fixed = crashes.start();
+    fixed.strategy.key = retryscope::model::strategy::KeyPolicy::PerIntent;
+    assert!(crashes.judge_all(&fixed).score.is_some());
+    fixed.strategy.crash = None;
+    assert!(crashes.judge_all(&fixed).score.is_none());
 }
 
 #[test]
 fn an_invalid_file_is_rejected_with_its_position() {
-    for (text, said) in [
+    for (text, expected) in [
         ("", "line 1"),
         ("[]", "found an array"),
         (r#"{"name": "x"}"#, "kind"),
@@ -174,7 +174,7 @@ fn an_invalid_file_is_rejected_with_its_position() {
         ),
     ] {
         let error = Challenge::from_json(text).expect_err(text).to_string();
-        assert!(error.contains(said), "{text}\n  said {error}\n  not {said}");
+        assert!(error.contains(expected), "{text}\n  said {error}\n  not {expected}");
     }
 }
 
@@ -205,24 +205,24 @@ fn user_challenges_have_separate_progress() {
     let progress = app.challenges().progress.clone();
     let done = |own| Challenges::new(own, progress.clone()).each().next().and_then(|(_, done)| done);
     assert_eq!((done(first()), done(Vec::new())), (Some(true), None));
-    let starter = Challenge::from_json(STARTER).expect("a file to begin with");
+    let starter = Challenge::from_json(STARTER).expect("a valid template");
     assert!(Challenge::built_in().iter().all(|shipped| shipped.name != starter.name));
 }
 
 #[test]
 fn reset_deletes_saved_progress() {
     let home = std::env::temp_dir().join(format!("retryscope-reset-{}", std::process::id()));
-    let kept = home.join("retryscope/challenges.json");
-    std::fs::create_dir_all(kept.parent().expect("a folder")).expect("a folder");
-    std::fs::write(&kept, r#"{"One answer too few": true}"#).expect("a file");
-    let told = |args: &[&str]| {
+    let saved = home.join("retryscope/challenges.json");
+    std::fs::create_dir_all(saved.parent().expect("a folder")).expect("a folder");
+    std::fs::write(&saved, r#"{"One answer too few": true}"#).expect("a file");
+    let output = |args: &[&str]| {
         let mut command = std::process::Command::new(env!("CARGO_BIN_EXE_retryscope"));
         let out = command.args(args).env("XDG_STATE_HOME", &home).output().expect("a program");
         String::from_utf8(out.stdout).expect("text")
     };
-    assert!(told(&["challenge"]).contains("Break naive retry (done, optimal)"));
-    assert_eq!(told(&["challenge", "--reset"]), "Challenge progress has been reset.\n");
-    assert!(!kept.exists() && !told(&["challenge"]).contains("(done"));
+    assert!(output(&["challenge"]).contains("Break naive retry (done, optimal)"));
+    assert_eq!(output(&["challenge", "--reset"]), "Challenge progress has been reset.\n");
+    assert!(!saved.exists() && !output(&["challenge"]).contains("(done"));
     std::fs::remove_dir_all(&home).expect("the folder");
 }
 
@@ -234,8 +234,8 @@ fn the_target_is_shown_in_full_at_60x18() {
         let mut app = app("naive-retry", "none", Appearance::default());
         app.show_challenges(Challenges::new(vec![challenge], Progress::default()));
         press(&mut app, "Enter");
-        let told = text(&paint(&app, (60, 18))).split_whitespace().collect::<Vec<_>>().join(" ");
-        assert!(told.contains(&format!("Target: {}.", left.join(", "))), "{told}");
+        let output = text(&paint(&app, (60, 18))).split_whitespace().collect::<Vec<_>>().join(" ");
+        assert!(output.contains(&format!("Target: {}.", left.join(", "))), "{output}");
     }
 }
 
@@ -271,7 +271,7 @@ fn solving_a_challenge_by_keyboard_saves_progress() {
     assert!(screen(&app).contains("Nothing more to undo"));
     press(&mut app, "h");
     assert!(screen(&app).contains("Hint 1 of 2: What makes this agent"));
-    assert_eq!(app.take_save(), None, "nothing is done yet");
+    assert_eq!(app.take_save(), None, "nothing is solved yet");
     assert!(screen(&app).contains("Not solved yet."));
     // Lose response 1.
     press(&mut app, "→ ↓ Enter");
@@ -289,7 +289,7 @@ fn solving_a_challenge_by_keyboard_saves_progress() {
     press(&mut app, "Tab u");
     assert_eq!((app.trace().tally().charges, app.key_context()), (1, KeyContext::Ladder));
     assert_eq!(app.take_save(), None);
-    assert!(!screen(&app).contains("change"), "all is as it was: {}", screen(&app));
+    assert!(!screen(&app).contains("change"), "the undo removes every change: {}", screen(&app));
     press(&mut app, "U u");
     // Closing a solved challenge selects the next.
     press(&mut app, "U Esc");
@@ -356,8 +356,8 @@ fn the_command_lists_progress_keeps_a_damaged_file_and_checks_user_files() {
     assert!(status == Some(2) && out.is_empty() && err.contains("own.json: kind: found \"guess\""), "{err}");
 
     // Impossible and already solved challenges fail the check.
-    for (kind, scenario, right, said) in [
-        ("read", r#""strategy": "naive-retry", "fault": "lost-ack""#, 0, "it can be diagnosed"),
+    for (kind, scenario, right, expected) in [
+        ("read", r#""strategy": "naive-retry", "fault": "lost-ack""#, 0, "the diagnosis is solvable"),
         ("read", r#""strategy": "naive-retry", "fault": [{ "call": 7, "request": "lose" }]"#, 1, "nothing to find"),
         (
             "read",
@@ -376,12 +376,12 @@ fn the_command_lists_progress_keeps_a_damaged_file_and_checks_user_files() {
             format!(r#"{{"name": "Own", "kind": "{kind}", "ask": "Do it.", "faults": 1, "scenario": {{{scenario}}}}}"#);
         std::fs::write(&*own, text).expect("a file");
         let (status, out, err) = retryscope(&home, &["challenge", "check", &own]);
-        assert!(status == Some(right) && (out + &err).contains(said), "{scenario}");
+        assert!(status == Some(right) && (out + &err).contains(expected), "{scenario}");
     }
     std::fs::write(&*own, starter).expect("a file");
     let (status, _, err) = retryscope(&home, &["challenge", &own, &own]);
     assert!(status == Some(2) && err.contains("own.json: name: found \"My own\" again"), "{err}");
-    std::fs::remove_dir_all(&home).expect("to tidy up");
+    std::fs::remove_dir_all(&home).expect("to remove the temporary files");
 }
 
 #[test]

@@ -47,16 +47,16 @@ fn an_edit_applies_immediately_and_can_be_undone() {
     go_to(&mut app, "key");
     press(&mut app, "→ →");
     assert_eq!(row(&app), ("key".to_owned(), "per-intent".into()));
-    assert_eq!((app.trace().tally().charges, app.at()), (1, before.0), "the run is another, the clock where it was");
+    assert_eq!((app.trace().tally().charges, app.at()), (1, before.0), "the run changes and the clock stays");
     assert_eq!(&*app.trace().scenario().strategy.name, "naive-retry-edited");
     assert_snapshot!("edited-120x40", text(&paint(&app, (120, 40))));
     assert_snapshot!("edited-60x18", text(&paint(&app, (60, 18))));
     press(&mut app, "u u u");
-    assert_eq!(*app.trace().scenario(), before.1, "undone, it has its old name too");
+    assert_eq!(*app.trace().scenario(), before.1, "the undo restores the name");
     press(&mut app, "U U Esc");
     assert_eq!((app.screen, app.trace().tally().charges), (Screen::Run, 1), "it stays as it is now");
     press(&mut app, "i u");
-    assert_eq!(app.trace().tally().charges, 2, "what was done can still be undone");
+    assert_eq!(app.trace().tally().charges, 2, "the edits can still be undone");
 }
 
 #[test]
@@ -78,15 +78,15 @@ fn an_invalid_typed_value_is_rejected_with_the_allowed_range() {
     go_to(&mut app, "timeout");
     press(&mut app, "4 5 s Enter");
     assert_eq!(row(&app).1, "45s");
-    for (typed, said) in [("0 s", "at least 1ms"), ("7", "a whole number and a unit"), ("9 9 9 9 9 h", "at most 8784h")]
+    for (typed, shown) in [("0 s", "at least 1ms"), ("7", "a whole number and a unit"), ("9 9 9 9 9 h", "at most 8784h")]
     {
         press(&mut app, typed);
         press(&mut app, "Enter");
         let refused = edited(&app).refused.clone().unwrap_or_default();
-        assert!(refused.contains(said), "{refused}");
-        assert!(text(&paint(&app, (120, 40))).contains("strategy.timeout"), "it is said on the screen");
+        assert!(refused.contains(shown), "{refused}");
+        assert!(text(&paint(&app, (120, 40))).contains("strategy.timeout"), "the screen explains it");
         press(&mut app, "Esc");
-        assert_eq!((row(&app).1, &edited(&app).refused), ("45s".into(), &None), "the old value stands");
+        assert_eq!((row(&app).1, &edited(&app).refused), ("45s".into(), &None), "the old value is kept");
     }
     // Letters are text while typing, and commands again afterwards.
     go_to(&mut app, "name");
@@ -112,7 +112,7 @@ fn faults_and_optional_fields_can_be_added_and_removed() {
         go_to(&mut app, "add: call 1");
         press(&mut app, "Enter");
     }
-    assert_eq!(row(&app).0, "call 2", "one goes on with what was added");
+    assert_eq!(row(&app).0, "call 2", "the cursor moves to the new item");
     let calls: Vec<u32> = app.trace().scenario().fault.plan.calls.iter().map(|fault| fault.call.get()).collect();
     assert_eq!(calls, [1, 2], "the first call that has no fault yet");
     go_to(&mut app, "response");
@@ -195,22 +195,23 @@ fn every_schema_field_has_a_row() {
         for document in &open {
             for row in rows(document) {
                 let fresh = had.insert((row.label.clone(), row.pointer.clone()));
-                for way in row.accepts.iter().filter(|_| fresh || depth == 0) {
+                let kinds = if fresh || depth == 0 { &row.accepts[..] } else { &[] };
+for way in kinds {
                     let ValueKind::Composite(sample) = way else { continue };
                     let mut changed = document.clone();
                     let pointer = row.pointer.trim_start_matches('/').split('/').collect::<Vec<_>>();
-                    let mut place = &mut changed;
+                    let mut target = &mut changed;
                     for step in pointer {
-                        place = match place {
+                        target = match target {
                             Value::Array(list) => &mut list[step.parse::<usize>().expect("a place")],
-                            place => &mut place[step],
+                            target => &mut target[step],
                         };
                     }
                     if row.kind == RowKind::Addition {
-                        let list = place.as_array().cloned().unwrap_or_default();
-                        *place = Value::Array(list.into_iter().chain([sample.clone()]).collect());
+                        let list = target.as_array().cloned().unwrap_or_default();
+                        *target = Value::Array(list.into_iter().chain([sample.clone()]).collect());
                     } else {
-                        *place = sample.clone();
+                        *target = sample.clone();
                     }
                     next.push(changed);
                 }
@@ -231,17 +232,17 @@ proptest! {
     /// After any edits, the scenario round-trips through JSON, and undo and redo restore every state.
     #[test]
     fn any_edits_round_trip_and_can_be_undone(
-        case in 0_usize..25, deeds in proptest::collection::vec((0_u8..6, any::<prop::sample::Index>()), 1..25),
+        case in 0_usize..25, edits in proptest::collection::vec((0_u8..6, any::<prop::sample::Index>()), 1..25),
     ) {
         let first = gallery::cases().nth(case).expect("a case").1;
         let mut edit = Edit::new(&first);
-        for (deed, place) in deeds {
-            edit.move_to(place.index(edit.rows().len()));
+        for (deed, target) in edits {
+            edit.move_to(target.index(edit.rows().len()));
             match deed {
                 0 | 1 => edit.step(StepDirection::Forward),
                 2 => edit.step(StepDirection::Back),
                 3 => edit.remove(),
-                4 => _ = if place.index(2) == 1 { edit.redo() } else { edit.undo() },
+                4 => _ = if target.index(2) == 1 { edit.redo() } else { edit.undo() },
                 _ => {
                     edit.typed = Some("3".to_owned());
                     edit.enter();
@@ -317,7 +318,7 @@ fn the_editor_shows_the_future_after_a_question() {
 }
 
 #[test]
-fn the_clock_stays_where_it_was_or_at_the_end_of_a_shorter_run() {
+fn an_edit_keeps_the_clock_or_clamps_it() {
     let mut app = open("verify-then-retry", "late-commit");
     let end = app.at();
     assert_eq!(end, app.trace().end());
@@ -341,7 +342,7 @@ fn a_custom_strategy_stays_listed_while_a_preset_is_edited() {
     press(&mut app, "→");
     assert_eq!(names(&app), ["mine", "naive-retry-edited"]);
     press(&mut app, "Esc 1 P 0");
-    assert_eq!(names(&app), ["mine", "naive-retry-edited"], "nor does another contract take either");
+    assert_eq!(names(&app), ["mine", "naive-retry-edited"], "switching the contract keeps both");
     press(&mut app, "6 i u");
     assert_eq!(names(&app), ["mine"]);
     press(&mut app, "Esc 5");

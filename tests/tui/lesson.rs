@@ -90,14 +90,14 @@ fn turning_back_retraces_every_page() {
     }
     let last = pictures.len() - 1;
     forward(&mut app);
-    assert_eq!(picture(&app), pictures[last], "the end is the end");
+    assert_eq!(picture(&app), pictures[last], "the clock stops at the end");
     assert!(screen(&app).contains("This is the last page."), "{}", screen(&app));
     for before in pictures[..last].iter().rev() {
         press(&mut app, "PgUp");
         assert_eq!(&picture(&app), before);
     }
     press(&mut app, "PgUp");
-    assert_eq!(picture(&app), pictures[0], "the start is the start");
+    assert_eq!(picture(&app), pictures[0], "the clock stops at the start");
     assert!(screen(&app).contains("This is the first page."), "{}", screen(&app));
 }
 
@@ -105,9 +105,9 @@ fn turning_back_retraces_every_page() {
 fn an_unavailable_key_explains_itself_and_is_not_in_the_footer() {
     let mut app = first_question();
     let asked = text_area(&app);
-    for (key, says) in [("5", "There is no 5 here: the last is 3."), ("z", "z does nothing here")] {
+    for (key, notes_text) in [("5", "There is no 5 here: the last is 3."), ("z", "z does nothing here")] {
         press(&mut app, key);
-        assert!(screen(&app).contains(says), "{}", screen(&app));
+        assert!(screen(&app).contains(notes_text), "{}", screen(&app));
         assert_eq!(text_area(&app), asked, "the question stays in place");
     }
     while !app.lesson_state().is_at_end() {
@@ -125,7 +125,7 @@ fn a_wrong_answer_is_explained_and_cannot_be_changed_afterwards() {
     press(&mut app, "2");
     insta::assert_snapshot!("question-picked", text_area(&app));
     press(&mut app, "PgDn");
-    assert!(app.is_playing_answer(), "it is played out first");
+    assert!(app.is_playing_answer(), "the answer plays first");
     press(&mut app, "PgDn");
     assert!(!app.is_playing_answer(), "a second press skips the animation");
     insta::assert_snapshot!("wrong-answer", text_area(&app));
@@ -149,7 +149,7 @@ fn skipped_questions_are_mentioned_only_if_any_were_answered() {
     press(&mut app, "] ]");
     let score = app.lesson_state().score();
     assert_eq!((score.answered, score.skipped, score.all), (0, 2, 7));
-    for (keys, said) in [("Home Home", None), ("Home Home ] ] ] → 3", Some("You got 1 of 5 right, 4 skipped."))] {
+    for (keys, message) in [("Home Home", None), ("Home Home ] ] ] → 3", Some("You got 1 of 5 right, 4 skipped."))] {
         press(&mut app, keys);
         while !app.lesson_state().is_at_end() {
             forward(&mut app);
@@ -157,7 +157,7 @@ fn skipped_questions_are_mentioned_only_if_any_were_answered() {
         }
         for size in [(60, 18), SIZE, (120, 40), (200, 60)] {
             let shown = text(&paint(&app, size));
-            assert!(said.map_or(!shown.contains("skipped"), |said| shown.contains(said)), "{said:?}\n{shown}");
+            assert!(message.map_or(!shown.contains("skipped"), |message| shown.contains(message)), "{message:?}\n{shown}");
         }
     }
 }
@@ -232,8 +232,8 @@ fn only_questions_with_two_rounds_are_compared() {
     }
     for size in [(60, 18), (80, 24)] {
         let shown = text(&paint(&app, size));
-        for told in ["The room got 16 % right, 3 skipped.", "50 % right before, 50 % after"] {
-            assert!(shown.contains(told), "{shown}");
+        for notes in ["The room got 16 % right, 3 skipped.", "50 % right before, 50 % after"] {
+            assert!(shown.contains(notes), "{shown}");
         }
     }
 }
@@ -250,7 +250,7 @@ fn leaving_explores_the_same_run_and_f5_resumes_the_page() {
     press(&mut app, "F5");
     assert_eq!((page(&app), app.at(), screen(&app)), (page_before, at, before.clone()));
     press(&mut app, "F5");
-    assert_eq!(screen(&app), before, "a clicker's button for the start takes nothing away");
+    assert_eq!(screen(&app), before, "F5 on a clicker keeps the answers");
 }
 
 /// A clicker sends only page up, page down, F5, Esc and the key that blanks the screen.
@@ -300,9 +300,9 @@ fn the_last_page_shows_the_score_and_the_links() {
     let shown = screen(&app);
     // The links and the score fit even the smallest screen.
     let low = text(&paint(&app, (60, 18)));
-    let high = text(&paint(&app, (200, 60)));
+    let height = text(&paint(&app, (200, 60)));
     for link in ["Advanced: ", "Challenges: ", "your own code", "You got 5 of 5 right."] {
-        assert!(shown.contains(link) && low.contains(link) && high.contains(link), "{link}: {low}\n{high}");
+        assert!(shown.contains(link) && low.contains(link) && height.contains(link), "{link}: {low}\n{height}");
     }
 }
 
@@ -326,15 +326,15 @@ fn loop_mode_repeats_until_a_key_is_pressed() {
     app.update(Some(Action::Kiosk));
     let bar = row(&paint(&app, SIZE), 0);
     assert!(bar.contains("auto") && !bar.contains("paused"), "{bar}");
-    let mut seen = vec![];
+    let mut visited = vec![];
     for _ in 0..2_000 {
-        let wait = app.wake().expect("it goes on");
+        let wait = app.wake().expect("playback continues");
         app.advance(wait);
-        seen.push(page(&app));
+        visited.push(page(&app));
     }
     let (_, pages) = app.lesson_state().progress();
-    assert!((1..=pages).all(|page| seen.contains(&page)), "every page is shown");
-    assert!(seen.windows(2).any(|pair| pair == [pages, 1]), "and then the first again");
+    assert!((1..=pages).all(|page| visited.contains(&page)), "every page is shown");
+    assert!(visited.windows(2).any(|pair| pair == [pages, 1]), "and then the first again");
     let before = page(&app);
     assert_eq!(press(&mut app, "q"), ControlFlow::Quit(0), "but q quits");
     app.update(Some(Action::Kiosk));
@@ -368,7 +368,7 @@ fn a_locked_lesson_ignores_all_but_the_presentation_keys() {
     }
     let shown = screen(&app);
     assert!(shown.contains("Ctrl-L unlock") && !shown.contains("q quit"), "only the footer changes: {shown}");
-    assert_eq!(text_area(&app), asked, "the room reads what it read before");
+    assert_eq!(text_area(&app), asked, "the question is unchanged");
     press(&mut app, "2 . .");
     forward(&mut app);
     assert_eq!((page(&app), app.lesson_state().score().answered), (before + 1, 1));
@@ -401,8 +401,8 @@ fn an_explanation_never_points_at_an_empty_in_flight_pane() {
 #[test]
 fn a_second_terminal_shows_the_notes_and_the_next_page() {
     let folder = std::env::temp_dir().join(format!("retryscope-notes-{}", std::process::id()));
-    let place = NotesFolder(folder.clone());
-    let mut notes_view = NotesView::new(place.clone(), Appearance::default());
+    let position = NotesFolder(folder.clone());
+    let mut notes_view = NotesView::new(position.clone(), Appearance::default());
     let picture = |notes_view: &NotesView| {
         let mut terminal = Terminal::new(TestBackend::new(60, 18)).expect("a buffer");
         terminal.draw(|frame| notes_view.draw(frame)).expect("a buffer");
@@ -410,7 +410,7 @@ fn a_second_terminal_shows_the_notes_and_the_next_page() {
     };
     insta::assert_snapshot!("notes-waiting", picture(&notes_view));
 
-    let mut presenter = Presenter::register(place).expect("nobody else presents");
+    let mut presenter = Presenter::register(position).expect("nobody else presents");
     let mut app = lesson();
     press(&mut app, "] ] ] → v + +");
     app.advance(Duration::from_secs(754));
@@ -419,16 +419,16 @@ fn a_second_terminal_shows_the_notes_and_the_next_page() {
     insta::assert_snapshot!("notes-at-a-question", picture(&notes_view));
     // While the answer plays, its narration is listed as "Next".
     press(&mut app, "PgDn");
-    let told = app.presenter_notes();
+    let notes = app.presenter_notes();
     let lesson_state = app.lesson_state();
-    assert_eq!((&*told.say, &*told.next), (&[][..], lesson_state.narration()));
+    assert_eq!((&*notes.say, &*notes.next), (&[][..], lesson_state.narration()));
     press(&mut app, "PgUp");
     // The notes say so if the audience cannot see the page.
-    for (keys, said) in [(".", "The screen is blank."), (". s", "F5 goes back to this page.")] {
+    for (keys, message) in [(".", "The screen is blank."), (". s", "F5 goes back to this page.")] {
         press(&mut app, keys);
         presenter.publish(app.presenter_notes()).expect("the folder is ours");
         notes_view.advance(Duration::ZERO);
-        assert!(picture(&notes_view).contains(said), "{}", picture(&notes_view));
+        assert!(picture(&notes_view).contains(message), "{}", picture(&notes_view));
     }
     // The timer resets only when the answers are cleared.
     for (keys, talked) in [("F5 Home", "talking 12:34"), ("Home", "talking 00:00")] {

@@ -1,9 +1,16 @@
-//! The terminal program without a terminal: keys in, pictures out.
+//! Tests of the TUI without a terminal: they press keys and check the rendered screen.
 
-mod browse;
-mod causes;
+mod summary;
+mod cases;
+mod details;
+mod panes;
+mod reload;
+mod why;
+mod what_if;
+mod compare;
 mod challenges;
 mod edit;
+mod key_hints;
 mod lesson;
 mod maps;
 mod paint;

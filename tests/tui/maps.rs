@@ -94,7 +94,7 @@ fn the_risk_lane_follows_the_run() {
 }
 
 #[test]
-fn the_certificate_has_its_bounds() {
+fn a_passing_search_states_its_bounds() {
     let mut app = app("pinned-intent-key", "none", Appearance::default());
     press(&mut app, "e");
     let certificate =
@@ -118,7 +118,7 @@ fn the_certificate_has_its_bounds() {
 }
 
 #[test]
-fn the_odds_tell_the_key_and_the_verify_of_each_strategy_at_every_width() {
+fn the_odds_tab_shows_key_and_lookup_settings_at_every_width() {
     let mut app = opened();
     press(&mut app, "e 4");
     for columns in 60..=130 {
@@ -132,7 +132,7 @@ fn the_odds_tell_the_key_and_the_verify_of_each_strategy_at_every_width() {
 }
 
 #[test]
-fn a_low_screen_tells_the_bounds_of_a_search_in_full() {
+fn a_short_screen_shows_the_search_bounds_in_full() {
     let mut app = opened();
     press(&mut app, "e");
     let words = |text: &str| text.split_whitespace().collect::<Vec<_>>().join(" ");
@@ -172,7 +172,7 @@ fn esc_stops_a_search_first_and_then_goes_back() {
     assert!(!app.evidence.is_running() && app.wake().is_none());
     let screen = screen(&app);
     assert!(screen.contains("stopped at") && screen.contains("Stopped "), "{screen}");
-    assert!(!screen.contains(" of 0 plans") && !screen.contains('✓'), "a part is no certificate\n{screen}");
+    assert!(!screen.contains(" of 0 plans") && !screen.contains('✓'), "a partial search proves nothing\n{screen}");
     // A stopped search stays stopped until it is restarted.
     app.key(key("?"));
     app.key(key("?"));
@@ -234,7 +234,7 @@ fn saving_advice_waits_for_the_search() {
 #[test]
 fn a_suggested_fix_can_be_applied() {
     let mut app = opened();
-    let is_safe = |app: &App| app.advising()?.told.latest.as_ref().map(|told| told.advice.is_safe());
+    let is_safe = |app: &App| app.advising()?.told.latest.as_ref().map(|shown| shown.advice.is_safe());
     let mut after = |keys| {
         press(&mut app, keys);
         is_safe(&app)
@@ -262,7 +262,7 @@ fn the_cursor_moves_over_the_map_and_enter_opens_its_run() {
     ");
     press(&mut app, "Enter");
     assert_eq!((app.screen, app.at()), (Screen::Run, Time::ZERO));
-    assert!(app.trace().scenario().name.is_empty(), "the own point is the open run itself");
+    assert!(app.trace().scenario().name.is_empty(), "the marked cell opens the current run");
     press(&mut app, "e ↓ ↓ → Enter");
     assert_eq!(app.trace().scenario().name.as_str(), "client timeout 32 s, commit delay 60 s");
     assert_eq!(app.trace().scenario().strategy.timeout.as_ms(), 32_000);
@@ -272,7 +272,7 @@ fn the_cursor_moves_over_the_map_and_enter_opens_its_run() {
 }
 
 #[test]
-fn other_numbers_make_another_map() {
+fn changing_an_axis_recomputes_the_map() {
     let mut app = opened();
     press(&mut app, "e 2 x");
     let first = app.evidence.heat.parameters;
@@ -282,7 +282,7 @@ fn other_numbers_make_another_map() {
     for _ in 0..PARAMETERS.len() {
         press(&mut app, "y");
         let [x, y] = app.evidence.heat.parameters;
-        assert_ne!(x, y, "two axes, two numbers");
+        assert_ne!(x, y, "the axes have different parameters");
         let chart = app.evidence.heat.task.latest.as_ref().expect("a map");
         let trace = simulate(&app.evidence.heat.chosen().expect("a run")).expect("a short run");
         let (column, row) = app.evidence.heat.cursor;
@@ -291,7 +291,7 @@ fn other_numbers_make_another_map() {
 }
 
 #[test]
-fn half_cells_show_twice_as_many_rows_and_whole_cells_where_there_is_no_colour() {
+fn half_cells_double_the_rows_if_colour_is_available() {
     let mut app = opened();
     press(&mut app, "e 2");
     let rows = |app: &App| app.evidence.heat.task.latest.as_ref().map_or(0, |chart| chart.y.values.len());
@@ -306,7 +306,7 @@ fn half_cells_show_twice_as_many_rows_and_whole_cells_where_there_is_no_colour()
 }
 
 #[test]
-fn policies_page_by_page_and_the_same_whichever_is_first() {
+fn policy_results_do_not_depend_on_page_order() {
     let mut app = opened();
     press(&mut app, "e 3");
     assert!(app.evidence.policy.pages().iter().all(|page| page.len() == POLICIES));
@@ -315,17 +315,17 @@ fn policies_page_by_page_and_the_same_whichever_is_first() {
     paint::press(&mut other, "e 3 p p P p p");
     other.finish_tasks();
     assert_eq!(app.evidence.policy.pages(), other.evidence.policy.pages());
-    let foot = |app: &mut App| {
+    let footer = |app: &mut App| {
         let screen = at(app, (80, 24));
         (15..18).map(|y| row(&screen, y).trim().to_owned()).collect::<Vec<_>>().join("\n")
     };
-    assert_snapshot!(foot(&mut app), @r"
+    assert_snapshot!(footer(&mut app), @r"
     no key, look-alike: quiet duplicate if call 1: the request arrives twice, 0 s
     apart.
     Under 14 contracts: unsafe in 11, never works in 3.
     ");
     press(&mut app, "↓ ↓ ↓ ↓");
-    assert_snapshot!(foot(&mut app), @r"
+    assert_snapshot!(footer(&mut app), @r"
     key per intent, look-alike: no duplicate and no false success in 562 plans.
     Under 14 contracts: safe in 12, unsafe in 2.
     Bounds: at most 3 calls and 2 faults; fault kinds: request-lost, request-late,
@@ -408,7 +408,7 @@ fn the_marked_cell_has_the_outcome_of_the_current_run() {
 }
 
 #[test]
-fn finer_cells_are_offered_where_there_are_colours() {
+fn finer_cells_need_colours() {
     for (look, offered) in [(Appearance::default(), true), (Appearance { ascii: true, ..Appearance::default() }, false)]
     {
         let mut app = app("naive-retry", "late-commit", look);
@@ -432,7 +432,7 @@ fn the_odds_of_another_strategy_open_its_run() {
 }
 
 #[test]
-fn a_lesson_is_left_for_the_evidence_and_goes_on_where_it_was() {
+fn the_lesson_resumes_after_the_evidence_screen() {
     let mut app = opened();
     press(&mut app, "l → →");
     let page = app.lesson_state().progress();
@@ -449,7 +449,7 @@ fn a_lesson_is_left_for_the_evidence_and_goes_on_where_it_was() {
 const GAP_MAX: usize = 6;
 
 fn gap(screen: &Buffer) -> usize {
-    let is_empty = |y| row(screen, y).chars().all(|sign| " │".contains(sign));
+    let is_empty = |y| row(screen, y).chars().all(|symbol| " │".contains(symbol));
     let rows: Vec<bool> = (0..screen.area.height).map(is_empty).collect();
     rows.split(|empty| !empty).map(<[bool]>::len).max().unwrap_or(0)
 }

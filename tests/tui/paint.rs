@@ -10,7 +10,7 @@ use ratatui::style::Color;
 use ratatui::{Terminal, TerminalOptions, Viewport};
 use retryscope::lesson::Lesson;
 use retryscope::model::text::width;
-use retryscope::model::{Fault, Scenario, Strategy};
+use retryscope::model::{Fault, Scenario, Strategy, Time, gallery};
 use retryscope::tui::app::App;
 use retryscope::tui::lesson::LessonState;
 use retryscope::tui::theme::rgb::{Rgb, rgb};
@@ -34,6 +34,26 @@ pub(crate) fn open(scenario: &Scenario, look: Appearance) -> App {
     // Parsed once, because the tests create thousands of apps.
     static LESSON: LazyLock<Lesson> = LazyLock::new(Lesson::built_in);
     App::new(scenario, LessonState::new(LESSON.clone()), look).expect("a short run")
+}
+
+pub(crate) fn case(number: &str) -> Scenario {
+    gallery::cases().find(|(name, _)| name.starts_with(number)).expect("a case").1
+}
+
+pub(crate) fn at_end(scenario: &Scenario) -> App {
+    let mut app = open(scenario, Appearance::default());
+    press(&mut app, "End");
+    app
+}
+
+pub(crate) fn open_at(strategy: &str, fault: &str, secs: u64) -> App {
+    let mut app = app(strategy, fault, Appearance::default());
+    app.set_clock(Time::from_ms(secs * 1_000));
+    app
+}
+
+pub(crate) fn secs(app: &App) -> u64 {
+    app.at().as_ms() / 1_000
 }
 
 /// Presses space-separated keys and returns the control flow of the last.
@@ -99,8 +119,8 @@ fn assert_sound(buffer: &Buffer, look: Appearance) {
         assert!(!painted || cell.bg != Color::Reset, "{:?}\n{}", look.theme, text(buffer));
     }
     // A half block shows two colours, not text.
-    let signs = buffer.content.iter().filter(|cell| cell.symbol() != "▀");
-    let mut colours: Vec<_> = signs.map(|cell| (cell.fg, cell.bg)).collect();
+    let cells = buffer.content.iter().filter(|cell| cell.symbol() != "▀");
+    let mut colours: Vec<_> = cells.map(|cell| (cell.fg, cell.bg)).collect();
     colours.dedup();
     for (fg, bg) in colours {
         let least = rgb(fg).zip(rgb(bg)).map_or(f64::MAX, |(text, ground)| contrast(text, ground));

@@ -72,11 +72,11 @@ fn letter(cell: &Cell, ground: (Color, Color), legend: &mut Vec<String>) -> char
     write!(style, "{}", cell.modifier.iter_names().map(|(name, _)| name).collect::<Vec<_>>().join(" "))
         .expect("a string");
     let style = style.trim().to_lowercase();
-    let place = legend.iter().position(|known| *known == style).unwrap_or_else(|| {
+    let index = legend.iter().position(|known| *known == style).unwrap_or_else(|| {
         legend.push(style);
         legend.len() - 1
     });
-    ('a'..).nth(place).expect("fewer styles than letters")
+    ('a'..).nth(index).expect("fewer styles than letters")
 }
 
 #[test]

@@ -142,18 +142,18 @@ fn every_run_renders_at_and_after_each_event() {
 
 /// The Compare screen shows the settings that distinguish the strategies.
 #[test]
-fn each_policy_has_its_key_and_its_verify_at_every_width() {
+fn compare_shows_key_and_lookup_settings_at_every_width() {
     let mut app = opened();
     let sizes = (60..=130).flat_map(|columns| [18, 24, 40].map(|rows| (columns, rows)));
     for (columns, rows) in sizes {
         press(&mut app, "c");
-        let said = text(&paint(&app, (columns, rows)));
+        let shown = text(&paint(&app, (columns, rows)));
         for strategy in &app.grid().strategies {
             let is_head = |row: &&str| row.contains(&strategy.title()) && row.contains(" charge");
-            let row = said
+            let row = shown
                 .lines()
                 .find(is_head)
-                .unwrap_or_else(|| panic!("{columns}x{rows}: {} in\n{said}", strategy.title()));
+                .unwrap_or_else(|| panic!("{columns}x{rows}: {} in\n{shown}", strategy.title()));
             let policy = strategy.brief();
             assert!(row.contains(policy.trim_start_matches("key ")), "{columns}x{rows}: {row}");
         }
@@ -167,11 +167,11 @@ fn the_backoff_deadline_is_never_truncated() {
     let mut app = paint::app("naive-retry", "lost-ack", Appearance::default());
     seconds(&mut app, 30);
     for columns in SIZE_MIN.0..=100 {
-        let said = text(&paint(&app, (columns, 24)));
-        let row = said.lines().find(|row| row.starts_with("│ backoff")).expect("a backoff");
+        let shown = text(&paint(&app, (columns, 24)));
+        let row = shown.lines().find(|row| row.starts_with("│ backoff")).expect("a backoff");
         let pane = row.split('│').nth(1).unwrap_or_default().trim();
         assert!(["backoff", "backoff until 00:31"].contains(&pane), "{columns}: {pane}");
-        assert!(columns < 66 || pane.contains("until"), "{columns}: {said}");
+        assert!(columns < 66 || pane.contains("until"), "{columns}: {shown}");
     }
 }
 
@@ -180,21 +180,21 @@ fn the_backoff_deadline_is_never_truncated() {
 fn truncated_text_ends_with_an_ellipsis() {
     let mut app = paint::app("naive-retry", "lost-ack", Appearance::default());
     press(&mut app, "End");
-    let said = text(&paint(&app, SIZE_MIN));
-    assert!(said.contains("timed o…│"), "{said}");
+    let shown = text(&paint(&app, SIZE_MIN));
+    assert!(shown.contains("timed o…│"), "{shown}");
     press(&mut app, "o End");
-    let said = text(&paint(&app, SIZE_MIN));
-    let last = said.lines().rev().nth(1).expect("a row");
-    assert!(last.ends_with('…'), "{said}");
+    let shown = text(&paint(&app, SIZE_MIN));
+    let last = shown.lines().rev().nth(1).expect("a row");
+    assert!(last.ends_with('…'), "{shown}");
 }
 
 #[test]
-fn too_small_says_so() {
+fn a_small_terminal_shows_the_required_size() {
     let app = opened();
     for (columns, rows) in [(43, 16), (44, 15), (20, 5), (500, 3), (19, 200)] {
-        let said = text(&paint(&app, (columns, rows)));
-        assert!(said.starts_with(&format!("Too small: {columns}x{rows}.")), "{said}");
-        assert!(said.contains("Needs 44x16.") && said.contains("q quits."), "{said}");
+        let shown = text(&paint(&app, (columns, rows)));
+        assert!(shown.starts_with(&format!("Too small: {columns}x{rows}.")), "{shown}");
+        assert!(shown.contains("Needs 44x16.") && shown.contains("q quits."), "{shown}");
     }
     assert!(!text(&paint(&app, SIZE_MIN)).contains("Too small"));
 }

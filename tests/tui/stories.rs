@@ -28,7 +28,7 @@ fn frame(app: &App) -> String {
 }
 
 /// Presses keys one by one, with the screen after each.
-fn tell(app: &mut App, names: &str) -> String {
+fn storyboard(app: &mut App, names: &str) -> String {
     let mut story = String::new();
     for name in names.split_whitespace() {
         press(app, name);
@@ -48,7 +48,7 @@ fn why_verify_then_retry_charges_twice() {
     00:00 ▮▮ paused, verify then retry × late-commit: Reported: nothing yet Ledger: no charge
     Attempt 1 starts with no idempotency key and a 30 s timeout. → steps the clock, ] jumps to the next event.
     ");
-    assert_snapshot!(tell(&mut app, "] ] ] ] ] ] ] ] ]"), @r"
+    assert_snapshot!(storyboard(&mut app, "] ] ] ] ] ] ] ] ]"), @r"
     ]       00:30 ▮▮ paused, verify then retry × late-commit: Reported: nothing yet Ledger: no charge
             Attempt 1 times out. With no response, the agent cannot know whether the charge was made. Request 1 is still in flight.
     ]       00:31 ▮▮ paused, verify then retry × late-commit: Reported: nothing yet Ledger: no charge
@@ -91,7 +91,7 @@ fn a_wrong_key_loses_nothing() {
     let mut app = opened();
     press(&mut app, "] ] ] ]");
     let before = frame(&app);
-    assert_snapshot!(tell(&mut app, "1 Tab f F2 3 2"), @r"
+    assert_snapshot!(storyboard(&mut app, "1 Tab f F2 3 2"), @r"
     1       00:35 ▮▮ paused, naive retry × late-commit: Reported: completed Ledger: 1 charge
             The agent reports: completed. Request 1 is still in flight.
     Tab     00:35 ▮▮ paused, verify then retry × late-commit: Reported: nothing yet Ledger: no charge
@@ -105,9 +105,9 @@ fn a_wrong_key_loses_nothing() {
     2       00:35 ▮▮ paused, verify then retry × late-commit: Reported: nothing yet Ledger: no charge
             Attempt 2 starts with no idempotency key and a 30 s timeout. Request 1 is still in flight.
     ");
-    assert_eq!(frame(&app), before, "the same instant, though a run between was over sooner");
+    assert_eq!(frame(&app), before, "the clock is restored after a shorter run");
     press(&mut app, "k z # 7 9 8");
-    assert_eq!(frame(&app), before, "keys without a meaning do nothing");
+    assert_eq!(frame(&app), before, "unbound keys do nothing");
     press(&mut app, "f ←");
     let moved = app.at();
     press(&mut app, "F");
@@ -119,7 +119,7 @@ fn the_summary_opens_a_run() {
     let mut app = opened();
     press(&mut app, "s ↑ ← ← ←");
     assert_eq!((app.grid().choice.strategy, app.grid().choice.fault), (0, 1), "the choice stops at the edge");
-    assert_snapshot!(tell(&mut app, "Enter s s s Esc"), @r"
+    assert_snapshot!(storyboard(&mut app, "Enter s s s Esc"), @r"
     Enter   00:00 ▮▮ paused, naive retry × lost-ack: Reported: nothing yet Ledger: no charge
             Attempt 1 starts with no idempotency key and a 30 s timeout. → steps the clock. Esc returns to the summary.
     s       Summary of the 16 runs
@@ -134,7 +134,7 @@ fn the_summary_opens_a_run() {
 #[test]
 fn help_closes_and_esc_never_quits() {
     let mut app = opened();
-    assert_snapshot!(tell(&mut app, "? → s 3 Esc ? ? Esc Esc Esc"), @r"
+    assert_snapshot!(storyboard(&mut app, "? → s 3 Esc ? ? Esc Esc Esc"), @r"
     ?       Help, page 1 of 2, arrows turn, Esc closes
     →       Help, page 2 of 2, arrows turn, Esc closes
     s       Help, page 2 of 2, arrows turn, Esc closes
@@ -156,10 +156,10 @@ fn help_closes_and_esc_never_quits() {
 }
 
 #[test]
-fn a_blank_screen_wakes_and_does_nothing_else() {
+fn the_key_that_ends_a_blank_screen_does_nothing_else() {
     let mut app = opened();
     press(&mut app, "] ]");
-    assert_snapshot!(tell(&mut app, ". → b 3 . Esc"), @r"
+    assert_snapshot!(storyboard(&mut app, ". → b 3 . Esc"), @r"
     .       (nothing)
     →       00:31 ▮▮ paused, verify then retry × late-commit: Reported: nothing yet Ledger: no charge
             The agent checks whether attempt 1 made the charge: it sends lookup 1. Request 1 is still in flight.
@@ -286,7 +286,7 @@ fn themes_cycle() {
 #[test]
 fn caps_lock_and_other_layouts() {
     // The same physical keys with caps lock, in Cyrillic, in Greek, and their letter-free aliases.
-    let told = |names: &str| {
+    let frames = |names: &str| {
         let mut app = opened();
         let story: Vec<String> = names
             .split_whitespace()
@@ -297,17 +297,17 @@ fn caps_lock_and_other_layouts() {
             .collect();
         story
     };
-    let latin = told("] [ s s t h b b f ? Esc p P o k K Esc d Esc s m M s");
-    assert_eq!(told("] [ S S T H B B f ? Esc p P O k K Esc D Esc S m M S"), latin, "caps lock");
-    assert_eq!(told("ъ х ы ы е р и и а F1 Esc з З щ л Л Esc в Esc ы ь Ь ы"), latin, "Cyrillic");
-    assert_eq!(told("] [ σ σ τ η β β φ ? Esc π Π ο κ Κ Esc δ Esc σ μ Μ σ"), latin, "Greek");
+    let latin = frames("] [ s s t h b b f ? Esc p P o k K Esc d Esc s m M s");
+    assert_eq!(frames("] [ S S T H B B f ? Esc p P O k K Esc D Esc S m M S"), latin, "caps lock");
+    assert_eq!(frames("ъ х ы ы е р и и а F1 Esc з З щ л Л Esc в Esc ы ь Ь ы"), latin, "Cyrillic");
+    assert_eq!(frames("] [ σ σ τ η β β φ ? Esc π Π ο κ Κ Esc δ Esc σ μ Μ σ"), latin, "Greek");
     let none = "PgDn PgUp F4 F4 F6 F7 . . F3 F1 Esc > < , Tab BackTab Esc % Esc F4 Tab BackTab F4";
-    assert_eq!(told(none), latin, "no letters");
+    assert_eq!(frames(none), latin, "no letters");
     for quit in ["q", "Q", "й", "Й", "F10"] {
-        assert!(told(quit)[0].starts_with("Quit(0)"), "{quit}");
+        assert!(frames(quit)[0].starts_with("Quit(0)"), "{quit}");
     }
     // The Greek Q key types a semicolon, which also occurs in terminal replies.
-    assert!(told(";")[0].starts_with("Continue"));
+    assert!(frames(";")[0].starts_with("Continue"));
 }
 
 #[test]
@@ -352,7 +352,7 @@ fn leaving_compare_snaps_the_clock_to_a_stop() {
 }
 
 #[test]
-fn a_case_that_plays_is_paused_on_the_way_back_to_the_list() {
+fn returning_to_the_list_pauses_playback() {
     let mut app = opened();
     press(&mut app, "o Enter space Esc");
     assert_eq!(app.screen, Screen::Cases);
@@ -370,9 +370,9 @@ fn assert_valid(app: &App) {
         assert!(cell.strategy < app.grid().strategies.len() && cell.fault < app.grid().faults.len());
     }
     assert_eq!(&app.grid().scenario(app.grid().chosen), app.trace().scenario());
-    let is_seen = app.overlay.is_none() && matches!(app.screen, Screen::Run | Screen::WhatIf | Screen::Compare);
+    let is_visible = app.overlay.is_none() && matches!(app.screen, Screen::Run | Screen::WhatIf | Screen::Compare);
     // An answer's playback is suspended under an overlay.
-    assert!(!app.player.playing || is_seen || app.is_playing_answer(), "it plays unseen");
+    assert!(!app.player.playing || is_visible || app.is_playing_answer(), "playback is suspended");
     paint(app, SIZE);
 }
 
@@ -390,7 +390,7 @@ proptest! {
     }
 
     #[test]
-    fn as_many_steps_back_as_forward_end_where_they_began(
+    fn stepping_back_undoes_stepping_forward(
         names in proptest::collection::vec(0..KEYS.len(), 0..20),
         steps in 0_usize..120,
     ) {

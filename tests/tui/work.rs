@@ -124,7 +124,7 @@ fn the_lab_stays_responsive_at_its_event_limit() {
             assert!(cost <= FRAME_MAX, "after {keys:?}, {size:?}: {cost}");
         }
     }
-    assert!(app.trace().event_count() > EVENTS_KEPT - 200, "it went on meanwhile");
+    assert!(app.trace().event_count() > EVENTS_KEPT - 200, "the lab kept running");
 }
 
 #[test]

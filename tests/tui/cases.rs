@@ -1,0 +1,59 @@
+//! The browser for the built-in cases.
+
+
+use insta::assert_snapshot;
+use retryscope::model::{Time, gallery};
+use retryscope::tui::app::Screen;
+
+use crate::paint::{opened, paint, press, screen, text};
+
+
+#[test]
+fn a_case_is_found_by_its_kind_opened_and_left() {
+    let mut app = opened();
+    press(&mut app, "o");
+    assert_snapshot!("cases-80x24", screen(&app));
+    press(&mut app, "Tab ↓ ↓");
+    assert_snapshot!("cases-of-a-kind-80x24", screen(&app));
+    press(&mut app, "Enter");
+    assert_eq!((app.screen, app.at()), (Screen::Run, Time::ZERO));
+    let name = app.trace().scenario().name.to_string();
+    assert_eq!(app.trace().scenario(), &app.grid().scenario(app.grid().chosen));
+    press(&mut app, "] ] ] Esc");
+    assert_eq!(app.screen, Screen::Cases);
+    assert!(screen(&app).contains(&name));
+    press(&mut app, "Esc Esc Esc");
+    assert_eq!(app.screen, Screen::Run, "Esc does not go round");
+    assert_eq!(app.trace().scenario(), opened().trace().scenario(), "the open run is kept");
+    // The same holds if the list was reopened with its own key.
+    press(&mut app, "o Enter o Esc Esc Esc");
+    assert_eq!(app.screen, Screen::Run);
+}
+
+#[test]
+fn the_cases_at_other_sizes() {
+    let mut app = opened();
+    press(&mut app, "o End");
+    for (columns, rows) in [(60, 18), (120, 40)] {
+        assert_snapshot!(format!("cases-{columns}x{rows}"), text(&paint(&app, (columns, rows))));
+    }
+}
+
+#[test]
+fn every_case_shows_its_sources_at_every_size() {
+    let mut app = opened();
+    press(&mut app, "o Home");
+    for (name, scenario) in gallery::cases() {
+        let about = scenario.about.expect("a description");
+        for size in [(60, 18), (80, 24), (120, 40), (200, 60)] {
+            let painted = text(&paint(&app, size));
+            let words = painted.lines().filter_map(|line| line.split('│').next_back());
+            let shown: String = words.flat_map(str::split_whitespace).collect();
+            for source in &about.sources {
+                assert!(shown.contains(source.as_str()), "{name} {size:?}\n{}", text(&paint(&app, size)));
+            }
+        }
+        press(&mut app, "↓");
+    }
+}
+

@@ -1,0 +1,56 @@
+//! The details page.
+
+
+use insta::assert_snapshot;
+use retryscope::model::json;
+use retryscope::tui::app::Screen;
+use retryscope::tui::theme::Appearance;
+
+use crate::paint::{SIZE, open, opened, paint, press, row, screen};
+
+use crate::paint::case;
+
+#[test]
+fn the_details_list_all_parameters() {
+    let mut app = open(&case("16"), Appearance::default());
+    press(&mut app, "d");
+    assert_snapshot!("details-80x24", screen(&app));
+    let first = row(&paint(&app, SIZE), 1);
+    press(&mut app, "↓");
+    assert_ne!(row(&paint(&app, SIZE), 1), first);
+    press(&mut app, "Home");
+    assert_eq!(row(&paint(&app, SIZE), 1), first);
+    press(&mut app, "s");
+    assert_eq!((app.screen, app.overlay), (Screen::Summary, None), "another key closes the details and takes effect");
+}
+
+/// In a list, the details describe the selection and not the run behind it.
+#[test]
+fn the_details_are_those_of_the_chosen_run() {
+    for (keys, run) in [("o ↓ ↓ ↓ d", "naive retry × none"), ("s → ↓ d", "new key per attempt × redelivery")]
+    {
+        let mut app = opened();
+        press(&mut app, keys);
+        let shown = screen(&app);
+        assert!(shown.contains(&format!("Details  {run}")) && shown.contains("Outcome"), "{shown}");
+    }
+    let mut app = opened();
+    press(&mut app, "c ↑ d");
+    assert!(screen(&app).contains("Strategy   Naive retry."));
+    let two = r#"{"strategy": "naive-retry", "fault": "none", "others": [{"strategy": "escalate-at-once"}]}"#;
+    let mut app = open(&json::from_str(two).expect("a scenario"), Appearance::default());
+    press(&mut app, "d");
+    assert!(screen(&app).contains("Strategy   Agent 2: Escalate at once."), "{}", screen(&app));
+}
+
+#[test]
+fn the_details_do_not_reveal_an_answer() {
+    let mut app = opened();
+    press(&mut app, "l");
+    for _ in 0..40 {
+        press(&mut app, "d");
+        assert!(app.shows_future() || !screen(&app).contains("Outcome"), "{}", screen(&app));
+        press(&mut app, "Esc →");
+    }
+}
+

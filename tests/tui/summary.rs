@@ -1,0 +1,151 @@
+//! The summary and the contract selector.
+
+use std::collections::BTreeSet;
+
+use insta::assert_snapshot;
+use retryscope::model::by_name::Preset;
+use retryscope::model::{Contract, Strategy, Time, json};
+use retryscope::trace::OutcomeKind;
+use retryscope::tui::app::{App, Screen};
+use retryscope::tui::theme::Appearance;
+
+use crate::paint::{SIZE, app, open, opened, paint, press, row, screen, text};
+use crate::sizes::SIZES;
+
+
+/// The summary's rows from the contract down.
+fn contract_rows(app: &App) -> String {
+    let screen = paint(app, SIZE);
+    let from = (0..SIZE.1).find(|y| row(&screen, *y).contains("Contract ")).expect("a contract");
+    (from..SIZE.1 - 1).map(|y| row(&screen, y)).collect::<Vec<_>>().join("\n")
+}
+
+
+#[test]
+fn one_key_switches_to_a_service_that_ignores_keys() {
+    let mut app = opened();
+    press(&mut app, "s P P");
+    assert_snapshot!(screen(&app));
+    assert_eq!(app.trace().scenario().contract.name.as_str(), "github-create-issue");
+    press(&mut app, "Home");
+    assert!(contract_rows(&app).starts_with(" Contract 1 of 14: keyed."), "{}", contract_rows(&app));
+    press(&mut app, "p");
+    assert_snapshot!(contract_rows(&app), @r"
+    Contract 2 of 14, what if: stripe-v1. A known idempotency key is replayed, or
+    refused if arguments differ; keys are kept for 24 h; errors are stored too.
+    Retrieved 2026-12-25 from https://docs.stripe.com/api/idempotent_requests
+    Not documented: how soon after 24 h a key is pruned (assumed: immediately).
+    The same idempotency key reused for another amount: refused, idempotency key
+    reused with different parameters.
+    ");
+}
+
+/// The last line describes how each contract handles a reused key.
+#[test]
+fn contracts_cycle_in_both_directions() {
+    let mut app = opened();
+    press(&mut app, "s");
+    let mut names = Vec::new();
+    let mut expected = BTreeSet::new();
+    for _ in 0..Contract::names().len() {
+        names.push(app.grid().base.contract.name.to_string());
+        let contract_rows = contract_rows(&app);
+        let last = contract_rows.rfind(" The same idempotency key").or_else(|| contract_rows.rfind(" A request with")).expect("a check");
+        expected.insert(contract_rows[last..].replace('\n', ""));
+        press(&mut app, "p");
+    }
+    assert_eq!(names, Contract::names());
+    assert!(app.grid().has_own_contract());
+    for name in names.iter().rev() {
+        press(&mut app, "P");
+        assert_eq!(app.grid().base.contract.name.as_str(), name);
+    }
+    let does = [
+        "the first response is replayed, and nothing is charged.",
+        "charged again.",
+        "refused, idempotency key reused with different parameters.",
+    ];
+    assert_eq!(expected, does.map(|does| format!(" The same idempotency key reused for another amount: {does}")).into());
+}
+
+#[test]
+fn switching_contract_keeps_the_clock() {
+    let mut app = app("pinned-intent-key", "lost-ack", Appearance::default());
+    app.set_clock(Time::from_ms(33_000));
+    press(&mut app, "P P");
+    assert_eq!(app.at(), Time::from_ms(33_000));
+    let shown = screen(&app);
+    assert!(shown.contains("Contract 13 of 14, github-create-issue: Idempotency keys are ignored"), "{shown}");
+    assert!(
+        shown.contains("2 charges ✗ DUPLICATE") && shown.contains("Warning: The strategy sends an idempotency key"),
+        "{shown}"
+    );
+    press(&mut app, "0");
+    assert!(screen(&app).contains("1 charge") && app.grid().has_own_contract());
+    press(&mut app, "]");
+    assert!(!screen(&app).contains("Contract 1 of"), "the message appears once");
+}
+
+#[test]
+fn all_named_strategies_and_faults_scroll_with_the_choice() {
+    let mut app = opened();
+    press(&mut app, "s m M");
+    assert_eq!(app.grid().strategies.len(), Strategy::all().len());
+    for _ in 0..9 {
+        press(&mut app, "→ ↓");
+    }
+    assert_snapshot!(screen(&app));
+    // The selection is highlighted at any scroll position.
+    for size in SIZES {
+        let shown = paint(&app, size);
+        let body = shown.content.iter().skip(usize::from(size.0));
+        let reversed = body.filter(|cell| cell.modifier.contains(ratatui::style::Modifier::REVERSED));
+        assert!(reversed.count() > 0, "{size:?}\n{}", text(&shown));
+    }
+    let chosen = app.grid().scenario(app.grid().choice);
+    press(&mut app, "m M");
+    assert_eq!((app.grid().strategies.len(), app.grid().faults.len()), (4, 4));
+    press(&mut app, "m M");
+    assert_eq!(app.grid().strategies.len(), Strategy::all().len());
+    assert_eq!(chosen.contract, app.grid().scenario(app.grid().choice).contract);
+}
+
+#[test]
+fn the_lesson_summary_always_has_16_runs() {
+    let mut app = opened();
+    press(&mut app, "s m M p l");
+    for _ in 0..60 {
+        press(&mut app, "→");
+        if app.screen == Screen::Summary {
+            let shown = screen(&app);
+            assert!(shown.contains("Duplicates: 7 of 16 runs"), "{shown}");
+            return;
+        }
+    }
+    panic!("the lesson ends with the summary");
+}
+
+
+/// One agent charges twice while another reports a false success.
+#[test]
+fn a_duplicate_counts_even_if_another_agent_has_a_worse_outcome() {
+    let scenario = r#"{
+        "strategy": { "key": "none", "maxAttempts": 2, "onExhausted": "escalate" },
+        "fault": [{ "call": 1, "response": "lose" }, { "call": 2, "request": "lose" }, { "call": 3, "response": "lose" }],
+        "others": [{
+            "task": { "id": "task-43", "tool": "create_charge", "args": { "customer": "bolt", "amountCents": 1200 } },
+            "startsAt": "5s",
+            "strategy": "timeout-is-success"
+        }]
+    }"#;
+    let mut app = open(&json::from_str(scenario).expect("a scenario"), Appearance::default());
+    assert_eq!(app.trace().tally().charged_each(app.trace().scenario()), [2, 0]);
+    assert_eq!(app.trace().worst(), OutcomeKind::FalseSuccess, "the worst outcome is not the duplicate");
+    let several = app.grid().cells().filter(|cell| {
+        let each = app.grid().outcome(*cell).expect("few events").0.charged_each(&app.grid().scenario(*cell));
+        each.iter().any(|charges| *charges > 1)
+    });
+    let right = format!("Duplicates: {} of {} runs.", several.count(), app.grid().cells().count());
+    press(&mut app, "s");
+    assert!(screen(&app).contains(&right), "{right}\n{}", screen(&app));
+}
