@@ -1,12 +1,10 @@
 //! The browser for the built-in cases.
 
-
 use insta::assert_snapshot;
 use retryscope::model::{Time, gallery};
 use retryscope::tui::app::Screen;
 
 use crate::paint::{opened, paint, press, screen, text};
-
 
 #[test]
 fn a_case_is_found_by_its_kind_opened_and_left() {
@@ -56,4 +54,3 @@ fn every_case_shows_its_sources_at_every_size() {
         press(&mut app, "↓");
     }
 }
-

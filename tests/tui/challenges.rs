@@ -56,7 +56,8 @@ fn every_built_in_challenge_is_solvable() {
                 assert_eq!(certified.score.is_some(), fewest.is_none(), "{name}: {}", certified.told);
             }
             Kind::Read => {
-                let done = challenge.judge_run(&challenge.truth().expect("a short run")).expect("the true run solves it");
+                let done =
+                    challenge.judge_run(&challenge.truth().expect("a short run")).expect("the true run solves it");
                 assert!(done.score.is_some() && done.at_par, "{name}: {}", done.told);
                 assert_ne!(facts(&start), facts(&challenge.truth().expect("a short run")), "{name}");
             }
@@ -357,7 +358,7 @@ fn the_command_lists_progress_keeps_a_damaged_file_and_checks_user_files() {
 
     // Impossible and already solved challenges fail the check.
     for (kind, scenario, right, expected) in [
-        ("read", r#""strategy": "naive-retry", "fault": "lost-ack""#, 0, "the diagnosis is solvable"),
+        ("read", r#""strategy": "naive-retry", "fault": "lost-ack""#, 0, "it can be diagnosed"),
         ("read", r#""strategy": "naive-retry", "fault": [{ "call": 7, "request": "lose" }]"#, 1, "nothing to find"),
         (
             "read",

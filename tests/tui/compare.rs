@@ -1,6 +1,5 @@
 //! The Compare screen.
 
-
 use insta::assert_snapshot;
 use retryscope::model::strategy::Attempts;
 use retryscope::model::{Fault, Scenario, Strategy, Text};
@@ -96,7 +95,6 @@ fn hiding_the_future_hides_the_divergence() {
     let text = screen(&app);
     assert!(text.contains("Identical so far.") && !text.contains("00:31"), "{text}");
 }
-
 
 #[test]
 fn compare_counts_the_runs_that_do_not_fit() {

@@ -1,6 +1,5 @@
 //! The details page.
 
-
 use insta::assert_snapshot;
 use retryscope::model::json;
 use retryscope::tui::app::Screen;
@@ -53,4 +52,3 @@ fn the_details_do_not_reveal_an_answer() {
         press(&mut app, "Esc →");
     }
 }
-

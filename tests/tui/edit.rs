@@ -78,7 +78,8 @@ fn an_invalid_typed_value_is_rejected_with_the_allowed_range() {
     go_to(&mut app, "timeout");
     press(&mut app, "4 5 s Enter");
     assert_eq!(row(&app).1, "45s");
-    for (typed, shown) in [("0 s", "at least 1ms"), ("7", "a whole number and a unit"), ("9 9 9 9 9 h", "at most 8784h")]
+    for (typed, shown) in
+        [("0 s", "at least 1ms"), ("7", "a whole number and a unit"), ("9 9 9 9 9 h", "at most 8784h")]
     {
         press(&mut app, typed);
         press(&mut app, "Enter");
@@ -196,7 +197,7 @@ fn every_schema_field_has_a_row() {
             for row in rows(document) {
                 let fresh = had.insert((row.label.clone(), row.pointer.clone()));
                 let kinds = if fresh || depth == 0 { &row.accepts[..] } else { &[] };
-for way in kinds {
+                for way in kinds {
                     let ValueKind::Composite(sample) = way else { continue };
                     let mut changed = document.clone();
                     let pointer = row.pointer.trim_start_matches('/').split('/').collect::<Vec<_>>();

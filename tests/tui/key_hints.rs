@@ -1,11 +1,8 @@
 //! Feedback on keys that do not apply to the current screen.
 
-
 use retryscope::tui::app::App;
 
 use crate::paint::{SIZE, opened, paint, press, row, text};
-
-
 
 /// The next key restores the footer.
 #[test]

@@ -157,7 +157,10 @@ fn skipped_questions_are_mentioned_only_if_any_were_answered() {
         }
         for size in [(60, 18), SIZE, (120, 40), (200, 60)] {
             let shown = text(&paint(&app, size));
-            assert!(message.map_or(!shown.contains("skipped"), |message| shown.contains(message)), "{message:?}\n{shown}");
+            assert!(
+                message.map_or(!shown.contains("skipped"), |message| shown.contains(message)),
+                "{message:?}\n{shown}"
+            );
         }
     }
 }

@@ -1,22 +1,22 @@
 //! Tests of the TUI without a terminal: they press keys and check the rendered screen.
 
-mod summary;
 mod cases;
-mod details;
-mod panes;
-mod reload;
-mod why;
-mod what_if;
-mod compare;
 mod challenges;
+mod compare;
+mod details;
 mod edit;
 mod key_hints;
 mod lesson;
 mod maps;
 mod paint;
+mod panes;
 mod recorded;
+mod reload;
 mod run_screen;
 mod screens;
 mod sizes;
 mod stories;
+mod summary;
+mod what_if;
+mod why;
 mod work;

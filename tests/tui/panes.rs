@@ -119,7 +119,6 @@ fn warnings_are_plain_and_long_numbers_end_in_an_ellipsis() {
     assert!(shown.contains("… d: more"), "{shown}");
 }
 
-
 #[test]
 fn each_agent_and_task_has_its_own_outcome() {
     let mut app = at_end(&case("19"));

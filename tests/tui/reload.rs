@@ -122,12 +122,6 @@ fn a_file_saved_during_a_lesson_is_announced_but_not_loaded() {
     std::fs::remove_file(&file).expect("a file");
 }
 
-
-
-
-
-
-
 #[test]
 fn reloading_removes_a_deleted_strategy_from_the_grid() {
     let preset = Scenario::presets().next().expect("a preset");

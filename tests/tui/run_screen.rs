@@ -79,9 +79,11 @@ fn every_message_of_the_16_runs_has_an_arrowhead_and_the_first_attempts_have_lab
             let timeline = pane(&paint(&app, size), "Timeline").join("\n");
             let delivered = app.trace().messages().filter(|message| message.arrives_at().is_some());
             assert_eq!(timeline.matches(['▲', '▼']).count(), delivered.count(), "{timeline}");
+            let shows_delay = timeline.contains("delayed") || timeline.contains("still in flight");
+            assert_eq!(shows_delay, &*scenario.fault.name == "late-commit", "{timeline}");
             let labels: &[&str] = match (&*scenario.fault.name, &*scenario.strategy.name) {
                 ("late-commit", "verify-then-retry") => &["timeout", "lookup", "no match", "request 2", "response 2"],
-                ("late-commit", _) => &["timeout", "delayed", "request 2"],
+                ("late-commit", _) => &["timeout", "request 2"],
                 ("lost-ack", _) => &["timeout", "response lost"],
                 ("redelivery", _) => &["copy"],
                 _ => &["response 1"],

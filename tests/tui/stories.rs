@@ -249,14 +249,14 @@ fn the_future_is_hidden_and_shown() {
     service ──//─────────────────────────────────────────────────//───────────────
     ] ] ] ]
     agent   1━timeout··lookup━━━━━━━━━━━━━━attempt 2━━───────────//───────────────
-            ╰request 1─│ delayed ──────────▲│────────▶
+            ╰request 1─│ still in flight ──▲│────────▶
                        │ lookup    no match││ request 2 response 2
                        ╰─────────╮╭────────╯╰────────╮╭▶
                                  ▼│                  ▼│
     service ──//─────────────────lookup──────────────ch_1────────//───────────────
     End
     agent   1━timeout··lookup━━━━━━━━━━━━━━attempt 2━━━━━━━━━━━✓ completed────────
-            ╰request 1─│ delayed ──────────▲│──────────────────▲─────╮         ▲
+            ╰request 1─│ still in flight ──▲│──────────────────▲─────╮         ▲
                        │ lookup    no match││ request 2        │     │         │
                        ╰─────────╮╭────────╯╰────────╮╭────────╯     │╭────────╯
                                  ▼│                  ▼│ response 2   ▼│ response 1

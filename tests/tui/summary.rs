@@ -12,14 +12,12 @@ use retryscope::tui::theme::Appearance;
 use crate::paint::{SIZE, app, open, opened, paint, press, row, screen, text};
 use crate::sizes::SIZES;
 
-
 /// The summary's rows from the contract down.
 fn contract_rows(app: &App) -> String {
     let screen = paint(app, SIZE);
     let from = (0..SIZE.1).find(|y| row(&screen, *y).contains("Contract ")).expect("a contract");
     (from..SIZE.1 - 1).map(|y| row(&screen, y)).collect::<Vec<_>>().join("\n")
 }
-
 
 #[test]
 fn one_key_switches_to_a_service_that_ignores_keys() {
@@ -50,7 +48,10 @@ fn contracts_cycle_in_both_directions() {
     for _ in 0..Contract::names().len() {
         names.push(app.grid().base.contract.name.to_string());
         let contract_rows = contract_rows(&app);
-        let last = contract_rows.rfind(" The same idempotency key").or_else(|| contract_rows.rfind(" A request with")).expect("a check");
+        let last = contract_rows
+            .rfind(" The same idempotency key")
+            .or_else(|| contract_rows.rfind(" A request with"))
+            .expect("a check");
         expected.insert(contract_rows[last..].replace('\n', ""));
         press(&mut app, "p");
     }
@@ -65,7 +66,10 @@ fn contracts_cycle_in_both_directions() {
         "charged again.",
         "refused, idempotency key reused with different parameters.",
     ];
-    assert_eq!(expected, does.map(|does| format!(" The same idempotency key reused for another amount: {does}")).into());
+    assert_eq!(
+        expected,
+        does.map(|does| format!(" The same idempotency key reused for another amount: {does}")).into()
+    );
 }
 
 #[test]
@@ -124,7 +128,6 @@ fn the_lesson_summary_always_has_16_runs() {
     }
     panic!("the lesson ends with the summary");
 }
-
 
 /// One agent charges twice while another reports a false success.
 #[test]

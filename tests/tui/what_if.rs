@@ -1,6 +1,5 @@
 //! The What if screen.
 
-
 use insta::assert_snapshot;
 use retryscope::model::Scenario;
 use retryscope::tui::app::Screen;
@@ -98,4 +97,3 @@ fn every_cause_has_a_sentence_at_80_columns() {
         assert_eq!(rows.windows(2).filter(|pair| pair[0].contains('◂')).filter(wordless).count(), 0, "{shown}");
     }
 }
-

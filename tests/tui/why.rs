@@ -55,7 +55,11 @@ fn up_and_down_go_through_the_links_of_all_charges() {
     let mut app = open_at("verify-then-retry", "late-commit", 92);
     press(&mut app, "w ↑");
     let why = app.analysis.why.as_ref().expect("an explanation");
-    assert_eq!((why.charge, why.link + 1), (0, why.links.len()), "up from the last charge selects the root cause of the first");
+    assert_eq!(
+        (why.charge, why.link + 1),
+        (0, why.links.len()),
+        "up from the last charge selects the root cause of the first"
+    );
     press(&mut app, "↓ →");
     assert_eq!(app.analysis.why.as_ref().expect("an explanation").charge, 0, "the last is followed by the first");
     press(&mut app, "3");
@@ -120,10 +124,10 @@ fn every_case_is_explained_and_has_its_smallest_change() {
         if !trace.worst().is_honest() {
             let found = prevent(&scenario, &NEVER).expect("a change");
             assert!(found.run.worst().is_honest() && found.run.scenario().fault == scenario.fault, "{case}");
-            writeln!(report_text, "  prevented by: {}. {}", found.changes.join("; "), found.summary()).expect("a string");
+            writeln!(report_text, "  prevented by: {}. {}", found.changes.join("; "), found.summary())
+                .expect("a string");
         }
         report_text.push('\n');
     }
     assert_snapshot!("cases", report_text);
 }
-
