@@ -8,6 +8,7 @@ use crate::trace::{ActionSubject, EventKind, Refusal, Response, Snapshot, Trace}
 /// The role of a line. A listing has at most one line per step, in this order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Step {
+    Transport,
     KeyBeforeLoop,
     Loop,
     Drift,
@@ -58,6 +59,9 @@ fn listing(strategy: &Strategy, task: &Task) -> Vec<CodeLine> {
         let indent = if Step::Loop < step && step < Step::Exhausted { "  " } else { "" };
         lines.push(CodeLine { step, text: format!("{indent}{text}"), change: Change::Same });
     };
+    if let Some(transport) = &strategy.transport {
+        add(Step::Transport, &format!("sdk.max_retries = {}", transport.retries));
+    }
     let key_drifts = strategy.drift.as_ref().is_some_and(|drift| drift.key_follows);
     match strategy.key {
         KeyPolicy::None => {}
@@ -102,9 +106,8 @@ fn listing(strategy: &Strategy, task: &Task) -> Vec<CodeLine> {
 
 fn call(strategy: &Strategy, task: &Task) -> String {
     let key = if strategy.key == KeyPolicy::None { "" } else { ", key" };
-    let retries = strategy.transport.as_ref().map(|transport| format!(", retries={}", transport.retries));
     let timeout = strategy.timeout.human().replace(' ', "");
-    format!("{}(args{key}{}, timeout={timeout})", task.tool, retries.unwrap_or_default())
+    format!("{}(args{key}, timeout={timeout})", task.tool)
 }
 
 fn sleep(strategy: &Strategy) -> String {

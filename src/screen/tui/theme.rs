@@ -156,7 +156,7 @@ impl StyleRole {
             Self::Request | Self::Key => (Color::Cyan, 25, 80, 51),
             Self::Response | Self::Good => (Color::Green, 28, 114, 48),
             Self::Late | Self::Unseen => (Color::Yellow, 130, 221, 226),
-            Self::Lookup => (Color::LightMagenta, 24, 75, 117),
+            Self::Lookup => (Color::LightMagenta, 90, 75, 117),
             Self::Bad | Self::Alarm | Self::Lost => (Color::Red, 160, 210, 203),
             Self::Unknown | Self::Divergence => (Color::LightMagenta, 91, 183, 219),
             Self::Honest => (Color::Cyan, 23, 116, 87),

@@ -7,7 +7,7 @@ use retryscope::tui::lesson::{LessonState, PageKind};
 use retryscope::tui::theme::Appearance;
 
 use super::{forward, lesson, page, words};
-use crate::paint::{SIZE, paint, press, screen, text};
+use crate::paint::{SIZE, paint, pane, press, screen, text};
 use crate::sizes::LOOKS;
 
 /// Visits every page, including the advanced chapters.
@@ -93,6 +93,26 @@ fn the_large_view_appears_only_on_request_and_keeps_the_panes() {
             }
         });
     }
+}
+
+#[test]
+fn the_code_is_complete_and_shows_changes_only_for_a_new_strategy() {
+    let mut introduced = Vec::new();
+    each_page(lesson(), |app| {
+        if app.screen != Screen::Run {
+            return;
+        }
+        let buffer = paint(app, (120, 40));
+        let code = pane(&buffer, "Code").join("\n");
+        assert!(!code.contains('…'), "{code}");
+        let strategy = &app.trace().scenario().strategy;
+        if !introduced.contains(strategy) {
+            introduced.push(strategy.clone());
+        }
+        let is_new = introduced.len() > 1 && introduced.last() == Some(strategy);
+        let shows_changes = text(&buffer).contains("Code: changes from");
+        assert!(is_new || !shows_changes, "{}", text(&buffer));
+    });
 }
 
 #[test]

@@ -103,13 +103,17 @@ impl App {
         self.run.shows_code && self.has_code()
     }
 
-    /// The strategy that the code is compared with. In the lesson, it is the last different one on an earlier page.
+    /// The strategy that the code is compared with. In the lesson, a strategy is compared with its predecessor only
+    /// while it is new.
     pub(in crate::tui) fn previous_strategy(&self) -> Option<&Strategy> {
         let Some(lesson) = self.lesson() else { return self.run.previous_strategy.as_ref() };
         if lesson.is_quiz() {
             return None;
         }
+        let current = &self.trace().scenario().strategy;
         let mut earlier = lesson.lesson.beats[..=lesson.page().beat].iter().rev().map(|beat| &beat.scenario.strategy);
-        earlier.find(|strategy| **strategy != self.trace().scenario().strategy)
+        let previous = earlier.find(|strategy| *strategy != current)?;
+        let is_new = earlier.all(|strategy| strategy != current);
+        is_new.then_some(previous)
     }
 }
