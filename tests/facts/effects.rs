@@ -37,7 +37,7 @@ fn an_e_mail_is_sent_twice_and_nothing_is_charged() {
         assert!(story.contains(said), "{said}\n{story}");
     }
     let diagram = mermaid::diagram(&run);
-    assert!(diagram.contains("e-mail ch_2 for") && diagram.contains("2 e-mails, the agent said"), "{diagram}");
+    assert!(diagram.contains("e-mail ch_2 for") && diagram.contains("2 e-mails, the agent reported"), "{diagram}");
     for spoken in [story, diagram] {
         assert!(!spoken.contains("charge"), "{spoken}");
     }
