@@ -25,7 +25,7 @@ use serde_json::{Value, json};
 use tokio::net::TcpStream;
 use tokio::runtime::Builder;
 
-use crate::lab::ask::{Answered, body_of, set};
+use crate::lab::api::{BufferedResponse, read_body, set_header};
 use crate::lab::server::{HEAD_WITHIN, accept, heard, listen};
 use crate::tui::ballot::{self as tui, Question, Reveal};
 
@@ -113,7 +113,7 @@ async fn connection(stream: TcpStream, from: IpAddr, ballot: &Mutex<Ballot>) {
     _ = settings.serve_connection(heard(stream), service).await;
 }
 
-async fn handle(request: Request<Body>, from: IpAddr, ballot: &Mutex<Ballot>) -> Answered {
+async fn handle(request: Request<Body>, from: IpAddr, ballot: &Mutex<Ballot>) -> BufferedResponse {
     let (head, body) = request.into_parts();
     if !ballot.lock().admit_request(from, Instant::now()) {
         return message_response(RATE_LIMITED);
@@ -131,7 +131,7 @@ async fn handle(request: Request<Body>, from: IpAddr, ballot: &Mutex<Ballot>) ->
             page
         }
         (&Method::GET | &Method::HEAD, "/question") => question_response(&mut ballot.lock(), device, from),
-        (&Method::POST, "/vote") => match body_of(body, BODY_BYTES_MAX).await {
+        (&Method::POST, "/vote") => match read_body(body, BODY_BYTES_MAX).await {
             Ok(body) => {
                 let counted = vote(&mut ballot.lock(), device, from, &head.headers, &body);
                 message_response(counted.err().unwrap_or((StatusCode::OK, "counted")))
@@ -142,9 +142,9 @@ async fn handle(request: Request<Body>, from: IpAddr, ballot: &Mutex<Ballot>) ->
         (_, "/vote") => method_not_allowed("POST"),
         _ => message_response((StatusCode::NOT_FOUND, "not found")),
     };
-    set(&mut response, "cache-control", "no-store");
-    set(&mut response, "x-content-type-options", "nosniff");
-    set(&mut response, "referrer-policy", "no-referrer");
+    set_header(&mut response, "cache-control", "no-store");
+    set_header(&mut response, "x-content-type-options", "nosniff");
+    set_header(&mut response, "referrer-policy", "no-referrer");
     response
 }
 
@@ -155,7 +155,7 @@ fn device(headers: &HeaderMap) -> Option<Device> {
     each.find_map(|cookie| Device::from_str_radix(cookie.trim().strip_prefix("device=")?, 16).ok())
 }
 
-fn question_response(ballot: &mut Ballot, device: Option<Device>, from: IpAddr) -> Answered {
+fn question_response(ballot: &mut Ballot, device: Option<Device>, from: IpAddr) -> BufferedResponse {
     let Some(device) = device else { return message_response(UNKNOWN) };
     ballot.note_visit(device, from);
     let asked = ballot.open_question.as_ref().map(|asked| {
@@ -163,7 +163,7 @@ fn question_response(ballot: &mut Ballot, device: Option<Device>, from: IpAddr) 
         json!({ "question": asked.number, "ask": asked.ask, "options": asked.options, "second": asked.is_second,
             "mine": mine })
     });
-    crate::lab::ask::json(StatusCode::OK, &asked.unwrap_or_else(|| result(ballot, device)))
+    crate::lab::api::json(StatusCode::OK, &asked.unwrap_or_else(|| result(ballot, device)))
 }
 
 /// The response while no question is open. After a reveal it includes the device's result.
@@ -200,12 +200,12 @@ fn vote(
     ballot.vote(device, from, vote.question, vote.option, Instant::now())
 }
 
-fn message_response((status, message): (StatusCode, &str)) -> Answered {
-    crate::lab::ask::json(status, &json!({ "said": message }))
+fn message_response((status, message): (StatusCode, &str)) -> BufferedResponse {
+    crate::lab::api::json(status, &json!({ "said": message }))
 }
 
-fn method_not_allowed(method: &'static str) -> Answered {
+fn method_not_allowed(method: &'static str) -> BufferedResponse {
     let mut response = message_response((StatusCode::METHOD_NOT_ALLOWED, "method not allowed"));
-    set(&mut response, "allow", method);
+    set_header(&mut response, "allow", method);
     response
 }

@@ -8,7 +8,7 @@ use hyper::Response;
 use hyper::body::Bytes;
 use sha2::{Digest, Sha256};
 
-use crate::lab::ask::{Answered, set};
+use crate::lab::api::{BufferedResponse, set_header};
 
 const PAGE: &str = include_str!("../../assets/room/room.html");
 const STYLE: &str = include_str!("../../assets/room/room.css");
@@ -28,10 +28,10 @@ static DOCUMENT: LazyLock<(Bytes, String)> = LazyLock::new(|| {
     (Bytes::from(page.replace("{style}", &style).replace("{script}", &script)), policy)
 });
 
-pub(super) fn page() -> Answered {
+pub(super) fn page() -> BufferedResponse {
     let (page, policy) = &*DOCUMENT;
     let mut response = Response::new(page.clone().into());
-    set(&mut response, "content-type", "text/html; charset=utf-8");
-    set(&mut response, "content-security-policy", policy);
+    set_header(&mut response, "content-type", "text/html; charset=utf-8");
+    set_header(&mut response, "content-security-policy", policy);
     response
 }
