@@ -8,14 +8,18 @@
 //! - [`Identity`] and [`Response`] reduce one request and one response to fingerprints.
 //! - [`estimate`] bounds the effects of one task from its responses.
 //! - [`Ledger`] follows a whole run: it groups calls into tasks, attributes counted effects, and gives an [`Assessment`].
+//! - `history` groups the calls of a finished log, which may hold a day of unrelated traffic, into tasks.
 
+pub(crate) mod arguments;
 mod assessment;
 pub mod fields;
+pub(crate) mod history;
 mod identity;
 mod ledger;
 pub mod payload;
 mod response;
 mod tasks;
+pub(crate) mod words;
 
 pub use assessment::{Assessment, Doubt, Remark, Source};
 pub use identity::{Identity, caller};

@@ -1,0 +1,205 @@
+//! What a logged call asked for: its payload or, if that was not recorded, the attributes that hint at it.
+
+use std::collections::BTreeSet;
+
+use serde_json::{Map, Value};
+
+use super::payload::{self, Fingerprint, Fingerprints};
+use super::{fields, words};
+use crate::model::json::plain;
+
+/// Longer arguments are compared in full, but kept in shortened form.
+const STORED_BYTES_MAX: usize = 16 * 1024;
+const SHORTENED_FIELDS_MAX: usize = 50;
+const SHORTENED_CHARS_MAX: usize = 200;
+
+/// Words in the names of attributes that describe one attempt, its result or its environment.
+const PER_ATTEMPT: &str = "attempt attempts try tries retry retries resend seq sequence request req call invocation \
+    execution exec run span trace correlation nonce time timestamp at ts date duration elapsed latency delay backoff \
+    timeout deadline worker pod host instance node replica thread connection conn error status state result response \
+    outcome ms remaining";
+const OBJECTS: &str = "order invoice payment charge booking reservation shipment parcel item ticket document refund \
+    transfer subscription cart checkout";
+const DETAILS: &str = "customer user account tenant recipient email amount price quantity sku product";
+const IDENTIFIERS: &str = "id uid uuid ref reference number no name";
+
+/// What a span attribute says about a call's task, judged by its name.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(crate) enum LabelKind {
+    /// Names the subject of a task, such as `order.id`. Equal values join calls and different values separate them.
+    Object,
+    /// Is shared by many tasks, such as `customer`. Different values separate calls.
+    Detail,
+    /// Identifies something unknown, which may be the task or the attempt. Different values raise a doubt.
+    Identifier,
+}
+
+impl LabelKind {
+    fn of(name: &str) -> Option<Self> {
+        let words = words::split(name);
+        let has_any = |list| words.iter().any(|word| words::lists(list, word));
+        let last = words.last()?;
+        let is_identifier = words::lists(IDENTIFIERS, last);
+        if has_any(PER_ATTEMPT) || fields::is_volatile(name) || fields::is_free_text(last) {
+            None
+        } else if has_any(DETAILS) {
+            Some(Self::Detail)
+        } else if has_any(OBJECTS) && (is_identifier || words::lists(OBJECTS, last)) {
+            Some(Self::Object)
+        } else {
+            is_identifier.then_some(Self::Identifier)
+        }
+    }
+}
+
+/// An attribute that helps to identify a task.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(crate) struct Label {
+    pub kind: LabelKind,
+    pub name: Fingerprint,
+    pub value: Fingerprint,
+}
+
+/// The arguments of a call. They are stored as JSON text, which is several times smaller than a parsed map.
+#[derive(Debug)]
+pub(crate) struct Arguments {
+    json: Box<str>,
+    /// `None` if the arguments are only span attributes.
+    pub payload: Option<Fingerprints>,
+    pub labels: Box<[Label]>,
+}
+
+impl Arguments {
+    /// A request body or a tool's input.
+    pub(crate) fn from_payload(fields: Map<String, Value>) -> Self {
+        let value = Value::Object(fields);
+        Self { payload: Some(payload::fingerprints(&value)), json: stored(&value), labels: Box::default() }
+    }
+
+    /// The application's own attributes on a span.
+    pub(crate) fn from_attributes(attributes: Map<String, Value>) -> Self {
+        let labels = attributes.iter().filter_map(|(name, value)| {
+            let kind = LabelKind::of(name)?;
+            Some(Label { kind, name: Fingerprint::of(name), value: Fingerprint::of(plain(value)) })
+        });
+        Self { labels: labels.collect(), json: stored(&Value::Object(attributes)), payload: None }
+    }
+
+    /// Compares by `identity` instead of the whole payload.
+    pub(crate) fn identified_by(self, identity: &Value) -> Self {
+        Self { payload: Some(payload::fingerprints(identity)), ..self }
+    }
+
+    pub(crate) fn to_map(&self) -> Map<String, Value> {
+        serde_json::from_str(&self.json).unwrap_or_default()
+    }
+
+    pub(crate) const fn stored_bytes(&self) -> usize {
+        self.json.len()
+    }
+
+    /// Whether `other` may be the same request in other words, as when a model writes a retry from memory.
+    pub(crate) fn may_be_reworded_as(&self, other: &Self) -> bool {
+        let mut comparison = Comparison::default();
+        comparison.add_objects(&self.to_map(), &other.to_map());
+        // Nothing changed if the difference lies in a part that was not stored.
+        comparison.has_change && comparison.has_match && !comparison.has_conflict
+    }
+}
+
+fn stored(value: &Value) -> Box<str> {
+    let json = value.to_string();
+    if json.len() <= STORED_BYTES_MAX {
+        return json.into();
+    }
+    let fields = value.as_object().into_iter().flatten().take(SHORTENED_FIELDS_MAX);
+    Value::Object(fields.map(|(name, field)| (name.clone(), shortened(field))).collect()).to_string().into()
+}
+
+/// The start of a long value, and a hash that keeps different values different.
+fn shortened(value: &Value) -> Value {
+    let text = plain(value);
+    match text.char_indices().nth(SHORTENED_CHARS_MAX) {
+        Some((end, _)) => format!("{}... ({})", &text[..end], crate::model::key::fingerprint(text.as_bytes())).into(),
+        None => value.clone(),
+    }
+}
+
+/// A field-by-field comparison of two payloads.
+#[derive(Default)]
+struct Comparison {
+    has_match: bool,
+    has_change: bool,
+    /// Whether a value changed that is not prose, such as an id or an amount.
+    has_conflict: bool,
+}
+
+impl Comparison {
+    fn add_objects(&mut self, first: &Map<String, Value>, second: &Map<String, Value>) {
+        self.has_change |= second.keys().any(|name| !first.contains_key(name));
+        for (name, value) in first {
+            let is_setting = words::split(name).iter().any(|word| words::lists("timeout deadline wait", word));
+            match second.get(name) {
+                Some(other) if is_setting || fields::role(name) != fields::Role::Argument => {
+                    self.has_change |= value != other;
+                }
+                Some(other) => self.add(value, other),
+                None => self.has_change = true,
+            }
+        }
+    }
+
+    fn add(&mut self, first: &Value, second: &Value) {
+        match (first, second) {
+            _ if first == second => self.has_match = true,
+            (Value::Object(first), Value::Object(second)) => self.add_objects(first, second),
+            (Value::Array(first), Value::Array(second)) if first.len() == second.len() => {
+                first.iter().zip(second).for_each(|(first, second)| self.add(first, second));
+            }
+            _ => self.add_texts(&plain(first), &plain(second)),
+        }
+    }
+
+    fn add_texts(&mut self, first: &str, second: &str) {
+        self.has_change = true;
+        let is_prose = [first, second].iter().any(|text| text.split_whitespace().nth(1).is_some());
+        let first = vocabulary(first);
+        let second = vocabulary(second);
+        let has_own_number = |own: &BTreeSet<String>, other| {
+            own.difference(other).any(|word: &String| word.contains(|letter: char| letter.is_ascii_digit()))
+        };
+        let replaces_number = has_own_number(&first, &second) && has_own_number(&second, &first);
+        if first != second && (!is_prose || replaces_number) {
+            self.has_conflict = true;
+        }
+        self.has_match |= 2 * first.intersection(&second).count() >= first.len().max(second.len());
+    }
+}
+
+fn vocabulary(text: &str) -> BTreeSet<String> {
+    let words = text.split_whitespace().map(|word| word.trim_matches(|letter: char| ".,;:!?()\"'".contains(letter)));
+    words.map(|word| word.trim_end_matches(".00").trim_end_matches(".0").to_lowercase()).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn prose_and_formatting_may_change_in_a_retry_but_ids_and_amounts_may_not() {
+        let arguments = |value: Value| Arguments::from_payload(value.as_object().unwrap().clone());
+        let original = arguments(json!({"to": "ann", "amount": 49, "body": "Order 17 has shipped."}));
+        for (changed, expected) in [
+            (json!({"to": "ann", "amount": 49, "body": "Good news: it is on its way!"}), true),
+            (json!({"to": "Ann", "amount": "49.00", "body": "Order 17 has shipped."}), true),
+            (json!({"to": "ann", "amount": 49, "body": "Order 17 has shipped.", "urgent": true}), true),
+            (json!({"to": "ann", "amount": 49, "body": "Order 18 has shipped."}), false),
+            (json!({"to": "bob", "amount": 49, "body": "Order 17 has shipped."}), false),
+            (json!({"to": "ann", "amount": -49, "body": "Order 17 has shipped."}), false),
+        ] {
+            assert_eq!(original.may_be_reworded_as(&arguments(changed.clone())), expected, "{changed}");
+        }
+    }
+}

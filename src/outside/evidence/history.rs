@@ -1,0 +1,267 @@
+//! Groups the calls of a finished log into tasks.
+//!
+//! A lab run is short, so equal requests in it are one task. A log may hold a day of traffic, in which equal requests are
+//! normal. Here a call only joins an earlier one for a reason that concerns those two calls. The rules run in this order,
+//! and each links only calls that the earlier ones left open:
+//!
+//! 1. the same task name, idempotency key or rerun job;
+//! 2. the same payload in the same trace or conversation;
+//! 3. the next compatible call after a failure, first in the same trace and then in others ([`order`]).
+//!
+//! Time is linear in the number of calls.
+
+mod order;
+mod union_find;
+
+use std::collections::HashMap;
+
+use self::union_find::UnionFind;
+use super::arguments::{Arguments, LabelKind};
+use super::payload::Fingerprints;
+use super::{Fingerprint, Source};
+
+/// How long after a failure a call with the same payload in another trace counts as its retry, in nanoseconds.
+const PAYLOAD_WINDOW_NS: u64 = 3_600_000_000_000;
+
+/// The facts about one call that decide which task it belongs to. Times are nanoseconds.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct LoggedCall<'a> {
+    /// The method, path and query, or the tool.
+    pub route: Fingerprint,
+    pub host: Option<Fingerprint>,
+    /// The calling service. `None` if only the server's side was logged.
+    pub client: Option<Fingerprint>,
+    pub server: Option<Fingerprint>,
+    /// A name that all attempts at the task share, and no other task has.
+    pub name: Option<Fingerprint>,
+    /// Equal for the corresponding calls of a job that ran more than once.
+    pub rerun: Option<Fingerprint>,
+    pub key: Option<Fingerprint>,
+    pub arguments: Option<&'a Arguments>,
+    /// The conversation, or else the trace.
+    pub scope: Fingerprint,
+    /// A repeat after a success is the same task only within one turn. `None` if it is always a new task.
+    pub turn: Option<Fingerprint>,
+    /// How long after a success such a repeat may come.
+    pub repeat_window: u64,
+    pub origin: Origin,
+    pub sent_at: u64,
+    pub ended_at: u64,
+    /// Whether the caller had no reason to retry.
+    pub succeeded: bool,
+}
+
+/// What made a call. This decides whether its retry can be in another trace.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Origin {
+    /// The call starts its own trace, so a retry does too.
+    Root,
+    /// A job, which may be run again in a new trace.
+    Job { name: Fingerprint, has_failed: bool },
+    /// The log does not say.
+    Unknown,
+    /// Retries stay in the same scope.
+    Contained,
+}
+
+/// Why a call belongs to the same task as an earlier one, from the strongest reason to the weakest.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Link {
+    Name,
+    Key,
+    Rerun,
+    Payload,
+    /// The same payload, although the earlier call had not failed.
+    Repeat,
+    /// It followed a failure on the same route, and nothing tells the two apart.
+    Order,
+    /// It followed a failure with a reworded payload. It may be another task.
+    Reworded,
+    /// It may be a retry or another task.
+    Possible,
+}
+
+impl Link {
+    pub(crate) const fn is_certain(self) -> bool {
+        !matches!(self, Self::Reworded | Self::Possible)
+    }
+
+    pub(crate) const fn source(self) -> Source {
+        if matches!(self, Self::Name | Self::Key) { Source::Observed } else { Source::Inferred }
+    }
+}
+
+/// Where one call belongs. Tasks and parts are named by the index of their first call.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Membership {
+    pub task: usize,
+    /// The part of the task whose calls certainly belong together.
+    pub part: usize,
+    /// `None` for a task's first call.
+    pub link: Option<Link>,
+}
+
+/// Assigns each call to a task. `calls` must be in sending order.
+pub(crate) fn group(calls: &[LoggedCall<'_>]) -> Vec<Membership> {
+    let mut history = History {
+        calls,
+        tasks: UnionFind::new(calls.len()),
+        parts: UnionFind::new(calls.len()),
+        links: vec![None; calls.len()],
+        is_retried: vec![false; calls.len()],
+        repeats_key: vec![false; calls.len()],
+    };
+    history.link_by_name();
+    history.link_by_key();
+    history.link_by_payload();
+    history.link_by_order_within_scope(Link::Order);
+    history.link_by_payload_across_scopes();
+    history.link_by_order_within_scope(Link::Possible);
+    history.link_by_order_across_scopes();
+    let membership =
+        |call| Membership { task: history.tasks.root(call), part: history.parts.root(call), link: history.links[call] };
+    (0..calls.len()).map(membership).collect()
+}
+
+struct History<'a> {
+    calls: &'a [LoggedCall<'a>],
+    tasks: UnionFind,
+    parts: UnionFind,
+    /// Each call's link to an earlier call.
+    links: Vec<Option<Link>>,
+    /// Whether a later call is linked to each call.
+    is_retried: Vec<bool>,
+    /// Whether another call has the same idempotency key.
+    repeats_key: Vec<bool>,
+}
+
+impl LoggedCall<'_> {
+    fn payload(&self) -> Option<Fingerprints> {
+        self.arguments?.payload
+    }
+
+    /// The payload, or else the labels if one of them names an object.
+    fn content(&self) -> Option<Fingerprint> {
+        let labels = &self.arguments?.labels;
+        let names_object = labels.iter().any(|label| label.kind == LabelKind::Object);
+        self.payload().map(|payload| payload.essential).or_else(|| names_object.then(|| Fingerprint::of(labels)))
+    }
+}
+
+/// Whether both values are known and differ.
+fn conflict<T: PartialEq>(first: Option<T>, second: Option<T>) -> bool {
+    first.zip(second).is_some_and(|(first, second)| first != second)
+}
+
+impl History<'_> {
+    fn link(&mut self, earlier: usize, later: usize, link: Link) {
+        self.tasks.join(earlier, later);
+        if link.is_certain() {
+            self.parts.join(earlier, later);
+        }
+        self.is_retried[earlier] = true;
+        self.links[later].get_or_insert(link);
+    }
+
+    /// Whether a call failed and no retry of it has been found.
+    fn awaits_retry(&self, index: usize) -> bool {
+        !self.calls[index].succeeded && !self.is_retried[index] && self.calls[index].name.is_none()
+    }
+
+    /// Whether a call is, so far, the first of its task.
+    fn may_be_retry(&self, index: usize) -> bool {
+        self.links[index].is_none() && self.calls[index].name.is_none()
+    }
+
+    fn link_by_name(&mut self) {
+        let mut latest = HashMap::new();
+        for (index, call) in self.calls.iter().enumerate() {
+            let (link, value) = match (call.name, call.rerun) {
+                (Some(name), _) => (Link::Name, name),
+                (None, Some(rerun)) => (Link::Rerun, rerun),
+                (None, None) => continue,
+            };
+            if let Some(earlier) = latest.insert(Fingerprint::of((call.route, value)), index) {
+                self.link(earlier, index, link);
+            }
+        }
+    }
+
+    fn link_by_key(&mut self) {
+        let mut latest = HashMap::new();
+        for (index, call) in self.calls.iter().enumerate() {
+            let Some(key) = call.key else { continue };
+            let services = [("client", call.client), ("server", call.server)];
+            for service in services.into_iter().filter(|(_, service)| service.is_some()) {
+                let entry = Fingerprint::of((service, call.route, call.name, key));
+                let same_content = latest.insert(Fingerprint::of((entry, call.content())), index);
+                // A key that is reused for another payload after a success belongs to another task.
+                let same_key = latest.insert(entry, index).filter(|earlier| {
+                    let earlier = &self.calls[*earlier];
+                    !earlier.succeeded || !conflict(earlier.content(), call.content())
+                });
+                if let Some(earlier) = same_content.or(same_key) {
+                    self.link(earlier, index, Link::Key);
+                    self.repeats_key[earlier] = true;
+                    self.repeats_key[index] = true;
+                }
+            }
+        }
+    }
+
+    fn link_by_payload(&mut self) {
+        let mut latest = HashMap::new();
+        for (index, call) in self.calls.iter().enumerate().filter(|(_, call)| call.name.is_none()) {
+            let Some(content) = call.content() else { continue };
+            let entry = Fingerprint::of((call.route, call.client, call.scope, content));
+            if let Some(earlier) = latest.insert(entry, index)
+                && self.links[index].is_none()
+                && let Some(link) = same_payload(&self.calls[earlier], call)
+            {
+                self.link(earlier, index, link);
+            }
+        }
+    }
+
+    fn link_by_payload_across_scopes(&mut self) {
+        let mut failed = HashMap::new();
+        for (index, call) in self.calls.iter().enumerate() {
+            let Some(content) = call.content() else { continue };
+            let entry = Fingerprint::of((call.route, call.client, content));
+            let is_recent = |earlier: &usize| {
+                let gap = call.sent_at.checked_sub(self.calls[*earlier].ended_at);
+                gap.is_some_and(|gap| gap <= PAYLOAD_WINDOW_NS) && self.calls[*earlier].scope != call.scope
+            };
+            if let Some(earlier) = failed.get(&entry).copied().filter(is_recent)
+                && self.may_be_retry(index)
+            {
+                failed.remove(&entry);
+                self.link(earlier, index, Link::Payload);
+            }
+            if self.awaits_retry(index) {
+                failed.insert(entry, index);
+            }
+        }
+    }
+}
+
+/// How two calls in one scope relate if their payloads differ at most in volatile fields and free text.
+fn same_payload(earlier: &LoggedCall<'_>, later: &LoggedCall<'_>) -> Option<Link> {
+    let has_new_key = conflict(earlier.key, later.key);
+    let is_other_host = conflict(earlier.host, later.host);
+    let overlaps = later.sent_at < earlier.ended_at;
+    if !earlier.succeeded && !overlaps {
+        return Some(if is_other_host { Link::Possible } else { Link::Payload });
+    }
+    let exact = |call: &LoggedCall<'_>| call.payload().map(|payload| payload.exact);
+    let is_soon = later.sent_at.saturating_sub(earlier.ended_at) <= later.repeat_window;
+    let is_same_turn = is_soon && earlier.turn.is_some() && earlier.turn == later.turn;
+    if is_other_host || exact(earlier) != exact(later) || (earlier.succeeded && !is_same_turn) {
+        None
+    } else if has_new_key {
+        // After a success, a new key means a new task. Without one, it may be a hedged request.
+        overlaps.then_some(Link::Possible)
+    } else {
+        Some(Link::Repeat)
+    }
+}

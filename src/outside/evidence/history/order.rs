@@ -1,0 +1,167 @@
+//! Finds retries by order alone: after a failure, the next call on the same route that nothing tells apart from it.
+
+use std::cmp::Reverse;
+use std::collections::{HashMap, VecDeque};
+
+use super::{History, Link, LoggedCall, Origin, conflict};
+use crate::evidence::Fingerprint;
+use crate::evidence::arguments::{Label, LabelKind};
+
+const SECOND_NS: u64 = 1_000_000_000;
+/// How long after a failure a call in another trace may be its retry.
+const ORDER_WINDOW_NS: u64 = 300 * SECOND_NS;
+/// How many failed calls per route wait for their retry at once. This keeps the time linear.
+const PENDING_MAX: usize = 32;
+/// How many of those are compared word by word, which is slow.
+const REWORDED_MAX: usize = 8;
+/// How many times longer than its successor a request must take to suggest that its client gave up.
+const SLOW_FACTOR: u64 = 5;
+
+impl History<'_> {
+    /// Links retries within each scope, if the link is at least as strong as `weakest`.
+    pub(super) fn link_by_order_within_scope(&mut self, weakest: Link) {
+        let mut pending: HashMap<Fingerprint, VecDeque<usize>> = HashMap::new();
+        for (index, call) in self.calls.iter().enumerate() {
+            let entry = Fingerprint::of((call.route, call.scope));
+            if self.may_be_retry(index)
+                && let Some(failed) = pending.get_mut(&entry)
+            {
+                let relate = |position: usize| {
+                    let allows_rewording = !weakest.is_certain() && failed.len() - position <= REWORDED_MAX;
+                    self.relate(failed[position], index, allows_rewording).filter(|link| *link <= weakest)
+                };
+                let candidates = (0..failed.len()).filter_map(|position| Some((position, relate(position)?)));
+                // Among equals, the call that failed first is retried first.
+                let best = candidates.min_by_key(|(position, link)| {
+                    let earlier = &self.calls[failed[*position]];
+                    (*link, Reverse(shared_labels(earlier, call)), earlier.ended_at)
+                });
+                if let Some((position, link)) = best {
+                    self.link(failed[position], index, link);
+                    failed.remove(position);
+                }
+            }
+            if self.awaits_retry(index) {
+                let failed = pending.entry(entry).or_default();
+                failed.drain(..failed.len().saturating_sub(PENDING_MAX - 1));
+                failed.push_back(index);
+            }
+        }
+    }
+
+    pub(super) fn link_by_order_across_scopes(&mut self) {
+        let mut routes: HashMap<Fingerprint, Vec<usize>> = HashMap::new();
+        for (index, call) in self.calls.iter().enumerate() {
+            if call.origin != Origin::Contained && call.name.is_none() {
+                routes.entry(call.route).or_default().push(index);
+            }
+        }
+        for route in routes.values() {
+            for (position, index) in route.iter().enumerate() {
+                let following = &route[position + 1..];
+                self.link_to_following(*index, &following[..following.len().min(PENDING_MAX)]);
+            }
+        }
+    }
+
+    /// Links a call to its retry, if that is among the next calls on its route.
+    fn link_to_following(&mut self, index: usize, following: &[usize]) {
+        let call = &self.calls[index];
+        if self.is_retried[index] || (call.succeeded && call.client.is_some()) {
+            return;
+        }
+        let others = following.iter().copied().filter(|later| {
+            let other = &self.calls[*later];
+            self.may_be_retry(*later) && other.sent_at <= call.ended_at.saturating_add(ORDER_WINDOW_NS)
+        });
+        let mut candidates = others.clone().filter_map(|later| Some((later, self.relate_across(index, later)?)));
+        let Some((later, link)) = candidates.next() else { return };
+
+        // On a busy route, the next call may as well be somebody else's.
+        let retry = &self.calls[later];
+        let gap = retry.sent_at.saturating_sub(call.ended_at);
+        let quiet_until = retry.sent_at.saturating_add(if retry.succeeded { gap.saturating_mul(2) } else { 0 });
+        let is_busy = others.filter(|other| *other != later).any(|other| {
+            let other = &self.calls[other];
+            other.sent_at <= quiet_until && compatibility(call, other).is_some()
+        });
+        if !is_busy {
+            self.link(index, later, link);
+        } else if call.client.is_some() {
+            self.link(index, later, Link::Possible);
+        }
+    }
+
+    fn relate_across(&self, earlier: usize, later: usize) -> Option<Link> {
+        let first = &self.calls[earlier];
+        let second = &self.calls[later];
+        if first.succeeded {
+            return (was_abandoned(first, second) && compatibility(first, second).is_some()).then_some(Link::Possible);
+        }
+        let by_origin = match (first.origin, second.origin) {
+            (Origin::Root, Origin::Root) => Link::Order,
+            (Origin::Job { name, has_failed }, Origin::Job { name: other, .. }) if name == other && has_failed => {
+                Link::Order
+            }
+            (Origin::Job { name, .. }, Origin::Job { name: other, .. }) if name != other => return None,
+            _ => Link::Possible,
+        };
+        let by_key = if conflict(first.key, second.key) { Link::Possible } else { Link::Order };
+        Some(self.relate(earlier, later, false)?.max(by_origin).max(by_key))
+    }
+
+    /// Whether `later` may be the retry of the failed call `earlier`.
+    fn relate(&self, earlier: usize, later: usize, allows_rewording: bool) -> Option<Link> {
+        let first = &self.calls[earlier];
+        let second = &self.calls[later];
+        if second.sent_at < first.ended_at || conflict(first.client, second.client) {
+            return None;
+        }
+        if allows_rewording && has_other_payload(first, second) {
+            return first.arguments?.may_be_reworded_as(second.arguments?).then_some(Link::Reworded);
+        }
+        let link = compatibility(first, second)?;
+        // A client that repeats keys probably means another task by another key.
+        let pins_keys = self.repeats_key[earlier] || self.repeats_key[later];
+        Some(if pins_keys && conflict(first.key, second.key) { Link::Possible } else { link })
+    }
+}
+
+fn has_other_payload(first: &LoggedCall<'_>, second: &LoggedCall<'_>) -> bool {
+    let essence = |call: &LoggedCall<'_>| call.payload().map(|payload| payload.essential);
+    conflict(essence(first), essence(second))
+}
+
+/// Whether two calls could be one task, judged by their content alone.
+fn compatibility(first: &LoggedCall<'_>, second: &LoggedCall<'_>) -> Option<Link> {
+    if has_other_payload(first, second) || conflict(first.client, second.client) {
+        return None;
+    }
+    let mut link = if conflict(first.host, second.host) { Link::Possible } else { Link::Order };
+    for (label, other) in label_pairs(first, second) {
+        match label.kind {
+            _ if label.value == other.value => {}
+            LabelKind::Object | LabelKind::Detail => return None,
+            LabelKind::Identifier => link = Link::Possible,
+        }
+    }
+    Some(link)
+}
+
+/// The labels that both calls have.
+fn label_pairs<'a>(first: &LoggedCall<'a>, second: &LoggedCall<'a>) -> impl Iterator<Item = (&'a Label, &'a Label)> {
+    let labels = |call: &LoggedCall<'a>| call.arguments.map_or(&[][..], |arguments| &arguments.labels);
+    let others = labels(second);
+    labels(first).iter().filter_map(move |label| Some((label, others.iter().find(|other| other.name == label.name)?)))
+}
+
+fn shared_labels(first: &LoggedCall<'_>, second: &LoggedCall<'_>) -> usize {
+    label_pairs(first, second).filter(|(label, other)| label.value == other.value).count()
+}
+
+/// Whether a request that succeeded at the server was so slow that its unseen client may have sent `later` instead.
+fn was_abandoned(request: &LoggedCall<'_>, later: &LoggedCall<'_>) -> bool {
+    let duration = |call: &LoggedCall<'_>| call.ended_at.saturating_sub(call.sent_at);
+    let is_overtaken = (request.sent_at.saturating_add(SECOND_NS)..request.ended_at).contains(&later.sent_at);
+    is_overtaken && duration(request) / SLOW_FACTOR >= duration(later) && !conflict(request.key, later.key)
+}

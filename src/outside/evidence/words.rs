@@ -1,0 +1,34 @@
+//! Splits identifiers into words, so that `createOrder`, `create_order` and `create-order` read alike.
+
+/// The lower-case words of an identifier.
+pub(crate) fn split(identifier: &str) -> Vec<String> {
+    let mut words = Vec::new();
+    for part in identifier.split(|letter: char| !letter.is_alphanumeric()).filter(|part| !part.is_empty()) {
+        let mut start = 0;
+        let mut follows_lowercase = false;
+        for (index, letter) in part.char_indices() {
+            if letter.is_uppercase() && follows_lowercase {
+                words.push(part[start..index].to_lowercase());
+                start = index;
+            }
+            follows_lowercase = letter.is_lowercase();
+        }
+        words.push(part[start..].to_lowercase());
+    }
+    words
+}
+
+/// Whether a space-separated list contains a word.
+pub(crate) fn lists(list: &str, word: &str) -> bool {
+    list.split_ascii_whitespace().any(|listed| listed == word)
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn all_naming_styles_give_the_same_words() {
+        for name in ["createOrderID", "create_order_id", "Create-Order.ID", "CREATE_ORDER_ID"] {
+            assert_eq!(super::split(name), ["create", "order", "id"], "{name}");
+        }
+    }
+}
