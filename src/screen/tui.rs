@@ -12,6 +12,7 @@ pub mod clock;
 pub mod compare;
 mod deprecated;
 pub mod edit;
+pub mod findings;
 pub mod grid;
 mod input;
 pub mod keys;

@@ -5,6 +5,7 @@ mod challenges;
 mod compare;
 mod details;
 mod edit;
+mod findings;
 mod key_hints;
 mod lesson;
 mod maps;

@@ -4,9 +4,9 @@ use std::time::Duration;
 
 use insta::assert_snapshot;
 use ratatui::style::Color;
-use retryscope::import;
+use retryscope::import::{Importer, Options};
 use retryscope::model::task::Args;
-use retryscope::model::{AgentId, Fault, Scenario, Strategy, Text, Time};
+use retryscope::model::{AgentId, Fault, Scenario, Strategy, Time};
 use retryscope::sim::live::{FaultSchedule, Live, Outgoing, UpstreamOutcome};
 use retryscope::trace::{Report, Trace};
 use retryscope::tui::app::{App, Screen};
@@ -21,9 +21,9 @@ const BROWSER: &str = r#"{"log":{"entries":[{"startedDateTime":"2026-01-01T10:00
     "request":{"method":"POST","url":"https://shop.example/orders"},"response":{"status":0}}]}}"#;
 
 fn imported(file: &str) -> App {
-    let kept = import::read(file.as_bytes(), &import::Asked::default(), &|_| {}).expect("a form that is known");
-    let task = import::gather(&kept).expect("a task");
-    let trace = import::trace(&task, import::propose(&task, None).scenario, Text::new("a file"));
+    let mut importer = Importer::new(Options::default());
+    importer.read("a file", file.as_bytes()).expect("a known format");
+    let trace = importer.finish().run(0).expect("a task").trace;
     App::showing(trace, LessonState::built_in(), Appearance::default())
 }
 
@@ -183,7 +183,7 @@ fn the_keys_of_a_lab_do_what_they_say() {
     assert!(at < Time::from_ms(60_000) && app.at() == at, "the clock stays at the instant of the link");
     press(&mut app, "Esc F2 f");
     let said = text(&paint(&app, (80, 24)));
-    assert!(said.contains("struck by none"), "back and on again is where one was\n{said}");
+    assert!(said.contains("gets the fault none"), "previous and next cancel out\n{said}");
 }
 
 /// Behind a reverse proxy, one run can contain any number of tasks.

@@ -1,4 +1,4 @@
-//! A run that was not simulated, but seen from outside: what of it is not known.
+//! The limits of the evidence for a run that was observed rather than simulated.
 
 use serde::{Deserialize, Serialize};
 
@@ -6,31 +6,31 @@ use super::event::MessageId;
 use crate::model::Text;
 use crate::model::by_name::is_usual;
 
-/// What is to be known of a run that was seen, and what is not.
+/// What is and is not known about an observed run.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Observed {
-    /// Where it was seen: a file's name and its form.
+    /// Where it was observed, such as a file's name and format.
     pub source: Text,
-    /// Whether the service's side was seen. Where it was not, nobody knows what stands in the ledger.
+    /// Whether the ledger is complete. If not, the run may have had more effects.
     pub ledger_known: bool,
-    /// Whether what the client reported was heard, or that it reported nothing.
-    #[serde(default = "heard", skip_serializing_if = "is_heard")]
+    /// Whether a report from the client would have been observed.
+    #[serde(default = "known", skip_serializing_if = "is_known")]
     pub report_known: bool,
-    /// Whether it is known what the service promises.
-    #[serde(default = "heard", skip_serializing_if = "is_heard")]
+    /// Whether the service's idempotency contract is known.
+    #[serde(default = "known", skip_serializing_if = "is_known")]
     pub promise_known: bool,
-    /// How many of several tasks that were asked for are known never to have taken effect.
+    /// How many of the run's tasks are known to have had no effect.
     #[serde(default, skip_serializing_if = "is_usual")]
     pub tasks_missing: usize,
-    /// Messages of which only one end was seen, in sending order.
+    /// The messages of which only one end was observed, in sending order.
     pub unseen: Vec<MessageId>,
-    /// What could not be known, and what was taken for granted: a sentence each.
+    /// Assumptions and gaps, one sentence each.
     pub notes: Vec<Text>,
 }
 
 impl Observed {
-    /// A run of which the client, the service and the report were seen.
+    /// A run whose client, service and report were all observed.
     pub const fn whole(source: Text) -> Self {
         Self {
             source,
@@ -44,11 +44,11 @@ impl Observed {
     }
 }
 
-const fn heard() -> bool {
+const fn known() -> bool {
     true
 }
 
-#[expect(clippy::trivially_copy_pass_by_ref, reason = "serde passes it so")]
-const fn is_heard(known: &bool) -> bool {
+#[expect(clippy::trivially_copy_pass_by_ref, reason = "serde passes a reference")]
+const fn is_known(known: &bool) -> bool {
     *known
 }

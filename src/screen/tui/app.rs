@@ -68,9 +68,18 @@ pub struct App {
     pub file_is_wrong: bool,
     /// The navigation history that Esc unwinds, newest last.
     history: Vec<HistoryEntry>,
+    pub(super) opener: Opener,
     save: Option<SaveRequest>,
     /// The source of new events, if the run is live.
     pub(super) live: Option<Live>,
+}
+
+/// What opened the app.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Opener {
+    Command,
+    /// The findings of an import, to which Esc returns.
+    Findings,
 }
 
 /// A screen and its run, saved so that Esc can return to them.
@@ -178,6 +187,7 @@ impl App {
             told: None,
             file_is_wrong: false,
             history: Vec::new(),
+            opener: Opener::Command,
             save: None,
             live: None,
         }

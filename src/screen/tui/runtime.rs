@@ -53,6 +53,10 @@ impl Runtime {
         self
     }
 
+    pub(super) const fn app_mut(&mut self) -> &mut App {
+        &mut self.app
+    }
+
     fn save(&mut self) {
         if let Some(save) = self.app.take_save() {
             let result = (self.export)(&self.app, save);

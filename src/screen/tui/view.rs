@@ -13,6 +13,7 @@ mod comparison;
 mod details;
 mod edit;
 mod event_log;
+pub(super) mod findings;
 mod footer;
 mod help;
 mod in_flight;

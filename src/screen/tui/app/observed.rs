@@ -1,40 +1,46 @@
-//! A run that was seen and not simulated: what its keys do, and how one that still goes on is followed.
+//! The actions on an observed run, and following a live one.
 
 use std::sync::Arc;
 
-use super::{App, Screen, StatusMessage};
+use super::{App, Opener, Screen, StatusMessage};
 use crate::model::by_name::Preset;
-use crate::model::{Fault, FaultPlan, Span, Time};
+use crate::model::{Fault, FaultPlan, SimDuration, Time};
 use crate::tui::choice::{StepDirection, wrapping_step};
 use crate::tui::keys::Action;
 use crate::tui::live::{Feed, Live};
 
-/// How finely the clock of a live run is shown, in milliseconds.
+/// The resolution of a live run's clock, in milliseconds.
 const CLOCK_MS: u64 = 100;
 
-/// How long it is told at least which fault strikes the next call, though something else happens.
-const ARMED_TOLD: Span = Span::secs(2);
+/// How long the message about the next fault stays, even if new events arrive.
+const FAULT_MESSAGE_DURATION: SimDuration = SimDuration::secs(2);
 
 impl App {
-    /// Follows a run that goes on. The open one is its beginning.
+    /// Follows a live run, which continues the open one.
     pub fn go_live(&mut self, feed: Box<dyn Feed>) {
-        // A number that no run has, so that the first is taken up whole.
+        // No run has this number, so the first one is copied in full.
         self.live = Some(Live { feed, run: u32::MAX, now: Time::ZERO, follows: true, armed: None });
         self.follow();
     }
 
-    /// Whether the open run was seen and not simulated.
+    /// Whether Esc leaves the run for the findings of an import.
+    pub(in crate::tui) fn returns_to_findings(&self) -> bool {
+        let is_at_top = self.screen == Screen::Run && self.overlay.is_none() && self.history.is_empty();
+        self.opener == Opener::Findings && is_at_top && self.lesson().is_none() && !self.returns_to_summary()
+    }
+
+    /// Whether the open run was observed rather than simulated.
     pub const fn is_observed(&self) -> bool {
         self.grid.shows_seen
     }
 
-    /// What a live run in which nothing has happened yet waits for.
+    /// The caption of a live run that has no events yet.
     pub fn live_awaits(&self) -> Option<&'static str> {
         let live = self.live.as_ref().filter(|live| live.follows && self.trace().event_count() == 0)?;
         Some(if live.feed.runs_client() {
-            "The client runs, and has not called yet; f strikes its first call with a fault."
+            "The client is running and has not called yet. f injects a fault into its first call."
         } else {
-            "The lab waits for the first call; f strikes it with a fault."
+            "The lab is waiting for the first call. f injects a fault into it."
         })
     }
 
@@ -43,22 +49,22 @@ impl App {
     }
 
     pub(super) fn follow(&mut self) {
-        let (Some(live), Some(seen)) = (&mut self.live, &mut self.grid.seen) else { return };
-        let trace = Arc::make_mut(seen);
-        let before = trace.event_count();
-        let of = live.run;
+        let (Some(live), Some(observed)) = (&mut self.live, &mut self.grid.seen) else { return };
+        let trace = Arc::make_mut(observed);
+        let events_before = trace.event_count();
+        let previous_run = live.run;
         let now = live.feed.catch_up(trace, &mut live.run);
-        let is_fresh = live.run != of;
-        if is_fresh {
-            // What was asked is about a run that is gone.
+        let is_new_run = live.run != previous_run;
+        if is_new_run {
+            // Any open analysis is about the previous run.
             self.screen = Screen::Run;
             live.armed = live.armed.map(|(fault, _)| (fault, Time::ZERO));
         }
-        if trace.event_count() > before && live.armed.is_none_or(|(_, at)| now >= at + ARMED_TOLD) {
-            self.told.take_if(|told| matches!(told, StatusMessage::News(_)));
+        if trace.event_count() > events_before && live.armed.is_none_or(|(_, at)| now >= at + FAULT_MESSAGE_DURATION) {
+            self.told.take_if(|message| matches!(message, StatusMessage::News(_)));
         }
         live.now = Time::from_ms(now.as_ms() / CLOCK_MS * CLOCK_MS).max(trace.end());
-        if is_fresh || live.follows {
+        if is_new_run || live.follows {
             self.at = live.now;
         }
     }
@@ -69,7 +75,7 @@ impl App {
         self.set_clock(self.at);
     }
 
-    /// Does what a key asks for of a run that was seen. Whether there is no more to it.
+    /// Applies an action to an observed run. Returns whether it was handled.
     pub(super) fn act_on_observed(&mut self, action: Action) -> bool {
         if self.screen == Screen::Run && action == Action::ContractOwn && self.grid.seen.is_some() {
             self.back_to_observed();
@@ -88,13 +94,13 @@ impl App {
                 }
             }
             Action::End => live.follows = true,
-            Action::Fault(way) => self.arm(way),
+            Action::Fault(direction) => self.arm(direction),
             Action::Fresh => {
                 live.feed.begin_anew();
                 live.follows = true;
                 self.follow();
             }
-            // What moves the clock holds it there.
+            // Moving the clock stops following the run.
             Action::Tick(_) | Action::Event(_) | Action::Start | Action::Open => {
                 live.follows = false;
                 return false;
@@ -104,16 +110,16 @@ impl App {
         true
     }
 
-    fn arm(&mut self, way: StepDirection) {
+    fn arm(&mut self, direction: StepDirection) {
         let Some(live) = &mut self.live else { return };
-        // A plan that speaks of no call has nothing to strike the next one with.
-        let strikes = |fault: &Fault| !fault.plan.calls.is_empty() || fault.plan == FaultPlan::default();
-        let faults: Vec<Fault> = Fault::all().into_iter().filter(strikes).collect();
-        let next = wrapping_step(live.armed.map_or(0, |(armed, _)| armed), faults.len(), way);
+        // A plan without call faults cannot be injected into the next call.
+        let is_injectable = |fault: &Fault| !fault.plan.calls.is_empty() || fault.plan == FaultPlan::default();
+        let faults: Vec<Fault> = Fault::all().into_iter().filter(is_injectable).collect();
+        let next = wrapping_step(live.armed.map_or(0, |(armed, _)| armed), faults.len(), direction);
         live.armed = Some((next, live.now));
         let fault = &faults[next];
         live.feed.arm(fault);
-        let again = if live.feed.runs_client() { " r runs the client again." } else { "" };
-        self.notify(&format!("The next call is struck by {}: {}.{again}", fault.name, fault.plan.describe()));
+        let hint = if live.feed.runs_client() { " r runs the client again." } else { "" };
+        self.notify(&format!("The next call gets the fault {}: {}.{hint}", fault.name, fault.plan.describe()));
     }
 }

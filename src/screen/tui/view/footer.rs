@@ -70,6 +70,9 @@ fn entries(app: &App, screen: Rect) -> Vec<Entry> {
         let rank = if app.lesson().is_some() || screen.width >= 80 { Rank::Core } else { Rank::Screen };
         entries.push(Entry { key: keys::CODE_KEYS[..1].to_owned(), label, rank });
     }
+    if app.returns_to_findings() {
+        entries.insert(0, Entry { key: "Esc".to_owned(), label: "findings", rank: Rank::Exit });
+    }
     entries.sort_by_key(|entry| (entry.rank == Rank::Exit, entry.rank != Rank::Core));
     entries
 }

@@ -1,0 +1,118 @@
+//! The findings of an import, with the selected one described below.
+//!
+//! ```text
+//! ─ 1 duplicate and 1 possible duplicate in 40 tasks ──────────────── 1 of 2 ─
+//! ▸ ✗ duplicate           POST /orders, 2 attempts, no key      spans.json:12
+//!   ? possible duplicate  send_email, 2 attempts, no key        session.jsonl:7
+//! ─ Finding 1 ────────────────────────────────────────────────────────────────
+//!  Where     spans.json:12, trace 4bf92f35
+//!  Evidence  The log shows 2 effects.
+//!  ↑↓ select  Enter open the run  q quit
+//! ```
+
+use ratatui::Frame;
+use ratatui::layout::{Constraint, Layout, Rect};
+use ratatui::text::Line;
+
+use super::lines::{LineBuilder, beside, columns_in, paragraph, tail, write};
+use super::{SIZE_MIN, chrome, list, replace_non_ascii, too_small};
+use crate::model::text::width;
+use crate::tui::findings::{FindingEntry, ListState, Severity};
+use crate::tui::theme::{Appearance, Glyph, StyleRole};
+
+const LABEL_COLUMNS: usize = 10;
+/// Wider paragraphs are hard to read.
+const DETAIL_COLUMNS_MAX: usize = 140;
+const LIST_ROWS_MIN: usize = 4;
+/// The rows that are kept for details, so that the list does not change its height with the selection.
+const DETAIL_ROWS: usize = 14;
+const HEADLINE_COLUMNS_MAX: usize = 64;
+/// The narrowest column in which a location is worth showing.
+const LOCATION_COLUMNS_MIN: usize = 16;
+
+pub(in crate::tui) fn draw(frame: &mut Frame<'_>, state: &ListState) {
+    let area = frame.area();
+    let look = state.look;
+    frame.buffer_mut().set_style(area, look.background());
+    if area.width < SIZE_MIN.0 || area.height < SIZE_MIN.1 {
+        return too_small(frame, area, look);
+    }
+    let rows = [Constraint::Length(1), Constraint::Fill(1), Constraint::Length(1)];
+    let [title, body, footer] = Layout::vertical(rows).areas(area);
+    let count = state.entries.len();
+    let [list_area, rule, details_area] = list::above(body, count, DETAIL_ROWS, LIST_ROWS_MIN);
+    let details = state.entries.get(state.selected).map(|entry| details(state, entry, columns_in(details_area)));
+    let details = details.unwrap_or_default();
+
+    chrome::bar(frame, title, look, &state.title, "");
+    let columns = Columns::new(&state.entries, list_area);
+    list::draw(frame, list_area, look, (state.selected, count), |index, room| {
+        row(look, &state.entries[index], columns, room)
+    });
+    let position = format!("Finding {} of {count}", (state.selected + 1).min(count));
+    chrome::rule(frame, rule, look, &[(0, &position)], Glyph::Horizontal);
+    paragraph(frame, details_area, &details);
+    let can_scroll = state.first_detail > 0 || details.len() > usize::from(details_area.height);
+    write(frame, footer, &keys(look, can_scroll));
+    replace_non_ascii(frame, look);
+}
+
+/// Where the columns of the list start.
+#[derive(Clone, Copy)]
+struct Columns {
+    headline: usize,
+    /// `None` if there is no room for it.
+    location: Option<usize>,
+}
+
+impl Columns {
+    fn new(entries: &[FindingEntry], area: Rect) -> Self {
+        /// Measuring more would slow down a long list.
+        const MEASURED_MAX: usize = 500;
+        let kinds = entries.iter().map(|entry| entry.kind.len());
+        let headline = kinds.max().unwrap_or(0) + 4;
+        let headlines = entries.iter().take(MEASURED_MAX).map(|entry| width(&entry.headline));
+        let location = headline + headlines.max().unwrap_or(0).min(HEADLINE_COLUMNS_MAX) + 2;
+        Self {
+            headline,
+            location: (location + LOCATION_COLUMNS_MIN + 2 <= usize::from(area.width)).then_some(location),
+        }
+    }
+}
+
+fn row(look: Appearance, entry: &FindingEntry, columns: Columns, room: usize) -> LineBuilder {
+    let (role, glyph) = match entry.severity {
+        Severity::Duplicate => (StyleRole::Bad, Glyph::Failed),
+        Severity::Possible => (StyleRole::Late, Glyph::Unsure),
+        Severity::Other => (StyleRole::Unknown, Glyph::FalseSuccess),
+    };
+    let line =
+        LineBuilder::new(look).glyph(role, glyph).text(role, format!(" {}", entry.kind)).pad_to(columns.headline);
+    let Some(location) = columns.location else { return line.cut(StyleRole::Text, &entry.headline, room) };
+    // The file's name says more than its directory.
+    let place = entry.location.rsplit_once(", trace ").map_or(entry.location.as_str(), |(place, _)| place);
+    let place = match room.saturating_sub(location + 1) {
+        available if width(&entry.location) <= available => entry.location.clone(),
+        available if width(place) <= available => place.to_owned(),
+        available => format!("{}{}", look.glyph(Glyph::Ellipsis), tail(place, available)),
+    };
+    line.cut(StyleRole::Text, &entry.headline, location - 2).pad_to(location).cut(StyleRole::Dim, &place, room)
+}
+
+fn details(state: &ListState, entry: &FindingEntry, columns: usize) -> Vec<Line<'static>> {
+    let visible = entry.details.iter().skip(state.first_detail);
+    let paragraphs = visible.flat_map(|detail| {
+        let label = LineBuilder::new(state.look).text(StyleRole::Dim, detail.label.clone());
+        beside(label, LABEL_COLUMNS, StyleRole::Text, &detail.text, columns.min(DETAIL_COLUMNS_MAX))
+    });
+    paragraphs.collect()
+}
+
+fn keys(look: Appearance, can_scroll: bool) -> Line<'static> {
+    let arrows = if look.ascii { "Down" } else { "↑↓" };
+    let scroll = can_scroll.then_some(("Tab", "more"));
+    let keys = [(arrows, "select"), ("Enter", "open")].into_iter().chain(scroll).chain([("q", "quit")]);
+    let start = LineBuilder::new(look).text(StyleRole::Text, " ");
+    keys.fold(start, |line, (key, label)| line.text(StyleRole::Key, key).text(StyleRole::Text, format!(" {label}  ")))
+        .line()
+}
