@@ -1,172 +1,196 @@
-//! `import`: a run out of what really happened, and what could not be known of it.
+//! `import`: finds duplicates in agent transcripts, traces and logs.
 
-use std::collections::BTreeMap;
-use std::fmt::Write as _;
-use std::io::BufRead as _;
+mod explain;
+mod files;
+mod screen;
+
+use std::num::NonZeroUsize;
 use std::path::PathBuf;
 
-use clap::Args;
+use clap::{Args, Command};
+use serde::Serialize;
 
+use self::explain::Explanation;
+use self::files::FileError;
 use super::out::Out;
 use super::output::{Failure, print};
-use super::terminal::{exporting, look, on_a_terminal, run};
+use super::terminal::on_a_terminal;
 use super::values::{Format, LookOptions};
-use super::{input, progress};
-use crate::import::{self, Asked, Proposal};
-use crate::model::scenario::{Charges, Expect};
-use crate::model::{Text, number::counted, text::reason};
+use crate::import::{Analysis, Finding, Options, Selection, Summary};
+use crate::model::Text;
+use crate::model::number::counted;
 use crate::report;
-use crate::sim::simulate;
-use crate::trace::{Kind, Payload, Trace, Verdict, What, record};
-use crate::tui::app::App;
-use crate::tui::lesson::LessonState;
+use crate::trace::record;
 
 pub(super) const EXAMPLES: &str = "\
-Examples:
-  retryscope import trace.json
-  cat agent.jsonl shop.jsonl | retryscope import -
-  retryscope import trace.json --match 'POST /orders' --effect 'INSERT orders'
-  retryscope import session.har --scenario-out mine.json
+Formats:
+  Transcripts  Claude Code, Codex, Gemini CLI, Copilot CLI, OpenAI, Anthropic, Langfuse, LangSmith
+  Traces       OTLP JSON, Jaeger, Zipkin v2
+  Other        HAR, JSON Lines event logs, records saved by the lab
 
-docs/import.md says which forms are read, and how calls, keys and effects are recognised.";
+Exit status:
+  0  The files were read
+  1  With --check: a duplicate or possible duplicate was found
+  2  A file could not be read
+
+Examples:
+  retryscope import ~/.claude/projects
+  retryscope import agent.jsonl shop.jsonl.gz --check
+  retryscope import trace.json --match 'POST /orders' --effect 'INSERT orders'
+  retryscope import session.har --scenario-out mine.json";
 
 #[derive(Debug, Default, Args)]
 pub struct Import {
-    /// Spans as OTLP or Jaeger JSON, a HAR file, lines of events, or a record of the lab; - is standard input
+    /// A log or a directory of logs; - is standard input
     #[arg(value_name = "FILE")]
     pub file: PathBuf,
-    #[command(flatten)]
-    pub wanted: Asked,
-    /// How to print the run, instead of the screen
+    /// Print in this format instead of opening the TUI
     #[arg(long, value_name = "FORMAT")]
     pub format: Option<Format>,
-    /// Save the run as a record, for retryscope FILE
+    /// Save the run as a record
     #[arg(long, value_name = "FILE")]
     pub out: Option<PathBuf>,
-    /// Save the scenario that explains it: the same policy, to be played against other faults
+    /// Save the inferred retry policy as a scenario
     #[arg(long, value_name = "FILE")]
     pub scenario_out: Option<PathBuf>,
     #[command(flatten)]
     pub look: LookOptions,
+    #[command(flatten)]
+    pub wanted: Selection,
 }
 
-pub fn import(asked: &Import) -> Result<u8, Failure> {
-    let (trace, part, mut proposal) = read(asked)?;
-    let seen = part.as_ref().unwrap_or(&trace);
-    // Of what nobody saw, nothing can be said.
-    let again = simulate(&proposal.scenario).ok().filter(|_| seen.knows_ledger());
-    proposal.scenario.expect = again.as_ref().and_then(|again| missed(seen, again));
-    let notes = part.iter().filter_map(Trace::observed).flat_map(|observed| &observed.notes);
-    let notes = notes.fold(String::new(), |all, note| all + note.as_str() + "\n");
-    let told = notes + &told(asked, &proposal, seen, again.as_ref());
-    // Both are opened before either is written.
-    let [record, scenario] = [&asked.out, &asked.scenario_out].map(|file| file.as_deref().map(Out::create).transpose());
-    let record = record?;
-    let scenario = scenario?;
-    record.map_or(Ok(()), |out| out.write(&record::to_text(&trace)))?;
-    scenario.map_or(Ok(()), |out| out.write(&report::json::pretty(&proposal.scenario)))?;
-    if asked.format.is_none() && on_a_terminal() {
-        let app = App::showing(trace, LessonState::built_in(), look(&asked.look));
-        let status = run(exporting(app))?;
-        return print(&told).map(|()| status);
-    }
-    print(&match asked.format {
-        Some(Format::Json) => report::json::run(&trace),
-        _ => format!("{}\n{told}", report::story::text(&trace)),
-    })
-    .map(|()| 0)
+// `Import` is public and exhaustive, so a new field would break its users. New options go here.
+#[derive(Debug, Default, Args)]
+pub(super) struct MoreOptions {
+    /// More logs or directories
+    #[arg(value_name = "MORE", help_heading = None::<&str>)]
+    more_files: Vec<PathBuf>,
+    /// Exit with status 1 on a duplicate or possible duplicate
+    #[arg(long, help_heading = None::<&str>)]
+    check: bool,
+    /// Show and save the run of finding N [default: 1]
+    #[arg(long, value_name = "N", help_heading = None::<&str>)]
+    finding: Option<NonZeroUsize>,
+    /// The attribute or argument that identifies a task
+    #[arg(long, value_name = "NAME", help_heading = "Selection")]
+    task_field: Option<String>,
+    /// Treat these tools or shell commands as writes
+    #[arg(long, value_name = "PATTERN", help_heading = "Selection")]
+    write_tool: Vec<String>,
+    /// Treat these tools or shell commands as safe to repeat
+    #[arg(long, value_name = "PATTERN", help_heading = "Selection")]
+    read_tool: Vec<String>,
 }
 
-/// The run; of a record, what is explained of it; and what explains it.
-fn read(asked: &Import) -> Result<(Trace, Option<Trace>, Proposal), String> {
-    let file = &asked.file;
-    let named = |problem: &dyn std::fmt::Display| format!("{}: {problem}", input::shown(file));
-    let (mut from, bytes) = input::opened(file).map_err(|error| named(&reason(&error, "file", "read it")))?;
-    // Thousands of bytes: what is counted fits on any machine.
-    let thousands = |bytes: u64| usize::try_from(bytes / 1_000).unwrap_or(usize::MAX);
-    let begin = from.fill_buf().map_err(|error| named(&reason(&error, "file", "read it")))?;
-    if begin.starts_with(&[0x1f, 0x8b]) {
-        return Err(named(&"found gzip, allowed: JSON; gunzip -c FILE | retryscope import - reads it"));
+/// Adds [`MoreOptions`] to the subcommand.
+pub(super) fn with_more_options(command: Command) -> Command {
+    MoreOptions::augment_args(command)
+}
+
+/// Imports one file or directory, and returns the exit status.
+pub fn import(options: &Import) -> Result<u8, Failure> {
+    run(options, &MoreOptions::default())
+}
+
+pub(super) fn run(args: &Import, more: &MoreOptions) -> Result<u8, Failure> {
+    let mut options = Options::default();
+    options.selection = args.wanted.clone();
+    options.task_field.clone_from(&more.task_field);
+    options.write_tools.clone_from(&more.write_tool);
+    options.read_tools.clone_from(&more.read_tool);
+    let paths: Vec<PathBuf> = [args.file.clone()].into_iter().chain(more.more_files.iter().cloned()).collect();
+    let (analysis, errors) = files::analyze(&paths, options);
+    let problems = || errors.iter().map(ToString::to_string).collect::<Vec<_>>().join("\n");
+    if analysis.summary.files == 0 {
+        return Err(problems().into());
     }
-    if input::kinds_of(begin).first() == Some(&input::Kind::Record) {
-        let mut trace = input::record_from(file, from)?;
-        let task = import::recorded(&trace, &asked.wanted).map_err(|problem| named(&problem))?;
-        let proposal = import::propose(&task, Some(trace.scenario()));
-        if trace.observed().is_some() {
-            trace.set_strategy(proposal.scenario.strategy.clone());
+    if let Some(problem) = nothing_to_judge(args, &analysis.summary) {
+        return Err(format!("{}\n{problem}", problems()).trim_start().to_owned().into());
+    }
+
+    let index = more.finding.map_or(0, |number| number.get() - 1);
+    if more.finding.is_some() && index >= analysis.findings.len() {
+        return Err(
+            format!("--finding {}: the import has {}", index + 1, counted(analysis.findings.len(), "finding")).into()
+        );
+    }
+    let explanation = analysis.run(index).map(Explanation::new);
+    save(args, explanation.as_ref())?;
+    // With many files, one run would bury the overview.
+    let shows_run = analysis.summary.files == 1 || more.finding.is_some() || args.scenario_out.is_some();
+    let shown = if shows_run && !more.check { explanation.as_ref() } else { None };
+    let policy = shown.map(|shown| shown.policy(args.scenario_out.as_deref())).unwrap_or_default();
+    let mut status = 0;
+    match args.format {
+        Some(Format::Json) => print(&json(&analysis, &errors, explanation.as_ref()))?,
+        None if on_a_terminal() && !more.check && explanation.is_some() => {
+            status = screen::show(&analysis, more.finding.map(|_| index), errors.len(), &args.look)?;
+            print(format!("{analysis}\n{policy}").trim_end_matches('\n'))?;
+            print("\n")?;
         }
-        let part = import::trace(&task, proposal.scenario.clone(), Text::default());
-        return Ok((trace, Some(part), proposal));
-    }
-    let kept = progress::shown("import", |progress| {
-        import::read(from, &asked.wanted, &|done| {
-            progress.say((thousands(done).min(thousands(bytes)), thousands(bytes)));
-        })
-    });
-    let kept = kept.map_err(|problem| named(&problem))?;
-    let task = import::gather(&kept).map_err(|problem| named(&problem))?;
-    let proposal = import::propose(&task, None);
-    let source = Text::new(&format!("{} ({})", input::shown(file), task.form));
-    Ok((import::trace(&task, proposal.scenario.clone(), source), None, proposal))
-}
-
-/// How many were made, and did not stand there before.
-fn effects(trace: &Trace) -> usize {
-    trace.ledger().iter().filter(|charge| charge.request.is_some()).count()
-}
-
-/// What was seen, where a simulation comes to another number of effects: `check` would pass a policy that charges twice.
-fn missed(seen: &Trace, again: &Trace) -> Option<Expect> {
-    let effects = effects(seen);
-    if effects == self::effects(again) {
-        return None;
-    }
-    let report = |trace: &Trace| trace.tally().reports[0];
-    let charges = Charges::nearest(effects);
-    // Where nobody saw what the client said, it says what it does in the simulation.
-    let outcome = Kind::of(Verdict::of(charges.get()), report(seen).or_else(|| report(again)));
-    Some(Expect { outcome, charges: Some(charges), agents: Vec::new(), tasks: BTreeMap::new() })
-}
-
-/// The scenario that explains it, part by part, and how to go on from there.
-fn told(asked: &Import, proposal: &Proposal, seen: &Trace, again: Option<&Trace>) -> String {
-    let mut out = String::from("The policy that explains it:\n");
-    for part in &proposal.parts {
-        _ = writeln!(out, "  {part}");
-    }
-    if let Some(again) = again {
-        let reported = seen.tally().reports.iter().any(Option::is_some);
-        let effects = |trace: &Trace| trace.scenario().task.effect().counted(effects(trace));
-        let comes_to = |trace: &Trace| {
-            let attempts = trace.events().iter().filter(|event| matches!(event.what, What::AttemptStarted { .. }));
-            let all = format!("{} in {}", effects(trace), counted(attempts.count(), "attempt"));
-            if reported { format!("{all}, {}", trace.worst()) } else { all }
-        };
-        // What a queue hands out again is one attempt to the simulator, and as many requests.
-        let on_the_wire = |trace: &Trace| {
-            let requests = trace.messages().filter(|message| matches!(message.payload, Payload::Request { .. }));
-            (effects(trace), requests.count(), reported.then(|| trace.worst()))
-        };
-        let same = comes_to(seen);
-        let other = comes_to(again);
-        _ = if same == other || on_the_wire(seen) == on_the_wire(again) {
-            writeln!(out, "Simulated, it comes to the same: {other}.")
-        } else {
-            writeln!(out, "Simulated, it comes to {other}: what was seen has causes that it lacks.")
-        };
-        if proposal.scenario.expect.is_some() {
-            let seen = effects(seen);
-            _ = writeln!(out, "The scenario expects {seen}, as seen: retryscope check fails until it comes to that.");
+        _ => {
+            let run = shown.map(|shown| format!("\n{}\n{policy}", shown.story())).unwrap_or_default();
+            print(&format!("{analysis}{run}"))?;
         }
     }
-    match &asked.scenario_out {
-        Some(file) => {
-            let file = input::shown(file);
-            _ = writeln!(out, "Written to {file}. Against all faults: retryscope explore {file}");
-        }
-        None => {
-            out += "--scenario-out mine.json saves it; retryscope explore mine.json plays it against all faults.\n";
-        }
+    if !errors.is_empty() {
+        status = Failure::from(problems()).tell();
     }
-    out
+    Ok(if more.check && analysis.has_duplicates() { 1 } else { status })
+}
+
+/// A transcript of reads is a normal result. Spans without a call, or a filter that matches nothing, are a mistake.
+fn nothing_to_judge(args: &Import, summary: &Summary) -> Option<String> {
+    let is_filtered = !args.wanted.calls.is_empty() || args.wanted.trace.is_some();
+    let name = if summary.files == 1 { format!("{}: ", super::input::shown(&args.file)) } else { String::new() };
+    if summary.tasks > 0 || (summary.transcripts > 0 && !is_filtered) {
+        None
+    } else if is_filtered {
+        Some(format!("{name}found no call that --match and --trace select"))
+    } else if summary.spans > 0 {
+        Some(format!(
+            "{name}found no call that may write in {}; --match selects other spans",
+            counted(summary.spans, "span")
+        ))
+    } else {
+        Some(format!("{name}found no call"))
+    }
+}
+
+fn save(args: &Import, explanation: Option<&Explanation>) -> Result<(), String> {
+    // Both files are created before either is written.
+    let record_file = args.out.as_deref().map(Out::create).transpose()?;
+    let scenario_file = args.scenario_out.as_deref().map(Out::create).transpose()?;
+    let run =
+        || explanation.map(|explanation| &explanation.run).ok_or("there is no run to save, because no call may write");
+    if let Some(file) = record_file {
+        file.write(&record::to_text(&run()?.trace))?;
+    }
+    if let Some(file) = scenario_file {
+        file.write(&report::json::pretty(&run()?.proposal.scenario))?;
+    }
+    Ok(())
+}
+
+/// The fields that an import adds to those of its run.
+#[derive(Serialize)]
+struct ImportJson<'a> {
+    #[serde(skip_serializing_if = "Option::is_none")]
+    timed: Option<bool>,
+    summary: &'a Summary,
+    findings: &'a [Finding],
+    ignored: &'a [Text],
+    errors: &'a [FileError],
+}
+
+fn json(analysis: &Analysis, errors: &[FileError], explanation: Option<&Explanation>) -> String {
+    let run = explanation.map(|explanation| &explanation.run);
+    let fields = ImportJson {
+        timed: run.map(|run| run.is_timed),
+        summary: &analysis.summary,
+        findings: &analysis.findings,
+        ignored: &analysis.warnings,
+        errors,
+    };
+    run.map_or_else(|| report::json::pretty(&fields), |run| report::json::run_with(&run.trace, &fields))
 }

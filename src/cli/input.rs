@@ -1,13 +1,14 @@
 //! Reads input files up to a size limit, detects their kind, and formats their errors.
 
 use std::borrow::Cow;
+use std::collections::BTreeMap;
 use std::fmt;
 use std::fs::File;
 use std::io::{self, BufRead, BufReader, ErrorKind, Read};
 use std::path::{Path, PathBuf};
 
 use serde::Deserializer as _;
-use serde::de::{IgnoredAny, MapAccess, Visitor};
+use serde::de::{IgnoredAny, MapAccess, SeqAccess, Visitor};
 use strum::IntoStaticStr;
 
 use super::output::Failure;
@@ -56,7 +57,7 @@ fn kinds(file: &Path) -> Vec<Kind> {
 pub(super) fn kinds_of(from: impl Read) -> Vec<Kind> {
     let mut names = Names::default();
     // A long file is truncated here, but its first fields are enough.
-    _ = serde_json::Deserializer::from_reader(from).deserialize_map(&mut names);
+    _ = serde_json::Deserializer::from_reader(from).deserialize_any(&mut names);
     if ["scenario", "verdict"].iter().all(|field| names.0.iter().any(|name| name == field)) {
         return vec![Kind::Result];
     }
@@ -71,8 +72,26 @@ pub(super) fn kinds_of(from: impl Read) -> Vec<Kind> {
             _ => return None,
         })
     };
-    names.0.iter().filter_map(kind).collect()
+    let kinds: Vec<Kind> = names.0.iter().filter_map(kind).collect();
+    let is_log = kinds.is_empty() && names.0.iter().any(|name| LOG_FIELDS.contains(&name.as_str()));
+    if is_log { vec![Kind::Trace] } else { kinds }
 }
+
+/// Fields of transcripts and traces that are too common to outweigh those of another kind.
+const LOG_FIELDS: [&str; 12] = [
+    "role",
+    "type",
+    "messages",
+    "traj",
+    "simulations",
+    "input",
+    "observations",
+    "post",
+    "run_type",
+    "traceId",
+    "spans",
+    "result",
+];
 
 /// The field names of a JSON object, as far as it could be read.
 #[derive(Default)]
@@ -83,6 +102,14 @@ impl<'de> Visitor<'de> for &mut Names {
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("an object")
+    }
+
+    /// A log may be an array of records. Its first element is enough.
+    fn visit_seq<A: SeqAccess<'de>>(self, mut elements: A) -> Result<(), A::Error> {
+        let first: Option<BTreeMap<String, IgnoredAny>> = elements.next_element()?;
+        self.0
+            .extend(first.into_iter().flat_map(BTreeMap::into_keys).filter(|name| LOG_FIELDS.contains(&name.as_str())));
+        Ok(())
     }
 
     fn visit_map<A: MapAccess<'de>>(self, mut members: A) -> Result<(), A::Error> {

@@ -31,7 +31,9 @@ enum AnyCommand {
 
 /// The complete parser.
 pub(super) fn command() -> clap::Command {
-    help::command::<Arguments>().mut_subcommand("export", |command| command.arg(export::animate_option()))
+    help::command::<Arguments>()
+        .mut_subcommand("export", |command| command.arg(export::animate_option()))
+        .mut_subcommand("import", import::with_more_options)
 }
 
 /// Runs the program with the arguments of this process.
@@ -63,7 +65,10 @@ fn run(command: Command, matches: &ArgMatches) -> Result<u8, Failure> {
         Command::Explore(options) => return evidence::explore(&options),
         Command::Odds(options) => return evidence::odds_of(&options),
         Command::Lab(options) => return lab::open(&options),
-        Command::Import(options) => return import::import(&options),
+        Command::Import(options) => {
+            let matches = matches.subcommand().map_or(matches, |(_, matches)| matches);
+            return import::run(&options, &import::MoreOptions::from_arg_matches(matches).map_err(Failure::Usage)?);
+        }
         Command::Export(options) => {
             let animate = matches.subcommand().is_some_and(|(_, matches)| matches.get_flag(export::ANIMATE));
             return export::ExportJob { options: &options, animate }.write().map(|()| 0);

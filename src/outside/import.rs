@@ -1,38 +1,45 @@
-//! A run out of what really happened: spans of traces, entries of a browser's log, or lines of events, read as a stream.
+//! Answers "did anything happen twice?" from agent transcripts, traces and logs.
 //!
 //! ```text
-//! read ──▶ Item ──▶ forms ──▶ Raw ──▶ Kept ──▶ gather ──▶ Task ──▶ observed ──▶ Trace
-//!            └────▶ lines ────────────┘      record ──▶┘  └──▶ propose ──▶ Scenario
+//! bytes ──▶ input ──▶ readers, transcript ──▶ spans ──▶ evidence::history ──▶ count ──▶ Finding
+//!           records   one per format          calls     calls into tasks      effects    └──▶ run, propose
 //! ```
 //!
-//! A reader gives one span at a time; only what may matter is kept, so that a file of any length takes bounded memory.
-//! What is not in the file is never made up: it is told as not known.
+//! Files are streamed, and each task is judged on its own evidence. What a log does not show is reported as unknown.
+//! [`Importer`] is the entry point.
 
-mod clocks;
-pub mod conventions;
-mod deletions;
-mod forms;
-mod gather;
-mod item;
-mod lines;
-mod moment;
-mod observed;
-mod parts;
+mod access;
+mod analysis;
+mod count;
+mod deprecated;
+mod downstream;
+mod error;
+mod failure;
+mod file;
+mod finding;
+mod format;
+mod importer;
+mod input;
+mod options;
+mod overview;
 pub mod pattern;
+mod prepare;
 mod propose;
 mod raw;
-mod read;
-mod record;
+mod readers;
+mod run;
+mod shell;
 mod spans;
-mod strikes;
 mod task;
-mod transaction;
+mod tool;
+mod transcript;
 
-pub use conventions::{Asked, Kept};
-pub use gather::gather;
-pub use observed::trace;
-pub use propose::{Proposal, propose};
-pub use read::read;
-pub use record::recorded;
-pub use task::Form;
-pub use task::{Call, Effects, End, Look, Served, Task};
+pub use analysis::{Analysis, ImportedRun, Summary};
+pub use deprecated::*;
+pub use error::{FILE_BYTES_MAX, ImportError, RECORDS_MAX};
+pub use finding::{ChangedArgument, Finding, FindingCall, FindingKind, KeyBehavior};
+pub use importer::Importer;
+pub use input::decode::decode;
+pub use options::{Options, Selection};
+pub use overview::Detail;
+pub use propose::Proposal;

@@ -7,7 +7,6 @@ mod deprecated;
 mod effects;
 mod evidence;
 mod export;
-mod import;
 mod json;
 mod lesson;
 mod lesson_file;

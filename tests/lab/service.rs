@@ -5,7 +5,7 @@ use std::net::Shutdown;
 use std::thread;
 
 use retryscope::cli::input::record_from;
-use retryscope::import::{self, Asked};
+use retryscope::import::Importer;
 use retryscope::lab::Lab;
 use retryscope::lab::child::Output;
 use retryscope::lab::engine::{LossMode, Setup};
@@ -190,9 +190,13 @@ fn a_run_has_the_verdict_of_its_worst_task() {
         assert_eq!((&again, again.verdict(), again.worst()), (&trace, verdict, kind));
         let story = story::text(&again);
         assert!(story.contains(&format!("Verdict: {}", verdict.name())), "{story}");
-        let task = import::recorded(&again, &Asked::default()).unwrap();
-        assert!(task.notes.iter().any(|note| note.contains("2 tasks")));
-        assert_eq!(task.calls.len(), tries, "{fault}: attempts are grouped by customer");
+        let mut importer = Importer::default();
+        importer.add_record("record", again);
+        let analysis = importer.finish();
+        assert_eq!(analysis.summary.tasks, 2);
+        let task = analysis.run(0).unwrap().task_trace;
+        let attempts = Snapshot::at(&task, task.end()).attempts().count();
+        assert_eq!(attempts, tries, "{fault}: attempts are grouped by customer");
     }
 }
 

@@ -1,16 +1,24 @@
-//! Which spans are meant: `POST /charges*`, `INSERT payments`, or `tool.name=create_charge`.
+//! The patterns of `--match` and `--effect`: `POST /charges*`, `INSERT payments` or `tool.name=create_charge`.
 
-use super::raw::Raw;
+use serde_json::Value;
+
+use super::spans::record::SpanRecord;
+use super::spans::sql;
+use crate::evidence::payload::find_field;
 use crate::model::text::fits;
 
-/// HTTP's methods (RFC 9110, section 9; RFC 5789).
+/// The HTTP methods (RFC 9110, section 9; RFC 5789).
 const METHODS: [&str; 9] = ["GET", "HEAD", "POST", "PUT", "PATCH", "DELETE", "OPTIONS", "TRACE", "CONNECT"];
+const PATTERN_BYTES_MAX: usize = 1_000;
 
-/// Which spans are meant. `*` stands for any text.
+/// Selects spans or tool calls. `*` matches any text.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Pattern {
+    /// An HTTP method and a path.
     Http(String, String),
+    /// The name and value of an attribute or argument.
     Fact(String, String),
+    /// The name of a span or tool, or a SQL operation and its table.
     Name(String),
 }
 
@@ -19,9 +27,9 @@ impl std::str::FromStr for Pattern {
 
     fn from_str(text: &str) -> Result<Self, String> {
         let text = text.trim();
-        if text.is_empty() || text.len() > 1_000 {
-            return Err("allowed: a method and a path such as 'POST /charges*', a span's name, or attribute=value; \
-                        at most 1,000 bytes"
+        if text.is_empty() || text.len() > PATTERN_BYTES_MAX {
+            return Err("expected a method and path such as 'POST /charges*', a span or tool name, or \
+                        attribute=value, in at most 1,000 bytes"
                 .to_owned());
         }
         if let Some((method, path)) = text.split_once(' ')
@@ -40,14 +48,27 @@ impl std::str::FromStr for Pattern {
 }
 
 impl Pattern {
-    pub fn is_met_by(&self, raw: &Raw) -> bool {
+    pub(super) fn matches_span(&self, span: &SpanRecord) -> bool {
         match self {
             Self::Http(method, path) => {
-                raw.method().as_ref() == Some(method)
-                    && [raw.path(), raw.text(&["http.route"])].into_iter().flatten().any(|found| fits(path, &found))
+                let mut paths = span.path().into_iter().chain(span.string(&["http.route"]));
+                span.method().is_some_and(|found| found.eq_ignore_ascii_case(method))
+                    && paths.any(|found| fits(path, found))
             }
-            Self::Fact(name, value) => raw.text(&[name]).is_some_and(|found| fits(value, &found)),
-            Self::Name(name) => fits(name, &raw.name) || raw.summary().is_some_and(|summary| fits(name, &summary)),
+            Self::Fact(name, value) => span.text(&[name]).is_some_and(|found| fits(value, &found)),
+            Self::Name(name) => {
+                fits(name, &span.name)
+                    || (span.runs_tool() && fits(name, span.tool_name()))
+                    || span.statement().and_then(sql::summary).is_some_and(|summary| fits(name, &summary))
+            }
+        }
+    }
+
+    pub(super) fn matches_tool(&self, tool: &str, arguments: &Value) -> bool {
+        match self {
+            Self::Http(..) => false,
+            Self::Fact(name, value) => find_field(arguments, name).is_some_and(|found| fits(value, &found)),
+            Self::Name(name) => fits(name, tool),
         }
     }
 }
@@ -57,7 +78,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_star_stands_for_any_text() {
+    fn a_star_matches_any_text() {
         for (pattern, text) in
             [("a", "a"), ("*", ""), ("a*", "abc"), ("*c", "abc"), ("a*b*c", "a1b2b3c"), ("*b*", "abc")]
         {
@@ -69,12 +90,12 @@ mod tests {
     }
 
     #[test]
-    fn a_pattern_is_of_a_request_an_attribute_or_a_name() {
-        let read = |text: &str| text.parse::<Pattern>().unwrap();
-        assert_eq!(read("POST /charges*"), Pattern::Http("POST".to_owned(), "/charges*".to_owned()));
-        assert_eq!(read("tool=pay"), Pattern::Fact("tool".to_owned(), "pay".to_owned()));
-        assert_eq!(read("INSERT payments"), Pattern::Name("INSERT payments".to_owned()));
-        assert_eq!(read("POST"), Pattern::Name("POST".to_owned()));
+    fn a_pattern_is_a_request_an_attribute_or_a_name() {
+        let parse = |text: &str| text.parse::<Pattern>().unwrap();
+        assert_eq!(parse("POST /charges*"), Pattern::Http("POST".to_owned(), "/charges*".to_owned()));
+        assert_eq!(parse("tool=pay"), Pattern::Fact("tool".to_owned(), "pay".to_owned()));
+        assert_eq!(parse("INSERT payments"), Pattern::Name("INSERT payments".to_owned()));
+        assert_eq!(parse("POST"), Pattern::Name("POST".to_owned()));
         assert!("".parse::<Pattern>().is_err());
     }
 }

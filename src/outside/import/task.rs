@@ -1,236 +1,396 @@
-//! One task as it was seen from outside: its calls, what the service did for each, and what is not known.
+//! One task as a log shows it: its calls, and what the service did for each. Times are nanoseconds.
+
+use std::sync::Arc;
 
 use serde_json::{Map, Value};
 
-use crate::model::Text;
+use super::access::Access;
+use super::format::Format;
+use crate::evidence::arguments::Arguments;
+use crate::evidence::history::{Link, LoggedCall, Membership, Origin};
+use crate::evidence::{self, Fingerprint, Source};
 use crate::trace::Report;
 
-/// What kind of file a task was read from.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, strum::Display)]
-pub enum Form {
-    #[strum(to_string = "OTLP JSON")]
-    Otlp,
-    #[strum(to_string = "Jaeger JSON")]
-    Jaeger,
-    #[strum(to_string = "HAR")]
-    Har,
-    #[strum(to_string = "lines of events")]
-    Lines,
-    /// Such as the lab saves.
-    #[strum(to_string = "a record")]
-    Record,
-}
-
 #[derive(Clone, Debug)]
-pub struct Task {
-    pub form: Form,
-    /// What is called: `POST /charges`, or a name.
-    pub what: Text,
+pub(super) struct Task {
+    pub format: Format,
+    /// The index of the file that has the first call.
+    pub file: usize,
+    /// The trace id, conversation id or task name.
+    pub trace: Option<Arc<str>>,
+    /// `POST /charges`, or the name of a tool.
+    pub operation: Arc<str>,
+    pub access: Access,
+    /// In sending order. Never empty.
     pub calls: Vec<Call>,
-    /// What the client said it came to, and when; none where nobody heard it.
-    pub report: Option<(u64, Report)>,
-    /// When the client read something while it was at work, which may have been to see what became of a call.
-    pub reads: Vec<Look>,
-    pub effects: Effects,
-    /// What is to be known of it besides, and what could not be known: a sentence each, safe to print.
+    pub lookups: Vec<Lookup>,
+    pub report: Option<TimedReport>,
+    /// The agent's last message to the user in the turn of the last call.
+    pub last_message: Option<Box<str>>,
+    pub evidence: Evidence,
+    /// How the effects were counted. `None` if the log does not show any.
+    pub effect_source: Option<Source>,
+    /// How many more effects it may have had.
+    pub uncertain_effects: usize,
+    /// If false, the times only give the order.
+    pub is_timed: bool,
+    pub is_tool: bool,
+    /// Assumptions and gaps, one sentence each.
     pub notes: Vec<String>,
 }
 
+/// How much the log shows of a task's effects.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Effects {
-    Seen,
-    /// The service says with its answers that it did what was asked.
-    FromAnswers,
-    /// Some were seen; of a success none was, and there may be more.
-    SomeSeen,
-    /// Nothing of the service is in the file.
-    NotSeen,
+pub(super) enum Evidence {
+    /// The log has the effects themselves.
+    Observed,
+    /// The effects follow from the responses.
+    Inferred,
+    /// One effect is known, and there may be more.
+    Partial,
+    Unobserved,
 }
 
-impl Effects {
-    /// Whether it is known how many there are.
-    pub(super) const fn are_known(self) -> bool {
-        matches!(self, Self::Seen | Self::FromAnswers)
+impl Evidence {
+    pub(super) const fn gives_verdict(self) -> bool {
+        matches!(self, Self::Observed | Self::Inferred)
     }
 }
 
-/// A read that a client made while it was at work.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Look {
+/// The status that the client reported.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct TimedReport {
     pub at: u64,
-    /// Whether it names the key of a call.
+    pub status: Report,
+}
+
+/// A read that the client made during the task, perhaps to check on a call.
+#[derive(Clone, Debug)]
+pub(super) struct Lookup {
+    pub at: u64,
+    pub operation: Arc<str>,
+    /// Whether it names the idempotency key of a call.
     pub by_key: bool,
     pub found: Found,
 }
 
-/// What came of a read, as far as the client was seen to learn it.
+/// The result of a lookup.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Found {
     #[default]
     Unknown,
     Something,
     Nothing,
-    /// The service could not look.
+    /// The service returned an error.
     Failed,
-    /// It did not arrive, or its answer did not.
+    /// The request or its response was lost.
     Lost,
 }
 
-/// A call. Times are nanoseconds, all from the same start.
 #[derive(Clone, Debug, Default)]
-pub struct Call {
-    /// When it was sent; when it arrived, where the client was not seen.
-    pub sent: u64,
-    pub by_client: bool,
-    /// When and how it ended for the client; none where that was not seen.
-    pub end: Option<(u64, End)>,
-    /// When an answer came though the client had given up, and what it said.
-    pub late: Option<(u64, u16)>,
-    pub key: Option<String>,
-    /// Whether it carries a key that the file hides.
-    pub hides_key: bool,
-    pub args: Map<String, Value>,
-    /// Whether a layer beneath the client sent it, again, by itself.
-    pub resent: bool,
-    /// What the service did for it: more than one where it was delivered more than once.
-    pub served: Vec<Served>,
+pub(super) struct Call {
+    /// The arrival time if the client's side was not logged.
+    pub sent_at: u64,
+    pub has_client: bool,
+    /// How it ended for the client.
+    pub end: Option<End>,
+    /// A response that arrived after the client had timed out.
+    pub late_response: Option<End>,
+    pub key: Key,
+    pub arguments: Option<Arc<Arguments>>,
+    /// Whether an HTTP library or a proxy sent it again, unknown to the caller.
+    pub is_resend: bool,
+    pub deliveries: Vec<Delivery>,
+    /// The response, if its body was logged.
+    pub response: Option<Box<evidence::Response>>,
+    /// The start of the result or error message.
+    pub result: Option<Box<str>>,
+    /// The line of its record, or 0.
+    pub line: usize,
+    /// Why it belongs to the task. `None` for the first call.
+    pub link: Option<Link>,
+    /// Calls with the same part certainly belong together. A task has several parts if a link is uncertain.
+    pub part: usize,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum End {
-    Answered(u16),
-    TimedOut,
-    /// The connection broke.
-    Broke,
+pub(super) struct End {
+    pub at: u64,
+    pub outcome: Outcome,
 }
 
+/// How a call ended for its client. Tool results and gRPC codes are mapped to the nearest HTTP status.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Outcome {
+    Status(u16),
+    TimedOut,
+    /// The connection broke after the request may have been sent.
+    Reset,
+    /// No connection was made.
+    NotSent,
+}
+
+impl Outcome {
+    pub(super) const SUCCESS: Self = Self::Status(200);
+    pub(super) const REJECTED: Self = Self::Status(400);
+    pub(super) const SERVER_ERROR: Self = Self::Status(500);
+
+    pub(super) const fn status(self) -> Option<u16> {
+        if let Self::Status(status) = self { Some(status) } else { None }
+    }
+
+    pub(super) fn is_success(self) -> bool {
+        self.status().is_some_and(is_success)
+    }
+}
+
+/// Whether a status reports success. After 303, a client only fetches the result (RFC 9110, section 15.4.4).
+pub(super) const fn is_success(status: u16) -> bool {
+    matches!(status, 200..=299 | 303)
+}
+
+/// A call's idempotency key.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Served {
-    pub from: u64,
-    pub to: Option<u64>,
+pub(super) enum Key {
+    #[default]
+    Absent,
+    /// Redacted or not recorded, so two such keys may or may not be equal.
+    Unknown,
+    Known(Arc<str>),
+}
+
+impl Key {
+    pub(super) fn new(text: &str) -> Self {
+        match text {
+            "" => Self::Absent,
+            _ if is_redacted(text) => Self::Unknown,
+            _ => Self::Known(text.into()),
+        }
+    }
+
+    pub(super) fn text(&self) -> Option<&str> {
+        if let Self::Known(text) = self { Some(text) } else { None }
+    }
+
+    /// Takes the key that another record has for the same call, if that says more.
+    pub(super) fn merge(&mut self, other: &Self) {
+        if self.text().is_none() && *other != Self::Absent {
+            self.clone_from(other);
+        }
+    }
+}
+
+/// Whether a value is a placeholder such as `[REDACTED]`, `<filtered>` or `****`.
+pub(super) fn is_redacted(text: &str) -> bool {
+    const WORDS: [&str; 7] = ["redacted", "filtered", "masked", "hidden", "removed", "scrubbed", "sanitized"];
+    let word = text.trim_matches(|letter: char| !letter.is_alphanumeric());
+    let is_masked = text.contains("***") || (word.len() != 1 && word.chars().all(|letter| "xX".contains(letter)));
+    is_masked || WORDS.iter().any(|placeholder| word.eq_ignore_ascii_case(placeholder))
+}
+
+/// One arrival of a call at the service.
+#[derive(Clone, Debug, Default)]
+#[expect(clippy::struct_excessive_bools, reason = "independent facts, not states")]
+pub(super) struct Delivery {
+    pub arrived_at: u64,
+    pub responded_at: Option<u64>,
     pub status: Option<u16>,
-    /// When it took effect, each time.
+    /// The time of each effect.
     pub effects: Vec<u64>,
-    /// How many writes they are, where nobody says which of those is the effect; else 0.
+    /// How many more effects it may have had.
+    pub uncertain_effects: usize,
+    /// Where its effects come from. `None` if only the response shows what happened.
+    pub source: Option<Source>,
+    /// The strongest kind of database write, and the number of writes of that kind.
+    pub write_kind: Option<WriteKind>,
     pub writes: usize,
-    /// How many effects more it may have had: something was written, and nobody knows whether that stayed.
-    pub open: usize,
-    /// Whether it was answered with what had been done before.
-    pub replayed: bool,
-    /// Whether its answer is known to have been lost.
-    pub lost: bool,
-    /// Whether it is an HTTP request, and the file has nothing between it and the client that may have copied it.
-    pub direct: bool,
+    pub has_reads: bool,
+    /// The consumer of a message. Each of several consumers may process it once.
+    pub consumer: Option<Fingerprint>,
+    /// Whether the effects are spans that `--effect` names.
+    pub has_own_effects: bool,
+    pub is_replay: bool,
+    /// Whether a service further down deduplicated a call that was made for it.
+    pub is_replayed_downstream: bool,
+    /// Whether it is only known from the response that the client logged.
+    pub is_from_response: bool,
+    /// Whether its response is known to have been lost.
+    pub is_response_lost: bool,
+    /// Whether it is an HTTP request with nothing in between that could have copied it.
+    pub is_direct: bool,
+}
+
+/// How surely a database write that runs twice has two effects, the least sure first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum WriteKind {
+    /// An update, upsert, delete or procedure call, which may be idempotent.
+    Overwrite,
+    /// An update such as `SET n = n + 1`.
+    Increment,
+    Insert,
 }
 
 impl Task {
-    pub(super) fn new(form: Form, what: &str, effects: Effects) -> Self {
-        let what = Text::new(what);
-        Self { form, what, calls: Vec::new(), report: None, reads: Vec::new(), effects, notes: Vec::new() }
+    pub(super) const fn new(format: Format, operation: Arc<str>, calls: Vec<Call>) -> Self {
+        Self {
+            format,
+            file: 0,
+            trace: None,
+            operation,
+            access: Access::MayWrite,
+            calls,
+            lookups: Vec::new(),
+            report: None,
+            last_message: None,
+            evidence: Evidence::Unobserved,
+            effect_source: None,
+            uncertain_effects: 0,
+            is_timed: true,
+            is_tool: false,
+            notes: Vec::new(),
+        }
     }
 
     pub(super) fn note(&mut self, note: impl Into<String>) {
         self.notes.push(note.into());
     }
 
-    /// How long the client paused after a call, until it looked or sent the next.
-    pub(super) fn pause(&self, after: &Call, next: Option<u64>) -> Option<u64> {
-        let end = after.over()?;
-        let looks = self.reads.iter().map(|look| look.at).find(|at| *at >= end);
-        Some(looks.into_iter().chain(next).min()?.saturating_sub(end))
+    pub(super) fn deliveries(&self) -> impl Iterator<Item = &Delivery> + Clone {
+        self.calls.iter().flat_map(|call| &call.deliveries)
     }
 
-    /// Whether the client went on after a read as if what it asked for was not done.
-    pub(super) fn went_on_after(&self, look: &Look) -> bool {
-        let reported = self.report.is_some_and(|(_, said)| said != Report::Completed);
-        reported || self.calls.iter().any(|call| call.sent >= look.at)
+    pub(super) fn deliveries_mut(&mut self) -> impl Iterator<Item = &mut Delivery> {
+        self.calls.iter_mut().flat_map(|call| &mut call.deliveries)
     }
 
-    /// The calls of each attempt: what a layer beneath the client sends again belongs to the attempt before.
+    pub(super) fn effects(&self) -> usize {
+        self.calls.iter().map(Call::effects).sum()
+    }
+
+    /// Whether repeating it is safe by design: its method is idempotent, or all calls that may have had an effect share a key.
+    pub(super) fn is_protected(&self) -> bool {
+        let may_have_effect =
+            |call: &&Call| call.effects() > 0 || call.client_view().outcome != evidence::Outcome::Rejected;
+        let mut keys = self.calls.iter().filter(may_have_effect).map(|call| call.key.text());
+        self.access == Access::Idempotent
+            || keys.next().flatten().is_some_and(|first| keys.all(|key| key == Some(first)))
+    }
+
+    /// The calls of each attempt. A transport-level retry belongs to the attempt before it.
     pub(super) fn attempts(&self) -> Vec<&[Call]> {
-        self.calls.chunk_by(|_, next| next.resent).collect()
+        self.calls.chunk_by(|_, next| next.is_resend).collect()
     }
-}
 
-/// A note of how many there are of something, where there are any, and what of it.
-pub(super) fn how_many(count: usize, of: &str, what: &str) -> Option<String> {
-    (count > 0).then(|| format!("{of}: {count}. {what}").trim_end().to_owned())
-}
-
-impl Served {
-    /// Whether a client that heard this status may have heard it: where it said another, somebody else was heard, such as a
-    /// gateway.
-    pub(super) fn may_have_said(&self, status: u16) -> bool {
-        self.status.is_none_or(|said| said == status || (is_success(said) && is_success(status)))
+    pub(super) fn reported(&self) -> Option<Report> {
+        self.report.map(|report| report.status)
     }
-}
 
-/// What stands where a key was hidden: `[REDACTED]`, `<filtered>`, `****`.
-const HIDDEN: [&str; 7] = ["redacted", "filtered", "masked", "hidden", "removed", "scrubbed", "sanitized"];
-
-pub(super) fn is_hidden(text: &str) -> bool {
-    let word = text.trim_matches(|c: char| !c.is_alphanumeric()).to_lowercase();
-    text.contains("***") || word.chars().all(|c| c == 'x') || HIDDEN.contains(&&*word)
+    /// How long the client waited after a call, until its next lookup or the call at `next_sent_at`.
+    pub(super) fn backoff_after(&self, call: &Call, next_sent_at: Option<u64>) -> Option<u64> {
+        let end = call.ended_at()?;
+        let lookup = self.lookups.iter().map(|lookup| lookup.at).find(|at| *at >= end);
+        Some(lookup.into_iter().chain(next_sent_at).min()?.saturating_sub(end))
+    }
 }
 
 impl Call {
-    /// Takes up the key that something in the file says it carries. Two that are hidden may be the same, or not.
-    pub(super) fn learn_key(&mut self, key: &str) {
-        if is_hidden(key) {
-            self.hides_key |= !key.is_empty();
-        } else if self.key.is_none() {
-            self.key = Some(key.to_owned());
-        }
-    }
-
-    /// Takes up what another span says of the same call.
-    pub(super) fn learn(&mut self, other: &Self) {
-        self.key = self.key.take().or_else(|| other.key.clone());
-        self.hides_key |= other.hides_key;
-        if self.args.is_empty() {
-            self.args.clone_from(&other.args);
-        }
-    }
-
-    pub(super) const fn has_unknown_key(&self) -> bool {
-        self.hides_key && self.key.is_none()
-    }
-
-    /// How often it took effect.
     pub(super) fn effects(&self) -> usize {
-        self.served.iter().map(|served| served.effects.len()).sum()
+        self.deliveries.iter().map(|delivery| delivery.effects.len()).sum()
     }
 
-    /// When it ended for the client.
-    pub(super) fn over(&self) -> Option<u64> {
-        self.end.map(|(at, _)| at)
+    pub(super) fn argument_map(&self) -> Map<String, Value> {
+        self.arguments.as_ref().map(|arguments| arguments.to_map()).unwrap_or_default()
     }
 
-    /// When the client gave it up.
-    pub(super) fn gave_up(&self) -> Option<u64> {
-        self.over().filter(|_| matches!(self.end, Some((_, End::TimedOut))))
+    pub(super) fn outcome(&self) -> Option<Outcome> {
+        self.end.map(|end| end.outcome)
     }
 
-    /// Whether the service had begun by then, and it took effect only after.
-    pub(super) fn was_given_up_in_work(&self) -> bool {
-        let in_work = |at, served: &Served| served.from < at && served.effects.first().is_some_and(|done| *done > at);
-        self.gave_up().is_some_and(|at| self.served.first().is_some_and(|first| in_work(at, first)))
+    pub(super) fn ended_at(&self) -> Option<u64> {
+        self.end.map(|end| end.at)
     }
 
-    pub(super) const fn broke(&self) -> bool {
-        matches!(self.end, Some((_, End::Broke)))
+    pub(super) fn timed_out_at(&self) -> Option<u64> {
+        self.end.filter(|end| end.outcome == Outcome::TimedOut).map(|end| end.at)
     }
 
-    /// What the client was answered.
-    pub(super) const fn status(&self) -> Option<u16> {
-        if let Some((_, End::Answered(status))) = self.end { Some(status) } else { None }
+    pub(super) fn status(&self) -> Option<u16> {
+        self.outcome()?.status()
     }
 
-    pub fn succeeded(&self) -> bool {
+    pub(super) fn succeeded(&self) -> bool {
         self.status().is_some_and(is_success)
+    }
+
+    /// What the client learned about the call's effect.
+    pub(super) fn client_view(&self) -> evidence::Response {
+        let outcome = match self.outcome() {
+            Some(Outcome::Status(status)) if is_success(status) => evidence::Outcome::Success,
+            Some(Outcome::Status(301 | 302)) => evidence::Outcome::Unreadable,
+            Some(Outcome::Status(300..=499) | Outcome::NotSent) => evidence::Outcome::Rejected,
+            _ => evidence::Outcome::Ambiguous,
+        };
+        self.response.as_deref().copied().unwrap_or(evidence::Response::new(outcome))
+    }
+
+    /// The facts for grouping that the call itself has. All calls share one scope and turn, until the reader says more.
+    pub(super) fn logged(&self, route: Fingerprint) -> LoggedCall<'_> {
+        let last_delivery = self.deliveries.last();
+        let (ended_at, succeeded) = match (self.end, last_delivery) {
+            (None, Some(delivery)) if !self.has_client => {
+                (delivery.responded_at, delivery.status.is_some_and(is_success))
+            }
+            _ => (self.ended_at(), self.client_view().outcome.looks_successful()),
+        };
+        LoggedCall {
+            route,
+            host: None,
+            client: Some(route),
+            server: None,
+            name: None,
+            rerun: None,
+            key: self.key.text().map(Fingerprint::of),
+            arguments: self.arguments.as_deref(),
+            scope: route,
+            turn: Some(route),
+            repeat_window: u64::MAX,
+            origin: Origin::Contained,
+            sent_at: self.sent_at,
+            ended_at: ended_at.unwrap_or(self.sent_at),
+            succeeded,
+        }
     }
 }
 
-pub(super) const fn is_success(status: u16) -> bool {
-    status >= 200 && status < 300
+/// Splits items in sending order into tasks, and records on each call why it belongs there.
+pub(super) fn split_into_tasks<T>(
+    items: Vec<T>,
+    memberships: &[Membership],
+    call_of: impl Fn(&mut T) -> &mut Call,
+) -> Vec<Vec<T>> {
+    let mut tasks: Vec<Vec<T>> = Vec::new();
+    // The index in `tasks` for each item.
+    let mut positions = Vec::with_capacity(items.len());
+    for (mut item, membership) in items.into_iter().zip(memberships) {
+        let call = call_of(&mut item);
+        call.link = membership.link;
+        call.part = membership.part;
+        if let Some(position) = positions.get(membership.task).copied() {
+            Vec::push(&mut tasks[position], item);
+            positions.push(position);
+        } else {
+            positions.push(tasks.len());
+            tasks.push(vec![item]);
+        }
+    }
+    tasks
+}
+
+/// The start of a message on one line, for display.
+pub(super) fn excerpt(text: &str) -> Option<Box<str>> {
+    const CHARS_MAX: usize = 240;
+    let words = text.split_whitespace().flat_map(|word| word.chars().chain([' ']));
+    let start: String = words.take(CHARS_MAX + 1).collect();
+    let is_cut = start.chars().count() > CHARS_MAX;
+    (!start.is_empty()).then(|| format!("{}{}", start.trim_end(), if is_cut { "..." } else { "" }).into())
 }

@@ -24,6 +24,19 @@ pub fn run(run: &Trace) -> String {
     pretty(&RunJson { events: Some(events(run).collect()), ..RunJson::with_warnings(run, run.all_warnings()) })
 }
 
+/// Like [`run`], followed by the fields of `extra`.
+pub fn run_with(run: &Trace, extra: &impl Serialize) -> String {
+    #[derive(Serialize)]
+    struct Extended<'a, T> {
+        #[serde(flatten)]
+        run: RunJson<'a>,
+        #[serde(flatten)]
+        extra: T,
+    }
+    let run = RunJson { events: Some(events(run).collect()), ..RunJson::with_warnings(run, run.all_warnings()) };
+    pretty(&Extended { run, extra })
+}
+
 pub fn events(run: &Trace) -> impl Iterator<Item = EventJson> {
     run.events().iter().map(|event| EventJson::of(run, event))
 }

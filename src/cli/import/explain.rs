@@ -1,0 +1,110 @@
+//! Describes an imported run, and checks its inferred policy by simulating it.
+
+use std::collections::BTreeMap;
+use std::fmt::Write as _;
+use std::path::Path;
+
+use crate::cli::input;
+use crate::import::ImportedRun;
+use crate::model::Time;
+use crate::model::number::counted;
+use crate::model::scenario::{Charges, Expect};
+use crate::report;
+use crate::sim::simulate;
+use crate::trace::{EventKind, OutcomeKind, Payload, Trace, Verdict};
+
+pub(super) struct Explanation {
+    pub run: ImportedRun,
+    /// The run of the inferred scenario. `None` if the log shows no effects to compare it with.
+    simulated: Option<Trace>,
+}
+
+impl Explanation {
+    pub(super) fn new(mut run: ImportedRun) -> Self {
+        let simulated = if run.task_trace.knows_ledger() { simulate(&run.proposal.scenario).ok() } else { None };
+        run.proposal.scenario.expect = simulated.as_ref().and_then(|simulated| expectation(&run.task_trace, simulated));
+        Self { run, simulated }
+    }
+
+    /// The run as text. Without timestamps, its events are numbered instead.
+    pub(super) fn story(&self) -> String {
+        let story = report::story::text(&self.run.trace);
+        if self.run.is_timed {
+            return story;
+        }
+        let zero = Time::ZERO.to_string();
+        let mut step = 0;
+        let mut numbered = String::new();
+        for line in story.lines() {
+            _ = match line.strip_prefix(&zero) {
+                Some(event) => {
+                    step += 1;
+                    writeln!(numbered, "{step}.{event}")
+                }
+                None => writeln!(numbered, "{}", line.replace(&format!(" at {zero}:"), ":")),
+            };
+        }
+        numbered
+    }
+
+    /// The inferred policy, how well it reproduces the log, and what to do next.
+    pub(super) fn policy(&self, saved_to: Option<&Path>) -> String {
+        let mut text = String::from("Inferred policy:\n");
+        for setting in &self.run.proposal.parts {
+            _ = writeln!(text, "  {setting}");
+        }
+        if let Some(simulated) = &self.simulated {
+            text += &self.comparison(simulated);
+        }
+        _ = match saved_to.map(input::shown) {
+            Some(file) => writeln!(text, "Saved to {file}. Test it against every fault: retryscope explore {file}"),
+            None => writeln!(text, "Save it with --scenario-out FILE, then test it with retryscope explore FILE."),
+        };
+        text
+    }
+
+    fn comparison(&self, simulated: &Trace) -> String {
+        let logged = &self.run.task_trace;
+        let has_report = logged.tally().reports.iter().any(Option::is_some);
+        let effects = |trace: &Trace| trace.scenario().task.effect().counted(effect_count(trace));
+        let result = |trace: &Trace| {
+            let attempts = trace.events().iter().filter(|event| matches!(event.what, EventKind::AttemptStarted { .. }));
+            let counts = format!("{} in {}", effects(trace), counted(attempts.count(), "attempt"));
+            if has_report { format!("{counts}, {}", trace.worst()) } else { counts }
+        };
+        // To the simulator, a redelivered job is one attempt with the same number of requests.
+        let traffic = |trace: &Trace| {
+            let requests = trace.messages().filter(|message| matches!(message.payload, Payload::Request { .. }));
+            (effect_count(trace), requests.count(), has_report.then(|| trace.worst()))
+        };
+        let mut text = if result(logged) == result(simulated) || traffic(logged) == traffic(simulated) {
+            format!("A simulation reproduces the log: {}.\n", result(simulated))
+        } else {
+            format!("A simulation differs from the log: {}. The scenario lacks some cause.\n", result(simulated))
+        };
+        if self.run.proposal.scenario.expect.is_some() {
+            _ = writeln!(
+                text,
+                "The scenario expects {}, so retryscope check fails until it gives that.",
+                effects(logged)
+            );
+        }
+        text
+    }
+}
+
+/// The effects of the run itself, without any from before it.
+fn effect_count(trace: &Trace) -> usize {
+    trace.ledger().iter().filter(|charge| charge.request.is_some()).count()
+}
+
+/// The logged result, if the simulation misses it. Otherwise `check` would pass a policy that caused a duplicate.
+fn expectation(logged: &Trace, simulated: &Trace) -> Option<Expect> {
+    if effect_count(logged) == effect_count(simulated) {
+        return None;
+    }
+    let charges = Charges::nearest(effect_count(logged));
+    let report = logged.tally().reports[0].or(simulated.tally().reports[0]);
+    let outcome = OutcomeKind::of(Verdict::of(charges.get()), report);
+    Some(Expect { outcome, charges: Some(charges), agents: Vec::new(), tasks: BTreeMap::new() })
+}

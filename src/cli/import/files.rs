@@ -1,0 +1,180 @@
+//! Finds the files to import and reads them, with a progress bar. A bad file does not stop the others.
+
+use std::collections::HashSet;
+use std::io::{self, BufReader, Cursor, Read};
+use std::path::{Path, PathBuf};
+use std::{fmt, fs};
+
+use serde::Serialize;
+
+use crate::cli::input;
+use crate::cli::progress::{self, Progress};
+use crate::import::{self, Analysis, FILE_BYTES_MAX, ImportError, Importer, Options};
+use crate::model::Text;
+use crate::model::number::counted;
+
+/// The extensions of the files that are read in a directory. Further extensions may follow, as in `spans.json.1.gz`.
+const EXTENSIONS: [&str; 4] = ["json", "jsonl", "ndjson", "har"];
+/// How much of a file is inspected to recognise a record.
+const HEAD_BYTES: u64 = 4096;
+
+/// A file that could not be read.
+#[derive(Debug, Serialize)]
+pub(super) struct FileError {
+    file: Text,
+    message: String,
+}
+
+impl FileError {
+    fn new(path: &Path, problem: impl fmt::Display) -> Self {
+        let file = input::shown(path);
+        // The record reader names the file on each line.
+        let message = problem.to_string().replace(&format!("{file}: "), "").replace('\n', "; ");
+        Self { file, message }
+    }
+}
+
+impl fmt::Display for FileError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}: {}", self.file, self.message)
+    }
+}
+
+pub(super) fn analyze(paths: &[PathBuf], options: Options) -> (Analysis, Vec<FileError>) {
+    let mut listing = Listing::default();
+    for path in paths {
+        listing.add_argument(path);
+    }
+    let Listing { files, mut errors, skipped, .. } = listing;
+    let size_limit = if options.selection.trace.is_some() { u64::MAX } else { FILE_BYTES_MAX };
+    let mut analysis = progress::shown("import", |progress| {
+        let mut meter = Meter { progress, done: 0, total: files.iter().map(|file| file.bytes).sum() };
+        let mut importer = Importer::new(options);
+        for file in &files {
+            let done_after = meter.done + file.bytes;
+            let result = if file.bytes > size_limit {
+                Err(FileError::new(&file.path, ImportError::FileTooLarge))
+            } else {
+                read(&file.path, &mut importer, &mut meter)
+            };
+            errors.extend(result.err());
+            meter.done = done_after;
+        }
+        importer.finish()
+    });
+    if skipped > 0 {
+        let files = counted(skipped, "file");
+        analysis
+            .warnings
+            .push(Text::new(&format!("Skipped {files} without the extension .json, .jsonl, .ndjson or .har.")));
+    }
+    (analysis, errors)
+}
+
+fn read(path: &Path, importer: &mut Importer, meter: &mut Meter<'_>) -> Result<(), FileError> {
+    let failed = |error: ImportError| FileError::new(path, error);
+    let (file, _) = input::opened(path).map_err(|error| failed(error.into()))?;
+    let mut text = import::decode(MeteredReader { reader: file, meter }).map_err(failed)?;
+    let mut head = Vec::new();
+    text.by_ref().take(HEAD_BYTES).read_to_end(&mut head).map_err(|error| failed(error.into()))?;
+    // An event may have a field named `run` too.
+    let is_record = input::kinds_of(head.as_slice()) == [input::Kind::Record] && starts_with_run(&head);
+    let text = Cursor::new(head).chain(text);
+    let name = input::shown(path);
+    if is_record {
+        let record = input::record_from(path, BufReader::new(text)).map_err(|problem| FileError::new(path, problem))?;
+        importer.add_record(&name, record);
+        Ok(())
+    } else {
+        importer.read(&name, text).map_err(failed)
+    }
+}
+
+fn starts_with_run(head: &[u8]) -> bool {
+    const START: &[u8] = br#"{"run":{"#;
+    head.iter().filter(|byte| !byte.is_ascii_whitespace()).take(START.len()).eq(START)
+}
+
+struct ListedFile {
+    path: PathBuf,
+    /// 0 if unknown.
+    bytes: u64,
+}
+
+#[derive(Default)]
+struct Listing {
+    files: Vec<ListedFile>,
+    /// A file that is named twice is read once.
+    canonical_paths: HashSet<PathBuf>,
+    named_count: usize,
+    errors: Vec<FileError>,
+    skipped: usize,
+}
+
+impl Listing {
+    fn add_argument(&mut self, path: &Path) {
+        if path.as_os_str() == "-" || !path.is_dir() {
+            return self.add_file(path);
+        }
+        let found_before = self.named_count + self.errors.len();
+        self.add_directory(path);
+        if self.named_count + self.errors.len() == found_before {
+            self.errors.push(FileError::new(path, "the directory has no .json, .jsonl, .ndjson or .har file"));
+        }
+    }
+
+    fn add_file(&mut self, path: &Path) {
+        self.named_count += 1;
+        if self.canonical_paths.insert(fs::canonicalize(path).unwrap_or_else(|_| path.to_owned())) {
+            let bytes = fs::metadata(path).map_or(0, |metadata| metadata.len());
+            self.files.push(ListedFile { path: path.to_owned(), bytes });
+        }
+    }
+
+    /// Adds files in order of their names. Links to directories are not followed, so there are no cycles.
+    fn add_directory(&mut self, directory: &Path) {
+        let mut entries = match fs::read_dir(directory).and_then(Iterator::collect::<io::Result<Vec<_>>>) {
+            Ok(entries) => entries,
+            Err(error) => return self.errors.push(FileError::new(directory, ImportError::Io(error))),
+        };
+        entries.sort_by_key(fs::DirEntry::file_name);
+        for entry in entries {
+            let path = entry.path();
+            let name = entry.file_name().to_string_lossy().to_lowercase();
+            // macOS stores a file's metadata in `._name` on other file systems.
+            let is_log =
+                name.split('.').skip(1).any(|extension| EXTENSIONS.contains(&extension)) && !name.starts_with("._");
+            if entry.file_type().is_ok_and(|kind| kind.is_dir()) {
+                self.add_directory(&path);
+            } else if is_log && (path.is_file() || !path.exists()) {
+                self.add_file(&path);
+            } else {
+                self.skipped += 1;
+            }
+        }
+    }
+}
+
+/// Counts the bytes that were read from all files.
+struct Meter<'a> {
+    progress: &'a Progress,
+    done: u64,
+    total: u64,
+}
+
+struct MeteredReader<'a, 'b, R> {
+    reader: R,
+    meter: &'a mut Meter<'b>,
+}
+
+impl<R: Read> Read for MeteredReader<'_, '_, R> {
+    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+        let count = self.reader.read(buffer)?;
+        let Meter { progress, done, total } = self.meter;
+        *done += count as u64;
+        // Kilobytes fit in a `usize` on any machine.
+        let kilobytes = |bytes: u64| usize::try_from(bytes / 1_000).unwrap_or(usize::MAX);
+        progress.say((kilobytes(*done.min(total)), kilobytes(*total)));
+        Ok(count)
+    }
+}

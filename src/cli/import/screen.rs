@@ -1,0 +1,49 @@
+//! Opens an import in the TUI: the list of findings, or the run if there is no finding.
+
+use crate::cli::output::Failure;
+use crate::cli::terminal::{exporting, look, run};
+use crate::cli::values::LookOptions;
+use crate::import::{Analysis, Finding, FindingKind};
+use crate::model::number::counted;
+use crate::tui::app::App;
+use crate::tui::findings::{FindingEntry, FindingList, Severity};
+use crate::tui::lesson::LessonState;
+use crate::tui::theme::Appearance;
+
+/// `opened` is the finding whose run is open at the start. Returns the exit status.
+pub(super) fn show(
+    analysis: &Analysis,
+    opened: Option<usize>,
+    unreadable_files: usize,
+    options: &LookOptions,
+) -> Result<u8, Failure> {
+    let open = |index: usize, look: Appearance| {
+        Some(exporting(App::showing(analysis.run(index)?.trace, LessonState::built_in(), look)))
+    };
+    let summary = &analysis.summary;
+    if analysis.findings.is_empty() {
+        // One run of many would say nothing that the summary does not.
+        let is_single = summary.files == 1;
+        return if is_single { open(0, look(options)).map_or(Ok(0), run) } else { Ok(0) };
+    }
+    let unreadable = format!("{} unreadable", counted(unreadable_files, "file"));
+    let title = if unreadable_files > 0 { format!("{unreadable}; {summary}") } else { summary.to_string() };
+    let mut list = FindingList::new(title, analysis.findings.iter().map(entry).collect(), look(options), open);
+    if let Some(index) = opened {
+        list.open(index);
+    }
+    run(list)
+}
+
+fn entry(finding: &Finding) -> FindingEntry {
+    let severity = match finding.kind {
+        FindingKind::Duplicate => Severity::Duplicate,
+        FindingKind::PossibleDuplicate => Severity::Possible,
+        _ => Severity::Other,
+    };
+    let mut entry = FindingEntry::new(severity, finding.kind.to_string(), finding.headline(), finding.location());
+    for detail in finding.details() {
+        entry.add_detail(detail.label, detail.text);
+    }
+    entry
+}

@@ -1,0 +1,143 @@
+//! The result of an import: the findings, a count of all tasks, and the runs that can be opened.
+
+use std::cmp::Reverse;
+
+use serde::Serialize;
+
+use super::finding::{Finding, FindingKind};
+use super::propose::{self, Proposal};
+use super::task::Task;
+use super::{prepare, run};
+use crate::model::Text;
+use crate::trace::Trace;
+
+#[derive(Debug)]
+pub(super) struct SourceFile {
+    pub name: Text,
+    pub record: Option<Trace>,
+}
+
+/// How much was read, and how many tasks have each verdict.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "camelCase")]
+#[non_exhaustive]
+pub struct Summary {
+    pub files: usize,
+    /// The files that are agent transcripts.
+    pub transcripts: usize,
+    /// Spans and HAR entries.
+    pub spans: usize,
+    /// The tool calls in transcripts, including reads.
+    pub tool_calls: usize,
+    /// The sum of the five counts below.
+    pub tasks: usize,
+    pub duplicates: usize,
+    pub possible_duplicates: usize,
+    /// Tasks without an effect, whether or not their client noticed.
+    pub missing: usize,
+    pub exactly_once: usize,
+    /// Tasks whose effects the log does not show, and that give no reason to suspect a duplicate.
+    pub unknown: usize,
+}
+
+/// The verdicts on all tasks in a set of logs.
+#[derive(Debug)]
+#[non_exhaustive]
+pub struct Analysis {
+    /// The worst first.
+    pub findings: Vec<Finding>,
+    pub summary: Summary,
+    /// Parts of the logs that were ignored. Safe to print.
+    pub warnings: Vec<Text>,
+    /// The task of each finding. Without findings, the task with the most calls.
+    pub(super) tasks: Vec<Task>,
+    files: Vec<SourceFile>,
+}
+
+/// One task as a run.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct ImportedRun {
+    /// The run to show. For a record, this is the whole record.
+    pub trace: Trace,
+    /// The task alone.
+    pub task_trace: Trace,
+    /// The scenario that best explains the task.
+    pub proposal: Proposal,
+    /// If false, the log gives only the order of events, and all are at time 0.
+    pub is_timed: bool,
+}
+
+impl Analysis {
+    /// The run of the finding at `index`. Without findings, index 0 is the task with the most calls, if there is one.
+    pub fn run(&self, index: usize) -> Option<ImportedRun> {
+        let task = self.tasks.get(index)?;
+        let file = &self.files[task.file];
+        let proposal = propose::propose(task, file.record.as_ref().map(Trace::scenario));
+        let order_only = if task.is_timed { "" } else { ", no timestamps" };
+        let source = Text::new(&format!("{} ({}{order_only})", file.name, task.format));
+        let task_trace = run::trace(task, proposal.scenario.clone(), source);
+        let mut trace = file.record.as_ref().unwrap_or(&task_trace).clone();
+        // A real client has no strategy but the one that explains it.
+        if file.record.is_some() && trace.observed().is_some() {
+            trace.set_strategy(proposal.scenario.strategy.clone());
+        }
+        Some(ImportedRun { trace, task_trace, proposal, is_timed: task.is_timed })
+    }
+
+    /// Whether any task is a duplicate or a possible duplicate.
+    pub const fn has_duplicates(&self) -> bool {
+        self.summary.duplicates + self.summary.possible_duplicates > 0
+    }
+}
+
+/// Counts tasks as they are found, and keeps only those that may be shown.
+#[derive(Default)]
+pub(super) struct AnalysisBuilder {
+    pub summary: Summary,
+    pub warnings: Vec<String>,
+    flagged: Vec<(FindingKind, Task)>,
+    most_notable: Option<Task>,
+}
+
+impl AnalysisBuilder {
+    pub(super) fn add(&mut self, task: Task) {
+        let kind = FindingKind::of(&task);
+        let summary = &mut self.summary;
+        summary.tasks += 1;
+        *match kind {
+            Some(FindingKind::Duplicate) => &mut summary.duplicates,
+            Some(FindingKind::PossibleDuplicate) => &mut summary.possible_duplicates,
+            _ if !task.evidence.gives_verdict() => &mut summary.unknown,
+            _ if task.effects() == 0 => &mut summary.missing,
+            _ => &mut summary.exactly_once,
+        } += 1;
+        let interest = |task: &Task| (task.is_tool, task.calls.len(), task.effects());
+        match kind {
+            Some(kind) => self.flagged.push((kind, task)),
+            None if self.most_notable.as_ref().is_none_or(|other| interest(&task) > interest(other)) => {
+                self.most_notable = Some(task);
+            }
+            None => {}
+        }
+    }
+
+    pub(super) fn finish(mut self, files: Vec<SourceFile>) -> Analysis {
+        self.flagged.sort_by_key(|(kind, task)| (Reverse(*kind), Reverse(task.effects()), task.file));
+        let mut findings = Vec::new();
+        let mut tasks = Vec::new();
+        for (kind, mut task) in self.flagged {
+            prepare::for_display(&mut task);
+            findings.push(Finding::new(kind, &task, &files[task.file].name));
+            tasks.push(task);
+        }
+        if let Some(mut task) = self.most_notable
+            && tasks.is_empty()
+        {
+            prepare::for_display(&mut task);
+            tasks.push(task);
+        }
+        let warnings = self.warnings.iter().map(|warning| Text::new(warning)).collect();
+        Analysis { findings, summary: Summary { files: files.len(), ..self.summary }, warnings, tasks, files }
+    }
+}

@@ -1,0 +1,98 @@
+//! The import API of earlier releases, on top of [`Importer`].
+#![allow(deprecated, reason = "these items refer to each other")]
+
+mod convert;
+mod types;
+
+use std::io::{self, BufRead, Read};
+
+pub use self::types::{Call, Effects, End, Form, Look, Served, Task};
+#[deprecated(note = "renamed to `Selection`")]
+pub use super::options::Selection as Asked;
+use super::{Analysis, ImportError, Importer, Options, Proposal};
+use crate::model::json::Error;
+use crate::model::{Scenario, Text};
+use crate::trace::Trace;
+pub use conventions::Kept;
+
+/// The earlier home of [`Asked`] and [`Kept`].
+#[deprecated(note = "use `import::Selection` and `import::Importer`")]
+pub mod conventions {
+    pub use crate::import::options::Selection as Asked;
+
+    /// A file that [`read`](super::read) has read.
+    #[derive(Debug, Default)]
+    pub struct Kept {
+        pub form: Option<super::Form>,
+        pub(super) analysis: Option<crate::import::Analysis>,
+    }
+}
+
+const NO_CALL: &str = "found no call that may write; --match and --trace select others";
+
+fn importer(selection: &Asked) -> Importer {
+    Importer::new(Options { selection: selection.clone(), ..Options::default() })
+}
+
+/// The task of the worst finding, or else the one with the most calls.
+fn first_task(analysis: &Analysis) -> Result<Task, String> {
+    let mut task = Task::from(analysis.tasks.first().ok_or(NO_CALL)?);
+    task.notes.extend(analysis.warnings.iter().map(ToString::to_string));
+    if analysis.summary.tasks > 1 {
+        task.notes.push(format!("The file holds {} tasks; this is the most notable.", analysis.summary.tasks));
+    }
+    Ok(task)
+}
+
+/// Reads a file to its end. `told` receives the number of bytes read so far.
+#[deprecated(note = "use `Importer::read`")]
+pub fn read(from: impl BufRead, asked: &Asked, told: &dyn Fn(u64)) -> Result<Kept, Error> {
+    let mut importer = importer(asked);
+    importer.read("the file", Progress { reader: from, bytes: 0, report: told }).map_err(|error| match error {
+        ImportError::Invalid(error) => error,
+        other => Error::at_path("", other.to_string()),
+    })?;
+    let form = importer.first_format().map_or(Form::Lines, Form::from);
+    Ok(Kept { form: Some(form), analysis: Some(importer.finish()) })
+}
+
+struct Progress<'a, R> {
+    reader: R,
+    bytes: u64,
+    report: &'a dyn Fn(u64),
+}
+
+impl<R: Read> Read for Progress<'_, R> {
+    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+        let count = self.reader.read(buffer)?;
+        self.bytes += count as u64;
+        (self.report)(self.bytes);
+        Ok(count)
+    }
+}
+
+/// The most notable task in a file.
+#[deprecated(note = "use `Importer::finish`")]
+pub fn gather(kept: &Kept) -> Result<Task, String> {
+    first_task(kept.analysis.as_ref().ok_or(NO_CALL)?)
+}
+
+/// The most notable task in a record.
+#[deprecated(note = "use `Importer::add_record`")]
+pub fn recorded(trace: &Trace, asked: &Asked) -> Result<Task, String> {
+    let mut importer = importer(asked);
+    importer.add_record("the record", trace.clone());
+    first_task(&importer.finish())
+}
+
+/// The scenario that explains a task. `known` is the scenario of a record.
+#[deprecated(note = "use `Analysis::run`")]
+pub fn propose(task: &Task, known: Option<&Scenario>) -> Proposal {
+    super::propose::propose(&task.into(), known)
+}
+
+/// A task as a trace. `source` names its file.
+#[deprecated(note = "use `Analysis::run`")]
+pub fn trace(task: &Task, scenario: Scenario, source: Text) -> Trace {
+    super::run::trace(&task.into(), scenario, source)
+}

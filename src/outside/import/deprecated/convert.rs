@@ -1,0 +1,146 @@
+//! Conversions between the deprecated types and the importer's own.
+
+use std::sync::Arc;
+
+use super::types::{Call, Effects, End, Form, Look, Served, Task};
+use crate::evidence::arguments::Arguments;
+use crate::import::format::Format;
+use crate::import::task::{self, Delivery, Evidence, Key, Lookup, Outcome, TimedReport};
+use crate::model::Text;
+
+impl From<Format> for Form {
+    fn from(format: Format) -> Self {
+        match format {
+            Format::Otlp => Self::Otlp,
+            Format::Jaeger | Format::Zipkin => Self::Jaeger,
+            Format::Har => Self::Har,
+            Format::Record => Self::Record,
+            _ => Self::Lines,
+        }
+    }
+}
+
+impl From<&task::Task> for Task {
+    fn from(task: &task::Task) -> Self {
+        let look = |lookup: &Lookup| Look { at: lookup.at, by_key: lookup.by_key, found: lookup.found };
+        Self {
+            form: task.format.into(),
+            what: Text::new(&task.operation),
+            calls: task.calls.iter().map(Call::from).collect(),
+            report: task.report.map(|report| (report.at, report.status)),
+            reads: task.lookups.iter().map(look).collect(),
+            effects: match task.evidence {
+                Evidence::Observed => Effects::Seen,
+                Evidence::Inferred => Effects::FromAnswers,
+                Evidence::Partial => Effects::SomeSeen,
+                Evidence::Unobserved => Effects::NotSeen,
+            },
+            notes: task.notes.iter().map(|note| Text::new(note).to_string()).collect(),
+        }
+    }
+}
+
+impl From<&Task> for task::Task {
+    fn from(task: &Task) -> Self {
+        let format = match task.form {
+            Form::Otlp => Format::Otlp,
+            Form::Jaeger => Format::Jaeger,
+            Form::Har => Format::Har,
+            Form::Lines => Format::EventLog,
+            Form::Record => Format::Record,
+        };
+        let lookup =
+            |look: &Look| Lookup { at: look.at, operation: "read".into(), by_key: look.by_key, found: look.found };
+        Self {
+            lookups: task.reads.iter().map(lookup).collect(),
+            report: task.report.map(|(at, status)| TimedReport { at, status }),
+            evidence: match task.effects {
+                Effects::Seen => Evidence::Observed,
+                Effects::FromAnswers => Evidence::Inferred,
+                Effects::SomeSeen => Evidence::Partial,
+                Effects::NotSeen => Evidence::Unobserved,
+            },
+            notes: task.notes.clone(),
+            ..Self::new(format, task.what.as_str().into(), task.calls.iter().map(task::Call::from).collect())
+        }
+    }
+}
+
+impl From<&task::Call> for Call {
+    fn from(call: &task::Call) -> Self {
+        let end = |outcome| match outcome {
+            Outcome::Status(status) => End::Answered(status),
+            Outcome::TimedOut => End::TimedOut,
+            Outcome::Reset | Outcome::NotSent => End::Broke,
+        };
+        Self {
+            sent: call.sent_at,
+            by_client: call.has_client,
+            end: call.end.map(|task::End { at, outcome }| (at, end(outcome))),
+            late: call.late_response.and_then(|late| Some((late.at, late.outcome.status()?))),
+            key: call.key.text().map(str::to_owned),
+            hides_key: call.key == Key::Unknown,
+            args: call.argument_map(),
+            resent: call.is_resend,
+            served: call.deliveries.iter().map(Served::from).collect(),
+        }
+    }
+}
+
+impl From<&Call> for task::Call {
+    fn from(call: &Call) -> Self {
+        let outcome = |end| match end {
+            End::Answered(status) => Outcome::Status(status),
+            End::TimedOut => Outcome::TimedOut,
+            End::Broke => Outcome::Reset,
+        };
+        Self {
+            sent_at: call.sent,
+            has_client: call.by_client,
+            end: call.end.map(|(at, end)| task::End { at, outcome: outcome(end) }),
+            late_response: call.late.map(|(at, status)| task::End { at, outcome: Outcome::Status(status) }),
+            key: match &call.key {
+                Some(key) => Key::Known(key.as_str().into()),
+                None if call.hides_key => Key::Unknown,
+                None => Key::Absent,
+            },
+            arguments: Some(Arc::new(Arguments::from_payload(call.args.clone()))),
+            is_resend: call.resent,
+            deliveries: call.served.iter().map(Delivery::from).collect(),
+            ..Self::default()
+        }
+    }
+}
+
+impl From<&Delivery> for Served {
+    fn from(delivery: &Delivery) -> Self {
+        Self {
+            from: delivery.arrived_at,
+            to: delivery.responded_at,
+            status: delivery.status,
+            effects: delivery.effects.clone(),
+            writes: delivery.writes,
+            open: delivery.uncertain_effects,
+            replayed: delivery.is_replay,
+            lost: delivery.is_response_lost,
+            direct: delivery.is_direct,
+        }
+    }
+}
+
+impl From<&Served> for Delivery {
+    fn from(served: &Served) -> Self {
+        Self {
+            arrived_at: served.from,
+            responded_at: served.to,
+            status: served.status,
+            effects: served.effects.clone(),
+            writes: served.writes,
+            uncertain_effects: served.open,
+            is_replay: served.replayed,
+            is_response_lost: served.lost,
+            is_direct: served.direct,
+            ..Self::default()
+        }
+    }
+}

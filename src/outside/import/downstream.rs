@@ -1,0 +1,69 @@
+//! Credits a service's own calls to the request that it was handling. A gateway writes nothing itself.
+
+use super::task::{Call, Delivery, Task};
+use crate::evidence::{Outcome, Source};
+
+/// What one call adds to the delivery during which it was made.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Contribution {
+    Nothing,
+    Effect {
+        at: u64,
+        source: Source,
+    },
+    /// It repeated an earlier call under the same idempotency key.
+    Replay,
+    Uncertain,
+}
+
+/// The contribution of each of a counted task's calls.
+pub(super) fn contributions(task: &Task) -> Vec<Contribution> {
+    let is_protected = task.is_protected();
+    let mut has_effect = task.effects() > 0;
+    let mut contribution = |call: &Call| {
+        let mut deliveries = call.deliveries.iter();
+        if let Some(at) = deliveries.clone().flat_map(|delivery| &delivery.effects).max() {
+            return Contribution::Effect { at: *at, source: task.effect_source.unwrap_or(Source::Inferred) };
+        }
+        if deliveries.clone().any(|delivery| delivery.is_replay) {
+            return Contribution::Replay;
+        }
+        let outcome = if call.deliveries.is_empty() { call.client_view().outcome } else { Outcome::Rejected };
+        let is_uncertain = deliveries.any(|delivery| delivery.uncertain_effects > 0);
+        if outcome == Outcome::Rejected && !is_uncertain {
+            Contribution::Nothing
+        } else if is_protected && has_effect {
+            Contribution::Replay
+        } else if outcome == Outcome::Success {
+            has_effect = true;
+            Contribution::Effect { at: call.ended_at().unwrap_or(call.sent_at), source: Source::Inferred }
+        } else {
+            Contribution::Uncertain
+        }
+    };
+    task.calls.iter().map(&mut contribution).collect()
+}
+
+impl Contribution {
+    pub(super) fn credit(self, delivery: &mut Delivery) {
+        if delivery.write_kind.is_some() || delivery.has_own_effects {
+            return;
+        }
+        // If the request failed, the downstream effect may have been only a part of it.
+        let has_failed = delivery.status.is_some_and(|status| status >= 400);
+        match self {
+            Self::Nothing => {}
+            Self::Effect { at, source } if !has_failed => {
+                delivery.effects = vec![delivery.effects.first().map_or(at, |earlier| at.max(*earlier))];
+                delivery.uncertain_effects = 0;
+                delivery.source = Some(delivery.source.map_or(source, |earlier| earlier.min(source)));
+            }
+            Self::Effect { .. } | Self::Uncertain => {
+                // The service's own success settles what its failed calls leave open.
+                let is_open = has_failed || delivery.status.is_none();
+                delivery.uncertain_effects = usize::from(delivery.effects.is_empty() && is_open);
+            }
+            Self::Replay => delivery.is_replayed_downstream = true,
+        }
+    }
+}

@@ -1,0 +1,66 @@
+//! The reasons why a file cannot be imported.
+
+use std::{fmt, io};
+
+use crate::model::json;
+use crate::model::number::thousands;
+use crate::model::text::reason;
+
+/// The most spans, events and tool calls that one import keeps.
+pub const RECORDS_MAX: usize = 4_000_000;
+/// The most bytes of arguments and results that one import keeps.
+pub(super) const TEXT_BYTES_MAX: usize = 1 << 30;
+/// The largest file that is read without `--trace`, in bytes.
+pub const FILE_BYTES_MAX: u64 = 4 << 30;
+
+/// Why a file cannot be imported. The message does not include the file's name.
+#[derive(Debug)]
+#[non_exhaustive]
+pub enum ImportError {
+    Io(io::Error),
+    /// Invalid JSON or an invalid value, with its position.
+    Invalid(json::Error),
+    /// A format that is not read, and how to convert it.
+    Unsupported {
+        found: &'static str,
+        advice: &'static str,
+    },
+    Empty,
+    /// The file is larger than [`FILE_BYTES_MAX`].
+    FileTooLarge,
+    /// The files have more than [`RECORDS_MAX`] records, or too much text.
+    TooManyRecords,
+}
+
+impl fmt::Display for ImportError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        const REMEDY: &str = "split the log, or select one trace with --trace";
+        match self {
+            Self::Io(error) => f.write_str(&reason(error, "file", "read it")),
+            Self::Invalid(error) => error.fmt(f),
+            Self::Unsupported { found, advice } => write!(f, "found {found}; {advice}"),
+            Self::Empty => f.write_str("found no spans, requests, events or messages"),
+            Self::FileTooLarge => write!(f, "the file is larger than {} GiB; {REMEDY}", FILE_BYTES_MAX >> 30),
+            Self::TooManyRecords => write!(
+                f,
+                "found more than {} spans, events and tool calls, or {} GiB of arguments; {REMEDY}",
+                thousands(RECORDS_MAX as u64),
+                TEXT_BYTES_MAX >> 30
+            ),
+        }
+    }
+}
+
+impl std::error::Error for ImportError {}
+
+impl From<io::Error> for ImportError {
+    fn from(error: io::Error) -> Self {
+        Self::Io(error)
+    }
+}
+
+impl From<json::Error> for ImportError {
+    fn from(error: json::Error) -> Self {
+        Self::Invalid(error)
+    }
+}

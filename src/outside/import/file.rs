@@ -1,0 +1,189 @@
+//! Passes the records of one file to their readers, and keeps what they return.
+
+use std::collections::BTreeSet;
+use std::io::Read;
+use std::sync::Arc;
+
+use serde_json::{Map, Value};
+
+use super::error::{ImportError, RECORDS_MAX, TEXT_BYTES_MAX};
+use super::format::Format;
+use super::input::decode::decode;
+use super::input::time::LATEST_NS;
+use super::input::walk::{Leftovers, Place, RecordKind, Sink, walk};
+use super::options::Options;
+use super::readers::events::EventLog;
+use super::readers::{har, jaeger, otlp, zipkin};
+use super::spans::record::SpanRecord;
+use super::spans::span::{Interner, Span, SpanSource};
+use super::transcript::Transcripts;
+use crate::model::json::Error;
+
+/// How much has been kept, for the limits.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct Usage {
+    records: usize,
+    text_bytes: usize,
+}
+
+impl Usage {
+    const fn add(&mut self, records: usize, text_bytes: usize) -> Result<(), ImportError> {
+        self.records += records;
+        self.text_bytes += text_bytes;
+        if self.records > RECORDS_MAX || self.text_bytes > TEXT_BYTES_MAX {
+            Err(ImportError::TooManyRecords)
+        } else {
+            Ok(())
+        }
+    }
+}
+
+/// The contents of one file.
+#[derive(Debug, Default)]
+pub(super) struct FileContents {
+    pub spans: Vec<Span>,
+    /// The number of spans and HAR entries, including those that `--trace` excludes.
+    pub span_count: usize,
+    pub span_formats: BTreeSet<Format>,
+    pub events: EventLog,
+    pub transcripts: Transcripts,
+    /// Whether the last line was cut off, and is ignored.
+    pub is_truncated: bool,
+}
+
+/// Reads the file with index `file`. `usage` is only updated if that succeeds.
+pub(super) fn read(
+    reader: impl Read,
+    file: usize,
+    options: &Options,
+    usage: &mut Usage,
+) -> Result<FileContents, ImportError> {
+    let mut sink = FileSink {
+        contents: FileContents::default(),
+        file,
+        options,
+        strings: Interner::default(),
+        usage: *usage,
+        has_typed_object: false,
+    };
+    let Leftovers { unrecognised, hint } = walk(decode(reader)?, &mut sink)?;
+    let contents = sink.contents;
+    if contents.span_count == 0 && contents.events.len() == 0 && !contents.transcripts.is_recognised {
+        let unknown = sink.has_typed_object.then_some(ImportError::Unsupported {
+            found: "JSON objects with a `type` in no known format",
+            advice: "docs/import.md lists the formats, and an event log to convert others to",
+        });
+        return Err(hint.or(unrecognised).or(unknown).unwrap_or(ImportError::Empty));
+    }
+    // Transcripts have many lines that are not messages. Anywhere else, a skipped line could hide an effect.
+    if let Some(error) = unrecognised
+        && !contents.transcripts.is_recognised
+    {
+        return Err(error);
+    }
+    *usage = sink.usage;
+    Ok(contents)
+}
+
+struct FileSink<'a> {
+    contents: FileContents,
+    file: usize,
+    options: &'a Options,
+    strings: Interner,
+    usage: Usage,
+    has_typed_object: bool,
+}
+
+impl FileSink<'_> {
+    fn add_span(&mut self, record: &SpanRecord, format: Format, line: usize) -> Result<(), ImportError> {
+        if record.start.max(record.end.unwrap_or_default()) > LATEST_NS {
+            return Err(Error::at_path("", "found a time after the year 2261").into());
+        }
+        self.contents.span_count += 1;
+        self.contents.span_formats.insert(format);
+        let wanted = self.options.selection.trace.as_deref();
+        let is_wanted_in_base64 = || wanted.is_some_and(|id| otlp::hex_id(id.to_owned()) == record.id.trace);
+        if format != Format::Har && !self.options.selects_trace(&record.id.trace) && !is_wanted_in_base64() {
+            return Ok(());
+        }
+        let span = Span::new(record, SpanSource { format, file: self.file, line }, self.options, &mut self.strings);
+        self.usage.add(1, span.stored_bytes())?;
+        self.contents.spans.push(span);
+        Ok(())
+    }
+
+    /// Gives a service's name to the spans from `first_span` on that have its placeholder.
+    fn name_services<'n>(&mut self, first_span: usize, name_of: impl Fn(&str) -> Option<&'n str>) {
+        let mut latest: Option<Arc<str>> = None;
+        for span in &mut self.contents.spans[first_span..] {
+            if let Some(name) = name_of(&span.service) {
+                let name =
+                    latest.take().filter(|latest| **latest == *name).unwrap_or_else(|| self.strings.intern(name));
+                span.service = Arc::clone(&name);
+                latest = Some(name);
+            }
+        }
+    }
+}
+
+impl Sink for FileSink<'_> {
+    fn record(&mut self, kind: RecordKind, record: Map<String, Value>, place: Place<'_>) -> Result<(), ImportError> {
+        let line = place.line;
+        match kind {
+            RecordKind::Span if record.contains_key("spanID") => {
+                self.add_span(&jaeger::span(record)?, Format::Jaeger, line)
+            }
+            RecordKind::Span => self.add_span(&otlp::span(record)?, Format::Otlp, line),
+            RecordKind::ZipkinSpan => self.add_span(&zipkin::span(record)?, Format::Zipkin, line),
+            RecordKind::HarEntry => {
+                self.add_span(&har::entry(record, self.contents.span_count + 1)?, Format::Har, line)
+            }
+            RecordKind::Event => {
+                let bytes = self.contents.events.add(record, line, self.options)?;
+                self.usage.add(1, bytes)
+            }
+            RecordKind::Message => {
+                let calls = self.contents.transcripts.add_message(record, place, self.options)?;
+                self.has_typed_object = true;
+                self.usage.add(calls, 0)
+            }
+            RecordKind::Run => {
+                self.contents.transcripts.add_run(record, line, self.options);
+                self.has_typed_object = true;
+                self.usage.add(1, 0)
+            }
+        }
+    }
+
+    fn span_count(&self) -> usize {
+        self.contents.spans.len()
+    }
+
+    fn end_container(&mut self, id: usize, first_span: usize, metadata: Map<String, Value>) -> Result<(), ImportError> {
+        let has_spans = first_span < self.span_count();
+        for (key, value) in metadata {
+            match key.as_str() {
+                "resource" if has_spans => {
+                    let name = otlp::service_name(value)?;
+                    self.name_services(
+                        first_span,
+                        |placeholder| if placeholder.is_empty() { name.as_deref() } else { None },
+                    );
+                }
+                "processes" => self.name_services(first_span, |process| value[process]["serviceName"].as_str()),
+                "resource" => {}
+                _ => {
+                    if let Some(session) = value.as_str() {
+                        self.contents.transcripts.name(id, session);
+                    }
+                }
+            }
+        }
+        Ok(())
+    }
+
+    fn truncate(&mut self, first_span: usize) {
+        self.contents.spans.truncate(first_span);
+        self.contents.is_truncated = true;
+    }
+}

@@ -1,0 +1,274 @@
+//! A task that needs attention, with the evidence for it.
+
+use std::collections::HashSet;
+
+use serde::Serialize;
+use serde_json::Value;
+
+use super::task::{Call, Found, Key, Outcome, Task};
+use crate::evidence::history::Link;
+use crate::evidence::{self, Source, payload};
+use crate::model::Text;
+use crate::model::json::plain;
+use crate::model::number::counted;
+use crate::model::text::fit;
+use crate::trace::Report;
+
+/// How many calls, changes and checks a finding lists.
+const LISTED_MAX: usize = 20;
+const VALUE_COLUMNS: usize = 80;
+
+/// The least severe first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, strum::Display)]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum FindingKind {
+    /// The client saw or reported a success, but the task had no effect.
+    #[strum(to_string = "missing effect")]
+    Missing,
+    /// The log allows both one effect and several.
+    #[strum(to_string = "possible duplicate")]
+    PossibleDuplicate,
+    #[strum(to_string = "duplicate")]
+    Duplicate,
+}
+
+/// How the idempotency key behaved across a task's calls.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, strum::Display)]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum KeyBehavior {
+    #[strum(to_string = "no key")]
+    None,
+    #[strum(to_string = "same key")]
+    Same,
+    /// The calls have different keys, or only some have one.
+    #[strum(to_string = "key changed")]
+    Changed,
+    /// Redacted or not recorded.
+    #[strum(to_string = "key not recorded")]
+    Unknown,
+}
+
+/// A duplicate, a possible duplicate or a missing effect. All its text is safe to print.
+#[derive(Clone, Debug, Serialize)]
+#[serde(rename_all = "camelCase")]
+#[non_exhaustive]
+pub struct Finding {
+    pub kind: FindingKind,
+    pub file: Text,
+    /// The line of the first call.
+    pub line: Option<usize>,
+    /// The trace, conversation, task or agent, as `--trace` takes it.
+    pub trace: Option<Text>,
+    pub format: String,
+    /// The tool, or the method and route.
+    pub tool: Text,
+    pub attempts: usize,
+    pub key: KeyBehavior,
+    /// Bounds on the number of effects. The lower bound counts only effects that the log shows.
+    pub effects_min: usize,
+    pub effects_max: usize,
+    /// How it is known that the calls are one task.
+    pub identity_source: Source,
+    /// How the effects were counted. `None` if the log shows none.
+    pub effect_source: Option<Source>,
+    /// The reasons for the finding, in sentences.
+    pub evidence: Text,
+    /// What would settle a possible duplicate.
+    pub remedy: Option<Text>,
+    /// The first 20 calls.
+    pub calls: Vec<FindingCall>,
+    pub changed_arguments: Vec<ChangedArgument>,
+    /// The reads that the client made after its first call.
+    pub checks: Vec<Text>,
+    /// The agent's last message to the user, or else the status that the client reported.
+    pub reported: Option<Text>,
+}
+
+#[derive(Clone, Debug, Serialize)]
+#[non_exhaustive]
+pub struct FindingCall {
+    pub line: Option<usize>,
+    pub key: Option<Text>,
+    /// An object, or null if the log has no arguments. Strings in it are not escaped.
+    pub arguments: Value,
+    /// How it ended for the client, such as `timed out`.
+    pub outcome: String,
+    /// The start of its result or error message.
+    pub result: Option<Text>,
+}
+
+/// An argument that differs between a call and the one before it.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
+pub struct ChangedArgument {
+    pub path: Text,
+    pub before: Option<Text>,
+    pub after: Option<Text>,
+}
+
+impl FindingKind {
+    pub(super) fn of(task: &Task) -> Option<Self> {
+        let effects = task.effects();
+        let claims_success = || task.calls.iter().any(Call::succeeded) || task.reported() == Some(Report::Completed);
+        // Clients repeat successful requests on purpose, for example to poll.
+        let is_suspicious = |call: &Call| {
+            !call.deliveries.is_empty()
+                || call.client_view().outcome == evidence::Outcome::Ambiguous
+                || (call.link.is_some_and(|link| link != Link::Repeat || call.status() == Some(201)))
+        };
+        if effects > 1 {
+            Some(Self::Duplicate)
+        } else if effects + task.uncertain_effects > 1 && !task.is_protected() && task.calls.iter().any(is_suspicious) {
+            Some(Self::PossibleDuplicate)
+        } else {
+            (effects == 0 && task.evidence.gives_verdict() && claims_success()).then_some(Self::Missing)
+        }
+    }
+}
+
+impl KeyBehavior {
+    fn of(calls: &[Call]) -> Self {
+        match &calls[0].key {
+            _ if calls.iter().any(|call| call.key == Key::Unknown) => Self::Unknown,
+            first if calls.iter().any(|call| call.key != *first) => Self::Changed,
+            Key::Known(_) => Self::Same,
+            Key::Absent | Key::Unknown => Self::None,
+        }
+    }
+}
+
+impl Finding {
+    pub(super) fn new(kind: FindingKind, task: &Task, file: &Text) -> Self {
+        let weakest_link = task.calls.iter().filter_map(|call| call.link).max();
+        let calls: Vec<FindingCall> =
+            task.calls.iter().take(LISTED_MAX).map(|call| FindingCall::new(call, task)).collect();
+        let mut seen = HashSet::new();
+        let checks = task.lookups.iter().map(|lookup| {
+            let result = match lookup.found {
+                Found::Unknown => "",
+                Found::Something => " (found it)",
+                Found::Nothing => " (found nothing)",
+                Found::Failed | Found::Lost => " (failed)",
+            };
+            Text::new(&format!("{}{result}", lookup.operation))
+        });
+        let status = || task.reported().map(|status| status.to_string());
+        Self {
+            kind,
+            file: file.clone(),
+            line: calls[0].line,
+            trace: task.trace.as_deref().map(Text::new),
+            format: task.format.to_string(),
+            tool: Text::new(&fit(&Text::new(&task.operation), 200, "...")),
+            attempts: task.attempts().len(),
+            key: KeyBehavior::of(&task.calls),
+            effects_min: task.effects(),
+            effects_max: task.effects() + task.uncertain_effects,
+            identity_source: weakest_link.map_or(Source::Observed, Link::source),
+            effect_source: task.effect_source,
+            evidence: Text::new(
+                format!("{} {}", effect_evidence(kind, task), identity_evidence(weakest_link)).trim_end(),
+            ),
+            remedy: remedy(kind, task, weakest_link).map(Text::new),
+            changed_arguments: changes(&calls),
+            calls,
+            checks: checks.filter(|check| seen.insert(check.clone())).take(LISTED_MAX).collect(),
+            reported: task.last_message.as_deref().map(str::to_owned).or_else(status).as_deref().map(Text::new),
+        }
+    }
+}
+
+impl FindingCall {
+    fn new(call: &Call, task: &Task) -> Self {
+        // A tool has no HTTP status, though it is given one internally.
+        let has_status = !task.is_tool || task.operation.contains(" /");
+        let outcome = match call.outcome() {
+            None if call.has_client => "no result logged".to_owned(),
+            None => "seen only at the service".to_owned(),
+            Some(Outcome::TimedOut) => "timed out".to_owned(),
+            Some(Outcome::Reset) => "connection reset".to_owned(),
+            Some(Outcome::NotSent) => "never sent".to_owned(),
+            Some(Outcome::Status(status)) => {
+                let word = match call.client_view().outcome {
+                    evidence::Outcome::Rejected => "rejected",
+                    evidence::Outcome::Ambiguous => "server error",
+                    _ => "succeeded",
+                };
+                if has_status { format!("{word} ({status})") } else { word.to_owned() }
+            }
+        };
+        let result = call.result.as_deref().filter(|result| *result != outcome).map(Text::new);
+        Self {
+            line: (call.line > 0).then_some(call.line),
+            key: call.key.text().map(Text::new),
+            arguments: call.arguments.as_ref().map_or(Value::Null, |arguments| arguments.to_map().into()),
+            outcome,
+            result,
+        }
+    }
+}
+
+fn changes(calls: &[FindingCall]) -> Vec<ChangedArgument> {
+    let mut changes = Vec::new();
+    for pair in calls.windows(2).filter(|pair| pair.iter().all(|call| call.arguments.is_object())) {
+        for path in payload::changed_paths(&pair[0].arguments, &pair[1].arguments).into_iter().take(LISTED_MAX) {
+            let value = |call: &FindingCall| {
+                let nested = || path.split('.').try_fold(&call.arguments, |value, name| value.get(name));
+                let value = call.arguments.get(&path).or_else(nested)?;
+                Some(Text::new(&fit(&Text::new(&plain(value)), VALUE_COLUMNS, "...")))
+            };
+            changes.push(ChangedArgument { before: value(&pair[0]), after: value(&pair[1]), path: Text::new(&path) });
+        }
+    }
+    changes.truncate(LISTED_MAX);
+    changes
+}
+
+fn effect_evidence(kind: FindingKind, task: &Task) -> String {
+    let effects = counted(task.effects(), "effect");
+    let most = task.effects() + task.uncertain_effects;
+    match (kind, task.effect_source) {
+        (FindingKind::Missing, _) => "The client saw or reported a success, but the log shows no effect.".to_owned(),
+        (FindingKind::Duplicate, Some(Source::Observed)) => format!("The log shows {effects}."),
+        (FindingKind::Duplicate, _) if task.deliveries().all(|delivery| delivery.is_from_response) => {
+            format!("The same request succeeded {} times, with different ids.", task.effects())
+        }
+        (FindingKind::Duplicate, _) => format!("The service's responses imply {effects}."),
+        (FindingKind::PossibleDuplicate, None) => {
+            format!("{most} calls may have taken effect; the log has only the client's side.")
+        }
+        (FindingKind::PossibleDuplicate, Some(_)) => {
+            format!("There were between {} and {most} effects.", task.effects())
+        }
+    }
+}
+
+const fn identity_evidence(link: Option<Link>) -> &'static str {
+    match link {
+        None => "",
+        Some(Link::Name) => "The calls belong to one named task.",
+        Some(Link::Key) => "The calls share an idempotency key.",
+        Some(Link::Rerun) => "The job that makes the call ran again.",
+        Some(Link::Payload) => "A failed call was repeated.",
+        Some(Link::Repeat) => "The same arguments were sent again without a failure.",
+        Some(Link::Order) => "A failed call was followed by one that nothing tells apart from it.",
+        Some(Link::Reworded) => "A failed call was followed by one with reworded arguments.",
+        Some(Link::Possible) => "The later call may be a retry or a separate task.",
+    }
+}
+
+fn remedy(kind: FindingKind, task: &Task, link: Option<Link>) -> Option<&'static str> {
+    if kind != FindingKind::PossibleDuplicate {
+        None
+    } else if link.is_some_and(|link| !link.is_certain()) {
+        Some("Pass --task-field with an attribute or argument that identifies the task.")
+    } else if task.effect_source.is_some() {
+        Some("Pass --effect to name the span that shows the write.")
+    } else if task.is_tool {
+        Some("Check the service for a second effect. If the tool is safe to repeat, pass --read-tool.")
+    } else {
+        Some("Check the service for a second effect, or import its spans too.")
+    }
+}

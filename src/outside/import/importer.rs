@@ -1,0 +1,126 @@
+//! Reads any number of files, and finds the tasks in all of them.
+
+use std::collections::HashSet;
+use std::io::Read;
+use std::sync::Arc;
+
+use super::analysis::{Analysis, AnalysisBuilder, SourceFile};
+use super::error::ImportError;
+use super::file::{self, FileContents, Usage};
+use super::format::Format;
+use super::options::Options;
+use super::readers::record;
+use super::spans::{self, span::Span};
+use crate::model::Text;
+use crate::trace::Trace;
+
+/// Collects logs for one [`Analysis`].
+///
+/// ```
+/// use retryscope_outside::import::{FindingKind, Importer, Options};
+///
+/// let log = r#"{"event":"sent","at":0,"call":"a"}
+///              {"event":"timed-out","at":5000,"call":"a"}
+///              {"event":"sent","at":6000,"call":"b"}
+///              {"event":"answered","at":6050,"call":"b","status":201}"#;
+/// let mut importer = Importer::new(Options::default());
+/// importer.read("agent.jsonl", log.as_bytes())?;
+/// assert_eq!(importer.finish().findings[0].kind, FindingKind::PossibleDuplicate);
+/// # Ok::<(), retryscope_outside::import::ImportError>(())
+/// ```
+#[derive(Debug, Default)]
+pub struct Importer {
+    options: Options,
+    files: Vec<SourceFile>,
+    /// For each file.
+    contents: Vec<FileContents>,
+    usage: Usage,
+}
+
+/// The spans of files that are analysed together.
+#[derive(Default)]
+struct Recording {
+    spans: Vec<Span>,
+    rooted_traces: HashSet<Arc<str>>,
+}
+
+impl Importer {
+    pub fn new(options: Options) -> Self {
+        Self { options, ..Self::default() }
+    }
+
+    /// Reads a log in any supported format, compressed or not. `name` identifies it in findings.
+    ///
+    /// After an error, the importer is as it was before.
+    pub fn read(&mut self, name: &str, reader: impl Read) -> Result<(), ImportError> {
+        let contents = file::read(reader, self.files.len(), &self.options, &mut self.usage)?;
+        self.files.push(SourceFile { name: Text::new(name), record: None });
+        self.contents.push(contents);
+        Ok(())
+    }
+
+    /// Adds a run that the lab or the simulator saved.
+    pub fn add_record(&mut self, name: &str, record: Trace) {
+        self.files.push(SourceFile { name: Text::new(name), record: Some(record) });
+        self.contents.push(FileContents::default());
+    }
+
+    /// Judges every task.
+    pub fn finish(self) -> Analysis {
+        let Self { options, files, contents, .. } = self;
+        let mut builder = AnalysisBuilder::default();
+        let mut recordings: Vec<Recording> = Vec::new();
+        for (index, (source, contents)) in files.iter().zip(contents).enumerate() {
+            let mut warnings = Vec::new();
+            let mut emit = |task| builder.add(super::task::Task { file: index, ..task });
+            source.record.iter().flat_map(|trace| record::tasks(trace, &options)).for_each(&mut emit);
+            warnings.extend(contents.events.analyze(&options, &mut emit));
+            let is_transcript = contents.transcripts.is_recognised;
+            let tool_calls = contents.transcripts.analyze(&options, &mut emit);
+            if is_transcript && tool_calls == 0 && files.len() == 1 && contents.span_count == 0 {
+                warnings.push("The transcript has no tool calls.".to_owned());
+            }
+            if contents.is_truncated {
+                warnings.push("The last line is truncated and was ignored.".to_owned());
+            }
+            builder.summary.transcripts += usize::from(is_transcript);
+            builder.summary.tool_calls += tool_calls;
+            builder.summary.spans += contents.span_count;
+            builder.warnings.extend(warnings.iter().map(|warning| format!("{}: {warning}", source.name)));
+            if contents.span_formats.contains(&Format::Har) {
+                let warnings = spans::analyze(contents.spans, &options, &mut |task| builder.add(task));
+                builder.warnings.extend(warnings);
+            } else {
+                add_to_recording(&mut recordings, contents.spans);
+            }
+        }
+        for recording in recordings {
+            let warnings = spans::analyze(recording.spans, &options, &mut |task| builder.add(task));
+            builder.warnings.extend(warnings);
+        }
+        builder.finish(files)
+    }
+
+    /// The format of the first file, unless it is a transcript.
+    pub(super) fn first_format(&self) -> Option<Format> {
+        let contents = self.contents.first()?;
+        contents.span_formats.first().copied().or((contents.events.len() > 0).then_some(Format::EventLog))
+    }
+}
+
+/// A trace may be spread over files, so files are analysed together. A trace has only one root, though: two files
+/// that each have a root for the same trace are separate recordings, such as a log and its copy.
+fn add_to_recording(recordings: &mut Vec<Recording>, mut spans: Vec<Span>) {
+    if spans.is_empty() {
+        return;
+    }
+    let roots = spans.iter().filter(|span| span.is_root());
+    let rooted_traces: HashSet<Arc<str>> = roots.map(|span| Arc::clone(&span.trace)).collect();
+    match recordings.iter_mut().find(|recording| recording.rooted_traces.is_disjoint(&rooted_traces)) {
+        Some(recording) => {
+            recording.spans.append(&mut spans);
+            recording.rooted_traces.extend(rooted_traces);
+        }
+        None => recordings.push(Recording { spans, rooted_traces }),
+    }
+}

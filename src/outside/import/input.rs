@@ -1,0 +1,8 @@
+//! Turns bytes into JSON records, holding one record in memory at a time.
+
+pub(super) mod decode;
+pub(super) mod item;
+mod stream;
+pub(super) mod time;
+pub(super) mod unsupported;
+pub(super) mod walk;

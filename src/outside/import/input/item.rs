@@ -1,0 +1,115 @@
+//! Typed access to the members of a record, with errors that name the member.
+
+use serde_json::{Map, Value};
+
+use crate::model::json::{Error, described};
+
+/// Named values: span attributes, tags or headers.
+pub(in crate::import) type Attributes = Vec<(String, Value)>;
+
+/// A JSON object whose members are each taken once. `null` counts as absent.
+#[derive(Debug, Default)]
+pub(in crate::import) struct Item(pub Map<String, Value>);
+
+pub(in crate::import) fn invalid(member: &str, found: &Value, allowed: &str) -> Error {
+    Error::at_path(member, format!("found {}, allowed: {allowed}", described(found)))
+}
+
+pub(in crate::import) fn missing(member: &str, allowed: &str) -> Error {
+    Error::at_path(member, format!("missing; allowed: {allowed}"))
+}
+
+impl Item {
+    /// Accepts `span_id` for `spanId`, as the protobuf JSON mapping requires.
+    pub(in crate::import) fn with_camel_case(members: Map<String, Value>) -> Self {
+        if !members.keys().any(|name| name.contains('_')) {
+            return Self(members);
+        }
+        let camel_case = |name: String| {
+            let mut words = name.split('_');
+            let first = words.next().unwrap_or_default().to_owned();
+            words.map(crate::model::text::capital).fold(first, |name, word| name + &word)
+        };
+        Self(members.into_iter().map(|(name, value)| (camel_case(name), value)).collect())
+    }
+
+    pub(in crate::import) fn take(&mut self, name: &str) -> Option<Value> {
+        self.0.get_mut(name).map(Value::take).filter(|value| !value.is_null())
+    }
+
+    /// A string, or a number as text. Empty if absent.
+    pub(in crate::import) fn text(&mut self, name: &str) -> Result<String, Error> {
+        match self.take(name) {
+            None => Ok(String::new()),
+            Some(Value::String(text)) => Ok(text),
+            // Some programs write integers as `3.0`.
+            Some(Value::Number(number)) => Ok(number.to_string().trim_end_matches(".0").to_owned()),
+            Some(other) => Err(invalid(name, &other, "a string")),
+        }
+    }
+
+    pub(in crate::import) fn required_text(&mut self, name: &str, allowed: &str) -> Result<String, Error> {
+        let text = self.text(name)?;
+        if text.is_empty() { Err(missing(name, allowed)) } else { Ok(text) }
+    }
+
+    /// A non-negative integer, which may be written as a string or with an exponent.
+    pub(in crate::import) fn integer(&mut self, name: &str) -> Result<Option<u64>, Error> {
+        let Some(value) = self.take(name).filter(|value| value != "") else { return Ok(None) };
+        let exact = value.as_u64().or_else(|| value.as_str()?.parse().ok());
+        let integer = exact.or_else(|| {
+            let number = value.as_f64().or_else(|| value.as_str()?.parse().ok())?;
+            if number.fract() == 0.0 { format!("{number:.0}").parse().ok() } else { None }
+        });
+        integer.map(Some).ok_or_else(|| invalid(name, &value, "a non-negative integer"))
+    }
+
+    /// An object, which is empty if absent.
+    pub(in crate::import) fn object(&mut self, name: &str) -> Result<Self, Error> {
+        match self.take(name) {
+            None => Ok(Self::default()),
+            Some(Value::Object(members)) => Ok(Self(members)),
+            Some(other) => Err(invalid(name, &other, "an object")),
+        }
+    }
+
+    /// An array of objects, which is empty if absent.
+    pub(in crate::import) fn objects(&mut self, name: &str) -> Result<Vec<Self>, Error> {
+        let error = |found: &Value| invalid(name, found, "an array of objects");
+        let item = |value| if let Value::Object(members) = value { Ok(Self(members)) } else { Err(error(&value)) };
+        match self.take(name) {
+            None => Ok(Vec::new()),
+            Some(Value::Array(values)) => values.into_iter().map(item).collect(),
+            Some(other) => Err(error(&other)),
+        }
+    }
+
+    /// Named values, written as one object or as an array of objects with a `key` or `name` and a `value`.
+    pub(in crate::import) fn attributes(&mut self, name: &str) -> Result<Attributes, Error> {
+        if let Some(Value::Object(members)) = self.0.get_mut(name) {
+            return Ok(std::mem::take(members).into_iter().collect());
+        }
+        let attribute = |mut pair: Self| match pair.take("key").or_else(|| pair.take("name")) {
+            Some(Value::String(key)) => Ok((key, unwrap_any_value(pair.take("value").unwrap_or_default()))),
+            _ => Err(Error::at_path(name, "found an entry without a name, allowed: a name and a value")),
+        };
+        self.objects(name)?.into_iter().map(attribute).collect()
+    }
+}
+
+/// Converts an OTLP `AnyValue`, such as `{"intValue": "3"}`, to plain JSON. Other values are returned as they are.
+fn unwrap_any_value(value: Value) -> Value {
+    let Value::Object(typed) = value else { return value };
+    let Some((kind, value)) = typed.into_iter().next() else { return Value::Null };
+    match (kind.as_str(), value) {
+        ("intValue" | "int_value", Value::String(digits)) => digits.parse::<i64>().map_or(digits.into(), Value::from),
+        ("arrayValue" | "array_value", Value::Object(array)) => match Item(array).take("values") {
+            Some(Value::Array(values)) => values.into_iter().map(unwrap_any_value).collect(),
+            _ => Value::Array(Vec::new()),
+        },
+        ("kvlistValue" | "kvlist_value", Value::Object(list)) => {
+            Item(list).attributes("values").unwrap_or_default().into_iter().collect()
+        }
+        (_, value) => value,
+    }
+}

@@ -1,0 +1,247 @@
+//! A pull parser for JSON of any length. The caller steps through containers, and `serde_json` parses whole values.
+
+use std::fmt;
+use std::io::Read;
+
+use serde::Deserializer as _;
+use serde::de::{DeserializeOwned, IgnoredAny, MapAccess, Visitor};
+use serde_json::Value;
+
+use crate::import::ImportError;
+use crate::model::json;
+
+/// The largest span, entry or message.
+const VALUE_BYTES_MAX: usize = 64 << 20;
+/// How far [`JsonStream::peek_keys`] looks ahead.
+const LOOKAHEAD_BYTES: usize = 1 << 20;
+
+/// A line and a column in bytes, both counted from 1.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct Position {
+    pub line: usize,
+    pub column: usize,
+}
+
+pub(super) enum StreamError {
+    /// The input ends inside a value.
+    Truncated,
+    Other(ImportError),
+}
+
+impl<E: Into<ImportError>> From<E> for StreamError {
+    fn from(error: E) -> Self {
+        Self::Other(error.into())
+    }
+}
+
+pub(super) struct JsonStream<R> {
+    reader: R,
+    buffer: Vec<u8>,
+    /// The index in `buffer` of the next unread byte.
+    cursor: usize,
+    position: Position,
+    is_exhausted: bool,
+}
+
+impl<R: Read> JsonStream<R> {
+    pub(super) const fn new(reader: R) -> Self {
+        Self { reader, buffer: Vec::new(), cursor: 0, position: Position { line: 1, column: 1 }, is_exhausted: false }
+    }
+
+    pub(super) const fn position(&self) -> Position {
+        self.position
+    }
+
+    fn unread(&self) -> &[u8] {
+        &self.buffer[self.cursor..]
+    }
+
+    /// Buffers at least `bytes` unread bytes, unless the input ends first.
+    fn fill(&mut self, bytes: usize) -> Result<(), StreamError> {
+        if self.unread().len() < bytes && !self.is_exhausted {
+            self.buffer.drain(..self.cursor);
+            self.cursor = 0;
+            let wanted = bytes + LOOKAHEAD_BYTES - self.buffer.len();
+            self.is_exhausted = self.reader.by_ref().take(wanted as u64).read_to_end(&mut self.buffer)? < wanted;
+        }
+        Ok(())
+    }
+
+    pub(super) fn advance(&mut self, bytes: usize) {
+        let passed = &self.buffer[self.cursor..self.cursor + bytes];
+        self.position.column += bytes;
+        for newline in memchr::memchr_iter(b'\n', passed) {
+            self.position = Position { line: self.position.line + 1, column: bytes - newline };
+        }
+        self.cursor += bytes;
+    }
+
+    /// The next byte that is not white space, or `None` at the end.
+    pub(super) fn peek(&mut self) -> Result<Option<u8>, StreamError> {
+        loop {
+            self.fill(3)?;
+            match *self.unread() {
+                // Concatenated files have byte order marks in the middle, and RFC 7464 puts 0x1e before each record.
+                [0xef, 0xbb, 0xbf, ..] => self.advance(3),
+                [byte, ..] if byte.is_ascii_whitespace() || byte == 0x1e => {
+                    let blanks = self.unread().len() - self.unread().trim_ascii_start().len();
+                    self.advance(blanks.max(1));
+                }
+                [byte, ..] => return Ok(Some(byte)),
+                [] => return Ok(None),
+            }
+        }
+    }
+
+    /// Like [`Self::peek`], inside a value.
+    pub(super) fn peek_required(&mut self) -> Result<u8, StreamError> {
+        self.peek()?.ok_or(StreamError::Truncated)
+    }
+
+    /// Moves to the next element or member of the open container. Returns false after its closing bracket.
+    pub(super) fn has_next(&mut self, closing: u8, is_first: bool) -> Result<bool, StreamError> {
+        match self.peek_required()? {
+            byte if byte == closing => {
+                self.advance(1);
+                Ok(false)
+            }
+            _ if is_first => Ok(true),
+            b',' => {
+                self.advance(1);
+                if self.peek_required()? == closing { Err(self.invalid("trailing comma")) } else { Ok(true) }
+            }
+            _ => Err(self.invalid(&format!("expected `,` or `{}`", char::from(closing)))),
+        }
+    }
+
+    /// Reads a member's key and the colon after it.
+    pub(super) fn key(&mut self) -> Result<String, StreamError> {
+        if self.peek_required()? != b'"' {
+            return Err(self.invalid("a key must be a string in double quotes"));
+        }
+        let key = self.parse_leniently()?;
+        if self.peek_required()? != b':' {
+            return Err(self.invalid("expected `:`"));
+        }
+        self.advance(1);
+        Ok(key)
+    }
+
+    /// The keys of the next object, as far as they are within reach. Nothing is consumed.
+    pub(super) fn peek_keys(&mut self) -> Result<Vec<String>, StreamError> {
+        self.fill(LOOKAHEAD_BYTES)?;
+        let ahead = &self.unread()[..self.unread().len().min(LOOKAHEAD_BYTES)];
+        let mut keys = Vec::new();
+        // An error is reported when the object is read.
+        _ = serde_json::Deserializer::from_slice(ahead).deserialize_map(KeyCollector(&mut keys));
+        Ok(keys)
+    }
+
+    pub(super) fn value(&mut self) -> Result<Value, StreamError> {
+        self.parse_leniently()
+    }
+
+    pub(super) fn skip(&mut self) -> Result<(), StreamError> {
+        self.parse_leniently().map(|IgnoredAny| ())
+    }
+
+    /// Parses the next value. Logs that cut strings short contain invalid Unicode, which is replaced.
+    fn parse_leniently<T: DeserializeOwned>(&mut self) -> Result<T, StreamError> {
+        self.peek_required()?;
+        let (value, length) = self.parse().or_else(|error| {
+            let (IgnoredAny, length) = self.parse()?;
+            let repaired = serde_json::from_str(&repair_unicode(&self.unread()[..length]));
+            repaired.map(|value| (value, length)).or(Err(error))
+        })?;
+        self.advance(length);
+        Ok(value)
+    }
+
+    /// Parses the next value without consuming it, and returns it with its length in bytes.
+    fn parse<T: DeserializeOwned>(&mut self) -> Result<(T, usize), StreamError> {
+        let mut wanted = LOOKAHEAD_BYTES;
+        loop {
+            self.fill(wanted)?;
+            let available = self.unread().len();
+            let mut values = serde_json::Deserializer::from_slice(self.unread()).into_iter();
+            match values.next() {
+                // A number at the end of the buffer may continue.
+                Some(Ok(value)) if values.byte_offset() < available || self.is_exhausted => {
+                    return Ok((value, values.byte_offset()));
+                }
+                Some(Err(error)) if !error.is_eof() => return Err(self.syntax_error(&error)),
+                _ if self.is_exhausted => return Err(StreamError::Truncated),
+                _ if available > VALUE_BYTES_MAX => {
+                    let message = format!("found one value of more than {} MiB", VALUE_BYTES_MAX >> 20);
+                    return Err(error_at(self.position, message));
+                }
+                _ => wanted = (4 * available).min(VALUE_BYTES_MAX),
+            }
+        }
+    }
+
+    fn syntax_error(&self, error: &serde_json::Error) -> StreamError {
+        let text = error.to_string();
+        let problem = text.rsplit_once(" at line ").map_or(text.as_str(), |(problem, _)| problem);
+        let column = if error.line() > 1 { error.column() } else { self.position.column + error.column() - 1 };
+        let position = Position { line: self.position.line + error.line().saturating_sub(1), column };
+        error_at(position, format!("invalid JSON: {problem}"))
+    }
+
+    fn invalid(&self, problem: &str) -> StreamError {
+        error_at(self.position, format!("invalid JSON: {problem}"))
+    }
+}
+
+pub(super) fn error_at(position: Position, message: impl Into<String>) -> StreamError {
+    let mut error = json::Error::at_path("", message);
+    error.at = Some((position.line, position.column));
+    error.into()
+}
+
+/// Reads bytes that are not UTF-8 as Latin-1, and replaces escaped surrogates that have no partner.
+fn repair_unicode(bytes: &[u8]) -> String {
+    let mut text = String::with_capacity(bytes.len());
+    for chunk in bytes.utf8_chunks() {
+        text.push_str(chunk.valid());
+        text.extend(chunk.invalid().iter().copied().map(char::from));
+    }
+    let unit = |at: usize| u16::from_str_radix(text.get(at..at + 6)?.strip_prefix("\\u")?, 16).ok();
+    let mut repaired = text.clone();
+    let mut next = 0;
+    for (at, _) in text.match_indices('\\') {
+        if at < next {
+            continue;
+        }
+        next = at + 2;
+        match (unit(at), unit(at + 6)) {
+            (Some(0xD800..=0xDBFF), Some(0xDC00..=0xDFFF)) => next = at + 12,
+            (Some(0xD800..=0xDFFF), _) => repaired.replace_range(at..at + 6, "\\uFFFD"),
+            _ => {}
+        }
+    }
+    repaired
+}
+
+struct KeyCollector<'a>(&'a mut Vec<String>);
+
+impl<'de> Visitor<'de> for KeyCollector<'_> {
+    type Value = ();
+
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("an object")
+    }
+
+    fn visit_map<A: MapAccess<'de>>(self, mut members: A) -> Result<(), A::Error> {
+        while let Some(key) = members.next_key::<String>()? {
+            // Nothing else has this key, and its value is most of the file.
+            let is_decisive = key == "resourceSpans";
+            self.0.push(key);
+            if is_decisive {
+                break;
+            }
+            members.next_value::<IgnoredAny>()?;
+        }
+        Ok(())
+    }
+}

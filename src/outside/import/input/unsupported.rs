@@ -1,0 +1,71 @@
+//! Names the formats that are not read, and says how to convert them.
+
+use crate::import::ImportError;
+
+const EXTRACT: &str = "extract it and import the files or their directory";
+const TO_OTLP: &str = "export the spans as OTLP JSON, for example with the OpenTelemetry Collector's file exporter";
+const TO_EVENTS: &str = "export it as JSON, or convert it to an event log (see docs/import.md)";
+
+/// The error for a file that cannot be JSON, judged by its first bytes.
+pub(super) fn by_first_bytes(head: &[u8]) -> Option<ImportError> {
+    let text = head.trim_ascii_start();
+    let first_line = text.split(|byte| *byte == b'\n').next().unwrap_or_default();
+    let is_control = |byte: &u8| *byte < 0x20 && !byte.is_ascii_whitespace() && ![0x1b, 0x1e].contains(byte);
+    let starts_json = matches!(text.first(), None | Some(b'{' | b'[' | 0x1e));
+    // In protobuf, 0x0a starts the first field, and the length after it may happen to be a bracket.
+    if starts_json && !(head.starts_with(b"\n") && head.iter().any(is_control)) {
+        return None;
+    }
+    let (found, advice) = match head {
+        [b'P', b'K', 3, 4, ..] => ("a zip archive", EXTRACT),
+        _ if head.get(257..262) == Some(b"ustar") => ("a tar archive", EXTRACT),
+        [b'B', b'Z', b'h', ..] => ("bzip2 data", "decompress it with bunzip2"),
+        [0xfd, b'7', b'z', b'X', b'Z', ..] => ("xz data", "decompress it with unxz"),
+        [b'P', b'A', b'R', b'1', ..] => ("a Parquet file", "export its rows as JSON Lines"),
+        _ if head.starts_with(b"SQLite format") => ("a SQLite database", "export the conversation or spans as JSON"),
+        [0xd4, 0xc3, 0xb2, 0xa1, ..] | [0x0a, 0x0d, 0x0d, 0x0a, ..] => {
+            ("a packet capture", "record the requests as HAR, with a browser or mitmproxy")
+        }
+        _ if head.iter().any(is_control) => (
+            "binary data, perhaps OTLP protobuf",
+            "JSON is needed: set `format: json` in the OpenTelemetry Collector's file exporter",
+        ),
+        _ if text.starts_with(b"<") => ("XML or HTML", TO_EVENTS),
+        _ if first_line.split(|byte| b",;\t".contains(byte)).nth(2).is_some() => ("text that may be CSV", TO_EVENTS),
+        _ => ("plain text, not JSON", TO_EVENTS),
+    };
+    Some(ImportError::Unsupported { found, advice })
+}
+
+/// The error for a JSON object in a known format that is not read, judged by its keys.
+pub(super) fn by_keys(keys: &[String]) -> Option<ImportError> {
+    let has = |wanted: &[&str]| wanted.iter().all(|wanted| keys.iter().any(|key| key == wanted));
+    let (found, advice) = if has(&["traceEvents"]) || has(&["ph", "pid", "ts"]) {
+        ("a Chrome or Perfetto trace", "save the requests as HAR from the browser's Network panel")
+    } else if has(&["constants", "events"]) {
+        ("a Chromium NetLog", "save the requests as HAR from the browser's Network panel")
+    } else if has(&["context", "start_time", "kind"]) || has(&["traceId", "id", "attributes"]) {
+        ("the output of OpenTelemetry's console exporter", TO_OTLP)
+    } else if has(&["binaryAnnotations"]) {
+        ("Zipkin v1 JSON", "fetch the traces from Zipkin's /api/v2/traces")
+    } else if has(&["Segments"]) || has(&["Traces"]) || has(&["trace_id", "subsegments"]) {
+        ("an AWS X-Ray trace", TO_OTLP)
+    } else if has(&["trace_id", "span_id", "resource", "service"]) {
+        ("a Datadog trace", TO_OTLP)
+    } else if has(&["mapping", "current_node"]) {
+        ("a ChatGPT data export", "convert it to an array of OpenAI chat messages")
+    } else if has(&["strategy"]) && has(&["fault"]) {
+        ("a scenario or the result of a run", "a scenario opens with `retryscope FILE`")
+    } else {
+        return None;
+    };
+    Some(ImportError::Unsupported { found, advice })
+}
+
+/// The error for a collector file that has metrics or logs but no traces.
+pub(super) const fn only_other_signals() -> ImportError {
+    ImportError::Unsupported {
+        found: "OTLP metrics or logs but no spans",
+        advice: "add the file exporter to the collector's traces pipeline",
+    }
+}

@@ -1,0 +1,308 @@
+//! Finds the records in a file: spans, HAR entries, events, messages and tool runs.
+//!
+//! An object is recognised by its keys, in any order. Objects that only hold records are streamed, never held.
+
+use std::fmt::Write as _;
+use std::io::Read;
+
+use serde_json::{Map, Value};
+
+use super::stream::{JsonStream, Position, StreamError, error_at};
+use super::unsupported;
+use crate::evidence::words;
+use crate::import::ImportError;
+use crate::model::json;
+use crate::model::text::{Text, fit};
+
+/// How deeply containers may be nested.
+const DEPTH_MAX: usize = 32;
+/// The members that hold OTLP resources and scopes.
+const GROUP_KEYS: &str = "resourceSpans resource_spans batches scopeSpans scope_spans instrumentationLibrarySpans \
+    instrumentation_library_spans";
+/// The members under which other formats keep their records.
+const CONTAINER_KEYS: &str = "data result results log trace traces observations runs post patch messages traj \
+    trajectory trajectories simulations input output items history contents conversation conversations request body";
+/// The members of a container that describe its records.
+const METADATA: [&str; 5] = ["resource", "processes", "sessionId", "session_id", "conversation_id"];
+const OTHER_SIGNALS: [&str; 6] =
+    ["resourceMetrics", "resourceLogs", "resourceProfiles", "resource_metrics", "resource_logs", "resource_profiles"];
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(in crate::import) enum RecordKind {
+    /// An OTLP or Jaeger span.
+    Span,
+    ZipkinSpan,
+    HarEntry,
+    Event,
+    /// A message or any other line of a transcript.
+    Message,
+    /// A Langfuse observation or a `LangSmith` run.
+    Run,
+}
+
+/// Where a record is.
+#[derive(Clone, Copy, Debug)]
+pub(in crate::import) struct Place<'a> {
+    pub line: usize,
+    /// Numbers the innermost container, whose messages form one conversation.
+    pub container: usize,
+    /// That container's path, such as `[3]`.
+    pub container_path: &'a str,
+}
+
+/// Receives the records of one file.
+pub(in crate::import) trait Sink {
+    /// Takes a record. The path of an error is relative to the record.
+    fn record(&mut self, kind: RecordKind, record: Map<String, Value>, place: Place<'_>) -> Result<(), ImportError>;
+
+    /// The number of spans so far.
+    fn span_count(&self) -> usize;
+
+    /// Takes the metadata of a container that has ended. Its spans start at `first_span`.
+    fn end_container(&mut self, id: usize, first_span: usize, metadata: Map<String, Value>) -> Result<(), ImportError>;
+
+    /// Drops the spans of a truncated last line, whose service names may be missing.
+    fn truncate(&mut self, first_span: usize);
+}
+
+/// What a walk found besides records.
+#[derive(Debug, Default)]
+pub(in crate::import) struct Leftovers {
+    /// The error for the first top-level object that holds no record.
+    pub unrecognised: Option<ImportError>,
+    /// The error to report if the file has nothing else.
+    pub hint: Option<ImportError>,
+}
+
+/// What a member or element is expected to hold.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Expected {
+    /// A top-level value, which should be a record or hold records.
+    Document,
+    /// Anything. Values that hold no records are skipped.
+    Anything,
+    /// OTLP resources and scopes.
+    Groups,
+    Records(RecordKind),
+}
+
+impl Expected {
+    fn under(key: &str) -> Option<Self> {
+        match key {
+            "spans" => Some(Self::Records(RecordKind::Span)),
+            "entries" => Some(Self::Records(RecordKind::HarEntry)),
+            _ if words::lists(GROUP_KEYS, key) => Some(Self::Groups),
+            _ => words::lists(CONTAINER_KEYS, key).then_some(Self::Anything),
+        }
+    }
+}
+
+/// The kind of an object that is a record. `None` for a container.
+fn record_kind(keys: &[String]) -> Option<RecordKind> {
+    let has = |wanted: &str| keys.iter().any(|key| key == wanted);
+    let has_any = |wanted: &[&str]| wanted.iter().any(|wanted| has(wanted));
+    // A patch that completes an earlier run has no `run_type`.
+    let is_langsmith_run = has("run_type") || (has("dotted_order") && has("id"));
+    let is_otlp_span = has_any(&["spanId", "span_id"]) && has_any(&["startTimeUnixNano", "start_time_unix_nano"]);
+    if has("event") && (has_any(&["at", "call"]) || !has_any(&["type", "role"])) {
+        Some(RecordKind::Event)
+    } else if is_langsmith_run || (has("type") && has_any(&["startTime", "start_time"])) {
+        Some(RecordKind::Run)
+    } else if is_otlp_span || (has("spanID") && has("startTime")) {
+        Some(RecordKind::Span)
+    } else if has("traceId") && has("id") && has_any(&["timestamp", "localEndpoint", "tags"]) {
+        (!has_any(&["binaryAnnotations", "attributes", "observations"])).then_some(RecordKind::ZipkinSpan)
+    } else if has("role") || (has("type") && !has_any(&["messages", "traj", "observations", "spans"])) {
+        Some(RecordKind::Message)
+    } else {
+        None
+    }
+}
+
+/// Reads a file of one or more JSON values and passes its records to `sink`.
+pub(in crate::import) fn walk(reader: impl Read, sink: &mut impl Sink) -> Result<Leftovers, ImportError> {
+    let mut walker = Walker {
+        stream: JsonStream::new(reader),
+        sink,
+        path: String::new(),
+        depth: 0,
+        container: Container::default(),
+        container_count: 0,
+        record_count: 0,
+        leftovers: Leftovers::default(),
+    };
+    match walker.documents() {
+        Ok(()) => Ok(walker.leftovers),
+        Err(error) => Err(walker.locate(error)),
+    }
+}
+
+#[derive(Clone, Copy, Default)]
+struct Container {
+    id: usize,
+    path_length: usize,
+}
+
+struct Walker<'a, R, S> {
+    stream: JsonStream<R>,
+    sink: &'a mut S,
+    /// The path of the current value. It is left in place on an error.
+    path: String,
+    depth: usize,
+    container: Container,
+    container_count: usize,
+    record_count: usize,
+    leftovers: Leftovers,
+}
+
+impl<R: Read, S: Sink> Walker<'_, R, S> {
+    fn documents(&mut self) -> Result<(), StreamError> {
+        let mut is_first = true;
+        while self.stream.peek()?.is_some() {
+            let first_span = self.sink.span_count();
+            match self.value(Expected::Document) {
+                // A process that writes JSON Lines may be stopped in the middle of a line.
+                Err(StreamError::Truncated) if !is_first => {
+                    self.sink.truncate(first_span);
+                    break;
+                }
+                result => result?,
+            }
+            is_first = false;
+        }
+        Ok(())
+    }
+
+    fn value(&mut self, expected: Expected) -> Result<(), StreamError> {
+        let first_byte = self.stream.peek_required()?;
+        if self.depth > DEPTH_MAX {
+            return Err(error_at(self.stream.position(), format!("found more than {DEPTH_MAX} levels of nesting")));
+        }
+        self.depth += 1;
+        match (first_byte, expected) {
+            (b'[', _) => self.array(expected)?,
+            (b'{', Expected::Groups) => self.container()?,
+            (b'{', Expected::Records(kind)) => self.record(kind)?,
+            (b'{', _) => self.object(expected)?,
+            (_, Expected::Anything) | (b'n', Expected::Groups | Expected::Records(_)) => self.stream.skip()?,
+            _ => {
+                let position = self.stream.position();
+                let found = json::described(&self.stream.value()?);
+                return Err(error_at(position, format!("found {found}, allowed: an object or an array of objects")));
+            }
+        }
+        self.depth -= 1;
+        Ok(())
+    }
+
+    fn array(&mut self, expected: Expected) -> Result<(), StreamError> {
+        let outer = self.container;
+        // The members of one object share a conversation, as `input` and `output` do. Other arrays start their own.
+        if self.path.is_empty() || self.path.ends_with(']') {
+            self.enter_container();
+        }
+        let path_length = self.path.len();
+        self.stream.advance(1);
+        let mut index = 0_u64;
+        while self.stream.has_next(b']', index == 0)? {
+            _ = write!(self.path, "[{index}]");
+            self.value(expected)?;
+            self.path.truncate(path_length);
+            index += 1;
+        }
+        self.container = outer;
+        Ok(())
+    }
+
+    fn object(&mut self, expected: Expected) -> Result<(), StreamError> {
+        let keys = self.stream.peek_keys()?;
+        if let Some(kind) = record_kind(&keys) {
+            return self.record(kind);
+        }
+        let position = self.stream.position();
+        let records_before = self.record_count;
+        self.container()?;
+        if self.record_count == records_before {
+            self.note_unrecognised(&keys, position, expected);
+        }
+        Ok(())
+    }
+
+    fn note_unrecognised(&mut self, keys: &[String], position: Position, expected: Expected) {
+        if keys.iter().any(|key| OTHER_SIGNALS.contains(&key.as_str())) {
+            self.leftovers.hint.get_or_insert_with(unsupported::only_other_signals);
+            return;
+        }
+        if self.leftovers.hint.is_none() {
+            self.leftovers.hint = unsupported::by_keys(keys);
+        }
+        let is_empty_container = keys.iter().all(|key| Expected::under(key).is_some())
+            || keys.iter().any(|key| matches!(Expected::under(key), Some(Expected::Groups | Expected::Records(_))));
+        if expected == Expected::Document && !is_empty_container && self.leftovers.unrecognised.is_none() {
+            let keys = fit(&Text::new(&keys.join(", ")), 80, "...");
+            let message = format!(
+                "found an object in no known format, with the keys {keys}; allowed: an agent transcript, OTLP, Jaeger \
+                 or Zipkin spans, HAR, or an event log (see docs/import.md)"
+            );
+            self.leftovers.unrecognised = Some(self.locate(error_at(position, message)));
+        }
+    }
+
+    fn enter_container(&mut self) {
+        self.container_count += 1;
+        self.container = Container { id: self.container_count, path_length: self.path.len() };
+    }
+
+    fn container(&mut self) -> Result<(), StreamError> {
+        let outer = self.container;
+        self.enter_container();
+        let first_span = self.sink.span_count();
+        let path_length = self.path.len();
+        let mut metadata = Map::new();
+        self.stream.advance(1);
+        let mut is_first = true;
+        while self.stream.has_next(b'}', is_first)? {
+            is_first = false;
+            let key = self.stream.key()?;
+            let joint = if self.path.is_empty() { "" } else { "." };
+            _ = write!(self.path, "{joint}{}", fit(&Text::new(&key), 60, "..."));
+            match Expected::under(&key) {
+                Some(expected) => self.value(expected)?,
+                None if METADATA.contains(&key.as_str()) => _ = metadata.insert(key, self.stream.value()?),
+                None => self.stream.skip()?,
+            }
+            self.path.truncate(path_length);
+        }
+        self.sink.end_container(self.container.id, first_span, metadata)?;
+        self.container = outer;
+        Ok(())
+    }
+
+    fn record(&mut self, kind: RecordKind) -> Result<(), StreamError> {
+        let position = self.stream.position();
+        let Value::Object(record) = self.stream.value()? else { return Ok(()) };
+        self.record_count += 1;
+        let container_path = &self.path[..self.container.path_length];
+        let place = Place { line: position.line, container: self.container.id, container_path };
+        self.sink.record(kind, record, place).map_err(|mut error| {
+            if let ImportError::Invalid(error) = &mut error {
+                error.at = Some((position.line, position.column));
+            }
+            error.into()
+        })
+    }
+
+    /// Adds the current path to an error, and the current position if it has none.
+    fn locate(&self, error: StreamError) -> ImportError {
+        let mut error = match error {
+            StreamError::Truncated => json::Error::at_path("", "the file is truncated: it ends inside a JSON value"),
+            StreamError::Other(ImportError::Invalid(error)) => error,
+            StreamError::Other(other) => return other,
+        };
+        let joint = if self.path.is_empty() || error.path.is_empty() { "" } else { "." };
+        error.path = format!("{}{joint}{}", self.path, error.path);
+        let Position { line, column } = self.stream.position();
+        error.at.get_or_insert((line, column));
+        error.into()
+    }
+}

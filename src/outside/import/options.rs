@@ -1,0 +1,51 @@
+//! The options that override the importer's conventions.
+
+use clap::Args;
+
+use super::pattern::Pattern;
+use crate::model::text::fits;
+
+// Which calls to import. clap would use a doc comment here as the command's description.
+#[derive(Args, Clone, Debug, Default)]
+#[command(next_help_heading = "Selection")]
+pub struct Selection {
+    /// Only these calls: 'POST /orders*', a name, or attribute=value
+    #[arg(long = "match", value_name = "PATTERN")]
+    pub calls: Vec<Pattern>,
+    /// The spans that count as effects, such as 'INSERT orders'
+    #[arg(long = "effect", value_name = "PATTERN")]
+    pub effects: Vec<Pattern>,
+    /// The field that holds the idempotency key, or 'none'
+    #[arg(long = "key-attribute", value_name = "NAME")]
+    pub key: Option<String>,
+    /// Only this trace, conversation, task or agent number
+    #[arg(long, value_name = "ID")]
+    pub trace: Option<String>,
+}
+
+/// All options of an import. The default relies on conventions alone.
+#[derive(Clone, Debug, Default)]
+#[non_exhaustive]
+pub struct Options {
+    pub selection: Selection,
+    /// The attribute or argument whose value identifies a task, such as `order.id`.
+    pub task_field: Option<String>,
+    /// Tool names or shell commands that write. `*` matches any text.
+    pub write_tools: Vec<String>,
+    /// Tool names or shell commands that are safe to repeat. [`Options::write_tools`] takes precedence.
+    pub read_tools: Vec<String>,
+}
+
+impl Options {
+    /// Whether the user declared that a tool or command writes. `None` if no pattern matches any of the names.
+    pub(super) fn declares_write(&self, names: &[&str]) -> Option<bool> {
+        let matches = |patterns: &[String]| patterns.iter().any(|pattern| names.iter().any(|name| fits(pattern, name)));
+        if matches(&self.write_tools) { Some(true) } else { matches(&self.read_tools).then_some(false) }
+    }
+
+    /// Whether `--trace` allows a trace or conversation id.
+    pub(super) fn selects_trace(&self, id: &str) -> bool {
+        let is_prefix = |prefix: &String| id.get(..prefix.len()).is_some_and(|id| id.eq_ignore_ascii_case(prefix));
+        self.selection.trace.as_ref().is_none_or(is_prefix)
+    }
+}

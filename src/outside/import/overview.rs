@@ -1,0 +1,143 @@
+//! The findings as text.
+
+use std::fmt::{self, Display};
+
+use super::analysis::{Analysis, Summary};
+use super::finding::{ChangedArgument, Finding, FindingCall, FindingKind};
+use crate::model::Text;
+use crate::model::number::{counted, thousands};
+use crate::model::text::fit;
+
+/// How many findings are printed in full. The rest take one line each.
+const DETAILED_MAX: usize = 10;
+/// How many of a finding's calls are printed.
+const CALLS_MAX: usize = 6;
+const ARGUMENT_COLUMNS: usize = 160;
+
+/// One labelled line of a finding's description. Safe to print.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Detail {
+    pub label: String,
+    pub text: String,
+}
+
+impl Finding {
+    /// The tool, attempts and key behaviour: `POST /orders, 2 attempts, no key`.
+    pub fn headline(&self) -> String {
+        format!("{}, {}, {}", self.tool, counted(self.attempts, "attempt"), self.key)
+    }
+
+    /// The file, line and trace: `spans.json:12, trace 4bf92f35`.
+    pub fn location(&self) -> String {
+        let line = self.line.map(|line| format!(":{line}")).unwrap_or_default();
+        let trace = self.trace.as_ref().map(|trace| format!(", trace {}", fit(trace, 80, "..."))).unwrap_or_default();
+        format!("{}{line}{trace}", self.file)
+    }
+
+    /// The evidence, the calls, and what the client did about them.
+    pub fn details(&self) -> Vec<Detail> {
+        let mut details = Vec::new();
+        let mut add = |label: &str, text: String| details.push(Detail { label: label.to_owned(), text });
+        add("Where", self.location());
+        add("Evidence", self.evidence.to_string());
+        for (index, call) in self.calls.iter().enumerate().take(CALLS_MAX) {
+            add(&format!("Call {}", index + 1), call.to_string());
+        }
+        if self.attempts > CALLS_MAX {
+            add("", format!("and {} more", self.attempts - CALLS_MAX));
+        }
+        if self.calls.len() > 1 {
+            if self.calls.iter().all(|call| call.arguments.is_object()) {
+                add("Changed", list(&self.changed_arguments, "no argument"));
+            }
+            add("Checked", list(&self.checks, "no read in between"));
+        }
+        add(
+            "Reported",
+            self.reported.as_ref().map_or_else(|| "not in the log".to_owned(), |text| format!("\"{text}\"")),
+        );
+        if let Some(remedy) = &self.remedy {
+            add("Next", remedy.to_string());
+        }
+        details
+    }
+}
+
+fn list(items: &[impl Display], if_empty: &str) -> String {
+    if items.is_empty() {
+        if_empty.to_owned()
+    } else {
+        items.iter().map(ToString::to_string).collect::<Vec<_>>().join("; ")
+    }
+}
+
+impl Display for FindingCall {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if !self.arguments.is_null() {
+            write!(f, "{} ", fit(&Text::new(&self.arguments.to_string()), ARGUMENT_COLUMNS, "..."))?;
+        }
+        if let Some(key) = &self.key {
+            write!(f, "with key {} ", fit(key, 80, "..."))?;
+        }
+        f.write_str(&self.outcome)?;
+        self.result.as_ref().map_or(Ok(()), |result| write!(f, ": {result}"))
+    }
+}
+
+impl Display for ChangedArgument {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let value =
+            |value: &Option<Text>| value.as_ref().map_or_else(|| "absent".to_owned(), |text| format!("\"{text}\""));
+        write!(f, "{}: {} -> {}", fit(&self.path, 60, "..."), value(&self.before), value(&self.after))
+    }
+}
+
+/// `1 duplicate, 2 possible duplicates in 40 tasks (30 exactly-once, 7 unknown)`.
+impl Display for Summary {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if self.tasks == 0 {
+            return write!(f, "No duplicates: none of {} may write", counted(self.tool_calls, "tool call"));
+        }
+        let problems =
+            [(self.duplicates, FindingKind::Duplicate), (self.possible_duplicates, FindingKind::PossibleDuplicate)];
+        let problems =
+            problems.iter().filter(|(count, _)| *count > 0).map(|(count, kind)| counted(*count, &kind.to_string()));
+        let problems: Vec<String> = problems.collect();
+        let problems = if problems.is_empty() { "No duplicates found".to_owned() } else { problems.join(" and ") };
+        write!(f, "{problems} in {}", counted(self.tasks, "task"))?;
+        if self.files > 1 {
+            write!(f, " from {}", counted(self.files, "file"))?;
+        }
+        let others = [(self.exactly_once, "exactly-once"), (self.missing, "missing"), (self.unknown, "unknown")];
+        let others = others.iter().filter(|(count, _)| *count > 0);
+        let others: Vec<String> =
+            others.map(|(count, verdict)| format!("{} {verdict}", thousands(*count as u64))).collect();
+        if others.is_empty() { Ok(()) } else { write!(f, " ({})", others.join(", ")) }
+    }
+}
+
+/// The summary, the warnings and the numbered findings.
+impl Display for Analysis {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        writeln!(f, "{}.", self.summary)?;
+        for warning in &self.warnings {
+            writeln!(f, "Warning: {warning}")?;
+        }
+        for (index, finding) in self.findings.iter().enumerate() {
+            if index <= DETAILED_MAX {
+                writeln!(f)?;
+            }
+            write!(f, "{}. {}: {}", index + 1, finding.kind, finding.headline())?;
+            if index >= DETAILED_MAX {
+                writeln!(f, " ({})", finding.location())?;
+                continue;
+            }
+            writeln!(f)?;
+            for Detail { label, text } in finding.details() {
+                writeln!(f, "   {label:<9} {text}")?;
+            }
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,178 @@
+//! Infers the service's idempotency contract.
+
+use std::collections::BTreeMap;
+
+use serde_json::json;
+
+use super::{Certainty, INFERRED_NAME, Proposal, rounded};
+use crate::import::format::Format;
+use crate::import::task::{Delivery, Key, Task};
+use crate::model::contract::{InProgress, Keys, Repeat, Retention};
+use crate::model::json::plain;
+use crate::model::strategy::Verify;
+use crate::model::{SimDuration, Text};
+
+const TYPICAL_RETENTION: SimDuration = SimDuration::hours(24);
+/// No service that stores keys forgets them sooner.
+const SHORTEST_RETENTION: SimDuration = SimDuration::secs(600);
+
+impl Proposal {
+    pub(super) fn infer_contract(&mut self, task: &Task) {
+        // Faults only add time, so the shortest is the normal one.
+        let durations = task
+            .deliveries()
+            .filter_map(|delivery| Some(delivery.effects.first()?.saturating_sub(delivery.arrived_at)));
+        let processing = durations.min().map_or(SimDuration::ZERO, rounded);
+        self.scenario.contract.processing = processing;
+        let by_key = deliveries_by_key(task);
+        if let Some((keys, reason)) = key_requirement(task) {
+            self.rename_contract();
+            self.scenario.contract.keys = keys;
+            self.explain("contract.keys", plain(&json!(keys)), Certainty::Inferred, reason);
+        } else if let Some(reuse) = by_key.iter().find_map(|deliveries| KeyReuse::find(deliveries)) {
+            self.rename_contract();
+            self.explain_reuse(&reuse);
+        } else if task.deliveries().any(|delivery| delivery.is_replay) {
+            let certainty = if task.format == Format::Record { Certainty::Observed } else { Certainty::Inferred };
+            self.explain("contract", "keyed", certainty, "a repeated request had no new effect");
+        } else {
+            self.explain("contract", "keyed", Certainty::Default, "no repeated key was seen at the service");
+        }
+        if by_key.iter().any(|deliveries| deliveries.iter().any(conflicts_after(first_effect(deliveries)))) {
+            self.rename_contract();
+            self.scenario.contract.repeat = Repeat::Conflict;
+            self.explain(
+                "contract.repeat",
+                "conflict",
+                Certainty::Observed,
+                "a key that had taken effect got HTTP 409",
+            );
+        }
+        if processing > SimDuration::ZERO {
+            self.rename_contract();
+            let reason = "the shortest time from arrival to effect";
+            self.explain("contract.processing", processing.human(), Certainty::Observed, reason);
+        }
+    }
+
+    fn rename_contract(&mut self) {
+        self.scenario.contract.name = Text::new(INFERRED_NAME);
+    }
+
+    /// A key that takes effect twice was ignored, had expired, or raced with its first request.
+    fn explain_reuse(&mut self, reuse: &KeyReuse) {
+        let KeyReuse { after, overlap, recognised_for, follows_error } = *reuse;
+        // A service that offers lookups by key stores keys.
+        let may_ignore_keys = self.scenario.strategy.verify != Verify::ByKey;
+        let contract = &mut self.scenario.contract;
+        if overlap > SimDuration::ZERO {
+            contract.in_progress = InProgress::BothRun;
+            if contract.processing == SimDuration::ZERO {
+                contract.processing = overlap;
+                self.explain(
+                    "contract.processing",
+                    overlap.human(),
+                    Certainty::Inferred,
+                    "the overlap of the two requests",
+                );
+            }
+            let reason = "two concurrent requests with one key both took effect";
+            return self.explain("contract.inProgress", "both-run", Certainty::Inferred, reason);
+        }
+        let fits_typical = recognised_for < TYPICAL_RETENTION && TYPICAL_RETENTION <= after;
+        if may_ignore_keys && !fits_typical && recognised_for == SimDuration::ZERO {
+            contract.keys = Keys::Ignored;
+            let certainty =
+                if after < SHORTEST_RETENTION && !follows_error { Certainty::Observed } else { Certainty::Inferred };
+            return self.explain("contract.keys", "ignored", certainty, "one key took effect more than once");
+        }
+        let midpoint = SimDuration::ms(recognised_for.as_ms().midpoint(after.as_ms()));
+        let retention = if fits_typical { TYPICAL_RETENTION } else { midpoint };
+        contract.retention = Retention::For(retention);
+        let recognised = match recognised_for {
+            SimDuration::ZERO => String::new(),
+            duration => format!(", but was still recognised after {}", duration.human()),
+        };
+        let reason = format!("a key took effect again after {}{recognised}", after.human());
+        self.explain("contract.retention", retention.human(), Certainty::Inferred, reason);
+    }
+}
+
+/// If every request without a key, or every request with one, got HTTP 400, that is taken to be the cause.
+fn key_requirement(task: &Task) -> Option<(Keys, &'static str)> {
+    let all_rejected = |has_key: fn(&Key) -> bool| {
+        let deliveries = task.calls.iter().filter(|call| has_key(&call.key)).flat_map(|call| &call.deliveries);
+        let statuses = deliveries.filter_map(|delivery| delivery.status);
+        let mut statuses = statuses.filter(|status| !matches!(status, 429 | 500..)).peekable();
+        statuses.peek().is_some() && statuses.all(|status| status == 400)
+    };
+    if all_rejected(|key| *key == Key::Absent) {
+        Some((Keys::Required, "every request without a key got HTTP 400"))
+    } else {
+        all_rejected(|key| key.text().is_some()).then_some((Keys::Refused, "every request with a key got HTTP 400"))
+    }
+}
+
+/// The deliveries of each key, in order of arrival.
+fn deliveries_by_key(task: &Task) -> Vec<Vec<Delivery>> {
+    let mut by_key: BTreeMap<&str, Vec<Delivery>> = BTreeMap::new();
+    for call in &task.calls {
+        let Some(key) = call.key.text() else { continue };
+        for delivery in &call.deliveries {
+            // An event log may omit the arrival. The request may then have been in progress since it was sent.
+            let lacks_arrival = task.format == Format::EventLog
+                && call.deliveries.len() == 1
+                && delivery.effects.contains(&delivery.arrived_at);
+            let arrived_at = if lacks_arrival { call.sent_at } else { delivery.arrived_at };
+            by_key.entry(key).or_default().push(Delivery { arrived_at, ..delivery.clone() });
+        }
+    }
+    for deliveries in by_key.values_mut() {
+        deliveries.sort_by_key(|delivery| delivery.arrived_at);
+    }
+    by_key.into_values().collect()
+}
+
+fn first_effect(deliveries: &[Delivery]) -> Option<u64> {
+    deliveries.iter().flat_map(|delivery| &delivery.effects).min().copied()
+}
+
+/// Tests whether a delivery got a conflict because its key had taken effect.
+fn conflicts_after(first_effect: Option<u64>) -> impl Fn(&Delivery) -> bool {
+    move |delivery| delivery.status == Some(409) && first_effect.is_some_and(|at| at <= delivery.arrived_at)
+}
+
+/// A key that took effect for a second request.
+#[derive(Clone, Copy)]
+struct KeyReuse {
+    /// How long after the first effect the second request arrived.
+    after: SimDuration,
+    /// How long before the first effect it arrived, if the two overlapped.
+    overlap: SimDuration,
+    /// How long after the first effect the key was last recognised. Zero if it never was.
+    recognised_for: SimDuration,
+    /// Whether the first request got an error. Some services store no key then.
+    follows_error: bool,
+}
+
+impl KeyReuse {
+    fn find(deliveries: &[Delivery]) -> Option<Self> {
+        let mut effective = deliveries.iter().filter(|delivery| !delivery.effects.is_empty());
+        let first = effective.next()?;
+        let effect = first.effects[0];
+        // A request that came after the first effect says more than one that raced with it.
+        let second = effective.clone().find(|delivery| delivery.arrived_at > effect).or_else(|| effective.next())?;
+        let since_effect = |at: u64| rounded(at.saturating_sub(effect));
+        let is_conflict = conflicts_after(first_effect(deliveries));
+        let recognised = deliveries.iter().filter(|delivery| {
+            (delivery.is_replay || is_conflict(delivery)) && delivery.arrived_at < second.arrived_at
+        });
+        let recognised_for = recognised.map(|delivery| since_effect(delivery.arrived_at).max(SimDuration::ms(1))).max();
+        Some(Self {
+            after: since_effect(second.arrived_at),
+            overlap: rounded(effect.saturating_sub(second.arrived_at)),
+            recognised_for: recognised_for.unwrap_or_default(),
+            follows_error: first.status.is_some_and(|status| status >= 400),
+        })
+    }
+}

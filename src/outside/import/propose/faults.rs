@@ -1,0 +1,169 @@
+//! Infers the fault of each call and lookup, so that a simulation reproduces the log.
+
+use super::rounded;
+use crate::import::input::time::{MILLISECOND_NS, SECOND_NS};
+use crate::import::run::received_response;
+use crate::import::task::{Call, Delivery, Evidence, Found, Lookup, Outcome, Task, is_success};
+use crate::model::contract::InProgress;
+use crate::model::fault::{
+    self, CallFault, Copies, LookupFault, LookupOutcome, MessageDelivery, RequestDelivery, ServiceOutcome,
+};
+use crate::model::{Fault, Scenario, SimDuration};
+use crate::trace::Report;
+
+/// Real latencies vary. A difference within this is no fault.
+const JITTER: SimDuration = SimDuration::ms(50);
+
+/// `baseline` gives the normal latency and processing time.
+pub(super) fn of_calls(task: &Task, baseline: &Scenario) -> Vec<CallFault> {
+    let faults = task.calls.iter().enumerate().filter_map(|(index, call)| {
+        let no_fault = CallFault::none(fault::Call::try_from(index as u64 + 1).ok()?);
+        let view = CallView {
+            task,
+            call,
+            next_sent_at: task.calls.get(index + 1).map(|next| next.sent_at),
+            first: call.deliveries.first().filter(|first| !first.is_from_response),
+            effect_at: call.deliveries.iter().find_map(|delivery| delivery.effects.first()).copied(),
+            baseline,
+        };
+        let fault =
+            CallFault { request: view.request(), service: view.service(), response: view.response(), ..no_fault };
+        (fault != no_fault).then_some(fault)
+    });
+    faults.collect()
+}
+
+/// A client that carried on after a read, as if nothing had happened, is assumed to have read stale data.
+pub(super) fn of_lookups(task: &Task, baseline: &Scenario) -> Vec<LookupFault> {
+    let first_effect = task.deliveries().flat_map(|delivery| &delivery.effects).min();
+    let latency = baseline.network.latency.as_ms() * MILLISECOND_NS;
+    let missed_effect = |lookup: &Lookup| {
+        let carried_on = task.reported().is_some_and(|status| status != Report::Completed)
+            || task.calls.last().is_some_and(|call| call.sent_at >= lookup.at);
+        carried_on && first_effect.is_some_and(|at| *at <= lookup.at + latency)
+    };
+    let faults = task.lookups.iter().zip(1_u64..).filter_map(|(lookup, number)| {
+        let no_fault = LookupFault::none(fault::Call::try_from(number).ok()?);
+        match lookup.found {
+            Found::Failed => Some(LookupFault { service: LookupOutcome::Error, ..no_fault }),
+            Found::Lost => Some(LookupFault { request: MessageDelivery::Lost, ..no_fault }),
+            Found::Unknown | Found::Nothing if task.is_timed && missed_effect(lookup) => {
+                // One more second, because the simulation's times differ.
+                let lag = rounded((lookup.at + latency + SECOND_NS).saturating_sub(task.calls[0].sent_at));
+                (lag > baseline.contract.reads.lag)
+                    .then_some(LookupFault { service: LookupOutcome::Lag(lag), ..no_fault })
+            }
+            Found::Unknown | Found::Something | Found::Nothing => None,
+        }
+    });
+    faults.take(Fault::LONGEST_PLAN).collect()
+}
+
+struct CallView<'a> {
+    task: &'a Task,
+    call: &'a Call,
+    next_sent_at: Option<u64>,
+    /// The call's first delivery in the service's log.
+    first: Option<&'a Delivery>,
+    effect_at: Option<u64>,
+    baseline: &'a Scenario,
+}
+
+impl CallView<'_> {
+    fn had_no_effect(&self) -> bool {
+        self.task.evidence == Evidence::Observed && self.effect_at.is_none()
+    }
+
+    fn is_service_unobserved(&self) -> bool {
+        self.task.evidence == Evidence::Unobserved || self.task.deliveries().any(|delivery| delivery.is_from_response)
+    }
+
+    fn service(&self) -> ServiceOutcome {
+        // The status that the client received counts, even if a gateway sent it.
+        match self.call.status().or(self.first.and_then(|first| first.status)) {
+            Some(500..=599) if self.effect_at.is_some() => ServiceOutcome::ErrorAfter,
+            Some(503) => ServiceOutcome::Unavailable,
+            Some(500..=599) => ServiceOutcome::ErrorBefore,
+            Some(429) => {
+                // `Retry-After` is in whole seconds.
+                let delay = self.task.backoff_after(self.call, self.next_sent_at).map_or(SimDuration::ZERO, rounded);
+                let retry_after = SimDuration::secs(delay.as_ms() / 1_000).min(ServiceOutcome::RETRY_AFTER_MAX);
+                ServiceOutcome::RateLimited { retry_after }
+            }
+            None if self.first.is_some() && self.had_no_effect() && self.call.timed_out_at().is_some() => {
+                ServiceOutcome::Crash
+            }
+            _ => ServiceOutcome::Works,
+        }
+    }
+
+    fn request(&self) -> RequestDelivery {
+        let call = self.call;
+        let was_cut_off = self.had_no_effect() && call.outcome() == Some(Outcome::Reset);
+        let first = match (self.first, call.outcome()) {
+            (Some(first), _) if !was_cut_off => first,
+            (_, Some(Outcome::NotSent)) => return RequestDelivery::Refused,
+            // Without the service's log, nothing shows that the request was lost.
+            _ if self.is_service_unobserved() => return RequestDelivery::Once(MessageDelivery::Delivered),
+            (_, Some(Outcome::Status(_))) => return RequestDelivery::Once(MessageDelivery::Delivered),
+            (_, Some(Outcome::Reset)) => return RequestDelivery::Once(MessageDelivery::Reset),
+            (_, Some(Outcome::TimedOut) | None) => return RequestDelivery::Once(MessageDelivery::Lost),
+        };
+        if let [_, between @ .., last] = call.deliveries.as_slice() {
+            let apart = rounded(last.arrived_at.saturating_sub(first.arrived_at) / (between.len() as u64 + 1));
+            return RequestDelivery::Copied { copies: Copies::nearest(call.deliveries.len()), apart };
+        }
+        let delay = match self.effect_at.filter(|effect| call.timed_out_at().is_some_and(|at| *effect > at)) {
+            Some(effect_at) => self.delay_until(effect_at),
+            None => self.unusual_latency(first.arrived_at.saturating_sub(call.sent_at)),
+        };
+        RequestDelivery::Once(delay.map_or(MessageDelivery::Delivered, MessageDelivery::Delayed))
+    }
+
+    /// To the client, an effect after its timeout looks like a slow request, whatever the cause.
+    fn delay_until(&self, effect_at: u64) -> Option<SimDuration> {
+        let latency = self.baseline.network.latency;
+        let processing = self.baseline.contract.processing;
+        let strategy = &self.baseline.strategy;
+        let delay = rounded(effect_at.saturating_sub(self.call.sent_at + processing.as_ms() * MILLISECOND_NS));
+        // Simulated requests all take equally long, so two only race if the first arrives in the middle of the next.
+        let middle_of_next =
+            strategy.timeout + strategy.backoff.first + latency + SimDuration::ms(processing.as_ms() / 2);
+        let must_race = self.next_sent_at.is_some() && self.baseline.contract.in_progress == InProgress::BothRun;
+        let delay = if must_race { delay.min(middle_of_next) } else { delay };
+        (delay > latency).then_some(delay)
+    }
+
+    fn response(&self) -> MessageDelivery {
+        let acted_at = self.effect_at.or(self.first.map(|first| first.arrived_at));
+        let may_have_arrived = acted_at.is_some() || self.is_service_unobserved();
+        let received = received_response(self.call).filter(|received| received.outcome.status().is_some());
+        if let Some((received, first)) = received.zip(self.first) {
+            let sent_at = first.responded_at.or(acted_at).unwrap_or(received.at);
+            let delay = self.unusual_latency(received.at.saturating_sub(sent_at));
+            return delay.map_or(MessageDelivery::Delivered, MessageDelivery::Delayed);
+        }
+        let is_lost = match (self.call.end, self.first) {
+            (Some(end), _) if end.outcome == Outcome::Reset && may_have_arrived && !self.had_no_effect() => {
+                return MessageDelivery::Reset;
+            }
+            (Some(end), _) if end.outcome == Outcome::TimedOut => {
+                // A copy arrives in time, however slow the original was.
+                let was_in_time = self.call.deliveries.len() > 1 || acted_at.is_none_or(|at| at <= end.at);
+                may_have_arrived && was_in_time && self.service() != ServiceOutcome::Crash
+            }
+            // A client that had received the success would not have called again.
+            (None, Some(first)) => {
+                first.is_response_lost || (self.next_sent_at.is_some() && first.status.is_some_and(is_success))
+            }
+            _ => false,
+        };
+        if is_lost { MessageDelivery::Lost } else { MessageDelivery::Delivered }
+    }
+
+    fn unusual_latency(&self, ns: u64) -> Option<SimDuration> {
+        let normal = self.baseline.network.latency;
+        let latency = rounded(ns);
+        (latency > normal + normal + JITTER || normal > latency + latency + JITTER).then_some(latency)
+    }
+}

@@ -1,0 +1,246 @@
+//! Infers the client's retry policy.
+
+use serde_json::json;
+
+use super::{Certainty, Proposal, rounded};
+use crate::import::format::Format;
+use crate::import::run::refusal;
+use crate::import::task::{Call, Found, Key, Lookup, Task};
+use crate::model::json::plain;
+use crate::model::number::{WholeNumber, counted};
+use crate::model::strategy::{Attempts, Backoff, Factor, KeyPolicy, OnExhausted, Reaction, RetryOn, Transport, Verify};
+use crate::model::{SimDuration, Strategy};
+use crate::trace::Report;
+
+const NO_TIMESTAMPS: &str = "the log has no timestamps";
+
+impl Proposal {
+    pub(super) fn infer_strategy(&mut self, task: &Task) {
+        let attempts = task.attempts();
+        self.infer_max_attempts(task, &attempts);
+        if task.is_timed {
+            self.infer_timeout(&attempts);
+            self.infer_backoff(task, &attempts);
+        } else {
+            self.explain("strategy.timeout", self.scenario.strategy.timeout.human(), Certainty::Default, NO_TIMESTAMPS);
+            self.explain("strategy.backoff", self.scenario.strategy.backoff, Certainty::Default, NO_TIMESTAMPS);
+        }
+        self.infer_transport(&attempts);
+        self.infer_key(task);
+        self.infer_verify(task);
+        self.infer_reaction(task, &attempts);
+        self.infer_exhaustion(task);
+    }
+
+    fn infer_max_attempts(&mut self, task: &Task, attempts: &[&[Call]]) {
+        let default = self.scenario.strategy.max_attempts.get() as usize;
+        let (least, certainty, reason) = match attempts {
+            _ if was_satisfied_by_lookup(task) => (default, Certainty::Default, "the client stopped after a read"),
+            [.., [.., last]] if !last.succeeded() => (1, Certainty::Observed, "no attempt followed the last failure"),
+            [_, _, ..] => (1, Certainty::Inferred, "the last attempt succeeded, so the limit may be higher"),
+            _ => (default, Certainty::Default, "the first attempt succeeded"),
+        };
+        let count = least.max(attempts.len());
+        let limit = Attempts::nearest(count);
+        self.scenario.strategy.max_attempts = limit;
+        if count > limit.get() as usize {
+            let reason = format!("truncated: the log has {}", counted(count, "attempt"));
+            self.explain("strategy.maxAttempts", limit, Certainty::Inferred, reason);
+        } else {
+            self.explain("strategy.maxAttempts", limit, certainty, reason);
+        }
+    }
+
+    fn infer_timeout(&mut self, attempts: &[&[Call]]) {
+        let durations = |end: fn(&Call) -> Option<u64>| -> Vec<u64> {
+            let timed = attempts.iter().filter(|attempt| attempt[0].has_client);
+            timed.filter_map(|attempt| Some(end(attempt.last()?)?.saturating_sub(attempt[0].sent_at))).collect()
+        };
+        let waits = durations(Call::timed_out_at);
+        let (timeout, certainty, reason) = if let Some(median) = median(&waits) {
+            let close = waits.iter().filter(|wait| wait.abs_diff(median) <= median / 5).count();
+            let certainty = if close == waits.len() { Certainty::Observed } else { Certainty::Inferred };
+            let reason = format!("{close} of {} took about this long", counted(waits.len(), "timeout"));
+            (rounded(median).max(SimDuration::ms(1)), certainty, reason)
+        } else {
+            let longest = durations(Call::ended_at).into_iter().max().map(rounded);
+            let reason = longest.map_or_else(
+                || "no attempt has both a start and an end".to_owned(),
+                |longest| format!("no attempt timed out; the longest took {}", longest.human()),
+            );
+            (longest.unwrap_or_default().max(self.scenario.strategy.timeout), Certainty::Default, reason)
+        };
+        self.scenario.strategy.timeout = timeout;
+        self.explain("strategy.timeout", timeout.human(), certainty, reason);
+    }
+
+    fn infer_backoff(&mut self, task: &Task, attempts: &[&[Call]]) {
+        let next_starts = attempts.iter().skip(1).map(|next| Some(next[0].sent_at)).chain([None]);
+        let delays =
+            attempts.iter().zip(next_starts).filter_map(|(attempt, next)| task.backoff_after(attempt.last()?, next));
+        let delays: Vec<u64> = delays.collect();
+        let Some(median) = median(&delays) else {
+            return self.explain(
+                "strategy.backoff",
+                self.scenario.strategy.backoff,
+                Certainty::Default,
+                "no delay was logged",
+            );
+        };
+        let doubles = |pair: &[u64]| {
+            let about_twice = pair[0].saturating_mul(17)..=pair[0].saturating_mul(25);
+            rounded(pair[0]) > SimDuration::ZERO && about_twice.contains(&pair[1].saturating_mul(10))
+        };
+        let mut backoff = Backoff::fixed(rounded(median));
+        let (certainty, reason) = if delays.len() == 1 {
+            (Certainty::Inferred, "from a single delay".to_owned())
+        } else if delays.windows(2).all(doubles) {
+            backoff = Backoff { factor: Factor::new(2), ..Backoff::fixed(rounded(delays[0])) };
+            (Certainty::Observed, format!("{} delays, each about twice the one before", delays.len()))
+        } else if delays.iter().all(|delay| delay.abs_diff(median) <= median / 4) {
+            (Certainty::Observed, format!("{} delays are about equal", delays.len()))
+        } else {
+            let listed: Vec<String> = delays.iter().take(6).map(|delay| rounded(*delay).human()).collect();
+            (Certainty::Inferred, format!("the median of delays such as {}", listed.join(", ")))
+        };
+        self.scenario.strategy.backoff = backoff;
+        self.explain("strategy.backoff", backoff, certainty, reason);
+    }
+
+    fn infer_transport(&mut self, attempts: &[&[Call]]) {
+        let most_resends = attempts.iter().map(|attempt| attempt.len() - 1).max().unwrap_or(0);
+        if most_resends == 0 {
+            return;
+        }
+        let mut delays = Vec::new();
+        let mut waits = Vec::new();
+        let mut repeats_key = true;
+        for pair in attempts.iter().flat_map(|attempt| attempt.windows(2)) {
+            let call = &pair[0];
+            let resend = &pair[1];
+            let Some(end) = call.ended_at() else { continue };
+            delays.push(resend.sent_at.saturating_sub(end));
+            waits.extend(call.timed_out_at().map(|at| at.saturating_sub(call.sent_at)));
+            repeats_key &= resend.key.text() == call.key.text();
+        }
+        let retries = WholeNumber::nearest(most_resends);
+        let timeout = median(&waits).map_or(SimDuration::secs(30), rounded).max(SimDuration::ms(1));
+        let backoff = Backoff::fixed(median(&delays).map_or(SimDuration::ZERO, rounded));
+        let reason = if most_resends > retries.get() as usize {
+            format!("truncated: the transport resent {}", counted(most_resends, "request"))
+        } else {
+            "there were more requests than attempts".to_owned()
+        };
+        let value = format!("retries: {retries}, timeout: {}", timeout.human());
+        self.explain("strategy.transport", value, Certainty::Inferred, reason);
+        self.scenario.strategy.transport =
+            Some(Transport { retries, timeout, backoff, repeats_key, retry_on: RetryOn::ALL });
+    }
+
+    fn infer_key(&mut self, task: &Task) {
+        let keys: Vec<&Key> = task.calls.iter().map(|call| &call.key).collect();
+        let all_are = |keys: &[&Key], wanted: &Key| keys.iter().all(|key| *key == wanted);
+        let (policy, certainty, reason) = match keys.as_slice() {
+            _ if keys.contains(&&Key::Unknown) => {
+                (KeyPolicy::PerIntent, Certainty::Default, "the log does not show the keys")
+            }
+            _ if all_are(&keys, &Key::Absent) && task.format == Format::Record => {
+                (KeyPolicy::None, Certainty::Observed, "no call has a key")
+            }
+            _ if all_are(&keys, &Key::Absent) => {
+                (KeyPolicy::None, Certainty::Inferred, "no key was logged; --key-attribute names another field")
+            }
+            [_] => (KeyPolicy::PerIntent, Certainty::Inferred, "the only call has a key"),
+            [first, ..] if all_are(&keys, first) => {
+                (KeyPolicy::PerIntent, Certainty::Inferred, "all calls share a key, but a new run may use another")
+            }
+            [Key::Absent, later @ ..] if all_are(later, later[0]) => {
+                (KeyPolicy::AfterFirst, Certainty::Observed, "only the retries have a key")
+            }
+            _ => (KeyPolicy::PerAttempt, Certainty::Observed, "the calls have different keys"),
+        };
+        self.scenario.strategy.key = policy;
+        self.explain("strategy.key", plain(&json!(policy)), certainty, reason);
+    }
+
+    fn infer_verify(&mut self, task: &Task) {
+        let reads = counted(task.lookups.len(), "read");
+        let (verify, reason) = match task.lookups.as_slice() {
+            [] => (Verify::None, "no read was logged between the calls".to_owned()),
+            lookups if lookups.iter().all(|lookup| lookup.by_key) => {
+                (Verify::ByKey, format!("{reads} named a call's key"))
+            }
+            _ => (Verify::LookAlike, format!("{reads} followed a call")),
+        };
+        self.scenario.strategy.verify = verify;
+        self.explain("strategy.verify", plain(&json!(verify)), Certainty::Inferred, reason);
+    }
+
+    /// What the client does after a refusal.
+    fn infer_reaction(&mut self, task: &Task, attempts: &[&[Call]]) {
+        let Some((last, earlier)) = attempts.split_last() else { return };
+        let setting_after = |attempt: &&[Call]| ReactionSetting::for_status(attempt.last()?.status()?);
+        if let Some(setting) = earlier.iter().find_map(setting_after) {
+            self.explain(setting.path, "retry", Certainty::Observed, "a call followed a refusal");
+        } else if let Some(setting) = setting_after(last) {
+            let reaction = match task.reported() {
+                Some(Report::Completed) if was_satisfied_by_lookup(task) => Reaction::Retry,
+                Some(Report::Completed) => Reaction::Completed,
+                Some(Report::UnknownEscalate) => Reaction::Escalate,
+                _ => Reaction::Fail,
+            };
+            *(setting.field)(&mut self.scenario.strategy) = reaction;
+            self.explain(setting.path, plain(&json!(reaction)), Certainty::Inferred, "the task ended with a refusal");
+        }
+    }
+
+    fn infer_exhaustion(&mut self, task: &Task) {
+        let is_satisfied = task.calls.last().is_some_and(Call::succeeded) || was_satisfied_by_lookup(task);
+        let (exhausted, certainty, reason) = match task.reported() {
+            Some(Report::UnknownEscalate) => {
+                (OnExhausted::Escalate, Certainty::Observed, "the client reported unknown")
+            }
+            Some(Report::Failed | Report::FailedBecause(_)) => {
+                (OnExhausted::Failed, Certainty::Observed, "the client reported failure")
+            }
+            Some(Report::Completed) if !is_satisfied => {
+                (OnExhausted::Completed, Certainty::Observed, "the client reported success after a failed attempt")
+            }
+            _ => (OnExhausted::Failed, Certainty::Default, "the log does not show the client running out of attempts"),
+        };
+        self.scenario.strategy.on_exhausted = exhausted;
+        self.explain("strategy.onExhausted", plain(&json!(exhausted)), certainty, reason);
+    }
+}
+
+/// The setting of a strategy that applies to one kind of refusal.
+struct ReactionSetting {
+    path: &'static str,
+    field: fn(&mut Strategy) -> &mut Reaction,
+}
+
+impl ReactionSetting {
+    fn for_status(status: u16) -> Option<Self> {
+        refusal(status)?;
+        Some(match status {
+            409 => Self { path: "strategy.onConflict", field: |strategy| &mut strategy.on_conflict },
+            429 | 503 => Self { path: "strategy.onUnavailable", field: |strategy| &mut strategy.on_unavailable },
+            _ => Self { path: "strategy.onRefused", field: |strategy| &mut strategy.on_refused },
+        })
+    }
+}
+
+/// Whether the last call failed, and the client then read something and reported success.
+fn was_satisfied_by_lookup(task: &Task) -> bool {
+    let Some(last) = task.calls.last().filter(|last| !last.succeeded()) else { return false };
+    let end = last.ended_at().unwrap_or(last.sent_at);
+    let may_have_found =
+        |lookup: &Lookup| lookup.at >= end && matches!(lookup.found, Found::Unknown | Found::Something);
+    task.lookups.iter().any(may_have_found) && task.reported() == Some(Report::Completed)
+}
+
+fn median(values: &[u64]) -> Option<u64> {
+    let mut sorted = values.to_vec();
+    sorted.sort_unstable();
+    sorted.get(sorted.len().checked_sub(1)? / 2).copied()
+}

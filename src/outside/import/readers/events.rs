@@ -1,0 +1,249 @@
+//! The JSON Lines event log, for programs that write neither spans nor HAR. `docs/import.md` has the format.
+
+use std::collections::{BTreeSet, HashMap, HashSet};
+use std::sync::Arc;
+
+use serde_json::{Map, Value};
+use strum::EnumString;
+
+use crate::evidence::history::{self, Link};
+use crate::evidence::{Fingerprint, Source};
+use crate::import::count::{self, Coverage};
+use crate::import::format::Format;
+use crate::import::input::item::{Item, invalid, missing};
+use crate::import::input::time::{self, TIMESTAMP_EXAMPLE};
+use crate::import::options::Options;
+use crate::import::task::{Call, Delivery, End, Key, Outcome, Task, TimedReport, split_into_tasks};
+use crate::import::tool::Payload;
+use crate::model::json::Error;
+use crate::model::number::counted;
+use crate::trace::Report;
+
+/// In the order in which they happen to one call.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, EnumString)]
+#[strum(serialize_all = "kebab-case")]
+enum EventKind {
+    Sent,
+    Received,
+    Effect,
+    Replied,
+    TimedOut,
+    Broke,
+    /// The response reaches the client.
+    Answered,
+    Reported,
+}
+
+#[derive(Debug)]
+struct Event {
+    kind: EventKind,
+    at: u64,
+    line: usize,
+    call: String,
+    task: String,
+    payload: Payload,
+    status: Option<u16>,
+    is_replay: bool,
+    report: Option<Report>,
+}
+
+/// The events of one file.
+#[derive(Debug, Default)]
+pub(in crate::import) struct EventLog {
+    events: Vec<Event>,
+    /// Log shippers may deliver a line twice.
+    seen: HashSet<Fingerprint>,
+}
+
+impl Event {
+    fn parse(mut item: Item, line: usize, options: &Options) -> Result<Self, Error> {
+        const KINDS: &str = "sent, received, effect, replied, answered, timed-out, broke or reported";
+        let name = item.text("event")?;
+        let kind = name.parse().map_err(|_| invalid("event", &name.into(), KINDS))?;
+        let report_text = item.text("report")?;
+        let report = report_text.split(':').next().and_then(Report::named);
+        if kind == EventKind::Reported && report.is_none() {
+            return Err(invalid("report", &report_text.into(), "completed, failed or unknown"));
+        }
+        let allowed_times = format!("milliseconds, or {TIMESTAMP_EXAMPLE}");
+        let at = item.take("at").ok_or_else(|| missing("at", &allowed_times))?;
+        let at = at
+            .as_str()
+            .map_or_else(|| time::milliseconds(&at), time::timestamp)
+            .ok_or_else(|| invalid("at", &at, &allowed_times))?;
+        let call = match kind {
+            EventKind::Reported => item.text("call")?,
+            _ => item.required_text("call", "an id that all events of one call share")?,
+        };
+        let status = match item.integer("status")? {
+            None => None,
+            Some(status @ 100..=599) => u16::try_from(status).ok(),
+            Some(other) => return Err(invalid("status", &other.into(), "100 to 599")),
+        };
+        let replayed = item.take("replayed").unwrap_or(false.into());
+        let is_replay = replayed.as_bool().ok_or_else(|| invalid("replayed", &replayed, "true or false"))?;
+        let mut payload = Payload::new(item.object("args")?.0, options);
+        let mut key = Key::new(&item.text("key")?);
+        key.merge(&payload.key);
+        payload.key = key;
+        Ok(Self { kind, at, line, call, task: item.text("task")?, payload, status, is_replay, report })
+    }
+}
+
+impl EventLog {
+    pub(in crate::import) const fn len(&self) -> usize {
+        self.events.len()
+    }
+
+    /// Adds an event, and returns the size of its arguments in bytes.
+    pub(in crate::import) fn add(
+        &mut self,
+        members: Map<String, Value>,
+        line: usize,
+        options: &Options,
+    ) -> Result<usize, Error> {
+        if !self.seen.insert(Fingerprint::of(&members)) {
+            return Ok(0);
+        }
+        let event = Event::parse(Item(members), line, options)?;
+        let bytes = event.payload.arguments.as_ref().map_or(0, |arguments| arguments.stored_bytes());
+        self.events.push(event);
+        Ok(bytes)
+    }
+
+    /// Passes each task to `emit`. Returns warnings.
+    pub(in crate::import) fn analyze(mut self, options: &Options, emit: &mut dyn FnMut(Task)) -> Vec<String> {
+        self.events.sort_by_key(|event| (event.at, event.kind));
+        let names = task_names(&self.events);
+        let mut positions = HashMap::new();
+        let mut tasks: Vec<(&str, Vec<&Event>)> = Vec::new();
+        for (event, name) in self.events.iter().zip(&names) {
+            if let Some(name) = name.filter(|name| options.selection.trace.as_deref().is_none_or(|only| only == *name))
+            {
+                let position = *positions.entry(name).or_insert(tasks.len());
+                tasks.resize_with(tasks.len().max(position + 1), || (name, Vec::new()));
+                tasks[position].1.push(event);
+            }
+        }
+        for (name, events) in tasks {
+            emit_tasks(name, events, emit);
+        }
+        let unassigned = names.iter().filter(|name| name.is_none()).count();
+        let warning = format!("Ignored {} that could belong to several tasks.", counted(unassigned, "report"));
+        if unassigned > 0 { vec![warning] } else { Vec::new() }
+    }
+}
+
+/// The task of each event: its own, its call's, the only one in the file, or for a report the only one in progress.
+fn task_names(events: &[Event]) -> Vec<Option<&str>> {
+    let with_task = || events.iter().filter(|event| !event.task.is_empty());
+    let with_call = with_task().rev().filter(|event| !event.call.is_empty());
+    let by_call: HashMap<&str, &str> = with_call.map(|event| (&*event.call, &*event.task)).collect();
+    let all_names: BTreeSet<&str> = with_task().map(|event| &*event.task).collect();
+    let mut in_progress = BTreeSet::new();
+    let mut names = Vec::with_capacity(events.len());
+    for event in events {
+        let name = match by_call.get(&*event.call) {
+            _ if !event.task.is_empty() => Some(&*event.task),
+            Some(name) => Some(*name),
+            None if all_names.len() < 2 => Some(all_names.first().copied().unwrap_or_default()),
+            None if !event.call.is_empty() => Some(""),
+            None if in_progress.len() == 1 => in_progress.first().copied(),
+            None => None,
+        };
+        match (event.kind, name) {
+            (EventKind::Sent, Some(name)) => _ = in_progress.insert(name),
+            (EventKind::Reported, Some(name)) => _ = in_progress.remove(name),
+            _ => {}
+        }
+        names.push(name);
+    }
+    names
+}
+
+/// Emits the task of this name or, if the name is empty, the tasks that the calls' keys, arguments and order give.
+fn emit_tasks(name: &str, mut events: Vec<&Event>, emit: &mut dyn FnMut(Task)) {
+    // The client's response comes last, so that it can take its status from the service's event.
+    events.sort_by_key(|event| event.kind == EventKind::Answered);
+    let mut reports = Vec::new();
+    let mut positions = HashMap::new();
+    let mut calls: Vec<(Call, Option<Fingerprint>)> = Vec::new();
+    for event in events {
+        if event.kind == EventKind::Reported {
+            reports.extend(event.report.map(|status| TimedReport { at: event.at, status }));
+            continue;
+        }
+        let position = *positions.entry(&event.call).or_insert(calls.len());
+        if position == calls.len() {
+            calls.push((Call { sent_at: event.at, line: event.line, ..Call::default() }, None));
+        }
+        let (call, task_name) = &mut calls[position];
+        *task_name = task_name.or(event.payload.task_name);
+        apply(event, call);
+    }
+    calls.sort_by_key(|(call, _)| call.sent_at);
+
+    let route = Fingerprint::of(name);
+    let logged: Vec<_> = calls
+        .iter()
+        .map(|(call, task_name)| history::LoggedCall {
+            name: if name.is_empty() { *task_name } else { Some(route) },
+            ..call.logged(route)
+        })
+        .collect();
+    let memberships = history::group(&logged);
+    let groups = split_into_tasks(calls, &memberships, |(call, _)| call);
+    let is_only_task = groups.len() == 1;
+    for group in groups {
+        let operation: Arc<str> = if name.is_empty() { "calls" } else { name }.into();
+        let mut task =
+            Task::new(Format::EventLog, Arc::clone(&operation), group.into_iter().map(|(call, _)| call).collect());
+        task.trace = (!name.is_empty()).then_some(operation);
+        task.report = if is_only_task { reports.last().copied() } else { None };
+        if task.calls.iter().any(|call| call.link == Some(Link::Repeat)) {
+            task.note("No event names a task. Equal calls are treated as one task, even after a success.");
+        }
+        count::count_effects(&mut task, Coverage::default());
+        emit(task);
+    }
+}
+
+fn apply(event: &Event, call: &mut Call) {
+    let at = event.at;
+    call.key.merge(&event.payload.key);
+    if call.arguments.is_none() {
+        call.arguments.clone_from(&event.payload.arguments);
+    }
+    let implies_arrival = matches!(event.kind, EventKind::Effect | EventKind::Replied) && call.deliveries.is_empty();
+    if event.kind == EventKind::Received || implies_arrival {
+        call.deliveries.push(Delivery { arrived_at: at, ..Delivery::default() });
+    }
+    match (event.kind, call.deliveries.last_mut()) {
+        (EventKind::Sent, _) => {
+            call.sent_at = at;
+            call.line = event.line;
+            call.has_client = true;
+        }
+        (EventKind::Effect, Some(delivery)) => {
+            delivery.effects.push(at);
+            delivery.source = Some(Source::Observed);
+            delivery.has_own_effects = true;
+        }
+        (EventKind::Replied, Some(delivery)) => {
+            delivery.responded_at = Some(at);
+            delivery.status = event.status;
+            delivery.is_replay = event.is_replay;
+        }
+        (EventKind::Answered, delivery) => {
+            let status = event.status.or(delivery.and_then(|delivery| delivery.status));
+            let end = Some(End { at, outcome: status.map_or(Outcome::SUCCESS, Outcome::Status) });
+            match call.timed_out_at() {
+                Some(timed_out_at) if timed_out_at < at => call.late_response = end,
+                _ => call.end = end,
+            }
+        }
+        (EventKind::TimedOut, _) => call.end = Some(End { at, outcome: Outcome::TimedOut }),
+        (EventKind::Broke, _) => call.end = Some(End { at, outcome: Outcome::Reset }),
+        (EventKind::Received | EventKind::Effect | EventKind::Replied | EventKind::Reported, _) => {}
+    }
+}

@@ -1,0 +1,115 @@
+//! HAR 1.2 entries (<http://www.softwareishard.com/blog/har-12-spec/>). Each becomes a client span.
+
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use serde_json::{Map, Value};
+
+use crate::evidence::{self, payload};
+use crate::import::input::item::{Attributes, Item, invalid, missing};
+use crate::import::input::time::{self, TIMESTAMP_EXAMPLE};
+use crate::import::spans::record::{Kind, SpanId, SpanRecord};
+use crate::import::spans::request::{payload_from_form, payload_from_pairs};
+use crate::model::json::Error;
+
+/// `number` must be unique in the file and not 0.
+pub(in crate::import) fn entry(members: Map<String, Value>, number: usize) -> Result<SpanRecord, Error> {
+    let mut entry = Item(members);
+    let started = entry.required_text("startedDateTime", TIMESTAMP_EXAMPLE)?;
+    let start =
+        time::timestamp(&started).ok_or_else(|| invalid("startedDateTime", &started.into(), TIMESTAMP_EXAMPLE))?;
+    let duration = entry.take("time").ok_or_else(|| missing("time", "milliseconds"))?;
+    // Browsers write -1 if they do not know it.
+    let duration = duration.as_f64().ok_or_else(|| invalid("time", &duration, "milliseconds"))?;
+
+    let mut request = entry.object("request")?;
+    let method = request.required_text("method", "a method such as POST").map_err(within("request"))?;
+    let mut attributes = headers(&mut request, "request")?;
+    attributes.push(("http.request.method".to_owned(), method.as_str().into()));
+    attributes.push(("url.full".to_owned(), request.text("url").map_err(within("request"))?.into()));
+
+    let mut response = entry.object("response")?;
+    let status = status(&mut response).map_err(within("response"))?;
+    let response_headers = headers(&mut response, "response")?;
+    let evidence = status.map(|status| response_evidence(status, &response_headers, &mut response));
+    attributes.extend(response_headers);
+    attributes.extend(status.map(|status| ("http.response.status_code".to_owned(), status.into())));
+    // Chromium and Playwright each have a field for a request that got no response.
+    let message = response.text("_error")? + &response.text("_failureText")? + &entry.text("_error")?;
+
+    // A proxy that got no response records how long sending took, not when the client gave up.
+    let mut timings = entry.object("timings")?;
+    let mut timing = |name| timings.take(name).and_then(|time| time.as_f64());
+    let lacks_end = status.is_none() && timing("send") > Some(0.0) && timing("wait") == Some(0.0);
+    let end = time::from_milliseconds(duration).map(|duration| start.saturating_add(duration));
+    Ok(SpanRecord {
+        id: SpanId { trace: String::new(), span: number.to_string() },
+        service: "browser".to_owned(),
+        name: method,
+        kind: Kind::Client,
+        start,
+        end: if lacks_end { None } else { end },
+        attributes,
+        has_failed: status.is_none(),
+        message,
+        body: body(request.object("postData").map_err(within("request"))?).map_err(within("request.postData"))?,
+        response: evidence,
+        ..SpanRecord::default()
+    })
+}
+
+fn within(parent: &'static str) -> impl Fn(Error) -> Error {
+    move |error| Error::at_path(format!("{parent}.{}", error.path), error.message)
+}
+
+/// `None` if no response arrived, which tools write as 0 or -1.
+fn status(response: &mut Item) -> Result<Option<u16>, Error> {
+    if response.0.get("status").and_then(Value::as_f64).is_some_and(|status| status <= 0.0) {
+        return Ok(None);
+    }
+    match response.integer("status")? {
+        None | Some(0) => Ok(None),
+        Some(status @ 100..=999) => Ok(u16::try_from(status).ok()),
+        Some(other) => Err(invalid("status", &other.into(), "0, or 100 to 999")),
+    }
+}
+
+/// Headers under the names that OpenTelemetry gives them.
+fn headers(message: &mut Item, direction: &'static str) -> Result<Attributes, Error> {
+    let headers = message.attributes("headers").map_err(within(direction))?.into_iter();
+    Ok(headers.map(|(name, value)| (format!("http.{direction}.header.{}", name.to_lowercase()), value)).collect())
+}
+
+/// A JSON or form body as named values. Any other body is named `body`.
+fn body(mut post_data: Item) -> Result<Option<Map<String, Value>>, Error> {
+    let mime_type = post_data.text("mimeType")?;
+    let text = post_data.text("text")?;
+    let parameters = post_data.attributes("params")?;
+    let whole = |value: Value| Map::from_iter([("body".to_owned(), value)]);
+    Ok(match payload::parse(text.as_bytes()) {
+        Some(Value::Object(fields)) => Some(fields),
+        Some(other) => Some(whole(other)),
+        None if !parameters.is_empty() => Some(payload_from_pairs(parameters.into_iter())),
+        None if text.is_empty() => None,
+        // The boundary changes with each attempt.
+        None if mime_type.starts_with("multipart/") => {
+            Some(whole(text.replace(text.lines().next().unwrap_or("--"), "--").into()))
+        }
+        None if text.split('&').all(|pair| pair.contains('=')) && !text.contains('\n') => {
+            Some(payload_from_form(&text))
+        }
+        None => Some(whole(text.into())),
+    })
+}
+
+fn response_evidence(status: u16, headers: &Attributes, response: &mut Item) -> evidence::Response {
+    let content = response.take("content").unwrap_or_default();
+    let text = content["text"].as_str().unwrap_or_default();
+    let decoded = if content["encoding"] == "base64" { STANDARD.decode(text).ok() } else { None };
+    let body = decoded.as_deref().unwrap_or(text.as_bytes());
+    let headers = || headers.iter().filter_map(|(name, value)| Some((name.rsplit('.').next()?, value.as_str()?)));
+    // Only an id shows that two responses describe different objects. Other bodies differ for many reasons.
+    let has_id = payload::parse(body).is_some_and(|body| evidence::object_id(&body).is_some());
+    let mut evidence = evidence::Response::http(status, headers(), Some(if has_id { body } else { b"" }));
+    evidence.outcome = evidence::Response::http(status, headers(), Some(body)).outcome;
+    evidence
+}

@@ -1,0 +1,64 @@
+//! The spans of Jaeger's UI and HTTP API (<https://www.jaegertracing.io/docs/latest/apis/>).
+
+use serde_json::{Map, Value};
+
+use super::otlp::{add_event, hex_id};
+use crate::import::input::item::{Item, missing};
+use crate::import::spans::record::{Kind, SpanId, SpanRecord, text_of};
+use crate::model::json::Error;
+
+/// The log fields in which `OpenTracing` libraries describe an error.
+const ERROR_FIELDS: [&str; 5] = ["event", "message", "error", "error.kind", "error.object"];
+
+pub(in crate::import) fn span(members: Map<String, Value>) -> Result<SpanRecord, Error> {
+    let mut span = Item(members);
+    let id = SpanId { trace: hex_id(span.text("traceID")?), span: hex_id(span.required_text("spanID", "hex digits")?) };
+    let start = microseconds(&mut span, "startTime")?.ok_or_else(|| missing("startTime", "microseconds since 1970"))?;
+    let duration = microseconds(&mut span, "duration")?.ok_or_else(|| missing("duration", "microseconds"))?;
+    let inline_service = span.object("process")?.text("serviceName")?;
+    let mut record = SpanRecord {
+        parent: SpanId { trace: id.trace.clone(), span: hex_id(span.text("parentSpanID")?) },
+        id,
+        service: if inline_service.is_empty() { span.text("processID")? } else { inline_service },
+        name: span.text("operationName")?,
+        start,
+        end: Some(start.saturating_add(duration)),
+        attributes: span.attributes("tags")?,
+        ..SpanRecord::default()
+    };
+    let tag = |name: &str| record.text(&[name]).unwrap_or_default().into_owned();
+    let kind = Kind::parse(&tag("span.kind")).unwrap_or_default();
+    let has_failed = tag("error") == "true" || tag("otel.status_code") == "ERROR";
+    record.message = tag("otel.status_description");
+    record.kind = kind;
+    record.has_failed = has_failed;
+
+    let mut logged_errors = Vec::new();
+    for mut log in span.objects("logs")? {
+        let fields = log.attributes("fields")?;
+        let field = |wanted: &str| fields.iter().find(|(name, _)| name == wanted).and_then(|(_, value)| text_of(value));
+        let texts = ERROR_FIELDS.iter().filter_map(|name| field(name)).map(String::from);
+        logged_errors.extend(texts.filter(|text| !["error", "exception"].contains(&text.as_str())));
+        let event_name = field("event").unwrap_or_default().into_owned();
+        add_event(&mut record.attributes, &event_name, fields);
+    }
+    if record.has_failed && record.message.is_empty() {
+        record.message = logged_errors.join(": ");
+    }
+
+    let references = span.objects("references")?;
+    let follows_only_link = references.len() == 1 && record.kind.receives();
+    for mut reference in references {
+        if reference.text("refType")? != "FOLLOWS_FROM" || follows_only_link {
+            record.parent =
+                SpanId { trace: hex_id(reference.text("traceID")?), span: hex_id(reference.text("spanID")?) };
+            break;
+        }
+    }
+    Ok(record)
+}
+
+/// A member in microseconds, as nanoseconds. A value too large for that is refused later, as a time out of range.
+pub(super) fn microseconds(span: &mut Item, name: &str) -> Result<Option<u64>, Error> {
+    Ok(span.integer(name)?.map(|microseconds| microseconds.saturating_mul(1_000)))
+}

@@ -1,0 +1,89 @@
+//! OTLP/JSON spans (<https://opentelemetry.io/docs/specs/otlp/#json-protobuf-encoding>), which `MLflow` writes too.
+
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use serde_json::{Map, Value};
+
+use crate::import::input::item::{Attributes, Item, invalid, missing};
+use crate::import::spans::genai::ARGUMENTS_EVENT;
+use crate::import::spans::record::{Kind, SpanId, SpanRecord};
+use crate::model::json::Error;
+use crate::model::key::hex;
+
+pub(in crate::import) fn span(members: Map<String, Value>) -> Result<SpanRecord, Error> {
+    let mut span = Item::with_camel_case(members);
+    let id =
+        SpanId { trace: hex_id(span.text("traceId")?), span: hex_id(span.required_text("spanId", "16 hex digits")?) };
+    let start = span.integer("startTimeUnixNano")?;
+    let start = start.ok_or_else(|| missing("startTimeUnixNano", "nanoseconds since 1970"))?;
+    let end = span.integer("endTimeUnixNano")?.filter(|end| *end != 0);
+    if let Some(end) = end.filter(|end| *end < start) {
+        return Err(invalid("endTimeUnixNano", &end.into(), "a time that is not before startTimeUnixNano"));
+    }
+    let mut attributes = span.attributes("attributes")?;
+    for mut event in span.objects("events")? {
+        add_event(&mut attributes, &event.text("name")?, event.attributes("attributes")?);
+    }
+    let kind = Kind::parse(&span.text("kind")?)?;
+    let mut parent = SpanId { trace: id.trace.clone(), span: hex_id(span.text("parentSpanId")?) };
+    if let [link] = span.objects("links")?.as_mut_slice()
+        && kind.receives()
+        && parent.span.is_empty()
+    {
+        let mut link = Item::with_camel_case(std::mem::take(&mut link.0));
+        parent = SpanId { trace: hex_id(link.text("traceId")?), span: hex_id(link.text("spanId")?) };
+    }
+    let mut status = span.object("status")?;
+    Ok(SpanRecord {
+        id,
+        parent,
+        name: span.text("name")?,
+        kind,
+        start,
+        end,
+        attributes,
+        has_failed: is_error(&status.text("code")?)?,
+        message: status.text("message")?,
+        ..SpanRecord::default()
+    })
+}
+
+/// An id in lower-case hex. The generic protobuf mapping writes ids in base64, which always pads 8 and 16 bytes.
+pub(in crate::import) fn hex_id(mut id: String) -> String {
+    if id.ends_with('=')
+        && let Ok(bytes) = STANDARD.decode(id.replace('-', "+").replace('_', "/"))
+    {
+        return hex(&bytes);
+    }
+    id.make_ascii_lowercase();
+    id
+}
+
+/// Copies an exception, or a tool's arguments, from a span event to the span. The last event wins.
+pub(super) fn add_event(attributes: &mut Attributes, event_name: &str, event: Attributes) {
+    for (name, value) in event {
+        let name = match name.as_str() {
+            "content" if event_name == ARGUMENTS_EVENT => ARGUMENTS_EVENT.to_owned(),
+            _ if name.starts_with("exception.") => name,
+            _ => continue,
+        };
+        attributes.retain(|(existing, _)| *existing != name);
+        attributes.push((name, value));
+    }
+}
+
+fn is_error(code: &str) -> Result<bool, Error> {
+    match code.to_uppercase().trim_start_matches("STATUS_CODE_") {
+        "" | "0" | "UNSET" | "1" | "OK" => Ok(false),
+        "2" | "ERROR" => Ok(true),
+        _ => Err(invalid("status.code", &code.into(), "0 to 2, or a name such as STATUS_CODE_ERROR")),
+    }
+}
+
+/// The service name in a resource.
+pub(in crate::import) fn service_name(resource: Value) -> Result<Option<String>, Error> {
+    let mut container = Item(Map::from_iter([("resource".to_owned(), resource)]));
+    let attributes = container.object("resource")?.attributes("attributes")?;
+    let name = attributes.into_iter().find(|(name, _)| name == "service.name");
+    Ok(name.and_then(|(_, value)| Some(value.as_str()?.to_owned())))
+}

@@ -1,0 +1,31 @@
+//! Zipkin v2 spans (<https://zipkin.io/zipkin-api/>).
+
+use serde_json::{Map, Value};
+
+use super::jaeger::microseconds;
+use super::otlp::hex_id;
+use crate::import::input::item::{Item, missing};
+use crate::import::spans::record::{Kind, SpanId, SpanRecord};
+use crate::model::json::Error;
+
+pub(in crate::import) fn span(members: Map<String, Value>) -> Result<SpanRecord, Error> {
+    let mut span = Item(members);
+    let id = SpanId { trace: hex_id(span.text("traceId")?), span: hex_id(span.required_text("id", "16 hex digits")?) };
+    let start = microseconds(&mut span, "timestamp")?.ok_or_else(|| missing("timestamp", "microseconds since 1970"))?;
+    let mut record = SpanRecord {
+        parent: SpanId { trace: id.trace.clone(), span: hex_id(span.text("parentId")?) },
+        id,
+        service: span.object("localEndpoint")?.text("serviceName")?,
+        name: span.text("name")?,
+        kind: Kind::parse(&span.text("kind")?)?,
+        start,
+        end: microseconds(&mut span, "duration")?.map(|duration| start.saturating_add(duration)),
+        attributes: span.attributes("tags")?,
+        ..SpanRecord::default()
+    };
+    // The presence of the tag marks an error. Its value is the message, and may be empty.
+    let error = record.text(&["error"]).filter(|error| error != "false").map(String::from);
+    record.has_failed = error.is_some() || record.string(&["otel.status_code"]) == Some("ERROR");
+    record.message = error.filter(|error| error != "true").unwrap_or_default();
+    Ok(record)
+}

@@ -1,0 +1,337 @@
+//! Builds calls from client spans, and gives each its deliveries from the server spans.
+
+use std::collections::HashMap;
+
+use super::request::{Protocol, Request};
+use super::roles::PathRole;
+use super::span::Span;
+use super::tree::{Nearest, SpanTree};
+use crate::evidence::Fingerprint;
+use crate::import::access::Access;
+use crate::import::task::{Call, Delivery, End, Key, Outcome};
+
+/// How many wrappers around a call are read.
+const WRAPPERS_MAX: usize = 16;
+/// How many calls with the same key are tried for a request that has no parent.
+const MATCHES_MAX: usize = 32;
+
+/// A call, and where it is in the tree.
+pub(super) struct CallNode {
+    pub span: usize,
+    /// Its outermost wrapper, or else its own span.
+    pub outermost: usize,
+    pub call: Call,
+    pub route: Fingerprint,
+    pub access: Access,
+    pub task_name: Option<Fingerprint>,
+    /// The span of its first delivery.
+    pub server: Option<usize>,
+    /// The delivery during which it was made.
+    pub outer: Option<DeliveryRef>,
+    pub is_from_tool: bool,
+    /// Whether the tool that made it failed, so that the agent did not learn of a success.
+    pub has_failed_tool: bool,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct DeliveryRef {
+    pub node: usize,
+    pub delivery: usize,
+}
+
+#[derive(Default)]
+pub(super) struct Calls {
+    pub nodes: Vec<CallNode>,
+    /// The node of each call's span.
+    pub by_span: HashMap<usize, usize>,
+    /// The delivery of each server span.
+    pub deliveries: HashMap<usize, DeliveryRef>,
+}
+
+impl Calls {
+    pub(super) fn add_delivery(&mut self, node: usize, delivery: Delivery) -> DeliveryRef {
+        let deliveries = &mut self.nodes[node].call.deliveries;
+        deliveries.reserve_exact(usize::from(deliveries.is_empty()));
+        deliveries.push(delivery);
+        DeliveryRef { node, delivery: deliveries.len() - 1 }
+    }
+
+    pub(super) fn delivery_mut(&mut self, reference: DeliveryRef) -> &mut Delivery {
+        &mut self.nodes[reference.node].call.deliveries[reference.delivery]
+    }
+}
+
+pub(super) fn collect(tree: &SpanTree, roles: &[PathRole]) -> Calls {
+    let owners = tree.nearest(|index| !matches!(roles[index], PathRole::None | PathRole::Proxy));
+    let mut builder = Builder { tree, roles, owners, calls: Calls::default(), wrapped: HashMap::new() };
+    builder.add_calls();
+    builder.inherit_from_wrappers();
+    builder.add_deliveries();
+    for node in &mut builder.calls.nodes {
+        let outer = builder.owners.above(node.outermost);
+        node.outer = outer.and_then(|outer| builder.calls.deliveries.get(&outer)).copied();
+    }
+    builder.calls
+}
+
+struct Builder<'a> {
+    tree: &'a SpanTree,
+    roles: &'a [PathRole],
+    owners: Nearest<'a>,
+    calls: Calls,
+    /// The nodes below each wrapper, in sending order.
+    wrapped: HashMap<usize, Vec<usize>>,
+}
+
+fn node(index: usize, span: &Span, request: &Request) -> CallNode {
+    let has_client = !span.kind.receives();
+    let end = span.end.zip(request.outcome).map(|(at, outcome)| End { at, outcome });
+    let call = Call {
+        sent_at: span.start,
+        has_client,
+        end: if has_client { end } else { None },
+        key: request.key.clone(),
+        arguments: request.arguments.clone(),
+        is_resend: has_client && request.is_resend,
+        response: request.response.clone(),
+        result: request.result.clone(),
+        line: span.line,
+        ..Call::default()
+    };
+    CallNode {
+        span: index,
+        outermost: index,
+        call,
+        route: request.route,
+        access: request.access,
+        task_name: request.task_name,
+        server: None,
+        outer: None,
+        is_from_tool: request.protocol == Protocol::Tool,
+        has_failed_tool: false,
+    }
+}
+
+impl<'a> Builder<'a> {
+    fn with_role(&self, role: PathRole) -> impl Iterator<Item = (usize, &'a Span, &'a Request)> + use<'a> {
+        let roles = self.roles;
+        let spans = self.tree.spans.iter().enumerate().filter(move |(index, _)| roles[*index] == role);
+        spans.filter_map(|(index, span)| Some((index, span, span.request()?)))
+    }
+
+    /// The wrappers around a call, the nearest first.
+    fn wrappers(&self, index: usize) -> Vec<usize> {
+        let wrapper = |index: &usize| self.owners.above(*index).filter(|owner| self.roles[*owner] == PathRole::Wrapper);
+        std::iter::successors(wrapper(&index), wrapper).take(WRAPPERS_MAX).collect()
+    }
+
+    fn add_calls(&mut self) {
+        for (index, span, request) in self.with_role(PathRole::Call) {
+            let position = self.calls.nodes.len();
+            self.calls.by_span.insert(index, position);
+            self.calls.nodes.push(node(index, span, request));
+            for wrapper in self.wrappers(index) {
+                self.wrapped.entry(wrapper).or_default().push(position);
+            }
+        }
+        // A tool's own span may have no status, while the step that ran inside it has.
+        let mut last_steps: HashMap<usize, &Span> = HashMap::new();
+        for (index, span) in self.tree.spans.iter().enumerate() {
+            let node = self.tree.parent(index).and_then(|parent| self.calls.by_span.get(&parent)).copied();
+            if let Some(node) = node.filter(|node| self.calls.nodes[*node].is_from_tool)
+                && matches!(span.role, super::span::Role::Other)
+            {
+                let last = last_steps.entry(node).or_insert(span);
+                *last = if span.end > last.end { span } else { last };
+            }
+        }
+        for (node, step) in last_steps {
+            let call = &mut self.calls.nodes[node].call;
+            if let Some(outcome) = step.failure
+                && call.succeeded()
+            {
+                call.end = Some(End { at: step.end_or_start(), outcome });
+                call.response = None;
+            }
+        }
+    }
+
+    fn inherit_from_wrappers(&mut self) {
+        // How many calls each wrapper has completed on each route. Its next call there is another task.
+        let mut completed: HashMap<(usize, Fingerprint), usize> = HashMap::new();
+        // The first route that each tool calls in a trace.
+        let mut first_routes: HashMap<Fingerprint, Fingerprint> = HashMap::new();
+        let tool_in_trace = |span: &Span| Fingerprint::of((&span.trace, span.request().map(|request| request.route)));
+        for position in 0..self.calls.nodes.len() {
+            let wrappers = self.wrappers(self.calls.nodes[position].span);
+            let node = &mut self.calls.nodes[position];
+            for wrapper in &wrappers {
+                let is_only_call = self.wrapped[wrapper].len() == 1;
+                inherit(node, self.tree, *wrapper, is_only_call);
+            }
+            if let Some(&wrapper) = wrappers.first()
+                && self.tree.spans[node.span].request().is_some_and(|request| request.protocol != Protocol::Tool)
+            {
+                let wrapper_route = self.tree.spans[wrapper].request().map(|request| request.route);
+                let count = completed.entry((wrapper, node.route)).or_default();
+                node.route = Fingerprint::of((wrapper_route, node.route, *count));
+                *count += usize::from(node.call.succeeded());
+                first_routes.entry(tool_in_trace(&self.tree.spans[wrapper])).or_insert(node.route);
+            }
+        }
+        // A run that timed out may lack the request that the tool's other runs have.
+        for node in self.calls.nodes.iter_mut().filter(|node| node.is_from_tool) {
+            node.route = first_routes.get(&tool_in_trace(&self.tree.spans[node.span])).copied().unwrap_or(node.route);
+        }
+    }
+
+    /// The call that a server or proxy span belongs to by its parents.
+    fn caller(&self, index: usize) -> Option<usize> {
+        let owner = self.owners.above(index)?;
+        self.calls.by_span.get(&owner).copied().or_else(|| {
+            // The trace context was injected above the span of the request itself.
+            let nodes = self.wrapped.get(&owner)?;
+            let sent =
+                nodes.partition_point(|node| self.calls.nodes[*node].call.sent_at <= self.tree.spans[index].start);
+            Some(nodes[sent.saturating_sub(1)])
+        })
+    }
+
+    fn add_deliveries(&mut self) {
+        for (index, _, request) in self.with_role(PathRole::Proxy) {
+            if let Some(node) = self.caller(index) {
+                self.calls.nodes[node].call.key.merge(&request.key);
+            }
+        }
+        let mut orphans = Vec::new();
+        for (index, span, request) in self.with_role(PathRole::Delivery) {
+            match self.caller(index) {
+                Some(node) => self.deliver(node, index, span, request),
+                None => orphans.push((index, span, request)),
+            }
+        }
+        let by_content = if orphans.is_empty() { HashMap::new() } else { self.index_by_content() };
+        for (index, span, request) in orphans {
+            let candidates = content(&request.key, request).and_then(|content| by_content.get(&content));
+            let caller = candidates.and_then(|candidates| self.match_by_content(candidates, span));
+            let caller = caller.unwrap_or_else(|| {
+                let mut node = node(index, span, request);
+                // Such a span is a task only if it is seen to write.
+                if request.protocol == Protocol::Message || (request.protocol == Protocol::Unknown && !span.is_root()) {
+                    node.access = Access::Read;
+                }
+                self.calls.nodes.push(node);
+                self.calls.nodes.len() - 1
+            });
+            self.deliver(caller, index, span, request);
+        }
+    }
+
+    /// The outermost calls, by their key or else their payload.
+    fn index_by_content(&self) -> HashMap<Fingerprint, Vec<usize>> {
+        let mut index: HashMap<Fingerprint, Vec<usize>> = HashMap::new();
+        for (position, node) in self.calls.nodes.iter().enumerate() {
+            let is_outermost = self.owners.above(node.outermost).is_none_or(|up| self.roles[up] != PathRole::Delivery);
+            let request = self.tree.spans[node.span].request();
+            if let Some(content) = request.and_then(|request| content(&node.call.key, request))
+                && is_outermost
+            {
+                index.entry(content).or_default().push(position);
+            }
+        }
+        index
+    }
+
+    /// The first call that has no delivery yet, or else the last that was sent before the request arrived.
+    ///
+    /// A request whose parent is missing from the log matches only in its own trace. Otherwise its client was killed
+    /// before it exported its span.
+    fn match_by_content(&self, candidates: &[usize], request: &Span) -> Option<usize> {
+        let nodes = &self.calls.nodes;
+        let sent = candidates.partition_point(|node| nodes[*node].call.sent_at <= request.start);
+        let mut nearby = candidates.iter().skip(sent.saturating_sub(MATCHES_MAX / 2)).take(MATCHES_MAX).copied();
+        let is_free = |node: &usize| {
+            let node = &nodes[*node];
+            node.call.deliveries.is_empty() && (request.is_root() || self.tree.spans[node.span].trace == request.trace)
+        };
+        let resent = if request.is_root() { candidates[..sent].last().copied() } else { None };
+        nearby.find(is_free).or(resent)
+    }
+
+    fn deliver(&mut self, position: usize, index: usize, span: &Span, request: &Request) {
+        let node = &mut self.calls.nodes[position];
+        let is_message = request.protocol == Protocol::Message;
+        node.server.get_or_insert(index);
+        node.task_name = node.task_name.or(request.task_name);
+        node.call.key.merge(&request.key);
+        if node.call.arguments.is_none() {
+            // A server's own attributes may describe what it made, which differs between duplicates.
+            node.call.arguments = request.arguments.clone().filter(|arguments| arguments.payload.is_some());
+        }
+        if request.access == Access::Read && !is_message {
+            node.access = node.access.min(Access::Read);
+        }
+        let delivery = Delivery {
+            arrived_at: span.start,
+            responded_at: span.end,
+            status: request.outcome.and_then(Outcome::status),
+            is_replay: request.is_replay,
+            is_direct: request.protocol == Protocol::Http && self.tree.parent(index).is_none_or(|up| up == node.span),
+            consumer: is_message.then(|| Fingerprint::of((&span.service, span.name, request.message_id))),
+            ..Delivery::default()
+        };
+        let reference = self.calls.add_delivery(position, delivery);
+        self.calls.deliveries.insert(index, reference);
+    }
+}
+
+fn content(key: &Key, request: &Request) -> Option<Fingerprint> {
+    let payload = || Some(request.arguments.as_ref()?.payload?.exact);
+    key.text().map(Fingerprint::of).or_else(payload)
+}
+
+/// Gives a call what a wrapper around it knows.
+fn inherit(node: &mut CallNode, tree: &SpanTree, wrapper: usize, is_only_call: bool) {
+    let span = &tree.spans[wrapper];
+    let (Some(own), Some(outer)) = (tree.spans[node.span].request(), span.request()) else { return };
+    let is_nearest = node.outermost == node.span;
+    // An agent that runs as a tool has another name than its own tools, and other arguments.
+    let inner_tool = tree.spans[node.outermost].request().filter(|inner| inner.protocol == Protocol::Tool);
+    let is_same_call = inner_tool.is_none_or(|inner| outer.operation.ends_with(&*inner.operation));
+    node.outermost = wrapper;
+    node.is_from_tool |= outer.protocol == Protocol::Tool;
+    if !is_same_call {
+        return;
+    }
+    let has_payload = |call: &Call| call.arguments.as_ref().is_some_and(|arguments| arguments.payload.is_some());
+    if outer.arguments.is_some() && !has_payload(&node.call) {
+        node.call.arguments.clone_from(&outer.arguments);
+        // The key was unknown only for lack of arguments.
+        if node.call.key == Key::Unknown && inner_tool.is_some() {
+            node.call.key = Key::Absent;
+        }
+    }
+    if outer.key != Key::Unknown || outer.arguments.is_some() || !has_payload(&node.call) {
+        node.call.key.merge(&outer.key);
+    }
+    node.task_name = node.task_name.or(outer.task_name);
+    if outer.protocol == Protocol::Tool && (is_nearest || inner_tool.is_some()) && outer.access != Access::MayWrite {
+        node.access = if node.access == Access::Idempotent { node.access.min(outer.access) } else { outer.access };
+    }
+    if !is_only_call || !node.call.succeeded() {
+        return;
+    }
+    match span.end.zip(outer.outcome) {
+        Some((at, outcome)) if !outcome.is_success() => {
+            let is_rejection = matches!(outcome, Outcome::Status(..500) | Outcome::NotSent);
+            // Over MCP, a tool's error arrives in a successful HTTP response.
+            if !is_rejection || own.protocol == Protocol::Tool || own.target.contains("mcp") {
+                node.call.end = Some(End { at, outcome });
+                node.call.response = None;
+            }
+            node.has_failed_tool = true;
+        }
+        _ => node.call.response = node.call.response.take().or_else(|| outer.response.clone()),
+    }
+    node.call.result = outer.result.clone().or(node.call.result.take());
+}

@@ -1,0 +1,88 @@
+//! Recognises tool runs and model requests in the spans of agent frameworks.
+//!
+//! The conventions are those of OpenTelemetry for `GenAI` and MCP
+//! (<https://github.com/open-telemetry/semantic-conventions-genai>), `OpenInference`
+//! (<https://arize-ai.github.io/openinference/spec/semantic_conventions.html>), `OpenLLMetry`, Vercel's AI SDK
+//! (<https://ai-sdk.dev/docs/ai-sdk-core/telemetry>), Langfuse and `MLflow`.
+
+use serde_json::{Map, Value};
+
+use super::record::SpanRecord;
+use crate::import::task::is_redacted;
+use crate::import::tool::named_arguments;
+use crate::import::transcript::content;
+
+/// The attributes that give the kind of a step.
+const STEP_KINDS: [&str; 7] = [
+    "gen_ai.operation.name",
+    "mcp.method.name",
+    "openinference.span.kind",
+    "traceloop.span.kind",
+    "ai.operationId",
+    "langfuse.observation.type",
+    "mlflow.spanType",
+];
+const TOOL_STEPS: &str = "execute_tool tools/call tool toolcall";
+const MODEL_STEPS: &str = "chat text_completion generate_content embeddings llm embedding chat_model generation \
+    dogenerate dostream doembed";
+/// Parts of the URLs of model APIs.
+const MODEL_URLS: [&str; 4] = ["/chat/completions", "enerateContent", "api.openai.com", "api.anthropic.com"];
+
+const TOOL_NAMES: [&str; 4] = ["gen_ai.tool.name", "tool.name", "ai.toolCall.name", "traceloop.entity.name"];
+/// The span event whose `content` holds a tool's arguments. Readers store it as an attribute of this name.
+pub(in crate::import) const ARGUMENTS_EVENT: &str = "gen_ai.tool.message";
+/// Endings of the attribute names for a tool's arguments and result, in order of preference.
+const ARGUMENT_ENDINGS: [&str; 6] = ["arguments", "args", "input.value", "input", "inputs", ARGUMENTS_EVENT];
+const RESULT_ENDINGS: [&str; 5] = ["result", "tool_response", "output.value", "output", "outputs"];
+const CONVERSATION_IDS: [&str; 3] = ["gen_ai.conversation.id", "langfuse.session.id", "conversation.id"];
+
+impl SpanRecord {
+    fn is_step(&self, steps: &str) -> bool {
+        STEP_KINDS.iter().filter_map(|name| self.string(&[name])).any(|kind| {
+            // MLflow puts the kind in quotes, and the AI SDK after a dot.
+            let kind = kind.trim_matches('"').rsplit('.').next().unwrap_or_default();
+            steps.split_ascii_whitespace().any(|step| step.eq_ignore_ascii_case(kind))
+        })
+    }
+
+    pub(in crate::import) fn runs_tool(&self) -> bool {
+        self.is_step(TOOL_STEPS)
+    }
+
+    pub(super) fn calls_model(&self) -> bool {
+        let mut addresses = self.host().into_iter().chain(self.path());
+        self.is_step(MODEL_STEPS) || addresses.any(|address| MODEL_URLS.iter().any(|part| address.contains(part)))
+    }
+
+    /// Without an attribute, the name is the last word of the span's name: `tools/call create_charge`.
+    pub(in crate::import) fn tool_name(&self) -> &str {
+        self.string(&TOOL_NAMES).unwrap_or_else(|| self.name.rsplit(' ').next().unwrap_or_default())
+    }
+
+    pub(super) fn conversation(&self) -> Option<&str> {
+        self.string(&CONVERSATION_IDS)
+    }
+
+    fn attribute_ending_with(&self, endings: &[&str]) -> Option<&Value> {
+        let ends_with = |name: &str, ending: &str| {
+            let start = name.len().checked_sub(ending.len());
+            start.and_then(|start| name.get(start..)).is_some_and(|end| end.eq_ignore_ascii_case(ending))
+        };
+        let shortest = |ending: &&str| {
+            let matching = self.attributes.iter().filter(|(name, _)| ends_with(name, ending));
+            matching.min_by_key(|(name, _)| (name.len(), name))
+        };
+        endings.iter().find_map(shortest).map(|(_, value)| value)
+    }
+
+    /// `None` if the arguments were not recorded or are redacted.
+    pub(super) fn tool_arguments(&self) -> Option<Map<String, Value>> {
+        let input = self.attribute_ending_with(&ARGUMENT_ENDINGS)?;
+        let is_hidden = input.as_str().is_some_and(|text| !text.starts_with('{') && is_redacted(text));
+        (!is_hidden).then(|| named_arguments(input.clone()))
+    }
+
+    pub(super) fn tool_result(&self) -> Option<String> {
+        if self.runs_tool() { self.attribute_ending_with(&RESULT_ENDINGS).map(content::result_text) } else { None }
+    }
+}

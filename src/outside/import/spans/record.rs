@@ -1,0 +1,219 @@
+//! A span as its file has it, and its attributes read by OpenTelemetry's semantic conventions, old and new
+//! (<https://opentelemetry.io/docs/specs/semconv/>).
+
+use std::borrow::Cow;
+
+use serde_json::{Map, Value};
+
+use crate::evidence::{self, fields};
+use crate::import::failure;
+use crate::import::input::item::{Attributes, invalid};
+use crate::import::input::time::SECOND_NS;
+use crate::import::task::{Outcome, is_success};
+use crate::model::json::Error;
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub(in crate::import) enum Kind {
+    #[default]
+    Internal,
+    Client,
+    Server,
+    Producer,
+    Consumer,
+}
+
+impl Kind {
+    /// Parses OpenTelemetry's number or name, or the name that Jaeger and Zipkin use.
+    pub(in crate::import) fn parse(text: &str) -> Result<Self, Error> {
+        Ok(match text.to_lowercase().trim_start_matches("span_kind_") {
+            "" | "0" | "1" | "unspecified" | "internal" => Self::Internal,
+            "2" | "server" => Self::Server,
+            "3" | "client" => Self::Client,
+            "4" | "producer" => Self::Producer,
+            "5" | "consumer" => Self::Consumer,
+            _ => return Err(invalid("kind", &text.into(), "0 to 5, or a name such as SPAN_KIND_CLIENT")),
+        })
+    }
+
+    /// Whether it handles a request or a message.
+    pub(in crate::import) const fn receives(self) -> bool {
+        matches!(self, Self::Server | Self::Consumer)
+    }
+}
+
+/// A span's id within its trace. An id that is empty or all zeros names no span.
+#[derive(Clone, Debug, Default)]
+pub(in crate::import) struct SpanId {
+    pub trace: String,
+    pub span: String,
+}
+
+/// A span or HAR entry. Times are nanoseconds since 1970.
+#[derive(Debug, Default)]
+pub(in crate::import) struct SpanRecord {
+    pub id: SpanId,
+    /// Its parent, or else the only span that it links to.
+    pub parent: SpanId,
+    /// The service's name, or a placeholder that the enclosing object resolves.
+    pub service: String,
+    pub name: String,
+    pub kind: Kind,
+    pub start: u64,
+    pub end: Option<u64>,
+    pub attributes: Attributes,
+    pub has_failed: bool,
+    /// The status message.
+    pub message: String,
+    /// The request body, if it was logged.
+    pub body: Option<Map<String, Value>>,
+    pub response: Option<evidence::Response>,
+}
+
+/// A scalar as text. A list gives its first item, because headers are recorded as lists.
+pub(in crate::import) fn text_of(value: &Value) -> Option<Cow<'_, str>> {
+    match value {
+        // Jaeger and Zipkin store a list as JSON text.
+        Value::String(text) if text.starts_with("[\"") => match serde_json::from_str::<Vec<String>>(text) {
+            Ok(list) => list.into_iter().next().map(Cow::Owned),
+            Err(_) => Some(text.into()),
+        },
+        Value::String(text) => Some(text.into()),
+        Value::Number(number) => Some(number.to_string().trim_end_matches(".0").to_owned().into()),
+        Value::Bool(flag) => Some(flag.to_string().into()),
+        Value::Array(values) => values.first().and_then(text_of),
+        Value::Null | Value::Object(_) => None,
+    }
+}
+
+impl SpanRecord {
+    /// The first of these attributes that the span has.
+    pub(in crate::import) fn attribute(&self, names: &[&str]) -> Option<&Value> {
+        names.iter().find_map(|wanted| self.attributes.iter().find(|(name, _)| name == wanted)).map(|(_, value)| value)
+    }
+
+    pub(in crate::import) fn text(&self, names: &[&str]) -> Option<Cow<'_, str>> {
+        text_of(self.attribute(names)?)
+    }
+
+    pub(in crate::import) fn string(&self, names: &[&str]) -> Option<&str> {
+        self.attribute(names)?.as_str().filter(|text| !text.is_empty())
+    }
+
+    pub(in crate::import) fn method(&self) -> Option<&str> {
+        self.string(&["http.request.method", "http.method"])
+    }
+
+    /// The URL without its scheme.
+    fn address(&self) -> Option<&str> {
+        let url = self.string(&["url.full", "http.url"])?;
+        Some(url.split_once("://").filter(|(scheme, _)| !scheme.contains('/')).map_or(url, |(_, rest)| rest))
+    }
+
+    pub(super) fn host(&self) -> Option<&str> {
+        let from_url = self.address().and_then(|address| address.split(['/', '?']).next());
+        from_url.or_else(|| self.string(&["server.address", "net.peer.name", "http.host"]))
+    }
+
+    /// The request's path, without its query.
+    pub(in crate::import) fn path(&self) -> Option<&str> {
+        let from_url = || self.address().map(|address| address.find('/').map_or("/", |start| &address[start..]));
+        self.string(&["url.path", "http.target", "http.path"]).or_else(from_url)?.split(['?', '#']).next()
+    }
+
+    pub(super) fn query(&self) -> Option<&str> {
+        let from_url = || Some(self.string(&["url.full", "http.url", "http.target"])?.split_once('?')?.1);
+        self.string(&["url.query"]).or_else(from_url)?.split('#').next()
+    }
+
+    /// `POST /charges`, the name of a tool, or else the span's name.
+    pub(super) fn operation(&self) -> Cow<'_, str> {
+        match (self.method(), self.string(&["http.route"]).or_else(|| self.path())) {
+            (Some(method), Some(path)) => format!("{} {path}", method.to_uppercase()).into(),
+            _ if self.runs_tool() => self.tool_name().into(),
+            _ => self.name.as_str().into(),
+        }
+    }
+
+    pub(super) fn http_status(&self) -> Option<u16> {
+        self.text(&["http.response.status_code", "http.status_code"])?.parse().ok().filter(|status| *status > 0)
+    }
+
+    fn grpc_outcome(&self) -> Option<Outcome> {
+        let code = self.text(&["rpc.grpc.status_code", "rpc.response.status_code", "grpc.status_code"])?;
+        Some(failure::of_grpc_status(&code))
+    }
+
+    /// Everything that the span says about its error. Some libraries give only a number as the error's type.
+    pub(super) fn error_message(&self) -> String {
+        let names = ["error.type", "exception.type", "exception.message", "error.message"];
+        let mut parts: Vec<Cow<'_, str>> = Vec::new();
+        for part in names.iter().filter_map(|name| self.text(&[name])).chain([self.message.as_str().into()]) {
+            if !part.is_empty() && part.parse::<i32>().is_err() && !parts.contains(&part) {
+                parts.push(part);
+            }
+        }
+        parts.join(": ")
+    }
+
+    /// How the span ended for whoever started it. `None` if it has not ended.
+    pub(super) fn outcome(&self) -> Option<Outcome> {
+        let duration = self.end?.saturating_sub(self.start);
+        // Some libraries only say that no response came. After a long wait, that is taken for a timeout.
+        let without_response = if duration > SECOND_NS { Outcome::TimedOut } else { Outcome::Reset };
+        if let Some(outcome) = self.grpc_outcome() {
+            return Some(outcome);
+        }
+        let status = self.http_status();
+        if let Some(status) = status.filter(|status| !is_success(*status) || !self.has_failed) {
+            return Some(Outcome::Status(status));
+        }
+        let message = self.error_message();
+        if status.is_some() || self.method().is_some() {
+            // With a status, only the head of the response arrived.
+            let fallback = status.map_or(without_response, Outcome::Status);
+            return Some(failure::of_transport_error(&message).unwrap_or(fallback));
+        }
+        let is_flagged = self.has_failed || !message.is_empty();
+        let by_result = self.tool_result().map(|result| failure::of_tool_result(&result, false));
+        let by_result = by_result.filter(|outcome| !outcome.is_success());
+        if !is_flagged {
+            return Some(by_result.unwrap_or(Outcome::SUCCESS));
+        }
+        // A flag that says nothing more than "tool error" leaves the cause to the result.
+        let by_message = failure::of_span_error(&message);
+        let specific = by_message.filter(|outcome| *outcome != Outcome::SERVER_ERROR);
+        Some(specific.or(by_result).or(by_message).unwrap_or(without_response))
+    }
+
+    /// The status that a server or consumer span responded with.
+    pub(super) fn response_status(&self) -> Option<u16> {
+        match self.grpc_outcome() {
+            // The server noticed that its client had left, perhaps after the work was done.
+            Some(outcome) => outcome.status(),
+            None if self.http_status().is_some() => self.http_status().filter(|status| *status != 499),
+            None if self.has_failed => Some(500),
+            None => (self.end.is_some() && self.method().is_none()).then_some(200),
+        }
+    }
+
+    pub(super) fn is_replay(&self) -> bool {
+        self.attributes.iter().any(|(name, value)| {
+            let header =
+                name.strip_prefix("http.response.header.").or(name.strip_prefix("rpc.grpc.response.metadata."));
+            header.is_some_and(|header| text_of(value).is_some_and(|value| fields::marks_replay(header, &value)))
+        })
+    }
+
+    pub(super) fn is_resend(&self) -> bool {
+        let count = self.text(&["http.request.resend_count", "http.resend_count", "http.retry_count"]);
+        count.is_some_and(|count| count.parse::<u64>().is_ok_and(|count| count > 0))
+    }
+
+    pub(super) fn database(&self) -> Option<&str> {
+        self.string(&["db.system.name", "db.system", "db.type"])
+    }
+
+    pub(in crate::import) fn statement(&self) -> Option<&str> {
+        self.string(&["db.query.text", "db.statement", "sql.query"])
+    }
+}

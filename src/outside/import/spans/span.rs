@@ -1,0 +1,193 @@
+//! Reduces a span to the little that the analysis needs, so that millions fit in memory.
+
+use std::collections::HashSet;
+use std::sync::Arc;
+
+use super::record::{Kind, SpanId, SpanRecord};
+use super::request::Request;
+use super::sql::{self, Boundary, Statement};
+use crate::evidence::Fingerprint;
+use crate::import::failure;
+use crate::import::format::Format;
+use crate::import::options::Options;
+use crate::import::pattern::Pattern;
+use crate::import::task::Outcome;
+use crate::trace::Report;
+
+/// Shares one allocation among equal strings.
+#[derive(Debug, Default)]
+pub(in crate::import) struct Interner(HashSet<Arc<str>>);
+
+impl Interner {
+    pub(in crate::import) fn intern(&mut self, text: &str) -> Arc<str> {
+        self.0.get(text).cloned().unwrap_or_else(|| {
+            let shared: Arc<str> = text.into();
+            self.0.insert(Arc::clone(&shared));
+            shared
+        })
+    }
+}
+
+#[derive(Debug)]
+pub(super) enum Role {
+    Other,
+    /// A request to a language model. Neither it nor its HTTP requests are calls.
+    Model,
+    /// The client's side of a request, a message or a tool run.
+    Call(Box<Request>),
+    /// The server's side of a request, or the processing of a message.
+    Handler(Box<Request>),
+    Database {
+        system: Fingerprint,
+        statement: Statement,
+    },
+    /// A span that `--effect` names, or a commit that retryscope exported. `system` is its database, if any.
+    Effect {
+        system: Option<Fingerprint>,
+    },
+}
+
+/// The attributes that few spans have.
+#[derive(Debug, Default, PartialEq, Eq)]
+pub(super) struct Annotations {
+    /// The task that the span and its descendants work on.
+    pub task: Option<Fingerprint>,
+    pub conversation: Option<Fingerprint>,
+    pub report: Option<Report>,
+    /// Whether this is a run that retryscope exported with all its effects.
+    pub has_complete_ledger: bool,
+}
+
+#[derive(Debug)]
+pub(in crate::import) struct Span {
+    pub(super) id: Fingerprint,
+    pub(super) parent: Option<Fingerprint>,
+    pub(in crate::import) trace: Arc<str>,
+    pub(in crate::import) service: Arc<str>,
+    pub(super) name: Fingerprint,
+    pub(super) kind: Kind,
+    pub(super) role: Role,
+    pub(super) start: u64,
+    pub(super) end: Option<u64>,
+    /// How it ended, if it failed.
+    pub(super) failure: Option<Outcome>,
+    pub(super) annotations: Option<Box<Annotations>>,
+    pub(super) format: Format,
+    pub(super) file: usize,
+    pub(super) line: usize,
+}
+
+/// Where a span was read.
+#[derive(Clone, Copy, Debug)]
+pub(in crate::import) struct SpanSource {
+    pub format: Format,
+    pub file: usize,
+    pub line: usize,
+}
+
+impl SpanId {
+    fn fingerprint(&self) -> Option<Fingerprint> {
+        let is_set = self.span.bytes().any(|byte| byte != b'0');
+        // Jaeger drops leading zeros.
+        is_set.then(|| Fingerprint::of((self.trace.trim_start_matches('0'), self.span.trim_start_matches('0'))))
+    }
+}
+
+impl Span {
+    pub(in crate::import) fn new(
+        record: &SpanRecord,
+        source: SpanSource,
+        options: &Options,
+        strings: &mut Interner,
+    ) -> Self {
+        let has_failed = record.has_failed || record.http_status().is_some_and(|status| status >= 400);
+        let annotations = annotations(record, options);
+        Self {
+            id: record.id.fingerprint().unwrap_or_else(|| Fingerprint::of((&record.name, record.start, record.end))),
+            parent: record.parent.fingerprint(),
+            trace: strings.intern(&record.id.trace),
+            service: strings.intern(&record.service),
+            name: Fingerprint::of(&record.name),
+            kind: record.kind,
+            role: role(record, options, strings),
+            start: record.start,
+            end: record.end,
+            failure: has_failed.then(|| record.outcome().unwrap_or(Outcome::Reset)),
+            annotations: (annotations != Annotations::default()).then(|| Box::new(annotations)),
+            format: source.format,
+            file: source.file,
+            line: source.line,
+        }
+    }
+
+    pub(in crate::import) const fn is_root(&self) -> bool {
+        self.parent.is_none()
+    }
+
+    pub(in crate::import) fn stored_bytes(&self) -> usize {
+        self.request().and_then(|request| request.arguments.as_ref()).map_or(0, |arguments| arguments.stored_bytes())
+    }
+
+    pub(super) fn request(&self) -> Option<&Request> {
+        if let Role::Call(request) | Role::Handler(request) = &self.role { Some(request) } else { None }
+    }
+
+    pub(super) fn end_or_start(&self) -> u64 {
+        self.end.unwrap_or(self.start)
+    }
+}
+
+fn annotations(record: &SpanRecord, options: &Options) -> Annotations {
+    let exported_task = record.string(&["retryscope.task.id"]).map(|name| Fingerprint::of((&record.id.trace, name)));
+    let named_task = options.task_field.as_ref().and_then(|field| record.text(&[field]));
+    Annotations {
+        task: named_task.map(|name| Fingerprint::of(&*name)).or(exported_task),
+        conversation: record.conversation().map(Fingerprint::of),
+        report: record.string(&["retryscope.report"]).and_then(|report| Report::named(report.split(':').next()?)),
+        has_complete_ledger: options.selection.effects.is_empty()
+            && record.string(&["retryscope.outcome"]).is_some_and(|outcome| !outcome.starts_with("not known")),
+    }
+}
+
+fn role(record: &SpanRecord, options: &Options, strings: &mut Interner) -> Role {
+    let selection = &options.selection;
+    let matches = |patterns: &[Pattern]| patterns.iter().any(|pattern| pattern.matches_span(record));
+    let system = record.database().map(Fingerprint::of);
+    let is_exported_commit = || record.name.starts_with("commit") && record.attribute(&["retryscope.charge"]).is_some();
+    if matches(&selection.effects) || (selection.effects.is_empty() && is_exported_commit()) {
+        return if record.has_failed { Role::Other } else { Role::Effect { system } };
+    }
+    let is_matched = matches(&selection.calls);
+    if !is_matched && let Some(system) = system {
+        return statement(record, options).map_or(Role::Other, |statement| Role::Database { system, statement });
+    }
+    let calls_model = record.calls_model() && !record.runs_tool();
+    let is_selected = is_matched || (selection.calls.is_empty() && !calls_model);
+    let mut request = || Box::new(Request { is_selected, ..Request::new(record, is_matched, options, strings) });
+    if record.kind.receives() {
+        Role::Handler(request())
+    } else if is_matched || record.runs_tool() {
+        Role::Call(request())
+    } else if calls_model {
+        Role::Model
+    } else if record.kind == Kind::Internal || record.attribute(&["mcp.method.name"]).is_some() {
+        Role::Other
+    } else {
+        Role::Call(request())
+    }
+}
+
+fn statement(record: &SpanRecord, options: &Options) -> Option<Statement> {
+    let texts = [record.statement(), record.string(&["db.operation.name", "db.operation"]), Some(&record.name)];
+    match texts.into_iter().flatten().find_map(sql::classify)? {
+        // A commit that failed may still have been applied.
+        Statement::Transaction(Boundary::Commit) if record.has_failed => None,
+        Statement::Write(_) if !options.selection.effects.is_empty() => None,
+        // So may a write whose response was lost.
+        write @ Statement::Write(_) if record.has_failed => {
+            let outcome = failure::of_span_error(&record.error_message());
+            Some(if matches!(outcome, Some(Outcome::TimedOut | Outcome::Reset)) { write } else { Statement::Read })
+        }
+        statement => Some(statement),
+    }
+}

@@ -1,0 +1,188 @@
+//! Classifies database statements, and decides whether a write outlived its transaction.
+
+use crate::evidence::{Fingerprint, words};
+use crate::import::access::Access;
+use crate::import::task::WriteKind;
+
+/// How many tokens of a statement are examined.
+const TOKENS_MAX: usize = 2_000;
+
+// SQL keywords, and the operation names of MongoDB, Redis and DynamoDB.
+const INSERTS: &str = "insert insertone insertmany putitem create xadd rpush lpush";
+const INCREMENTS: &str = "incr incrby incrbyfloat decr decrby hincrby zincrby append";
+const OVERWRITES: &str = "update updateone updatemany updateitem findandmodify findoneandupdate bulkwrite delete \
+    deleteone deletemany deleteitem merge upsert replace replaceone call exec execute transactwriteitems batchwriteitem";
+const READS: &str = "select show explain find findone aggregate count get mget hget hgetall exists getitem query scan";
+/// Clauses that make an insert do nothing new if the row exists.
+const CONDITIONS: [[&str; 2]; 6] = [
+    ["on", "conflict"],
+    ["or", "ignore"],
+    ["or", "replace"],
+    ["insert", "ignore"],
+    ["on", "duplicate"],
+    ["not", "exists"],
+];
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(in crate::import) enum Statement {
+    Read,
+    Write(WriteKind),
+    Transaction(Boundary),
+}
+
+/// A statement that controls a transaction. Savepoints are identified by their names.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(in crate::import) enum Boundary {
+    Begin,
+    Commit,
+    Rollback,
+    Savepoint(Fingerprint),
+    RollbackTo(Fingerprint),
+}
+
+/// The words and arithmetic operators of a statement, without comments, string literals and quotes.
+fn tokens(statement: &str) -> Vec<&str> {
+    let is_word = |letter: char| letter.is_alphanumeric() || "_.".contains(letter);
+    let mut tokens = Vec::new();
+    let mut rest = statement;
+    while let Some(first) = rest.chars().next()
+        && tokens.len() < TOKENS_MAX
+    {
+        let skipped = [("/*", "*/"), ("--", "\n"), ("'", "'")].into_iter().find(|(open, _)| rest.starts_with(open));
+        if let Some((open, close)) = skipped {
+            rest = rest[open.len()..].split_once(close).map_or("", |(_, after)| after);
+            continue;
+        }
+        let length = if is_word(first) { rest.find(|letter| !is_word(letter)) } else { Some(first.len_utf8()) };
+        let (token, after) = rest.split_at(length.unwrap_or(rest.len()));
+        if is_word(first) || "=+-(;".contains(first) {
+            tokens.push(token);
+        }
+        rest = after;
+    }
+    tokens
+}
+
+/// `None` for a statement that neither reads nor writes rows, or is not understood.
+pub(in crate::import) fn classify(statement: &str) -> Option<Statement> {
+    let statement = statement.to_lowercase();
+    let tokens = tokens(&statement);
+    let statements = || tokens.split(|token| *token == ";").filter_map(classify_one);
+    let strongest_write =
+        statements().filter_map(|one| if let Statement::Write(kind) = one { Some(kind) } else { None });
+    strongest_write.max().map(Statement::Write).or_else(|| statements().next())
+}
+
+fn classify_one(tokens: &[&str]) -> Option<Statement> {
+    let start = match *tokens.first()? {
+        // A common table expression may hold the write, or precede it.
+        "with" => (1..tokens.len())
+            .find(|index| words::lists("insert update delete", tokens[*index]) && tokens[index - 1] != "for")
+            .or_else(|| tokens.iter().position(|token| *token == "select"))?,
+        _ => 0,
+    };
+    let tokens = &tokens[start..];
+    // Go's libraries write `sql.tx.rollback`, and MongoDB's `orders.insert`.
+    let verb = tokens[0].rsplit('.').next()?;
+    let savepoint = || Fingerprint::of(tokens.last());
+    let second = tokens.get(1).copied().unwrap_or_default();
+    Some(match verb {
+        "begin" | "begin_tx" | "start" | "starttransaction" => Statement::Transaction(Boundary::Begin),
+        "commit" | "committransaction" => Statement::Transaction(Boundary::Commit),
+        "rollback" if tokens.contains(&"to") => Statement::Transaction(Boundary::RollbackTo(savepoint())),
+        "rollback" | "aborttransaction" => Statement::Transaction(Boundary::Rollback),
+        "savepoint" => Statement::Transaction(Boundary::Savepoint(savepoint())),
+        "create" if words::lists("table index unique temp temporary view or schema", second) => return None,
+        "select" if tokens.get(2) == Some(&"(") && Access::of_name(second) >= Some(Access::MayWrite) => {
+            Statement::Write(WriteKind::Overwrite)
+        }
+        _ if words::lists(INSERTS, verb) => {
+            let is_conditional = tokens.windows(2).any(|pair| CONDITIONS.iter().any(|clause| clause == pair));
+            Statement::Write(if is_conditional { WriteKind::Overwrite } else { WriteKind::Insert })
+        }
+        "update" if increments(tokens) => Statement::Write(WriteKind::Increment),
+        _ if words::lists(INCREMENTS, verb) => Statement::Write(WriteKind::Increment),
+        _ if words::lists(OVERWRITES, verb) => Statement::Write(WriteKind::Overwrite),
+        _ if words::lists(READS, verb) => Statement::Read,
+        _ => return None,
+    })
+}
+
+/// Whether an update has an assignment such as `n = n + 1`.
+fn increments(tokens: &[&str]) -> bool {
+    let columns: Vec<&str> =
+        tokens.iter().filter_map(|token| token.rsplit('.').next()).filter(|token| !["", "("].contains(token)).collect();
+    columns.windows(4).any(|window| matches!(window, [target, "=", source, "+" | "-"] if target == source))
+}
+
+/// The operation and table, such as `INSERT orders`. OpenTelemetry's conventions name a span that way.
+pub(in crate::import) fn summary(statement: &str) -> Option<String> {
+    let tokens = tokens(statement);
+    let is_any = |token: &str, list: &str| words::lists(list, &token.to_lowercase());
+    let start = tokens.iter().position(|token| is_any(token, "insert update delete")).unwrap_or(0);
+    let table = tokens[start..].iter().skip_while(|token| !is_any(token, "into from update")).nth(1)?;
+    Some(format!("{} {table}", tokens[start].to_uppercase()))
+}
+
+#[derive(Clone, Copy, Debug)]
+pub(super) struct TimedBoundary {
+    pub at: u64,
+    pub boundary: Boundary,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Durability {
+    Committed,
+    RolledBack,
+    Unknown,
+}
+
+/// What became of a write at `written_at`, given the boundaries on its connection in time order.
+///
+/// Many libraries log neither `COMMIT` nor `ROLLBACK`. Then the write is uncertain if the work around it failed.
+/// `work_failed` is `None` if the log does not say.
+pub(super) fn durability(boundaries: &[TimedBoundary], written_at: u64, work_failed: Option<bool>) -> Durability {
+    /// Keeps the time linear in a request with very many savepoints.
+    const FOLLOWING_MAX: usize = 200;
+    let opens = |boundary| matches!(boundary, Boundary::Begin | Boundary::Savepoint(_));
+    let is_before = |timed: &TimedBoundary| timed.at < written_at || (timed.at == written_at && opens(timed.boundary));
+    let (before, after) = boundaries.split_at(boundaries.partition_point(is_before));
+    let is_in_transaction =
+        before.last().is_some_and(|last| !matches!(last.boundary, Boundary::Commit | Boundary::Rollback));
+    for (index, timed) in after.iter().enumerate().take(FOLLOWING_MAX) {
+        let is_later_savepoint = |name| after[..index].iter().any(|other| other.boundary == Boundary::Savepoint(name));
+        match timed.boundary {
+            Boundary::Begin if is_in_transaction => break,
+            Boundary::Begin | Boundary::Commit => return Durability::Committed,
+            Boundary::Rollback => return Durability::RolledBack,
+            Boundary::RollbackTo(name) if !is_later_savepoint(name) => return Durability::RolledBack,
+            Boundary::RollbackTo(_) | Boundary::Savepoint(_) => {}
+        }
+    }
+    if work_failed.unwrap_or(is_in_transaction) { Durability::Unknown } else { Durability::Committed }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_write_is_found_behind_comments_and_table_expressions() {
+        let [insert, increment, overwrite] =
+            [WriteKind::Insert, WriteKind::Increment, WriteKind::Overwrite].map(|kind| Some(Statement::Write(kind)));
+        for (statement, expected) in [
+            ("/* app='x' */ INSERT INTO a VALUES (1)", insert),
+            ("-- name: AddOrder\ninsert into a values ('on conflict')", insert),
+            ("WITH x AS (SELECT 1) INSERT INTO a SELECT * FROM x", insert),
+            ("SET NOCOUNT ON; INSERT INTO [a] VALUES (1)", insert),
+            ("UPDATE \"stock\" SET \"n\" = (\"stock\".\"n\" - 1)", increment),
+            ("UPDATE a SET status = $1", overwrite),
+            ("INSERT INTO a VALUES (1) ON CONFLICT DO NOTHING", overwrite),
+            ("SELECT create_order($1)", overwrite),
+            ("WITH x AS (SELECT 1 FOR UPDATE) SELECT 'insert'", Some(Statement::Read)),
+            ("CREATE TABLE a (n int)", None),
+        ] {
+            assert_eq!(classify(statement), expected, "{statement}");
+        }
+    }
+}

@@ -1,0 +1,30 @@
+//! The session events of GitHub Copilot CLI.
+
+use serde_json::Value;
+
+use super::content::message_text;
+use super::{Entry, Parsed};
+use crate::import::format::Format;
+
+pub(super) fn parse(line: &Value) -> Option<Parsed> {
+    let data = line.get("data")?;
+    let id = &data["toolCallId"];
+    let entry = match line["type"].as_str()? {
+        "session.start" => None,
+        "user.message" => Some(Entry::User),
+        "assistant.message" => Some(Entry::Assistant(message_text(&data["content"]))),
+        "tool.execution_start" => Some(Entry::call(id, &data["toolName"], &data["arguments"])),
+        "tool.execution_complete" => {
+            let outputs = [&data["error"]["message"], &data["error"], &data["result"]["content"], &data["result"]];
+            let output = outputs.into_iter().find(|output| !output.is_null());
+            Some(Entry::result(id, output.unwrap_or(&Value::Null), data["success"] == false))
+        }
+        _ => return None,
+    };
+    Some(Parsed { format: Some(Format::Copilot), entries: entry.into_iter().collect() })
+}
+
+/// The session id, on a line that starts a session.
+pub(super) fn session(line: &Value) -> Option<&str> {
+    if line["type"] == "session.start" { line["data"]["sessionId"].as_str() } else { None }
+}

@@ -1,0 +1,127 @@
+//! Chat messages: `OpenAI`, Anthropic, Gemini and their relatives, and the log lines of Claude Code that wrap them.
+
+use serde_json::Value;
+
+use super::content::message_text;
+use super::{Entry, Parsed};
+use crate::import::error::ImportError;
+use crate::import::format::Format;
+
+/// Lines that only Claude Code writes, and that hold no message.
+const CLAUDE_CODE_TYPES: [&str; 3] = ["summary", "file-history-snapshot", "queue-operation"];
+
+/// `None` if the record is not a message.
+pub(super) fn parse(record: &Value) -> Option<Result<Parsed, ImportError>> {
+    let kind = record["type"].as_str().unwrap_or_default();
+    if record["message"]["role"].is_string() {
+        // Reminders and command output are sent in the user's name.
+        let is_from_user = |entry: &Entry| !matches!(entry, Entry::User) || record["isMeta"] != true;
+        return Some(message(&record["message"])?.map(|mut parsed| {
+            parsed.entries.retain(is_from_user);
+            Parsed { format: Some(Format::ClaudeCode), ..parsed }
+        }));
+    }
+    let is_bookkeeping = CLAUDE_CODE_TYPES.contains(&kind) || record["parentUuid"].is_string();
+    if is_bookkeeping {
+        return Some(Ok(Parsed { format: Some(Format::ClaudeCode), entries: Vec::new() }));
+    }
+    // LangChain wraps a message in `data` or `kwargs`.
+    let wrapped = [&record["data"], &record["kwargs"]].into_iter().find(|inner| inner["type"].is_string());
+    message(wrapped.unwrap_or(record))
+}
+
+fn message(message: &Value) -> Option<Result<Parsed, ImportError>> {
+    let role = message["role"].as_str().or(message["type"].as_str())?;
+    let content = message.get("content").or(message.get("parts")).unwrap_or(&Value::Null);
+    let mut parsed = Parsed { format: None, entries: Vec::new() };
+    let is_user = match role {
+        "user" | "human" => true,
+        "assistant" | "ai" | "model" | "gemini" | "tool" | "function" => false,
+        _ => return message.get("role").map(|_| Ok(parsed)),
+    };
+    for block in content.as_array().into_iter().flatten() {
+        if let Err(error) = add_block(block, &mut parsed) {
+            return Some(Err(error));
+        }
+    }
+    let text = message_text(content);
+    if is_user {
+        // Anthropic and Gemini send tool results in the user's name.
+        if parsed.entries.is_empty() {
+            parsed.entries.push(Entry::User);
+        }
+    } else if role == "tool" || role == "function" {
+        if parsed.entries.is_empty() {
+            let id = ["tool_call_id", "id", "name"].iter().find_map(|name| message.get(*name)).unwrap_or(&Value::Null);
+            let is_error = message["error"] == true || message["is_error"] == true || message["status"] == "error";
+            parsed.entries.push(Entry::result(id, content, is_error));
+        }
+    } else {
+        if !text.is_empty() {
+            parsed.entries.insert(0, Entry::Assistant(text));
+        }
+        add_openai_calls(message, &mut parsed);
+        add_gemini_cli_calls(message, &mut parsed);
+    }
+    Some(Ok(parsed))
+}
+
+fn add_openai_calls(message: &Value, parsed: &mut Parsed) {
+    // The deprecated `function_call` has no id, and its result is matched by name.
+    let legacy = Some(&message["function_call"]).filter(|call| call.is_object());
+    for call in message["tool_calls"].as_array().into_iter().flatten().chain(legacy) {
+        let function = call.get("function").or(call.get("custom")).unwrap_or(call);
+        let input = ["arguments", "args", "input"].iter().find_map(|name| function.get(*name));
+        let id = call.get("id").unwrap_or(&function["name"]);
+        parsed.entries.push(Entry::call(id, &function["name"], input.unwrap_or(&Value::Null)));
+        parsed.format.get_or_insert(Format::OpenAiChat);
+    }
+}
+
+/// Gemini CLI logs each call together with its result.
+fn add_gemini_cli_calls(message: &Value, parsed: &mut Parsed) {
+    for call in message["toolCalls"].as_array().into_iter().flatten() {
+        parsed.format = Some(Format::Gemini);
+        parsed.entries.push(Entry::call(&call["id"], &call["name"], &call["args"]));
+        let mut parts = call["result"].as_array().into_iter().flatten();
+        let response = parts.find_map(|part| part.get("functionResponse")).map(|part| &part["response"]);
+        let has_failed = call["status"] == "error" || call["status"] == "cancelled";
+        if let Some(response) = response.or(call.get("resultDisplay")).or(has_failed.then_some(&call["status"])) {
+            parsed.entries.push(gemini_result(&call["id"], response, has_failed));
+        }
+    }
+}
+
+fn gemini_result(id: &Value, response: &Value, has_failed: bool) -> Entry {
+    match response.get("error").filter(|error| !error.is_null()) {
+        Some(error) => Entry::result(id, error, true),
+        None => Entry::result(id, response, has_failed),
+    }
+}
+
+/// Reads a content block that is a tool call or a result.
+fn add_block(block: &Value, parsed: &mut Parsed) -> Result<(), ImportError> {
+    let kind = block["type"].as_str().unwrap_or_default();
+    let either = |first: &str, second: &str| block.get(first).or(block.get(second));
+    let id_or_name = |part: &Value| part.get("id").unwrap_or(&part["name"]).clone();
+    let (format, entry) = if kind.ends_with("tool_use") {
+        (Format::Anthropic, Entry::call(&block["id"], &block["name"], &block["input"]))
+    } else if kind.ends_with("tool_result") {
+        (Format::Anthropic, Entry::result(&block["tool_use_id"], &block["content"], block["is_error"] == true))
+    } else if let Some(call) = either("functionCall", "function_call") {
+        (Format::Gemini, Entry::call(&id_or_name(call), &call["name"], &call["args"]))
+    } else if let Some(result) = either("functionResponse", "function_response") {
+        (Format::Gemini, gemini_result(&id_or_name(result), &result["response"], false))
+    } else if kind.starts_with("tool") || either("toolUse", "toolResult").is_some() {
+        // Skipping these would report a transcript without tool calls.
+        return Err(ImportError::Unsupported {
+            found: "tool calls in another message format, such as Bedrock's or the AI SDK's",
+            advice: "convert them to OpenAI or Anthropic messages, or export OpenTelemetry spans",
+        });
+    } else {
+        return Ok(());
+    };
+    parsed.format = Some(format);
+    parsed.entries.push(entry);
+    Ok(())
+}

@@ -1,0 +1,26 @@
+//! The items of `OpenAI`'s Responses API that are not messages.
+
+use serde_json::Value;
+
+use super::{Entry, Parsed};
+use crate::import::format::Format;
+
+pub(super) fn parse(item: &Value) -> Option<Parsed> {
+    let id = item.get("call_id").unwrap_or(&item["id"]);
+    let entries = match item["type"].as_str()? {
+        "function_call" => vec![Entry::call(id, &item["name"], &item["arguments"])],
+        "custom_tool_call" => vec![Entry::call(id, &item["name"], &item["input"])],
+        "local_shell_call" => vec![Entry::call(id, &"local_shell".into(), &item["action"])],
+        "function_call_output" | "custom_tool_call_output" | "local_shell_call_output" => {
+            vec![Entry::result(id, &item["output"], false)]
+        }
+        // The API runs a remote MCP tool itself, so the item has both the call and its result.
+        "mcp_call" => {
+            let has_failed = !item["error"].is_null();
+            let output = &item[if has_failed { "error" } else { "output" }];
+            vec![Entry::call(id, &item["name"], &item["arguments"]), Entry::result(id, output, has_failed)]
+        }
+        _ => return None,
+    };
+    Some(Parsed { format: Some(Format::OpenAiResponses), entries })
+}

@@ -1,0 +1,168 @@
+//! Langfuse observations and `LangSmith` runs. Each trace is one conversation, ordered by time.
+
+use std::collections::{BTreeMap, HashMap};
+
+use serde_json::{Map, Value};
+
+use super::content::{self, message_text};
+use super::conversation::Conversation;
+use super::{Entry, Stamp};
+use crate::import::format::Format;
+use crate::import::input::time;
+use crate::import::options::Options;
+
+const LANGFUSE_TYPES: [&str; 10] =
+    ["TOOL", "SPAN", "GENERATION", "EVENT", "AGENT", "CHAIN", "RETRIEVER", "EVALUATOR", "EMBEDDING", "GUARDRAIL"];
+
+/// Our name for each field, and its names in Langfuse and `LangSmith`.
+const FIELDS: [(&str, &[&str]); 8] = [
+    ("name", &["name"]),
+    ("trace", &["traceId", "trace_id"]),
+    ("start", &["startTime", "start_time"]),
+    ("end", &["endTime", "end_time"]),
+    ("input", &["input", "inputs"]),
+    ("output", &["output", "outputs"]),
+    ("error", &["statusMessage", "status_message", "error"]),
+    ("level", &["level"]),
+];
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum RunKind {
+    Tool,
+    Model,
+    Other,
+}
+
+#[derive(Debug)]
+struct Run {
+    format: Format,
+    /// `None` while only a patch has been read.
+    kind: Option<RunKind>,
+    line: usize,
+    fields: Map<String, Value>,
+}
+
+#[derive(Debug, Default)]
+pub(super) struct Runs {
+    runs: Vec<Run>,
+    /// `LangSmith` sends a run in two parts, `post` and `patch`, with the same id.
+    positions: HashMap<String, usize>,
+}
+
+impl Runs {
+    /// Adds a run and its children. Returns its format, or `None` if it is not a run.
+    pub(super) fn add(&mut self, mut record: Value, line: usize, options: &Options) -> Option<Format> {
+        let langfuse_type = record["type"].as_str().map(str::to_uppercase);
+        let (format, kind) = match (record["run_type"].as_str(), langfuse_type.as_deref()) {
+            (Some(kind), _) => (Format::LangSmith, Some(kind)),
+            (None, Some(kind)) if LANGFUSE_TYPES.contains(&kind) => (Format::Langfuse, Some(kind)),
+            (None, Some(_)) => return None,
+            (None, None) => (Format::LangSmith, None),
+        };
+        let is_matched = |name| options.selection.calls.iter().any(|pattern| pattern.matches_tool(name, &Value::Null));
+        let kind = kind.map(|kind| match kind {
+            "tool" | "TOOL" => RunKind::Tool,
+            "llm" | "GENERATION" => RunKind::Model,
+            _ if record["name"].as_str().is_some_and(is_matched) => RunKind::Tool,
+            _ => RunKind::Other,
+        });
+        let position = match record["id"].as_str() {
+            Some(id) => *self.positions.entry(id.to_owned()).or_insert(self.runs.len()),
+            None => self.runs.len(),
+        };
+        if position == self.runs.len() {
+            self.runs.push(Run { format, kind, line, fields: Map::new() });
+        }
+        let run = &mut self.runs[position];
+        run.kind = run.kind.or(kind);
+        for (field, names) in FIELDS {
+            let value =
+                names.iter().filter_map(|name| record.get_mut(name).map(Value::take)).find(|value| !value.is_null());
+            match (run.kind, field, value) {
+                (Some(RunKind::Model), "output", Some(output)) => {
+                    _ = run.fields.insert(field.into(), reply(&output).into());
+                }
+                (Some(RunKind::Model | RunKind::Other), "input" | "output", _) | (.., None) => {}
+                (.., Some(value)) => _ = run.fields.insert(field.into(), value),
+            }
+        }
+        let trace = run.fields.get("trace").unwrap_or(&record["id"]).clone();
+        if let Some(Value::Array(children)) = record.get_mut("child_runs").map(Value::take) {
+            for mut child in children.into_iter().filter(Value::is_object) {
+                child["trace_id"] = trace.clone();
+                self.add(child, line, options);
+            }
+        }
+        Some(format)
+    }
+
+    /// Empty if no run is a tool's.
+    pub(super) fn into_conversations(self, options: &Options) -> Vec<Conversation> {
+        if !self.runs.iter().any(|run| run.kind == Some(RunKind::Tool)) {
+            return Vec::new();
+        }
+        let mut traces: BTreeMap<String, Vec<Step>> = BTreeMap::new();
+        for (number, run) in self.runs.into_iter().enumerate() {
+            let trace = content::id(run.fields.get("trace").unwrap_or(&Value::Null));
+            traces.entry(trace).or_default().extend(run.into_steps(number));
+        }
+        let conversation = |(trace, mut steps): (String, Vec<Step>)| {
+            // Exports list the newest run first.
+            steps.sort_by_key(|step| step.order);
+            let mut conversation = Conversation::new(&trace, 0);
+            for step in steps {
+                conversation.add(step.entry, step.stamp, Some(step.format), options);
+            }
+            conversation
+        };
+        traces.into_iter().map(conversation).collect()
+    }
+}
+
+struct Step {
+    /// Its time, and then its run's start.
+    order: [Option<u64>; 2],
+    stamp: Stamp,
+    format: Format,
+    entry: Entry,
+}
+
+impl Run {
+    fn into_steps(self, number: usize) -> Vec<Step> {
+        let fields = Value::Object(self.fields);
+        let start = time::any_timestamp(&fields["start"]);
+        let end = time::any_timestamp(&fields["end"]);
+        let step = |time: Option<u64>, entry| Step {
+            order: [time.max(start), start],
+            stamp: Stamp { line: self.line, time },
+            format: self.format,
+            entry,
+        };
+        match self.kind {
+            Some(RunKind::Model) => vec![step(end, Entry::Assistant(message_text(&fields["output"])))],
+            Some(RunKind::Tool) => {
+                let id = number.into();
+                // LangSmith wraps a single input in an object.
+                let is_wrapped = self.format == Format::LangSmith
+                    && fields["input"].as_object().is_some_and(|input| input.len() == 1);
+                let input = fields["input"].get("input").unwrap_or(&fields["input"]);
+                let call = Entry::call(&id, &fields["name"], if is_wrapped { input } else { &fields["input"] });
+                let has_message = fields["error"].as_str().is_some_and(|message| !message.is_empty());
+                let has_failed = fields["level"] == "ERROR" || (has_message && self.format == Format::LangSmith);
+                let uses_message = has_message && (has_failed || fields["output"].is_null());
+                let output = &fields[if uses_message { "error" } else { "output" }];
+                let has_ended = end.is_some() || has_failed || !output.is_null();
+                let result = has_ended.then(|| step(end, Entry::result(&id, output, has_failed)));
+                [step(start, call)].into_iter().chain(result).collect()
+            }
+            Some(RunKind::Other) | None => Vec::new(),
+        }
+    }
+}
+
+/// The text in a model's output.
+fn reply(output: &Value) -> String {
+    let candidates =
+        [&output["content"], &output["choices"][0]["message"]["content"], &output["generations"][0], output];
+    candidates.into_iter().map(message_text).find(|text| !text.is_empty()).unwrap_or_default()
+}

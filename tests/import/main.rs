@@ -1,0 +1,21 @@
+//! `retryscope import`: its readers, its verdicts and its command line.
+
+mod command;
+mod deprecated;
+mod effects;
+mod event_log;
+mod formats;
+mod frameworks;
+mod fuzz;
+mod har;
+mod identity;
+mod policy;
+mod properties;
+mod round_trip;
+mod transcript_formats;
+mod transcripts;
+
+#[path = "../facts/generators.rs"]
+mod generators;
+mod spans;
+mod support;

@@ -1,0 +1,173 @@
+//! Which repeated tool calls are findings, and which are normal work.
+
+use retryscope::import::KeyBehavior;
+use serde_json::{Value, json};
+
+use crate::support::{analyze, analyze_with, retryscope, tally, verdicts};
+
+const TIMEOUT: &str = "Error: request timed out";
+
+/// A tool call and its result. All calls share one id, as they may in real trajectories.
+fn call(tool: &str, input: &Value, result: &str) -> Vec<Value> {
+    vec![
+        json!({"role": "assistant", "tool_calls": [{"id": "c", "function": {"name": tool, "arguments": input.to_string()}}]}),
+        json!({"role": "tool", "tool_call_id": "c", "content": result}),
+    ]
+}
+
+fn order(result: &str) -> Vec<Value> {
+    call("place_order", &json!({"item": "tea"}), result)
+}
+
+fn chat(steps: &[Vec<Value>]) -> String {
+    Value::from(steps.concat()).to_string()
+}
+
+fn retried(tool: &str, input: &Value) -> String {
+    chat(&[call(tool, input, TIMEOUT), call(tool, input, "done")])
+}
+
+fn findings(log: &str) -> usize {
+    analyze(log).findings.len()
+}
+
+#[test]
+fn only_an_ambiguous_ending_makes_a_retry_suspicious() {
+    for (result, expected) in [
+        (TIMEOUT, 1),
+        ("Error: read ECONNRESET", 1),
+        ("HTTP 503 Service Unavailable", 1),
+        (r#"{"error":{"code":500,"message":"oops"}}"#, 1),
+        ("Error: payment amount does not add up", 0),
+        ("Error: 429 Too Many Requests", 0),
+        ("Error: connection refused", 0),
+        (r#"{"error":"out of stock"}"#, 0),
+    ] {
+        assert_eq!(findings(&chat(&[order(result), order("done")])), expected, "{result}");
+    }
+    assert_eq!(findings(&chat(&[order(TIMEOUT)])), 0);
+    assert_eq!(findings(&chat(&[order(TIMEOUT), order("Error: the order already exists")])), 0);
+    assert_eq!(findings(&chat(&[order(TIMEOUT), order("Error: 429 Too Many Requests"), order("done")])), 1);
+    // The session was cut off before the first result.
+    assert_eq!(findings(&chat(&[order("")[..1].to_vec(), order("done")])), 1);
+}
+
+#[test]
+fn a_retry_under_the_same_key_is_safe() {
+    let keys = |first: Value, second: Value| {
+        let keyed =
+            |key, result| call("place_order", &json!({"item": "tea", "options": {"idempotency_key": key}}), result);
+        analyze(&chat(&[keyed(first, TIMEOUT), keyed(second, "done")])).findings.first().map(|finding| finding.key)
+    };
+    assert_eq!(keys("k".into(), "k".into()), None);
+    assert_eq!(keys("k".into(), "l".into()), Some(KeyBehavior::Changed));
+    assert_eq!(keys(Value::Null, "k".into()), Some(KeyBehavior::Changed));
+    let custom = retried("place_order", &json!({"item": "tea", "dedupe": "d-1"}));
+    assert_eq!(findings(&custom), 1);
+    assert!(analyze_with(&custom, |options| options.selection.key = Some("dedupe".into())).findings.is_empty());
+}
+
+#[test]
+fn reads_tests_and_local_edits_are_normal_work() {
+    for (tool, input) in [
+        ("get_order", json!({"id": 1})),
+        ("WebFetch", json!({"url": "https://shop.test"})),
+        ("mcp__shop__search_orders", json!({"text": "tea"})),
+        ("Edit", json!({"file_path": "a.rs"})),
+        ("Bash", json!({"command": "cargo test --workspace"})),
+        ("Bash", json!({"command": "curl https://shop.test/orders"})),
+        ("http_request", json!({"method": "GET", "url": "https://shop.test"})),
+        ("run_sql", json!({"query": "SELECT 1"})),
+    ] {
+        let output = retryscope(&["import", "-", "--check"], retried(tool, &input));
+        assert_eq!(
+            (output.status, output.stdout.as_str()),
+            (0, "No duplicates: none of 2 tool calls may write.\n"),
+            "{tool}"
+        );
+    }
+}
+
+#[test]
+fn general_tools_write_if_their_input_says_so() {
+    for (tool, input) in [
+        ("frobnicate", json!({})),
+        ("mcp__wiki__edit", json!({"page": 1})),
+        ("Bash", json!({"command": "gh issue create --title Bug"})),
+        ("fetch", json!({"method": "POST", "url": "https://shop.test"})),
+        ("query", json!({"sql": "INSERT INTO orders VALUES (1)"})),
+    ] {
+        assert_eq!(verdicts(&retried(tool, &input)), "1 possible", "{tool}");
+    }
+}
+
+#[test]
+fn a_shell_retry_is_recognised_by_its_command() {
+    let retry_with = |second: &str, first: &str| {
+        let run = |options: &str, result| {
+            call("Bash", &json!({"command": format!("curl {options} https://shop.test/orders")}), result)
+        };
+        findings(&chat(&[run(first, "curl: (28) Operation timed out"), run(second, "ok")]))
+    };
+    assert_eq!(retry_with("-m 60 -d order=17", "-m 5 -d order=17"), 1);
+    assert_eq!(retry_with("-d order=18", "-d order=17"), 0);
+    for (key, expected) in [("k-1", 0), ("$(uuidgen)", 1)] {
+        let options = format!("-H \"Idempotency-Key: {key}\" -d order=17");
+        assert_eq!(retry_with(&options, &options), expected, "{key}");
+    }
+}
+
+#[test]
+fn the_user_decides_which_tools_write() {
+    let declared = |log: &str, writes: &[&str], reads: &[&str]| {
+        let analysis = analyze_with(log, |options| {
+            options.write_tools = writes.iter().map(ToString::to_string).collect();
+            options.read_tools = reads.iter().map(ToString::to_string).collect();
+        });
+        analysis.findings.len()
+    };
+    assert_eq!(declared(&retried("mcp__shop__get_voucher", &json!({})), &["get_voucher"], &[]), 1);
+    assert_eq!(declared(&retried("place_order", &json!({})), &[], &["place_*"]), 0);
+    assert_eq!(declared(&retried("place_order", &json!({})), &["place_order"], &["*"]), 1);
+    assert_eq!(declared(&retried("Bash", &json!({"command": "make migrate"})), &["make migrate*"], &[]), 1);
+}
+
+#[test]
+fn results_prove_a_duplicate_only_with_two_different_ids() {
+    let created = |id: u32| order(&json!({"order_id": id}).to_string());
+    assert_eq!(verdicts(&chat(&[created(1), created(2)])), "1 duplicate");
+    assert_eq!(verdicts(&chat(&[order("Created order A-1."), order("Created order A-2.")])), "1 duplicate");
+    assert_eq!(verdicts(&chat(&[created(1), created(1)])), "1 unknown");
+    assert_eq!(verdicts(&chat(&[order("Done in 3 s"), order("Done in 4 s")])), "1 unknown");
+    // The user asked again, or the first order was cancelled.
+    let asked = vec![json!({"role": "user", "content": "Another one."})];
+    assert_eq!(verdicts(&chat(&[created(1), asked, created(2)])), "2 unknown");
+    assert_eq!(verdicts(&chat(&[created(1), call("cancel_order", &json!({"id": 1}), "ok"), created(2)])), "3 unknown");
+    // Nothing says that this tool creates anything.
+    let roll = |id: u32| call("roll", &json!({"sides": 6}), &json!({"id": id}).to_string());
+    assert_eq!(verdicts(&chat(&[roll(1), roll(2)])), "2 unknown");
+}
+
+#[test]
+fn a_reworded_retry_is_found_but_another_request_is_not() {
+    let mail = |to: &str, body: &str, result| call("send_email", &json!({"to": to, "body": body}), result);
+    let first = mail("ann", "Your order has shipped.", TIMEOUT);
+    assert_eq!(verdicts(&chat(&[first.clone(), mail("ann", "It is on its way!", "sent")])), "1 possible");
+    assert_eq!(verdicts(&chat(&[first.clone(), mail("bob", "Your order has shipped.", "sent")])), "2 unknown");
+    let by_recipient =
+        analyze_with(&chat(&[first, mail("ann", "Order 2", "sent")]), |options| options.task_field = Some("to".into()));
+    assert_eq!(tally(&by_recipient), "1 possible");
+}
+
+#[test]
+fn parallel_calls_are_paired_with_their_own_results() {
+    let item = |id: &str| json!({"type": "function_call", "call_id": id, "name": "place_order", "arguments": json!({"item": id[..1]}).to_string()});
+    let output = |id: &str, output: &str| json!({"type": "function_call_output", "call_id": id, "output": output});
+    let log =
+        json!([item("a1"), item("b1"), output("b1", "done"), output("a1", TIMEOUT), item("a2"), output("a2", "done")]);
+    let analysis = analyze(&log.to_string());
+    assert_eq!(
+        (tally(&analysis).as_str(), &analysis.findings[0].calls[0].arguments),
+        ("1 possible, 1 unknown", &json!({"item": "a"}))
+    );
+}
