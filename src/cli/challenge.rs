@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use clap::{Args, Subcommand};
 
-use super::output::{Failure, print, warn};
+use super::output::{Failure, print, warn, with_lf};
 use super::terminal::{exporting, look, on_a_terminal, run};
 use super::values::LookOptions;
 use super::{challenge_progress, input};
@@ -52,8 +52,8 @@ pub enum ChallengeCommand {
 
 pub fn open(options: &ChallengeOptions) -> Result<u8, Failure> {
     match &options.command {
-        Some(ChallengeCommand::New) => return print(&STARTER.replace("\r\n", "\n")).map(|()| 0),
-        Some(ChallengeCommand::Schema) => return print(&Challenge::SCHEMA.replace("\r\n", "\n")).map(|()| 0),
+        Some(ChallengeCommand::New) => return print(&with_lf(STARTER)).map(|()| 0),
+        Some(ChallengeCommand::Schema) => return print(&with_lf(Challenge::SCHEMA)).map(|()| 0),
         Some(ChallengeCommand::Check { files }) => return check(files),
         None => {}
     }

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use serde_json::{Map, Value};
 
 use super::input::{self, Kind};
-use super::output::{Failure, print, warn};
+use super::output::{Failure, print, warn, with_lf};
 use super::values::{CiFormat, Format, SetOptions, SummaryFormat, Which};
 use crate::lesson;
 use crate::model::json::{self, quote};
@@ -116,7 +116,7 @@ pub fn fields(name: Option<&str>) -> Result<String, Failure> {
 
 pub fn scenario_new(email: bool) -> String {
     let payment = include_str!("../../assets/scenario-starter.json");
-    if email { include_str!("../../assets/scenario-email.json") } else { payment }.to_owned()
+    with_lf(if email { include_str!("../../assets/scenario-email.json") } else { payment })
 }
 
 pub fn cases(format: Format) -> Result<String, Failure> {

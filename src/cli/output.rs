@@ -55,6 +55,11 @@ pub fn print(text: &str) -> Result<(), Failure> {
     written(out.write_all(text.as_bytes()).and_then(|()| out.flush()))
 }
 
+/// An embedded file with LF line endings, even if the program was built from a checkout with CRLF.
+pub(super) fn with_lf(embedded: &str) -> String {
+    embedded.replace("\r\n", "\n")
+}
+
 /// Converts the result of a write. A closed pipe, as with `| head`, is not an error.
 pub fn written(result: io::Result<()>) -> Result<(), Failure> {
     match result {

@@ -4,7 +4,7 @@ use std::process::ExitCode;
 
 use clap::{ArgMatches, FromArgMatches as _, Parser, Subcommand};
 
-use super::output::{Failure, print};
+use super::output::{Failure, print, with_lf};
 use super::{
     Command, LessonCommand, ScenarioCommand, Screen, advise, challenge, commands, evidence, export, help, import, lab,
     pages, parse, probe, quiz, screen,
@@ -61,7 +61,7 @@ fn run(command: Command, matches: &ArgMatches) -> Result<u8, Failure> {
         Command::Quiz(options) => return quiz::open(&options),
         Command::Advise(options) => return advise::open(&options),
         Command::Challenge(options) => return challenge::open(&options),
-        Command::Lesson(LessonCommand::New) => lesson::starter().to_owned(),
+        Command::Lesson(LessonCommand::New) => with_lf(lesson::starter()),
         Command::Explore(options) => return evidence::explore(&options),
         Command::Odds(options) => return evidence::odds_of(&options),
         Command::Lab(options) => return lab::open(&options),
@@ -78,7 +78,7 @@ fn run(command: Command, matches: &ArgMatches) -> Result<u8, Failure> {
             commands::summary(&sets, sets.around(contract, file.or(scenario).as_deref())?, format)?
         }
         Command::Run { which, format } => return commands::run(&which, format),
-        Command::Schema => Scenario::SCHEMA.to_owned(),
+        Command::Schema => with_lf(Scenario::SCHEMA),
         Command::Fields { name } => commands::fields(name.as_deref())?,
         Command::Scenario { command: ScenarioCommand::New { email } } => commands::scenario_new(email),
         Command::Cases { format } => commands::cases(format)?,
