@@ -81,6 +81,7 @@ fn a_retry_without_a_write_is_a_replay_if_anything_says_so() {
     assert_eq!(judge(&[lost_ack("a1", 0), retry()]), "1 possible");
     assert_eq!(judge(&[lost_ack("a1", 0).key("k"), retry().key("k")]), "1 once");
     assert_eq!(judge(&[lost_ack("a1", 0), retry().running(&["SELECT 1"])]), "1 once");
+    assert_eq!(judge(&[lost_ack("a1", 0), retry().with(REPLAYED, "true")]), "1 once");
     for header in [REPLAYED, "http.response.header.idempotent_replayed"] {
         assert_eq!(judge(&[lost_ack("a1", 0), retry().server(|server| server.with(header, "true"))]), "1 once");
     }

@@ -22,6 +22,7 @@ fn anonymous_calls_are_one_task_until_one_succeeds() {
 fn a_retry_in_a_new_trace_is_certain_only_on_a_quiet_route() {
     assert_eq!(judge(&[lost_ack("a1", 0), success("b1", 1_500), success("c1", 4_000)]), "1 duplicate, 1 once");
     assert_eq!(judge(&[lost_ack("a1", 0), success("b1", 1_500), success("c1", 500)]), "1 possible, 1 once");
+    assert_eq!(judge(&[lost_ack("a1", 0), success("b1", 120_000)]), "1 possible");
     assert_eq!(judge(&[lost_ack("a1", 0), success("b1", 3_600_000)]), "2 once");
     let three = analyze(&log(&[lost_ack("a1", 0), lost_ack("b1", 1_500), success("c1", 3_000)], &[]));
     assert_eq!((three.findings[0].attempts, three.findings[0].effects_min), (3, 3));
@@ -263,4 +264,42 @@ fn a_key_that_is_only_recorded_with_a_response_may_have_been_sent_without_one() 
     );
     assert_contains(&client_only(success("a1", 0).status(503).client), &["key changed"]);
     assert_contains(&text(log(&[lost_ack("a1", 0), retry.clone()], &[])), &["strategy.key = after-first"]);
+}
+
+#[test]
+fn a_counter_or_generated_id_in_the_arguments_does_not_hide_a_retry() {
+    let uuids = ["a", "b"].map(|digit| [8, 4, 4, 4, 12].map(|length| digit.repeat(length)).join("-"));
+    for (name, values, expected) in [
+        ("try_number", ["1", "2"], "1 possible"),
+        ("reference", [&*uuids[0], &*uuids[1]], "1 possible"),
+        ("order_id", [&*uuids[0], &*uuids[1]], "2 once"),
+        ("date", ["2026-03-01", "2026-03-02"], "2 once"),
+    ] {
+        let [first, second] = values.map(|value| json!({"item": "tea", name: value}));
+        let runs = tool_runs(
+            tool("a1", "ship", &first, 0..1_000).failed("timed out"),
+            tool("a2", "ship", &second, 2_000..2_100),
+        );
+        assert_eq!(runs, expected, "{name}");
+    }
+    assert_eq!(
+        judge(&[lost_ack("a1", 0).with("url.query", "try=1"), success("a2", 2_000).with("url.query", "try=2")]),
+        "1 duplicate"
+    );
+}
+
+#[test]
+fn an_agent_may_retry_while_the_request_of_its_timed_out_tool_goes_on() {
+    let run = |id, times| span("internal", id, "ship", times).with("gen_ai.operation.name", "execute_tool");
+    let slow = success("a2", 0).under("a1").client(|client| Span { times: 0..9_000, ..client });
+    let runs = [run("a1", 0..1_000).failed("timed out"), run("a3", 2_000..2_200)];
+    assert_eq!(verdicts(&log(&[slow, success("a4", 2_000).under("a3")], &runs)), "1 duplicate");
+}
+
+#[test]
+fn form_posts_that_redirect_are_separate_tasks() {
+    let posts = [success("a1", 0), success("b1", 9_000)].map(|post| post.status(302));
+    assert_eq!(judge(&posts), "2 once");
+    assert_eq!(verdicts(&otlp(&posts.iter().flat_map(Attempt::service_side).collect::<Vec<_>>())), "2 once");
+    assert_eq!(judge(&posts.map(|post| post.running(&[]))), "2 unknown");
 }

@@ -282,3 +282,17 @@ fn tool_calls_in_an_unknown_shape_are_refused() {
     assert_eq!(output.status, 2);
     assert_contains(&output.stderr, &["Bedrock"]);
 }
+
+#[test]
+fn messages_are_found_under_any_name_and_beside_any_other_data() {
+    let tools = json!([{"type": "function", "function": {"name": "place_order"}}]);
+    let log = json!({"type": "run", "history": [], "steps": openai_chat(), "tools": tools, "input": {"event": "click", "entries": [1]}});
+    assert_eq!(verdicts(&log.to_string()), "1 possible");
+}
+
+#[test]
+fn a_line_is_recognised_by_keys_that_follow_a_large_value() {
+    let image = json!({"a": "x".repeat(3 << 20)}).to_string();
+    let log = claude_code().replace(r#"{"message":"#, &format!(r#"{},"message":"#, image.trim_end_matches('}')));
+    assert_eq!(verdicts(&log), "1 possible");
+}

@@ -18,6 +18,8 @@ const PER_ATTEMPT: &str = "attempt attempts try tries retry retries resend seq s
     execution exec run span trace correlation nonce time timestamp at ts date duration elapsed latency delay backoff \
     timeout deadline worker pod host instance node replica thread connection conn error status state result response \
     outcome ms remaining";
+/// The subset of those words that is safe to ignore in a payload too, where a date or a status is a real argument.
+const RETRY_SETTINGS: &str = "attempt attempts try tries retry retries resend nonce timestamp timeout deadline wait";
 const OBJECTS: &str = "order invoice payment charge booking reservation shipment parcel item ticket document refund \
     transfer subscription cart checkout";
 const DETAILS: &str = "customer user account tenant recipient email amount price quantity sku product";
@@ -138,9 +140,8 @@ impl Comparison {
     fn add_objects(&mut self, first: &Map<String, Value>, second: &Map<String, Value>) {
         self.has_change |= second.keys().any(|name| !first.contains_key(name));
         for (name, value) in first {
-            let is_setting = words::split(name).iter().any(|word| words::lists("timeout deadline wait", word));
             match second.get(name) {
-                Some(other) if is_setting || fields::role(name) != fields::Role::Argument => {
+                Some(other) if may_change_in_retry(name, value, other) => {
                     self.has_change |= value != other;
                 }
                 Some(other) => self.add(value, other),
@@ -174,6 +175,23 @@ impl Comparison {
         }
         self.has_match |= 2 * first.intersection(&second).count() >= first.len().max(second.len());
     }
+}
+
+/// Whether a field describes the attempt rather than the task, as `retry_count` does.
+pub(crate) fn is_retry_setting(name: &str) -> bool {
+    words::split(name).iter().any(|word| words::lists(RETRY_SETTINGS, word))
+}
+
+fn may_change_in_retry(name: &str, first: &Value, second: &Value) -> bool {
+    // A client may generate an id for each attempt, unless the id refers to something that exists.
+    let is_generated = first != second
+        && [first, second].into_iter().all(is_uuid)
+        && !matches!(LabelKind::of(name), Some(LabelKind::Object | LabelKind::Detail));
+    is_generated || is_retry_setting(name) || fields::role(name) != fields::Role::Argument
+}
+
+fn is_uuid(value: &Value) -> bool {
+    value.as_str().is_some_and(|text| text.split('-').map(str::len).eq([8, 4, 4, 4, 12]))
 }
 
 fn vocabulary(text: &str) -> BTreeSet<String> {

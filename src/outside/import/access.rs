@@ -17,13 +17,17 @@ pub(super) enum Access {
 
 const READ_VERBS: &str = "get list read search find fetch query grep glob ls cat view lookup look check describe show \
     retrieve count inspect browse think calculate compute validate verify preview test tests lint wait sleep poll ping \
-    watch screenshot snapshot navigate summarize translate analyze ask diff stat health head";
+    watch screenshot snapshot navigate summarize translate analyze ask diff stat health head pytest compile download scan \
+    explore locate estimate";
 /// Words that make a name a read if nothing else in it is a verb, as in `order_status`.
-const READ_NOUNS: &str = "status details info history weather balance calculator diagnostics";
-const CREATE_VERBS: &str = "create add insert append send submit place make issue new publish enqueue pay buy reserve \
-    invite notify register provision";
+const READ_NOUNS: &str = "status details info history weather balance calculator diagnostics build";
+const CREATE_VERBS: &str = "create add insert append send submit subscribe make publish enqueue pay buy reserve notify \
+    register provision";
+/// Verbs that also count at the end of a name, as in `mailing_list_add`.
+const TRAILING_VERBS: &str = "create add insert append send submit subscribe";
 /// Verbs that are also nouns. They count only if the name has no other verb.
-const CREATE_NOUNS: &str = "book charge order post refund transfer ship purchase email schedule comment reply deposit";
+const CREATE_NOUNS: &str = "book charge order post refund transfer ship purchase email schedule comment reply deposit \
+    place issue invite";
 const WRITE_VERBS: &str = "update set delete remove cancel modify edit write put patch apply upsert save upload \
     deploy merge exchange return";
 const UNDO_VERBS: &str = "cancel delete remove void revoke undo refund rollback";
@@ -48,11 +52,13 @@ impl Access {
         if words.windows(2).any(|pair| pair[0] == "check" && (pair[1] == "in" || pair[1] == "out")) {
             return Some(Self::MayWrite);
         }
-        words.iter().find_map(verb).or_else(|| match () {
-            () if has_any(READ_NOUNS) => Some(Self::Read),
-            () if has_any(CREATE_NOUNS) => Some(Self::Create),
-            () => None,
-        })
+        let is_test = words.first().is_some_and(|first| first == "test");
+        if !is_test && words.last().is_some_and(|last| words::lists(TRAILING_VERBS, last)) {
+            return Some(Self::Create);
+        }
+        let by_noun =
+            || if has_any(READ_NOUNS) { Some(Self::Read) } else { has_any(CREATE_NOUNS).then_some(Self::Create) };
+        words.iter().find_map(verb).or_else(by_noun)
     }
 
     pub(super) fn of_method(method: &str) -> Self {
@@ -108,6 +114,8 @@ mod tests {
             ("create_list", Some(Access::Create)),
             ("get_or_create_user", Some(Access::Create)),
             ("ship_parcel", Some(Access::Create)),
+            ("issue_read", Some(Access::Read)),
+            ("mailing_list_add", Some(Access::Create)),
             ("frobnicate", None),
         ] {
             assert_eq!(Access::of_name(name), expected, "{name}");

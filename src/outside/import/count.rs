@@ -197,6 +197,8 @@ fn count_from_service(task: &mut Task, is_observed: bool, coverage: Coverage) {
                     delivery.effects.push(delivery.responded_at.unwrap_or(delivery.arrived_at));
                     effective.add(&call.key);
                 }
+                // The redirect may lead to the result, or to a login page.
+                Some((false, 301 | 302)) if is_only_delivery && !is_observed => delivery.uncertain_effects = 1,
                 Some((false, ..500)) => {}
                 Some((false, _)) | None => delivery.uncertain_effects = usize::from(!is_observed),
             }

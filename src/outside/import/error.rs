@@ -1,4 +1,4 @@
-//! The reasons why a file cannot be imported.
+//! The limits of an import, and the reasons why a file cannot be imported.
 
 use std::{fmt, io};
 
@@ -8,10 +8,29 @@ use crate::model::text::reason;
 
 /// The most spans, events and tool calls that one import keeps.
 pub const RECORDS_MAX: usize = 4_000_000;
-/// The most bytes of arguments and results that one import keeps.
-pub(super) const TEXT_BYTES_MAX: usize = 1 << 30;
+/// The most bytes of arguments that one import keeps.
+const TEXT_BYTES_MAX: usize = 1 << 30;
 /// The largest file that is read without `--trace`, in bytes.
 pub const FILE_BYTES_MAX: u64 = 4 << 30;
+
+/// How much an import keeps in memory.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct Usage {
+    pub records: usize,
+    pub text_bytes: usize,
+}
+
+impl Usage {
+    pub(super) const fn add(&mut self, more: Self) -> Result<(), ImportError> {
+        self.records += more.records;
+        self.text_bytes += more.text_bytes;
+        if self.records > RECORDS_MAX || self.text_bytes > TEXT_BYTES_MAX {
+            Err(ImportError::TooManyRecords)
+        } else {
+            Ok(())
+        }
+    }
+}
 
 /// Why a file cannot be imported. The message does not include the file's name.
 #[derive(Debug)]
@@ -62,5 +81,19 @@ impl From<io::Error> for ImportError {
 impl From<json::Error> for ImportError {
     fn from(error: json::Error) -> Self {
         Self::Invalid(error)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_first_record_beyond_a_limit_is_refused() {
+        for one_more in [Usage { records: 1, text_bytes: 0 }, Usage { records: 0, text_bytes: 1 }] {
+            let mut usage = Usage::default();
+            usage.add(Usage { records: RECORDS_MAX, text_bytes: TEXT_BYTES_MAX }).unwrap();
+            assert!(usage.add(one_more).unwrap_err().to_string().contains("more than 4,000,000"));
+        }
     }
 }

@@ -8,8 +8,8 @@ use crate::model::json::plain;
 
 /// How much of each end of a long message is read, in bytes.
 const MESSAGE_END_BYTES: usize = 1_000;
-/// How much of a result is searched for an error that is not flagged as one, in bytes.
-const UNFLAGGED_BYTES: usize = 400;
+/// The members of a JSON result that may describe a failure in words.
+const MESSAGE_FIELDS: [&str; 8] = ["message", "detail", "reason", "status", "result", "output", "stdout", "stderr"];
 
 // Phrases are separated by `|`, and matched in lower case with `_` read as a space.
 const CONNECT_TIMEOUT: &str = "connecttimeout|connect timeout|err connection timed out|connect etimedout";
@@ -27,7 +27,7 @@ const SERVER_ERRORS: [(&str, u16); 4] = [
     ("gateway timeout|gateway time-out", 504),
     ("bad gateway", 502),
     ("service unavailable|temporarily unavailable|overloaded", 503),
-    ("server error|internal error|internalerror|internalservererror|unknown error|unexpected error", 500),
+    ("server error|internal error|internalerror|internalservererror|unknown error|unexpected error|went wrong", 500),
 ];
 const REJECTED: &str = "invalid|validation|not found|denied|forbidden|unauthori|not allowed|rejected|declined|\
     required|missing|already|must be|insufficient|rate limit|too many requests|doesn't want to proceed";
@@ -53,8 +53,11 @@ fn mentions(text: &str, phrases: &str) -> bool {
 
 /// The failure that a normalised message names beyond doubt.
 fn named_failure(text: &str) -> Option<Outcome> {
-    if let Some(status) = error_status(text) {
-        return Some(Outcome::Status(status));
+    let status = error_status(text);
+    match status {
+        Some(408 | 499) => return Some(Outcome::TimedOut),
+        Some(status @ 500..) => return Some(Outcome::Status(status)),
+        _ => {}
     }
     let phrases = [
         (CONNECT_TIMEOUT, Outcome::NotSent),
@@ -63,7 +66,8 @@ fn named_failure(text: &str) -> Option<Outcome> {
         (NOT_SENT, Outcome::NotSent),
     ];
     let server_errors = SERVER_ERRORS.map(|(phrases, status)| (phrases, Outcome::Status(status)));
-    phrases.into_iter().chain(server_errors).find(|(phrases, _)| mentions(text, phrases)).map(|(_, outcome)| outcome)
+    let named = phrases.into_iter().chain(server_errors).find(|(phrases, _)| mentions(text, phrases));
+    named.map(|(_, outcome)| outcome).or(status.map(Outcome::Status))
 }
 
 /// An HTTP error status in a message, as in `status code 503` or `502 Bad Gateway`.
@@ -116,19 +120,39 @@ pub(super) fn of_tool_result(result: &str, is_flagged: bool) -> Outcome {
     if let Some(status) = body.as_ref().and_then(status_field) {
         return Outcome::Status(status);
     }
-    let start = normalized(prefix(result.trim_start(), UNFLAGGED_BYTES));
-    let is_error = is_flagged || body.as_ref().map_or_else(|| starts_as_error(&start), reports_error);
-    if !is_error {
-        let unflagged = if body.is_some() { None } else { named_failure(&start) };
-        return unflagged.unwrap_or(Outcome::SUCCESS);
-    }
     let text = normalized(result);
-    named_failure(&text).unwrap_or_else(|| match () {
-        () if mentions(&text, REJECTED) => Outcome::REJECTED,
-        () if mentions(&text, "timeout|interrupted|aborted") => Outcome::TimedOut,
-        () if mentions(&text, "connection|network error|fetch failed") => Outcome::Reset,
-        () => Outcome::REJECTED,
-    })
+    match body {
+        Some(body) if !is_flagged && !reports_error(&body) => failure_in_fields(&body).unwrap_or(Outcome::SUCCESS),
+        None if !is_flagged && !starts_as_error(&text) => named_failure(&text).unwrap_or(Outcome::SUCCESS),
+        _ => named_failure(&text).unwrap_or_else(|| of_unnamed_tool_error(&text)),
+    }
+}
+
+/// A failure that a JSON result only mentions. A result with an id describes what the call made.
+fn failure_in_fields(body: &Value) -> Option<Outcome> {
+    if evidence::object_id(body).is_some() {
+        return None;
+    }
+    MESSAGE_FIELDS
+        .iter()
+        .filter_map(|name| body[name].as_str())
+        .map(normalized)
+        .find_map(|text| named_failure(&text).or_else(|| starts_as_error(&text).then(|| of_unnamed_tool_error(&text))))
+}
+
+fn of_unnamed_tool_error(text: &str) -> Outcome {
+    if mentions(text, REJECTED) {
+        Outcome::REJECTED
+    } else if mentions(text, "timeout|interrupted|aborted") {
+        Outcome::TimedOut
+    } else if mentions(text, "connection|network error|fetch failed") {
+        Outcome::Reset
+    } else if text.trim().is_empty() {
+        // Nothing says that the call was rejected.
+        Outcome::SERVER_ERROR
+    } else {
+        Outcome::REJECTED
+    }
 }
 
 fn starts_as_error(text: &str) -> bool {
@@ -186,6 +210,10 @@ mod tests {
             ("Error: the flight is cancelled", Outcome::REJECTED),
             (r#"{"id":7,"title":"Login timed out","timeout":30,"error":null}"#, Outcome::SUCCESS),
             ("Charged 500 dollars", Outcome::SUCCESS),
+            (r#"{"timed_out":false,"timeout":30}"#, Outcome::SUCCESS),
+            (r#"{"stdout":"","stderr":"curl: (28) Operation timed out"}"#, Outcome::TimedOut),
+            (r#"{"result":"timeout"}"#, Outcome::TimedOut),
+            ("Error 408: Request Timeout", Outcome::TimedOut),
         ] {
             assert_eq!(of_tool_result(result, false), expected, "{result}");
         }

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use serde_json::{Map, Value};
 
-use super::error::{ImportError, RECORDS_MAX, TEXT_BYTES_MAX};
+use super::error::{ImportError, Usage};
 use super::format::Format;
 use super::input::decode::decode;
 use super::input::time::LATEST_NS;
@@ -18,25 +18,6 @@ use super::spans::record::SpanRecord;
 use super::spans::span::{Interner, Span, SpanSource};
 use super::transcript::Transcripts;
 use crate::model::json::Error;
-
-/// How much has been kept, for the limits.
-#[derive(Clone, Copy, Debug, Default)]
-pub(super) struct Usage {
-    records: usize,
-    text_bytes: usize,
-}
-
-impl Usage {
-    const fn add(&mut self, records: usize, text_bytes: usize) -> Result<(), ImportError> {
-        self.records += records;
-        self.text_bytes += text_bytes;
-        if self.records > RECORDS_MAX || self.text_bytes > TEXT_BYTES_MAX {
-            Err(ImportError::TooManyRecords)
-        } else {
-            Ok(())
-        }
-    }
-}
 
 /// The contents of one file.
 #[derive(Debug, Default)]
@@ -107,7 +88,7 @@ impl FileSink<'_> {
             return Ok(());
         }
         let span = Span::new(record, SpanSource { format, file: self.file, line }, self.options, &mut self.strings);
-        self.usage.add(1, span.stored_bytes())?;
+        self.usage.add(Usage { records: 1, text_bytes: span.stored_bytes() })?;
         self.contents.spans.push(span);
         Ok(())
     }
@@ -139,18 +120,18 @@ impl Sink for FileSink<'_> {
                 self.add_span(&har::entry(record, self.contents.span_count + 1)?, Format::Har, line)
             }
             RecordKind::Event => {
-                let bytes = self.contents.events.add(record, line, self.options)?;
-                self.usage.add(1, bytes)
+                let text_bytes = self.contents.events.add(record, line, self.options)?;
+                self.usage.add(Usage { records: 1, text_bytes })
             }
             RecordKind::Message => {
-                let calls = self.contents.transcripts.add_message(record, place, self.options)?;
+                let usage = self.contents.transcripts.add_message(record, place, self.options)?;
                 self.has_typed_object = true;
-                self.usage.add(calls, 0)
+                self.usage.add(usage)
             }
             RecordKind::Run => {
                 self.contents.transcripts.add_run(record, line, self.options);
                 self.has_typed_object = true;
-                self.usage.add(1, 0)
+                self.usage.add(Usage { records: 1, text_bytes: 0 })
             }
         }
     }

@@ -5,12 +5,13 @@ use std::io::Read;
 use std::sync::Arc;
 
 use super::analysis::{Analysis, AnalysisBuilder, SourceFile};
-use super::error::ImportError;
-use super::file::{self, FileContents, Usage};
+use super::error::{ImportError, Usage};
+use super::file::{self, FileContents};
 use super::format::Format;
 use super::options::Options;
 use super::readers::record;
 use super::spans::{self, span::Span};
+use super::task::Task;
 use crate::model::Text;
 use crate::trace::Trace;
 
@@ -72,7 +73,7 @@ impl Importer {
         let mut recordings: Vec<Recording> = Vec::new();
         for (index, (source, contents)) in files.iter().zip(contents).enumerate() {
             let mut warnings = Vec::new();
-            let mut emit = |task| builder.add(super::task::Task { file: index, ..task });
+            let mut emit = |task| builder.add(Task { file: index, ..task });
             source.record.iter().flat_map(|trace| record::tasks(trace, &options)).for_each(&mut emit);
             warnings.extend(contents.events.analyze(&options, &mut emit));
             let is_transcript = contents.transcripts.is_recognised;

@@ -101,7 +101,8 @@ impl Proposal {
         let placeholder = Name::new("seen").expect("a valid name");
         let name = Name::new(&Text::new(&task.operation)).unwrap_or_else(|_| placeholder.clone());
         let scenario = &mut self.scenario;
-        scenario.name = Text::new(&format!("as seen: {}", task.operation));
+        let caveat = if task.is_timed { "" } else { " (order only, no timestamps)" };
+        scenario.name = Text::new(&format!("as seen: {}{caveat}", task.operation));
         // An event log names the task. All other formats name the tool.
         (scenario.task.id, scenario.task.tool) =
             if task.format == Format::EventLog { (name, placeholder) } else { (placeholder, name) };

@@ -118,6 +118,10 @@ fn access(command: &[String], line: &str) -> Option<Access> {
             let subcommand = subcommands.map(String::as_str).collect::<Vec<_>>().join(" ");
             creates(&subcommand).or_else(|| subcommand.contains("run-instances").then_some(Access::Create))
         }
+        // A script on the command line or in a here-document.
+        name if words::lists(INTERPRETERS, name) && line.contains(".post(") && has_inline_script(arguments) => {
+            Some(Access::MayWrite)
+        }
         name if words::lists(INTERPRETERS, name) => {
             let script = operands().find(|word| *word != "run").filter(|word| !word.contains(char::is_whitespace))?;
             // `yarn add` and `npm create` only change the workspace.
@@ -126,6 +130,10 @@ fn access(command: &[String], line: &str) -> Option<Access> {
         name if path.contains('/') && name.contains(['.', '_', '-']) || path.starts_with("./") => creates(name),
         _ => None,
     }
+}
+
+fn has_inline_script(arguments: &[String]) -> bool {
+    arguments.first().is_some_and(|first| words::lists("-c -e -", first) || first.starts_with("<<"))
 }
 
 /// Classifies the arguments of `curl`, `wget` or `gh api`.
@@ -189,6 +197,7 @@ mod tests {
             "aws sqs send-message --queue-url q",
             "TOKEN=1 python scripts/send_invoice.py 17",
             "./charge.sh acme",
+            "python3 -c 'import requests; requests.post(url)'",
         ] {
             assert!(find_write(line).is_some(), "{line}");
         }

@@ -338,7 +338,8 @@ impl Call {
         let last_delivery = self.deliveries.last();
         let (ended_at, succeeded) = match (self.end, last_delivery) {
             (None, Some(delivery)) if !self.has_client => {
-                (delivery.responded_at, delivery.status.is_some_and(is_success))
+                // A form post that succeeds is usually answered with a redirect.
+                (delivery.responded_at, matches!(delivery.status, Some(200..=303)))
             }
             _ => (self.ended_at(), self.client_view().outcome.looks_successful()),
         };

@@ -14,7 +14,7 @@ use serde_json::{Map, Value};
 
 use self::conversation::Conversation;
 use self::runs::Runs;
-use super::error::ImportError;
+use super::error::{ImportError, Usage};
 use super::format::Format;
 use super::input::time;
 use super::input::walk::Place;
@@ -94,17 +94,17 @@ pub(super) struct Transcripts {
 }
 
 impl Transcripts {
-    /// Reads a message or log line. Returns the number of tool calls in it.
+    /// Reads a message or log line. Returns how much of it is kept.
     pub(super) fn add_message(
         &mut self,
         record: Map<String, Value>,
         place: Place<'_>,
         options: &Options,
-    ) -> Result<usize, ImportError> {
+    ) -> Result<Usage, ImportError> {
         let record = Value::Object(record);
         let parsed = codex::parse(&record).or_else(|| copilot::parse(&record)).or_else(|| responses::parse(&record));
         let Some(Parsed { format, entries }) = parsed.map(Ok).or_else(|| messages::parse(&record)).transpose()? else {
-            return Ok(0);
+            return Ok(Usage::default());
         };
         self.is_recognised = true;
         if let Some(session) = codex::session(&record).or_else(|| copilot::session(&record)) {
@@ -114,7 +114,7 @@ impl Transcripts {
             .as_str()
             .is_some_and(|uuid| !self.seen_lines.insert(Fingerprint::of((uuid, &record["message"]))))
         {
-            return Ok(0);
+            return Ok(Usage::default());
         }
         let session = record["sessionId"].as_str().or(record["session_id"].as_str()).or(self.session.as_deref());
         // A subagent has a conversation of its own.
@@ -128,10 +128,12 @@ impl Transcripts {
         }
         let stamp = Stamp { line: place.line, time: time::any_timestamp(&record["timestamp"]) };
         let calls = entries.iter().filter(|entry| matches!(entry, Entry::Call(_))).count();
+        let conversation = &mut self.conversations[position];
+        let bytes_before = conversation.stored_bytes;
         for entry in entries {
-            self.conversations[position].add(entry, stamp, format, options);
+            conversation.add(entry, stamp, format, options);
         }
-        Ok(calls)
+        Ok(Usage { records: calls, text_bytes: conversation.stored_bytes - bytes_before })
     }
 
     pub(super) fn add_run(&mut self, record: Map<String, Value>, line: usize, options: &Options) {

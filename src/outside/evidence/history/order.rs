@@ -10,6 +10,8 @@ use crate::evidence::arguments::{Label, LabelKind};
 const SECOND_NS: u64 = 1_000_000_000;
 /// How long after a failure a call in another trace may be its retry.
 const ORDER_WINDOW_NS: u64 = 300 * SECOND_NS;
+/// After this long, such a call is only a possible retry.
+const PROMPT_RETRY_NS: u64 = 60 * SECOND_NS;
 /// How many failed calls per route wait for their retry at once. This keeps the time linear.
 const PENDING_MAX: usize = 32;
 /// How many of those are compared word by word, which is slow.
@@ -106,8 +108,9 @@ impl History<'_> {
             (Origin::Job { name, .. }, Origin::Job { name: other, .. }) if name != other => return None,
             _ => Link::Possible,
         };
-        let by_key = if conflict(first.key, second.key) { Link::Possible } else { Link::Order };
-        Some(self.relate(earlier, later, false)?.max(by_origin).max(by_key))
+        let is_late = second.sent_at.saturating_sub(first.ended_at) > PROMPT_RETRY_NS;
+        let by_calls = if is_late || conflict(first.key, second.key) { Link::Possible } else { Link::Order };
+        Some(self.relate(earlier, later, false)?.max(by_origin).max(by_calls))
     }
 
     /// Whether `later` may be the retry of the failed call `earlier`.

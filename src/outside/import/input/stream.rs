@@ -12,7 +12,7 @@ use crate::model::json;
 
 /// The largest span, entry or message.
 const VALUE_BYTES_MAX: usize = 64 << 20;
-/// How far [`JsonStream::peek_keys`] looks ahead.
+/// How much input is buffered ahead, unless a value is larger.
 const LOOKAHEAD_BYTES: usize = 1 << 20;
 
 /// A line and a column in bytes, both counted from 1.
@@ -127,14 +127,21 @@ impl<R: Read> JsonStream<R> {
         Ok(key)
     }
 
-    /// The keys of the next object, as far as they are within reach. Nothing is consumed.
-    pub(super) fn peek_keys(&mut self) -> Result<Vec<String>, StreamError> {
-        self.fill(LOOKAHEAD_BYTES)?;
-        let ahead = &self.unread()[..self.unread().len().min(LOOKAHEAD_BYTES)];
-        let mut keys = Vec::new();
-        // An error is reported when the object is read.
-        _ = serde_json::Deserializer::from_slice(ahead).deserialize_map(KeyCollector(&mut keys));
-        Ok(keys)
+    /// The keys of the next object, up to the first large member that `is_streamed`. Nothing is consumed.
+    pub(super) fn peek_keys(&mut self, is_streamed: impl Fn(&str) -> bool) -> Result<Vec<String>, StreamError> {
+        let mut reach = LOOKAHEAD_BYTES;
+        loop {
+            self.fill(reach)?;
+            let ahead = &self.unread()[..self.unread().len().min(reach)];
+            let mut keys: Vec<String> = Vec::new();
+            // An error is reported when the object is read.
+            let result = serde_json::Deserializer::from_slice(ahead).deserialize_map(KeyCollector(&mut keys));
+            let is_cut = ahead.len() == reach && result.is_err_and(|error| error.is_eof());
+            if !is_cut || reach >= VALUE_BYTES_MAX || keys.last().is_some_and(|key| is_streamed(key)) {
+                return Ok(keys);
+            }
+            reach *= 4;
+        }
     }
 
     pub(super) fn value(&mut self) -> Result<Value, StreamError> {

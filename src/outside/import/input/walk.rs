@@ -98,13 +98,18 @@ impl Expected {
 }
 
 /// The kind of an object that is a record. `None` for a container.
-fn record_kind(keys: &[String]) -> Option<RecordKind> {
+fn record_kind(keys: &[String], expected: Expected) -> Option<RecordKind> {
     let has = |wanted: &str| keys.iter().any(|key| key == wanted);
     let has_any = |wanted: &[&str]| wanted.iter().any(|wanted| has(wanted));
     // A patch that completes an earlier run has no `run_type`.
     let is_langsmith_run = has("run_type") || (has("dotted_order") && has("id"));
     let is_otlp_span = has_any(&["spanId", "span_id"]) && has_any(&["startTimeUnixNano", "start_time_unix_nano"]);
-    if has("event") && (has_any(&["at", "call"]) || !has_any(&["type", "role"])) {
+    // A top-level `event` that lacks its other fields is still an event, so that its error is reported.
+    let is_event =
+        has("event") && (has_any(&["at", "call"]) || (expected == Expected::Document && !has_any(&["type", "role"])));
+    let holds_records =
+        has_any(&["messages", "traj", "trajectory", "history", "conversation", "observations", "spans"]);
+    if is_event {
         Some(RecordKind::Event)
     } else if is_langsmith_run || (has("type") && has_any(&["startTime", "start_time"])) {
         Some(RecordKind::Run)
@@ -112,7 +117,7 @@ fn record_kind(keys: &[String]) -> Option<RecordKind> {
         Some(RecordKind::Span)
     } else if has("traceId") && has("id") && has_any(&["timestamp", "localEndpoint", "tags"]) {
         (!has_any(&["binaryAnnotations", "attributes", "observations"])).then_some(RecordKind::ZipkinSpan)
-    } else if has("role") || (has("type") && !has_any(&["messages", "traj", "observations", "spans"])) {
+    } else if has_any(&["role", "type"]) && !holds_records {
         Some(RecordKind::Message)
     } else {
         None
@@ -181,7 +186,7 @@ impl<R: Read, S: Sink> Walker<'_, R, S> {
         self.depth += 1;
         match (first_byte, expected) {
             (b'[', _) => self.array(expected)?,
-            (b'{', Expected::Groups) => self.container()?,
+            (b'{', Expected::Groups) => self.container(expected)?,
             (b'{', Expected::Records(kind)) => self.record(kind)?,
             (b'{', _) => self.object(expected)?,
             (_, Expected::Anything) | (b'n', Expected::Groups | Expected::Records(_)) => self.stream.skip()?,
@@ -215,13 +220,16 @@ impl<R: Read, S: Sink> Walker<'_, R, S> {
     }
 
     fn object(&mut self, expected: Expected) -> Result<(), StreamError> {
-        let keys = self.stream.peek_keys()?;
-        if let Some(kind) = record_kind(&keys) {
+        let keys = self.stream.peek_keys(|key| Expected::under(key).is_some())?;
+        if let Some(kind) = record_kind(&keys, expected) {
             return self.record(kind);
         }
         let position = self.stream.position();
         let records_before = self.record_count;
-        self.container()?;
+        self.container(expected)?;
+        if self.leftovers.hint.is_none() {
+            self.leftovers.hint = unsupported::by_keys(&keys);
+        }
         if self.record_count == records_before {
             self.note_unrecognised(&keys, position, expected);
         }
@@ -233,9 +241,7 @@ impl<R: Read, S: Sink> Walker<'_, R, S> {
             self.leftovers.hint.get_or_insert_with(unsupported::only_other_signals);
             return;
         }
-        if self.leftovers.hint.is_none() {
-            self.leftovers.hint = unsupported::by_keys(keys);
-        }
+
         let is_empty_container = keys.iter().all(|key| Expected::under(key).is_some())
             || keys.iter().any(|key| matches!(Expected::under(key), Some(Expected::Groups | Expected::Records(_))));
         if expected == Expected::Document && !is_empty_container && self.leftovers.unrecognised.is_none() {
@@ -253,7 +259,7 @@ impl<R: Read, S: Sink> Walker<'_, R, S> {
         self.container = Container { id: self.container_count, path_length: self.path.len() };
     }
 
-    fn container(&mut self) -> Result<(), StreamError> {
+    fn container(&mut self, expected: Expected) -> Result<(), StreamError> {
         let outer = self.container;
         self.enter_container();
         let first_span = self.sink.span_count();
@@ -264,10 +270,17 @@ impl<R: Read, S: Sink> Walker<'_, R, S> {
         while self.stream.has_next(b'}', is_first)? {
             is_first = false;
             let key = self.stream.key()?;
+            let is_foreign = key == "entries" && !self.path.ends_with("log");
             let joint = if self.path.is_empty() { "" } else { "." };
             _ = write!(self.path, "{joint}{}", fit(&Text::new(&key), 60, "..."));
+            // A program may keep its messages under any name.
+            let may_hold_messages = expected == Expected::Document
+                && !OTHER_SIGNALS.contains(&key.as_str())
+                && self.stream.peek_required()? == b'[';
             match Expected::under(&key) {
+                Some(_) if is_foreign => self.stream.skip()?,
                 Some(expected) => self.value(expected)?,
+                None if may_hold_messages => self.value(Expected::Anything)?,
                 None if METADATA.contains(&key.as_str()) => _ = metadata.insert(key, self.stream.value()?),
                 None => self.stream.skip()?,
             }

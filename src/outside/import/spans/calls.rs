@@ -4,7 +4,7 @@ use std::collections::HashMap;
 
 use super::request::{Protocol, Request};
 use super::roles::PathRole;
-use super::span::Span;
+use super::span::{Role, Span};
 use super::tree::{Nearest, SpanTree};
 use crate::evidence::Fingerprint;
 use crate::import::access::Access;
@@ -29,8 +29,8 @@ pub(super) struct CallNode {
     /// The delivery during which it was made.
     pub outer: Option<DeliveryRef>,
     pub is_from_tool: bool,
-    /// Whether the tool that made it failed, so that the agent did not learn of a success.
-    pub has_failed_tool: bool,
+    /// When the tool that made it failed. The agent then learns of no success, and may retry at once.
+    pub tool_failed_at: Option<u64>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -108,7 +108,7 @@ fn node(index: usize, span: &Span, request: &Request) -> CallNode {
         server: None,
         outer: None,
         is_from_tool: request.protocol == Protocol::Tool,
-        has_failed_tool: false,
+        tool_failed_at: None,
     }
 }
 
@@ -139,7 +139,7 @@ impl<'a> Builder<'a> {
         for (index, span) in self.tree.spans.iter().enumerate() {
             let node = self.tree.parent(index).and_then(|parent| self.calls.by_span.get(&parent)).copied();
             if let Some(node) = node.filter(|node| self.calls.nodes[*node].is_from_tool)
-                && matches!(span.role, super::span::Role::Other)
+                && matches!(span.role, Role::Other)
             {
                 let last = last_steps.entry(node).or_insert(span);
                 *last = if span.end > last.end { span } else { last };
@@ -318,6 +318,9 @@ fn inherit(node: &mut CallNode, tree: &SpanTree, wrapper: usize, is_only_call: b
     if outer.protocol == Protocol::Tool && (is_nearest || inner_tool.is_some()) && outer.access != Access::MayWrite {
         node.access = if node.access == Access::Idempotent { node.access.min(outer.access) } else { outer.access };
     }
+    if is_only_call && outer.outcome.is_some_and(|outcome| !outcome.is_success()) {
+        node.tool_failed_at = node.tool_failed_at.or(span.end);
+    }
     if !is_only_call || !node.call.succeeded() {
         return;
     }
@@ -329,7 +332,6 @@ fn inherit(node: &mut CallNode, tree: &SpanTree, wrapper: usize, is_only_call: b
                 node.call.end = Some(End { at, outcome });
                 node.call.response = None;
             }
-            node.has_failed_tool = true;
         }
         _ => node.call.response = node.call.response.take().or_else(|| outer.response.clone()),
     }

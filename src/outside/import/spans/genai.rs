@@ -83,6 +83,6 @@ impl SpanRecord {
     }
 
     pub(super) fn tool_result(&self) -> Option<String> {
-        if self.runs_tool() { self.attribute_ending_with(&RESULT_ENDINGS).map(content::result_text) } else { None }
+        if self.runs_tool() { self.attribute_ending_with(&RESULT_ENDINGS).map(content::unwrapped_result) } else { None }
     }
 }

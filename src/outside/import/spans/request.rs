@@ -6,10 +6,11 @@ use serde_json::{Map, Value};
 
 use super::record::{Kind, SpanRecord, text_of};
 use super::span::Interner;
-use crate::evidence::arguments::Arguments;
+use crate::evidence::arguments::{Arguments, is_retry_setting};
 use crate::evidence::{self, Fingerprint, fields};
 use crate::import::access::Access;
 use crate::import::options::Options;
+use crate::import::pattern::Pattern;
 use crate::import::task::{Key, Outcome, excerpt};
 use crate::import::tool::{Payload, ToolUse, identified_result};
 
@@ -148,7 +149,6 @@ impl Request {
 
 /// Whether `--match` asks for `GET` requests explicitly. Otherwise they stay lookups.
 fn names_method(options: &Options) -> bool {
-    use crate::import::pattern::Pattern;
     options.selection.calls.iter().any(|pattern| matches!(pattern, Pattern::Http(method, _) if method != "POST"))
 }
 
@@ -213,7 +213,9 @@ fn key_attribute(record: &SpanRecord, options: &Options) -> Key {
 
 fn query_parameters(record: &SpanRecord) -> Map<String, Value> {
     let mut parameters = record.query().map(payload_from_form).unwrap_or_default();
-    parameters.retain(|name, _| !CACHE_BUSTERS.contains(&name.as_str()) && !fields::is_credential(name));
+    parameters.retain(|name, _| {
+        !CACHE_BUSTERS.contains(&name.as_str()) && !fields::is_credential(name) && !is_retry_setting(name)
+    });
     parameters
 }
 

@@ -147,7 +147,8 @@ impl Builder<'_> {
             turn: may_repeat.then(|| Fingerprint::of((trace, self.surroundings.deletions_before(node)))),
             repeat_window: if span.format == Format::Har { HAR_REPEAT_WINDOW_NS } else { u64::MAX },
             origin: if conversation.is_some() { Origin::Contained } else { self.origin(node) },
-            succeeded: own.succeeded && !node.has_failed_tool,
+            ended_at: own.ended_at.min(node.tool_failed_at.unwrap_or(u64::MAX)),
+            succeeded: own.succeeded && node.tool_failed_at.is_none(),
             ..own
         }
     }
@@ -212,9 +213,9 @@ impl Builder<'_> {
             self.doubt_absent_keys(&mut nodes);
         }
         let callers: Vec<Option<DeliveryRef>> = nodes.iter().map(|node| node.outer).collect();
-        task.calls = nodes.into_iter().map(|node| node.call).collect();
+        task.calls = nodes.into_iter().map(|node| self.finished_call(node)).collect();
         task.calls[0].is_resend = false;
-        task.calls.iter_mut().for_each(keep_one_consumer);
+
         if !count::count_effects(&mut task, coverage) {
             return None;
         }
@@ -226,6 +227,16 @@ impl Builder<'_> {
             }
         }
         Some(task)
+    }
+
+    fn finished_call(&self, node: CallNode) -> Call {
+        let mut call = node.call;
+        keep_one_consumer(&mut call);
+        // Only the client may have recorded the header that marks a replay.
+        if let Some(last) = call.deliveries.last_mut() {
+            last.is_replay |= self.tree.spans[node.span].request().is_some_and(|request| request.is_replay);
+        }
+        call
     }
 
     fn notes(&self, nodes: &[CallNode]) -> Vec<String> {

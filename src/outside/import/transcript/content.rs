@@ -26,8 +26,14 @@ pub(super) fn message_text(content: &Value) -> String {
     }
 }
 
+/// A tool's result without its envelope. If the envelope flags an error, the text starts with one.
+pub(in crate::import) fn unwrapped_result(output: &Value) -> String {
+    let result = ToolResult::new(&Value::Null, output);
+    if result.is_error { format!("Error: {}", result.text) } else { result.text }
+}
+
 /// A tool's result as text. A structured result stays JSON.
-pub(in crate::import) fn result_text(output: &Value) -> String {
+fn result_text(output: &Value) -> String {
     let is_block = |block: &Value| block["type"].is_string() || block["text"].is_string();
     match output {
         Value::Null => String::new(),

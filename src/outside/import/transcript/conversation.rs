@@ -24,6 +24,8 @@ pub(super) struct Conversation {
     /// The session id, or else the path of the messages in the file.
     pub id: Arc<str>,
     pub container: usize,
+    /// The size of the arguments that are kept.
+    pub stored_bytes: usize,
     /// Counts entries. A call's times are steps until its task turns out to have timestamps.
     step: u64,
     turn: usize,
@@ -70,6 +72,7 @@ impl Conversation {
         Self {
             id: id.into(),
             container,
+            stored_bytes: 0,
             step: 0,
             turn: 0,
             undo_count: 0,
@@ -117,6 +120,7 @@ impl Conversation {
             return Pending::Ignored;
         }
         self.last_messages.remove(&self.turn);
+        self.stored_bytes += tool.payload.arguments.as_ref().map_or(0, |arguments| arguments.stored_bytes());
         self.writes.push(Write {
             call: Call {
                 sent_at: self.step,

@@ -34,6 +34,10 @@ fn message(message: &Value) -> Option<Result<Parsed, ImportError>> {
     let role = message["role"].as_str().or(message["type"].as_str())?;
     let content = message.get("content").or(message.get("parts")).unwrap_or(&Value::Null);
     let mut parsed = Parsed { format: None, entries: Vec::new() };
+    // A tool's definition has a `type` too.
+    if content.is_null() && !["role", "tool_calls", "toolCalls"].iter().any(|name| message.get(*name).is_some()) {
+        return None;
+    }
     let is_user = match role {
         "user" | "human" => true,
         "assistant" | "ai" | "model" | "gemini" | "tool" | "function" => false,

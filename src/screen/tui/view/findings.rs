@@ -26,6 +26,8 @@ const DETAIL_COLUMNS_MAX: usize = 140;
 const LIST_ROWS_MIN: usize = 4;
 /// The rows that are kept for details, so that the list does not change its height with the selection.
 const DETAIL_ROWS: usize = 14;
+/// In a narrower terminal, only the first word of a kind is shown.
+const FULL_KIND_COLUMNS: u16 = 76;
 const HEADLINE_COLUMNS_MAX: usize = 64;
 /// The narrowest column in which a location is worth showing.
 const LOCATION_COLUMNS_MIN: usize = 16;
@@ -60,6 +62,7 @@ pub(in crate::tui) fn draw(frame: &mut Frame<'_>, state: &ListState) {
 /// Where the columns of the list start.
 #[derive(Clone, Copy)]
 struct Columns {
+    is_narrow: bool,
     headline: usize,
     /// `None` if there is no room for it.
     location: Option<usize>,
@@ -69,15 +72,21 @@ impl Columns {
     fn new(entries: &[FindingEntry], area: Rect) -> Self {
         /// Measuring more would slow down a long list.
         const MEASURED_MAX: usize = 500;
-        let kinds = entries.iter().map(|entry| entry.kind.len());
+        let is_narrow = area.width < FULL_KIND_COLUMNS;
+        let kinds = entries.iter().map(|entry| kind(entry, is_narrow).len());
         let headline = kinds.max().unwrap_or(0) + 4;
         let headlines = entries.iter().take(MEASURED_MAX).map(|entry| width(&entry.headline));
         let location = headline + headlines.max().unwrap_or(0).min(HEADLINE_COLUMNS_MAX) + 2;
         Self {
+            is_narrow,
             headline,
             location: (location + LOCATION_COLUMNS_MIN + 2 <= usize::from(area.width)).then_some(location),
         }
     }
+}
+
+fn kind(entry: &FindingEntry, is_narrow: bool) -> &str {
+    if is_narrow { entry.kind.split(' ').next().unwrap_or_default() } else { &entry.kind }
 }
 
 fn row(look: Appearance, entry: &FindingEntry, columns: Columns, room: usize) -> LineBuilder {
@@ -86,8 +95,10 @@ fn row(look: Appearance, entry: &FindingEntry, columns: Columns, room: usize) ->
         Severity::Possible => (StyleRole::Late, Glyph::Unsure),
         Severity::Other => (StyleRole::Unknown, Glyph::FalseSuccess),
     };
-    let line =
-        LineBuilder::new(look).glyph(role, glyph).text(role, format!(" {}", entry.kind)).pad_to(columns.headline);
+    let line = LineBuilder::new(look)
+        .glyph(role, glyph)
+        .text(role, format!(" {}", kind(entry, columns.is_narrow)))
+        .pad_to(columns.headline);
     let Some(location) = columns.location else { return line.cut(StyleRole::Text, &entry.headline, room) };
     // The file's name says more than its directory.
     let place = entry.location.rsplit_once(", trace ").map_or(entry.location.as_str(), |(place, _)| place);
