@@ -296,3 +296,10 @@ fn a_line_is_recognised_by_keys_that_follow_a_large_value() {
     let log = claude_code().replace(r#"{"message":"#, &format!(r#"{},"message":"#, image.trim_end_matches('}')));
     assert_eq!(verdicts(&log), "1 possible");
 }
+
+#[test]
+fn any_speaker_may_call_a_tool() {
+    for role in ["Assistant", " assistant ", "planner"] {
+        assert_eq!(verdicts(&openai_chat().to_string().replace("assistant", role)), "1 possible", "{role}");
+    }
+}

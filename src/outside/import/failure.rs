@@ -39,7 +39,7 @@ const NO_RESPONSE: &str = "connect|network|fetch failed|error running tool";
 fn normalized(text: &str) -> String {
     let head = prefix(text, MESSAGE_END_BYTES);
     let tail_start = prefix(text, text.len().saturating_sub(MESSAGE_END_BYTES)).len().max(head.len());
-    format!("{head}{}", &text[tail_start..]).to_lowercase().replace('_', " ")
+    format!("{head}{}", &text[tail_start..]).to_lowercase().replace(['_', '\u{a0}'], " ")
 }
 
 fn prefix(text: &str, bytes: usize) -> &str {
@@ -147,8 +147,10 @@ fn of_unnamed_tool_error(text: &str) -> Outcome {
         Outcome::TimedOut
     } else if mentions(text, "connection|network error|fetch failed") {
         Outcome::Reset
-    } else if text.trim().is_empty() {
-        // Nothing says that the call was rejected.
+    } else if 2 * text.chars().filter(char::is_ascii_alphabetic).count()
+        <= text.chars().filter(|letter| letter.is_alphabetic()).count()
+    {
+        // The message is empty or in another script, so nothing says that the call was rejected.
         Outcome::SERVER_ERROR
     } else {
         Outcome::REJECTED
@@ -214,6 +216,7 @@ mod tests {
             (r#"{"stdout":"","stderr":"curl: (28) Operation timed out"}"#, Outcome::TimedOut),
             (r#"{"result":"timeout"}"#, Outcome::TimedOut),
             ("Error 408: Request Timeout", Outcome::TimedOut),
+            ("Error: \u{8bf7}\u{6c42}\u{8d85}\u{65f6}\u{4e86}\u{554a}", Outcome::SERVER_ERROR),
         ] {
             assert_eq!(of_tool_result(result, false), expected, "{result}");
         }

@@ -19,6 +19,11 @@ pub(in crate::import) fn missing(member: &str, allowed: &str) -> Error {
     Error::at_path(member, format!("missing; allowed: {allowed}"))
 }
 
+/// A keyword without the spaces and punctuation around it.
+pub(in crate::import) fn keyword(text: &str) -> &str {
+    text.trim_matches(|letter: char| !letter.is_alphanumeric())
+}
+
 impl Item {
     /// Accepts `span_id` for `spanId`, as the protobuf JSON mapping requires.
     pub(in crate::import) fn with_camel_case(members: Map<String, Value>) -> Self {

@@ -7,7 +7,7 @@ use serde_json::{Map, Value};
 
 use crate::evidence::{self, fields};
 use crate::import::failure;
-use crate::import::input::item::{Attributes, invalid};
+use crate::import::input::item::{Attributes, invalid, keyword};
 use crate::import::input::time::SECOND_NS;
 use crate::import::task::{Outcome, is_success};
 use crate::model::json::Error;
@@ -100,7 +100,7 @@ impl SpanRecord {
     }
 
     pub(in crate::import) fn method(&self) -> Option<&str> {
-        self.string(&["http.request.method", "http.method"])
+        self.string(&["http.request.method", "http.method"]).map(keyword)
     }
 
     /// The URL without its scheme.

@@ -6,6 +6,7 @@ use super::content::message_text;
 use super::{Entry, Parsed};
 use crate::import::error::ImportError;
 use crate::import::format::Format;
+use crate::import::input::item::keyword;
 
 /// Lines that only Claude Code writes, and that hold no message.
 const CLAUDE_CODE_TYPES: [&str; 3] = ["summary", "file-history-snapshot", "queue-operation"];
@@ -31,17 +32,20 @@ pub(super) fn parse(record: &Value) -> Option<Result<Parsed, ImportError>> {
 }
 
 fn message(message: &Value) -> Option<Result<Parsed, ImportError>> {
-    let role = message["role"].as_str().or(message["type"].as_str())?;
+    let role = keyword(message["role"].as_str().or(message["type"].as_str())?).to_lowercase();
     let content = message.get("content").or(message.get("parts")).unwrap_or(&Value::Null);
     let mut parsed = Parsed { format: None, entries: Vec::new() };
     // A tool's definition has a `type` too.
     if content.is_null() && !["role", "tool_calls", "toolCalls"].iter().any(|name| message.get(*name).is_some()) {
         return None;
     }
-    let is_user = match role {
+    let is_user = match role.as_str() {
         "user" | "human" => true,
         "assistant" | "ai" | "model" | "gemini" | "tool" | "function" => false,
-        _ => return message.get("role").map(|_| Ok(parsed)),
+        "system" | "developer" => return Some(Ok(parsed)),
+        // Frameworks with several agents use their names as roles.
+        _ if message.get("role").is_some() => false,
+        _ => return None,
     };
     for block in content.as_array().into_iter().flatten() {
         if let Err(error) = add_block(block, &mut parsed) {

@@ -8,6 +8,7 @@ use super::content::{self, message_text};
 use super::conversation::Conversation;
 use super::{Entry, Stamp};
 use crate::import::format::Format;
+use crate::import::input::item::keyword;
 use crate::import::input::time;
 use crate::import::options::Options;
 
@@ -52,7 +53,7 @@ pub(super) struct Runs {
 impl Runs {
     /// Adds a run and its children. Returns its format, or `None` if it is not a run.
     pub(super) fn add(&mut self, mut record: Value, line: usize, options: &Options) -> Option<Format> {
-        let langfuse_type = record["type"].as_str().map(str::to_uppercase);
+        let langfuse_type = record["type"].as_str().map(|kind| keyword(kind).to_uppercase());
         let (format, kind) = match (record["run_type"].as_str(), langfuse_type.as_deref()) {
             (Some(kind), _) => (Format::LangSmith, Some(kind)),
             (None, Some(kind)) if LANGFUSE_TYPES.contains(&kind) => (Format::Langfuse, Some(kind)),
