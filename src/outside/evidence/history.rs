@@ -189,8 +189,13 @@ impl History<'_> {
 
     fn link_by_key(&mut self) {
         let mut latest = HashMap::new();
+        // Most keys are used once, and need no further lookups.
+        let mut uses: HashMap<Fingerprint, usize> = HashMap::new();
+        for key in self.calls.iter().filter_map(|call| call.key) {
+            *uses.entry(key).or_default() += 1;
+        }
         for (index, call) in self.calls.iter().enumerate() {
-            let Some(key) = call.key else { continue };
+            let Some(key) = call.key.filter(|key| uses[key] > 1) else { continue };
             let services = [("client", call.client), ("server", call.server)];
             for service in services.into_iter().filter(|(_, service)| service.is_some()) {
                 let entry = Fingerprint::of((service, call.route, call.name, key));

@@ -20,7 +20,8 @@ pub(crate) fn split(identifier: &str) -> Vec<String> {
 
 /// Whether a space-separated list contains a word.
 pub(crate) fn lists(list: &str, word: &str) -> bool {
-    list.split_ascii_whitespace().any(|listed| listed == word)
+    // The substring search is much faster, and rules out most words.
+    list.contains(word) && list.split_ascii_whitespace().any(|listed| listed == word)
 }
 
 #[cfg(test)]

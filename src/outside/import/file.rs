@@ -2,7 +2,6 @@
 
 use std::collections::BTreeSet;
 use std::io::Read;
-use std::sync::Arc;
 
 use serde_json::{Map, Value};
 
@@ -95,13 +94,9 @@ impl FileSink<'_> {
 
     /// Gives a service's name to the spans from `first_span` on that have its placeholder.
     fn name_services<'n>(&mut self, first_span: usize, name_of: impl Fn(&str) -> Option<&'n str>) {
-        let mut latest: Option<Arc<str>> = None;
         for span in &mut self.contents.spans[first_span..] {
             if let Some(name) = name_of(&span.service) {
-                let name =
-                    latest.take().filter(|latest| **latest == *name).unwrap_or_else(|| self.strings.intern(name));
-                span.service = Arc::clone(&name);
-                latest = Some(name);
+                span.service = self.strings.intern(name);
             }
         }
     }

@@ -92,7 +92,7 @@ impl Importer {
                 let warnings = spans::analyze(contents.spans, &options, &mut |task| builder.add(task));
                 builder.warnings.extend(warnings);
             } else {
-                add_to_recording(&mut recordings, contents.spans);
+                add_to_recording(&mut recordings, contents.spans, files.len());
             }
         }
         for recording in recordings {
@@ -111,11 +111,11 @@ impl Importer {
 
 /// A trace may be spread over files, so files are analysed together. A trace has only one root, though: two files
 /// that each have a root for the same trace are separate recordings, such as a log and its copy.
-fn add_to_recording(recordings: &mut Vec<Recording>, mut spans: Vec<Span>) {
+fn add_to_recording(recordings: &mut Vec<Recording>, mut spans: Vec<Span>, file_count: usize) {
     if spans.is_empty() {
         return;
     }
-    let roots = spans.iter().filter(|span| span.is_root());
+    let roots = spans.iter().filter(|span| span.is_root() && file_count > 1);
     let rooted_traces: HashSet<Arc<str>> = roots.map(|span| Arc::clone(&span.trace)).collect();
     match recordings.iter_mut().find(|recording| recording.rooted_traces.is_disjoint(&rooted_traces)) {
         Some(recording) => {

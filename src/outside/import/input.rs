@@ -1,6 +1,7 @@
 //! Turns bytes into JSON records, holding one record in memory at a time.
 
 pub(super) mod decode;
+mod flat_span;
 pub(super) mod item;
 mod stream;
 pub(super) mod time;

@@ -31,6 +31,9 @@ pub(super) struct Payload {
 
 impl Payload {
     pub(super) fn new(mut fields: Map<String, Value>, options: &Options) -> Self {
+        if fields.is_empty() {
+            return Self::default();
+        }
         let value = Value::Object(fields.clone());
         let key = match &options.selection.key {
             Some(name) => {

@@ -1,6 +1,6 @@
 //! Typed access to the members of a record, with errors that name the member.
 
-use serde_json::{Map, Value};
+use serde_json::{Map, Number, Value};
 
 use crate::model::json::{Error, described};
 
@@ -22,6 +22,12 @@ pub(in crate::import) fn missing(member: &str, allowed: &str) -> Error {
 /// A keyword without the spaces and punctuation around it.
 pub(in crate::import) fn keyword(text: &str) -> &str {
     text.trim_matches(|letter: char| !letter.is_alphanumeric())
+}
+
+/// Some programs write integers as `3.0`.
+pub(in crate::import) fn number_text(number: &Number) -> String {
+    let text = number.to_string();
+    text.strip_suffix(".0").map(str::to_owned).unwrap_or(text)
 }
 
 impl Item {
@@ -47,8 +53,7 @@ impl Item {
         match self.take(name) {
             None => Ok(String::new()),
             Some(Value::String(text)) => Ok(text),
-            // Some programs write integers as `3.0`.
-            Some(Value::Number(number)) => Ok(number.to_string().trim_end_matches(".0").to_owned()),
+            Some(Value::Number(number)) => Ok(number_text(&number)),
             Some(other) => Err(invalid(name, &other, "a string")),
         }
     }
@@ -105,8 +110,12 @@ impl Item {
 /// Converts an OTLP `AnyValue`, such as `{"intValue": "3"}`, to plain JSON. Other values are returned as they are.
 fn unwrap_any_value(value: Value) -> Value {
     let Value::Object(typed) = value else { return value };
-    let Some((kind, value)) = typed.into_iter().next() else { return Value::Null };
-    match (kind.as_str(), value) {
+    typed.into_iter().next().map_or(Value::Null, |(kind, value)| plain_value(&kind, value))
+}
+
+/// Converts the content of an `AnyValue` of this kind.
+pub(super) fn plain_value(kind: &str, value: Value) -> Value {
+    match (kind, value) {
         ("intValue" | "int_value", Value::String(digits)) => digits.parse::<i64>().map_or(digits.into(), Value::from),
         ("arrayValue" | "array_value", Value::Object(array)) => match Item(array).take("values") {
             Some(Value::Array(values)) => values.into_iter().map(unwrap_any_value).collect(),

@@ -7,6 +7,7 @@ use serde::Deserializer as _;
 use serde::de::{DeserializeOwned, IgnoredAny, MapAccess, Visitor};
 use serde_json::Value;
 
+use super::flat_span::FlatSpan;
 use crate::import::ImportError;
 use crate::model::json;
 
@@ -148,6 +149,18 @@ impl<R: Read> JsonStream<R> {
         self.parse_leniently()
     }
 
+    /// Like [`Self::value`], but faster for an OTLP span.
+    pub(super) fn span(&mut self) -> Result<Value, StreamError> {
+        match self.parse() {
+            Ok((FlatSpan(members), length)) => {
+                self.advance(length);
+                Ok(members.into())
+            }
+            Err(error @ StreamError::Other(ImportError::Io(_))) => Err(error),
+            Err(_) => self.value(),
+        }
+    }
+
     pub(super) fn skip(&mut self) -> Result<(), StreamError> {
         self.parse_leniently().map(|IgnoredAny| ())
     }
@@ -156,6 +169,9 @@ impl<R: Read> JsonStream<R> {
     fn parse_leniently<T: DeserializeOwned>(&mut self) -> Result<T, StreamError> {
         self.peek_required()?;
         let (value, length) = self.parse().or_else(|error| {
+            if matches!(error, StreamError::Other(ImportError::Io(_))) {
+                return Err(error);
+            }
             let (IgnoredAny, length) = self.parse()?;
             let repaired = serde_json::from_str(&repair_unicode(&self.unread()[..length]));
             repaired.map(|value| (value, length)).or(Err(error))
@@ -190,7 +206,8 @@ impl<R: Read> JsonStream<R> {
     fn syntax_error(&self, error: &serde_json::Error) -> StreamError {
         let text = error.to_string();
         let problem = text.rsplit_once(" at line ").map_or(text.as_str(), |(problem, _)| problem);
-        let column = if error.line() > 1 { error.column() } else { self.position.column + error.column() - 1 };
+        let column =
+            if error.line() > 1 { error.column() } else { self.position.column + error.column().saturating_sub(1) };
         let position = Position { line: self.position.line + error.line().saturating_sub(1), column };
         error_at(position, format!("invalid JSON: {problem}"))
     }

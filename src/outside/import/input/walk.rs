@@ -293,7 +293,8 @@ impl<R: Read, S: Sink> Walker<'_, R, S> {
 
     fn record(&mut self, kind: RecordKind) -> Result<(), StreamError> {
         let position = self.stream.position();
-        let Value::Object(record) = self.stream.value()? else { return Ok(()) };
+        let value = if kind == RecordKind::Span { self.stream.span()? } else { self.stream.value()? };
+        let Value::Object(record) = value else { return Ok(()) };
         self.record_count += 1;
         let container_path = &self.path[..self.container.path_length];
         let place = Place { line: position.line, container: self.container.id, container_path };

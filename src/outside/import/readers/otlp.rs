@@ -73,7 +73,8 @@ pub(super) fn add_event(attributes: &mut Attributes, event_name: &str, event: At
 }
 
 fn is_error(code: &str) -> Result<bool, Error> {
-    match code.to_uppercase().trim_start_matches("STATUS_CODE_") {
+    let name = code.to_ascii_uppercase();
+    match name.strip_prefix("STATUS_CODE_").unwrap_or(&name) {
         "" | "0" | "UNSET" | "1" | "OK" => Ok(false),
         "2" | "ERROR" => Ok(true),
         _ => Err(invalid("status.code", &code.into(), "0 to 2, or a name such as STATUS_CODE_ERROR")),

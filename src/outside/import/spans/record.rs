@@ -7,7 +7,7 @@ use serde_json::{Map, Value};
 
 use crate::evidence::{self, fields};
 use crate::import::failure;
-use crate::import::input::item::{Attributes, invalid, keyword};
+use crate::import::input::item::{Attributes, invalid, keyword, number_text};
 use crate::import::input::time::SECOND_NS;
 use crate::import::task::{Outcome, is_success};
 use crate::model::json::Error;
@@ -25,7 +25,8 @@ pub(in crate::import) enum Kind {
 impl Kind {
     /// Parses OpenTelemetry's number or name, or the name that Jaeger and Zipkin use.
     pub(in crate::import) fn parse(text: &str) -> Result<Self, Error> {
-        Ok(match text.to_lowercase().trim_start_matches("span_kind_") {
+        let name = text.to_ascii_lowercase();
+        Ok(match name.strip_prefix("span_kind_").unwrap_or(&name) {
             "" | "0" | "1" | "unspecified" | "internal" => Self::Internal,
             "2" | "server" => Self::Server,
             "3" | "client" => Self::Client,
@@ -78,7 +79,7 @@ pub(in crate::import) fn text_of(value: &Value) -> Option<Cow<'_, str>> {
             Err(_) => Some(text.into()),
         },
         Value::String(text) => Some(text.into()),
-        Value::Number(number) => Some(number.to_string().trim_end_matches(".0").to_owned().into()),
+        Value::Number(number) => Some(number_text(number).into()),
         Value::Bool(flag) => Some(flag.to_string().into()),
         Value::Array(values) => values.first().and_then(text_of),
         Value::Null | Value::Object(_) => None,

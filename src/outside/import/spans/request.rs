@@ -7,17 +7,17 @@ use serde_json::{Map, Value};
 use super::record::{Kind, SpanRecord, text_of};
 use super::span::Interner;
 use crate::evidence::arguments::{Arguments, is_retry_setting};
-use crate::evidence::{self, Fingerprint, fields};
+use crate::evidence::{self, Fingerprint, fields, words};
 use crate::import::access::Access;
 use crate::import::options::Options;
 use crate::import::pattern::Pattern;
 use crate::import::task::{Key, Outcome, excerpt};
 use crate::import::tool::{Payload, ToolUse, identified_result};
 
-/// The prefixes of attributes that say how a call was made, not what it asks for.
-const TECHNICAL: &str = "http. url. net. network. server. client. user_agent. db. rpc. grpc. otel. thread. code. \
-    telemetry. service. process. host. error exception. peer. span. internal. component messaging. retryscope. os. k8s. \
-    container. cloud. sampler. sampling. deployment. tls. enduser. session. w3c. zone. gen_ai. mcp. graphql.";
+/// The namespaces of attributes that say how a call was made, not what it asks for.
+const TECHNICAL: &str = "http url net network server client user_agent db rpc grpc otel thread code telemetry service \
+    process host error exception peer span internal component messaging retryscope os k8s container cloud sampler \
+    sampling deployment tls enduser session w3c zone gen_ai mcp graphql";
 const OWN_ATTRIBUTES_MAX: usize = 40;
 /// Query parameters that only defeat caches.
 const CACHE_BUSTERS: [&str; 4] = ["_", "t", "cb", "rnd"];
@@ -193,8 +193,7 @@ fn access(record: &SpanRecord, protocol: Protocol, operation: &str, options: &Op
 /// Whether an attribute holds an idempotency key, such as `http.request.header.idempotency-key`.
 fn is_key_attribute(name: &str) -> bool {
     // Most attributes fail the first test, which is much cheaper.
-    name.ends_with(['y', 'n', 'd', 'Y', 'N', 'D'])
-        && !name.ends_with(".method")
+    ["ey", "EY", "en", "EN", "id", "Id", "ID"].iter().any(|ending| name.ends_with(ending))
         && !name.contains("response")
         && (fields::is_key(name) || name.rsplit_once('.').is_some_and(|(_, last)| fields::is_key(last)))
 }
@@ -236,17 +235,26 @@ pub(in crate::import) fn payload_from_pairs(pairs: impl Iterator<Item = (String,
     fields
 }
 
+fn is_technical(attribute: &str) -> bool {
+    match attribute.split_once('.') {
+        Some((namespace, _)) => words::lists(TECHNICAL, namespace),
+        None => words::lists("error component", attribute),
+    }
+}
+
 /// The application's own attributes, which may hint at what the call asks for.
 fn own_attributes(record: &SpanRecord, key: &Key, options: &Options) -> Option<Arc<Arguments>> {
     let own = record.attributes.iter().filter(|(name, value)| {
         let is_scalar = matches!(value, Value::String(_) | Value::Number(_) | Value::Bool(_));
         is_scalar
-            && !TECHNICAL.split_ascii_whitespace().any(|prefix| name.starts_with(prefix))
+            && !is_technical(name)
             && !is_key_attribute(name)
             && options.selection.key.as_ref() != Some(name)
             && (key.text().is_none() || value.as_str() != key.text())
     });
-    let sorted: Map<String, Value> = own.cloned().collect();
-    let attributes: Map<String, Value> = sorted.into_iter().take(OWN_ATTRIBUTES_MAX).collect();
+    let mut attributes: Map<String, Value> = own.cloned().collect();
+    if attributes.len() > OWN_ATTRIBUTES_MAX {
+        attributes = attributes.into_iter().take(OWN_ATTRIBUTES_MAX).collect();
+    }
     (!attributes.is_empty()).then(|| Arc::new(Arguments::from_attributes(attributes)))
 }

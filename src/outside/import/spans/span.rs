@@ -1,6 +1,6 @@
 //! Reduces a span to the little that the analysis needs, so that millions fit in memory.
 
-use std::collections::HashSet;
+use std::collections::{HashSet, VecDeque};
 use std::sync::Arc;
 
 use super::record::{Kind, SpanId, SpanRecord};
@@ -16,15 +16,26 @@ use crate::trace::Report;
 
 /// Shares one allocation among equal strings.
 #[derive(Debug, Default)]
-pub(in crate::import) struct Interner(HashSet<Arc<str>>);
+pub(in crate::import) struct Interner {
+    all: HashSet<Arc<str>>,
+    /// Neighbouring spans share most of their strings, and comparing is faster than hashing.
+    recent: VecDeque<Arc<str>>,
+}
 
 impl Interner {
     pub(in crate::import) fn intern(&mut self, text: &str) -> Arc<str> {
-        self.0.get(text).cloned().unwrap_or_else(|| {
+        const RECENT_MAX: usize = 8;
+        if let Some(shared) = self.recent.iter().find(|shared| ***shared == *text) {
+            return Arc::clone(shared);
+        }
+        let shared = self.all.get(text).cloned().unwrap_or_else(|| {
             let shared: Arc<str> = text.into();
-            self.0.insert(Arc::clone(&shared));
+            self.all.insert(Arc::clone(&shared));
             shared
-        })
+        });
+        self.recent.truncate(RECENT_MAX - 1);
+        self.recent.push_front(Arc::clone(&shared));
+        shared
     }
 }
 

@@ -94,7 +94,7 @@ fn into_levels(tree: &SpanTree, nodes: Vec<CallNode>) -> Vec<Level> {
     }
 
     let mut sorted: Vec<(usize, CallNode)> = nodes.into_iter().enumerate().collect();
-    sorted.sort_unstable_by_key(|(original, node)| (depths[*original], node.span));
+    sorted.sort_by_cached_key(|(original, node)| (depths[*original], node.span));
     let mut positions = vec![0; sorted.len()];
     let mut levels: Vec<Level> = Vec::new();
     for (original, mut node) in sorted {

@@ -37,7 +37,8 @@ impl Nearest<'_> {
 
 impl SpanTree {
     pub(super) fn new(mut spans: Vec<Span>) -> Self {
-        spans.sort_unstable_by_key(|span| (span.start, span.end, span.id, span.kind, span.file));
+        // Sorting the keys alone moves each large span only once.
+        spans.sort_by_cached_key(|span| (span.start, span.end, span.id, span.kind));
         // An exporter that retries a batch writes its spans twice.
         spans.dedup_by_key(|span| (span.id, span.kind, span.start));
         let mut parents = resolve_parents(&spans);
