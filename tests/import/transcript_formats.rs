@@ -303,3 +303,9 @@ fn any_speaker_may_call_a_tool() {
         assert_eq!(verdicts(&openai_chat().to_string().replace("assistant", role)), "1 possible", "{role}");
     }
 }
+
+#[test]
+fn a_gemini_message_that_is_logged_again_is_one_call() {
+    let message = json!({"id": "m1", "type": "gemini", "toolCalls": [{"id": "c1", "name": "pay", "args": {}, "status": "error", "resultDisplay": "timed out"}]});
+    assert_eq!(verdicts(&format!("{message}\n{message}")), "1 unknown");
+}

@@ -95,6 +95,7 @@ fn general_tools_write_if_their_input_says_so() {
         ("mcp__wiki__edit", json!({"page": 1})),
         ("Bash", json!({"command": "gh issue create --title Bug"})),
         ("fetch", json!({"method": "POST", "url": "https://shop.test"})),
+        ("query", json!({"query": "mutation { pay }"})),
         ("query", json!({"sql": "INSERT INTO orders VALUES (1)"})),
     ] {
         assert_eq!(verdicts(&retried(tool, &input)), "1 possible", "{tool}");

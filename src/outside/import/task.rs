@@ -1,14 +1,14 @@
 //! One task as a log shows it: its calls, and what the service did for each. Times are nanoseconds.
 
+mod call;
+
 use std::sync::Arc;
 
-use serde_json::{Map, Value};
-
+pub(super) use self::call::{Call, Delivery, End, Key, Outcome, WriteKind, excerpt, is_redacted, is_success};
 use super::access::Access;
 use super::format::Format;
-use crate::evidence::arguments::Arguments;
-use crate::evidence::history::{Link, LoggedCall, Membership, Origin};
-use crate::evidence::{self, Fingerprint, Source};
+use crate::evidence::history::Membership;
+use crate::evidence::{self, Source};
 use crate::trace::Report;
 
 #[derive(Clone, Debug)]
@@ -87,149 +87,6 @@ pub enum Found {
     Lost,
 }
 
-#[derive(Clone, Debug, Default)]
-pub(super) struct Call {
-    /// The arrival time if the client's side was not logged.
-    pub sent_at: u64,
-    pub has_client: bool,
-    /// How it ended for the client.
-    pub end: Option<End>,
-    /// A response that arrived after the client had timed out.
-    pub late_response: Option<End>,
-    pub key: Key,
-    pub arguments: Option<Arc<Arguments>>,
-    /// Whether an HTTP library or a proxy sent it again, unknown to the caller.
-    pub is_resend: bool,
-    pub deliveries: Vec<Delivery>,
-    /// The response, if its body was logged.
-    pub response: Option<Box<evidence::Response>>,
-    /// The start of the result or error message.
-    pub result: Option<Box<str>>,
-    /// The line of its record, or 0.
-    pub line: usize,
-    /// Why it belongs to the task. `None` for the first call.
-    pub link: Option<Link>,
-    /// Calls with the same part certainly belong together. A task has several parts if a link is uncertain.
-    pub part: usize,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct End {
-    pub at: u64,
-    pub outcome: Outcome,
-}
-
-/// How a call ended for its client. Tool results and gRPC codes are mapped to the nearest HTTP status.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Outcome {
-    Status(u16),
-    TimedOut,
-    /// The connection broke after the request may have been sent.
-    Reset,
-    /// No connection was made.
-    NotSent,
-}
-
-impl Outcome {
-    pub(super) const SUCCESS: Self = Self::Status(200);
-    pub(super) const REJECTED: Self = Self::Status(400);
-    pub(super) const SERVER_ERROR: Self = Self::Status(500);
-
-    pub(super) const fn status(self) -> Option<u16> {
-        if let Self::Status(status) = self { Some(status) } else { None }
-    }
-
-    pub(super) fn is_success(self) -> bool {
-        self.status().is_some_and(is_success)
-    }
-}
-
-/// Whether a status reports success. After 303, a client only fetches the result (RFC 9110, section 15.4.4).
-pub(super) const fn is_success(status: u16) -> bool {
-    matches!(status, 200..=299 | 303)
-}
-
-/// A call's idempotency key.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(super) enum Key {
-    #[default]
-    Absent,
-    /// Redacted or not recorded, so two such keys may or may not be equal.
-    Unknown,
-    Known(Arc<str>),
-}
-
-impl Key {
-    pub(super) fn new(text: &str) -> Self {
-        match text {
-            "" => Self::Absent,
-            _ if is_redacted(text) => Self::Unknown,
-            _ => Self::Known(text.into()),
-        }
-    }
-
-    pub(super) fn text(&self) -> Option<&str> {
-        if let Self::Known(text) = self { Some(text) } else { None }
-    }
-
-    /// Takes the key that another record has for the same call, if that says more.
-    pub(super) fn merge(&mut self, other: &Self) {
-        if self.text().is_none() && *other != Self::Absent {
-            self.clone_from(other);
-        }
-    }
-}
-
-/// Whether a value is a placeholder such as `[REDACTED]`, `<filtered>` or `****`.
-pub(super) fn is_redacted(text: &str) -> bool {
-    const WORDS: [&str; 7] = ["redacted", "filtered", "masked", "hidden", "removed", "scrubbed", "sanitized"];
-    let word = text.trim_matches(|letter: char| !letter.is_alphanumeric());
-    let is_masked = text.contains("***") || (word.len() != 1 && word.chars().all(|letter| "xX".contains(letter)));
-    is_masked || WORDS.iter().any(|placeholder| word.eq_ignore_ascii_case(placeholder))
-}
-
-/// One arrival of a call at the service.
-#[derive(Clone, Debug, Default)]
-#[expect(clippy::struct_excessive_bools, reason = "independent facts, not states")]
-pub(super) struct Delivery {
-    pub arrived_at: u64,
-    pub responded_at: Option<u64>,
-    pub status: Option<u16>,
-    /// The time of each effect.
-    pub effects: Vec<u64>,
-    /// How many more effects it may have had.
-    pub uncertain_effects: usize,
-    /// Where its effects come from. `None` if only the response shows what happened.
-    pub source: Option<Source>,
-    /// The strongest kind of database write, and the number of writes of that kind.
-    pub write_kind: Option<WriteKind>,
-    pub writes: usize,
-    pub has_reads: bool,
-    /// The consumer of a message. Each of several consumers may process it once.
-    pub consumer: Option<Fingerprint>,
-    /// Whether the effects are spans that `--effect` names.
-    pub has_own_effects: bool,
-    pub is_replay: bool,
-    /// Whether a service further down deduplicated a call that was made for it.
-    pub is_replayed_downstream: bool,
-    /// Whether it is only known from the response that the client logged.
-    pub is_from_response: bool,
-    /// Whether its response is known to have been lost.
-    pub is_response_lost: bool,
-    /// Whether it is an HTTP request with nothing in between that could have copied it.
-    pub is_direct: bool,
-}
-
-/// How surely a database write that runs twice has two effects, the least sure first.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum WriteKind {
-    /// An update, upsert, delete or procedure call, which may be idempotent.
-    Overwrite,
-    /// An update such as `SET n = n + 1`.
-    Increment,
-    Insert,
-}
-
 impl Task {
     pub(super) const fn new(format: Format, operation: Arc<str>, calls: Vec<Call>) -> Self {
         Self {
@@ -293,76 +150,6 @@ impl Task {
     }
 }
 
-impl Call {
-    pub(super) fn effects(&self) -> usize {
-        self.deliveries.iter().map(|delivery| delivery.effects.len()).sum()
-    }
-
-    pub(super) fn argument_map(&self) -> Map<String, Value> {
-        self.arguments.as_ref().map(|arguments| arguments.to_map()).unwrap_or_default()
-    }
-
-    pub(super) fn outcome(&self) -> Option<Outcome> {
-        self.end.map(|end| end.outcome)
-    }
-
-    pub(super) fn ended_at(&self) -> Option<u64> {
-        self.end.map(|end| end.at)
-    }
-
-    pub(super) fn timed_out_at(&self) -> Option<u64> {
-        self.end.filter(|end| end.outcome == Outcome::TimedOut).map(|end| end.at)
-    }
-
-    pub(super) fn status(&self) -> Option<u16> {
-        self.outcome()?.status()
-    }
-
-    pub(super) fn succeeded(&self) -> bool {
-        self.status().is_some_and(is_success)
-    }
-
-    /// What the client learned about the call's effect.
-    pub(super) fn client_view(&self) -> evidence::Response {
-        let outcome = match self.outcome() {
-            Some(Outcome::Status(status)) if is_success(status) => evidence::Outcome::Success,
-            Some(Outcome::Status(301 | 302)) => evidence::Outcome::Unreadable,
-            Some(Outcome::Status(300..=499) | Outcome::NotSent) => evidence::Outcome::Rejected,
-            _ => evidence::Outcome::Ambiguous,
-        };
-        self.response.as_deref().copied().unwrap_or(evidence::Response::new(outcome))
-    }
-
-    /// The facts for grouping that the call itself has. All calls share one scope and turn, until the reader says more.
-    pub(super) fn logged(&self, route: Fingerprint) -> LoggedCall<'_> {
-        let last_delivery = self.deliveries.last();
-        let (ended_at, succeeded) = match (self.end, last_delivery) {
-            (None, Some(delivery)) if !self.has_client => {
-                // A form post that succeeds is usually answered with a redirect.
-                (delivery.responded_at, matches!(delivery.status, Some(200..=303)))
-            }
-            _ => (self.ended_at(), self.client_view().outcome.looks_successful()),
-        };
-        LoggedCall {
-            route,
-            host: None,
-            client: Some(route),
-            server: None,
-            name: None,
-            rerun: None,
-            key: self.key.text().map(Fingerprint::of),
-            arguments: self.arguments.as_deref(),
-            scope: route,
-            turn: Some(route),
-            repeat_window: u64::MAX,
-            origin: Origin::Contained,
-            sent_at: self.sent_at,
-            ended_at: ended_at.unwrap_or(self.sent_at),
-            succeeded,
-        }
-    }
-}
-
 /// Splits items in sending order into tasks, and records on each call why it belongs there.
 pub(super) fn split_into_tasks<T>(
     items: Vec<T>,
@@ -385,13 +172,4 @@ pub(super) fn split_into_tasks<T>(
         }
     }
     tasks
-}
-
-/// The start of a message on one line, for display.
-pub(super) fn excerpt(text: &str) -> Option<Box<str>> {
-    const CHARS_MAX: usize = 240;
-    let words = text.split_whitespace().flat_map(|word| word.chars().chain([' ']));
-    let start: String = words.take(CHARS_MAX + 1).collect();
-    let is_cut = start.chars().count() > CHARS_MAX;
-    (!start.is_empty()).then(|| format!("{}{}", start.trim_end(), if is_cut { "..." } else { "" }).into())
 }

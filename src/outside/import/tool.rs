@@ -118,7 +118,7 @@ fn by_input(tool: &str, input: &Map<String, Value>) -> Option<Access> {
         return Some(Access::of_method(method));
     }
     let query = text("sql").or(text("query")).or(text("statement"))?;
-    if has_word("graphql") {
+    if has_word("graphql") || query.trim_start().starts_with("mutation") {
         return Access::of_payload(&Value::Object(input.clone()));
     }
     if !input.contains_key("sql") && !has_word("sql query db database postgres mysql sqlite") {

@@ -47,6 +47,12 @@ struct Event {
     report: Option<Report>,
 }
 
+/// A call and its value of `--task-field`.
+struct NamedCall {
+    call: Call,
+    task_name: Option<Fingerprint>,
+}
+
 /// The events of one file.
 #[derive(Debug, Default)]
 pub(in crate::import) struct EventLog {
@@ -167,7 +173,7 @@ fn emit_tasks(name: &str, mut events: Vec<&Event>, emit: &mut dyn FnMut(Task)) {
     events.sort_by_key(|event| event.kind == EventKind::Answered);
     let mut reports = Vec::new();
     let mut positions = HashMap::new();
-    let mut calls: Vec<(Call, Option<Fingerprint>)> = Vec::new();
+    let mut calls: Vec<NamedCall> = Vec::new();
     for event in events {
         if event.kind == EventKind::Reported {
             reports.extend(event.report.map(|status| TimedReport { at: event.at, status }));
@@ -175,29 +181,32 @@ fn emit_tasks(name: &str, mut events: Vec<&Event>, emit: &mut dyn FnMut(Task)) {
         }
         let position = *positions.entry(&event.call).or_insert(calls.len());
         if position == calls.len() {
-            calls.push((Call { sent_at: event.at, line: event.line, ..Call::default() }, None));
+            calls.push(NamedCall {
+                call: Call { sent_at: event.at, line: event.line, ..Call::default() },
+                task_name: None,
+            });
         }
-        let (call, task_name) = &mut calls[position];
+        let NamedCall { call, task_name } = &mut calls[position];
         *task_name = task_name.or(event.payload.task_name);
         apply(event, call);
     }
-    calls.sort_by_key(|(call, _)| call.sent_at);
+    calls.sort_by_key(|named| named.call.sent_at);
 
     let route = Fingerprint::of(name);
     let logged: Vec<_> = calls
         .iter()
-        .map(|(call, task_name)| history::LoggedCall {
+        .map(|NamedCall { call, task_name }| history::LoggedCall {
             name: if name.is_empty() { *task_name } else { Some(route) },
             ..call.logged(route)
         })
         .collect();
     let memberships = history::group(&logged);
-    let groups = split_into_tasks(calls, &memberships, |(call, _)| call);
+    let groups = split_into_tasks(calls, &memberships, |named| &mut named.call);
     let is_only_task = groups.len() == 1;
     for group in groups {
         let operation: Arc<str> = if name.is_empty() { "calls" } else { name }.into();
         let mut task =
-            Task::new(Format::EventLog, Arc::clone(&operation), group.into_iter().map(|(call, _)| call).collect());
+            Task::new(Format::EventLog, Arc::clone(&operation), group.into_iter().map(|named| named.call).collect());
         task.trace = (!name.is_empty()).then_some(operation);
         task.report = if is_only_task { reports.last().copied() } else { None };
         if task.calls.iter().any(|call| call.link == Some(Link::Repeat)) {

@@ -40,7 +40,12 @@ pub(in crate::import) enum Boundary {
     RollbackTo(Fingerprint),
 }
 
-/// The words and arithmetic operators of a statement, without comments, string literals and quotes.
+/// Removes the quotes around identifiers, so that `"stock"."n"` is one word.
+fn unquoted(statement: &str) -> String {
+    statement.replace(['"', '`', '[', ']'], "")
+}
+
+/// The words and arithmetic operators of a statement, without comments and string literals.
 fn tokens(statement: &str) -> Vec<&str> {
     let is_word = |letter: char| letter.is_alphanumeric() || "_.".contains(letter);
     let mut tokens = Vec::new();
@@ -65,7 +70,7 @@ fn tokens(statement: &str) -> Vec<&str> {
 
 /// `None` for a statement that neither reads nor writes rows, or is not understood.
 pub(in crate::import) fn classify(statement: &str) -> Option<Statement> {
-    let statement = statement.to_lowercase();
+    let statement = unquoted(statement).to_lowercase();
     let tokens = tokens(&statement);
     let statements = || tokens.split(|token| *token == ";").filter_map(classify_one);
     let strongest_write =
@@ -111,13 +116,14 @@ fn classify_one(tokens: &[&str]) -> Option<Statement> {
 /// Whether an update has an assignment such as `n = n + 1`.
 fn increments(tokens: &[&str]) -> bool {
     let columns: Vec<&str> =
-        tokens.iter().filter_map(|token| token.rsplit('.').next()).filter(|token| !["", "("].contains(token)).collect();
+        tokens.iter().filter_map(|token| token.rsplit('.').next()).filter(|token| *token != "(").collect();
     columns.windows(4).any(|window| matches!(window, [target, "=", source, "+" | "-"] if target == source))
 }
 
 /// The operation and table, such as `INSERT orders`. OpenTelemetry's conventions name a span that way.
 pub(in crate::import) fn summary(statement: &str) -> Option<String> {
-    let tokens = tokens(statement);
+    let statement = unquoted(statement);
+    let tokens = tokens(&statement);
     let is_any = |token: &str, list: &str| words::lists(list, &token.to_lowercase());
     let start = tokens.iter().position(|token| is_any(token, "insert update delete")).unwrap_or(0);
     let table = tokens[start..].iter().skip_while(|token| !is_any(token, "into from update")).nth(1)?;

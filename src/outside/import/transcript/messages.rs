@@ -2,8 +2,8 @@
 
 use serde_json::Value;
 
-use super::content::message_text;
-use super::{Entry, Parsed};
+use super::content::{self, message_text};
+use super::{Entry, Parsed, ToolCall};
 use crate::import::error::ImportError;
 use crate::import::format::Format;
 use crate::import::input::item::keyword;
@@ -90,12 +90,20 @@ fn add_openai_calls(message: &Value, parsed: &mut Parsed) {
 fn add_gemini_cli_calls(message: &Value, parsed: &mut Parsed) {
     for call in message["toolCalls"].as_array().into_iter().flatten() {
         parsed.format = Some(Format::Gemini);
-        parsed.entries.push(Entry::call(&call["id"], &call["name"], &call["args"]));
+        // In a JSON Lines session, a message is written again whenever it changes.
+        let id = Value::from(format!("{}{}", message["id"], call["id"]));
+        let logged = ToolCall {
+            id: content::id(&id),
+            name: content::id(&call["name"]),
+            input: call["args"].clone(),
+            may_be_logged: message["id"].is_string(),
+        };
+        parsed.entries.push(Entry::Call(logged));
         let mut parts = call["result"].as_array().into_iter().flatten();
         let response = parts.find_map(|part| part.get("functionResponse")).map(|part| &part["response"]);
         let has_failed = call["status"] == "error" || call["status"] == "cancelled";
         if let Some(response) = response.or(call.get("resultDisplay")).or(has_failed.then_some(&call["status"])) {
-            parsed.entries.push(gemini_result(&call["id"], response, has_failed));
+            parsed.entries.push(gemini_result(&id, response, has_failed));
         }
     }
 }
