@@ -52,6 +52,7 @@ fn a_retry_is_suspicious_only_if_the_first_request_may_have_arrived() {
         ("net::ERR_INTERNET_DISCONNECTED", "1 unknown"),
         ("net::ERR_NAME_NOT_RESOLVED", "1 unknown"),
         ("net::ERR_CONNECTION_REFUSED", "1 unknown"),
+        ("NS_ERROR_UNKNOWN_HOST", "1 unknown"),
     ] {
         assert_eq!(verdicts(&har(&[failed(error), created(6, "a")])), expected, "{error}");
     }

@@ -309,3 +309,9 @@ fn a_gemini_message_that_is_logged_again_is_one_call() {
     let message = json!({"id": "m1", "type": "gemini", "toolCalls": [{"id": "c1", "name": "pay", "args": {}, "status": "error", "resultDisplay": "timed out"}]});
     assert_eq!(verdicts(&format!("{message}\n{message}")), "1 unknown");
 }
+
+/// Older Langfuse SDKs have no observation type for tools.
+#[test]
+fn a_langfuse_span_is_a_tool_if_it_is_named_like_a_write() {
+    assert_eq!(verdicts(&langfuse().replace("TOOL", "SPAN").replace("tool_calls", "x")), "1 possible");
+}

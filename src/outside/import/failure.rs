@@ -19,10 +19,11 @@ const RESET: &str = "connection reset|connectionreset|econnreset|reset by peer|s
     remotedisconnected|unexpected eof|empty reply|empty response|transport closed|stream closed";
 const TIMED_OUT: &str = "timed out|timed-out|timedout|timeouterror|timeout error|timeoutexception|readtimeout|\
     read timeout|request timeout|timeout of|timeout after|timeout exceeded|deadline exceeded|did not respond|\
-    no response|no reply";
+    no response|no reply|took too long";
 const NOT_SENT: &str = "connection refused|connectionrefused|econnrefused|enotfound|eai again|name not resolved|\
     could not resolve|name resolution|name or service not known|no such host|unknownhost|internet disconnected|\
-    unreachable|failed to connect|connection attempts failed|err blocked|err cert|certificate verify";
+    unreachable|failed to connect|connection attempts failed|err blocked|err cert|certificate verify|\
+    unknown host|ns error offline|proxy connection failed|err ssl|handshake fail";
 const SERVER_ERRORS: [(&str, u16); 4] = [
     ("gateway timeout|gateway time-out", 504),
     ("bad gateway", 502),
@@ -145,7 +146,7 @@ fn of_unnamed_tool_error(text: &str) -> Outcome {
         Outcome::REJECTED
     } else if mentions(text, "timeout|interrupted|aborted") {
         Outcome::TimedOut
-    } else if mentions(text, "connection|network error|fetch failed") {
+    } else if mentions(text, "connect|network error|fetch failed|upstream") {
         Outcome::Reset
     } else if 2 * text.chars().filter(char::is_ascii_alphabetic).count()
         <= text.chars().filter(|letter| letter.is_alphabetic()).count()
@@ -216,6 +217,8 @@ mod tests {
             (r#"{"stdout":"","stderr":"curl: (28) Operation timed out"}"#, Outcome::TimedOut),
             (r#"{"result":"timeout"}"#, Outcome::TimedOut),
             ("Error 408: Request Timeout", Outcome::TimedOut),
+            ("The operation took too long", Outcome::TimedOut),
+            ("Error: upstream connect error", Outcome::Reset),
             ("Error: \u{8bf7}\u{6c42}\u{8d85}\u{65f6}\u{4e86}\u{554a}", Outcome::SERVER_ERROR),
         ] {
             assert_eq!(of_tool_result(result, false), expected, "{result}");

@@ -7,6 +7,7 @@ use serde_json::{Map, Value};
 use super::content::{self, message_text};
 use super::conversation::Conversation;
 use super::{Entry, Stamp};
+use crate::import::access::Access;
 use crate::import::format::Format;
 use crate::import::input::item::keyword;
 use crate::import::input::time;
@@ -30,6 +31,8 @@ const FIELDS: [(&str, &[&str]); 8] = [
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum RunKind {
     Tool,
+    /// A general span that is named like a write. It counts as a tool only if the export marks none.
+    UnmarkedTool,
     Model,
     Other,
 }
@@ -65,6 +68,9 @@ impl Runs {
             "tool" | "TOOL" => RunKind::Tool,
             "llm" | "GENERATION" => RunKind::Model,
             _ if record["name"].as_str().is_some_and(is_matched) => RunKind::Tool,
+            "SPAN" if record["name"].as_str().and_then(Access::of_name) >= Some(Access::MayWrite) => {
+                RunKind::UnmarkedTool
+            }
             _ => RunKind::Other,
         });
         let position = match record["id"].as_str() {
@@ -98,8 +104,11 @@ impl Runs {
     }
 
     /// Empty if no run is a tool's.
-    pub(super) fn into_conversations(self, options: &Options) -> Vec<Conversation> {
-        if !self.runs.iter().any(|run| run.kind == Some(RunKind::Tool)) {
+    pub(super) fn into_conversations(mut self, options: &Options) -> Vec<Conversation> {
+        let has = |runs: &[Run], kind| runs.iter().any(|run| run.kind == Some(kind));
+        if has(&self.runs, RunKind::Tool) {
+            self.runs.retain(|run| run.kind != Some(RunKind::UnmarkedTool));
+        } else if !has(&self.runs, RunKind::UnmarkedTool) {
             return Vec::new();
         }
         let mut traces: BTreeMap<String, Vec<Step>> = BTreeMap::new();
@@ -141,7 +150,7 @@ impl Run {
         };
         match self.kind {
             Some(RunKind::Model) => vec![step(end, Entry::Assistant(message_text(&fields["output"])))],
-            Some(RunKind::Tool) => {
+            Some(RunKind::Tool | RunKind::UnmarkedTool) => {
                 let id = number.into();
                 // LangSmith wraps a single input in an object.
                 let is_wrapped = self.format == Format::LangSmith
