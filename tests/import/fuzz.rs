@@ -9,9 +9,8 @@ use retryscope::trace::record::{Reader, to_text};
 use serde_json::{Value, json};
 
 use crate::formats::zipkin;
-use crate::generators::times;
 use crate::spans::{INSERT, lost_ack, otlp, query, span, tool};
-use crate::support::{call, fixture};
+use crate::support::{call, fixture, seeded};
 use crate::transcript_formats::samples;
 
 static LOGS: LazyLock<Vec<String>> = LazyLock::new(|| {
@@ -57,7 +56,7 @@ fn odd_values() -> impl Strategy<Value = Value> {
 }
 
 proptest! {
-    #![proptest_config(times(600))]
+    #![proptest_config(seeded(600))]
 
     #[test]
     fn bytes_may_be_changed_or_cut(log: Index, edits in prop::collection::vec(any::<(Index, u8)>(), 0..4), cut: Option<Index>) {
