@@ -115,7 +115,7 @@ fn summary_prints_the_stable_table() {
 #[test]
 fn run_narrates_each_event() {
     assert_snapshot!(stdout_of(["run"]), @r#"
-    Task: charge acme $49.00, exactly once (task-42, tool create_charge).
+    Task: charge acme $49.00 (task-42, tool create_charge). Goal: exactly once.
     Strategy: Verify then retry. At most 3 attempts; each waits 30 s for a response. Backoff after each attempt: 1 s. No idempotency key. After the backoff it looks for a charge with the same customer and amount. A refusal is retried. Out of attempts, it reports: failed.
     Fault: late-commit: call 1: the request takes 90 s to arrive.
     Service: keyed: a known idempotency key with the same arguments replays the first response; with different arguments it is refused; no key, or a new one, is a new charge.

@@ -24,7 +24,8 @@ use crate::trace::record;
 
 pub(super) const EXAMPLES: &str = "\
 Formats:
-  Transcripts  Claude Code, Codex, Gemini CLI, Copilot CLI, OpenAI, Anthropic, Langfuse, LangSmith
+  Transcripts  Claude Code, Codex, Gemini CLI, Copilot CLI, OpenAI, Anthropic
+  Exports      Langfuse, LangSmith
   Traces       OTLP JSON, Jaeger, Zipkin v2
   Other        HAR, JSON Lines event logs, records saved by the lab
 

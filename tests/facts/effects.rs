@@ -26,7 +26,7 @@ fn an_e_mail_is_sent_twice_and_nothing_is_charged() {
     let run = run(EMAIL);
     let story = report::story::text(&run);
     for said in [
-        "Task: an e-mail (ann@acme.example, Invoice 7), exactly once (invoice-7, tool send_email).",
+        "Task: an e-mail (ann@acme.example, Invoice 7) (invoice-7, tool send_email). Goal: exactly once.",
         "keys are ignored: every request is a new e-mail",
         "The service sends an e-mail (ann@acme.example, Invoice 7) for request 2",
         "This is e-mail number 2.",

@@ -28,6 +28,7 @@ fn a_directory_is_listed_worst_first() {
     scratch.write("b.json", healthy());
     scratch.write("nested/c.json.1", log(&duplicate(), &[]));
     scratch.write("notes.txt", "not a log");
+    scratch.write("nested/agent-1.meta.json", r#"{"agentType": "reviewer"}"#);
     let output = stdout(&["import", &scratch.path(""), &scratch.path("a.jsonl")], "");
     let output = output.replace(&scratch.path(""), "").replace('\\', "/");
     insta::assert_snapshot!(output, @r"
@@ -36,7 +37,7 @@ fn a_directory_is_listed_worst_first() {
 
     1. duplicate: POST /pay, 2 attempts, no key
        Where     nested/c.json.1:1, trace a
-       Evidence  The log shows 2 effects. A failed call was followed by one that nothing tells apart from it.
+       Evidence  The log shows 2 effects. A failed call was followed by an indistinguishable one.
        Call 1    timed out
        Call 2    succeeded (201)
        Checked   no read in between
@@ -44,7 +45,7 @@ fn a_directory_is_listed_worst_first() {
 
     2. possible duplicate: calls, 2 attempts, no key
        Where     a.jsonl:1
-       Evidence  2 calls may have taken effect; the log has only the client's side. A failed call was followed by one that nothing tells apart from it.
+       Evidence  2 calls may have taken effect; the log has only the client's side. A failed call was followed by an indistinguishable one.
        Call 1    timed out
        Call 2    succeeded (200)
        Checked   no read in between
@@ -133,7 +134,7 @@ fn json_has_the_findings_beside_the_fields_of_a_run() {
         "effectSource": "observed",
         "effectsMax": 2,
         "effectsMin": 2,
-        "evidence": "The log shows 2 effects. A failed call was followed by one that nothing tells apart from it.",
+        "evidence": "The log shows 2 effects. A failed call was followed by an indistinguishable one.",
         "file": "standard input",
         "format": "OTLP JSON",
         "identitySource": "inferred",

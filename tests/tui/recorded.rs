@@ -72,7 +72,7 @@ fn an_unobserved_ledger_is_not_called_empty() {
         ("End d", "Not known, the ledger was not observed."),
         // An unknown contract and missing arguments are not invented either.
         ("End d", "Service    Its idempotency contract is unknown."),
-        ("End d", "Task       an effect, exactly once (seen, tool POST /orders)."),
+        ("End d", "Task       an effect (seen, tool POST /orders). Goal: exactly once."),
         ("End", "contract unknown"),
         ("End g", "Ledger: unknown"),
     ] {

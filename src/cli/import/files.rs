@@ -141,9 +141,10 @@ impl Listing {
         for entry in entries {
             let path = entry.path();
             let name = entry.file_name().to_string_lossy().to_lowercase();
-            // macOS stores a file's metadata in `._name` on other file systems.
-            let is_log =
-                name.split('.').skip(1).any(|extension| EXTENSIONS.contains(&extension)) && !name.starts_with("._");
+            if is_metadata(&name) {
+                continue;
+            }
+            let is_log = name.split('.').skip(1).any(|extension| EXTENSIONS.contains(&extension));
             if entry.file_type().is_ok_and(|kind| kind.is_dir()) {
                 self.add_directory(&path);
             } else if is_log && (path.is_file() || !path.exists()) {
@@ -153,6 +154,11 @@ impl Listing {
             }
         }
     }
+}
+
+/// Files that describe another file: macOS's `._name`, and `agent-ID.meta.json` beside a Claude Code subagent's transcript.
+fn is_metadata(name: &str) -> bool {
+    name.starts_with("._") || (name.starts_with("agent-") && name.ends_with(".meta.json"))
 }
 
 /// Counts the bytes that were read from all files.

@@ -77,7 +77,7 @@ fn agents(trace: &Trace) -> Vec<Paragraph> {
         let asked = task.effect().asked(args);
         let id = shown(&task.id);
         let tool = shown(&tool);
-        all.push(("Task", format!("{starts}{asked}, exactly once ({id}, tool {tool}).")));
+        all.push(("Task", format!("{starts}{asked} ({id}, tool {tool}). Goal: exactly once.")));
         if let Some(observed) = trace.observed() {
             // A real client's strategy is unknown.
             all.push(("Observed", format!("{}. This run was not simulated.", observed.source)));

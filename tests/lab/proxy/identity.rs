@@ -172,7 +172,7 @@ fn an_effect_is_described_by_its_request() {
         let text = story::text(&lab.engine.inspect(|live, _| live.trace().clone()));
         assert!(text.contains(&format!("The service makes a charge ({shown}) for request 1: ch_1.")), "{text}");
         assert!(
-            text.contains(&format!("Task: a charge ({shown}), exactly once (task-42, tool POST /length).")),
+            text.contains(&format!("Task: a charge ({shown}) (task-42, tool POST /length). Goal: exactly once.")),
             "{text}"
         );
     }

@@ -120,11 +120,8 @@ pub(super) fn arrived(trace: &Trace, id: MessageId, effect: &Effect) -> String {
         ),
         Payload::Response { attempt, to, answer: Response::Broken { refused }, .. } => {
             let who = if transport { "The transport layer" } else { "The agent" };
-            let how = if refused { "was refused" } else { "was reset" };
-            format!(
-                "{who} learns that the connection for {} {how}. It cannot tell whether it took effect.",
-                asked(attempt, to)
-            )
+            let how = if refused { "was refused." } else { "was reset. It cannot tell whether it took effect." };
+            format!("{who} learns that the connection for {} {how}", asked(attempt, to))
         }
         Payload::LookupFailed { .. } => "The agent learns that the lookup failed.".to_owned(),
         Payload::Finding { found: Some(charge), more, .. } => {

@@ -1,4 +1,4 @@
-//! The tasks in a record that the lab or the simulator saved. The record's own verdict stands.
+//! The tasks in a record that the lab or the simulator saved. The record's own verdict is kept.
 
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;

@@ -1,4 +1,4 @@
-//! What a client or server span says about the request that it stands for.
+//! The request details in a client or server span.
 
 use std::sync::Arc;
 

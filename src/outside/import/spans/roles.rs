@@ -19,7 +19,7 @@ pub(super) enum PathRole {
     Delivery,
     /// A proxy's span for a request that it forwards.
     Proxy,
-    /// A request that is not imported, such as a `GET`. Its writes are nobody's effects.
+    /// A request that is not imported, such as a `GET`. Its writes are not counted as effects.
     Unrelated,
 }
 
