@@ -12,6 +12,7 @@
 
 pub(crate) mod arguments;
 mod assessment;
+pub(crate) mod classifier;
 pub mod fields;
 pub(crate) mod history;
 mod identity;
