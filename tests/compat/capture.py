@@ -85,17 +85,24 @@ def stable_json(text: str) -> Any:
         return None
 
 
+def possible_values(line: str) -> list[str]:
+    """The values that an option's help lists, in clap's short or long form."""
+    if listed := re.search(r"[Pp]ossible values: (\w[\w-]*(?:, [\w-]+)*)", line):
+        return listed[1].split(", ")
+    return re.findall(r" - ([\w-]+)(?=:| |$)", line.partition("Possible values:")[2])
+
+
 def options(command: list[str]) -> list[str]:
     """Each option of a command and of its subcommands, once per listed value."""
-    page = run(*command, "-h").stdout
+    page = run(*command, "--help").stdout
     lines = [" ".join(command)] if command else []
-    for line in re.sub(r"\n {10,}", " ", page).splitlines():
+    for line in re.sub(r"\n\s*\n {10,}|\n {10,}", " ", page).splitlines():
         if option := re.match(r" +(?:-\w, )?(--[\w-]+)", line):
-            listed = re.search(r"\[possible values: (.*?)]", line)
-            values = [f"={value}" for value in listed[1].split(", ")] if listed else [""]
+            values = [f"={value}" for value in possible_values(line)] or [""]
             lines += [" ".join([*command, option[1] + value]) for value in values if option[1] != "--help"]
-    subcommands = re.search(r"^Commands:\n(.*?)\n\n", page, re.M | re.S)
-    for name in re.findall(r"^  (\w+)", subcommands[1], re.M) if subcommands else []:
+    # The top-level page lists its commands under several headings.
+    sections = re.findall(r"^(?!Examples)\w[^\n]*:\n((?:  [a-z][^\n]*\n)+)", page, re.M)
+    for name in re.findall(r"^  ([a-z]+)  ", "".join(sections), re.M):
         lines += options([*command, name]) if name != "help" else []
     return lines
 
@@ -109,7 +116,7 @@ def copy_stored_files() -> None:
 
 
 def press_keys(command: str, keys: str) -> None:
-    tmux = ["tmux", "-L", "retryscope-capture"]
+    tmux = ["tmux", "-L", f"retryscope-capture-{command.split()[0]}"]
     shell = f"XDG_STATE_HOME={FOLDER}/files/state {PROGRAM} {command}"
     subprocess.run([*tmux, "new-session", "-d", "-x", "120", "-y", "40", "-c", str(FOLDER), shell], check=True)
     for key in keys.split():
@@ -143,6 +150,25 @@ def capture_lab() -> None:
     write_lines("routes.jsonl", exchanges)
 
 
+def capture_probe() -> None:
+    """Probe the lab's mock, and keep the records, the measured contract and the report."""
+    command = [PROGRAM, "lab", "--port", "0", "--for", "120s", "--format", "json"]
+    with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as lab:
+        assert lab.stdout
+        address = re.findall(r"127\.0\.0\.1:\d+", lab.stdout.readline())[0]
+        count = ["--count", "GET /charges", "--pointer", "/charges"]
+        outputs = ["--out", "files/probe", "--scenario-out", "files/probed-scenario.json", "--format", "json"]
+        report = run("probe", f"http://{address}/charges", "--data", PAYMENT, *count, *outputs)
+        lab.terminate()
+    result = stable_json(report.stdout.replace(address, "host and port"))
+    # The number of trials and requests is not part of the format, and keys and times differ in each run.
+    for check in result["checks"]:
+        del check["trials"][1:]
+        for trial in check["trials"]:
+            trial["requests"] = [dict.fromkeys(trial["requests"][0], "<any>")]
+    write_lines("probe-result.json", [result | dict.fromkeys(["effects", "requests", "requestsMax"], "<any>")])
+
+
 def commands(known: list[str]) -> list[str]:
     cases = [f"files/cases/{path.name}" for path in sorted(FOLDER.glob("files/cases/*"))]
     challenges = [f"files/challenges/{path.name}" for path in sorted(FOLDER.glob("files/challenges/*"))]
@@ -172,6 +198,9 @@ def commands(known: list[str]) -> list[str]:
         "export --format mermaid",
     ]
     available = [line for line in candidates if line.split()[0] in known]
+    if "probe" in known:
+        available += [f"run files/probe/{path.name} --format json" for path in sorted(FOLDER.glob("files/probe/*"))]
+        available.append("check files/probed-scenario.json --format json")
     return available + (["run files/record.json --format json"] if "lab" in known else [])
 
 
@@ -186,6 +215,8 @@ def main() -> None:
         write_lines("files/events.jsonl", EVENT_LOG)
         press_keys("challenge", "Enter Right Down Enter")
         press_keys("quiz --out files/quiz-results.json", "1 Right " * 6)
+    if "probe" in known:
+        capture_probe()
     results = [(line.split(), run(*line.split())) for line in commands(known)]
     write_lines(
         "commands.jsonl",

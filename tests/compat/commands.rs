@@ -1,12 +1,12 @@
 //! Options, exit codes and JSON output.
 
-use clap::CommandFactory as _;
-use retryscope::cli::Cli;
+use std::collections::BTreeSet;
+
 use serde::Deserialize;
 use serde_json::Value;
 
 use crate::json::differences;
-use crate::{FIRST, RELEASES, SECOND, program, read, read_lines, stdout_of};
+use crate::{FIRST, RELEASES, SECOND, SINCE_SECOND, THIRD, program, read, read_lines, stdout_of};
 
 #[derive(Deserialize)]
 struct Invocation {
@@ -41,23 +41,22 @@ fn is_correction(release: &str, command: &str, change: &str) -> bool {
     })
 }
 
+/// The parser reads arguments in order, so it rejects an unknown one before it reaches `--help`.
+fn is_accepted(line: &str) -> bool {
+    let output = program(THIRD).args(line.split_whitespace()).arg("--help").output().unwrap();
+    // The fixtures give no value for an option that takes free text.
+    output.status.success() || String::from_utf8_lossy(&output.stderr).contains("a value is required")
+}
+
 #[test]
 fn commands_options_and_their_values_still_exist() {
-    let root = Cli::command();
-    for release in RELEASES {
-        for line in read(release, "options.txt").lines() {
-            let (path, option) = line.split_once("--").unwrap_or((line, ""));
-            let command = path.split_whitespace().try_fold(&root, |command, name| command.find_subcommand(name));
-            let command = command.unwrap_or_else(|| panic!("{release}: {line}"));
-            if option.is_empty() || option == "version" {
-                continue;
-            }
-            let (name, value) = option.split_once('=').unwrap_or((option, ""));
-            let argument = command.get_arguments().find(|argument| argument.get_long() == Some(name));
-            let values = argument.unwrap_or_else(|| panic!("{release}: {line}")).get_possible_values();
-            assert!(value.is_empty() || values.iter().any(|known| known.matches(value, false)), "{release}: {line}");
-        }
+    for unknown in ["summery", "run --no-such-option", "run --format=xml", "lesson old"] {
+        assert!(!is_accepted(unknown), "{unknown}");
     }
+    let listings = RELEASES.map(|release| read(release, "options.txt"));
+    let lines: BTreeSet<&str> = listings.iter().flat_map(|listing| listing.lines()).collect();
+    let rejected: Vec<&str> = lines.into_iter().filter(|line| !is_accepted(line)).collect();
+    assert_eq!(rejected, [""; 0]);
 }
 
 #[test]
@@ -84,7 +83,9 @@ fn exit_codes_and_json_fields_are_unchanged() {
 
 #[test]
 fn the_text_of_summary_is_unchanged() {
-    assert_eq!(stdout_of(program(SECOND).arg("summary")), read(SECOND, "summary.txt"));
+    for release in SINCE_SECOND {
+        assert_eq!(stdout_of(program(release).arg("summary")), read(release, "summary.txt"));
+    }
 }
 
 /// `expect.charges` became a count per task, and this file gives the total of two tasks.

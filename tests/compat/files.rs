@@ -6,7 +6,7 @@ use retryscope::challenge::Challenge;
 use retryscope::lesson;
 use serde_json::Value;
 
-use crate::{RELEASES, SECOND, fixtures, program, read, stdout_of};
+use crate::{RELEASES, SINCE_SECOND, fixtures, program, read, stdout_of};
 
 #[test]
 fn lessons_keep_every_chapter_and_sentence() {
@@ -28,20 +28,24 @@ fn lessons_keep_every_chapter_and_sentence() {
 
 #[test]
 fn saved_progress_marks_the_same_challenge_as_done() {
-    let state = fixtures(SECOND).join("files/state");
-    let list = stdout_of(program(SECOND).arg("challenge").env("XDG_STATE_HOME", state));
-    let done: Vec<usize> =
-        list.lines().enumerate().filter(|(_, line)| line.contains("(done")).map(|(n, _)| n).collect();
-    assert_eq!(done, [0], "{list}");
+    for release in SINCE_SECOND {
+        let state = fixtures(release).join("files/state");
+        let list = stdout_of(program(release).arg("challenge").env("XDG_STATE_HOME", state));
+        let done: Vec<usize> =
+            list.lines().enumerate().filter(|(_, line)| line.contains("(done")).map(|(n, _)| n).collect();
+        assert_eq!(done, [0], "{list}");
+    }
 }
 
 #[test]
 fn challenges_keep_their_names() {
-    let files: Vec<_> = fs::read_dir(fixtures(SECOND).join("files/challenges")).unwrap().collect();
-    assert_eq!(files.len(), 14);
-    for file in files {
-        let text = fs::read_to_string(file.unwrap().path()).unwrap();
-        let stored: Value = serde_json::from_str(&text).unwrap();
-        assert_eq!(Challenge::from_json(&text).unwrap().name.as_str(), stored["name"]);
+    for release in SINCE_SECOND {
+        let files: Vec<_> = fs::read_dir(fixtures(release).join("files/challenges")).unwrap().collect();
+        assert_eq!(files.len(), 14);
+        for file in files {
+            let text = fs::read_to_string(file.unwrap().path()).unwrap();
+            let stored: Value = serde_json::from_str(&text).unwrap();
+            assert_eq!(Challenge::from_json(&text).unwrap().name.as_str(), stored["name"]);
+        }
     }
 }

@@ -10,7 +10,7 @@ use serde::Deserialize;
 use serde_json::Value;
 
 use crate::json::differences;
-use crate::{SECOND, program, read_lines};
+use crate::{SINCE_SECOND, THIRD, program, read_lines};
 
 const PAYMENT: &str = r#"{"customer":"acme","amountCents":4900}"#;
 
@@ -33,7 +33,7 @@ struct Lab {
 
 impl Lab {
     fn start(options: &[&str]) -> Self {
-        let mut command = program(SECOND);
+        let mut command = program(THIRD);
         command.args(["lab", "--port", "0", "--for", "60s", "--format", "json"]).args(options);
         let mut process = command.stdout(Stdio::piped()).spawn().unwrap();
         let mut output = BufReader::new(process.stdout.take().unwrap());
@@ -66,27 +66,53 @@ impl Drop for Lab {
 
 #[test]
 fn routes_respond_as_before() {
-    let lab = Lab::start(&[]);
-    let mut changes = Vec::new();
-    for released in read_lines::<Exchange>(SECOND, "routes.jsonl") {
-        let target = format!("{} {}", released.method, released.path);
-        let response = lab.send(&target, &released.headers, &released.body).unwrap();
-        assert!(response.starts_with(&format!("HTTP/1.1 {} ", released.status)), "{target}: {response}");
-        if !released.json.is_null() {
-            let (_, body) = response.split_once("\r\n\r\n").unwrap();
-            changes.extend(differences(&target, &released.json, &serde_json::from_str(body).unwrap_or_default()));
+    for release in SINCE_SECOND {
+        let lab = Lab::start(&[]);
+        let mut changes = Vec::new();
+        for released in read_lines::<Exchange>(release, "routes.jsonl") {
+            let target = format!("{} {}", released.method, released.path);
+            let response = lab.send(&target, &released.headers, &released.body).unwrap();
+            assert!(response.starts_with(&format!("HTTP/1.1 {} ", released.status)), "{target}: {response}");
+            if !released.json.is_null() {
+                let (_, body) = response.split_once("\r\n\r\n").unwrap();
+                changes.extend(differences(&target, &released.json, &serde_json::from_str(body).unwrap_or_default()));
+            }
         }
+        assert!(changes.is_empty(), "{}", changes.join("\n"));
     }
-    assert!(changes.is_empty(), "{}", changes.join("\n"));
 }
 
 #[test]
 fn the_result_keeps_its_fields() {
-    let mut lab = Lab::start(&["--fault", "lost-ack", "--lost", "reset", "--until-report"]);
-    for (target, body) in [("POST /charges", PAYMENT), ("POST /charges", PAYMENT), ("POST /report", "completed")] {
-        lab.send(target, &BTreeMap::new(), body);
+    for release in SINCE_SECOND {
+        let mut lab = Lab::start(&["--fault", "lost-ack", "--lost", "reset", "--until-report"]);
+        for (target, body) in [("POST /charges", PAYMENT), ("POST /charges", PAYMENT), ("POST /report", "completed")] {
+            lab.send(target, &BTreeMap::new(), body);
+        }
+        let last = (&mut lab.output).lines().last().unwrap().unwrap();
+        let released = &read_lines::<Value>(release, "lab-result.json")[0];
+        assert_eq!(differences("", released, &serde_json::from_str(&last).unwrap()), [""; 0]);
     }
-    let last = (&mut lab.output).lines().last().unwrap().unwrap();
-    let released = &read_lines::<Value>(SECOND, "lab-result.json")[0];
-    assert_eq!(differences("", released, &serde_json::from_str(&last).unwrap()), [""; 0]);
+}
+
+/// Checks may be added, so each released check is compared with the one of the same ID.
+#[test]
+fn the_probe_report_keeps_its_fields() {
+    let lab = Lab::start(&[]);
+    let mut probe = program(THIRD);
+    probe.args(["probe", &format!("http://{}/charges", lab.address), "--data", PAYMENT, "--format", "json"]);
+    let output = probe.args(["--count", "GET /charges", "--pointer", "/charges"]).output().unwrap();
+    let mut current: Value = serde_json::from_slice(&output.stdout).unwrap();
+    let released = &read_lines::<Value>(THIRD, "probe-result.json")[0];
+    let released_checks = released["checks"].as_array().unwrap();
+    let checks = current["checks"].as_array_mut().unwrap();
+    checks.retain(|check| released_checks.iter().any(|old| old["id"] == check["id"]));
+    // The fixture keeps the first request of each check's first trial.
+    for trials in checks.iter_mut().map(|check| check["trials"].as_array_mut().unwrap()) {
+        trials.truncate(1);
+        for trial in trials {
+            trial["requests"].as_array_mut().unwrap().truncate(1);
+        }
+    }
+    assert_eq!(differences("", released, &current), [""; 0]);
 }

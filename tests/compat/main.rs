@@ -16,7 +16,10 @@ use serde::de::DeserializeOwned;
 
 const FIRST: &str = "bb32724";
 const SECOND: &str = "7bc0d075";
-const RELEASES: [&str; 2] = [FIRST, SECOND];
+const THIRD: &str = "4187fa44";
+const RELEASES: [&str; 3] = [FIRST, SECOND, THIRD];
+/// The releases that have the lab, challenges and saved progress.
+const SINCE_SECOND: [&str; 2] = [SECOND, THIRD];
 
 fn fixtures(release: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/compat").join(release)
