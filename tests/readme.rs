@@ -1,4 +1,4 @@
-//! Checks the README and docs against the program. Images are checked in `tests/facts/export.rs`.
+//! Checks the README and docs against the program. Images are checked in `tests/core/export.rs`.
 //!
 //! `UPDATE_README=1 cargo test --test readme` regenerates the generated sections.
 

@@ -39,7 +39,7 @@ pub(super) struct Segment {
     pub(super) at: (u32, u32),
     pub(super) columns: u32,
     /// An index into the list of styles.
-    pub(super) look: usize,
+    pub(super) style: usize,
     /// Whether this is a single wide or multi-character glyph.
     alone: bool,
     pub(super) text: String,
@@ -48,12 +48,12 @@ pub(super) struct Segment {
 impl Serialize for Segment {
     /// Serializes as a tuple, because a page has hundreds of thousands of these.
     fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
-        (self.look, &self.text, if self.alone { self.columns } else { 0 }).serialize(to)
+        (self.style, &self.text, if self.alone { self.columns } else { 0 }).serialize(to)
     }
 }
 
 /// Splits a row into segments. ASCII and other glyphs are kept apart, because a fallback font may have other widths.
-pub(super) fn row(pictures: &[Picture], y: u16, looks: &mut Vec<CellStyle>) -> Vec<Segment> {
+pub(super) fn row(pictures: &[Picture], y: u16, palette: &mut Vec<CellStyle>) -> Vec<Segment> {
     let mut cells: Vec<_> = pictures.iter().map(|picture| picture.row(y)).collect();
     let mut segments: Vec<Segment> = Vec::new();
     let mut x = 0;
@@ -65,9 +65,9 @@ pub(super) fn row(pictures: &[Picture], y: u16, looks: &mut Vec<CellStyle>) -> V
             own.push(other.next().map_or(ink, |(.., ink)| ink));
         }
         // Fast path: most cells have the same style as the previous one.
-        let look = match segments.last() {
-            Some(segment) if looks[segment.look] == own => segment.look,
-            _ => place(looks, |known| *known == own, || own.clone()),
+        let style = match segments.last() {
+            Some(segment) if palette[segment.style] == own => segment.style,
+            _ => place(palette, |known| *known == own, || own.clone()),
         };
         let alone = columns > 1 || (symbol.len() > 1 && symbol.chars().nth(1).is_some());
         // Keep a space with the word before it. Separate Arabic words would be displayed in the wrong order.
@@ -75,13 +75,19 @@ pub(super) fn row(pictures: &[Picture], y: u16, looks: &mut Vec<CellStyle>) -> V
             |segment: &Segment| segment.text.as_bytes().first().is_some_and(u8::is_ascii) == symbol.is_ascii();
         let ends_word = |segment: &Segment| symbol == " " && segment.text.ends_with(char::is_alphabetic);
         let continues = |segment: &&mut Segment| {
-            segment.look == look && !(alone || segment.alone) && (is_alike(segment) || ends_word(segment))
+            segment.style == style && !(alone || segment.alone) && (is_alike(segment) || ends_word(segment))
         };
         if let Some(segment) = segments.last_mut().filter(continues) {
             segment.columns += u32::from(columns);
             segment.text.push_str(symbol);
         } else {
-            segments.push(Segment { at: (x, y.into()), columns: columns.into(), look, alone, text: symbol.to_owned() });
+            segments.push(Segment {
+                at: (x, y.into()),
+                columns: columns.into(),
+                style,
+                alone,
+                text: symbol.to_owned(),
+            });
         }
         x += u32::from(columns);
     }
@@ -92,7 +98,7 @@ pub(super) fn row(pictures: &[Picture], y: u16, looks: &mut Vec<CellStyle>) -> V
 #[derive(Debug, Default)]
 pub(super) struct Film {
     screens: Vec<[Vec<Vec<Segment>>; SIZES.len()]>,
-    pub(super) looks: Vec<CellStyle>,
+    pub(super) palette: Vec<CellStyle>,
 }
 
 impl Film {
@@ -101,7 +107,7 @@ impl Film {
         let screen = SIZES.map(|size| {
             let pictures = in_themes(app, &THEMES, size);
             // The HTML page has its own header and footer.
-            (1..size.1 - 1).map(|y| row(&pictures, y, &mut self.looks)).collect()
+            (1..size.1 - 1).map(|y| row(&pictures, y, &mut self.palette)).collect()
         });
         if self.screens.last() != Some(&screen) {
             self.screens.push(screen);

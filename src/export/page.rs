@@ -133,8 +133,8 @@ fn cell_styles(film: &Film) -> String {
     for (t, theme) in THEMES.iter().enumerate() {
         // The first theme is the default.
         let prefix = if t == 0 { String::new() } else { format!("[data-theme=\"{}\"] ", theme.name()) };
-        for (n, look) in film.looks.iter().enumerate() {
-            writeln!(style, "{prefix}.i{n}{{{}}}", declarations(look[t], t == 0)).expect("a string");
+        for (n, cell_style) in film.palette.iter().enumerate() {
+            writeln!(style, "{prefix}.i{n}{{{}}}", declarations(cell_style[t], t == 0)).expect("a string");
         }
     }
     style

@@ -50,8 +50,8 @@ impl Screen {
     }
 
     /// Opens this screen with the clock at `at` (default: the end of the run).
-    pub fn open(self, trace: Trace, at: Option<Time>, look: Appearance) -> App {
-        let mut app = App::showing(trace, LessonState::built_in(), look);
+    pub fn open(self, trace: Trace, at: Option<Time>, appearance: Appearance) -> App {
+        let mut app = App::showing(trace, LessonState::built_in(), appearance);
         let end = app.trace().end();
         app.set_clock(at.unwrap_or(end));
         for action in self.actions() {

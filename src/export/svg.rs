@@ -34,11 +34,11 @@ pub fn picture(app: &mut App, size: (u16, u16), theme: Option<Theme>, title: &st
 
 fn write(out: &mut String, pictures: &[Picture], title: &str) -> fmt::Result {
     let size = pictures[0].size();
-    let mut looks = Vec::new();
-    let segments: Vec<Segment> = (0..size.1).flat_map(|y| row(pictures, y, &mut looks)).collect();
-    let backgrounds = backgrounds(&segments, &looks);
-    write_header(out, size, title, &looks, &backgrounds)?;
-    write_segments(out, &segments, &looks, backgrounds[0])?;
+    let mut palette = Vec::new();
+    let segments: Vec<Segment> = (0..size.1).flat_map(|y| row(pictures, y, &mut palette)).collect();
+    let backgrounds = backgrounds(&segments, &palette);
+    write_header(out, size, title, &palette, &backgrounds)?;
+    write_segments(out, &segments, &palette, backgrounds[0])?;
     writeln!(out, "</svg>")
 }
 
@@ -47,7 +47,7 @@ fn write_header(
     out: &mut String,
     (columns, rows): (u16, u16),
     title: &str,
-    looks: &[CellStyle],
+    palette: &[CellStyle],
     backgrounds: &[Rgb],
 ) -> fmt::Result {
     let width = px(u32::from(columns) * CELL.0);
@@ -61,7 +61,7 @@ fn write_header(
     writeln!(out, "<title>{}</title>", escape(title))?;
     writeln!(out, "<style>\nrect{{shape-rendering:crispEdges}}\ntext{{{FONT}}}")?;
     for (theme, ground) in backgrounds.iter().enumerate() {
-        let styles = styles(looks, theme, *ground);
+        let styles = styles(palette, theme, *ground);
         if theme == 0 {
             write!(out, "{styles}")?;
         } else {
@@ -71,45 +71,47 @@ fn write_header(
     writeln!(out, "</style>\n<rect class=\"ground\" width=\"{width}\" height=\"{height}\"/>")
 }
 
-fn write_segments(out: &mut String, segments: &[Segment], looks: &[CellStyle], ground: Rgb) -> fmt::Result {
-    for Segment { at, columns, look, .. } in segments.iter().filter(|segment| looks[segment.look][0].ground != ground) {
+fn write_segments(out: &mut String, segments: &[Segment], palette: &[CellStyle], ground: Rgb) -> fmt::Result {
+    for Segment { at, columns, style, .. } in
+        segments.iter().filter(|segment| palette[segment.style][0].ground != ground)
+    {
         let x = px(at.0 * CELL.0);
         let y = px(at.1 * CELL.1);
         let w = px(columns * CELL.0);
         let h = px(CELL.1);
-        writeln!(out, "<rect class=\"g{look}\" x=\"{x}\" y=\"{y}\" width=\"{w}\" height=\"{h}\"/>")?;
+        writeln!(out, "<rect class=\"g{style}\" x=\"{x}\" y=\"{y}\" width=\"{w}\" height=\"{h}\"/>")?;
     }
-    for Segment { at, columns, text, look, .. } in segments.iter().filter(|segment| !segment.text.trim().is_empty()) {
+    for Segment { at, columns, text, style, .. } in segments.iter().filter(|segment| !segment.text.trim().is_empty()) {
         let x = px(at.0 * CELL.0);
         let y = px(at.1 * CELL.1 + BASELINE);
         let length = px(columns * CELL.0);
         let text = escape(text);
         writeln!(
             out,
-            "<text class=\"i{look}\" x=\"{x}\" y=\"{y}\" textLength=\"{length}\" lengthAdjust=\"spacingAndGlyphs\">{text}</text>"
+            "<text class=\"i{style}\" x=\"{x}\" y=\"{y}\" textLength=\"{length}\" lengthAdjust=\"spacingAndGlyphs\">{text}</text>"
         )?;
     }
     Ok(())
 }
 
 /// The background color of the image in each theme.
-fn backgrounds(segments: &[Segment], looks: &[CellStyle]) -> Vec<Rgb> {
-    let themes = looks.first().map_or(1, Vec::len);
-    (0..themes).map(|theme| dominant_background(segments, looks, theme)).collect()
+fn backgrounds(segments: &[Segment], palette: &[CellStyle]) -> Vec<Rgb> {
+    let themes = palette.first().map_or(1, Vec::len);
+    (0..themes).map(|theme| dominant_background(segments, palette, theme)).collect()
 }
 
-fn dominant_background(segments: &[Segment], looks: &[CellStyle], theme: usize) -> Rgb {
+fn dominant_background(segments: &[Segment], palette: &[CellStyle], theme: usize) -> Rgb {
     let mut columns: BTreeMap<Rgb, u32> = BTreeMap::new();
     for segment in segments {
-        *columns.entry(looks[segment.look][theme].ground).or_default() += segment.columns;
+        *columns.entry(palette[segment.style][theme].ground).or_default() += segment.columns;
     }
     columns.into_iter().max_by_key(|(ground, columns)| (*columns, *ground)).unwrap_or_default().0
 }
 
-fn styles(looks: &[CellStyle], theme: usize, ground: Rgb) -> String {
+fn styles(palette: &[CellStyle], theme: usize, ground: Rgb) -> String {
     let mut styles = format!(".ground{{fill:{ground}}}\n");
-    for (n, look) in looks.iter().enumerate() {
-        let ink = look[theme];
+    for (n, style) in palette.iter().enumerate() {
+        let ink = style[theme];
         let bold = if ink.bold { ";font-weight:bold" } else { "" };
         let underlined = if ink.underlined { ";text-decoration:underline" } else { "" };
         let behind = if ink.ground == ground { String::new() } else { format!(".g{n}{{fill:{}}}", ink.ground) };

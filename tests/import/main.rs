@@ -15,7 +15,7 @@ mod round_trip;
 mod transcript_formats;
 mod transcripts;
 
-#[path = "../facts/generators.rs"]
+#[path = "../core/generators.rs"]
 mod generators;
 mod spans;
 mod support;

@@ -29,10 +29,15 @@ fn list(count: usize) -> impl Program {
         }
         entry
     });
-    FindingList::new(analysis.summary.to_string(), entries.collect(), Appearance::default(), move |index, look| {
-        let app = App::showing(analysis.run(index)?.trace, LessonState::built_in(), look);
-        Some(Runtime::new(app, |_, _| Err("saving is off".to_owned())))
-    })
+    FindingList::new(
+        analysis.summary.to_string(),
+        entries.collect(),
+        Appearance::default(),
+        move |index, appearance| {
+            let app = App::showing(analysis.run(index)?.trace, LessonState::built_in(), appearance);
+            Some(Runtime::new(app, |_, _| Err("saving is off".to_owned())))
+        },
+    )
 }
 
 fn screen(program: &impl Program, columns: u16, rows: u16) -> String {

@@ -409,9 +409,10 @@ fn the_marked_cell_has_the_outcome_of_the_current_run() {
 
 #[test]
 fn finer_cells_need_colours() {
-    for (look, offered) in [(Appearance::default(), true), (Appearance { ascii: true, ..Appearance::default() }, false)]
+    for (appearance, offered) in
+        [(Appearance::default(), true), (Appearance { ascii: true, ..Appearance::default() }, false)]
     {
-        let mut app = app("naive-retry", "late-commit", look);
+        let mut app = app("naive-retry", "late-commit", appearance);
         press(&mut app, "e 2");
         assert_eq!(text(&at(&mut app, (80, 24))).contains("z finer"), offered);
         press(&mut app, "z");

@@ -18,10 +18,10 @@ use retryscope::tui::theme::{Appearance, Theme};
 use retryscope::tui::{ControlFlow, view};
 
 /// Opens the run of a preset strategy and fault.
-pub(crate) fn app(strategy: &str, fault: &str, look: Appearance) -> App {
+pub(crate) fn app(strategy: &str, fault: &str, appearance: Appearance) -> App {
     let strategy = Strategy::preset(strategy).expect("a strategy");
     let fault = Fault::preset(fault).expect("a fault");
-    open(&Scenario::new(strategy, fault), look)
+    open(&Scenario::new(strategy, fault), appearance)
 }
 
 /// Opens verify then retry under a late commit.
@@ -30,10 +30,10 @@ pub(crate) fn opened() -> App {
 }
 
 /// Opens a scenario.
-pub(crate) fn open(scenario: &Scenario, look: Appearance) -> App {
+pub(crate) fn open(scenario: &Scenario, appearance: Appearance) -> App {
     // Parsed once, because the tests create thousands of apps.
     static LESSON: LazyLock<Lesson> = LazyLock::new(Lesson::built_in);
-    App::new(scenario, LessonState::new(LESSON.clone()), look).expect("a short run")
+    App::new(scenario, LessonState::new(LESSON.clone()), appearance).expect("a short run")
 }
 
 pub(crate) fn case(number: &str) -> Scenario {
@@ -105,18 +105,22 @@ pub(crate) fn paint(app: &App, (columns, rows): (u16, u16)) -> Buffer {
 }
 
 /// Checks for control characters, overflow at the right edge, and violations of the theme.
-fn assert_sound(buffer: &Buffer, look: Appearance) {
-    let painted = look.background().bg.is_some();
+fn assert_sound(buffer: &Buffer, appearance: Appearance) {
+    let painted = appearance.background().bg.is_some();
     for (n, cell) in buffer.content.iter().enumerate() {
         let symbol = cell.symbol();
         if !matches!(symbol.as_bytes(), [b' '..=b'~']) {
             let (x, y) = buffer.pos_of(n);
             assert!(!symbol.contains(char::is_control), "{symbol:?} at {x},{y}");
             assert!(usize::from(x) + width(symbol) <= usize::from(buffer.area.width), "{symbol:?} at {x},{y}");
-            assert!(!look.ascii || symbol.is_ascii(), "{symbol:?} at {x},{y}\n{}", text(buffer));
+            assert!(!appearance.ascii || symbol.is_ascii(), "{symbol:?} at {x},{y}\n{}", text(buffer));
         }
-        assert!(look.theme != Theme::Mono || (cell.fg, cell.bg) == (Color::Reset, Color::Reset), "{}", text(buffer));
-        assert!(!painted || cell.bg != Color::Reset, "{:?}\n{}", look.theme, text(buffer));
+        assert!(
+            appearance.theme != Theme::Mono || (cell.fg, cell.bg) == (Color::Reset, Color::Reset),
+            "{}",
+            text(buffer)
+        );
+        assert!(!painted || cell.bg != Color::Reset, "{:?}\n{}", appearance.theme, text(buffer));
     }
     // A half block shows two colours, not text.
     let cells = buffer.content.iter().filter(|cell| cell.symbol() != "▀");
@@ -124,7 +128,7 @@ fn assert_sound(buffer: &Buffer, look: Appearance) {
     colours.dedup();
     for (fg, bg) in colours {
         let least = rgb(fg).zip(rgb(bg)).map_or(f64::MAX, |(text, ground)| contrast(text, ground));
-        assert!(!painted || least >= 4.5, "{:?}: {fg} on {bg}: {least}", look.theme);
+        assert!(!painted || least >= 4.5, "{:?}: {fg} on {bg}: {least}", appearance.theme);
     }
 }
 

@@ -37,8 +37,8 @@ fn at(strategy: &str, fault: &str, second: u64, theme: Theme) -> App {
 }
 
 /// The text, a map with one letter per style, and its legend. A dot is plain text and a space is empty.
-fn with_styles(buffer: &Buffer, look: Appearance) -> String {
-    let ground = look.background();
+fn with_styles(buffer: &Buffer, appearance: Appearance) -> String {
+    let ground = appearance.background();
     let fg = ground.fg.unwrap_or(Color::Reset);
     let bg = ground.bg.unwrap_or(Color::Reset);
     let mut legend: Vec<String> = Vec::new();

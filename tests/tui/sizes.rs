@@ -82,7 +82,7 @@ const ODD: [(u16, u16); 8] = [(1, 200), (500, 3), (300, 100), (44, 200), (500, 1
 pub(crate) const SIZES: [(u16, u16); 5] = [SIZE_MIN, (60, 18), (80, 24), (120, 40), (200, 60)];
 
 /// Each theme, and ASCII with colours and without.
-pub(crate) const LOOKS: [Appearance; 7] = [
+pub(crate) const APPEARANCES: [Appearance; 7] = [
     Appearance { theme: Theme::Default, ascii: false, on_light: false },
     Appearance { theme: Theme::Default, ascii: true, on_light: true },
     Appearance { theme: Theme::Light, ascii: false, on_light: true },
@@ -110,12 +110,12 @@ fn every_screen_renders_at_sampled_sizes_and_in_every_theme() {
             // Below the minimum, all screens show the same message.
             let small = size.0 < SIZE_MIN.0 || size.1 < SIZE_MIN.1;
             if (n + m).is_multiple_of(if small { SCREENS.len() } else { 10 }) {
-                app.look = LOOKS[m % LOOKS.len()];
+                app.look = APPEARANCES[m % APPEARANCES.len()];
                 paint(&app, *size);
             }
         }
-        for look in LOOKS {
-            app.look = look;
+        for appearance in APPEARANCES {
+            app.look = appearance;
             paint(&app, (80, 24));
         }
     }
@@ -133,7 +133,7 @@ fn every_run_renders_at_and_after_each_event() {
             app.set_clock(at);
             app.future = m % 2 == 0;
             for k in [0, 2] {
-                app.look = LOOKS[(n + m + k) % LOOKS.len()];
+                app.look = APPEARANCES[(n + m + k) % APPEARANCES.len()];
                 paint(&app, SIZES[(n + m + k) % SIZES.len()]);
             }
         }

@@ -67,8 +67,8 @@ pub fn matrix(ascii: bool) -> Result<String, String> {
 }
 
 fn strip(film: &mut Film, run: &Trace, ascii: bool) -> Result<Strip, String> {
-    let look = Appearance { ascii, ..Appearance::default() };
-    let mut app = App::showing(run.clone(), LessonState::built_in(), look);
+    let appearance = Appearance { ascii, ..Appearance::default() };
+    let mut app = App::showing(run.clone(), LessonState::built_in(), appearance);
     app.medium = Medium::Page;
     let steps = stops(run)?.into_iter().map(|at| {
         app.set_clock(at);

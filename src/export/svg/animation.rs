@@ -37,14 +37,14 @@ struct Interval {
 pub fn animation(app: &mut App, size: (u16, u16), theme: Option<Theme>, title: &str) -> Result<String, String> {
     let themes = theme.as_ref().map_or(&THEMES[..], std::slice::from_ref);
     let end = app.trace().end();
-    let mut looks = Vec::new();
+    let mut palette = Vec::new();
     let mut frames = Vec::new();
     app.future = false;
     for at in stops(app.trace())? {
         app.set_clock(at);
         app.player.playing = at < end;
         let pictures = in_themes(app, themes, size);
-        let segments = (0..size.1).flat_map(|y| row(&pictures, y, &mut looks)).collect();
+        let segments = (0..size.1).flat_map(|y| row(&pictures, y, &mut palette)).collect();
         let duration_ms = match app.trace().events_at(at) {
             _ if at == end => LAST_FRAME_MS,
             [] => TICK_MS,
@@ -53,22 +53,28 @@ pub fn animation(app: &mut App, size: (u16, u16), theme: Option<Theme>, title: &
         frames.push(Frame { segments, duration_ms });
     }
     let mut out = String::new();
-    write(&mut out, size, title, &looks, frames).expect("writing to a string cannot fail");
+    write(&mut out, size, title, &palette, frames).expect("writing to a string cannot fail");
     Ok(out)
 }
 
-fn write(out: &mut String, size: (u16, u16), title: &str, looks: &[CellStyle], mut frames: Vec<Frame>) -> fmt::Result {
-    let backgrounds = backgrounds(&frames[0].segments, looks);
+fn write(
+    out: &mut String,
+    size: (u16, u16),
+    title: &str,
+    palette: &[CellStyle],
+    mut frames: Vec<Frame>,
+) -> fmt::Result {
+    let backgrounds = backgrounds(&frames[0].segments, palette);
     for frame in &mut frames {
         frame
             .segments
-            .retain(|segment| !segment.text.trim().is_empty() || looks[segment.look][0].ground != backgrounds[0]);
+            .retain(|segment| !segment.text.trim().is_empty() || palette[segment.style][0].ground != backgrounds[0]);
     }
     let total_ms: u32 = frames.iter().map(|frame| frame.duration_ms).sum();
     let percent = |ms: u32| format!("{:.3}%", f64::from(ms) * 100.0 / f64::from(total_ms));
     let layers = layers(frames);
 
-    write_header(out, size, title, looks, &backgrounds)?;
+    write_header(out, size, title, palette, &backgrounds)?;
     writeln!(out, "<style>@media(prefers-reduced-motion:no-preference){{")?;
     writeln!(out, "g{{visibility:hidden;animation:{total_ms}ms step-end infinite}}")?;
     for (n, interval) in layers.keys().enumerate() {
@@ -81,7 +87,7 @@ fn write(out: &mut String, size: (u16, u16), title: &str, looks: &[CellStyle], m
     for (n, (interval, segments)) in layers.iter().enumerate() {
         let hidden = if interval.end_ms == total_ms { "" } else { " visibility=\"hidden\"" };
         writeln!(out, "<g class=\"a{n}\"{hidden}>")?;
-        write_segments(out, segments, looks, backgrounds[0])?;
+        write_segments(out, segments, palette, backgrounds[0])?;
         writeln!(out, "</g>")?;
     }
     writeln!(out, "</svg>")

@@ -158,12 +158,12 @@ pub enum StatusMessage {
 
 impl App {
     /// Simulates a scenario and opens it paused at the start, without starting the lesson.
-    pub fn new(scenario: &Scenario, lesson: LessonState, look: Appearance) -> Result<Self, TooManyEvents> {
-        Ok(Self::showing(simulate(scenario)?, lesson, look))
+    pub fn new(scenario: &Scenario, lesson: LessonState, appearance: Appearance) -> Result<Self, TooManyEvents> {
+        Ok(Self::showing(simulate(scenario)?, lesson, appearance))
     }
 
     /// Opens a run paused at the start.
-    pub fn showing(trace: Trace, lesson: LessonState, look: Appearance) -> Self {
+    pub fn showing(trace: Trace, lesson: LessonState, appearance: Appearance) -> Self {
         let grid = Grid::around(trace);
         Self {
             grid,
@@ -173,7 +173,7 @@ impl App {
             overlay: None,
             analysis: Analysis::default(),
             evidence: Evidence::default(),
-            look,
+            look: appearance,
             future: true,
             lesson,
             mode: Mode::Free,
@@ -193,8 +193,13 @@ impl App {
         }
     }
 
-    pub fn with_lesson(lesson: LessonState, look: Appearance) -> Result<Self, TooManyEvents> {
-        let mut app = Self::new(&lesson.beat().scenario.clone(), lesson, look)?;
+    /// The display settings.
+    pub(crate) const fn appearance(&self) -> Appearance {
+        self.look
+    }
+
+    pub fn with_lesson(lesson: LessonState, appearance: Appearance) -> Result<Self, TooManyEvents> {
+        let mut app = Self::new(&lesson.beat().scenario.clone(), lesson, appearance)?;
         app.mode = Mode::Lesson;
         app.resume();
         Ok(app)

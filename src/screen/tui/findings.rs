@@ -55,7 +55,7 @@ pub(super) struct ListState {
     pub selected: usize,
     /// The first visible detail of the selected finding.
     pub first_detail: usize,
-    pub look: Appearance,
+    pub appearance: Appearance,
 }
 
 /// A program that lists findings. `F` opens the run of the finding at an index.
@@ -67,9 +67,9 @@ pub struct FindingList<F> {
 }
 
 impl<F: Fn(usize, Appearance) -> Option<Runtime>> FindingList<F> {
-    pub const fn new(title: String, entries: Vec<FindingEntry>, look: Appearance, open_run: F) -> Self {
+    pub const fn new(title: String, entries: Vec<FindingEntry>, appearance: Appearance, open_run: F) -> Self {
         Self {
-            state: ListState { title, entries, selected: 0, first_detail: 0, look },
+            state: ListState { title, entries, selected: 0, first_detail: 0, appearance },
             open_run,
             run: None,
             size: None,
@@ -79,7 +79,7 @@ impl<F: Fn(usize, Appearance) -> Option<Runtime>> FindingList<F> {
     /// Selects a finding and opens its run.
     pub fn open(&mut self, index: usize) {
         self.state.selected = index.min(self.state.entries.len().saturating_sub(1));
-        self.run = (self.open_run)(self.state.selected, self.state.look);
+        self.run = (self.open_run)(self.state.selected, self.state.appearance);
         if let Some(run) = &mut self.run {
             run.app_mut().opener = Opener::Findings;
             self.size.into_iter().for_each(|size| run.resized(size));
@@ -92,7 +92,7 @@ impl<F: Fn(usize, Appearance) -> Option<Runtime>> FindingList<F> {
         let state = &mut self.state;
         match action {
             Action::Open => self.open(self.state.selected),
-            Action::Theme => state.look.theme = state.look.theme.next(),
+            Action::Theme => state.appearance.theme = state.appearance.theme.next(),
             Action::Tab(_) => {
                 let detail_count = state.entries.get(state.selected).map_or(0, |entry| entry.details.len());
                 state.first_detail = (state.first_detail + 1).checked_rem(detail_count).unwrap_or(0);
@@ -116,7 +116,7 @@ impl<F: Fn(usize, Appearance) -> Option<Runtime>> Program for FindingList<F> {
         let Some(run) = &mut self.run else { return self.list_key(key) };
         let app = run.app_mut();
         if app.returns_to_findings() && keys::action(app.key_context(), &key) == Some(Action::Close) {
-            self.state.look = app.look;
+            self.state.appearance = app.look;
             self.run = None;
             return ControlFlow::Continue;
         }
@@ -138,7 +138,7 @@ impl<F: Fn(usize, Appearance) -> Option<Runtime>> Program for FindingList<F> {
     }
 
     fn look(&mut self) -> &mut Appearance {
-        self.run.as_mut().map_or(&mut self.state.look, Runtime::look)
+        self.run.as_mut().map_or(&mut self.state.appearance, Runtime::look)
     }
 
     fn resized(&mut self, size: Size) {

@@ -52,12 +52,12 @@ pub struct Evidence {
 
 impl Evidence {
     /// Shows `scenario` in the current tab, starting background work if needed.
-    pub fn open(&mut self, scenario: &Scenario, look: Appearance) {
+    pub fn open(&mut self, scenario: &Scenario, appearance: Appearance) {
         // Its own fault plan, name and story do not matter.
         let plain = Scenario { name: Text::new(""), ..advise::without_fault(scenario) };
         match self.tab {
             Tab::Search => self.search.open(&plain),
-            Tab::Map => self.heat.open(scenario, self.size.unwrap_or(Size::new(80, 24)), look),
+            Tab::Map => self.heat.open(scenario, self.size.unwrap_or(Size::new(80, 24)), appearance),
             Tab::Policies => self.policy.open(&plain),
             Tab::Odds => self.chance.open(&plain),
         }

@@ -30,12 +30,12 @@ const POLL_INTERVAL: Duration = Duration::from_millis(200);
 pub struct NotesView {
     folder: NotesFolder,
     prompt: Option<PresenterNotes>,
-    look: Appearance,
+    appearance: Appearance,
 }
 
 impl NotesView {
-    pub fn new(folder: NotesFolder, look: Appearance) -> Self {
-        Self { prompt: folder.latest_notes(), folder, look }
+    pub fn new(folder: NotesFolder, appearance: Appearance) -> Self {
+        Self { prompt: folder.latest_notes(), folder, appearance }
     }
 }
 
@@ -81,7 +81,7 @@ pub fn lines(prompt: Option<&PresenterNotes>, columns: usize) -> Vec<(StyleRole,
 impl Program for NotesView {
     fn draw(&self, frame: &mut Frame<'_>) {
         let area = frame.area();
-        frame.buffer_mut().set_style(area, self.look.background());
+        frame.buffer_mut().set_style(area, self.appearance.background());
         let (title, page) = match &self.prompt {
             Some(prompt) => {
                 let talked = format!("talking {:02}:{:02}", prompt.talked_s / 60, prompt.talked_s % 60);
@@ -89,26 +89,26 @@ impl Program for NotesView {
             }
             None => ("retryscope notes".to_owned(), "waiting".to_owned()),
         };
-        chrome::bar(frame, Rect { height: area.height.min(1), ..area }, self.look, &title, &page);
+        chrome::bar(frame, Rect { height: area.height.min(1), ..area }, self.appearance, &title, &page);
         let body = Rect { y: area.y + 1, height: area.height.saturating_sub(2), ..area };
         let lines = lines(self.prompt.as_ref(), columns_in(area)).into_iter();
-        let lines: Vec<Line<'_>> = lines.map(|(role, text)| Line::styled(text, self.look.style(role))).collect();
+        let lines: Vec<Line<'_>> = lines.map(|(role, text)| Line::styled(text, self.appearance.style(role))).collect();
         paragraph(frame, lower(body, 1), &lines);
         let last = Rect { y: area.bottom().saturating_sub(1), height: area.height.min(1), ..area };
-        write(frame, last, &Line::styled(" t theme  q quit", self.look.style(StyleRole::Dim)));
-        replace_non_ascii(frame, self.look);
+        write(frame, last, &Line::styled(" t theme  q quit", self.appearance.style(StyleRole::Dim)));
+        replace_non_ascii(frame, self.appearance);
     }
 
     fn key(&mut self, key: KeyEvent) -> ControlFlow {
         let action = keys::action(KeyContext::Anywhere, &key);
         if action == Some(Action::Theme) {
-            self.look.theme = self.look.theme.next();
+            self.appearance.theme = self.appearance.theme.next();
         }
         action.map_or(ControlFlow::Continue, Action::control_flow)
     }
 
     fn look(&mut self) -> &mut Appearance {
-        &mut self.look
+        &mut self.appearance
     }
 
     fn advance(&mut self, _: Duration) {

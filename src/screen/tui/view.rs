@@ -19,7 +19,6 @@ mod help;
 mod in_flight;
 mod join;
 mod key_store;
-pub mod ladder;
 mod layout;
 mod ledger;
 mod lesson;
@@ -39,6 +38,7 @@ mod selectors;
 mod status;
 mod summary;
 mod text_block;
+mod timeline;
 mod what_if;
 mod why;
 
@@ -53,19 +53,24 @@ use super::app::{App, Click, Overlay, Screen};
 use super::picture::Picture;
 use super::theme::{Appearance, Glyph, StyleRole};
 
+/// The released path of the timeline's geometry.
+pub mod ladder {
+    pub use super::timeline::{axis, band, lanes};
+}
+
 /// The smallest supported terminal, in columns and rows.
 pub const SIZE_MIN: (u16, u16) = (44, 16);
 
 pub fn draw(frame: &mut Frame<'_>, app: &App) {
     let area = frame.area();
-    let look = app.look;
+    let appearance = app.appearance();
     // Some themes keep the terminal's background.
-    if look.background() != Style::new() {
-        frame.buffer_mut().set_style(area, look.background());
+    if appearance.background() != Style::new() {
+        frame.buffer_mut().set_style(area, appearance.background());
     }
     match (app.overlay, app.screen) {
         (Some(Overlay::Blank), _) => {}
-        _ if area.width < SIZE_MIN.0 || area.height < SIZE_MIN.1 => too_small(frame, area, look),
+        _ if area.width < SIZE_MIN.0 || area.height < SIZE_MIN.1 => too_small(frame, area, appearance),
         (Some(Overlay::Help(page)), _) => help::draw(frame, area, app, page),
         (Some(Overlay::Details(first)), _) => details::draw(frame, area, app, first),
         (Some(Overlay::Join), _) => join::draw(frame, area, app),
@@ -80,17 +85,17 @@ pub fn draw(frame: &mut Frame<'_>, app: &App) {
         (None, Screen::Challenges) => challenges::draw(frame, area, app),
         (None, Screen::Advice) => advising::draw(frame, area, app),
     }
-    replace_non_ascii(frame, look);
+    replace_non_ascii(frame, appearance);
 }
 
 /// In ASCII mode, replaces the symbols in text that does not come from the theme.
-pub(super) fn replace_non_ascii(frame: &mut Frame<'_>, look: Appearance) {
-    if !look.ascii {
+pub(super) fn replace_non_ascii(frame: &mut Frame<'_>, appearance: Appearance) {
+    if !appearance.ascii {
         return;
     }
     for (symbol, glyph) in [("\u{d7}", Glyph::Times), ("\u{2026}", Glyph::Ellipsis)] {
         let cells = frame.buffer_mut().content.iter_mut().filter(|cell| cell.symbol() == symbol);
-        cells.for_each(|cell| _ = cell.set_symbol(look.glyph(glyph)));
+        cells.for_each(|cell| _ = cell.set_symbol(appearance.glyph(glyph)));
     }
 }
 
@@ -124,11 +129,11 @@ pub fn caption_text(app: &App) -> (StyleRole, String) {
     (role, lines.join(" "))
 }
 
-fn too_small(frame: &mut Frame<'_>, area: Rect, look: Appearance) {
+fn too_small(frame: &mut Frame<'_>, area: Rect, appearance: Appearance) {
     let words = [
         format!("Too small: {}x{}.", area.width, area.height),
         format!("Needs {}x{}.", SIZE_MIN.0, SIZE_MIN.1),
         "q quits.".to_owned(),
     ];
-    lines::write_all(frame, area, words.map(|line| Line::styled(line, look.style(StyleRole::Text))));
+    lines::write_all(frame, area, words.map(|line| Line::styled(line, appearance.style(StyleRole::Text))));
 }

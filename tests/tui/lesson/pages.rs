@@ -8,7 +8,7 @@ use retryscope::tui::theme::Appearance;
 
 use super::{forward, lesson, page, words};
 use crate::paint::{SIZE, paint, pane, press, screen, text};
-use crate::sizes::LOOKS;
+use crate::sizes::APPEARANCES;
 
 /// Visits every page, including the advanced chapters.
 fn each_page(mut app: App, mut visit: impl FnMut(&mut App)) {
@@ -81,8 +81,8 @@ fn the_panes_stay_in_place_whatever_is_answered() {
 
 #[test]
 fn the_large_view_appears_only_on_request_and_keeps_the_panes() {
-    for look in LOOKS {
-        let mut app = App::with_lesson(LessonState::built_in(), look).expect("short runs");
+    for appearance in APPEARANCES {
+        let mut app = App::with_lesson(LessonState::built_in(), appearance).expect("short runs");
         assert!(!app.is_large_on((200, 55).into()));
         press(&mut app, "g");
         each_page(app, |app| {

@@ -57,11 +57,11 @@ impl App {
         let advice = self.analysis.why.as_ref().and_then(|why| why.advice.as_ref());
         let advises = self.advising().is_some_and(|advising| advising.told.is_running());
         let works = self.evidence.is_running() || advises || advice.is_some_and(AnyTask::is_running);
-        let look = works.then_some(maps::work::POLL_EVERY);
+        let appearance = works.then_some(maps::work::POLL_EVERY);
         let live = self.live.as_ref().map(|_| live::POLL_INTERVAL);
         let votes = self.key_context() == KeyContext::Ask || self.overlay == Some(Overlay::Join);
         let votes = (votes && self.analysis.phones.is_some()).then_some(ballot::POLL_INTERVAL);
         let step = if self.overlay.is_none() { self.player.wait() } else { None };
-        [step, page, look, live, votes].into_iter().flatten().min()
+        [step, page, appearance, live, votes].into_iter().flatten().min()
     }
 }

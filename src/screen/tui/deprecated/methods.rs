@@ -45,8 +45,8 @@ impl App {
     }
 
     #[deprecated(note = "use `with_lesson`")]
-    pub fn teach(lesson: LessonState, look: Appearance) -> Result<Self, TooManyEvents> {
-        Self::with_lesson(lesson, look)
+    pub fn teach(lesson: LessonState, appearance: Appearance) -> Result<Self, TooManyEvents> {
+        Self::with_lesson(lesson, appearance)
     }
 
     #[deprecated(note = "use `is_playing_answer`")]

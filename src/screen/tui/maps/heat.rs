@@ -63,16 +63,16 @@ impl Default for HeatMap {
 
 impl HeatMap {
     /// Map rows per terminal row.
-    pub fn per_row(&self, look: Appearance) -> usize {
-        if self.fine && !look.is_plain() { 2 } else { 1 }
+    pub fn per_row(&self, appearance: Appearance) -> usize {
+        if self.fine && !appearance.is_plain() { 2 } else { 1 }
     }
 
     /// Computes a map that fills the screen.
-    pub fn open(&mut self, scenario: &Scenario, screen: Size, look: Appearance) {
+    pub fn open(&mut self, scenario: &Scenario, screen: Size, appearance: Appearance) {
         // The bar, the tabs and the keys have a row each.
         let [_, _, cells, ..] = parts(Rect::new(0, 0, screen.width, screen.height.saturating_sub(3)));
         let columns = usize::from(cells.width).clamp(4, CELLS_MAX.0);
-        let rows = (usize::from(cells.height).max(3) * self.per_row(look)).min(CELLS_MAX.1);
+        let rows = (usize::from(cells.height).max(3) * self.per_row(appearance)).min(CELLS_MAX.1);
         let [x, mut y] = [(0, columns), (1, rows)].map(|(axis, cells)| {
             let parameter = PARAMETERS[self.parameters[axis]];
             let own = parameter.get(scenario);

@@ -40,14 +40,18 @@ fn draw_several(frame: &mut Frame<'_>, area: Rect, scene: &Scene<'_>) {
         draw_history(frame, lower(rows, 1), scene, agent);
     }
     if shown < agents {
-        write(frame, rest, &Line::styled(format!(" {} more agents", agents - shown), scene.look.style(StyleRole::Dim)));
+        write(
+            frame,
+            rest,
+            &Line::styled(format!(" {} more agents", agents - shown), scene.appearance.style(StyleRole::Dim)),
+        );
     }
 }
 
 /// `agent 2 unknown` or `agent 2 completed`.
 fn heading(scene: &Scene<'_>, agent: AgentId, columns: usize) -> Line<'static> {
     let role = if agent.index() == 0 { StyleRole::Request } else { StyleRole::Other };
-    let words = LineBuilder::new(scene.look).text(role, format!(" {agent} "));
+    let words = LineBuilder::new(scene.appearance).text(role, format!(" {agent} "));
     match scene.world.report_of(agent) {
         Some((_, report)) => words.cut(reported(report).0, &report.to_string(), columns).line(),
         None if scene.beliefs => words.text(StyleRole::Dim, scene.world.belief_of(agent).word()).line(),
@@ -102,7 +106,7 @@ fn draw_history(frame: &mut Frame<'_>, area: Rect, scene: &Scene<'_>, agent: Age
             [None, scene.trace.event(index).and_then(|event| other_event(scene, event, columns))]
         }
     });
-    draw_newest(frame, area, scene.look, total, std::iter::once([None, wait]).chain(lines));
+    draw_newest(frame, area, scene.appearance, total, std::iter::once([None, wait]).chain(lines));
     total
 }
 
@@ -111,7 +115,7 @@ fn key(scene: &Scene<'_>, index: usize, columns: usize) -> LineBuilder {
     let key = scene.world.attempt(index).key;
     let previous =
         if index > 0 && scene.trace.observed().is_some() { scene.world.attempt(index - 1).key } else { None };
-    let words = LineBuilder::new(scene.look).text(StyleRole::Text, "   ");
+    let words = LineBuilder::new(scene.appearance).text(StyleRole::Text, "   ");
     let words = match previous {
         None => words,
         Some(_) if previous == key => words.text(StyleRole::Good, "same "),
@@ -160,7 +164,7 @@ fn wait(scene: &Scene<'_>, agent: AgentId, columns: usize) -> Option<Line<'stati
         Activity::Down { until } => (" down", until),
         _ => return None,
     };
-    let words = LineBuilder::new(scene.look).text(StyleRole::Text, text);
+    let words = LineBuilder::new(scene.appearance).text(StyleRole::Text, text);
     Some(words.text_if_fits(StyleRole::Dim, format!(" until {until}"), columns).line())
 }
 
@@ -224,6 +228,6 @@ fn belief(scene: &Scene<'_>, columns: usize) -> Line<'static> {
         Belief::Refused => format!("no {}", scene.trace.scenario().task.effect().noun),
     };
     let label = if belief == Belief::Unknown { " Outcome: " } else { " Believes: " };
-    let text = best_fit(scene.look, &[&*text, belief.word()], columns.saturating_sub(label.len()));
-    LineBuilder::new(scene.look).text(StyleRole::Dim, label).text(believed(belief, false).0, text).line()
+    let text = best_fit(scene.appearance, &[&*text, belief.word()], columns.saturating_sub(label.len()));
+    LineBuilder::new(scene.appearance).text(StyleRole::Dim, label).text(believed(belief, false).0, text).line()
 }

@@ -42,7 +42,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, scene: &Scene<'_>, reserve
     let mut calls: Vec<Call> = calls.collect();
     calls.reverse();
     let call_columns = room / extent(calls.len()).max(2);
-    let lines = if calls.is_empty() { Vec::new() } else { table(scene.look, &calls, usize::from(call_columns)) };
+    let lines = if calls.is_empty() { Vec::new() } else { table(scene.appearance, &calls, usize::from(call_columns)) };
     let table_rows = extent(lines.len()).min(area.height.saturating_sub(reserved_rows + 1));
     if table_rows < 2 {
         return area;
@@ -52,7 +52,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, scene: &Scene<'_>, reserve
     let numbers: Vec<String> = calls.iter().map(|call| call.number.to_string()).collect();
     let numbers = numbers.iter().zip(0..).map(|(number, n)| (LABEL_COLUMNS + n * call_columns, number.as_str()));
     let titles: Vec<(u16, &str)> = std::iter::once((0, "Calls")).chain(numbers).collect();
-    chrome::rule(frame, head, scene.look, &titles, Glyph::Horizontal);
+    chrome::rule(frame, head, scene.appearance, &titles, Glyph::Horizontal);
     write_all(frame, table, lines);
     rest
 }
@@ -88,7 +88,7 @@ impl Call {
 }
 
 /// A row for the keys, one for each argument that changes, and one for all others.
-fn table(look: Appearance, calls: &[Call], call_columns: usize) -> Vec<Line<'static>> {
+fn table(appearance: Appearance, calls: &[Call], call_columns: usize) -> Vec<Line<'static>> {
     let mut names: Vec<&str> = Vec::new();
     for (name, _) in calls.iter().flat_map(|call| &call.fields) {
         if !name.is_empty() && !names.contains(&name.as_str()) {
@@ -98,10 +98,12 @@ fn table(look: Appearance, calls: &[Call], call_columns: usize) -> Vec<Line<'sta
     let differs = |name: &&str| calls.windows(2).any(|pair| pair[0].field(name) != pair[1].field(name));
     let (changing, constant): (Vec<&str>, Vec<&str>) = names.into_iter().partition(differs);
     let row = |name: &str, values: Vec<String>| {
-        let mut line = LineBuilder::new(look).cut(StyleRole::Dim, &format!(" {name}"), usize::from(LABEL_COLUMNS) - 1);
+        let mut line =
+            LineBuilder::new(appearance).cut(StyleRole::Dim, &format!(" {name}"), usize::from(LABEL_COLUMNS) - 1);
         for (n, value) in values.iter().enumerate() {
             line = line.pad_to(usize::from(LABEL_COLUMNS) + 2 + n * call_columns);
-            let fit = |room| if name == "key" { cut_key(look, value, room) } else { cut(look, value, room) };
+            let fit =
+                |room| if name == "key" { cut_key(appearance, value, room) } else { cut(appearance, value, room) };
             line = match n.checked_sub(1).map(|before| &values[before] == value) {
                 None => line.text(StyleRole::Text, fit(call_columns - 2)),
                 Some(true) if value == NONE => line.text(StyleRole::Dim, NONE),
@@ -119,8 +121,9 @@ fn table(look: Appearance, calls: &[Call], call_columns: usize) -> Vec<Line<'sta
     if !constant.is_empty() {
         let label = if changing.is_empty() { "arguments" } else { "other" };
         let all = constant.iter().map(|name| calls[0].field(name)).collect::<Vec<_>>().join(", ");
-        let line =
-            LineBuilder::new(look).text(StyleRole::Dim, format!(" {label}")).pad_to(usize::from(LABEL_COLUMNS) + 2);
+        let line = LineBuilder::new(appearance)
+            .text(StyleRole::Dim, format!(" {label}"))
+            .pad_to(usize::from(LABEL_COLUMNS) + 2);
         lines.push(line.cut(StyleRole::Text, &all, usize::from(LABEL_COLUMNS) + call_columns * calls.len()).line());
     }
     lines

@@ -170,12 +170,12 @@ pub(super) fn lines(scene: &Scene<'_>, columns: usize, rows: usize) -> (StyleRol
     let lines = tries.find(|lines| lines.len() <= rows).unwrap_or_else(|| {
         let text = if more.is_empty() { &text } else { &more };
         let whole = sentences(text, |part| wrap(part, columns).len() <= rows);
-        lines::wrap_to_rows(scene.look, if whole.is_empty() { text } else { whole }, columns, rows)
+        lines::wrap_to_rows(scene.appearance, if whole.is_empty() { text } else { whole }, columns, rows)
     });
     (role, lines)
 }
 
 pub(super) fn styled_lines(scene: &Scene<'_>, columns: usize, rows: usize) -> Vec<Line<'static>> {
     let (role, text) = lines(scene, columns, rows);
-    lines::styled(scene.look, role, text).collect()
+    lines::styled(scene.appearance, role, text).collect()
 }

@@ -15,7 +15,7 @@ use crate::tui::app::App;
 use crate::tui::theme::{Appearance, StyleRole};
 
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
-    let look = app.look;
+    let appearance = app.appearance();
     let cases = &app.analysis.cases;
     let listed: Vec<&Trace> = cases.listed().collect();
     let title = match cases.kind() {
@@ -24,24 +24,24 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
     };
     let kind = cases.kind().map_or("all", |kind| &**kind);
     let body = chrome::page(frame, area, app, &title, &format!("kind: {kind}"));
-    let [left, right] = chrome::list_and_description(frame, body, look);
-    list::draw(frame, left, look, (cases.choice, listed.len()), |n, room| {
+    let [left, right] = chrome::list_and_description(frame, body, appearance);
+    list::draw(frame, left, appearance, (cases.choice, listed.len()), |n, room| {
         let marks = outcome_style(listed[n].worst());
-        let words = LineBuilder::new(look).glyph(marks.role, marks.glyph);
+        let words = LineBuilder::new(appearance).glyph(marks.role, marks.glyph);
         words.cut(StyleRole::Text, &format!(" {}", listed[n].scenario().name), room)
     });
     if let Some(case) = cases.chosen() {
-        let lines = words(look, case, columns_in(right), usize::from(right.height));
-        preview::below(frame, right, look, &lines, Some(case));
+        let lines = words(appearance, case, columns_in(right), usize::from(right.height));
+        preview::below(frame, right, appearance, &lines, Some(case));
     }
 }
 
 /// The description of a case, with blank lines if there is room.
-fn words(look: Appearance, case: &Trace, columns: usize, rows: usize) -> Vec<Line<'static>> {
-    let wrap = |role, text: &str| wrapped(look, role, text, columns);
+fn words(appearance: Appearance, case: &Trace, columns: usize, rows: usize) -> Vec<Line<'static>> {
+    let wrap = |role, text: &str| wrapped(appearance, role, text, columns);
     let scenario = case.scenario();
     let kind = case.worst();
-    let outcome = outcome_label(look, kind, kind).text(StyleRole::Text, format!(", {}", charged(case)));
+    let outcome = outcome_label(appearance, kind, kind).text(StyleRole::Text, format!(", {}", charged(case)));
     let mut parts = vec![[wrap(StyleRole::Title, &scenario.name), vec![outcome.line()]].concat()];
     let mut small_print = Vec::new();
     if let Some(about) = &scenario.about {
@@ -50,7 +50,7 @@ fn words(look: Appearance, case: &Trace, columns: usize, rows: usize) -> Vec<Lin
         small_print.extend(wrap(StyleRole::Dim, &format!("Kinds: {}", kinds.join(", "))));
         small_print.extend(about.sources.iter().flat_map(|source| wrap(StyleRole::Dim, &format!("Source: {source}"))));
     }
-    let run = format!("Run: {}, contract {}", run::name(look, case), scenario.contract.name);
+    let run = format!("Run: {}, contract {}", run::name(appearance, case), scenario.contract.name);
     small_print.extend(wrap(StyleRole::Dim, &run));
     parts.push(small_print);
     let has_room = parts.iter().map(Vec::len).sum::<usize>() + 4 <= rows;

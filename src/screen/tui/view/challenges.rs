@@ -22,7 +22,7 @@ use crate::tui::challenges::OpenChallenge;
 use crate::tui::theme::{Appearance, Glyph, StyleRole};
 
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
-    let look = app.look;
+    let appearance = app.appearance();
     let challenges = app.challenges();
     let all: Vec<(&Challenge, Option<bool>)> = challenges.each().collect();
     let done = all.iter().filter(|(_, done)| done.is_some()).count();
@@ -31,25 +31,25 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
     let title = counted(all.len(), "challenge");
     let state = format!("{done} solved{well}");
     let body = chrome::page(frame, area, app, &title, &state);
-    let [left, right] = chrome::list_and_description(frame, body, look);
-    list::draw(frame, left, look, (challenges.choice, all.len()), |n, room| {
+    let [left, right] = chrome::list_and_description(frame, body, appearance);
+    list::draw(frame, left, appearance, (challenges.choice, all.len()), |n, room| {
         let (challenge, done) = all[n];
         let words = match done {
-            Some(true) => LineBuilder::new(look).glyph(StyleRole::Good, Glyph::Done),
-            Some(false) => LineBuilder::new(look).glyph(StyleRole::Good, Glyph::Fresh),
-            None => LineBuilder::new(look).text(StyleRole::Text, " "),
+            Some(true) => LineBuilder::new(appearance).glyph(StyleRole::Good, Glyph::Done),
+            Some(false) => LineBuilder::new(appearance).glyph(StyleRole::Good, Glyph::Fresh),
+            None => LineBuilder::new(appearance).text(StyleRole::Text, " "),
         };
         let kind = challenge.kind.word();
         let words = words.cut(StyleRole::Text, &format!(" {}", challenge.name), room.saturating_sub(kind.len() + 1));
         words.pad_to(room.saturating_sub(kind.len())).text(StyleRole::Dim, kind)
     });
     let chosen = challenges.chosen();
-    let lines = description(look, chosen, columns_in(right));
-    preview::below(frame, right, look, &lines, simulate(&chosen.start()).ok().as_ref());
+    let lines = description(appearance, chosen, columns_in(right));
+    preview::below(frame, right, appearance, &lines, simulate(&chosen.start()).ok().as_ref());
 }
 
-fn description(look: Appearance, challenge: &Challenge, columns: usize) -> Vec<Line<'static>> {
-    let wrap = |role, text: &str| lines::wrapped(look, role, text, columns);
+fn description(appearance: Appearance, challenge: &Challenge, columns: usize) -> Vec<Line<'static>> {
+    let wrap = |role, text: &str| lines::wrapped(appearance, role, text, columns);
     let mut lines = wrap(StyleRole::Title, &challenge.name);
     let most = match challenge.faults.get() {
         1 => "one fault".to_owned(),
@@ -74,8 +74,8 @@ pub(super) fn given(challenge: &Challenge) -> Option<String> {
 }
 
 /// Whether the player has solved the challenge. The run's own verdict would read backwards: here a duplicate can be a win.
-pub(super) fn status(look: Appearance, open: &OpenChallenge, trace: &Trace, columns: usize) -> Line<'static> {
-    let words = LineBuilder::new(look);
+pub(super) fn status(appearance: Appearance, open: &OpenChallenge, trace: &Trace, columns: usize) -> Line<'static> {
+    let words = LineBuilder::new(appearance);
     let words = if open.judged.as_ref().is_some_and(|grade| grade.score.is_some()) {
         words.glyph(StyleRole::Good, Glyph::Done).text(StyleRole::Good, " Solved!")
     } else {

@@ -22,7 +22,7 @@ const LIST_ROWS: u16 = 6;
 const MESSAGE_ROWS: usize = 4;
 
 /// Draws the title bar.
-pub(in crate::tui) fn bar(frame: &mut Frame<'_>, row: Rect, look: Appearance, mut left: &str, right: &str) {
+pub(in crate::tui) fn bar(frame: &mut Frame<'_>, row: Rect, appearance: Appearance, mut left: &str, right: &str) {
     let room = usize::from(row.width).saturating_sub(width(right) + 6);
     // Drop trailing parts of the title until it fits.
     while width(left) > room
@@ -30,9 +30,9 @@ pub(in crate::tui) fn bar(frame: &mut Frame<'_>, row: Rect, look: Appearance, mu
     {
         left = head;
     }
-    rule(frame, row, look, &[(0, &cut(look, left, room))], Glyph::TeeDown);
+    rule(frame, row, appearance, &[(0, &cut(appearance, left, room))], Glyph::TeeDown);
     if !right.is_empty() {
-        let right = Line::styled(format!(" {right} "), look.style(StyleRole::Title));
+        let right = Line::styled(format!(" {right} "), appearance.style(StyleRole::Title));
         let columns = [Constraint::Fill(1), Constraint::Length(extent(right.width() + 1))];
         let [_, corner] = Layout::horizontal(columns).areas(row);
         write(frame, corner, &right);
@@ -45,11 +45,11 @@ pub(in crate::tui) fn page(frame: &mut Frame<'_>, area: Rect, app: &App, title: 
     // The error message disappears at the next key, so the title keeps a reminder.
     let is_stale = app.file_is_wrong && app.lesson().is_none();
     let mark = if is_stale { format!("saved file not shown{GAP}") } else { String::new() };
-    bar(frame, top, app.look, &(mark + title), status);
+    bar(frame, top, app.appearance(), &(mark + title), status);
     match message(app, area) {
         message if message.is_empty() => footer::draw(frame, keys, app),
         message => {
-            pane::fill(frame, keys, " ", app.look.background());
+            pane::fill(frame, keys, " ", app.appearance().background());
             paragraph(frame, keys, &message);
         }
     }
@@ -70,7 +70,7 @@ fn message(app: &App, area: Rect) -> Vec<Line<'static>> {
         Some(StatusMessage::News(text)) if !has_caption(app) => (StyleRole::Title, text),
         _ => return Vec::new(),
     };
-    styled(app.look, role, wrap_to_rows(app.look, text, columns_in(area), MESSAGE_ROWS)).collect()
+    styled(app.appearance(), role, wrap_to_rows(app.appearance(), text, columns_in(area), MESSAGE_ROWS)).collect()
 }
 
 fn has_caption(app: &App) -> bool {
@@ -85,62 +85,68 @@ pub(in crate::tui) fn clock(app: &App) -> String {
     }
     if let Some(left) = app.time_to_next_page() {
         let left = left.as_millis().div_ceil(1_000);
-        return format!("{}  {}auto, next in {left} s", app.at(), app.look.glyph(Glyph::Playing));
+        return format!("{}  {}auto, next in {left} s", app.at(), app.appearance().glyph(Glyph::Playing));
     }
-    let plays = app.look.glyph(Glyph::Playing);
+    let plays = app.appearance().glyph(Glyph::Playing);
     let state = match app.live.as_ref().map(|live| live.follows) {
         Some(true) => format!("{plays}live"),
-        Some(false) => format!("{} frozen", app.look.glyph(Glyph::Paused)),
+        Some(false) => format!("{} frozen", app.appearance().glyph(Glyph::Paused)),
         None if app.player.playing => format!("{plays}{}/s", app.player.speed()),
-        None if app.at() >= app.end_on_screen() => format!("{}end", app.look.glyph(Glyph::AtEnd)),
-        None => format!("{} paused", app.look.glyph(Glyph::Paused)),
+        None if app.at() >= app.end_on_screen() => format!("{}end", app.appearance().glyph(Glyph::AtEnd)),
+        None => format!("{} paused", app.appearance().glyph(Glyph::Paused)),
     };
     format!("{}  {state}", app.at())
 }
 
 /// Draws a horizontal rule with titles at given columns, and a joint before each but the first.
-pub(in crate::tui) fn rule(frame: &mut Frame<'_>, row: Rect, look: Appearance, titles: &[(u16, &str)], joint: Glyph) {
-    fill(frame, row, look, Glyph::Horizontal);
+pub(in crate::tui) fn rule(
+    frame: &mut Frame<'_>,
+    row: Rect,
+    appearance: Appearance,
+    titles: &[(u16, &str)],
+    joint: Glyph,
+) {
+    fill(frame, row, appearance, Glyph::Horizontal);
     for (n, (x, title)) in titles.iter().enumerate().filter(|(_, (x, _))| *x < row.width) {
         if n > 0 {
-            fill(frame, Rect { x: row.x + x - 1, width: 1, ..row }, look, joint);
+            fill(frame, Rect { x: row.x + x - 1, width: 1, ..row }, appearance, joint);
         }
         if !title.is_empty() {
             let until = titles.get(n + 1).map_or(row.width, |(next, _)| next.saturating_sub(1)).min(row.width);
             let room = usize::from(until.saturating_sub(*x + 1));
-            let title = cut(look, &format!(" {title}"), room) + " ";
-            let title = Line::styled(title, look.style(StyleRole::Title));
+            let title = cut(appearance, &format!(" {title}"), room) + " ";
+            let title = Line::styled(title, appearance.style(StyleRole::Title));
             write(frame, Rect { x: row.x + x + 1, width: extent(room), ..row }, &title);
         }
     }
 }
 
-fn fill(frame: &mut Frame<'_>, area: Rect, look: Appearance, glyph: Glyph) {
-    pane::fill(frame, area, look.glyph(glyph), look.style(StyleRole::Dim));
+fn fill(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, glyph: Glyph) {
+    pane::fill(frame, area, appearance.glyph(glyph), appearance.style(StyleRole::Dim));
 }
 
 /// Splits an area into columns and draws the lines between them.
 pub(super) fn side_by_side<const N: usize>(
     frame: &mut Frame<'_>,
     area: Rect,
-    look: Appearance,
+    appearance: Appearance,
     widths: [Constraint; N],
 ) -> [Rect; N] {
     let layout = Layout::horizontal(widths).spacing(1);
     for line in layout.split_with_spacers(area).1.iter() {
-        fill(frame, *line, look, Glyph::Vertical);
+        fill(frame, *line, appearance, Glyph::Vertical);
     }
     layout.areas(area)
 }
 
 /// Splits an area for a list and its description: side by side, or stacked if it is narrow.
-pub(super) fn list_and_description(frame: &mut Frame<'_>, area: Rect, look: Appearance) -> [Rect; 2] {
+pub(super) fn list_and_description(frame: &mut Frame<'_>, area: Rect, appearance: Appearance) -> [Rect; 2] {
     if area.width >= SIDE_BY_SIDE {
         let list = Constraint::Length((area.width * 9 / 20).min(LIST_MAX));
-        return side_by_side(frame, area, look, [list, Constraint::Fill(1)]);
+        return side_by_side(frame, area, appearance, [list, Constraint::Fill(1)]);
     }
     let rows = [LIST_ROWS, 1].map(Constraint::Length).into_iter().chain([Constraint::Fill(1)]);
     let [list, line, words] = Layout::vertical(rows).areas(area);
-    rule(frame, line, look, &[], Glyph::TeeUp);
+    rule(frame, line, appearance, &[], Glyph::TeeUp);
     [list, words]
 }

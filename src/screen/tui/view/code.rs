@@ -21,7 +21,7 @@ pub(super) fn rows(scene: &Scene<'_>) -> u16 {
 }
 
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, scene: &Scene<'_>, previous: Option<&Strategy>) {
-    let look = scene.look;
+    let appearance = scene.appearance;
     let scenario = scene.trace.scenario();
     let mut lines = pseudocode::diff(&scenario.strategy, previous, &scenario.task);
     if lines.len() > area.height.into() {
@@ -34,10 +34,11 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, scene: &Scene<'_>, previou
         _ => "Code".to_owned(),
     };
     // A line of code is worth more than the border.
-    let border = pane::Border { is_open: lines.len() + 2 > area.height.into(), ..pane::Border::new(look, &title) };
+    let border =
+        pane::Border { is_open: lines.len() + 2 > area.height.into(), ..pane::Border::new(appearance, &title) };
     let inner = if lines.len() >= area.height.into() {
         let [_, corner] = split(area, area.width.saturating_sub(extent(title.len() + 1)).max(FIRST_LINE_MAX));
-        write(frame, corner, &LineBuilder::new(look).text(StyleRole::Dim, title.clone()).line());
+        write(frame, corner, &LineBuilder::new(appearance).text(StyleRole::Dim, title.clone()).line());
         area
     } else {
         let inner = pane::padded(border.draw(frame, area));
@@ -47,22 +48,22 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, scene: &Scene<'_>, previou
     let current = lines.iter().position(|line| Some(line.step) == step);
     for (index, row) in list::window(current.unwrap_or(0), lines.len(), inner.height).zip(inner.rows()) {
         let is_current = current == Some(index);
-        let line = LineBuilder::list_row(look, is_current).append(highlight(look, &lines[index])).line();
+        let line = LineBuilder::list_row(appearance, is_current).append(highlight(appearance, &lines[index])).line();
         write(frame, row, &line);
         if is_current {
-            frame.buffer_mut().set_style(split(row, extent(line.width() + 1))[0], look.selection());
+            frame.buffer_mut().set_style(split(row, extent(line.width() + 1))[0], appearance.selection());
         }
     }
 }
 
 /// The diff marker and the line, with the key and the keywords highlighted.
-fn highlight(look: Appearance, line: &CodeLine) -> LineBuilder {
-    let words = LineBuilder::new(look);
+fn highlight(appearance: Appearance, line: &CodeLine) -> LineBuilder {
+    let words = LineBuilder::new(appearance);
     let (marker, role) = match line.change {
         Change::Same => ("  ", StyleRole::Text),
         Change::Added => ("+ ", StyleRole::Good),
         Change::Removed => {
-            let style = look.style(StyleRole::Lost).add_modifier(Modifier::CROSSED_OUT);
+            let style = appearance.style(StyleRole::Lost).add_modifier(Modifier::CROSSED_OUT);
             let code = line.text.trim_start();
             return words
                 .text(StyleRole::Bad, "-")
@@ -71,7 +72,7 @@ fn highlight(look: Appearance, line: &CodeLine) -> LineBuilder {
         }
     };
     line.text.split_inclusive(' ').fold(words.text(role, marker), |words, token| match token {
-        "key " | "key, " => words.styled_text(token.to_owned(), look.code()),
+        "key " | "key, " => words.styled_text(token.to_owned(), appearance.code()),
         "for " | "in " | "to " | "if " | "or " | "return " if line.change == Change::Same => {
             words.text(StyleRole::Request, token.to_owned())
         }

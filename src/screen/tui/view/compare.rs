@@ -3,10 +3,10 @@
 use ratatui::Frame;
 use ratatui::layout::{Constraint, Layout, Rect};
 
-use super::ladder::Plan;
-use super::ladder::axis::Axis;
 use super::lines::{LineBuilder, extent};
-use super::{Scene, chrome, comparison, ladder, lesson, list, run, write};
+use super::timeline::Plan;
+use super::timeline::axis::Axis;
+use super::{Scene, chrome, comparison, lesson, list, run, timeline, write};
 use crate::sim::TooManyEvents;
 use crate::trace::Trace;
 use crate::tui::app::{App, Screen};
@@ -49,7 +49,7 @@ pub(super) fn draw_runs(frame: &mut Frame<'_>, area: Rect, app: &App, runs: &Run
         draw_caption(frame, caption, app, runs);
     }
 
-    let axis = Axis::new(&runs.idle, ladder::columns(area.width));
+    let axis = Axis::new(&runs.idle, timeline::columns(area.width));
     // The divergence marker would distract from a lesson page.
     let divergence = if app.lesson().is_none() { runs.parts.map(|(_, parts)| parts.at) } else { None };
     let plan = Plan { axis: &axis, has_scale: false, divergence };
@@ -58,12 +58,12 @@ pub(super) fn draw_runs(frame: &mut Frame<'_>, area: Rect, app: &App, runs: &Run
         draw_row(frame, row, app, runs, n, &plan);
     }
     if let Some(trace) = runs.traces().next() {
-        ladder::draw_scale(frame, scale, &Scene::of(app, trace), &plan);
+        timeline::draw_scale(frame, scale, &Scene::of(app, trace), &plan);
     }
     let hidden = runs.rows.len().saturating_sub(shown.into());
     if hidden > 0 {
         // The scale's row is empty below the lane names.
-        write(frame, scale, &LineBuilder::new(app.look).text(StyleRole::Dim, format!(" {hidden} more")).line());
+        write(frame, scale, &LineBuilder::new(app.appearance()).text(StyleRole::Dim, format!(" {hidden} more")).line());
     }
 }
 
@@ -103,7 +103,7 @@ fn draw_row(frame: &mut Frame<'_>, area: Rect, app: &App, runs: &Runs, n: usize,
     let chosen = n == runs.row && is_list && app.lesson().is_none();
     let [head, chart] = Layout::vertical([Constraint::Length(1), Constraint::Fill(1)]).areas(area);
     let columns = usize::from(head.width);
-    let words = LineBuilder::list_row(app.look, chosen);
+    let words = LineBuilder::list_row(app.appearance(), chosen);
     let role = if chosen { StyleRole::Cursor } else { StyleRole::Title };
     let row = &runs.rows[n];
     let name = if is_list { format!("{} {}", n + 1, row.name) } else { row.name.clone() };
@@ -117,5 +117,5 @@ fn draw_row(frame: &mut Frame<'_>, area: Rect, app: &App, runs: &Runs, n: usize,
     let scene = Scene::of(app, trace);
     let state = comparison::state(&scene, columns.saturating_sub(words.width()));
     write(frame, head, &words.append(state).line());
-    ladder::draw_planned(frame, chart, &scene, plan);
+    timeline::draw_planned(frame, chart, &scene, plan);
 }

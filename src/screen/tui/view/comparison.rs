@@ -13,7 +13,7 @@ use crate::tui::theme::{Appearance, Glyph, StyleRole};
 /// A run's counts, beliefs and reports, as far as they fit. Several values read `1 / 0 charges`.
 pub(super) fn state(scene: &Scene<'_>, columns: usize) -> LineBuilder {
     let world = &scene.world;
-    let look = scene.look;
+    let appearance = scene.appearance;
     let all: Vec<_> = scene.trace.agents().map(|agent| scene.believed(agent)).collect();
     // The style follows an agent that is wrong, or else one that is unsure.
     let of = |role| all.iter().find(|(one, ..)| *one == role);
@@ -37,11 +37,11 @@ pub(super) fn state(scene: &Scene<'_>, columns: usize) -> LineBuilder {
         let held = || counted(scene.counted(), wrong.filter(|wrong| with_verdict && *wrong == Verdict::Duplicate));
         let held = if knows_ledger { held() } else { "ledger unknown".to_owned() };
         let pieces = [
-            piece(look, "", ledger_role, ledger_glyph, held),
-            report(look, &reports, labels, placeholder),
-            piece(look, label, role, glyph, beliefs.clone()),
+            piece(appearance, "", ledger_role, ledger_glyph, held),
+            report(appearance, &reports, labels, placeholder),
+            piece(appearance, label, role, glyph, beliefs.clone()),
         ];
-        join(look, pieces, columns)
+        join(appearance, pieces, columns)
     };
     // To save room, drop the verdict and the label, then trailing parts.
     let whole = build(true, true, usize::MAX);
@@ -53,12 +53,12 @@ pub(super) fn state(scene: &Scene<'_>, columns: usize) -> LineBuilder {
 }
 
 /// The final count per task, with the outcome's glyph and optionally the verdict.
-pub(super) fn charges(look: Appearance, tally: &Tally, scenario: &Scenario, with_verdict: bool) -> LineBuilder {
+pub(super) fn charges(appearance: Appearance, tally: &Tally, scenario: &Scenario, with_verdict: bool) -> LineBuilder {
     let marks = outcome_style(tally.worst(&Participants::new(scenario)));
     let verdicts = tally.by_task.iter().take(scenario.tasks().len()).map(|charges| Verdict::of((*charges).into()));
     let wrong = verdicts.max().filter(|verdict| with_verdict && *verdict != Verdict::ExactlyOnce);
     let counted = counted(scenario.task.effect().counted_each(&tally.charged_each(scenario)), wrong);
-    piece(look, "", marks.role, Some(marks.glyph), counted)
+    piece(appearance, "", marks.role, Some(marks.glyph), counted)
 }
 
 /// Appends the verdict, if any, to a count.
@@ -82,18 +82,24 @@ pub(super) fn reports(reports: &[Option<Report>]) -> (StyleRole, String) {
 }
 
 /// The agents' reports, or the placeholder if none has reported.
-fn report(look: Appearance, all: &[Option<Report>], has_label: bool, placeholder: &'static str) -> LineBuilder {
+fn report(appearance: Appearance, all: &[Option<Report>], has_label: bool, placeholder: &'static str) -> LineBuilder {
     if all.iter().all(Option::is_none) {
-        return LineBuilder::new(look).text(StyleRole::Dim, placeholder);
+        return LineBuilder::new(appearance).text(StyleRole::Dim, placeholder);
     }
 
     let (role, text) = reports(all);
-    piece(look, if has_label { "reported " } else { "" }, role, None, text)
+    piece(appearance, if has_label { "reported " } else { "" }, role, None, text)
 }
 
 /// A dim label, an optional glyph and a value.
-fn piece(look: Appearance, label: &'static str, role: StyleRole, glyph: Option<Glyph>, text: String) -> LineBuilder {
-    let words = LineBuilder::new(look).text(StyleRole::Dim, label);
+fn piece(
+    appearance: Appearance,
+    label: &'static str,
+    role: StyleRole,
+    glyph: Option<Glyph>,
+    text: String,
+) -> LineBuilder {
+    let words = LineBuilder::new(appearance).text(StyleRole::Dim, label);
     match glyph {
         Some(glyph) => words.glyph(role, glyph).text(role, format!(" {text}")),
         None => words.text(role, text),
@@ -101,8 +107,8 @@ fn piece(look: Appearance, label: &'static str, role: StyleRole, glyph: Option<G
 }
 
 /// Joins as many parts as fit.
-fn join(look: Appearance, pieces: impl IntoIterator<Item = LineBuilder>, columns: usize) -> LineBuilder {
-    let mut words = LineBuilder::new(look);
+fn join(appearance: Appearance, pieces: impl IntoIterator<Item = LineBuilder>, columns: usize) -> LineBuilder {
+    let mut words = LineBuilder::new(appearance);
     for piece in pieces {
         let apart = if words.width() > 0 { "  " } else { "" };
         if words.width() + apart.len() + piece.width() > columns {
@@ -121,16 +127,16 @@ pub(super) fn draw_caption(
     parts: Option<(usize, Divergence)>,
     (name, scene): (&str, &Scene<'_>),
 ) {
-    let look = scene.look;
+    let appearance = scene.appearance;
     let columns = columns_in(area);
     let rows = usize::from(area.height);
     let (identical, difference) = describe_divergence(runs, parts, scene);
-    let mut lines = wrapped(look, StyleRole::Divergence, &format!("{identical}{difference}."), columns);
+    let mut lines = wrapped(appearance, StyleRole::Divergence, &format!("{identical}{difference}."), columns);
     if lines.len() > rows {
-        lines = wrapped(look, StyleRole::Divergence, &format!("{identical}."), columns);
+        lines = wrapped(appearance, StyleRole::Divergence, &format!("{identical}."), columns);
     }
     let caption::Caption { role, event, consequence } = caption::of(scene);
-    let happened = wrapped(look, role, &format!("{name}: {event} {consequence}"), columns);
+    let happened = wrapped(appearance, role, &format!("{name}: {event} {consequence}"), columns);
     if lines.len() + happened.len() <= rows {
         lines.extend(happened);
     }

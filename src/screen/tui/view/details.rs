@@ -12,13 +12,13 @@ use crate::tui::theme::StyleRole;
 const HEADINGS: usize = 11;
 
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, first: usize) {
-    let look = app.look;
+    let appearance = app.appearance();
     let trace = app.detailed_run();
-    let body = chrome::page(frame, area, app, &format!("Details  {}", run::name(look, trace)), "");
+    let body = chrome::page(frame, area, app, &format!("Details  {}", run::name(appearance, trace)), "");
     let columns = columns_in(body);
     let lines = app.details().into_iter().map(|(heading, text)| {
         let role = if heading == "Warning" { StyleRole::Late } else { StyleRole::Text };
-        beside(LineBuilder::new(look).text(StyleRole::Title, heading), HEADINGS, role, &text, columns)
+        beside(LineBuilder::new(appearance).text(StyleRole::Title, heading), HEADINGS, role, &text, columns)
     });
     let lines: Vec<Vec<Line<'static>>> = lines.collect();
     // Scrolling stops at the last paragraph.
@@ -27,7 +27,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, first: usize) {
     let hidden = rest.len().saturating_sub(body.height.into());
     if hidden > 0 {
         rest.truncate(usize::from(body.height) - 1);
-        rest.push(Line::styled(format!("{} more lines", hidden + 1), look.style(StyleRole::Key)));
+        rest.push(Line::styled(format!("{} more lines", hidden + 1), appearance.style(StyleRole::Key)));
     }
-    preview::below(frame, body, look, &rest, (hidden == 0 && app.details_show_outcome()).then_some(trace));
+    preview::below(frame, body, appearance, &rest, (hidden == 0 && app.details_show_outcome()).then_some(trace));
 }

@@ -39,21 +39,21 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
     let picker = app.challenges().fault_picker();
     let title = match open {
         Some((challenge, _)) => format!("{}: {}", challenge.kind.word(), challenge.name),
-        None => format!("edit  {}", run::name(app.look, app.trace())),
+        None => format!("edit  {}", run::name(app.appearance(), app.trace())),
     };
     let middle = chrome::page(frame, area, app, &title, &format!("{changes}{}", chrome::clock(app)));
-    let [list, ladder] = if area.width >= WIDE {
-        chrome::side_by_side(frame, middle, app.look, [Constraint::Length(FIELDS), Constraint::Fill(1)])
+    let [list, timeline] = if area.width >= WIDE {
+        chrome::side_by_side(frame, middle, app.appearance(), [Constraint::Length(FIELDS), Constraint::Fill(1)])
     } else {
         let share = match picker {
             Some(_) if middle.height < 15 => 35,
             Some(_) => 40,
             None => 45,
         };
-        let [list, rule, ladder] =
+        let [list, rule, timeline] =
             Layout::vertical([Constraint::Fill(1), Constraint::Length(1), Constraint::Percentage(share)]).areas(middle);
-        chrome::rule(frame, rule, app.look, &[(0, "Timeline")], Glyph::TeeUp);
-        [list, ladder]
+        chrome::rule(frame, rule, app.appearance(), &[(0, "Timeline")], Glyph::TeeUp);
+        [list, timeline]
     };
     // The text follows directly below the list.
     let rows = picker.map_or(edit.rows().len(), |picker| 1 + picker.alternatives.as_ref().map_or(3, Vec::len));
@@ -66,17 +66,17 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
     let panel = lower(panel, usize::from(panel.height > CHALLENGE_PANEL_ROWS));
     match picker {
         Some(picker) => what_if::draw_fault_picker(frame, fields, app, picker),
-        None => list::draw(frame, fields, app.look, (edit.cursor, edit.rows().len()), |n, room| {
-            field(app.look, edit, &edit.rows()[n], n == edit.cursor, room)
+        None => list::draw(frame, fields, app.appearance(), (edit.cursor, edit.rows().len()), |n, room| {
+            field(app.appearance(), edit, &edit.rows()[n], n == edit.cursor, room)
         }),
     }
     draw_panel(frame, panel, app, edit, open);
     let marked = picker.and_then(|picker| picker.in_flight()).map(|message| message.id);
     let band = if open.is_some() { StatusBand::Hidden } else { StatusBand::Shown };
-    preview::draw_current(frame, ladder, &Scene { marked, ..Scene::of(app, app.trace()) }, band);
+    preview::draw_current(frame, timeline, &Scene { marked, ..Scene::of(app, app.trace()) }, band);
 }
 
-fn field(look: Appearance, edit: &Edit, row: &Row, chosen: bool, columns: usize) -> LineBuilder {
+fn field(appearance: Appearance, edit: &Edit, row: &Row, chosen: bool, columns: usize) -> LineBuilder {
     let indent = " ".repeat(1 + 2 * row.depth);
     let label = format!("{indent}{}", Text::new(&row.label));
     let role = match (row.depth, &row.kind) {
@@ -84,7 +84,7 @@ fn field(look: Appearance, edit: &Edit, row: &Row, chosen: bool, columns: usize)
         (_, RowKind::Addition) => StyleRole::Dim,
         _ => StyleRole::Text,
     };
-    let words = LineBuilder::new(look).cut(role, &label, LABEL).pad_to(LABEL + 1);
+    let words = LineBuilder::new(appearance).cut(role, &label, LABEL).pad_to(LABEL + 1);
     if chosen && let Some(typed) = &edit.typed {
         let typed = tail(typed, columns.saturating_sub(words.width() + 1));
         return words.text(StyleRole::Title, format!("{typed}_"));
@@ -113,7 +113,7 @@ fn field(look: Appearance, edit: &Edit, row: &Row, chosen: bool, columns: usize)
 
 /// Draws the outcome, followed by an error, the challenge's task or the field's help.
 fn draw_panel(frame: &mut Frame<'_>, area: Rect, app: &App, edit: &Edit, open: Option<(&Challenge, &OpenChallenge)>) {
-    let look = app.look;
+    let appearance = app.appearance();
     let columns = columns_in(area);
     let mut lines = vec![verdict(app, columns)];
     let (role, text) = match (&edit.refused, open) {
@@ -121,30 +121,31 @@ fn draw_panel(frame: &mut Frame<'_>, area: Rect, app: &App, edit: &Edit, open: O
         (None, None) => (StyleRole::Dim, edit.row().help.clone()),
         (None, Some((challenge, open))) => {
             let task = super::challenges::task(challenge, open);
-            lines = vec![super::challenges::status(look, open, app.trace(), columns)];
+            lines = vec![super::challenges::status(appearance, open, app.trace(), columns)];
             if let Some(given) = super::challenges::given(challenge) {
                 let facts: Vec<String> = facts(app.trace()).iter().map(ToString::to_string).collect();
                 let yours = format!("Yours:  {}.", facts.join(", "));
                 // The target facts get their rows first.
                 lines =
-                    styled(look, StyleRole::Title, wrap_to_rows(look, &given, columns, PANEL_ROWS.into())).collect();
+                    styled(appearance, StyleRole::Title, wrap_to_rows(appearance, &given, columns, PANEL_ROWS.into()))
+                        .collect();
                 let taken = lines.len() + wrap(&task.1, columns).len();
                 let left = usize::from(area.height).saturating_sub(taken).max(1);
-                lines.extend(styled(look, StyleRole::Dim, wrap_to_rows(look, &yours, columns, left)));
+                lines.extend(styled(appearance, StyleRole::Dim, wrap_to_rows(appearance, &yours, columns, left)));
             }
             task
         }
     };
     let rows =
         if open.is_some() && edit.refused.is_none() { usize::from(area.height) } else { usize::from(PANEL_ROWS) };
-    lines.extend(styled(look, role, wrap_to_rows(look, &text, columns, rows.saturating_sub(lines.len()))));
+    lines.extend(styled(appearance, role, wrap_to_rows(appearance, &text, columns, rows.saturating_sub(lines.len()))));
     paragraph(frame, area, &lines);
 }
 
 fn verdict(app: &App, columns: usize) -> Line<'static> {
-    let look = app.look;
+    let appearance = app.appearance();
     let trace = app.trace();
     let kind = trace.worst();
-    let text = cut(look, &format!("{kind}, {}", charged(trace)), columns.saturating_sub(3));
-    outcome_label(look, kind, text).line()
+    let text = cut(appearance, &format!("{kind}, {}", charged(trace)), columns.saturating_sub(3));
+    outcome_label(appearance, kind, text).line()
 }

@@ -15,18 +15,18 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, scene: &Scene<'_>) {
     if area.is_empty() {
         return;
     }
-    let look = scene.look;
-    let inner = lower(Border::new(look, "Events").draw(frame, area).inner(Margin::new(1, 0)), 1);
+    let appearance = scene.appearance;
+    let inner = lower(Border::new(appearance, "Events").draw(frame, area).inner(Margin::new(1, 0)), 1);
     // The sentences explain as well as describe, which could give an answer away.
     if !scene.beliefs {
-        return write(frame, inner, &Line::styled("Hidden during a question.", look.style(StyleRole::Dim)));
+        return write(frame, inner, &Line::styled("Hidden during a question.", appearance.style(StyleRole::Dim)));
     }
     let now = scene.world.at;
     let instants =
         std::iter::successors(scene.trace.event_before(now + SimDuration::ms(1)), |at| scene.trace.event_before(*at));
     let mut lines = Vec::new();
     for at in instants.take(inner.height.into()) {
-        let time = LineBuilder::new(look).text(StyleRole::Dim, at.to_string());
+        let time = LineBuilder::new(appearance).text(StyleRole::Dim, at.to_string());
         let indent = time.width() + 2;
         let role = if at == now { StyleRole::Text } else { StyleRole::Dim };
         let entry = beside(time, indent, role, &story::headline(scene.trace, at), inner.width.into());

@@ -34,10 +34,10 @@ const LOCATION_COLUMNS_MIN: usize = 16;
 
 pub(in crate::tui) fn draw(frame: &mut Frame<'_>, state: &ListState) {
     let area = frame.area();
-    let look = state.look;
-    frame.buffer_mut().set_style(area, look.background());
+    let appearance = state.appearance;
+    frame.buffer_mut().set_style(area, appearance.background());
     if area.width < SIZE_MIN.0 || area.height < SIZE_MIN.1 {
-        return too_small(frame, area, look);
+        return too_small(frame, area, appearance);
     }
     let rows = [Constraint::Length(1), Constraint::Fill(1), Constraint::Length(1)];
     let [title, body, footer] = Layout::vertical(rows).areas(area);
@@ -46,17 +46,17 @@ pub(in crate::tui) fn draw(frame: &mut Frame<'_>, state: &ListState) {
     let details = state.entries.get(state.selected).map(|entry| details(state, entry, columns_in(details_area)));
     let details = details.unwrap_or_default();
 
-    chrome::bar(frame, title, look, &state.title, "");
+    chrome::bar(frame, title, appearance, &state.title, "");
     let columns = Columns::new(&state.entries, list_area);
-    list::draw(frame, list_area, look, (state.selected, count), |index, room| {
-        row(look, &state.entries[index], columns, room)
+    list::draw(frame, list_area, appearance, (state.selected, count), |index, room| {
+        row(appearance, &state.entries[index], columns, room)
     });
     let position = format!("Finding {} of {count}", (state.selected + 1).min(count));
-    chrome::rule(frame, rule, look, &[(0, &position)], Glyph::Horizontal);
+    chrome::rule(frame, rule, appearance, &[(0, &position)], Glyph::Horizontal);
     paragraph(frame, details_area, &details);
     let can_scroll = state.first_detail > 0 || details.len() > usize::from(details_area.height);
-    write(frame, footer, &keys(look, can_scroll));
-    replace_non_ascii(frame, look);
+    write(frame, footer, &keys(appearance, can_scroll));
+    replace_non_ascii(frame, appearance);
 }
 
 /// Where the columns of the list start.
@@ -89,13 +89,13 @@ fn kind(entry: &FindingEntry, is_narrow: bool) -> &str {
     if is_narrow { entry.kind.split(' ').next().unwrap_or_default() } else { &entry.kind }
 }
 
-fn row(look: Appearance, entry: &FindingEntry, columns: Columns, room: usize) -> LineBuilder {
+fn row(appearance: Appearance, entry: &FindingEntry, columns: Columns, room: usize) -> LineBuilder {
     let (role, glyph) = match entry.severity {
         Severity::Duplicate => (StyleRole::Bad, Glyph::Failed),
         Severity::Possible => (StyleRole::Late, Glyph::Unsure),
         Severity::Other => (StyleRole::Unknown, Glyph::FalseSuccess),
     };
-    let line = LineBuilder::new(look)
+    let line = LineBuilder::new(appearance)
         .glyph(role, glyph)
         .text(role, format!(" {}", kind(entry, columns.is_narrow)))
         .pad_to(columns.headline);
@@ -105,7 +105,7 @@ fn row(look: Appearance, entry: &FindingEntry, columns: Columns, room: usize) ->
     let place = match room.saturating_sub(location + 1) {
         available if width(&entry.location) <= available => entry.location.clone(),
         available if width(place) <= available => place.to_owned(),
-        available => format!("{}{}", look.glyph(Glyph::Ellipsis), tail(place, available)),
+        available => format!("{}{}", appearance.glyph(Glyph::Ellipsis), tail(place, available)),
     };
     line.cut(StyleRole::Text, &entry.headline, location - 2).pad_to(location).cut(StyleRole::Dim, &place, room)
 }
@@ -113,17 +113,17 @@ fn row(look: Appearance, entry: &FindingEntry, columns: Columns, room: usize) ->
 fn details(state: &ListState, entry: &FindingEntry, columns: usize) -> Vec<Line<'static>> {
     let visible = entry.details.iter().skip(state.first_detail);
     let paragraphs = visible.flat_map(|detail| {
-        let label = LineBuilder::new(state.look).text(StyleRole::Dim, detail.label.clone());
+        let label = LineBuilder::new(state.appearance).text(StyleRole::Dim, detail.label.clone());
         beside(label, LABEL_COLUMNS, StyleRole::Text, &detail.text, columns.min(DETAIL_COLUMNS_MAX))
     });
     paragraphs.collect()
 }
 
-fn keys(look: Appearance, can_scroll: bool) -> Line<'static> {
-    let arrows = if look.ascii { "Down" } else { "↑↓" };
+fn keys(appearance: Appearance, can_scroll: bool) -> Line<'static> {
+    let arrows = if appearance.ascii { "Down" } else { "↑↓" };
     let scroll = can_scroll.then_some(("Tab", "more"));
     let keys = [(arrows, "select"), ("Enter", "open")].into_iter().chain(scroll).chain([("q", "quit")]);
-    let start = LineBuilder::new(look).text(StyleRole::Text, " ");
+    let start = LineBuilder::new(appearance).text(StyleRole::Text, " ");
     keys.fold(start, |line, (key, label)| line.text(StyleRole::Key, key).text(StyleRole::Text, format!(" {label}  ")))
         .line()
 }

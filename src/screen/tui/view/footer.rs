@@ -55,7 +55,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, row: Rect, app: &App) {
         remaining.is_some()
     });
     shown.sort_unstable();
-    let mut words = LineBuilder::new(app.look).text(StyleRole::Text, margin);
+    let mut words = LineBuilder::new(app.appearance()).text(StyleRole::Text, margin);
     for Entry { key, label, .. } in shown.into_iter().map(|index| &entries[index]) {
         words = words.text(StyleRole::Key, key.clone()).text(StyleRole::Text, format!(" {label}{gap}"));
     }
@@ -89,7 +89,7 @@ fn entry(app: &App, binding: &Binding) -> Option<Entry> {
     }
     let key = match binding.keys.split(' ').next()? {
         "1-9" => format!("1-{}", app.selectable_count().min(9)),
-        key => keys::footer_label(key, binding.action, app.look.ascii).to_owned(),
+        key => keys::footer_label(key, binding.action, app.appearance().ascii).to_owned(),
     };
     let rank = match (binding.places, binding.action) {
         (_, Action::Help | Action::Quit | Action::Close | Action::Lock) => Rank::Exit,

@@ -19,7 +19,7 @@ const LABELS: usize = 9;
 const COLUMN: u16 = 39;
 
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, page: usize) {
-    let look = app.look;
+    let appearance = app.appearance();
     let inner = Rect { x: area.x + 1, y: area.y + 1, width: area.width - 2, height: area.height.saturating_sub(1) };
     let rows = usize::from(inner.height).max(1);
     let parts = sections(app, area);
@@ -36,18 +36,18 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, page: usize) {
         0 | 1 => "Esc closes".to_owned(),
         all => format!("page {} of {all}, arrows turn, Esc closes", page + 1),
     };
-    chrome::bar(frame, Rect { height: 1, ..area }, look, "Help", &closes);
+    chrome::bar(frame, Rect { height: 1, ..area }, appearance, "Help", &closes);
     let column_width = inner.width / column_count;
     for (n, column) in pages.get(page).copied().unwrap_or_default().iter().enumerate() {
         let x = inner.x + column_width * extent(n);
-        let lines = column.iter().map(|entry| entry.line(look, column_width.into()));
+        let lines = column.iter().map(|entry| entry.line(appearance, column_width.into()));
         write_all(frame, Rect { x, width: column_width, ..inner }, lines);
     }
 }
 
 /// The keys of this screen with the basic ones first, the global keys, and the symbols.
 fn sections(app: &App, screen: Rect) -> [Vec<Entry>; 3] {
-    let look = app.look;
+    let appearance = app.appearance();
     let context = app.key_context();
     let available =
         keys::at(context).filter(|binding| !binding.help.is_empty() && app.refusal(binding.action).is_none());
@@ -56,7 +56,7 @@ fn sections(app: &App, screen: Rect) -> [Vec<Entry>; 3] {
     let mut local = vec![heading("On this screen")];
     let mut global = vec![heading("Everywhere")];
     if app.has_code() && !layout::has_code(screen, app) {
-        local.push(key(look, keys::CODE_KEYS, keys::CODE_HELP));
+        local.push(key(appearance, keys::CODE_KEYS, keys::CODE_HELP));
     }
     for Binding { places, keys, action, help, .. } in available {
         let section = match action {
@@ -65,15 +65,15 @@ fn sections(app: &App, screen: Rect) -> [Vec<Entry>; 3] {
             _ if places.contains(&KeyContext::Anywhere) => &mut global,
             _ => &mut local,
         };
-        section.push(key(look, keys, help));
+        section.push(key(appearance, keys, help));
     }
     if has_basics {
         basic.push(heading(""));
         local.splice(..0, basic);
     }
     global.extend([heading(""), heading("Conventions")]);
-    global.extend(keys::RULES.iter().map(|(keys, meaning)| key(look, keys, meaning)));
-    [local, global, symbols(look)]
+    global.extend(keys::RULES.iter().map(|(keys, meaning)| key(appearance, keys, meaning)));
+    [local, global, symbols(appearance)]
 }
 
 const fn heading(description: &'static str) -> Entry {
@@ -105,8 +105,8 @@ struct Entry {
 }
 
 impl Entry {
-    fn line(&self, look: Appearance, columns: usize) -> Line<'static> {
-        let words = LineBuilder::new(look);
+    fn line(&self, appearance: Appearance, columns: usize) -> Line<'static> {
+        let words = LineBuilder::new(appearance);
         if self.label.is_empty() {
             return words.text(self.role, self.description).line();
         }
@@ -116,19 +116,19 @@ impl Entry {
     }
 }
 
-fn key(look: Appearance, keys: &'static str, description: &'static str) -> Entry {
+fn key(appearance: Appearance, keys: &'static str, description: &'static str) -> Entry {
     // The first key, and as many aliases as fit.
     let label = keys
         .split(' ')
-        .map(|key| keys::label(key, look.ascii).to_owned())
+        .map(|key| keys::label(key, appearance.ascii).to_owned())
         .reduce(|label, key| if width(&label) + 1 + width(&key) <= LABELS { format!("{label} {key}") } else { label });
     Entry { role: StyleRole::Key, label: label.unwrap_or_default(), description }
 }
 
 /// The symbols of the timeline and of the outcomes.
-fn symbols(look: Appearance) -> Vec<Entry> {
+fn symbols(appearance: Appearance) -> Vec<Entry> {
     let symbol = |role, label: &str, description| Entry { role, label: label.to_owned(), description };
-    let glyph = |role, glyph, description| symbol(role, look.glyph(glyph), description);
+    let glyph = |role, glyph, description| symbol(role, appearance.glyph(glyph), description);
     let mut symbols = vec![
         symbol(StyleRole::Title, "", "Symbols"),
         symbol(StyleRole::Title, "1 2 3", "an attempt starts"),

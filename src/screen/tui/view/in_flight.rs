@@ -4,9 +4,9 @@ use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::text::Line;
 
-use super::ladder::{message_labels, message_role};
 use super::lines::{LineBuilder, best_fit, draw_newest};
 use super::outcome::refusal_label;
+use super::timeline::{message_labels, message_role};
 use super::{Scene, write};
 use crate::trace::world::InFlight;
 use crate::trace::{Message, Payload, Response};
@@ -16,22 +16,22 @@ use crate::tui::theme::{Glyph, StyleRole};
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, scene: &Scene<'_>) {
     let messages = &scene.world.wire;
     if messages.is_empty() {
-        return write(frame, area, &Line::styled(" nothing", scene.look.style(StyleRole::Dim)));
+        return write(frame, area, &Line::styled(" nothing", scene.appearance.style(StyleRole::Dim)));
     }
     let columns = usize::from(area.width);
     let has_details = 2 * messages.len() <= area.height.into();
     let entries = messages.iter().rev().map(|on_wire| {
         [has_details.then(|| details(scene, on_wire, columns)), Some(progress(scene, on_wire, columns))]
     });
-    draw_newest(frame, area, scene.look, messages.len() * (1 + usize::from(has_details)), entries);
+    draw_newest(frame, area, scene.appearance, messages.len() * (1 + usize::from(has_details)), entries);
 }
 
 /// `request 1  ────▶·····`. Requests move right, towards the ledger, and responses left.
 fn progress(scene: &Scene<'_>, on_wire: &InFlight, columns: usize) -> Line<'static> {
-    let look = scene.look;
+    let appearance = scene.appearance;
     let message = &on_wire.message;
     let role = message_role(scene.trace, message);
-    let label = best_fit(look, &message_labels(scene.trace, message), columns.saturating_sub(8));
+    let label = best_fit(appearance, &message_labels(scene.trace, message), columns.saturating_sub(8));
     let head = scene.margin(message.sent_at == scene.world.at).text(StyleRole::Title, label + " ");
     let head = head.pad_to(" response 1 ".len().min(columns.saturating_sub(6)));
     if scene.trace.is_unseen(message.id) {
@@ -42,18 +42,18 @@ fn progress(scene: &Scene<'_>, on_wire: &InFlight, columns: usize) -> Line<'stat
     }
     let length = columns.saturating_sub(head.width() + 2);
     let covered = usize::try_from(on_wire.progress(scene.world.at)).unwrap_or(0) * length / 1_000;
-    let behind = look.glyph(Glyph::Horizontal).repeat(covered);
-    let ahead = look.glyph(Glyph::Dot).repeat(length - covered);
+    let behind = appearance.glyph(Glyph::Horizontal).repeat(covered);
+    let ahead = appearance.glyph(Glyph::Dot).repeat(length - covered);
     if message.is_outbound() {
-        head.text(role, behind).text(role, look.arrowhead(RIGHT)).text(StyleRole::Dim, ahead).line()
+        head.text(role, behind).text(role, appearance.arrowhead(RIGHT)).text(StyleRole::Dim, ahead).line()
     } else {
-        head.text(StyleRole::Dim, ahead).text(role, look.arrowhead(LEFT)).text(role, behind).line()
+        head.text(StyleRole::Dim, ahead).text(role, appearance.arrowhead(LEFT)).text(role, behind).line()
     }
 }
 
 fn details(scene: &Scene<'_>, on_wire: &InFlight, columns: usize) -> Line<'static> {
     let message = &on_wire.message;
-    let mut words = LineBuilder::new(scene.look).text(StyleRole::Text, "   ");
+    let mut words = LineBuilder::new(scene.appearance).text(StyleRole::Text, "   ");
     if scene.trace.agents().len() > 1 {
         words = words.text(StyleRole::Dim, format!("{} ", message.agent));
     }

@@ -34,11 +34,11 @@ pub(super) fn lines(scene: &Scene<'_>, columns: usize, rows: usize) -> Vec<Line<
     if rows == 0 || !scene.trace.knows_contract() {
         return Vec::new();
     }
-    let look = scene.look;
+    let appearance = scene.appearance;
     let contract = &scene.trace.scenario().contract;
     let heading = |state: &str| {
-        let text = best_fit(look, &[format!(" Key store{state}"), format!(" Keys{state}")], columns);
-        Line::styled(text, look.style(StyleRole::Dim))
+        let text = best_fit(appearance, &[format!(" Key store{state}"), format!(" Keys{state}")], columns);
+        Line::styled(text, appearance.style(StyleRole::Dim))
     };
     if !contract.stores_keys() {
         return vec![heading(": none")];
@@ -60,9 +60,12 @@ pub(super) fn lines(scene: &Scene<'_>, columns: usize, rows: usize) -> Vec<Line<
             Stored::Error => "error".to_owned(),
             Stored::Stuck => "stuck".to_owned(),
         };
-        let value = format!(" {} {value}", look.right_arrow());
-        let key = short_key(look, &scene.trace.key_text(entry.key), columns.saturating_sub(1 + width(&value)));
-        LineBuilder::new(look).styled_text(format!(" {key}"), look.code()).text(StyleRole::Text, value).line()
+        let value = format!(" {} {value}", appearance.right_arrow());
+        let key = short_key(appearance, &scene.trace.key_text(entry.key), columns.saturating_sub(1 + width(&value)));
+        LineBuilder::new(appearance)
+            .styled_text(format!(" {key}"), appearance.code())
+            .text(StyleRole::Text, value)
+            .line()
     };
     std::iter::once(heading(state)).chain(shown.iter().map(line)).collect()
 }

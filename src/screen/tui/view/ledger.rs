@@ -63,7 +63,7 @@ fn draw_log(frame: &mut Frame<'_>, area: Rect, scene: &Scene<'_>, entries: usize
     let outage = is_down(scene)
         .then(|| scene.margin(false).glyph(StyleRole::Lost, Glyph::Down).text(StyleRole::Lost, " service down").line());
     let lines = std::iter::once([None, outage]).chain(newest_first.into_iter().map(|(_, lines)| lines));
-    draw_newest(frame, area, scene.look, entries + if has_origins { world.ledger.len() } else { 0 }, lines);
+    draw_newest(frame, area, scene.appearance, entries + if has_origins { world.ledger.len() } else { 0 }, lines);
 }
 
 /// Counts the requests that are running or blocked. Neither state outlasts the processing time or the key's lock.
@@ -128,7 +128,7 @@ fn charge(scene: &Scene<'_>, charge: &Charge, has_origin: bool, columns: usize) 
     let customer = if customer.is_empty() && args.customer().is_some() { "(no name)" } else { &customer };
     let room = columns.saturating_sub(words.width() + width(&amount) + 1);
     if room > 0 && !customer.is_empty() {
-        words = words.text(StyleRole::Text, cut(scene.look, customer, room.min(CUSTOMER_MAX)) + " ");
+        words = words.text(StyleRole::Text, cut(scene.appearance, customer, room.min(CUSTOMER_MAX)) + " ");
     }
     words = words.cut(role, &amount, columns);
     if !has_origin {
@@ -139,10 +139,10 @@ fn charge(scene: &Scene<'_>, charge: &Charge, has_origin: bool, columns: usize) 
 
 /// The request that created a charge.
 fn origin(scene: &Scene<'_>, charge: &Charge, columns: usize) -> Line<'static> {
-    let words = LineBuilder::new(scene.look).text(StyleRole::Text, "   ");
+    let words = LineBuilder::new(scene.appearance).text(StyleRole::Text, "   ");
     let Some(request) = charge.request else { return words.text(StyleRole::Dim, "pre-existing").line() };
     let source =
         if scene.trace.agents().len() > 1 { charge.agent.to_string() } else { scene.trace.message_label(request) };
     let texts = [format!("new, from {source}"), format!("new: {source}"), "new".to_owned()];
-    words.text(StyleRole::Text, best_fit(scene.look, &texts, columns.saturating_sub(3))).line()
+    words.text(StyleRole::Text, best_fit(scene.appearance, &texts, columns.saturating_sub(3))).line()
 }

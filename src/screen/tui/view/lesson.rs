@@ -43,17 +43,18 @@ pub(super) fn page(text: &mut TextBlock, app: &App, scene: &Scene<'_>, columns: 
         }
     }
     if app.is_stepped() {
-        let event =
-            |rows| styled(app.look, StyleRole::Request, caption::lines(scene, columns, rows).1).collect::<Vec<_>>();
+        let event = |rows| {
+            styled(app.appearance(), StyleRole::Request, caption::lines(scene, columns, rows).1).collect::<Vec<_>>()
+        };
         text.add_space();
         text.add_expandable(Priority::High, event(1), event(2));
     }
 }
 
 fn title_page(text: &mut TextBlock, app: &App, columns: usize) {
-    let look = app.look;
-    let title = cut(look, &app.lesson_state().lesson.title, columns.saturating_sub(2));
-    text.add(Priority::Required, [Line::styled(format!(" {title} "), look.filled(StyleRole::Title))]);
+    let appearance = app.appearance();
+    let title = cut(appearance, &app.lesson_state().lesson.title, columns.saturating_sub(2));
+    text.add(Priority::Required, [Line::styled(format!(" {title} "), appearance.filled(StyleRole::Title))]);
     text.add_space();
     narration(text, app, StyleRole::Title, columns);
     text.add_space();
@@ -64,15 +65,15 @@ fn title_page(text: &mut TextBlock, app: &App, columns: usize) {
 }
 
 fn button(app: &App, key: &str, key_columns: usize, label: &str, columns: usize) -> Line<'static> {
-    let key = LineBuilder::new(app.look).text(StyleRole::Key, format!(" {key}")).pad_to(key_columns + 3);
+    let key = LineBuilder::new(app.appearance()).text(StyleRole::Key, format!(" {key}")).pad_to(key_columns + 3);
     key.cut(StyleRole::Text, label, columns).line()
 }
 
 /// Adds the page's sentences, each on its own line if there is room.
 pub(super) fn narration(text: &mut TextBlock, app: &App, role: StyleRole, columns: usize) {
     let sentences: Vec<&str> = app.lesson_state().narration().iter().map(|sentence| &**sentence).collect();
-    let separate = sentences.iter().flat_map(|sentence| prose(app.look, role, sentence, columns)).collect();
-    text.add_expandable(Priority::Required, prose(app.look, role, &sentences.join(" "), columns), separate);
+    let separate = sentences.iter().flat_map(|sentence| prose(app.appearance(), role, sentence, columns)).collect();
+    text.add_expandable(Priority::Required, prose(app.appearance(), role, &sentences.join(" "), columns), separate);
 }
 
 /// On a last page, adds the score and the links onward.
@@ -81,7 +82,7 @@ pub(super) fn ending(text: &mut TextBlock, app: &App, columns: usize) {
     if !lesson.is_at_end() || app.medium == Medium::Page {
         return;
     }
-    text.add(Priority::Required, score(app.look, &lesson.score(), columns));
+    text.add(Priority::Required, score(app.appearance(), &lesson.score(), columns));
     text.add_space();
     for Link { key, label, .. } in lesson.links() {
         if let Some(binding) = keys::named(KeyContext::Lesson, key) {
@@ -107,9 +108,12 @@ pub(super) fn notes(app: &App, columns: usize, rows: usize) -> impl Iterator<Ite
         lesson if !lesson.begun => "the lesson has not started. F5 or l opens it.",
         lesson => lesson.beat().note.as_ref().map_or("none for this page.", |note| &**note),
     };
-    let lines =
-        if app.notes { lines::wrap_to_rows(app.look, &format!("Note: {note}"), columns, rows) } else { Vec::new() };
-    styled(app.look, StyleRole::Late, lines)
+    let lines = if app.notes {
+        lines::wrap_to_rows(app.appearance(), &format!("Note: {note}"), columns, rows)
+    } else {
+        Vec::new()
+    };
+    styled(app.appearance(), StyleRole::Late, lines)
 }
 
 /// Draws the note at the bottom of an area and returns the rest.

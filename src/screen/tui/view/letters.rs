@@ -16,7 +16,7 @@ pub(super) const QUARTER: Size = Size::new(4, 4);
 pub(super) fn draw_centered(
     frame: &mut Frame<'_>,
     area: Rect,
-    look: Appearance,
+    appearance: Appearance,
     size: Size,
     text: &str,
     role: StyleRole,
@@ -27,7 +27,7 @@ pub(super) fn draw_centered(
     let buffer = frame.buffer_mut();
     for (character, left) in text.chars().zip((start..area.right()).step_by(size.width.into())) {
         let letter = Rect { x: left, width: size.width, height: size.height, ..area }.intersection(area);
-        buffer.set_style(letter, look.style(role));
+        buffer.set_style(letter, appearance.style(role));
         let Some(bitmap) = bitmap(character) else { continue };
         for cell in letter.positions() {
             let x = (cell.x - letter.x) * across;
@@ -35,7 +35,7 @@ pub(super) fn draw_centered(
             // In the full-size font, one pixel fills all four quadrants.
             let pixel = |dx: u16, dy: u16| bitmap[usize::from(y + dy.min(down - 1))] >> (x + dx.min(across - 1)) & 1;
             let quadrants = pixel(0, 0) | pixel(1, 0) << 1 | pixel(0, 1) << 2 | pixel(1, 1) << 3;
-            buffer[cell].set_char(look.quarters(quadrants));
+            buffer[cell].set_char(appearance.quarters(quadrants));
         }
     }
 }

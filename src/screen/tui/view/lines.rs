@@ -23,8 +23,8 @@ pub(in crate::tui) fn time_left(span: SimDuration) -> String {
 }
 
 /// Truncates text with an ellipsis, at a word boundary if that keeps most of it.
-pub(in crate::tui) fn cut(look: Appearance, text: &str, columns: usize) -> String {
-    let ellipsis = look.glyph(Glyph::Ellipsis);
+pub(in crate::tui) fn cut(appearance: Appearance, text: &str, columns: usize) -> String {
+    let ellipsis = appearance.glyph(Glyph::Ellipsis);
     let cut = fit(text, columns, ellipsis);
     let prefix = cut.strip_suffix(ellipsis).filter(|prefix| text[prefix.len()..].starts_with(char::is_alphanumeric));
     // A partial key could be mistaken for another key.
@@ -35,14 +35,14 @@ pub(in crate::tui) fn cut(look: Appearance, text: &str, columns: usize) -> Strin
 }
 
 /// Truncates a key in the middle, because keys usually differ at the end.
-pub(in crate::tui) fn cut_key(look: Appearance, key: &str, columns: usize) -> String {
+pub(in crate::tui) fn cut_key(appearance: Appearance, key: &str, columns: usize) -> String {
     const TAIL: usize = 12;
     if width(key) <= columns {
         return key.to_owned();
     }
     // If room is very short, keep only the end.
     let tail = tail(key, if columns < TAIL { columns.saturating_sub(1) } else { TAIL.min(columns * 2 / 3) });
-    let ellipsis = look.glyph(Glyph::Ellipsis);
+    let ellipsis = appearance.glyph(Glyph::Ellipsis);
     let head = fit(key, columns.saturating_sub(width(tail)), ellipsis);
     fit(&format!("{head}{tail}"), columns, ellipsis)
 }
@@ -53,7 +53,7 @@ pub(super) fn tail(text: &str, chars: usize) -> &str {
 }
 
 /// Wraps text to at most `rows`, with an ellipsis if it is cut. Every input line gets a row before any gets two.
-pub(in crate::tui) fn wrap_to_rows(look: Appearance, text: &str, columns: usize, rows: usize) -> Vec<String> {
+pub(in crate::tui) fn wrap_to_rows(appearance: Appearance, text: &str, columns: usize, rows: usize) -> Vec<String> {
     let mut lines = Vec::new();
     let parts: Vec<&str> = text.splitn(rows, '\n').collect();
     for (part, later) in parts.iter().zip((0..parts.len()).rev()) {
@@ -61,7 +61,7 @@ pub(in crate::tui) fn wrap_to_rows(look: Appearance, text: &str, columns: usize,
         let mut wrapped = wrap(&part.replace('\n', " "), columns);
         if wrapped.len() > room {
             let rest = wrapped.split_off(room - 1).join(" ");
-            wrapped.push(cut(look, &rest, columns));
+            wrapped.push(cut(appearance, &rest, columns));
         }
         lines.append(&mut wrapped);
     }
@@ -103,7 +103,7 @@ pub(in crate::tui) fn wrap_with_urls(text: &str, columns: usize) -> Vec<String> 
 
 /// A row of tabs. If they do not all fit, it starts at the selected one.
 pub(super) fn tabs(
-    look: Appearance,
+    appearance: Appearance,
     chosen: usize,
     columns: usize,
     names: impl Iterator<Item = (StyleRole, String)> + Clone,
@@ -114,8 +114,8 @@ pub(super) fn tabs(
         taken <= columns
     };
     let first = if names.clone().all(&mut fits) { 0 } else { chosen };
-    let mut words =
-        LineBuilder::new(look).text(StyleRole::Dim, if first > 0 { look.glyph(Glyph::Ellipsis) } else { " " });
+    let mut words = LineBuilder::new(appearance)
+        .text(StyleRole::Dim, if first > 0 { appearance.glyph(Glyph::Ellipsis) } else { " " });
     for (role, name) in names.skip(first) {
         if words.width() > columns {
             break;
@@ -126,12 +126,12 @@ pub(super) fn tabs(
 }
 
 /// Packs pieces into as few lines as possible, in order.
-pub(super) fn flow(look: Appearance, pieces: Vec<LineBuilder>, columns: usize) -> Vec<Line<'static>> {
+pub(super) fn flow(appearance: Appearance, pieces: Vec<LineBuilder>, columns: usize) -> Vec<Line<'static>> {
     let mut lines: Vec<LineBuilder> = Vec::new();
     for piece in pieces {
         let has_room = |line: &mut LineBuilder| line.width() + 3 + piece.width() <= columns;
         let before = lines.pop_if(has_room).map(|line| line.text(StyleRole::Text, "   "));
-        lines.push(before.unwrap_or_else(|| LineBuilder::new(look)).append(piece));
+        lines.push(before.unwrap_or_else(|| LineBuilder::new(appearance)).append(piece));
     }
     lines.into_iter().map(LineBuilder::line).collect()
 }
@@ -153,7 +153,7 @@ pub(super) fn percent(part: u64, whole: u64) -> String {
 pub(super) fn draw_newest(
     frame: &mut Frame<'_>,
     area: Rect,
-    look: Appearance,
+    appearance: Appearance,
     all: usize,
     mut newest_first: impl Iterator<Item = [Option<Line<'static>>; 2]>,
 ) {
@@ -173,17 +173,26 @@ pub(super) fn draw_newest(
     if has_note {
         let note = format!("  {} earlier lines", all - lines.len());
         let note = if width(&note) > area.width.into() { note.trim_end_matches(" lines") } else { &note };
-        lines.push(Line::styled(note.to_owned(), look.style(StyleRole::Dim)));
+        lines.push(Line::styled(note.to_owned(), appearance.style(StyleRole::Dim)));
     }
     write_all(frame, area, lines.iter().rev());
 }
 
-pub(super) fn styled(look: Appearance, role: StyleRole, lines: Vec<String>) -> impl Iterator<Item = Line<'static>> {
-    lines.into_iter().map(move |line| Line::styled(line, look.style(role)))
+pub(super) fn styled(
+    appearance: Appearance,
+    role: StyleRole,
+    lines: Vec<String>,
+) -> impl Iterator<Item = Line<'static>> {
+    lines.into_iter().map(move |line| Line::styled(line, appearance.style(role)))
 }
 
-pub(in crate::tui) fn wrapped(look: Appearance, role: StyleRole, text: &str, columns: usize) -> Vec<Line<'static>> {
-    styled(look, role, wrap_with_urls(text, columns)).collect()
+pub(in crate::tui) fn wrapped(
+    appearance: Appearance,
+    role: StyleRole,
+    text: &str,
+    columns: usize,
+) -> Vec<Line<'static>> {
+    styled(appearance, role, wrap_with_urls(text, columns)).collect()
 }
 
 /// A heading followed by text with a hanging indent at `column`.
@@ -194,8 +203,8 @@ pub(super) fn beside(
     text: &str,
     columns: usize,
 ) -> Vec<Line<'static>> {
-    let look = head.look;
-    let heads = std::iter::once(head).chain(std::iter::repeat_with(|| LineBuilder::new(look)));
+    let appearance = head.appearance;
+    let heads = std::iter::once(head).chain(std::iter::repeat_with(|| LineBuilder::new(appearance)));
     let lines = wrap_with_urls(text, columns.saturating_sub(column)).into_iter().zip(heads);
     lines.map(|(line, head)| head.pad_to(column).text(role, line).line()).collect()
 }
@@ -239,9 +248,9 @@ pub(in crate::tui) fn lower(area: Rect, rows: usize) -> Rect {
 }
 
 /// The first of `texts` that fits in `columns`, or else the last one, truncated.
-pub(super) fn best_fit(look: Appearance, texts: &[impl AsRef<str>], columns: usize) -> String {
+pub(super) fn best_fit(appearance: Appearance, texts: &[impl AsRef<str>], columns: usize) -> String {
     let best = texts.iter().find(|text| width(text.as_ref()) <= columns).or(texts.last());
-    best.map_or_else(String::new, |text| cut(look, text.as_ref(), columns))
+    best.map_or_else(String::new, |text| cut(appearance, text.as_ref(), columns))
 }
 
 /// Writes text in the middle of the first row of an area.
@@ -251,9 +260,9 @@ pub(super) fn centered(frame: &mut Frame<'_>, area: Rect, text: &str, style: Sty
 }
 
 /// Like [`cut_key`], but to one of a few fixed lengths, so that a key looks the same in panes of similar width.
-pub(super) fn short_key(look: Appearance, key: &str, columns: usize) -> String {
+pub(super) fn short_key(appearance: Appearance, key: &str, columns: usize) -> String {
     let length = [width(key), 26, 16, 10].into_iter().find(|length| *length <= columns);
-    cut_key(look, key, length.unwrap_or(columns))
+    cut_key(appearance, key, length.unwrap_or(columns))
 }
 
 #[cfg(test)]

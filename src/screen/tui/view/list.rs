@@ -13,7 +13,7 @@ use crate::tui::theme::{Appearance, StyleRole};
 pub(super) fn draw(
     frame: &mut Frame<'_>,
     area: Rect,
-    look: Appearance,
+    appearance: Appearance,
     (selected, len): (usize, usize),
     row: impl Fn(usize, usize) -> LineBuilder,
 ) {
@@ -21,15 +21,15 @@ pub(super) fn draw(
     let shown = window(selected, len, area.height.saturating_sub(u16::from(cut)));
     let room = usize::from(area.width).saturating_sub(2);
     for (n, row_area) in shown.clone().zip(area.rows()) {
-        write(frame, row_area, &LineBuilder::list_row(look, n == selected).append(row(n, room)).line());
+        write(frame, row_area, &LineBuilder::list_row(appearance, n == selected).append(row(n, room)).line());
         if n == selected {
-            frame.buffer_mut().set_style(indented(row_area), look.selection());
+            frame.buffer_mut().set_style(indented(row_area), appearance.selection());
         }
     }
     if cut && area.height > 1 {
         let text = format!("  {}", beyond(shown.start, len - shown.end));
         let last = Rect { y: area.bottom() - 1, height: 1, ..area };
-        write(frame, last, &Line::styled(text, look.style(StyleRole::Dim)));
+        write(frame, last, &Line::styled(text, appearance.style(StyleRole::Dim)));
     }
 }
 

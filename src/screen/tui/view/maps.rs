@@ -28,7 +28,7 @@ use crate::tui::theme::{Appearance, Glyph, StyleRole};
 const RUN_MIN: u16 = 3;
 
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
-    let look = app.look;
+    let appearance = app.appearance();
     let evidence = &app.evidence;
     let scenario = app.trace().scenario();
     let (what, contract) = match evidence.tab {
@@ -39,7 +39,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
     let title = format!("evidence: {what} under {}", contract.unwrap_or(&scenario.contract).name);
     let body = chrome::page(frame, area, app, &title, &evidence.task().says());
     let [tabs, tab] = Layout::vertical([Constraint::Length(1), Constraint::Fill(1)]).areas(body);
-    draw_tabs(frame, tabs, look, evidence.tab);
+    draw_tabs(frame, tabs, appearance, evidence.tab);
     let rest = match evidence.tab {
         Tab::Search => search::draw(frame, tab, app),
         Tab::Map => return heat::draw(frame, tab, app),
@@ -49,13 +49,13 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
     if rest.height > RUN_MIN
         && let Some(run) = app.evidence_run()
     {
-        chrome::rule(frame, Rect { height: 1, ..rest }, look, &[(0, "Enter opens this run")], Glyph::TeeDown);
-        preview::draw(frame, lower(rest, 1), look, &run);
+        chrome::rule(frame, Rect { height: 1, ..rest }, appearance, &[(0, "Enter opens this run")], Glyph::TeeDown);
+        preview::draw(frame, lower(rest, 1), appearance, &run);
     }
 }
 
-fn draw_tabs(frame: &mut Frame<'_>, row: Rect, look: Appearance, open: Tab) {
-    let mut words = LineBuilder::new(look);
+fn draw_tabs(frame: &mut Frame<'_>, row: Rect, appearance: Appearance, open: Tab) {
+    let mut words = LineBuilder::new(appearance);
     for (tab, n) in Tab::ALL.into_iter().zip(1..) {
         let roles = if tab == open { [StyleRole::Cursor; 2] } else { [StyleRole::Key, StyleRole::Dim] };
         words = words

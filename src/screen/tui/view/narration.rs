@@ -58,7 +58,7 @@ pub(super) fn text(app: &App, scene: &Scene<'_>, columns: usize, screen_rows: u1
 }
 
 fn line(app: &App, role: StyleRole, text: &str, columns: usize) -> Line<'static> {
-    Line::styled(lines::cut(app.look, text, columns), app.look.style(role))
+    Line::styled(lines::cut(app.appearance(), text, columns), app.appearance().style(role))
 }
 
 /// A status message, which replaces the caption.
@@ -68,7 +68,7 @@ fn notice(app: &App, columns: usize, rows: usize) -> Option<Vec<Line<'static>>> 
         Some(StatusMessage::News(news)) => (StyleRole::Title, news.as_str()),
         _ => (StyleRole::Title, app.live_awaits()?),
     };
-    Some(styled(app.look, role, lines::wrap_to_rows(app.look, text, columns, rows)).collect())
+    Some(styled(app.appearance(), role, lines::wrap_to_rows(app.appearance(), text, columns, rows)).collect())
 }
 
 /// The lab's address and, until the first request arrives, a sample command.
@@ -77,13 +77,13 @@ fn lab_instructions(app: &App, columns: usize) -> Vec<Line<'static>> {
     let instructions = live.feed.says();
     let mut parts = instructions.lines();
     let mut lines: Vec<_> = live.feed.trouble().iter().map(|error| line(app, StyleRole::Bad, error, columns)).collect();
-    let address = lines::wrap_to_rows(app.look, parts.next().unwrap_or_default(), columns, 2);
-    lines.extend(styled(app.look, StyleRole::Key, address));
+    let address = lines::wrap_to_rows(app.appearance(), parts.next().unwrap_or_default(), columns, 2);
+    lines.extend(styled(app.appearance(), StyleRole::Key, address));
     if app.trace().event_count() == 0 {
         for command in parts {
             // Line continuations keep a wrapped command valid when it is pasted into a shell.
             let command = lines::wrap(command, columns.saturating_sub(2)).join(" \\\n");
-            lines.extend(command.lines().flat_map(|part| wrapped(app.look, StyleRole::Text, part, columns)));
+            lines.extend(command.lines().flat_map(|part| wrapped(app.appearance(), StyleRole::Text, part, columns)));
         }
     }
     lines
@@ -91,7 +91,7 @@ fn lab_instructions(app: &App, columns: usize) -> Vec<Line<'static>> {
 
 /// The most useful next key.
 fn hint(app: &App) -> Option<String> {
-    let right = app.look.right_arrow();
+    let right = app.appearance().right_arrow();
     Some(match app.at() {
         _ if app.is_observed() || app.lesson().is_some() => return None,
         _ if app.page_keys_resume() => format!("{right} steps the clock. PgDn or F5 returns to the lesson."),
@@ -108,26 +108,26 @@ fn warning(app: &App, columns: usize) -> Option<Line<'static>> {
     let warnings = app.trace().warnings();
     let (first, others) = warnings.split_first()?;
     let more = if others.is_empty() { String::new() } else { format!(" (d: {} more)", others.len()) };
-    let text = lines::cut(app.look, &format!("Warning: {first}"), columns.saturating_sub(more.len())) + &more;
+    let text = lines::cut(app.appearance(), &format!("Warning: {first}"), columns.saturating_sub(more.len())) + &more;
     Some(line(app, StyleRole::Late, &text, columns))
 }
 
 /// The run's parameters in at most `rows`, ending with `more` if some are left out.
 fn parameter_lines(scene: &Scene<'_>, columns: usize, rows: usize, more: &str) -> Vec<Line<'static>> {
-    let look = scene.look;
-    let mut lines = parameters::lines(look, scene.trace, columns);
+    let appearance = scene.appearance;
+    let mut lines = parameters::lines(appearance, scene.trace, columns);
     if lines.len() > rows {
         lines.truncate(rows);
-        let suffix = format!(" {}{more}", look.glyph(Glyph::Ellipsis));
+        let suffix = format!(" {}{more}", appearance.glyph(Glyph::Ellipsis));
         let room = columns.saturating_sub(width(&suffix));
-        let separator = format!(" {} ", look.glyph(Glyph::Dot));
+        let separator = format!(" {} ", appearance.glyph(Glyph::Dot));
         let mut last = lines[rows - 1].as_str();
         while width(last) > room
             && let Some((head, _)) = last.rsplit_once(&separator)
         {
             last = head;
         }
-        lines[rows - 1] = lines::cut(look, last, room) + &suffix;
+        lines[rows - 1] = lines::cut(appearance, last, room) + &suffix;
     }
-    styled(look, StyleRole::Dim, lines).collect()
+    styled(appearance, StyleRole::Dim, lines).collect()
 }

@@ -32,9 +32,9 @@ pub(super) const fn outcome_style(kind: OutcomeKind) -> OutcomeStyle {
     OutcomeStyle { role, glyph, word, short }
 }
 
-pub(super) fn outcome_label(look: Appearance, kind: OutcomeKind, text: impl Display) -> LineBuilder {
+pub(super) fn outcome_label(appearance: Appearance, kind: OutcomeKind, text: impl Display) -> LineBuilder {
     let OutcomeStyle { role, glyph, .. } = outcome_style(kind);
-    LineBuilder::new(look).glyph(role, glyph).text(role, format!(" {text}"))
+    LineBuilder::new(appearance).glyph(role, glyph).text(role, format!(" {text}"))
 }
 
 /// The final count for each task.
@@ -44,12 +44,14 @@ pub(super) fn charged(trace: &Trace) -> String {
 }
 
 /// The style of a map cell. Correct outcomes are not filled, so that they differ by more than red and green.
-pub(super) fn filled(look: Appearance, role: StyleRole) -> Style {
-    let style = look.style(role);
+pub(super) fn filled(appearance: Appearance, role: StyleRole) -> Style {
+    let style = appearance.style(role);
     match role {
         StyleRole::Dim => style,
         StyleRole::Good => style.remove_modifier(Modifier::BOLD),
-        StyleRole::Honest | StyleRole::Request if look.theme == Theme::Mono => style.remove_modifier(Modifier::BOLD),
+        StyleRole::Honest | StyleRole::Request if appearance.theme == Theme::Mono => {
+            style.remove_modifier(Modifier::BOLD)
+        }
         _ => style.add_modifier(Modifier::REVERSED),
     }
 }

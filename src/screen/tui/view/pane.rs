@@ -11,7 +11,7 @@ use crate::tui::theme::{Appearance, Glyph, StyleRole};
 /// A rounded border with a title.
 #[derive(Clone, Copy)]
 pub(super) struct Border<'a> {
-    pub(super) look: Appearance,
+    pub(super) appearance: Appearance,
     pub(super) title: &'a str,
     pub(super) is_highlighted: bool,
     /// Omits the bottom edge, which saves a row.
@@ -19,8 +19,8 @@ pub(super) struct Border<'a> {
 }
 
 impl<'a> Border<'a> {
-    pub(super) const fn new(look: Appearance, title: &'a str) -> Self {
-        Self { look, title, is_highlighted: false, is_open: false }
+    pub(super) const fn new(appearance: Appearance, title: &'a str) -> Self {
+        Self { appearance, title, is_highlighted: false, is_open: false }
     }
 
     /// Draws the border and returns the area inside it.
@@ -28,23 +28,23 @@ impl<'a> Border<'a> {
         if area.height < 2 || area.width < 6 {
             return Rect { height: 0, ..area };
         }
-        let look = self.look;
-        let style = look.style(if self.is_highlighted { StyleRole::Key } else { StyleRole::Dim });
+        let appearance = self.appearance;
+        let style = appearance.style(if self.is_highlighted { StyleRole::Key } else { StyleRole::Dim });
         let height = area.height - 1 - u16::from(!self.is_open);
         let inner = Rect::new(area.x + 1, area.y + 1, area.width - 2, height);
-        edge(frame, area, look, DOWN, style);
+        edge(frame, area, appearance, DOWN, style);
         for x in [area.x, inner.right()] {
-            fill(frame, Rect { x, width: 1, ..inner }, look.junction(UP | DOWN), style);
+            fill(frame, Rect { x, width: 1, ..inner }, appearance.junction(UP | DOWN), style);
         }
         if !self.is_open {
-            edge(frame, Rect { y: inner.bottom(), ..area }, look, UP, style);
+            edge(frame, Rect { y: inner.bottom(), ..area }, appearance, UP, style);
         }
         if !self.title.is_empty() {
-            let title = cut(look, self.title, usize::from(inner.width) - 2);
+            let title = cut(appearance, self.title, usize::from(inner.width) - 2);
             let (title, style) = if self.is_highlighted {
-                (format!(" {} {title} ", look.glyph(Glyph::Chosen)), look.filled(StyleRole::Key))
+                (format!(" {} {title} ", appearance.glyph(Glyph::Chosen)), appearance.filled(StyleRole::Key))
             } else {
-                (format!(" {title} "), look.style(StyleRole::Title))
+                (format!(" {title} "), appearance.style(StyleRole::Title))
             };
             put(frame, (inner.x, area.y), &title, inner.width.into(), style);
         }
@@ -53,11 +53,16 @@ impl<'a> Border<'a> {
 }
 
 /// Draws a horizontal edge in the first row of `area`, with corners that turn to the `vertical` sides.
-pub(super) fn edge(frame: &mut Frame<'_>, area: Rect, look: Appearance, vertical: u8, style: Style) {
+pub(super) fn edge(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, vertical: u8, style: Style) {
     let row = Rect { height: 1, ..area };
-    fill(frame, row, look.junction(LEFT | RIGHT), style);
-    fill(frame, Rect { width: 1, ..row }, look.junction(vertical | RIGHT), style);
-    fill(frame, Rect { x: row.right().saturating_sub(1), width: 1, ..row }, look.junction(vertical | LEFT), style);
+    fill(frame, row, appearance.junction(LEFT | RIGHT), style);
+    fill(frame, Rect { width: 1, ..row }, appearance.junction(vertical | RIGHT), style);
+    fill(
+        frame,
+        Rect { x: row.right().saturating_sub(1), width: 1, ..row },
+        appearance.junction(vertical | LEFT),
+        style,
+    );
 }
 
 /// Fills an area with a one-column symbol.

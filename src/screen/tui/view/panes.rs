@@ -23,12 +23,13 @@ pub(super) fn draw(
 ) {
     let mut draw_border = |area: Rect, pane, title, subtitle| {
         let is_highlighted = highlighted == Some(pane);
-        let border = Border { is_highlighted, is_open: area.height < CLOSED_MIN, ..Border::new(scene.look, title) };
+        let border =
+            Border { is_highlighted, is_open: area.height < CLOSED_MIN, ..Border::new(scene.appearance, title) };
         let inner = pane::padded(border.draw(frame, area));
         if inner.height < SUBTITLE_MIN {
             return inner;
         }
-        lower(paragraph(frame, inner, &[Line::styled(subtitle, scene.look.style(StyleRole::Dim))]), 1)
+        lower(paragraph(frame, inner, &[Line::styled(subtitle, scene.appearance.style(StyleRole::Dim))]), 1)
     };
     let left = draw_border(left, Pane::Agent, "Agent", "What the agent can know");
     let middle = draw_border(middle, Pane::Wire, "In flight", "Messages on the network");

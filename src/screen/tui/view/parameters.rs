@@ -10,7 +10,7 @@ use crate::trace::Trace;
 use crate::tui::theme::{Appearance, Glyph};
 
 /// The fault, the basic parameters, then all non-default settings. A recorded client's own settings are unknown.
-pub(super) fn lines(look: Appearance, trace: &Trace, columns: usize) -> Vec<String> {
+pub(super) fn lines(appearance: Appearance, trace: &Trace, columns: usize) -> Vec<String> {
     let scenario = trace.scenario();
     let is_recorded = trace.observed().is_some();
     let Scenario { strategy, contract, .. } = scenario;
@@ -29,9 +29,9 @@ pub(super) fn lines(look: Appearance, trace: &Trace, columns: usize) -> Vec<Stri
     let of_client = |parts: Vec<String>| if is_recorded { Vec::new() } else { parts };
     let parts = fault.chain(of_client(basics.into())).chain([format!("contract {name}")]).chain(guarantees);
     let parts = parts.chain(of_client(of_strategy(strategy))).chain(of_world(scenario));
-    let dot = format!(" {} ", look.glyph(Glyph::Dot));
+    let dot = format!(" {} ", appearance.glyph(Glyph::Dot));
     let mut lines: Vec<String> = Vec::new();
-    for part in parts.map(|part| cut(look, &part, columns)) {
+    for part in parts.map(|part| cut(appearance, &part, columns)) {
         match lines.last_mut() {
             Some(line) if width(line) + width(&dot) + width(&part) <= columns => line.extend([&*dot, &part]),
             _ => lines.push(part),

@@ -6,7 +6,7 @@ use ratatui::text::Line;
 
 use super::lines::{LineBuilder, beside, columns_in, extent, lower, paragraph};
 use super::pane::Border;
-use super::{Scene, code, ladder, layout, panes, status};
+use super::{Scene, code, layout, panes, status, timeline};
 use crate::trace::{Event, EventKind, Trace, story};
 use crate::tui::theme::{Appearance, StyleRole};
 
@@ -30,31 +30,37 @@ pub(super) enum StatusBand {
 }
 
 /// Draws a finished run.
-pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, look: Appearance, trace: &Trace) {
+pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, trace: &Trace) {
     if area.height < EVENTS_MIN || area.width < COLUMNS_MIN {
         return;
     }
-    let scene = Scene::whole(look, trace);
+    let scene = Scene::whole(appearance, trace);
     if is_large(area) {
         return draw_full(frame, area, &scene, StatusBand::Shown);
     }
     let events = events(&scene, area);
     let timeline_rows = match area.height {
         rows if rows < TIMELINE_MIN => 0,
-        rows if rows < ladder::ROWS_MAX => rows,
-        rows => rows.saturating_sub(extent(events.len() + 1)).clamp(TIMELINE_MIN, ladder::ROWS_MAX),
+        rows if rows < timeline::ROWS_MAX => rows,
+        rows => rows.saturating_sub(extent(events.len() + 1)).clamp(TIMELINE_MIN, timeline::ROWS_MAX),
     };
     if timeline_rows > 0 {
-        ladder::draw(frame, Rect { height: timeline_rows, ..area }, &scene);
+        timeline::draw(frame, Rect { height: timeline_rows, ..area }, &scene);
     }
     paragraph(frame, lower(area, usize::from(timeline_rows + timeline_rows.min(1))), &events);
 }
 
 /// Draws text, and a finished run below it.
-pub(super) fn below(frame: &mut Frame<'_>, area: Rect, look: Appearance, text: &[Line<'_>], trace: Option<&Trace>) {
+pub(super) fn below(
+    frame: &mut Frame<'_>,
+    area: Rect,
+    appearance: Appearance,
+    text: &[Line<'_>],
+    trace: Option<&Trace>,
+) {
     let rest = paragraph(frame, area, text);
     if let Some(trace) = trace {
-        draw(frame, lower(rest, 1), look, trace);
+        draw(frame, lower(rest, 1), appearance, trace);
     }
 }
 
@@ -63,8 +69,8 @@ pub(super) fn draw_current(frame: &mut Frame<'_>, area: Rect, scene: &Scene<'_>,
     if is_large(area) {
         return draw_full(frame, area, scene, band);
     }
-    let height = area.height.min(ladder::ROWS_MAX - 1 + extent(scene.trace.agents().len()));
-    ladder::draw(frame, Rect { height, ..area }, scene);
+    let height = area.height.min(timeline::ROWS_MAX - 1 + extent(scene.trace.agents().len()));
+    timeline::draw(frame, Rect { height, ..area }, scene);
     let rest = lower(area, usize::from(height + 1));
     if rest.height >= EVENTS_MIN {
         paragraph(frame, rest, &events(scene, rest));
@@ -103,15 +109,15 @@ fn draw_full(frame: &mut Frame<'_>, area: Rect, scene: &Scene<'_>, band: StatusB
         taken
     };
     let timeline = take(timeline_rows, gap);
-    Border::new(scene.look, "Timeline").draw(frame, timeline);
-    ladder::draw(frame, lower(timeline, 1), scene);
+    Border::new(scene.appearance, "Timeline").draw(frame, timeline);
+    timeline::draw(frame, lower(timeline, 1), scene);
     panes::draw(frame, layout::three_panes(take(pane_rows, 0)), scene, None);
     let status = take(status_rows, gap);
     if !status.is_empty() {
         status::draw(frame, status, scene);
     }
     let [event_pane, beside_events] = layout::split(take(event_rows, 0), event_columns);
-    Border::new(scene.look, "Events").draw(frame, event_pane);
+    Border::new(scene.appearance, "Events").draw(frame, event_pane);
     paragraph(frame, event_pane.inner(Margin::new(1, 1)), &events);
     let code_pane = if is_beside { beside_events } else { take(stacked_code_rows, 0) };
     if !code_pane.is_empty() {
@@ -131,7 +137,7 @@ fn events(scene: &Scene<'_>, area: Rect) -> Vec<Line<'static>> {
         .collect();
     let indent = timed.iter().map(|(time, _)| time.len() + 2).max().unwrap_or(0);
     let lines = timed.into_iter().flat_map(|(time, event)| {
-        let time = LineBuilder::new(scene.look).text(StyleRole::Dim, time);
+        let time = LineBuilder::new(scene.appearance).text(StyleRole::Dim, time);
         let role = if event.at <= scene.world.at { StyleRole::Text } else { StyleRole::Dim };
         beside(time, indent, role, &story::sentence(scene.trace, event), columns_in(area))
     });

@@ -20,7 +20,7 @@ use super::lines::{columns_in, lower, paragraph, write_all};
 use super::maps::risk;
 use super::pane::{self, Border};
 use super::text_block::TextBlock;
-use super::{Scene, calls, chrome, code, event_log, ladder, lesson, narration, panes, selectors, status};
+use super::{Scene, calls, chrome, code, event_log, lesson, narration, panes, selectors, status, timeline};
 use crate::lesson::Pane;
 use crate::trace::Trace;
 use crate::tui::app::{App, Click, Medium};
@@ -63,14 +63,14 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
     selectors::draw(frame, layout.selectors, app);
     write_all(frame, layout.text, text.lines());
     if !layout.code.is_empty() {
-        Border::new(app.look, narration::heading(app)).draw(frame, layout.text_pane);
+        Border::new(app.appearance(), narration::heading(app)).draw(frame, layout.text_pane);
         event_log::draw(frame, layout.events, &scene);
         code::draw(frame, layout.code, &scene, app.previous_strategy());
     }
     panes::draw(frame, layout.panes, &scene, highlighted_pane(app));
     if layout.panes[0].height < panes::CLOSED_MIN {
         // The status band doubles as the bottom border of the panes.
-        pane::edge(frame, layout.status, app.look, UP, app.look.style(StyleRole::Dim));
+        pane::edge(frame, layout.status, app.appearance(), UP, app.appearance().style(StyleRole::Dim));
     }
     status::draw(frame, layout.status, &scene);
     if layout.code.is_empty() && app.shows_code() {
@@ -104,17 +104,17 @@ fn draw_timeline(frame: &mut Frame<'_>, mut area: Rect, app: &App, scene: &Scene
         area = calls::draw(frame, Rect { height, ..area }, scene, timeline_min);
     }
     if area.height < BORDERED_TIMELINE_MIN {
-        return ladder::draw(frame, area, scene);
+        return timeline::draw(frame, area, scene);
     }
     let title = match app.lesson() {
         // In a quiz, the name of the fault could give the answer away.
-        Some(lesson) if !lesson.is_quiz() => format!("Timeline: {}", name(app.look, scene.trace)),
+        Some(lesson) if !lesson.is_quiz() => format!("Timeline: {}", name(app.appearance(), scene.trace)),
         _ => "Timeline".to_owned(),
     };
     let is_highlighted = highlighted_pane(app) == Some(Pane::Ladder);
-    Border { is_highlighted, ..Border::new(app.look, &title) }.draw(frame, area);
+    Border { is_highlighted, ..Border::new(app.appearance(), &title) }.draw(frame, area);
     // The scale is drawn on the bottom border.
-    ladder::draw(frame, lower(area, 1), scene);
+    timeline::draw(frame, lower(area, 1), scene);
 }
 
 /// The text of the title bar.
@@ -122,7 +122,7 @@ pub(super) fn title(app: &App, columns: u16) -> String {
     if let Some(lesson) = app.lesson() {
         return lesson.title();
     }
-    let run = name(app.look, app.trace());
+    let run = name(app.appearance(), app.trace());
     match &*app.trace().scenario().name {
         "" if columns < NARROW => run,
         "" => format!("retryscope  {run}"),
@@ -131,6 +131,6 @@ pub(super) fn title(app: &App, columns: u16) -> String {
 }
 
 /// The strategy (or the source of a recorded run) and the fault.
-pub(super) fn name(look: Appearance, trace: &Trace) -> String {
-    format!("{} {} {}", trace.client_name(), look.glyph(Glyph::Times), trace.scenario().fault.name)
+pub(super) fn name(appearance: Appearance, trace: &Trace) -> String {
+    format!("{} {} {}", trace.client_name(), appearance.glyph(Glyph::Times), trace.scenario().fault.name)
 }

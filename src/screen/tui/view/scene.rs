@@ -15,7 +15,7 @@ use crate::tui::view::outcome::believed;
 pub(crate) struct Scene<'a> {
     pub(crate) trace: &'a Trace,
     pub(crate) world: Snapshot<'a>,
-    pub(crate) look: Appearance,
+    pub(crate) appearance: Appearance,
     pub(crate) future: bool,
     /// The end of the timeline. In a live run it is later than the last event.
     pub(crate) until: Time,
@@ -30,13 +30,21 @@ impl<'a> Scene<'a> {
         let world = Snapshot::at(trace, app.at());
         let is_question =
             app.lesson().is_some_and(|lesson| matches!(lesson.page().kind, PageKind::Question | PageKind::Results));
-        Self { trace, world, look: app.look, future: app.shows_future(), until, beliefs: !is_question, marked: None }
+        Self {
+            trace,
+            world,
+            appearance: app.appearance(),
+            future: app.shows_future(),
+            until,
+            beliefs: !is_question,
+            marked: None,
+        }
     }
 
-    pub(crate) fn whole(look: Appearance, trace: &'a Trace) -> Self {
+    pub(crate) fn whole(appearance: Appearance, trace: &'a Trace) -> Self {
         let world = Snapshot::at(trace, trace.end());
         let until = trace.end();
-        Self { trace, world, look, future: true, until, beliefs: true, marked: None }
+        Self { trace, world, appearance, future: true, until, beliefs: true, marked: None }
     }
 
     /// The style and label of an agent's belief, compared with the ledger.
@@ -78,17 +86,17 @@ impl<'a> Scene<'a> {
         const HEADER: &str = "Idempotency-Key: ";
         let room = columns.saturating_sub(words.width());
         let Some(key) = key else {
-            return words.text(StyleRole::Unseen, best_fit(self.look, &["no idempotency key", "no key"], room));
+            return words.text(StyleRole::Unseen, best_fit(self.appearance, &["no idempotency key", "no key"], room));
         };
         let key = self.trace.key_text(key);
         let label = if HEADER.len() + key.len() <= room { HEADER } else { "key " };
-        let key = short_key(self.look, &key, room.saturating_sub(label.len()));
-        words.text(StyleRole::Text, label).styled_text(key, self.look.code())
+        let key = short_key(self.appearance, &key, room.saturating_sub(label.len()));
+        words.text(StyleRole::Text, label).styled_text(key, self.appearance.code())
     }
 
     /// Starts a pane's line, with a marker if it has just changed.
     pub(crate) fn margin(&self, fresh: bool) -> LineBuilder {
-        let words = LineBuilder::new(self.look);
+        let words = LineBuilder::new(self.appearance);
         if fresh { words.glyph(StyleRole::Title, Glyph::Fresh) } else { words.text(StyleRole::Text, " ") }
     }
 

@@ -63,7 +63,7 @@ fn items(area: Rect, app: &App) -> Vec<Item> {
         name: fault.name.to_string(),
         opens: Cell { fault: index, ..grid.chosen },
     });
-    let label = |text| LineBuilder::new(app.look).text(StyleRole::Dim, text);
+    let label = |text| LineBuilder::new(app.appearance()).text(StyleRole::Dim, text);
     let mut items = row(upper, label(" Strategy"), &strategies.collect::<Vec<_>>(), grid.chosen.strategy);
     let label = label(" Fault  ").text(StyleRole::Key, "f");
     items.extend(row(lower, label, &faults.collect::<Vec<_>>(), grid.chosen.fault));
@@ -72,7 +72,7 @@ fn items(area: Rect, app: &App) -> Vec<Item> {
 
 /// Lays out one selector. If it is too wide, it drops the label, then shortens names, then scrolls.
 fn row(area: Rect, label: LineBuilder, choices: &[Choice], selected: usize) -> Vec<Item> {
-    let look = label.look;
+    let appearance = label.appearance;
     let limit_of = |index, limit| if index == selected { NAME_MAX } else { limit };
     let columns = |shown: std::ops::Range<usize>, limit: usize| {
         let of = |index: usize| choices[index].shortcut.len() + width(&choices[index].name).min(limit_of(index, limit));
@@ -93,9 +93,9 @@ fn row(area: Rect, label: LineBuilder, choices: &[Choice], selected: usize) -> V
     // The neighbours of the visible range appear as an ellipsis.
     for (index, choice) in choices.iter().enumerate().take(shown.end + 1).skip(shown.start.saturating_sub(1)) {
         let words = if shown.contains(&index) {
-            option(look, choice, index == selected, limit_of(index, limit.unwrap_or(NAME_MAX)))
+            option(appearance, choice, index == selected, limit_of(index, limit.unwrap_or(NAME_MAX)))
         } else {
-            LineBuilder::new(look).glyph(StyleRole::Dim, Glyph::Ellipsis)
+            LineBuilder::new(appearance).glyph(StyleRole::Dim, Glyph::Ellipsis)
         };
         let [area, remaining] = layout::split(rest, extent(words.width()));
         items.push(Item { area, words, opens: Some(choice.opens) });
@@ -104,11 +104,11 @@ fn row(area: Rect, label: LineBuilder, choices: &[Choice], selected: usize) -> V
     items
 }
 
-fn option(look: Appearance, choice: &Choice, is_selected: bool, limit: usize) -> LineBuilder {
-    let name = cut(look, &choice.name, limit);
-    let words = LineBuilder::new(look);
+fn option(appearance: Appearance, choice: &Choice, is_selected: bool, limit: usize) -> LineBuilder {
+    let name = cut(appearance, &choice.name, limit);
+    let words = LineBuilder::new(appearance);
     if is_selected {
-        words.styled_text(format!("[{}{name}]", choice.shortcut), look.filled(StyleRole::Key))
+        words.styled_text(format!("[{}{name}]", choice.shortcut), appearance.filled(StyleRole::Key))
     } else {
         words.text(StyleRole::Key, format!(" {}", choice.shortcut)).text(StyleRole::Text, name + " ")
     }

@@ -24,30 +24,30 @@ struct Status {
 }
 
 impl Status {
-    fn style(&self, look: Appearance) -> Style {
-        if self.is_filled { look.filled(self.role) } else { look.style(self.role) }
+    fn style(&self, appearance: Appearance) -> Style {
+        if self.is_filled { appearance.filled(self.role) } else { appearance.style(self.role) }
     }
 
-    fn draw(&self, frame: &mut Frame<'_>, area: Rect, look: Appearance) {
+    fn draw(&self, frame: &mut Frame<'_>, area: Rect, appearance: Appearance) {
         if self.is_filled {
-            pane::fill(frame, area, " ", self.style(look));
+            pane::fill(frame, area, " ", self.style(appearance));
         } else if area.height >= 3 {
-            pane::Border::new(look, "").draw(frame, area);
+            pane::Border::new(appearance, "").draw(frame, area);
         }
-        let text = best_fit(look, &self.texts, area.width.saturating_sub(2).into());
+        let text = best_fit(appearance, &self.texts, area.width.saturating_sub(2).into());
         centered(
             frame,
             lower(area, (area.height.saturating_sub(1) / 2).into()),
             &format!(" {text} "),
-            self.style(look),
+            self.style(appearance),
         );
     }
 
-    fn draw_large(&self, frame: &mut Frame<'_>, area: Rect, look: Appearance, font: Size) {
-        self.draw(frame, Rect { height: 1, ..area }, look);
+    fn draw_large(&self, frame: &mut Frame<'_>, area: Rect, appearance: Appearance, font: Size) {
+        self.draw(frame, Rect { height: 1, ..area }, appearance);
         let fits = |text: &&String| letters::is_supported(text) && extent(width(text)) * font.width <= area.width;
         if let Some(figure) = self.figures.iter().find(fits) {
-            letters::draw_centered(frame, lower(area, 1), look, font, figure, self.role);
+            letters::draw_centered(frame, lower(area, 1), appearance, font, figure, self.role);
         }
     }
 }
@@ -57,8 +57,8 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, scene: &Scene<'_>) {
         return draw_large(frame, area, scene);
     }
     let [left, right] = layout::split(area, area.width / 2);
-    report(scene).draw(frame, left, scene.look);
-    ledger(scene).draw(frame, right, scene.look);
+    report(scene).draw(frame, left, scene.appearance);
+    ledger(scene).draw(frame, right, scene.appearance);
 }
 
 /// The clock, the reported status and the count in block letters. A narrow terminal omits the clock.
@@ -74,10 +74,10 @@ fn draw_large(frame: &mut Frame<'_>, area: Rect, scene: &Scene<'_>) {
     if has_clock {
         let texts = vec!["Clock".to_owned()];
         let status = Status { texts, figures: [seconds, String::new()], role: StyleRole::Title, is_filled: false };
-        status.draw_large(frame, clock, scene.look, font);
+        status.draw_large(frame, clock, scene.appearance, font);
     }
-    report(scene).draw_large(frame, left, scene.look, font);
-    ledger(scene).draw_large(frame, right, scene.look, font);
+    report(scene).draw_large(frame, left, scene.appearance, font);
+    ledger(scene).draw_large(frame, right, scene.appearance, font);
 }
 
 fn report(scene: &Scene<'_>) -> Status {
@@ -111,7 +111,7 @@ fn ledger(scene: &Scene<'_>) -> Status {
     if let Some(verdict) = counts.iter().filter_map(|count| scene.wrong(*count)).max() {
         role = StyleRole::Bad;
         let problem = verdict.word();
-        let flag = format!("{} {problem}", scene.look.glyph(Glyph::Failed));
+        let flag = format!("{} {problem}", scene.appearance.glyph(Glyph::Failed));
         texts = texts.iter().map(|text| format!("{text} {flag}")).chain([flag.clone()]).collect();
         if counts.len() > 1 {
             let tasks = scene.trace.scenario().tasks();

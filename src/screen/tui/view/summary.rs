@@ -22,7 +22,7 @@ use table::Table;
 use super::lines::{columns_in, extent, indented, lower, write_all};
 use super::pane::Border;
 use super::text_block::TextBlock;
-use super::{Scene, chrome, ladder, layout, lesson, run};
+use super::{Scene, chrome, layout, lesson, run, timeline};
 use crate::tui::app::{App, Click, Medium};
 use crate::tui::theme::StyleRole;
 
@@ -92,8 +92,8 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
     if !preview.is_empty()
         && let Some(trace) = grid.run(grid.choice)
     {
-        Border::new(app.look, &run::name(app.look, trace)).draw(frame, preview);
-        ladder::draw(frame, lower(preview, 1), &Scene::whole(app.look, trace));
+        Border::new(app.appearance(), &run::name(app.appearance(), trace)).draw(frame, preview);
+        timeline::draw(frame, lower(preview, 1), &Scene::whole(app.appearance(), trace));
     }
     let title =
         if app.lesson().is_some() { run::title(app, area.width) } else { format!("Summary of {}", grid.title()) };

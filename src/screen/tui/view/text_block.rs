@@ -99,14 +99,15 @@ impl TextBlock {
 }
 
 /// Wraps text and highlights the parts between backticks as code. Unpaired backticks stay as they are.
-pub(super) fn prose(look: Appearance, role: StyleRole, text: &str, columns: usize) -> Vec<Line<'static>> {
+pub(super) fn prose(appearance: Appearance, role: StyleRole, text: &str, columns: usize) -> Vec<Line<'static>> {
     let is_paired = text.matches('`').count().is_multiple_of(2);
     let mut is_code = false;
     let highlight = |line: String| {
-        let mut words = LineBuilder::new(look);
+        let mut words = LineBuilder::new(appearance);
         for (index, part) in line.split(|c| is_paired && c == '`').enumerate() {
             is_code ^= index > 0;
-            words = words.styled_text(part.to_owned(), if is_code { look.code() } else { look.style(role) });
+            words =
+                words.styled_text(part.to_owned(), if is_code { appearance.code() } else { appearance.style(role) });
         }
         words.line()
     };

@@ -19,7 +19,7 @@ const DIVERGENCE_COLUMNS: usize = 10;
 
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
     let Some(what_if) = &app.analysis.what_if else { return };
-    let title = format!("what if?  {}", run::name(app.look, app.trace()));
+    let title = format!("what if?  {}", run::name(app.appearance(), app.trace()));
     let body = chrome::page(frame, area, app, &title, &chrome::clock(app));
     // A single message needs no tabs, as the heading names it.
     let several = u16::from(what_if.messages.len() > 1);
@@ -36,17 +36,17 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
 
 /// Draws the alternatives with their outcomes, or the reason why there are none.
 fn draw_list(frame: &mut Frame<'_>, area: Rect, app: &App, what_if: &WhatIf) {
-    let look = app.look;
+    let appearance = app.appearance();
     let columns = usize::from(area.width);
     let message = &what_if.messages[what_if.message];
     let all = match &what_if.alternatives {
         Ok(all) => all,
         Err(fixed) => {
-            paragraph(frame, area, &wrapped(look, StyleRole::Title, &fixed.to_string(), columns_in(area)));
+            paragraph(frame, area, &wrapped(appearance, StyleRole::Title, &fixed.to_string(), columns_in(area)));
             return;
         }
     };
-    let heading = LineBuilder::new(look).cut(
+    let heading = LineBuilder::new(appearance).cut(
         StyleRole::Title,
         &format!("What if {}", app.trace().message_label(message.id)),
         DELIVERY_COLUMNS - 2,
@@ -54,19 +54,19 @@ fn draw_list(frame: &mut Frame<'_>, area: Rect, app: &App, what_if: &WhatIf) {
     let heading = heading.glyph(StyleRole::Title, Glyph::Ellipsis);
     // The verdict is spelled out only if all other columns still fit.
     let counts = |loud, least: usize| {
-        let charges = all.iter().map(|one| comparison::charges(look, &one.tally, &one.scenario, loud));
+        let charges = all.iter().map(|one| comparison::charges(appearance, &one.tally, &one.scenario, loud));
         charges.map(|words| words.width() + 2).fold(least, usize::max)
     };
     let short_width = counts(false, 12);
     let loud = counts(true, 23);
     let with_verdict = columns > DELIVERY_COLUMNS + loud + REPORT_COLUMNS + DIVERGENCE_COLUMNS;
     let widths = (columns, if with_verdict { loud } else { short_width });
-    let ledger = LineBuilder::new(look).text(StyleRole::Dim, "ledger");
+    let ledger = LineBuilder::new(appearance).text(StyleRole::Dim, "ledger");
     let dim = |text: &str| (StyleRole::Dim, text.to_owned());
     let head = row(widths, heading, ledger, &dim("report"), dim("differs at"));
     let rows = paragraph(frame, area, &[head.line()]);
-    let row = |n: usize, _| alternative(look, widths, with_verdict, &all[n]);
-    list::draw(frame, rows, look, (what_if.alternative, all.len()), row);
+    let row = |n: usize, _| alternative(appearance, widths, with_verdict, &all[n]);
+    list::draw(frame, rows, appearance, (what_if.alternative, all.len()), row);
 }
 
 /// A tab for each message.
@@ -75,7 +75,7 @@ fn messages(app: &App, what_if: &WhatIf, columns: usize) -> Line<'static> {
         let role = if n == what_if.message { StyleRole::Cursor } else { StyleRole::Request };
         (role, format!(" {} at {} ", app.trace().message_label(message.id), message.sent_at))
     };
-    tabs(app.look, what_if.message, columns, what_if.messages.iter().enumerate().map(name))
+    tabs(app.appearance(), what_if.message, columns, what_if.messages.iter().enumerate().map(name))
 }
 
 /// A table row: delivery, ledger, report and time of divergence. Trailing columns are dropped if they do not fit.
@@ -99,20 +99,20 @@ fn row(
     words
 }
 
-fn alternative(look: Appearance, widths: (usize, usize), with_verdict: bool, one: &Alternative) -> LineBuilder {
-    let head = LineBuilder::new(look).cut(StyleRole::Text, &one.words, DELIVERY_COLUMNS - 1);
+fn alternative(appearance: Appearance, widths: (usize, usize), with_verdict: bool, one: &Alternative) -> LineBuilder {
+    let head = LineBuilder::new(appearance).cut(StyleRole::Text, &one.words, DELIVERY_COLUMNS - 1);
     let parts = match one.diverges_at {
         _ if one.is_present() => (StyleRole::Dim, "original".to_owned()),
         Some(at) => (StyleRole::Divergence, at.to_string()),
         None => (StyleRole::Dim, "never".to_owned()),
     };
-    let charges = comparison::charges(look, &one.tally, &one.scenario, with_verdict);
+    let charges = comparison::charges(appearance, &one.tally, &one.scenario, with_verdict);
     row(widths, head, charges, &comparison::reports(&one.tally.said(&one.scenario)), parts)
 }
 
 /// Draws a challenge's messages and the faults available for the selected one.
 pub(super) fn draw_fault_picker(frame: &mut Frame<'_>, area: Rect, app: &App, picker: &WhatIf) {
-    let look = app.look;
+    let appearance = app.appearance();
     if area.is_empty() {
         return;
     }
@@ -123,7 +123,7 @@ pub(super) fn draw_fault_picker(frame: &mut Frame<'_>, area: Rect, app: &App, pi
     let list = match &picker.alternatives {
         Ok(list) => list,
         Err(fixed) => {
-            paragraph(frame, rest, &wrapped(look, StyleRole::Dim, &fixed.to_string(), columns.saturating_sub(2)));
+            paragraph(frame, rest, &wrapped(appearance, StyleRole::Dim, &fixed.to_string(), columns.saturating_sub(2)));
             return;
         }
     };
@@ -135,12 +135,12 @@ pub(super) fn draw_fault_picker(frame: &mut Frame<'_>, area: Rect, app: &App, pi
         let one = &list[n];
         let chosen = n == picker.alternative;
         let role = |role| if chosen { StyleRole::Cursor } else { role };
-        let present = if one.is_present() { look.glyph(Glyph::Done) } else { " " };
-        let words = words.pad_to(n / rows_per_column * column_width).append(LineBuilder::list_row(look, chosen));
-        let text = format!(" {} ", cut(look, &one.words, column_width.saturating_sub(5)));
+        let present = if one.is_present() { appearance.glyph(Glyph::Done) } else { " " };
+        let words = words.pad_to(n / rows_per_column * column_width).append(LineBuilder::list_row(appearance, chosen));
+        let text = format!(" {} ", cut(appearance, &one.words, column_width.saturating_sub(5)));
         words.text(role(StyleRole::Good), present).text(role(StyleRole::Text), text)
     };
     let rows = (0..rows_per_column)
-        .map(|n| (n..list.len()).step_by(rows_per_column).fold(LineBuilder::new(look), placed).line());
+        .map(|n| (n..list.len()).step_by(rows_per_column).fold(LineBuilder::new(appearance), placed).line());
     write_all(frame, rest, rows);
 }

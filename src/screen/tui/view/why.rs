@@ -22,30 +22,30 @@ const WIDE: u16 = 110;
 
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
     let Some(why) = &app.analysis.why else { return };
-    let look = app.look;
+    let appearance = app.appearance();
     let scenario = app.trace().scenario();
     let is_wide = area.width >= WIDE;
     let shares = [Constraint::Percentage(62), Constraint::Fill(1)];
     // The text takes the rows it needs and the timeline the rest.
     let third = area.height / 3;
-    let ladder_min = (third - u16::from(third > 7)).max(6);
-    let words_max = area.height.saturating_sub(3 + ladder_min);
+    let timeline_min = (third - u16::from(third > 7)).max(6);
+    let words_max = area.height.saturating_sub(3 + timeline_min);
     // An empty ledger may itself be the failure.
     let ends_otherwise = why.wrong.is_some() || (why.said.is_some() && app.trace().knows_ledger());
     let words = if why.charges.is_empty() {
         if ends_otherwise { 8 } else { 4 }
     } else if is_wide {
         let [left, _] = Layout::horizontal(shares).spacing(1).areas(area);
-        let links = links(look, why, usize::from(left.width), true, |_| true);
+        let links = links(appearance, why, usize::from(left.width), true, |_| true);
         extent(links.iter().map(Vec::len).sum::<usize>() + 2).max(12).min(words_max)
     } else {
         words_max
     };
-    let title = format!("why?  {}", run::name(look, app.trace()));
+    let title = format!("why?  {}", run::name(appearance, app.trace()));
     let body = chrome::page(frame, area, app, &title, &chrome::clock(app));
     let heights = [Constraint::Length(words), Constraint::Length(1), Constraint::Fill(1)];
-    let [panel, rule, ladder] = Layout::vertical(heights).areas(body);
-    let mut titles = vec![(0, if preview::is_large(ladder) { "" } else { "Timeline" })];
+    let [panel, rule, timeline] = Layout::vertical(heights).areas(body);
+    let mut titles = vec![(0, if preview::is_large(timeline) { "" } else { "Timeline" })];
     if why.charges.is_empty() {
         let none = scenario.task.effect().counted(0);
         let text = if app.trace().knows_ledger() {
@@ -55,38 +55,38 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
             format!("The ledger was not observed, so there is {none} to explain.")
         };
         let text = text + " Esc goes back to the run.";
-        let explanation = lines::wrapped(look, StyleRole::Title, &text, columns_in(panel));
+        let explanation = lines::wrapped(appearance, StyleRole::Title, &text, columns_in(panel));
         let advice_area = lines::lower(paragraph(frame, lines::lower(panel, 1), &explanation), 1);
         if ends_otherwise {
-            paragraph(frame, advice_area, &advice(look, why, columns_in(advice_area), advice_area.height.into()));
+            paragraph(frame, advice_area, &advice(appearance, why, columns_in(advice_area), advice_area.height.into()));
         }
     } else if is_wide {
-        let [left, right] = chrome::side_by_side(frame, panel, look, shares);
+        let [left, right] = chrome::side_by_side(frame, panel, appearance, shares);
         titles.push((right.x - area.x, ""));
-        draw_chain(frame, left, look, why, true);
-        paragraph(frame, right, &advice(look, why, columns_in(right), right.height.into()));
+        draw_chain(frame, left, appearance, why, true);
+        paragraph(frame, right, &advice(appearance, why, columns_in(right), right.height.into()));
     } else {
-        let lines = advice(look, why, columns_in(panel), if area.height < 20 { 3 } else { 4 });
+        let lines = advice(appearance, why, columns_in(panel), if area.height < 20 { 3 } else { 4 });
         let heights = [Constraint::Fill(1), Constraint::Length(extent(lines.len()))];
         let [chain, advice_area] = Layout::vertical(heights).areas(panel);
-        draw_chain(frame, chain, look, why, false);
+        draw_chain(frame, chain, appearance, why, false);
         paragraph(frame, advice_area, &lines);
     }
-    chrome::rule(frame, rule, look, &titles, Glyph::TeeUp);
-    preview::draw_current(frame, ladder, &Scene::of(app, app.trace()), StatusBand::Shown);
+    chrome::rule(frame, rule, appearance, &titles, Glyph::TeeUp);
+    preview::draw_current(frame, timeline, &Scene::of(app, app.trace()), StatusBand::Shown);
 }
 
 /// Draws the causes, with each sentence `beside` its title or below it.
-fn draw_chain(frame: &mut Frame<'_>, area: Rect, look: Appearance, why: &Why, beside: bool) {
+fn draw_chain(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, why: &Why, beside: bool) {
     let [tabs, body] = Layout::vertical([Constraint::Length(1), Constraint::Fill(1)]).areas(area);
     let columns = usize::from(area.width);
     let rows = usize::from(body.height);
-    let charges = charges(look, why, columns);
+    let charges = charges(appearance, why, columns);
     write(frame, tabs, &charges);
     // Expand all causes if they fit, or else only the selected one.
-    let mut blocks = links(look, why, columns, beside, |_| true);
+    let mut blocks = links(appearance, why, columns, beside, |_| true);
     if blocks.iter().map(Vec::len).sum::<usize>() > rows {
-        blocks = links(look, why, columns, beside, |n| n == why.link);
+        blocks = links(appearance, why, columns, beside, |n| n == why.link);
     }
     let rows_of = |links: usize| blocks.iter().take(links).map(Vec::len).sum::<usize>();
     let before = rows_of(why.link);
@@ -96,7 +96,7 @@ fn draw_chain(frame: &mut Frame<'_>, area: Rect, look: Appearance, why: &Why, be
     let skip = (chosen_end + 1).min(lines.len()).saturating_sub(rows).min(before);
     let more = lines.len().saturating_sub(skip + rows);
     write_all(frame, body, &lines[skip..]);
-    let note = Line::styled(format!("{} ", list::beyond(skip, more)), look.style(StyleRole::Dim));
+    let note = Line::styled(format!("{} ", list::beyond(skip, more)), appearance.style(StyleRole::Dim));
     if skip + more > 0 && charges.width() + note.width() < columns {
         let widths = [Constraint::Fill(1), Constraint::Length(extent(note.width()))];
         let [_, corner] = Layout::horizontal(widths).areas(tabs);
@@ -105,7 +105,7 @@ fn draw_chain(frame: &mut Frame<'_>, area: Rect, look: Appearance, why: &Why, be
 }
 
 /// A tab for each charge.
-fn charges(look: Appearance, why: &Why, columns: usize) -> Line<'static> {
+fn charges(appearance: Appearance, why: &Why, columns: usize) -> Line<'static> {
     let name = |(n, one): (usize, &Charge)| {
         // `nth` counts per task, and is 0 for a pre-existing charge.
         let role = match one.nth {
@@ -116,12 +116,12 @@ fn charges(look: Appearance, why: &Why, columns: usize) -> Line<'static> {
         };
         (role, format!(" {} at {} ", one.id, one.at))
     };
-    tabs(look, why.charge, columns, why.charges.iter().enumerate().map(name))
+    tabs(appearance, why.charge, columns, why.charges.iter().enumerate().map(name))
 }
 
 /// The lines of each cause. Those that are not `open` are truncated to one line.
 fn links(
-    look: Appearance,
+    appearance: Appearance,
     why: &Why,
     columns: usize,
     beside: bool,
@@ -131,8 +131,8 @@ fn links(
     let lines = |(n, link): (usize, &Link)| {
         let (at_role, text_role) =
             if n == why.link { (StyleRole::Title, StyleRole::Text) } else { (StyleRole::Dim, StyleRole::Dim) };
-        let words = LineBuilder::list_row(look, n == why.link);
-        let because = if n == 0 { " " } else { look.glyph(Glyph::Because) };
+        let words = LineBuilder::list_row(appearance, n == why.link);
+        let because = if n == 0 { " " } else { appearance.glyph(Glyph::Because) };
         let words = words.text(at_role, link.at.to_string()).pad_to(instants + 2).text(StyleRole::Dim, because);
         let words = words.text(StyleRole::Text, " ").text(role(link.kind), link.title.clone());
         let is_open = open(n);
@@ -140,12 +140,13 @@ fn links(
         if !is_open {
             let fits = |part: &str| width(part) + indent < columns;
             let excerpt = match lines::sentences(&link.sentence, fits) {
-                "" => cut(look, &link.sentence, columns.saturating_sub(indent + 1)),
+                "" => cut(appearance, &link.sentence, columns.saturating_sub(indent + 1)),
                 whole => whole.to_owned(),
             };
             return vec![words.pad_to(indent).text(text_role, excerpt).line()];
         }
-        let (mut lines, head) = if beside { (Vec::new(), words) } else { (vec![words.line()], LineBuilder::new(look)) };
+        let (mut lines, head) =
+            if beside { (Vec::new(), words) } else { (vec![words.line()], LineBuilder::new(appearance)) };
         lines.extend(lines::beside(head, indent, text_role, &link.sentence, columns.saturating_sub(1)));
         lines
     };
@@ -162,8 +163,9 @@ const fn role(kind: LinkKind) -> StyleRole {
 }
 
 /// The suggested fix, in at most `rows`.
-fn advice(look: Appearance, why: &Why, columns: usize, rows: usize) -> Vec<Line<'static>> {
-    let wrap = |role, text: &str| styled(look, role, lines::wrap_to_rows(look, text, columns, rows)).collect();
+fn advice(appearance: Appearance, why: &Why, columns: usize, rows: usize) -> Vec<Line<'static>> {
+    let wrap =
+        |role, text: &str| styled(appearance, role, lines::wrap_to_rows(appearance, text, columns, rows)).collect();
     let (wrong, task) = match (&why.said, why.wrong, &why.advice) {
         (Some(sentence), ..) => return wrap(StyleRole::Title, sentence),
         (None, Some(wrong), Some(task)) => (wrong, task),
@@ -186,12 +188,12 @@ fn advice(look: Appearance, why: &Why, columns: usize, rows: usize) -> Vec<Line<
         format!("A change that prevents the {wrong} in this run:")
     };
     let mut lines: Vec<_> = wrap(StyleRole::Title, &lead);
-    let changes = lines::wrap_to_rows(look, &found.changes.join("; "), columns - 2, rows - lines.len());
-    lines.extend(styled(look, StyleRole::Good, changes.into_iter().map(|line| format!("  {line}")).collect()));
+    let changes = lines::wrap_to_rows(appearance, &found.changes.join("; "), columns - 2, rows - lines.len());
+    lines.extend(styled(appearance, StyleRole::Good, changes.into_iter().map(|line| format!("  {line}")).collect()));
     let summary = found.summary();
     let summary = lines::sentences(&summary, |part| lines.len() + lines::wrap(part, columns).len() <= rows);
     if !summary.is_empty() {
-        lines.extend(lines::wrapped(look, StyleRole::Text, summary, columns));
+        lines.extend(lines::wrapped(appearance, StyleRole::Text, summary, columns));
     }
     lines
 }

@@ -24,17 +24,17 @@ const SAME_ADDRESS_WARNING: usize = 10;
 const VOTE_BAR_MAX: usize = 16;
 
 pub(super) fn ask(text: &mut TextBlock, app: &App, question: &ResolvedQuestion, columns: usize) {
-    let look = app.look;
+    let appearance = app.appearance();
     let lesson = app.lesson_state();
     let selected = if lesson.room { lesson.poll().choice } else { lesson.poll().picked };
     text.add_space();
-    text.add(Priority::Required, prose(look, StyleRole::Title, &question.ask, columns));
+    text.add(Priority::Required, prose(appearance, StyleRole::Title, &question.ask, columns));
     for (index, option) in question.options.iter().enumerate() {
         let is_selected = selected == Some(index);
-        let words = LineBuilder::list_row(look, is_selected);
+        let words = LineBuilder::list_row(appearance, is_selected);
         // In a room, the selection only says whose hands are being counted.
         let words = if is_selected && !lesson.room {
-            words.styled_text(format!(" {} {} ", index + 1, option.text), look.filled(StyleRole::Key))
+            words.styled_text(format!(" {} {} ", index + 1, option.text), appearance.filled(StyleRole::Key))
         } else {
             words.text(StyleRole::Key, format!(" {} ", index + 1)).text(StyleRole::Text, option.text.to_string())
         };
@@ -42,42 +42,42 @@ pub(super) fn ask(text: &mut TextBlock, app: &App, question: &ResolvedQuestion, 
     }
     text.add_space();
     let priority = if lesson.room { Priority::Required } else { Priority::High };
-    text.add(priority, [hint(look, &instructions(app, question.options.len()), columns)]);
+    text.add(priority, [hint(appearance, &instructions(app, question.options.len()), columns)]);
 }
 
 /// The question and the current event, while the clock runs towards the answer.
 pub(super) fn playback(text: &mut TextBlock, scene: &Scene<'_>, question: &ResolvedQuestion, columns: usize) {
     let mut event = caption::styled_lines(scene, columns, 3);
     event.resize(3, Line::default());
-    text.add(Priority::Low, prose(scene.look, StyleRole::Text, &question.ask, columns));
+    text.add(Priority::Low, prose(scene.appearance, StyleRole::Text, &question.ask, columns));
     text.add_space();
     text.add(Priority::Required, event);
-    text.add(Priority::High, [hint(scene.look, "Now playing. Any key skips to the answer.", columns)]);
+    text.add(Priority::High, [hint(scene.appearance, "Now playing. Any key skips to the answer.", columns)]);
 }
 
 /// The right option, the one that was chosen, and the explanation. The others appear only if they have votes to show.
 pub(super) fn reveal(text: &mut TextBlock, app: &App, question: &ResolvedQuestion, columns: usize) {
-    let look = app.look;
+    let appearance = app.appearance();
     let lesson = app.lesson_state();
-    text.add(Priority::High, prose(look, StyleRole::Text, &question.ask, columns));
+    text.add(Priority::High, prose(appearance, StyleRole::Text, &question.ask, columns));
     for (index, option) in question.options.iter().enumerate() {
         let is_picked = lesson.poll().picked == Some(index) && !lesson.room;
-        let label = |glyph| format!("{} {} {} ", look.glyph(glyph), index + 1, option.text);
+        let label = |glyph| format!("{} {} {} ", appearance.glyph(glyph), index + 1, option.text);
         let mut words = if option.right {
-            LineBuilder::new(look).styled_text(label(Glyph::Done), look.filled(StyleRole::Good))
+            LineBuilder::new(appearance).styled_text(label(Glyph::Done), appearance.filled(StyleRole::Good))
         } else if is_picked || visible_votes(lesson).is_some() {
-            LineBuilder::new(look).text(StyleRole::Dim, label(Glyph::Failed))
+            LineBuilder::new(appearance).text(StyleRole::Dim, label(Glyph::Failed))
         } else {
             continue;
         };
         if is_picked {
             let room = columns.saturating_sub(words.width());
-            words = words.text(StyleRole::Text, best_fit(look, &[" (your answer)", "(yours)", "you"], room));
+            words = words.text(StyleRole::Text, best_fit(appearance, &[" (your answer)", "(yours)", "you"], room));
         }
         text.add(Priority::Required, [with_votes(words, lesson, index, columns)]);
     }
     if let Some(reply) = lesson.reply(question) {
-        text.add(Priority::Required, prose(look, StyleRole::Text, &reply.why, columns));
+        text.add(Priority::Required, prose(appearance, StyleRole::Text, &reply.why, columns));
     }
     text.add_space();
 }
@@ -137,7 +137,7 @@ fn with_votes(words: LineBuilder, lesson: &LessonState, option: usize, columns: 
 }
 
 /// As many whole sentences as fit on a line.
-fn hint(look: Appearance, text: &str, columns: usize) -> Line<'static> {
+fn hint(appearance: Appearance, text: &str, columns: usize) -> Line<'static> {
     let fitting = lines::sentences(text, |part| width(part) <= columns);
-    LineBuilder::new(look).cut(StyleRole::Dim, if fitting.is_empty() { text } else { fitting }, columns).line()
+    LineBuilder::new(appearance).cut(StyleRole::Dim, if fitting.is_empty() { text } else { fitting }, columns).line()
 }

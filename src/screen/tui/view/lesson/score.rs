@@ -9,16 +9,16 @@ use crate::tui::view::lines::{LineBuilder, cut, styled, wrapped};
 use crate::tui::view::text_block::{Priority, TextBlock};
 
 /// The score of the user or the room. Empty if nobody answered.
-pub(in crate::tui::view) fn lines(look: Appearance, score: &Score, columns: usize) -> Vec<Line<'static>> {
-    let lines = sentences(score).iter().map(|sentence| cut(look, sentence, columns)).collect();
-    styled(look, StyleRole::Text, lines).collect()
+pub(in crate::tui::view) fn lines(appearance: Appearance, score: &Score, columns: usize) -> Vec<Line<'static>> {
+    let lines = sentences(score).iter().map(|sentence| cut(appearance, sentence, columns)).collect();
+    styled(appearance, StyleRole::Text, lines).collect()
 }
 
 /// Adds the score, and each question's topic with its result.
 pub(super) fn quiz_results(text: &mut TextBlock, app: &App, columns: usize) {
     let lesson = app.lesson_state();
     let heading = format!("{} The next page shows each answer.", sentences(&lesson.score()).join(" "));
-    text.add(Priority::Required, wrapped(app.look, StyleRole::Title, &heading, columns));
+    text.add(Priority::Required, wrapped(app.appearance(), StyleRole::Title, &heading, columns));
     for (beat, question, poll) in lesson.items() {
         let correct = poll.counted().nth(question.right).map_or(0, |votes| votes[0]);
         let (role, glyph, result) = match poll.picked {
@@ -27,7 +27,7 @@ pub(super) fn quiz_results(text: &mut TextBlock, app: &App, columns: usize) {
             Some(_) => (StyleRole::Bad, Glyph::Failed, "wrong".to_owned()),
             None => (StyleRole::Dim, Glyph::Dot, "not answered".to_owned()),
         };
-        let words = LineBuilder::new(app.look).glyph(role, glyph).text(role, format!(" {result}: "));
+        let words = LineBuilder::new(app.appearance()).glyph(role, glyph).text(role, format!(" {result}: "));
         text.add(Priority::Required, [words.cut(StyleRole::Text, &beat.title, columns).line()]);
     }
 }

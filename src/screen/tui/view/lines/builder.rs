@@ -12,22 +12,22 @@ use crate::tui::theme::{Appearance, Glyph, StyleRole};
 
 /// A builder for a line of styled spans.
 pub(in crate::tui) struct LineBuilder {
-    pub(in crate::tui) look: Appearance,
+    pub(in crate::tui) appearance: Appearance,
     spans: Vec<Span<'static>>,
 }
 
 impl LineBuilder {
-    pub(in crate::tui) const fn new(look: Appearance) -> Self {
-        Self { look, spans: Vec::new() }
+    pub(in crate::tui) const fn new(appearance: Appearance) -> Self {
+        Self { appearance, spans: Vec::new() }
     }
 
     pub(in crate::tui) fn text(mut self, role: StyleRole, text: impl Into<Cow<'static, str>>) -> Self {
-        self.spans.push(Span::styled(text, self.look.style(role)));
+        self.spans.push(Span::styled(text, self.appearance.style(role)));
         self
     }
 
     pub(in crate::tui) fn glyph(self, role: StyleRole, glyph: Glyph) -> Self {
-        let symbol = self.look.glyph(glyph);
+        let symbol = self.appearance.glyph(glyph);
         self.text(role, symbol)
     }
 
@@ -58,7 +58,7 @@ impl LineBuilder {
 
     /// Appends text, truncated so that the line fits in `columns`.
     pub(in crate::tui) fn cut(self, role: StyleRole, text: &str, columns: usize) -> Self {
-        let text = cut(self.look, text, columns.saturating_sub(self.width()));
+        let text = cut(self.appearance, text, columns.saturating_sub(self.width()));
         self.text(role, text)
     }
 
@@ -70,14 +70,14 @@ impl LineBuilder {
     /// Appends a progress bar that is `part` thousandths full.
     pub(in crate::tui) fn bar(self, role: StyleRole, columns: usize, part: u64, full: Glyph, rest: Glyph) -> Self {
         let filled = usize::try_from(part.min(1_000) * columns as u64 / 1_000).unwrap_or(columns);
-        let full = self.look.glyph(full).repeat(filled);
-        let rest = self.look.glyph(rest).repeat(columns - filled);
+        let full = self.appearance.glyph(full).repeat(filled);
+        let rest = self.appearance.glyph(rest).repeat(columns - filled);
         self.text(role, full).text(StyleRole::Dim, rest)
     }
 
     /// Starts a list row, with a marker if it is selected.
-    pub(in crate::tui) fn list_row(look: Appearance, is_chosen: bool) -> Self {
-        Self::new(look).text(StyleRole::Key, if is_chosen { look.glyph(Glyph::Chosen) } else { " " })
+    pub(in crate::tui) fn list_row(appearance: Appearance, is_chosen: bool) -> Self {
+        Self::new(appearance).text(StyleRole::Key, if is_chosen { appearance.glyph(Glyph::Chosen) } else { " " })
     }
 
     pub(in crate::tui) fn line(self) -> Line<'static> {

@@ -21,17 +21,17 @@ const TASKS: f64 = 10_000.0;
 
 /// Renders the list and the selected strategy's details. Returns the remaining area.
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) -> Rect {
-    let look = app.look;
+    let appearance = app.appearance();
     let chance = &app.evidence.chance;
     let rows = chance.rows();
-    let details = details(look, app, columns_in(area), area.height < 18);
+    let details = details(appearance, app, columns_in(area), area.height < 18);
     let layout = Columns::of(area.width, rows);
-    write(frame, Rect { height: 1.min(area.height), ..area }, &layout.head(look));
+    write(frame, Rect { height: 1.min(area.height), ..area }, &layout.head(appearance));
     let [list, rule, words] = list::above(lower(area, 1), rows.len(), details.len(), usize::from(area.height / 2));
-    list::draw(frame, list, look, (chance.choice, rows.len()), |n, _| layout.row(look, &rows[n]));
+    list::draw(frame, list, appearance, (chance.choice, rows.len()), |n, _| layout.row(appearance, &rows[n]));
     let chosen = rows.get(chance.choice).map(|row| &row.strategy);
     let title = chosen.map_or_else(String::new, |strategy| format!("{}: {}", strategy.title(), strategy.brief()));
-    chrome::rule(frame, rule, look, &[(0, &title)], Glyph::TeeDown);
+    chrome::rule(frame, rule, appearance, &[(0, &title)], Glyph::TeeDown);
     paragraph(frame, words, &details)
 }
 
@@ -76,7 +76,7 @@ impl Columns {
         Self { name, bar: room.saturating_sub(taken(figures)), figures, most }
     }
 
-    fn head(&self, look: Appearance) -> Line<'static> {
+    fn head(&self, appearance: Appearance) -> Line<'static> {
         let name = self.name;
         let bar = self.bar + 1;
         let [key, verify] = POLICY;
@@ -84,19 +84,19 @@ impl Columns {
         let scale = if text::width(&scale) > self.bar { "wrong" } else { &scale };
         let text = format!(" {:<name$}{:<key$}{:<verify$}{scale:<bar$}", "of 10,000 tasks", "key", "verify");
         let figures = FIGURES[..self.figures].iter().map(|(name, columns)| format!("{name:>columns$}"));
-        Line::styled(figures.fold(text, |text, figure| text + &figure), look.style(StyleRole::Dim))
+        Line::styled(figures.fold(text, |text, figure| text + &figure), appearance.style(StyleRole::Dim))
     }
 
-    fn row(&self, look: Appearance, row: &Row) -> LineBuilder {
+    fn row(&self, appearance: Appearance, row: &Row) -> LineBuilder {
         let strategy = &row.strategy;
         let [key, verify] = POLICY;
-        let words = LineBuilder::new(look)
-            .text(StyleRole::Title, cut(look, &strategy.title(), self.name - 1))
+        let words = LineBuilder::new(appearance)
+            .text(StyleRole::Title, cut(appearance, &strategy.title(), self.name - 1))
             .pad_to(self.name);
         let policy = format!("{:<key$}{:<verify$}", strategy.key.word(), strategy.verify.word());
         let words = words.text(StyleRole::Text, policy);
         match row.odds {
-            None => words.text(StyleRole::Dim, look.glyph(Glyph::Ellipsis)),
+            None => words.text(StyleRole::Dim, appearance.glyph(Glyph::Ellipsis)),
             Some(None) => words.text(StyleRole::Dim, "not applicable"),
             Some(Some(odds)) => self.figures(self.stack(words, &odds), &odds),
         }
@@ -110,7 +110,7 @@ impl Columns {
         reason = "a few cells"
     )]
     fn stack(&self, mut words: LineBuilder, odds: &Odds) -> LineBuilder {
-        let look = words.look;
+        let appearance = words.appearance;
         let mut left = self.bar;
         for kind in OutcomeKind::ALL.into_iter().rev().filter(|kind| *kind != OutcomeKind::Right) {
             let share = if self.most > 0.0 { odds.of(kind) / self.most } else { 0.0 };
@@ -119,7 +119,7 @@ impl Columns {
             let cells = cells.max(usize::from(odds.of(kind) * TASKS >= 0.01)).min(left);
             left -= cells;
             let OutcomeStyle { glyph, role, .. } = outcome_style(kind);
-            words = words.styled_text(look.glyph(glyph).repeat(cells), filled(look, role));
+            words = words.styled_text(appearance.glyph(glyph).repeat(cells), filled(appearance, role));
         }
         if wrong(odds) > self.most {
             words = words.glyph(StyleRole::Bad, Glyph::Ellipsis);
@@ -157,27 +157,27 @@ fn figure(of: f64) -> String {
 }
 
 /// The selected strategy's figures and the assumptions, shortened on a `low` screen.
-fn details(look: Appearance, app: &App, columns: usize, low: bool) -> Vec<Line<'static>> {
+fn details(appearance: Appearance, app: &App, columns: usize, low: bool) -> Vec<Line<'static>> {
     let chance = &app.evidence.chance;
     let mut lines = match chance.rows().get(chance.choice).and_then(|row| row.odds) {
-        Some(Some(odds)) => outcomes(look, &odds, columns, low),
-        Some(None) => wrapped(look, StyleRole::Dim, "Not applicable under this contract.", columns),
-        None => wrapped(look, StyleRole::Dim, "Not computed yet.", columns),
+        Some(Some(odds)) => outcomes(appearance, &odds, columns, low),
+        Some(None) => wrapped(appearance, StyleRole::Dim, "Not applicable under this contract.", columns),
+        None => wrapped(appearance, StyleRole::Dim, "Not computed yet.", columns),
     };
     let assumed = if low {
         "Fault rates are assumed; retryscope odds lists them.".to_owned()
     } else {
         format!("Assumed fault rates, {}.", Chances::default().describe().replace('\n', "; "))
     };
-    lines.extend(wrapped(look, StyleRole::Dim, &assumed, columns));
+    lines.extend(wrapped(appearance, StyleRole::Dim, &assumed, columns));
     lines
 }
 
-fn outcomes(look: Appearance, odds: &Odds, columns: usize, low: bool) -> Vec<Line<'static>> {
+fn outcomes(appearance: Appearance, odds: &Odds, columns: usize, low: bool) -> Vec<Line<'static>> {
     let kinds = OutcomeKind::ALL.into_iter().filter(|kind| odds.of(*kind) > 0.0);
-    let kinds = kinds.map(|kind| outcome_label(look, kind, format!("{} {kind}", tasks(odds.of(kind)))));
-    let of = LineBuilder::new(look).text(StyleRole::Text, "Of 10,000 tasks:");
-    let mut lines = flow(look, std::iter::once(of).chain(kinds).collect(), columns);
+    let kinds = kinds.map(|kind| outcome_label(appearance, kind, format!("{} {kind}", tasks(odds.of(kind)))));
+    let of = LineBuilder::new(appearance).text(StyleRole::Text, "Of 10,000 tasks:");
+    let mut lines = flow(appearance, std::iter::once(of).chain(kinds).collect(), columns);
     let how = match exactness(odds.error) {
         None => " Inconclusive: almost no run could be enumerated exactly.".to_owned(),
         Some(_) if low => String::new(),
@@ -189,6 +189,6 @@ fn outcomes(look: Appearance, odds: &Odds, columns: usize, low: bool) -> Vec<Lin
     let escalations = tasks(odds.escalations);
     let costs =
         format!("A task takes {takes}, {calls:.3} calls, {lookups:.3} lookups; {escalations} tasks escalate.{how}");
-    lines.extend(wrapped(look, StyleRole::Text, &costs, columns));
+    lines.extend(wrapped(appearance, StyleRole::Text, &costs, columns));
     lines
 }

@@ -29,22 +29,23 @@ use crate::tui::view::lines::{
 use crate::tui::view::outcome::{OutcomeStyle, charged, filled, outcome_label, outcome_style};
 
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
-    let look = app.look;
+    let appearance = app.appearance();
     let heat = &app.evidence.heat;
     let Some(map) = &heat.task.latest else { return };
     let [headline, values, cells, scale, words, symbols] = parts(area);
-    let axes = LineBuilder::new(look).text(StyleRole::Dim, "Y axis: ").text(StyleRole::Title, map.y.parameter.title);
+    let axes =
+        LineBuilder::new(appearance).text(StyleRole::Dim, "Y axis: ").text(StyleRole::Title, map.y.parameter.title);
     let axes = axes.text(StyleRole::Dim, ". X axis: ").text(StyleRole::Title, map.x.parameter.title);
     paragraph(frame, headline, &[axes.text(StyleRole::Dim, ".").line()]);
-    if heat.per_row(look) == 1 {
-        draw_cells(frame, cells, look, heat, map);
+    if heat.per_row(appearance) == 1 {
+        draw_cells(frame, cells, appearance, heat, map);
     } else {
-        draw_halves(frame, cells, look, heat, map);
+        draw_halves(frame, cells, appearance, heat, map);
     }
-    draw_y_axis(frame, values, look, heat, map);
-    draw_x_axis(frame, scale, look, heat, map);
-    paragraph(frame, words, &describe_cell(look, heat, map, app.evidence_run().as_ref(), columns_in(area)));
-    paragraph(frame, symbols, &legend(look, map, columns_in(symbols), symbols.y < words.y));
+    draw_y_axis(frame, values, appearance, heat, map);
+    draw_x_axis(frame, scale, appearance, heat, map);
+    paragraph(frame, words, &describe_cell(appearance, heat, map, app.evidence_run().as_ref(), columns_in(area)));
+    paragraph(frame, symbols, &legend(appearance, map, columns_in(symbols), symbols.y < words.y));
 }
 
 /// A cell's index into [`symbols`]. The last entry is for runs with too many events.
@@ -59,22 +60,22 @@ fn symbols() -> impl Iterator<Item = (Glyph, StyleRole)> {
 }
 
 /// Renders each cell as a glyph on its outcome's colour.
-fn draw_cells(frame: &mut Frame<'_>, area: Rect, look: Appearance, heat: &HeatMap, map: &Map) {
+fn draw_cells(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, heat: &HeatMap, map: &Map) {
     // Looked up once, and not for each of ten thousand cells.
-    let symbols: Vec<_> = symbols().map(|(glyph, role)| (look.glyph(glyph), filled(look, role))).collect();
+    let symbols: Vec<_> = symbols().map(|(glyph, role)| (appearance.glyph(glyph), filled(appearance, role))).collect();
     let own = current_cell(map);
     for ((runs, row), row_area) in map.cells.chunks(map.x.values.len()).zip(0..).zip(area.rows()) {
         let shown = lines::cells(frame.buffer_mut(), row_area);
         let shown = &mut shown[..runs.len().min(usize::from(area.width))];
         for (cell, run) in shown.iter_mut().zip(runs) {
             let (symbol, style) = symbols[outcome_index(*run)];
-            cell.set_symbol(symbol).set_style(style).set_diff_option(diff_option(look.ascii));
+            cell.set_symbol(symbol).set_style(style).set_diff_option(diff_option(appearance.ascii));
         }
         // Invert the cursor's row and column, so that it is visible from a distance.
         let crossed = if row == heat.cursor.1 { 0..shown.len() } else { heat.cursor.0..heat.cursor.0 + 1 };
         for (column, cell) in shown.iter_mut().enumerate().skip(crossed.start).take(crossed.len()) {
             if (column, row) == heat.cursor {
-                cell.set_style(replacing(look.style(StyleRole::Cursor)));
+                cell.set_style(replacing(appearance.style(StyleRole::Cursor)));
             } else if own != Some((column, row)) {
                 cell.modifier.toggle(Modifier::REVERSED);
             }
@@ -82,14 +83,14 @@ fn draw_cells(frame: &mut Frame<'_>, area: Rect, look: Appearance, heat: &HeatMa
         if let Some((column, _)) = own.filter(|own| own.1 == row)
             && let Some(cell) = shown.get_mut(column)
         {
-            cell.set_symbol(look.glyph(Glyph::Own));
+            cell.set_symbol(appearance.glyph(Glyph::Own));
         }
     }
 }
 
 /// Renders two map cells per terminal cell, using colour only. Correct outcomes have no fill.
-fn draw_halves(frame: &mut Frame<'_>, area: Rect, look: Appearance, heat: &HeatMap, map: &Map) {
-    let colour = |role| if role == StyleRole::Good { None } else { look.style(role).fg };
+fn draw_halves(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, heat: &HeatMap, map: &Map) {
+    let colour = |role| if role == StyleRole::Good { None } else { appearance.style(role).fg };
     let colours: Vec<_> = symbols().map(|(_, role)| colour(role)).collect();
     let columns = map.x.values.len();
     let own = current_cell(map);
@@ -102,26 +103,26 @@ fn draw_halves(frame: &mut Frame<'_>, area: Rect, look: Appearance, heat: &HeatM
             let (symbol, style) = if is_here(heat.cursor) {
                 // The current run keeps its marker under the cursor.
                 let is_own = own.is_some_and(is_here);
-                (if is_own { Glyph::Own } else { Glyph::Chosen }, look.style(StyleRole::Cursor))
+                (if is_own { Glyph::Own } else { Glyph::Chosen }, appearance.style(StyleRole::Cursor))
             } else if own.is_some_and(is_here) {
-                (Glyph::Own, Style { fg: above, ..look.selection() })
+                (Glyph::Own, Style { fg: above, ..appearance.selection() })
             } else {
                 match (above, below) {
-                    (None, None) => (Glyph::Done, look.style(StyleRole::Good)),
+                    (None, None) => (Glyph::Done, appearance.style(StyleRole::Good)),
                     (None, _) => (Glyph::Level4, Style { fg: below, ..Style::new() }),
                     _ => (Glyph::UpperHalf, Style { fg: above, bg: below, ..Style::new() }),
                 }
             };
-            cell.set_symbol(look.glyph(symbol)).set_style(style).set_diff_option(diff_option(false));
+            cell.set_symbol(appearance.glyph(symbol)).set_style(style).set_diff_option(diff_option(false));
         }
     }
 }
 
 /// Labels the y axis at round values and at the cursor.
-fn draw_y_axis(frame: &mut Frame<'_>, area: Rect, look: Appearance, heat: &HeatMap, map: &Map) {
+fn draw_y_axis(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, heat: &HeatMap, map: &Map) {
     let values = &map.y.values;
     let cursor = heat.cursor.1;
-    let per_row = heat.per_row(look);
+    let per_row = heat.per_row(appearance);
     let every = if values.len() / per_row > 24 { 5 } else { 2 } * per_row;
     let apart = round_step(values, every);
     for (first, row) in (0..values.len()).step_by(per_row).zip(area.rows()) {
@@ -132,22 +133,22 @@ fn draw_y_axis(frame: &mut Frame<'_>, area: Rect, look: Appearance, heat: &HeatM
         let text = text(&map.y, n);
         let x = row.x + (row.width - 1).saturating_sub(extent(width(&text)));
         let role = if is_cursor { StyleRole::Cursor } else { StyleRole::Dim };
-        put(frame, (x, row.y), &text, row.width.into(), look.style(role));
+        put(frame, (x, row.y), &text, row.width.into(), appearance.style(role));
     }
 }
 
 /// Labels the x axis at the cursor, and at round values that do not overlap it.
-fn draw_x_axis(frame: &mut Frame<'_>, row: Rect, look: Appearance, heat: &HeatMap, map: &Map) {
+fn draw_x_axis(frame: &mut Frame<'_>, row: Rect, appearance: Appearance, heat: &HeatMap, map: &Map) {
     let columns = usize::from(row.width).min(map.x.values.len());
     let apart = round_step(&map.x.values, 10);
     let text = |column: usize| text(&map.x, column);
     let mut put = |start: usize, text: &str, role| {
-        put(frame, (row.x + extent(start), row.y), text, columns - start, look.style(role));
+        put(frame, (row.x + extent(start), row.y), text, columns - start, appearance.style(role));
     };
     let own = text(heat.cursor.0);
     let start = heat.cursor.0.min(columns.saturating_sub(width(&own)));
     for column in (0..columns).filter(|column| map.x.values[*column].is_multiple_of(apart)) {
-        let mark = format!("{}{}", look.glyph(Glyph::Tick), text(column));
+        let mark = format!("{}{}", appearance.glyph(Glyph::Tick), text(column));
         let end = column + width(&mark);
         if end <= columns && (end < start || start + width(&own) < column) {
             put(column, &mark, StyleRole::Dim);
@@ -175,15 +176,16 @@ fn text(axis: &map::Axis, n: usize) -> String {
 }
 
 /// The legend, with each outcome's share of the map, as a list or as wrapped text.
-fn legend(look: Appearance, map: &Map, columns: usize, is_list: bool) -> Vec<Line<'static>> {
+fn legend(appearance: Appearance, map: &Map, columns: usize, is_list: bool) -> Vec<Line<'static>> {
     let all = map.cells.len() as u64;
-    let words = || LineBuilder::new(look);
+    let words = || LineBuilder::new(appearance);
     let kinds = OutcomeKind::ALL.into_iter().filter(|kind| map.counts.of(*kind) > 0);
     let mut symbols: Vec<LineBuilder> = kinds
         .map(|kind| {
             let OutcomeStyle { glyph, role, .. } = outcome_style(kind);
-            let symbol =
-                words().styled_text(look.glyph(glyph), filled(look, role)).text(role, format!(" {} ", kind.words()));
+            let symbol = words()
+                .styled_text(appearance.glyph(glyph), filled(appearance, role))
+                .text(role, format!(" {} ", kind.words()));
             // Align the shares in a list.
             symbol.pad_to(if is_list { 18 } else { 0 }).text(StyleRole::Dim, percent(map.counts.of(kind), all))
         })
@@ -197,23 +199,23 @@ fn legend(look: Appearance, map: &Map, columns: usize, is_list: bool) -> Vec<Lin
     }
     let shares = wrap("Shares of cells, not probabilities.", columns);
     symbols.extend(shares.into_iter().map(|line| words().text(StyleRole::Dim, line)));
-    flow(look, symbols, if is_list { 0 } else { columns })
+    flow(appearance, symbols, if is_list { 0 } else { columns })
 }
 
 /// Describes the run under the cursor: outcome, parameter values and explanation.
 fn describe_cell(
-    look: Appearance,
+    appearance: Appearance,
     heat: &HeatMap,
     map: &Map,
     run: Option<&Trace>,
     columns: usize,
 ) -> Vec<Line<'static>> {
     let Some(run) = run else {
-        return wrapped(look, StyleRole::Dim, "The run under the cursor has too many events.", columns);
+        return wrapped(appearance, StyleRole::Dim, "The run under the cursor has too many events.", columns);
     };
     let kind = run.worst();
     let effect = run.scenario().task.effect();
-    let words = outcome_label(look, kind, kind.words()).text(StyleRole::Text, ": ");
+    let words = outcome_label(appearance, kind, kind.words()).text(StyleRole::Text, ": ");
     let [(x, across), (y, upward)] = [(&map.x, heat.cursor.0), (&map.y, heat.cursor.1)]
         .map(|(axis, n)| (axis.parameter, axis.parameter.human(axis.values[n])));
     let long = format!("{} {across}, {} {upward}", x.title, y.title);
@@ -221,7 +223,7 @@ fn describe_cell(
     let numbers = if words.width() + width(&long) <= columns { long } else { short };
     let mut lines = vec![words.text(StyleRole::Title, numbers).line()];
     let numbers = capital(&result_sentence(run));
-    let wrap = |text: &str| wrapped(look, StyleRole::Text, text, columns);
+    let wrap = |text: &str| wrapped(appearance, StyleRole::Text, text, columns);
     let all = wrap(&format!("{numbers} {}", effect.reword(kind.meaning())));
     lines.extend(if all.len() <= 2 { all } else { wrap(&numbers) });
     lines

@@ -29,32 +29,32 @@ const LOW: u16 = 18;
 
 /// Renders the grid, thumbnails and details. Returns the remaining area.
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) -> Rect {
-    let look = app.look;
+    let appearance = app.appearance();
     let policy = &app.evidence.policy;
     let is_narrow = area.width < 76;
     let position = format!("Contract {} of {}.", policy.page + 1, policy.contracts.len());
     let all_else = if is_narrow { "." } else { ". Other settings unchanged." };
     let axes = format!(" Rows: key. Columns: lookup{all_else}");
-    let head = LineBuilder::new(look).text(StyleRole::Title, position).text(StyleRole::Dim, axes);
+    let head = LineBuilder::new(appearance).text(StyleRole::Title, position).text(StyleRole::Dim, axes);
     let body = paragraph(frame, area, &[head.line()]);
     let cell_height = if body.height < LOW { 1 } else { 2 };
     let names = if is_narrow { NAMES - 4 } else { NAMES };
     let cell_width = (area.width.saturating_sub(names + 1) / 4).min(CELL_MAX);
     let table = Rect { width: names + 1 + 4 * cell_width, height: 2 + 5 * cell_height, ..body }.intersection(body);
-    paragraph(frame, table, &page(look, policy, names.into(), cell_width.into(), cell_height.into()));
+    paragraph(frame, table, &page(appearance, policy, names.into(), cell_width.into(), cell_height.into()));
     let [column, row] = [policy.cursor % VERIFIES.len(), policy.cursor / VERIFIES.len()].map(extent);
     let x = table.x + 1 + names + column * cell_width;
     let y = table.y + 1 + row * cell_height;
     let chosen = Rect { x, y, width: cell_width.saturating_sub(1), height: cell_height }.intersection(table);
-    frame.buffer_mut().set_style(chosen, look.selection());
+    frame.buffer_mut().set_style(chosen, appearance.selection());
     let beside = table.right() + 3;
     let beside = Rect { x: beside, width: body.right().saturating_sub(beside), ..body };
-    let pages = draw_thumbnails(frame, beside, look, policy);
+    let pages = draw_thumbnails(frame, beside, appearance, policy);
     // If the thumbnails extend below the grid, keep the details to the grid's width.
     let (taken, width) =
         if pages > table.height + 3 { (table.height, table.width) } else { (table.height.max(pages), area.width) };
     let below = Rect { width, ..lower(body, taken.into()) };
-    paragraph(frame, below, &details(look, policy, app.trace().scenario(), usize::from(width.saturating_sub(2))))
+    paragraph(frame, below, &details(appearance, policy, app.trace().scenario(), usize::from(width.saturating_sub(2))))
 }
 
 /// How a policy's search result is displayed.
@@ -89,7 +89,7 @@ fn grade(found: Option<&Option<Findings>>) -> Grade {
 
 /// The current grid, given the label width and the cell size.
 fn page(
-    look: Appearance,
+    appearance: Appearance,
     policy: &Policies,
     names: usize,
     cell_width: usize,
@@ -97,27 +97,30 @@ fn page(
 ) -> Vec<Line<'static>> {
     let current = policy.own();
     let room = cell_width.saturating_sub(1);
-    let head = VERIFIES.into_iter().enumerate().fold(LineBuilder::new(look), |head, (n, verify)| {
+    let head = VERIFIES.into_iter().enumerate().fold(LineBuilder::new(appearance), |head, (n, verify)| {
         let words = verify.words();
         let short = words.rsplit([' ', '-']).next().unwrap_or(words);
         head.pad_to(names + n * cell_width)
-            .text(StyleRole::Title, cut(look, if words.len() > room { short } else { words }, room))
+            .text(StyleRole::Title, cut(appearance, if words.len() > room { short } else { words }, room))
     });
     let mut lines = vec![head.line()];
     for (key, name) in KEYS.into_iter().enumerate() {
-        let mut rows =
-            [LineBuilder::new(look).text(StyleRole::Title, cut(look, name.words(), names - 1)), LineBuilder::new(look)];
+        let mut rows = [
+            LineBuilder::new(appearance).text(StyleRole::Title, cut(appearance, name.words(), names - 1)),
+            LineBuilder::new(appearance),
+        ];
         for (n, column) in (key * VERIFIES.len()..).zip(0..VERIFIES.len()) {
             let found = policy.shown().get(n);
             let Grade { glyph, role, word, short } = grade(found);
             let is_current = found.is_some() && current == Some((policy.page, n));
             let word = if word.len() + 2 > room { short } else { word };
             let [first, second] = rows.map(|words| words.pad_to(names + column * cell_width));
-            let first =
-                first.glyph(role, glyph).text(StyleRole::Title, if is_current { look.glyph(Glyph::Own) } else { " " });
+            let first = first
+                .glyph(role, glyph)
+                .text(StyleRole::Title, if is_current { appearance.glyph(Glyph::Own) } else { " " });
             rows = [
-                first.text(role, cut(look, word, room.saturating_sub(2))),
-                second.text(StyleRole::Dim, cut(look, &detail(found), room)),
+                first.text(role, cut(appearance, word, room.saturating_sub(2))),
+                second.text(StyleRole::Dim, cut(appearance, &detail(found), room)),
             ];
         }
         lines.extend(rows.map(LineBuilder::line).into_iter().take(cell_height));
@@ -136,7 +139,7 @@ fn detail(found: Option<&Option<Findings>>) -> String {
 }
 
 /// Renders the thumbnails that fit, including the current page's. Returns the height that all of them need.
-fn draw_thumbnails(frame: &mut Frame<'_>, area: Rect, look: Appearance, policy: &Policies) -> u16 {
+fn draw_thumbnails(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, policy: &Policies) -> u16 {
     let across = usize::from(area.width / THUMBNAIL.0);
     let down = usize::from((area.height + 1) / THUMBNAIL.1);
     let shown = across * down;
@@ -148,14 +151,14 @@ fn draw_thumbnails(frame: &mut Frame<'_>, area: Rect, look: Appearance, policy: 
         let x = area.x + THUMBNAIL.0 * extent(at % across);
         let y = area.y + THUMBNAIL.1 * extent(at / across);
         let is_open = n == policy.page;
-        let name = cut(look, &policy.contracts[n].name, usize::from(THUMBNAIL.0) - 1);
-        let name = LineBuilder::new(look).text(if is_open { StyleRole::Cursor } else { StyleRole::Dim }, name);
+        let name = cut(appearance, &policy.contracts[n].name, usize::from(THUMBNAIL.0) - 1);
+        let name = LineBuilder::new(appearance).text(if is_open { StyleRole::Cursor } else { StyleRole::Dim }, name);
         let symbols = (0..POLICIES).step_by(VERIFIES.len()).map(|first| {
-            (first..first + VERIFIES.len()).fold(LineBuilder::new(look), |words, n| {
+            (first..first + VERIFIES.len()).fold(LineBuilder::new(appearance), |words, n| {
                 let Grade { glyph, role, .. } = grade(page.get(n));
                 let is_chosen = is_open && policy.cursor == n;
-                let style = if is_chosen { look.style(StyleRole::Cursor) } else { filled(look, role) };
-                words.styled_text(format!("{} ", look.glyph(glyph)), style)
+                let style = if is_chosen { appearance.style(StyleRole::Cursor) } else { filled(appearance, role) };
+                words.styled_text(format!("{} ", appearance.glyph(glyph)), style)
             })
         });
         let rows = Rect { x, y, width: THUMBNAIL.0, height: THUMBNAIL.1 }.intersection(area).rows();
@@ -167,15 +170,15 @@ fn draw_thumbnails(frame: &mut Frame<'_>, area: Rect, look: Appearance, policy: 
 }
 
 /// The selected policy's result, its results under all contracts, and the bounds.
-fn details(look: Appearance, policy: &Policies, scenario: &Scenario, columns: usize) -> Vec<Line<'static>> {
+fn details(appearance: Appearance, policy: &Policies, scenario: &Scenario, columns: usize) -> Vec<Line<'static>> {
     let (key, verify) = key_and_verify(policy.cursor);
     let name = format!("{}, {}: ", key.words(), verify.words().replace("by key", "verify by key"));
     let Grade { role, .. } = grade(policy.found());
-    let mut lines = wrapped(look, role, &(name + &describe(policy.found())), columns);
+    let mut lines = wrapped(appearance, role, &(name + &describe(policy.found())), columns);
     lines.truncate(2);
-    lines.push(Line::styled(cut(look, &across_contracts(policy), columns), look.style(StyleRole::Text)));
+    lines.push(Line::styled(cut(appearance, &across_contracts(policy), columns), appearance.style(StyleRole::Text)));
     let bounds = format!("Bounds: {}.", bounds().describe(scenario));
-    lines.extend(wrapped(look, StyleRole::Dim, &bounds, columns));
+    lines.extend(wrapped(appearance, StyleRole::Dim, &bounds, columns));
     lines
 }
 

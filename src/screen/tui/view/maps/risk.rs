@@ -17,9 +17,9 @@ use crate::tui::app::App;
 use crate::tui::maps::risk::bounds;
 use crate::tui::maps::work::AnyTask;
 use crate::tui::theme::{Glyph, StyleRole};
-use crate::tui::view::ladder::axis::Axis;
 use crate::tui::view::lines::{columns_in, cut, lower, paragraph, percent, put};
-use crate::tui::view::{Scene, ladder};
+use crate::tui::view::timeline::axis::Axis;
+use crate::tui::view::{Scene, timeline};
 
 /// The lane's height, given the rows that it shares with the timeline.
 pub(in crate::tui::view) const fn rows(app: &App, of: u16) -> u16 {
@@ -31,24 +31,28 @@ pub(in crate::tui::view) const fn rows(app: &App, of: u16) -> u16 {
 }
 
 pub(in crate::tui::view) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, scene: &Scene<'_>) {
-    let look = scene.look;
+    let appearance = scene.appearance;
     let task = &app.evidence.risk.task;
     let (Some((moments, walked)), Some(row)) = (&task.latest, area.rows().next()) else { return };
     let last = |holds: &dyn Fn(&Moment) -> bool| moments[..moments.partition_point(holds)].last();
-    let room = area.width.saturating_sub(ladder::NAMES + 1);
+    let room = area.width.saturating_sub(timeline::NAMES + 1);
     let axis = Axis::new(scene.trace.idle(), room);
-    put(frame, (row.x + 1, row.y), "risk", usize::from(row.width), look.style(StyleRole::Dim));
+    put(frame, (row.x + 1, row.y), "risk", usize::from(row.width), appearance.style(StyleRole::Dim));
     for column in 0..room {
         let Some(moment) = last(&|moment| axis.column(moment.at) <= column) else { continue };
         let (glyph, role) = level(moment);
-        let cell = &mut frame.buffer_mut()[(row.x + ladder::NAMES + column, row.y)];
+        let cell = &mut frame.buffer_mut()[(row.x + timeline::NAMES + column, row.y)];
         let ahead = axis.time(u64::from(column) * 2) > scene.world.at;
         // Do not reveal the future while it is hidden.
         if ahead && !scene.future {
             break;
         }
-        let style = look.style(role);
-        cell.set_symbol(look.glyph(glyph)).set_style(if ahead { style.remove_modifier(Modifier::BOLD) } else { style });
+        let style = appearance.style(role);
+        cell.set_symbol(appearance.glyph(glyph)).set_style(if ahead {
+            style.remove_modifier(Modifier::BOLD)
+        } else {
+            style
+        });
         if column == axis.column(scene.world.at) {
             cell.modifier.insert(Modifier::REVERSED);
         }
@@ -61,7 +65,7 @@ pub(in crate::tui::view) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, s
         Some(moment) => (level(moment).1, describe(moment, scene.trace.scenario(), columns)),
         None => return,
     };
-    paragraph(frame, lower(area, 1), &[Line::styled(cut(look, &text, columns), look.style(role))]);
+    paragraph(frame, lower(area, 1), &[Line::styled(cut(appearance, &text, columns), appearance.style(role))]);
 }
 
 /// The bar's glyph and style. It is full only if a duplicate is certain.

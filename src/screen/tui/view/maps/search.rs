@@ -23,36 +23,40 @@ const FIGURES: usize = 9 + 8;
 
 /// Renders the tab. Returns the remaining area.
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) -> Rect {
-    let look = app.look;
+    let appearance = app.appearance();
     let search = &app.evidence.search;
     let columns = columns_in(area);
     let low = area.height < 18;
-    let mut lines = verdict(look, search, columns);
+    let mut lines = verdict(appearance, search, columns);
     let found = search.task.latest.as_ref().and_then(|found| found.as_ref());
     if let Some(found) = found {
         let in_short =
-            counts(found).map(|(kind, count)| outcome_label(look, kind, format!("{} {kind}", thousands(count))));
-        lines.extend(if low { flow(look, in_short.collect(), columns) } else { shares(look, found, columns) });
+            counts(found).map(|(kind, count)| outcome_label(appearance, kind, format!("{} {kind}", thousands(count))));
+        lines.extend(if low {
+            flow(appearance, in_short.collect(), columns)
+        } else {
+            shares(appearance, found, columns)
+        });
     }
     // A low screen shows no shares.
     let shares = if low { "" } else { " Shares of plans are not probabilities." };
     let bounds = format!("Searched: {}.{shares}", search.bounds.describe(app.trace().scenario()));
-    lines.extend(wrapped(look, StyleRole::Dim, &bounds, columns));
+    lines.extend(wrapped(appearance, StyleRole::Dim, &bounds, columns));
     if let Some(found) = found
         && search.task.is_whole()
     {
-        lines.extend(wrapped(look, StyleRole::Text, &end(found, app.trace().scenario().task.effect()), columns));
+        lines.extend(wrapped(appearance, StyleRole::Text, &end(found, app.trace().scenario().task.effect()), columns));
     }
     paragraph(frame, area, &lines)
 }
 
 /// The question and progress, or the result once the search is complete.
-fn verdict(look: Appearance, search: &Search, columns: usize) -> Vec<Line<'static>> {
+fn verdict(appearance: Appearance, search: &Search, columns: usize) -> Vec<Line<'static>> {
     let question = format!("Is there a fault plan that ends in {}?", search.forbids().0);
-    let mut lines = wrapped(look, StyleRole::Title, &question, columns);
+    let mut lines = wrapped(appearance, StyleRole::Title, &question, columns);
     let plans = |found: &Findings| counted(found.plans(), "plan");
     let stopped = match &search.task.latest {
-        Some(Some(found)) if search.task.is_whole() => return answer(look, search, found, columns),
+        Some(Some(found)) if search.task.is_whole() => return answer(appearance, search, found, columns),
         Some(None) => format!(
             "This search may need more than {} plans. Use fewer calls ([) or faults (-), or run retryscope \
              explore --force.",
@@ -60,7 +64,7 @@ fn verdict(look: Appearance, search: &Search, columns: usize) -> Vec<Line<'stati
         ),
         so_far if search.task.is_running() => {
             let label = so_far.as_ref().and_then(|found| found.as_ref()).map(|found| plans(found) + " so far");
-            lines.push(progress_bar(look, search.task.progress, label.as_deref().unwrap_or("starting"), columns));
+            lines.push(progress_bar(appearance, search.task.progress, label.as_deref().unwrap_or("starting"), columns));
             return lines;
         }
         None => "Stopped before anything was found. Space searches again.".to_owned(),
@@ -70,11 +74,11 @@ fn verdict(look: Appearance, search: &Search, columns: usize) -> Vec<Line<'stati
             counted(found.forbidden, "forbidden outcome")
         ),
     };
-    lines.extend(wrapped(look, StyleRole::Late, &stopped, columns));
+    lines.extend(wrapped(appearance, StyleRole::Late, &stopped, columns));
     lines
 }
 
-fn answer(look: Appearance, search: &Search, findings: &Findings, columns: usize) -> Vec<Line<'static>> {
+fn answer(appearance: Appearance, search: &Search, findings: &Findings, columns: usize) -> Vec<Line<'static>> {
     let (role, glyph, how_many) = match findings.forbidden {
         0 => (StyleRole::Good, Glyph::Done, "None".to_owned()),
         n => (StyleRole::Bad, Glyph::Failed, thousands(n)),
@@ -92,29 +96,29 @@ fn answer(look: Appearance, search: &Search, findings: &Findings, columns: usize
         }
         _ => String::new(),
     };
-    let symbol = look.glyph(glyph);
+    let symbol = appearance.glyph(glyph);
     let plans = thousands(findings.plans());
     let text = format!("{symbol} {how_many} of {plans} fault plans {end} in {what}.{falsely}{left_out}");
-    wrapped(look, role, &text, columns)
+    wrapped(appearance, role, &text, columns)
 }
 
-fn progress_bar(look: Appearance, (done, of): (usize, usize), label: &str, columns: usize) -> Line<'static> {
+fn progress_bar(appearance: Appearance, (done, of): (usize, usize), label: &str, columns: usize) -> Line<'static> {
     let room = columns.saturating_sub(width(label) + 8).min(60);
     let part = (done * 1_000).checked_div(of).unwrap_or(0) as u64;
-    let words = LineBuilder::new(look).bar(StyleRole::Request, room, part, Glyph::TimerFull, Glyph::TimerEmpty);
+    let words = LineBuilder::new(appearance).bar(StyleRole::Request, room, part, Glyph::TimerFull, Glyph::TimerEmpty);
     words.text(StyleRole::Text, format!(" {:>3} % {label}", part / 10)).line()
 }
 
 /// Plans per outcome, as bars.
-fn shares(look: Appearance, found: &Findings, columns: usize) -> Vec<Line<'static>> {
+fn shares(appearance: Appearance, found: &Findings, columns: usize) -> Vec<Line<'static>> {
     let plans = found.plans();
     let room = columns.saturating_sub(NAMES + FIGURES + 1);
     let line = |(kind, count): (OutcomeKind, u64)| {
         let OutcomeStyle { glyph, role, .. } = outcome_style(kind);
         // Give every outcome at least one cell.
         let cells = usize::try_from(count * room as u64 / plans).unwrap_or(room).max(1);
-        let fill = look.glyph(if look.ascii { glyph } else { Glyph::Bar }).repeat(cells);
-        outcome_label(look, kind, format!("{:<1$}", kind.words(), NAMES - 2))
+        let fill = appearance.glyph(if appearance.ascii { glyph } else { Glyph::Bar }).repeat(cells);
+        outcome_label(appearance, kind, format!("{:<1$}", kind.words(), NAMES - 2))
             .text(role, format!("{:>9}", thousands(count)))
             .text(StyleRole::Dim, format!("{:>8}", percent(count, plans)))
             .text(role, format!(" {fill}"))

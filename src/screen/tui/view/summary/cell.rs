@@ -16,28 +16,28 @@ use crate::tui::view::{layout, pane};
 const TEXT_MIN: u16 = 9;
 
 pub(super) fn draw(frame: &mut Frame<'_>, mut area: Rect, app: &App, cell: Cell) {
-    let look = app.look;
+    let appearance = app.appearance();
     let Some((tally, kind)) = app.grid().outcome(cell) else {
-        return centered(frame, area, "too long", look.style(StyleRole::Bad));
+        return centered(frame, area, "too long", appearance.style(StyleRole::Bad));
     };
     let scenario = &app.grid().base;
     let outcome = outcome_style(kind);
     let counts = tally.charged_each(scenario);
     let number = counts.iter().map(u32::to_string).collect::<Vec<_>>().join("/");
     let is_alarm = outcome.role == StyleRole::Bad;
-    let style = |role| look.style(if is_alarm { StyleRole::Alarm } else { role });
+    let style = |role| appearance.style(if is_alarm { StyleRole::Alarm } else { role });
     if is_alarm {
         pane::fill(frame, area, " ", style(outcome.role));
     }
     let [figure, rest] = layout::split(area, QUARTER.width * extent(number.len()) + 2);
     if app.is_large_on(frame.area().as_size()) && area.height >= QUARTER.height && rest.width >= TEXT_MIN {
         let figure = lower(figure, usize::from((area.height - QUARTER.height).div_ceil(2)));
-        letters::draw_centered(frame, figure, look, QUARTER, &number, outcome.role);
+        letters::draw_centered(frame, figure, appearance, QUARTER, &number, outcome.role);
         area = rest;
     }
 
     let columns = usize::from(area.width);
-    let glyph = look.glyph(outcome.glyph);
+    let glyph = appearance.glyph(outcome.glyph);
     let counted = scenario.task.effect().counted_each(&counts);
     let mut ledger = vec![format!("{glyph} {counted}"), format!("{glyph}{counted}"), format!("{glyph} {number}")];
     let has_verdict_row = area.height >= 3 && area.height % 2 == 1;
@@ -53,9 +53,9 @@ pub(super) fn draw(frame: &mut Frame<'_>, mut area: Rect, app: &App, cell: Cell)
     area = lower(area, usize::from(area.height.saturating_sub(2) / 2));
     if has_verdict_row {
         let verdict = if kind == OutcomeKind::Right { "exactly once" } else { outcome.word };
-        centered(frame, area, &best_fit(look, &[verdict, outcome.short], columns), style(StyleRole::Dim));
+        centered(frame, area, &best_fit(appearance, &[verdict, outcome.short], columns), style(StyleRole::Dim));
         area = lower(area, 1);
     }
-    centered(frame, area, &best_fit(look, &ledger, columns), style(outcome.role));
-    centered(frame, lower(area, 1), &best_fit(look, &report, columns), style(StyleRole::Text));
+    centered(frame, area, &best_fit(appearance, &ledger, columns), style(outcome.role));
+    centered(frame, lower(area, 1), &best_fit(appearance, &report, columns), style(StyleRole::Text));
 }

@@ -18,7 +18,7 @@ use crate::tui::view::text_block::{Priority, TextBlock};
 const CONTRACT_NAME_MAX: usize = 40;
 
 pub(super) fn text(app: &App, columns: usize, screen_rows: u16) -> TextBlock {
-    let look = app.look;
+    let appearance = app.appearance();
     let grid = app.grid();
     let mut text = TextBlock::default();
     text.add_space();
@@ -30,18 +30,18 @@ pub(super) fn text(app: &App, columns: usize, screen_rows: u16) -> TextBlock {
         text.add(Priority::High, fix(app, columns));
         text.add_space();
         text.add(Priority::High, selection(app, columns));
-        text.add(Priority::High, lesson::score(look, &app.lesson_state().score(), columns));
+        text.add(Priority::High, lesson::score(appearance, &app.lesson_state().score(), columns));
     }
     if !grid.has_own_contract() {
         let rows = if screen_rows < 30 { 4 } else { 8 };
-        text.add(Priority::Required, contract(look, grid, columns, rows));
+        text.add(Priority::Required, contract(appearance, grid, columns, rows));
     } else if app.lesson().is_none() {
-        text.add(Priority::Low, contract(look, grid, columns, 1));
+        text.add(Priority::Low, contract(appearance, grid, columns, 1));
     }
     if app.lesson().is_none() {
         let reuse = grid.base.task.effect().reword(&key_reuse(&grid.base.contract));
         let priority = if grid.has_own_contract() { Priority::Low } else { Priority::Required };
-        text.add(priority, wrapped(look, StyleRole::Dim, &reuse, columns));
+        text.add(priority, wrapped(appearance, StyleRole::Dim, &reuse, columns));
     }
     text.add(Priority::Required, lesson::notes(app, columns, lesson::NOTE_ROWS));
     text
@@ -60,11 +60,11 @@ fn fix(app: &App, columns: usize) -> Option<Line<'static>> {
     })?;
     let short = "The fix: send the same idempotency key on every attempt";
     let texts = [format!("{short} ({}).", strategy.title()), format!("{short}.")];
-    Some(Line::styled(best_fit(app.look, &texts, columns), app.look.style(StyleRole::Good)))
+    Some(Line::styled(best_fit(app.appearance(), &texts, columns), app.appearance().style(StyleRole::Good)))
 }
 
 /// The contract's guarantees and, for a preset that the user switched to, their source.
-fn contract(look: Appearance, grid: &Grid, columns: usize, rows: usize) -> Vec<Line<'static>> {
+fn contract(appearance: Appearance, grid: &Grid, columns: usize, rows: usize) -> Vec<Line<'static>> {
     let contract = &grid.base.contract;
     let is_own = grid.has_own_contract();
     let text = format!(
@@ -72,17 +72,20 @@ fn contract(look: Appearance, grid: &Grid, columns: usize, rows: usize) -> Vec<L
         grid.contract_index() + 1,
         grid.contracts().len(),
         if is_own { "" } else { ", what if" },
-        cut(look, &contract.name, CONTRACT_NAME_MAX),
+        cut(appearance, &contract.name, CONTRACT_NAME_MAX),
         grid.base.task.effect().reword(&contract.brief()),
     );
     let (source, assumptions) = if is_own { (None, None) } else { sources(contract) };
-    let mut sources: Vec<_> =
-        [source, assumptions].iter().flatten().flat_map(|text| wrapped(look, StyleRole::Dim, text, columns)).collect();
-    let guarantees = wrap_to_rows(look, &text, columns, rows - sources.len().min(1));
+    let mut sources: Vec<_> = [source, assumptions]
+        .iter()
+        .flatten()
+        .flat_map(|text| wrapped(appearance, StyleRole::Dim, text, columns))
+        .collect();
+    let guarantees = wrap_to_rows(appearance, &text, columns, rows - sources.len().min(1));
     if guarantees.len() + sources.len() > rows {
-        sources = wrapped(look, StyleRole::Dim, "d shows the source and the assumptions.", columns);
+        sources = wrapped(appearance, StyleRole::Dim, "d shows the source and the assumptions.", columns);
     }
-    styled(look, if is_own { StyleRole::Dim } else { StyleRole::Text }, guarantees).chain(sources).collect()
+    styled(appearance, if is_own { StyleRole::Dim } else { StyleRole::Text }, guarantees).chain(sources).collect()
 }
 
 /// The outcome of the selected run, in words.
@@ -90,19 +93,19 @@ fn selection(app: &App, columns: usize) -> Option<Line<'static>> {
     let grid = app.grid();
     let (_, kind) = grid.outcome(grid.choice)?;
     let meaning = grid.base.task.effect().reword(kind.meaning());
-    let words = LineBuilder::new(app.look).text(StyleRole::Text, "Selected: ").append(outcome_label(
-        app.look,
+    let words = LineBuilder::new(app.appearance()).text(StyleRole::Text, "Selected: ").append(outcome_label(
+        app.appearance(),
         kind,
         format!("{kind}. "),
     ));
     let texts = [format!("{meaning} Enter opens it."), "Enter opens it.".to_owned()];
     let room = columns.saturating_sub(words.width());
-    Some(words.text(StyleRole::Text, best_fit(app.look, &texts, room)).line())
+    Some(words.text(StyleRole::Text, best_fit(app.appearance(), &texts, room)).line())
 }
 
 /// The number of duplicates, and a line with any other outcomes that are not correct.
 fn totals(app: &App, columns: usize) -> Vec<Line<'static>> {
-    let look = app.look;
+    let appearance = app.appearance();
     let mut counts = Counts::default();
     let mut duplicates = 0;
     for (tally, kind) in app.grid().cells().filter_map(|cell| app.grid().outcome(cell)) {
@@ -116,7 +119,7 @@ fn totals(app: &App, columns: usize) -> Vec<Line<'static>> {
         [OutcomeKind::FalseSuccess, OutcomeKind::FalseFailure, OutcomeKind::HonestFailure, OutcomeKind::HonestUnknown];
     let others = others.into_iter().filter(|kind| counts.of(*kind) > 0).map(|kind| {
         let plural = if kind == OutcomeKind::FalseSuccess { "es" } else { "s" };
-        outcome_label(look, kind, format!("{kind}{plural} {}", counts.of(kind)))
+        outcome_label(appearance, kind, format!("{kind}{plural} {}", counts.of(kind)))
     });
-    [wrapped(look, role, &totals, columns), flow(look, others.collect(), columns)].concat()
+    [wrapped(appearance, role, &totals, columns), flow(appearance, others.collect(), columns)].concat()
 }

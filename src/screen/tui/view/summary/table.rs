@@ -104,7 +104,7 @@ impl Table {
     pub(super) fn draw(&self, frame: &mut Frame<'_>, app: &App) {
         // A lesson page has no cursor.
         let selected = app.lesson().is_none().then_some(app.grid().choice);
-        self.draw_lines(frame, app.look);
+        self.draw_lines(frame, app.appearance());
         self.draw_names(frame, app, selected);
         for cell in self.cells() {
             cell::draw(frame, self.area_of(cell), app, cell);
@@ -113,14 +113,14 @@ impl Table {
         for strategy in self.strategies.clone() {
             let column: Vec<Cell> = self.faults.clone().map(|fault| Cell { strategy, fault }).collect();
             for cells in column.split(|cell| !is_highlighted(*cell)) {
-                self.highlight(frame, app.look, cells);
+                self.highlight(frame, app.appearance(), cells);
             }
         }
     }
 
-    fn draw_lines(&self, frame: &mut Frame<'_>, look: Appearance) {
+    fn draw_lines(&self, frame: &mut Frame<'_>, appearance: Appearance) {
         let mut line = |area: Rect, sides| {
-            fill(frame, area.intersection(self.area), look.junction(sides), look.style(StyleRole::Dim));
+            fill(frame, area.intersection(self.area), appearance.junction(sides), appearance.style(StyleRole::Dim));
         };
         let [left, right] = [self.strategies.start, self.strategies.end].map(|strategy| self.left_of(strategy));
         let [top, bottom] = [self.faults.start, self.faults.end].map(|fault| self.top_of(fault));
@@ -144,13 +144,15 @@ impl Table {
     }
 
     fn draw_names(&self, frame: &mut Frame<'_>, app: &App, selected: Option<Cell>) {
-        let look = app.look;
+        let appearance = app.appearance();
         let grid = app.grid();
-        let style = |is_selected| if is_selected { look.filled(StyleRole::Key) } else { look.style(StyleRole::Title) };
+        let style = |is_selected| {
+            if is_selected { appearance.filled(StyleRole::Key) } else { appearance.style(StyleRole::Title) }
+        };
         for strategy in self.strategies.clone() {
             let header = Rect::new(self.left_of(strategy) + 1, self.area.y, self.column_pitch - 1, self.header_rows);
             let lines =
-                wrap_to_rows(look, &grid.strategies[strategy].title(), header.width.into(), header.height.into());
+                wrap_to_rows(appearance, &grid.strategies[strategy].title(), header.width.into(), header.height.into());
             for (line, row) in lines.iter().rev().zip(header.intersection(self.area).rows().rev()) {
                 centered(frame, row, line, style(selected.is_some_and(|cell| cell.strategy == strategy)));
             }
@@ -159,11 +161,11 @@ impl Table {
             let cell = self.area_of(Cell { strategy: self.strategies.start, fault });
             let middle = lower(cell, usize::from(cell.height.saturating_sub(1) / 2));
             let row = Rect { x: self.area.x + 1, width: self.name_columns - 1, ..middle };
-            let name = cut(look, &grid.faults[fault].name, row.width.into());
+            let name = cut(appearance, &grid.faults[fault].name, row.width.into());
             write(
                 frame,
                 row,
-                &LineBuilder::new(look)
+                &LineBuilder::new(appearance)
                     .styled_text(name, style(selected.is_some_and(|cell| cell.fault == fault)))
                     .line(),
             );
@@ -171,16 +173,16 @@ impl Table {
     }
 
     /// Draws one outline around vertically adjacent cells, and arrows that point to each.
-    fn highlight(&self, frame: &mut Frame<'_>, look: Appearance, cells: &[Cell]) {
+    fn highlight(&self, frame: &mut Frame<'_>, appearance: Appearance, cells: &[Cell]) {
         let areas = cells.iter().map(|cell| self.area_of(*cell)).filter(|area| !area.is_empty());
         let Some(area) = areas.clone().reduce(Rect::union) else { return };
         if self.has_rules {
             let outline = Rect::new(area.x - 1, area.y - 1, area.width + 2, area.height + 2);
-            Border { is_highlighted: true, ..Border::new(look, "") }.draw(frame, outline);
+            Border { is_highlighted: true, ..Border::new(appearance, "") }.draw(frame, outline);
         }
         for row in areas.map(|area| area.y + (area.height - 1) / 2) {
             for (x, side) in [(area.x - 1, RIGHT), (area.right(), LEFT)] {
-                fill(frame, Rect::new(x, row, 1, 1), look.arrowhead(side), look.style(StyleRole::Key));
+                fill(frame, Rect::new(x, row, 1, 1), appearance.arrowhead(side), appearance.style(StyleRole::Key));
             }
         }
     }

@@ -388,7 +388,7 @@ fn the_shipped_schemas_are_current() {
             }
             assert!(
                 std::fs::read_to_string(&path).unwrap().lines().eq(now.lines()),
-                "{path} is stale: run UPDATE_SCHEMA=1 cargo test --test facts"
+                "{path} is stale: run UPDATE_SCHEMA=1 cargo test --test core"
             );
         }
     }

@@ -116,7 +116,7 @@ struct Painter<'a> {
     scene: &'a Scene<'a>,
     chart: Rect,
     axis: &'a Axis,
-    look: Appearance,
+    appearance: Appearance,
     /// The instant at which the runs diverge, unless it is in the hidden future.
     divergence: Option<Time>,
 }
@@ -125,12 +125,12 @@ impl<'a> Painter<'a> {
     fn new(area: Rect, scene: &'a Scene<'a>, plan: &Plan<'a>) -> Self {
         let chart = Rect { x: area.x + NAMES, width: columns(area.width), ..area };
         let divergence = plan.divergence.filter(|at| scene.future || *at <= scene.world.at);
-        Self { scene, chart, axis: plan.axis, look: scene.look, divergence }
+        Self { scene, chart, axis: plan.axis, appearance: scene.appearance, divergence }
     }
 
     /// The style of a role, without the monochrome theme's underline, which would look like another line.
     fn style(&self, role: StyleRole) -> Style {
-        self.look.style(role).remove_modifier(Modifier::UNDERLINED)
+        self.appearance.style(role).remove_modifier(Modifier::UNDERLINED)
     }
 
     fn dimmed_if_future(&self, role: StyleRole, at: Time) -> StyleRole {
@@ -161,12 +161,12 @@ impl<'a> Painter<'a> {
                 Some(stretch) if column <= now && stretch.from <= world.at => (stretch.glyph, stretch.role),
                 _ => (Glyph::Horizontal, StyleRole::Dim),
             };
-            self.put(frame, column, row, self.look.glyph(glyph), role);
+            self.put(frame, column, row, self.appearance.glyph(glyph), role);
         }
-        let labels = labels::of(self.look, &lane.marks, self.chart.width);
+        let labels = labels::of(self.appearance, &lane.marks, self.chart.width);
         for column in self.axis.folds().map(|(columns, _)| middle(&columns)) {
             if labels.iter().all(|label| column + 2 <= label.column || label.end() <= column) {
-                self.put(frame, column, row, &self.look.glyph(Glyph::Fold).repeat(2), StyleRole::Dim);
+                self.put(frame, column, row, &self.appearance.glyph(Glyph::Fold).repeat(2), StyleRole::Dim);
             }
         }
         for label in labels {
@@ -176,7 +176,7 @@ impl<'a> Painter<'a> {
 
     /// Draws the messages, in front of the vertical lines for the clock and the divergence.
     fn arrows(&self, frame: &mut Frame<'_>, first_row: u16, arrows: &Arrows) {
-        let look = self.look;
+        let appearance = self.appearance;
         let now = (!self.scene.world.ended).then(|| self.axis.column(self.scene.world.at));
         let divergence = self.divergence.map(|at| self.axis.column(at));
         let mut utf8 = [0; 4];
@@ -184,13 +184,13 @@ impl<'a> Painter<'a> {
             for (cell, column) in cells.iter().zip(0..) {
                 let (symbol, role) = match cell.shape {
                     Shape::Empty if divergence == Some(column) => {
-                        (look.glyph(Glyph::Divergence), StyleRole::Divergence)
+                        (appearance.glyph(Glyph::Divergence), StyleRole::Divergence)
                     }
-                    Shape::Empty if now == Some(column) => (look.glyph(Glyph::Dot), StyleRole::Title),
+                    Shape::Empty if now == Some(column) => (appearance.glyph(Glyph::Dot), StyleRole::Title),
                     Shape::Empty => continue,
-                    Shape::Line(sides) => (look.junction(sides), cell.role),
-                    Shape::Arrowhead(side) => (look.arrowhead(side), cell.role),
-                    Shape::Glyph(glyph) => (look.glyph(glyph), cell.role),
+                    Shape::Line(sides) => (appearance.junction(sides), cell.role),
+                    Shape::Arrowhead(side) => (appearance.arrowhead(side), cell.role),
+                    Shape::Glyph(glyph) => (appearance.glyph(glyph), cell.role),
                     Shape::Letter(letter) => (&*letter.encode_utf8(&mut utf8), cell.role),
                 };
                 self.put(frame, column, row, symbol, role);
@@ -202,7 +202,7 @@ impl<'a> Painter<'a> {
     fn scale(&self, frame: &mut Frame<'_>, row: u16) {
         let mut taken: Vec<Range<u16>> = Vec::new();
         let mut label = |glyph, at: Time, role| {
-            let marker = self.look.glyph(glyph);
+            let marker = self.appearance.glyph(glyph);
             let mut start = self.axis.column(at);
             let mut text = format!("{marker}{at}");
             let length = extent(width(&text));

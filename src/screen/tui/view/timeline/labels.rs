@@ -21,8 +21,8 @@ impl Label<'_> {
 }
 
 /// A label for each mark. A spelled-out label always covers the column of its mark.
-pub(super) fn of(look: Appearance, marks: &[Mark], columns: u16) -> Vec<Label<'_>> {
-    let short = |mark: &Mark| format!("{}{}", mark.glyph.map_or("", |glyph| look.glyph(glyph)), mark.word);
+pub(super) fn of(appearance: Appearance, marks: &[Mark], columns: u16) -> Vec<Label<'_>> {
+    let short = |mark: &Mark| format!("{}{}", mark.glyph.map_or("", |glyph| appearance.glyph(glyph)), mark.word);
     let mut labels: Vec<_> = marks.iter().map(|mark| Label { mark, column: mark.column, text: short(mark) }).collect();
     // Symbols get the space first, because a number is understood without its noun.
     let mut order: Vec<usize> = (0..marks.len()).collect();

@@ -265,7 +265,7 @@ fn the_pictures_are_up_to_date() {
             std::fs::write(&file, &right).expect("to write the picture");
         }
         let found = std::fs::read_to_string(&file).expect("the picture").replace("\r\n", "\n");
-        assert!(found == right, "{name} has changed: UPDATE_README=1 cargo test --test facts regenerates it");
+        assert!(found == right, "{name} has changed: UPDATE_README=1 cargo test --test core regenerates it");
     }
 }
 

@@ -124,7 +124,8 @@ impl Arrows {
         let is_sent = message.sent_at <= now;
         let is_in_flight = is_sent && message.arrives_at().is_some_and(|at| now < at);
         let is_marked = scene.marked == Some(message.id);
-        let role = if is_marked && !scene.look.is_plain() { StyleRole::Title } else { current_role(scene, route) };
+        let role =
+            if is_marked && !scene.appearance.is_plain() { StyleRole::Title } else { current_role(scene, route) };
         // The style of the part that the message has yet to cover; `None` hides it.
         let ahead = if is_in_flight && !is_marked { scene.future.then_some(StyleRole::Dim) } else { Some(role) };
         let tip = axis.column(now).min(end.saturating_sub(1)).max(start + 1).min(end);
