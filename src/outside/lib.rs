@@ -1,15 +1,21 @@
 //! The parts of retryscope that deal with real systems. Use them through the `retryscope` crate.
 //!
 //! - [`evidence`]: the pure rules that group requests into tasks and count their effects.
+//! - `process`, `http` and `mcp`: child processes and the two protocols.
+//! - `count`: asks a service for its number of effects.
 //! - [`import`]: reads traces, logs and agent transcripts.
 //! - [`report`]: formats results as text, JSON, Markdown and `JUnit`.
 //! - [`lab`]: a mock API and a reverse proxy that inject faults into a real client's requests.
 //! - [`probe`]: tests how a real service handles idempotency keys.
 
+mod count;
 pub mod evidence;
+mod http;
 pub mod import;
 pub mod lab;
+mod mcp;
 pub mod probe;
+mod process;
 pub mod report;
 
 use retryscope_core::{advise, model, search, sim, trace};

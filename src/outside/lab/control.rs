@@ -1,6 +1,6 @@
 //! The control API under `/retryscope/`, which gives each test of a suite its own ledger and fault.
 
-mod guard;
+mod access;
 mod suite;
 
 use std::net::IpAddr;
@@ -11,10 +11,9 @@ use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
-pub(super) use self::suite::{Suite, SuiteResult};
-use super::api::{BODY_BYTES_MAX, Reply, into_reply, read_body};
+use super::config::faults;
 use super::engine::Engine;
-use super::faults;
+use crate::http::{BODY_BYTES_MAX, Reply, into_reply, read_body};
 use crate::model::{Fault, json};
 
 const PREFIX: &str = "/retryscope/";
@@ -90,7 +89,7 @@ fn method_of(path: &str) -> Option<&'static str> {
 }
 
 async fn execute(request: Request<Incoming>, peer: Option<IpAddr>, engine: Engine) -> Result<Value, ControlError> {
-    guard::check(peer, request.headers()).map_err(|reason| ControlError::new(StatusCode::FORBIDDEN, reason))?;
+    access::check(peer, request.headers()).map_err(|reason| ControlError::new(StatusCode::FORBIDDEN, reason))?;
     let command = parse(request).await?;
     // Commands wait for in-flight requests, which this thread has to keep serving.
     let run = move || match command {

@@ -1,10 +1,12 @@
 //! Released names of the lab's API.
 
+pub(super) mod mcp;
+
 use hyper::Method;
 
-use super::result::LabResult;
+use super::config::upstream::Pattern;
+use super::report::result::LabResult;
 use super::session::{Session, Signals};
-use super::upstream::Pattern;
 use crate::model::Text;
 use crate::model::scenario::Expect;
 

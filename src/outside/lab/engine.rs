@@ -1,32 +1,30 @@
 //! The engine behind every endpoint: a live run, the wall clock, and the clients that wait for responses.
 
+pub(super) mod call;
 mod deprecated;
 mod diagnostics;
 mod ending;
-mod setup;
 mod state;
+pub(super) mod suite;
 mod upstream;
 mod verdict;
 
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
-use hyper::HeaderMap;
 use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::{Notify, oneshot};
 
+use self::call::Call;
 pub use self::deprecated::aliases::*;
 pub use self::diagnostics::InvalidRequests;
-pub use self::setup::{LossMode, Setup};
 use self::state::{State, Waiter};
+use self::suite::Suite;
 pub(crate) use self::upstream::LAND_TIMEOUT;
 pub use self::upstream::{CountRequest, Dispatch};
-use super::call::Call;
-use super::control::Suite;
-use super::mock::identity::{Payer, identify};
-use super::options::Options;
-use super::scale;
-use crate::model::task::Args;
+use super::config::options::Options;
+use super::config::scale;
+pub use super::config::setup::{LossMode, Setup};
 use crate::model::{AgentId, Fault, Time};
 use crate::sim::live::{CALLS_MAX, Charge, Full, KEYS_MAX, Live, Query};
 use crate::trace::record::LINES_MAX;
@@ -128,13 +126,7 @@ impl Engine {
         self.update(|state| (state.run == run).then(|| change(state)))
     }
 
-    /// Requests a charge and waits for the response. Dropping the future records a client disconnect.
-    pub async fn charge(&self, key: Option<&str>, args: Args, hooks: CallHooks) -> CallResult<ChargeResponse> {
-        let call = identify(self, &HeaderMap::new(), &Payer::of(&args), key.map(str::to_owned), args);
-        self.submit(call, hooks).await
-    }
-
-    /// Like [`Engine::charge`], for a call with its own identity.
+    /// Submits a call and waits for the response. Dropping the future records a client disconnect.
     pub(crate) async fn submit(&self, call: Call, hooks: CallHooks) -> CallResult<ChargeResponse> {
         let (respond, response) = oneshot::channel();
         let Ticket { run, call } = self.update(|state| state.add_call(call, Waiter { respond, hooks }))?;

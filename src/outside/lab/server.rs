@@ -1,62 +1,115 @@
-//! Accepts HTTP connections, with limits on their number, head size and idle time.
+//! Runs a lab on its own thread, and routes each request to the control API, the proxy or the mock.
 
 use std::convert::Infallible;
 use std::future::poll_fn;
 use std::io;
 use std::net::{SocketAddr, TcpListener as StdListener};
-use std::pin::Pin;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::task::{Context, Poll};
-use std::time::Duration;
+use std::thread::{self, JoinHandle};
 
 use hyper::body::Incoming as Body;
 use hyper::server::conn::http1;
 use hyper::service::service_fn;
 use hyper::{Request, StatusCode};
-use hyper_util::rt::{TokioIo, TokioTimer};
-use retryscope_platform::net;
-use tokio::io::{AsyncRead, Join, ReadBuf, join};
-use tokio::net::tcp::{OwnedReadHalf, OwnedWriteHalf};
-use tokio::net::{TcpListener, TcpSocket, TcpStream};
+use hyper_util::rt::TokioTimer;
+use tokio::net::TcpStream;
 use tokio::runtime::Builder;
-use tokio::task::JoinHandle;
+use tokio::sync::oneshot;
 
-use super::api::{ApiError, closing, into_reply};
+use super::config::options::Options;
+use super::config::upstream::Upstream;
+use super::control;
 pub use super::deprecated::server::*;
-use super::dialect::Dialect;
-use super::engine::Engine;
-use super::mock::Mock;
+use super::engine::{Engine, Setup};
+use super::error_format::ErrorFormat;
+use super::mock::{Mock, REPORT_PATH};
 use super::proxy::Proxy;
 use super::proxy::tunnel::Tunnel;
-use super::{control, plain};
+use crate::http::listener::into_stream;
+pub use crate::http::listener::{DeferredEof, HEAD_TIMEOUT, accept, defer_eof, listen};
+use crate::http::{ApiError, closing, into_reply};
 
-/// The maximum number of concurrent connections.
-pub(crate) const CONNECTIONS_MAX: usize = 2_048;
-/// How long a peer may take to send the head of a request, or leave a connection idle.
-pub const HEAD_TIMEOUT: Duration = Duration::from_secs(20);
 const HEAD_BYTES_MAX: usize = 64 * 1024;
 const TOO_LONG: &str = "the request head exceeds 64 KiB";
 
-const TOO_MANY: &[u8] = b"HTTP/1.1 503 Service Unavailable\r\ncontent-type: text/plain\r\ncontent-length: 21\r\n\
-connection: close\r\n\r\ntoo many connections\n";
+/// A running lab. Dropping it stops the server.
+#[derive(Debug)]
+pub struct Lab {
+    /// The current run.
+    pub engine: Engine,
+    /// The address that it listens on.
+    pub address: SocketAddr,
+    _serving: Serving,
+}
 
-/// Listens with a backlog as large as the connection limit. The standard library's is only 128.
-pub fn listen(address: SocketAddr) -> io::Result<StdListener> {
-    // Each connection may need a second one to the upstream.
-    net::raise_open_file_limit(2 * CONNECTIONS_MAX as u64 + 256);
-    let listen = async {
-        let socket = if address.is_ipv4() { TcpSocket::new_v4()? } else { TcpSocket::new_v6()? };
-        socket.set_reuseaddr(net::REUSE_ADDRESS)?;
-        socket.bind(address)?;
-        socket.listen(u32::try_from(CONNECTIONS_MAX).unwrap_or(u32::MAX))?.into_std()
-    };
-    // `TcpSocket` needs a runtime; the caller moves the listener into its own.
-    Builder::new_current_thread().enable_io().build()?.block_on(listen)
+impl Lab {
+    /// Starts serving on a new thread: as a reverse proxy if there is an upstream, otherwise as the mock service.
+    pub fn open(address: SocketAddr, setup: Setup, upstream: Option<Upstream>) -> io::Result<Self> {
+        Self::open_with(address, setup, upstream, Options::default())
+    }
+
+    /// Like [`Lab::open`], with options. An unusable CA file is an error of kind `InvalidData`.
+    pub fn open_with(
+        address: SocketAddr,
+        setup: Setup,
+        upstream: Option<Upstream>,
+        mut options: Options,
+    ) -> io::Result<Self> {
+        options.key = options.key.or_else(|| upstream.as_ref()?.key.clone());
+        let engine = Engine::with_options(setup, options);
+        let proxy = upstream.map(|upstream| Proxy::new(upstream, engine.clone())).transpose();
+        let proxy = proxy.map_err(|error| io::Error::new(io::ErrorKind::InvalidData, error))?.map(Arc::new);
+        let listener = listen(address)?;
+        let address = listener.local_addr()?;
+        let serving = start(engine.clone(), move |engine| {
+            if let Some(proxy) = proxy.clone() {
+                tokio::spawn(async move { while proxy.count_at_end().await {} });
+            }
+            tokio::spawn(serve(listener, engine.clone(), proxy));
+        })?;
+        Ok(Self { engine, address, _serving: serving })
+    }
+
+    /// The base URL for clients.
+    pub fn url(&self) -> String {
+        format!("http://{}", self.address)
+    }
+}
+
+/// The server thread. Dropping it stops the thread and its child processes.
+#[derive(Debug)]
+pub(super) struct Serving {
+    stop: Option<oneshot::Sender<()>>,
+    thread: Option<JoinHandle<()>>,
+}
+
+/// Starts a thread that runs the engine's clock and the tasks that `begin` spawns.
+pub(super) fn start(engine: Engine, begin: impl FnOnce(&Engine) + Send + 'static) -> io::Result<Serving> {
+    let runtime = Builder::new_current_thread().enable_all().build()?;
+    let (stop, stopped) = oneshot::channel();
+    let thread = thread::Builder::new().name("lab".to_owned()).spawn(move || {
+        runtime.block_on(async move {
+            begin(&engine);
+            tokio::spawn(async move { engine.run_clock().await });
+            // Resolves when the sender is dropped.
+            _ = stopped.await;
+        });
+        runtime.shutdown_background();
+    })?;
+    Ok(Serving { stop: Some(stop), thread: Some(thread) })
+}
+
+impl Drop for Serving {
+    /// Joins the thread, so that an MCP server that it started has exited.
+    fn drop(&mut self) {
+        drop(self.stop.take());
+        self.thread.take().map(JoinHandle::join);
+    }
 }
 
 /// Serves the proxy if there is one, otherwise the mock service.
-pub(crate) async fn serve(listener: StdListener, engine: Engine, proxy: Option<Arc<Proxy>>) -> io::Result<Infallible> {
+async fn serve(listener: StdListener, engine: Engine, proxy: Option<Arc<Proxy>>) -> io::Result<Infallible> {
     let mock = Mock::new(engine.clone());
     accept(listener, |stream, _, has_request| {
         let engine = engine.clone();
@@ -65,60 +118,6 @@ pub(crate) async fn serve(listener: StdListener, engine: Engine, proxy: Option<A
         async move { connection(stream, &has_request, &engine, &mock, proxy.as_ref()).await }
     })
     .await
-}
-
-/// Spawns a task per connection. `serve` sets its flag on the first request. At the limit, the oldest connection
-/// without a request is closed, so that idle peers cannot lock others out.
-pub async fn accept<S: Future<Output = ()> + Send + 'static>(
-    listener: StdListener,
-    serve: impl Fn(TcpStream, SocketAddr, Arc<AtomicBool>) -> S,
-) -> io::Result<Infallible> {
-    let listener = TcpListener::from_std(listener)?;
-    let mut open: Vec<(JoinHandle<()>, Arc<AtomicBool>)> = Vec::new();
-    loop {
-        let accepted = listener.accept().await;
-        open.retain(|(served, _)| !served.is_finished());
-        if (accepted.is_err() || open.len() >= CONNECTIONS_MAX)
-            && let Some(idle) = open.iter().position(|(_, has_request)| !has_request.load(Ordering::Relaxed))
-        {
-            open.remove(idle).0.abort();
-        }
-        match accepted {
-            Ok((stream, _)) if open.len() >= CONNECTIONS_MAX => _ = stream.try_write(TOO_MANY),
-            Ok((stream, from)) => {
-                let has_request = Arc::<AtomicBool>::default();
-                open.push((tokio::spawn(serve(stream, from, Arc::clone(&has_request))), has_request));
-            }
-            // Out of file descriptors: wait for a connection to close.
-            Err(_) => tokio::time::sleep(Duration::from_millis(10)).await,
-        }
-    }
-}
-
-/// Wraps a connection's reading half in [`DeferredEof`].
-pub fn defer_eof(stream: TcpStream) -> TokioIo<Join<DeferredEof, OwnedWriteHalf>> {
-    let (stream, to) = stream.into_split();
-    TokioIo::new(join(DeferredEof { stream, has_ended: false }, to))
-}
-
-/// Delays EOF by one poll, so that hyper handles a request sent just before the client closed.
-#[derive(Debug)]
-pub struct DeferredEof {
-    stream: OwnedReadHalf,
-    has_ended: bool,
-}
-
-impl AsyncRead for DeferredEof {
-    fn poll_read(mut self: Pin<&mut Self>, context: &mut Context<'_>, to: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
-        let before = to.filled().len();
-        let read = Pin::new(&mut self.stream).poll_read(context, to);
-        let ends = read.is_ready() && to.filled().len() == before;
-        if ends && !std::mem::replace(&mut self.has_ended, true) {
-            context.waker().wake_by_ref();
-            return Poll::Pending;
-        }
-        read
-    }
 }
 
 async fn connection(
@@ -137,13 +136,13 @@ async fn connection(
             if head_bytes(&request) > HEAD_BYTES_MAX {
                 engine.note_refused(TOO_LONG);
                 let too_long = ApiError::other(StatusCode::REQUEST_HEADER_FIELDS_TOO_LARGE, TOO_LONG);
-                return Ok(into_reply(closing(Dialect::of(request.uri().path()).error(&too_long))));
+                return Ok(into_reply(closing(ErrorFormat::of(request.uri().path()).error(&too_long))));
             }
             if control::handles(request.uri().path()) {
                 return Ok(control::respond(request, peer, engine).await);
             }
             match proxy {
-                Some(proxy) if request.uri().path() != plain::REPORT_PATH => {
+                Some(proxy) if request.uri().path() != REPORT_PATH => {
                     proxy.handle(request).await.map(|reply| tunnel.prepare(reply))
                 }
                 _ => mock.handle(request).await,
@@ -156,8 +155,7 @@ async fn connection(
     let mut connection = settings.serve_connection(defer_eof(stream), service);
     let ended = poll_fn(|context| connection.poll_without_shutdown(context)).await;
     let parts = connection.into_parts();
-    let (DeferredEof { stream, .. }, to) = parts.io.into_inner().into_inner();
-    let Ok(mut stream) = stream.reunite(to) else { return };
+    let Some(mut stream) = into_stream(parts.io) else { return };
     match ended {
         Ok(()) => {
             tunnel.run(&mut stream, &parts.read_buf).await;

@@ -1,5 +1,10 @@
 //! Drives one run: starts the client, waits for an end condition, and collects the result.
 
+pub(super) mod child;
+pub(super) mod stdio;
+mod watch;
+pub(super) mod watched;
+
 use std::ffi::OsString;
 use std::io::{self, Read, Write};
 use std::net::TcpStream;
@@ -11,16 +16,17 @@ use std::time::{Duration, Instant};
 use clap::Args;
 use retryscope_platform::signals;
 
-use super::Lab;
-use super::child::{Child, Output};
-use super::control::Suite;
+use self::child::{Child, Output};
 pub use super::deprecated::session::*;
 use super::engine::Engine;
-use super::plain::REPORT_PATH;
-use super::result::LabResult;
-use super::save::RecordFile;
+use super::engine::suite::Suite;
+use super::mock::REPORT_PATH;
+use super::report::result::LabResult;
+use super::report::save::RecordFile;
+use super::server::Lab;
 use crate::model::text::capital;
 use crate::model::{SimDuration, Text};
+use crate::process::StartError;
 
 /// How often a session checks for new events.
 pub const POLL_INTERVAL: Duration = Duration::from_millis(15);
@@ -93,7 +99,7 @@ impl Session {
     /// Starts the client, if there is one.
     pub fn start(lab: &Lab, options: SessionOptions, output: Output) -> Result<Self, String> {
         let mut session = Self { url: lab.url(), output, ..Self::without_client(lab.engine.clone(), options) };
-        session.start_client()?;
+        session.start_client().map_err(|error| error.to_string())?;
         Ok(session)
     }
 
@@ -114,7 +120,7 @@ impl Session {
         }
     }
 
-    fn start_client(&mut self) -> Result<(), String> {
+    fn start_client(&mut self) -> Result<(), StartError> {
         if self.runs_client() {
             *self.engine.suite() = Suite::default();
             self.child = Some(Child::start(&self.options.client, &self.url, self.output)?);
@@ -144,7 +150,7 @@ impl Session {
         self.ended = None;
         self.hurry = Arc::default();
         // An earlier error with the record still applies.
-        self.trouble = self.start_client().err().or_else(|| self.trouble.take());
+        self.trouble = self.start_client().err().map(|error| error.to_string()).or_else(|| self.trouble.take());
     }
 
     /// Whether an end condition was met, so that the result counts.

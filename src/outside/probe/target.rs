@@ -11,10 +11,10 @@ use super::key::KeyLocation;
 use super::redact::Redactor;
 use super::template::{Operation, Template};
 use super::{Check, Error, Options};
+use crate::count::{Count, Counter};
 use crate::evidence::payload;
-use crate::lab::client::{Client, ClientError, parse_url};
-use crate::lab::counter::Counter;
-use crate::lab::upstream::{self, Count};
+use crate::http;
+use crate::http::client::{Client, ClientError, parse_url};
 use crate::model::SimDuration;
 
 const URL_BYTES_MAX: usize = 8_000;
@@ -149,7 +149,7 @@ fn headers(option: &'static str, lines: &[String]) -> Result<HeaderMap, Error> {
     let mut headers = HeaderMap::new();
     for (line, number) in lines.iter().zip(1..) {
         let invalid = |_| Error::invalid(option, format!("header {number} is not of the form 'Name: value'"));
-        let (name, value) = upstream::header(line).map_err(invalid)?;
+        let (name, value) = http::header(line).map_err(invalid)?;
         // The probe frames each body itself.
         if name != CONTENT_LENGTH && name != TRANSFER_ENCODING {
             headers.try_append(name, value).map_err(|_| Error::invalid(option, "too many headers"))?;

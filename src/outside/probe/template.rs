@@ -4,7 +4,7 @@ use hyper::Method;
 use hyper::header::{CONNECTION, CONTENT_LENGTH, HOST, HeaderMap, HeaderValue};
 
 use super::key::{KeyLocation, random, uuid};
-use crate::lab::client::Client;
+use crate::http::client::Client;
 
 /// The generated values of one operation. Its retries reuse them.
 #[derive(Clone)]

@@ -15,8 +15,8 @@ use super::redact::Redactor;
 use super::template::Request;
 use super::trial::{Ending, Reply};
 use crate::evidence::{self, fields};
-use crate::lab::client::{self, Client, ClientError, Stream};
-use crate::lab::encoding;
+use crate::http::client::{self, Client, ClientError, Stream};
+use crate::http::encoding;
 
 const RESPONSE_BYTES_MAX: usize = 8 * 1024 * 1024;
 

@@ -1,78 +1,17 @@
-//! The control commands, and the result of a test suite that uses them. The commands block.
-//!
-//! A reset discards a run, so the last run alone cannot decide the lab's exit status. A run whose result was read is the
-//! suite's to judge, through its own exit status. The lab judges the others.
+//! The control commands. They block until in-flight requests have landed.
 
 use std::sync::Arc;
 
 use hyper::StatusCode;
-use serde::Serialize;
 use serde_json::{Value, json};
 
 use super::ControlError;
+use crate::lab::config::scale;
+use crate::lab::engine::suite::Position;
 use crate::lab::engine::{Engine, Setup};
-use crate::lab::scale;
-use crate::lab::summary::RunSummary;
+use crate::lab::report::suite::{is_unread, run_failure, unread_failure};
 use crate::model::Fault;
 use crate::sim::live::FaultSchedule;
-
-/// The control API's state for one execution of the client.
-#[derive(Clone, Default)]
-pub(in crate::lab) struct Suite {
-    /// The setup from the command line, which a reset restores. `None` until the API is used.
-    original: Option<Arc<Setup>>,
-    /// The state of the run when its result was last read.
-    read_at: Option<Position>,
-    /// Whether any earlier run had a request or was read.
-    has_tested: bool,
-    /// The first failure among the runs that were reset unread.
-    unread_failure: Option<String>,
-    /// Whether the test command exited with status 0, once it has exited.
-    pub(in crate::lab) command_succeeded: Option<bool>,
-}
-
-#[derive(Clone, Copy, PartialEq, Eq)]
-struct Position {
-    run: u32,
-    calls: usize,
-}
-
-impl Position {
-    fn of(engine: &Engine) -> Self {
-        engine.inspect_run(|run, live, _| Self { run, calls: live.calls() })
-    }
-}
-
-/// The result of the whole suite, which replaces the last run's in the exit status.
-#[derive(Clone, Debug, Serialize)]
-pub(in crate::lab) struct SuiteResult {
-    pub(in crate::lab) failure: Option<String>,
-}
-
-impl SuiteResult {
-    /// `None` unless the control API was used.
-    pub(in crate::lab) fn of(engine: &Engine, current: &RunSummary) -> Option<Self> {
-        let suite = engine.suite().clone();
-        suite.original.as_ref()?;
-        let failure = if suite.command_succeeded == Some(false) {
-            Some("the test command failed or did not finish".to_owned())
-        } else if suite.unread_failure.is_some() {
-            suite.unread_failure
-        } else if is_unread(engine) {
-            unread_failure(engine, current)
-        } else if !suite.has_tested {
-            Some("no test sent a request or read a result".to_owned())
-        } else {
-            None
-        };
-        Some(Self { failure })
-    }
-
-    pub(in crate::lab) fn line(&self) -> String {
-        let result = self.failure.as_ref().map_or("passed".to_owned(), |failure| format!("failed: {failure}"));
-        format!("Test suite {result}. The result below covers only the requests since the last reset.\n")
-    }
-}
 
 /// Starts an empty ledger, with `fault` or else the fault from the command line.
 pub(super) fn reset(engine: &Engine, fault: Option<Fault>) -> Value {
@@ -132,31 +71,4 @@ pub(super) fn result(engine: &Engine) -> Value {
 fn original_setup(engine: &Engine) -> Arc<Setup> {
     let current = engine.setup();
     Arc::clone(engine.suite().original.get_or_insert(current))
-}
-
-/// Whether the run has requests that no result has covered.
-fn is_unread(engine: &Engine) -> bool {
-    let position = Position::of(engine);
-    position.calls > 0 && engine.suite().read_at != Some(position)
-}
-
-fn unread_failure(engine: &Engine, summary: &RunSummary) -> Option<String> {
-    run_failure(engine, summary).map(|failure| format!("a run whose result no test read failed ({failure})"))
-}
-
-fn run_failure(engine: &Engine, summary: &RunSummary) -> Option<String> {
-    let result = &summary.result;
-    if result.attempts == 0 {
-        return Some("no valid write request reached the lab".to_owned());
-    }
-    let failure = result.trouble.clone().or_else(|| result.failure(None)).or_else(|| summary.strict_failure(None));
-    failure.or_else(|| misses_fault(engine).then(|| "the fault was never injected, so nothing was tested".to_owned()))
-}
-
-fn misses_fault(engine: &Engine) -> bool {
-    let plan = &engine.setup().scenario.fault.plan;
-    engine.inspect(|live, _| {
-        let hit_lookup = plan.lookups.iter().any(|fault| fault.lookup.get() as usize <= live.lookups());
-        live.is_armed() || !(plan.is_empty() || hit_lookup || live.faulted_calls().next().is_some())
-    })
 }

@@ -8,9 +8,7 @@ use std::time::{Duration, Instant};
 use super::Engine;
 use super::state::State;
 use super::upstream::{LAND_TIMEOUT, LONG_QUIET};
-use crate::lab::counter::settle_limit;
-use crate::lab::result::LabResult;
-use crate::lab::summary::RunSummary;
+use crate::count::settle_limit;
 use crate::model::number::counted;
 use crate::model::{SimDuration, Time};
 
@@ -29,11 +27,11 @@ impl Engine {
         });
     }
 
-    /// Waits until everything in flight has landed, and returns the result so far. The run continues.
-    pub fn settle(&self) -> RunSummary {
+    /// Waits until everything in flight has landed, without ending the run. Returns the run's time before that.
+    pub(in crate::lab) fn land(&self) -> Duration {
         let elapsed = Duration::from_millis(self.lock().now().as_ms());
         self.drain(self.run());
-        RunSummary::new(self, LabResult::of(self, elapsed, false))
+        elapsed
     }
 
     /// Shortens all waiting because the program has been asked to exit.

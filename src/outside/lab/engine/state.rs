@@ -6,12 +6,12 @@ use std::time::{Instant, SystemTime};
 
 use tokio::sync::oneshot;
 
+use super::call::Call;
 use super::diagnostics::Diagnostics;
 use super::upstream::UpstreamLink;
 use super::verdict::Evidence;
 use super::{CallHooks, ChargeResponse, Dispatch, EVENTS_KEPT, LookupResponse, LossMode, Setup, Ticket};
 use crate::evidence::Counting;
-use crate::lab::call::Call;
 use crate::model::{AgentId, Time};
 use crate::sim::live::{Full, Live, Outgoing};
 use crate::trace::{MessageId, Response};

@@ -3,7 +3,7 @@
 use super::state::State;
 use super::{Engine, Setup};
 use crate::evidence::{Assessment, Ledger};
-use crate::lab::options::Options;
+use crate::lab::config::options::Options;
 use crate::model::contract::Retention;
 use crate::model::fault::ServiceOutcome;
 use crate::model::number::counted;

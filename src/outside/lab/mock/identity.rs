@@ -4,8 +4,8 @@ use hyper::header::HeaderMap;
 use serde_json::Value;
 
 use crate::evidence::{Identity, fields, payload};
-use crate::lab::call::Call;
-use crate::lab::engine::Engine;
+use crate::lab::engine::call::Call;
+use crate::lab::engine::{CallHooks, CallResult, ChargeResponse, Engine};
 use crate::model::task::Args;
 
 /// Card tokens are single-use, so a retry has a new one and they identify no task.
@@ -13,7 +13,7 @@ const CARD_FIELDS: [&str; 4] = ["source", "card", "payment_method", "payment_met
 
 /// Who pays for a charge.
 #[derive(Debug)]
-pub(in crate::lab) enum Payer {
+pub(super) enum Payer {
     Customer(String),
     /// A customer object that a retry may create again under a new id.
     Anonymous,
@@ -21,19 +21,13 @@ pub(in crate::lab) enum Payer {
 }
 
 impl Payer {
-    pub(in crate::lab) fn of(args: &Args) -> Self {
+    pub(super) fn of(args: &Args) -> Self {
         args.map().get("customer").and_then(Value::as_str).map_or(Self::Guest, |name| Self::Customer(name.to_owned()))
     }
 }
 
 /// The task is the value of `--key` if the request has one, else the customer, else inferred from key and payload.
-pub(in crate::lab) fn identify(
-    engine: &Engine,
-    headers: &HeaderMap,
-    payer: &Payer,
-    key: Option<String>,
-    args: Args,
-) -> Call {
+pub(super) fn identify(engine: &Engine, headers: &HeaderMap, payer: &Payer, key: Option<String>, args: Args) -> Call {
     let name = engine.options().key.as_deref().and_then(|field| task_name(field, headers, key.as_deref(), &args));
     let mut payload = args.map().clone();
     payload.remove("payment_intent");
@@ -55,4 +49,12 @@ fn task_name(field: &str, headers: &HeaderMap, key: Option<&str>, args: &Args) -
     }
     let header = headers.get(field).map(|value| String::from_utf8_lossy(value.as_bytes()).into_owned());
     header.or_else(|| payload::find_field(&args.to_value(), field))
+}
+
+impl Engine {
+    /// Requests a charge and waits for the response. Dropping the future records a client disconnect.
+    pub async fn charge(&self, key: Option<&str>, args: Args, hooks: CallHooks) -> CallResult<ChargeResponse> {
+        let call = identify(self, &HeaderMap::new(), &Payer::of(&args), key.map(str::to_owned), args);
+        self.submit(call, hooks).await
+    }
 }

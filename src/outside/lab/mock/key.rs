@@ -3,18 +3,14 @@
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
-use hyper::header::{HeaderMap, HeaderName};
+use hyper::header::HeaderMap;
 use serde::Deserialize;
 use serde_json::{Map, Value};
 
-use crate::lab::api::ApiError;
+use crate::http::ApiError;
+use crate::http::key::KEY_BYTES_MAX;
 use crate::model::Contract;
-use crate::model::json::plain;
 
-/// The header of draft-ietf-httpapi-idempotency-key-header.
-pub const KEY: HeaderName = HeaderName::from_static("idempotency-key");
-/// The longest key, as at Stripe.
-pub const KEY_BYTES_MAX: usize = 255;
 const STANDARD_HEADER: &str = "Idempotency-Key";
 
 #[derive(Deserialize)]
@@ -35,7 +31,7 @@ pub fn idempotency_key(headers: &HeaderMap) -> Result<Option<String>, ApiError> 
 }
 
 /// Reads the key from every place that `contract` accepts, and removes it from `body`.
-pub(in crate::lab) fn take(
+pub(super) fn take(
     contract: &Contract,
     headers: &HeaderMap,
     body: &mut Map<String, Value>,
@@ -76,22 +72,5 @@ fn validate(name: &'static str, key: Option<&str>) -> Result<String, ApiError> {
     match key {
         Some(key) if (1..=KEY_BYTES_MAX).contains(&key.len()) && key.bytes().all(is_printable) => Ok(key.to_owned()),
         _ => Err(ApiError::param(name, format!("{name} must be 1 to {KEY_BYTES_MAX} visible ASCII characters"))),
-    }
-}
-
-/// Shortens a key to [`KEY_BYTES_MAX`] characters for the record. An upstream may accept longer ones.
-pub fn truncate_key(key: &str) -> String {
-    key.chars().take(KEY_BYTES_MAX).collect()
-}
-
-/// Removes the first field that `names_key` accepts, at any depth, and returns its value.
-pub fn take_key(payload: &mut Value, names_key: &impl Fn(&str) -> bool) -> Option<String> {
-    match payload {
-        Value::Array(items) => items.iter_mut().find_map(|item| take_key(item, names_key)),
-        Value::Object(fields) => match fields.keys().find(|name| names_key(name)).cloned() {
-            Some(name) => fields.remove(&name).filter(|key| !key.is_null()).map(|key| truncate_key(&plain(&key))),
-            None => fields.values_mut().find_map(|inner| take_key(inner, names_key)),
-        },
-        _ => None,
     }
 }

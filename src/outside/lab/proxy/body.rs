@@ -9,10 +9,11 @@ use hyper::Response;
 use hyper::body::{Body, Bytes, Frame, Incoming};
 use hyper::header::CONTENT_TYPE;
 
-use super::{BODY_BYTES_MAX, Disconnect};
+use super::disconnect::Disconnect;
+use super::forward::BODY_BYTES_MAX;
 use crate::evidence;
-use crate::lab::api::{Reply, into_reply};
-use crate::lab::client::{ClientError, classify, header_pairs};
+use crate::http::client::{ClientError, classify, header_pairs};
+use crate::http::{Reply, into_reply};
 
 /// How long a response may take to complete after its client has gone, before the connection is fully closed.
 const DISCONNECT_GRACE: Duration = Duration::from_millis(200);

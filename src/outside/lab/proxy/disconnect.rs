@@ -11,7 +11,7 @@ use std::task::{Context, Poll, ready};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::sync::watch;
 
-use crate::lab::client::Stream;
+use crate::http::client::Stream;
 
 /// Held by a request handler. hyper drops the handler when the client disconnects, which signals [`Disconnect`].
 #[derive(Debug, Default)]

@@ -6,7 +6,7 @@ use hyper::header::{
 use hyper::http::request::Parts;
 use hyper::{Response, StatusCode, Uri, Version};
 
-use crate::lab::client::Client;
+use crate::http::client::Client;
 
 /// Hop-by-hop headers (RFC 9110, section 7.6.1), and `Expect`, which the lab answers itself.
 const HOP_BY_HOP: [&str; 10] = [

@@ -7,7 +7,7 @@ use parking_lot::Mutex;
 use tokio::io::{AsyncWriteExt as _, copy_bidirectional};
 use tokio::net::TcpStream;
 
-use crate::lab::api::Reply;
+use crate::http::Reply;
 
 /// The upstream half of a client connection that may be upgraded.
 #[derive(Debug, Default)]

@@ -1,0 +1,93 @@
+//! `--count-tool`: counts a server's effects by calling one of its tools.
+
+use std::str::FromStr;
+
+use serde_json::{Map, Value, json};
+
+use super::parse_count;
+use crate::mcp::message::Message;
+use crate::mcp::rpc::excerpt;
+use crate::mcp::{META_CAPABILITIES, META_VERSION};
+
+const ERROR_COLUMNS_MAX: usize = 200;
+
+/// A tool that returns a number or a list. Parsed from its name and optional JSON arguments: `list_orders {"all": true}`.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct CountTool {
+    pub(crate) name: String,
+    arguments: Map<String, Value>,
+}
+
+impl FromStr for CountTool {
+    type Err = &'static str;
+
+    fn from_str(text: &str) -> Result<Self, Self::Err> {
+        const EXPECTED: &str =
+            r#"expected a tool name and optional JSON arguments, such as 'list_orders {"all": true}'"#;
+        let (name, arguments) = text.trim().split_once(char::is_whitespace).unwrap_or((text.trim(), "{}"));
+        if name.is_empty() || !name.bytes().all(|byte| byte.is_ascii_graphic() && byte != b'{') {
+            return Err(EXPECTED);
+        }
+        Ok(Self { name: name.to_owned(), arguments: serde_json::from_str(arguments).map_err(|_| EXPECTED)? })
+    }
+}
+
+impl CountTool {
+    /// `stateless_version` is the revision that the client declares in `_meta`, if it does.
+    pub(crate) fn request(&self, id: &Value, stateless_version: Option<&Value>) -> Value {
+        let mut params = json!({ "name": self.name, "arguments": self.arguments });
+        if let Some(version) = stateless_version {
+            params["_meta"] = json!({ META_VERSION: version, META_CAPABILITIES: {} });
+        }
+        json!({ "jsonrpc": "2.0", "id": id, "method": "tools/call", "params": params })
+    }
+
+    pub(crate) fn read(&self, response: &Message, pointer: &str) -> Result<u64, String> {
+        let result = &response.json["result"];
+        if !result.is_object() || result["isError"] == true {
+            let problem = response.json["error"].get("message").cloned().unwrap_or_else(|| response.output());
+            return Err(self.error(&format!("the call failed with {problem}")));
+        }
+        let count = |value: &Value| parse_count(value.to_string().as_bytes(), pointer);
+        let output = response.output();
+        // Several content blocks may be rows, or a heading and a table.
+        if result["content"].as_array().is_some_and(|blocks| blocks.len() > 1) && output == result["content"] {
+            return Err(self.error("the result has several content blocks; return one number or JSON list"));
+        }
+        count(&result["structuredContent"]).or_else(|_| count(&output)).map_err(|problem| self.error(&problem))
+    }
+
+    pub(crate) fn error(&self, problem: &str) -> String {
+        format!("--count-tool {}: {}", self.name, excerpt(problem, ERROR_COLUMNS_MAX))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn reads_a_number_or_list_from_structured_content_or_text() {
+        let tool: CountTool = "count".parse().unwrap();
+        let text = |text: &str| json!({ "type": "text", "text": text });
+        for (result, pointer, count) in [
+            (json!({ "content": [text("3")] }), "", Some(3)),
+            (json!({ "content": [text(r#"{"rows": [1, 2]}"#)] }), "/rows", Some(2)),
+            (json!({ "structuredContent": { "result": [1] } }), "", Some(1)),
+            (json!({ "structuredContent": { "result": 4 } }), "/result", Some(4)),
+            (json!({ "content": [text("3")], "isError": true }), "", None),
+            (json!({ "content": [text("Orders:"), text("[]")] }), "", None),
+            (json!({ "content": [text("three")] }), "", None),
+        ] {
+            let response = Message::parse(json!({ "result": result }).to_string());
+            assert_eq!(tool.read(&response, pointer).ok(), count, "{result}");
+        }
+    }
+
+    #[test]
+    fn rejects_a_missing_name_and_arguments_that_are_no_object() {
+        for text in ["", "{}", "count [1]", "count {", "\u{1b}count"] {
+            assert!(text.parse::<CountTool>().is_err(), "{text}");
+        }
+    }
+}

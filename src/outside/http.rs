@@ -1,0 +1,21 @@
+//! HTTP for the network tools: bodies, errors, a client, a listener and the formats that they read.
+
+mod body;
+pub mod client;
+pub mod encoding;
+mod error;
+pub(crate) mod form;
+pub(crate) mod key;
+pub(crate) mod listener;
+pub(crate) mod sse;
+mod syntax;
+mod tls;
+
+pub use self::body::{
+    BODY_BYTES_MAX, BODY_TIMEOUT, BoxError, BufferedRequest, BufferedResponse, Reply, closing, into_reply, json,
+    read_body, reset, set_header,
+};
+pub(crate) use self::body::{ReplyBody, empty, forget_body, utf8};
+pub use self::error::ApiError;
+pub(crate) use self::syntax::split_request;
+pub use self::syntax::{Header, header};

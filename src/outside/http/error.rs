@@ -1,0 +1,56 @@
+//! An error response, before it is given a format.
+
+use hyper::StatusCode;
+
+use crate::sim::live::Full;
+use crate::trace::Response;
+
+/// An invalid request, a refusal or a server error.
+#[derive(Debug)]
+pub struct ApiError {
+    pub status: StatusCode,
+    /// The parameter that caused the error.
+    pub param: Option<&'static str>,
+    /// The `Allow` header of a 405 response (RFC 9110, section 15.5.6).
+    pub allow: Option<&'static str>,
+    pub message: String,
+    /// The service's response, if the request reached the service.
+    pub answer: Option<Response>,
+}
+
+impl ApiError {
+    /// A 400 caused by one parameter.
+    pub fn param(param: &'static str, message: impl Into<String>) -> Self {
+        Self { param: Some(param), ..Self::bad(message) }
+    }
+
+    /// A 400.
+    pub fn bad(message: impl Into<String>) -> Self {
+        Self::other(StatusCode::BAD_REQUEST, message)
+    }
+
+    pub fn other(status: StatusCode, message: impl Into<String>) -> Self {
+        Self { status, param: None, allow: None, message: message.into(), answer: None }
+    }
+
+    /// A 405.
+    pub fn method(allow: &'static str) -> Self {
+        Self { allow: Some(allow), ..Self::other(StatusCode::METHOD_NOT_ALLOWED, format!("allowed methods: {allow}")) }
+    }
+
+    /// The error for a refusal or failure of the service.
+    pub(crate) fn from_service(response: Response) -> Self {
+        let status = response.status().and_then(|status| StatusCode::from_u16(status).ok());
+        let message = match response {
+            Response::Refused(refusal) => refusal.to_string(),
+            _ => "the service failed".to_owned(),
+        };
+        Self { answer: Some(response), ..Self::other(status.unwrap_or(StatusCode::INTERNAL_SERVER_ERROR), message) }
+    }
+}
+
+impl From<Full> for ApiError {
+    fn from(full: Full) -> Self {
+        Self::other(StatusCode::INSUFFICIENT_STORAGE, full.to_string())
+    }
+}

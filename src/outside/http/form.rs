@@ -1,0 +1,78 @@
+//! Parses `application/x-www-form-urlencoded` bodies with nested names such as `metadata[order]`.
+
+use std::fmt;
+
+use serde_json::{Map, Value};
+
+use super::ApiError;
+
+const FIELDS_MAX: usize = 200;
+const DEPTH_MAX: usize = 4;
+
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum FormError {
+    TooManyFields,
+    TooDeep,
+    Encoding,
+}
+
+impl fmt::Display for FormError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::TooManyFields => write!(f, "the form has more than {FIELDS_MAX} fields"),
+            Self::TooDeep => write!(f, "a field name is nested more than {DEPTH_MAX} levels deep"),
+            Self::Encoding => f.write_str("the form is not percent-encoded UTF-8"),
+        }
+    }
+}
+
+impl From<FormError> for ApiError {
+    fn from(error: FormError) -> Self {
+        Self::bad(error.to_string())
+    }
+}
+
+/// Values become strings. Nested names become objects, and so do lists, whose items are keyed by index.
+pub(crate) fn read(form: &str) -> Result<Map<String, Value>, FormError> {
+    let mut fields = Map::new();
+    for (index, pair) in form.split('&').filter(|pair| !pair.is_empty()).enumerate() {
+        if index == FIELDS_MAX {
+            return Err(FormError::TooManyFields);
+        }
+        let (name, value) = pair.split_once('=').unwrap_or((pair, ""));
+        let name = decode(name).ok_or(FormError::Encoding)?;
+        let value = decode(value).ok_or(FormError::Encoding)?;
+        let mut path: Vec<&str> = name.split('[').collect();
+        for segment in path.iter_mut().skip(1) {
+            *segment = segment.strip_suffix(']').unwrap_or(segment);
+        }
+        if path.len() > DEPTH_MAX {
+            return Err(FormError::TooDeep);
+        }
+        insert(&mut fields, &path, value);
+    }
+    Ok(fields)
+}
+
+fn insert(fields: &mut Map<String, Value>, path: &[&str], value: String) {
+    let [first, rest @ ..] = path else { return };
+    // `list[]=a&list[]=b` appends.
+    let name = if first.is_empty() { fields.len().to_string() } else { (*first).to_owned() };
+    if rest.is_empty() {
+        fields.insert(name, Value::from(value));
+    } else if let Value::Object(inner) = fields.entry(name).or_insert_with(|| Value::Object(Map::new())) {
+        insert(inner, rest, value);
+    }
+}
+
+fn decode(text: &str) -> Option<String> {
+    let text = text.replace('+', " ");
+    let mut parts = text.split('%');
+    let mut bytes = parts.next()?.as_bytes().to_vec();
+    for part in parts {
+        let (digits, rest) = part.split_at_checked(2)?;
+        bytes.push(u8::from_str_radix(digits, 16).ok()?);
+        bytes.extend(rest.bytes());
+    }
+    String::from_utf8(bytes).ok()
+}

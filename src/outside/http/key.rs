@@ -1,0 +1,28 @@
+//! Idempotency keys in requests.
+
+use hyper::header::HeaderName;
+use serde_json::Value;
+
+use crate::model::json::plain;
+
+/// The header of draft-ietf-httpapi-idempotency-key-header.
+pub const KEY: HeaderName = HeaderName::from_static("idempotency-key");
+/// The longest key, as at Stripe.
+pub const KEY_BYTES_MAX: usize = 255;
+
+/// Shortens a key to [`KEY_BYTES_MAX`] characters for the record. An upstream may accept longer ones.
+pub fn truncate_key(key: &str) -> String {
+    key.chars().take(KEY_BYTES_MAX).collect()
+}
+
+/// Removes the first field that `names_key` accepts, at any depth, and returns its value.
+pub fn take_key(payload: &mut Value, names_key: &impl Fn(&str) -> bool) -> Option<String> {
+    match payload {
+        Value::Array(items) => items.iter_mut().find_map(|item| take_key(item, names_key)),
+        Value::Object(fields) => match fields.keys().find(|name| names_key(name)).cloned() {
+            Some(name) => fields.remove(&name).filter(|key| !key.is_null()).map(|key| truncate_key(&plain(&key))),
+            None => fields.values_mut().find_map(|inner| take_key(inner, names_key)),
+        },
+        _ => None,
+    }
+}

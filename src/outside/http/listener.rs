@@ -1,0 +1,99 @@
+//! Accepts connections, with limits on their number and idle time.
+
+use std::convert::Infallible;
+use std::io;
+use std::net::{SocketAddr, TcpListener as StdListener};
+use std::pin::Pin;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::task::{Context, Poll};
+use std::time::Duration;
+
+use hyper_util::rt::TokioIo;
+use retryscope_platform::net;
+use tokio::io::{AsyncRead, Join, ReadBuf, join};
+use tokio::net::tcp::{OwnedReadHalf, OwnedWriteHalf};
+use tokio::net::{TcpListener, TcpSocket, TcpStream};
+use tokio::runtime::Builder;
+use tokio::task::JoinHandle;
+
+/// The maximum number of concurrent connections.
+pub(crate) const CONNECTIONS_MAX: usize = 2_048;
+/// How long a peer may take to send the head of a request, or leave a connection idle.
+pub const HEAD_TIMEOUT: Duration = Duration::from_secs(20);
+const TOO_MANY: &[u8] = b"HTTP/1.1 503 Service Unavailable\r\ncontent-type: text/plain\r\ncontent-length: 21\r\n\
+connection: close\r\n\r\ntoo many connections\n";
+
+/// Listens with a backlog as large as the connection limit. The standard library's is only 128.
+pub fn listen(address: SocketAddr) -> io::Result<StdListener> {
+    // Each connection may need a second one to the upstream.
+    net::raise_open_file_limit(2 * CONNECTIONS_MAX as u64 + 256);
+    let listen = async {
+        let socket = if address.is_ipv4() { TcpSocket::new_v4()? } else { TcpSocket::new_v6()? };
+        socket.set_reuseaddr(net::REUSE_ADDRESS)?;
+        socket.bind(address)?;
+        socket.listen(u32::try_from(CONNECTIONS_MAX).unwrap_or(u32::MAX))?.into_std()
+    };
+    // `TcpSocket` needs a runtime; the caller moves the listener into its own.
+    Builder::new_current_thread().enable_io().build()?.block_on(listen)
+}
+
+/// Spawns a task per connection. `serve` sets its flag on the first request. At the limit, the oldest connection
+/// without a request is closed, so that idle peers cannot lock others out.
+pub async fn accept<S: Future<Output = ()> + Send + 'static>(
+    listener: StdListener,
+    serve: impl Fn(TcpStream, SocketAddr, Arc<AtomicBool>) -> S,
+) -> io::Result<Infallible> {
+    let listener = TcpListener::from_std(listener)?;
+    let mut open: Vec<(JoinHandle<()>, Arc<AtomicBool>)> = Vec::new();
+    loop {
+        let accepted = listener.accept().await;
+        open.retain(|(served, _)| !served.is_finished());
+        if (accepted.is_err() || open.len() >= CONNECTIONS_MAX)
+            && let Some(idle) = open.iter().position(|(_, has_request)| !has_request.load(Ordering::Relaxed))
+        {
+            open.remove(idle).0.abort();
+        }
+        match accepted {
+            Ok((stream, _)) if open.len() >= CONNECTIONS_MAX => _ = stream.try_write(TOO_MANY),
+            Ok((stream, from)) => {
+                let has_request = Arc::<AtomicBool>::default();
+                open.push((tokio::spawn(serve(stream, from, Arc::clone(&has_request))), has_request));
+            }
+            // Out of file descriptors: wait for a connection to close.
+            Err(_) => tokio::time::sleep(Duration::from_millis(10)).await,
+        }
+    }
+}
+
+/// Wraps a connection's reading half in [`DeferredEof`].
+pub fn defer_eof(stream: TcpStream) -> TokioIo<Join<DeferredEof, OwnedWriteHalf>> {
+    let (stream, to) = stream.into_split();
+    TokioIo::new(join(DeferredEof { stream, has_ended: false }, to))
+}
+
+/// Undoes [`defer_eof`].
+pub(crate) fn into_stream(io: TokioIo<Join<DeferredEof, OwnedWriteHalf>>) -> Option<TcpStream> {
+    let (reader, writer) = io.into_inner().into_inner();
+    reader.stream.reunite(writer).ok()
+}
+
+/// Delays EOF by one poll, so that hyper handles a request sent just before the client closed.
+#[derive(Debug)]
+pub struct DeferredEof {
+    stream: OwnedReadHalf,
+    has_ended: bool,
+}
+
+impl AsyncRead for DeferredEof {
+    fn poll_read(mut self: Pin<&mut Self>, context: &mut Context<'_>, to: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
+        let before = to.filled().len();
+        let read = Pin::new(&mut self.stream).poll_read(context, to);
+        let ends = read.is_ready() && to.filled().len() == before;
+        if ends && !std::mem::replace(&mut self.has_ended, true) {
+            context.waker().wake_by_ref();
+            return Poll::Pending;
+        }
+        read
+    }
+}

@@ -1,0 +1,8 @@
+//! A lab's settings, as plain data.
+
+pub mod faults;
+pub(super) mod mcp;
+pub mod options;
+pub mod scale;
+pub(super) mod setup;
+pub mod upstream;

@@ -1,0 +1,46 @@
+//! The configuration of one run.
+
+use clap::ValueEnum;
+
+use super::mcp::{Annotations, Errors};
+use crate::model::Scenario;
+use crate::sim::live::FaultSchedule;
+
+/// How a lost response appears to the client.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
+pub enum LossMode {
+    /// Keep the connection open until the client times out
+    #[default]
+    Hold,
+    /// Reset the connection
+    Reset,
+    /// Reset the connection and end the MCP session
+    Session,
+    /// Close the SSE stream and send the response when the client resumes; without a stream, reset
+    Resume,
+}
+
+#[derive(Clone, Debug)]
+pub struct Setup {
+    pub scenario: Scenario,
+    pub when: FaultSchedule,
+    pub lost: LossMode,
+    pub annotations: Annotations,
+    pub errors: Errors,
+    /// The factor for the delays of armed faults. The scenario's delays are already scaled.
+    pub time_scale: f64,
+}
+
+impl Setup {
+    /// Injects the scenario's faults as planned, and holds the connection when a response is lost.
+    pub fn new(scenario: Scenario) -> Self {
+        Self {
+            scenario,
+            when: FaultSchedule::default(),
+            lost: LossMode::default(),
+            annotations: Annotations::default(),
+            errors: Errors::default(),
+            time_scale: 1.0,
+        }
+    }
+}

@@ -1,0 +1,77 @@
+//! The service behind the reverse proxy: its address, its write requests, and how to count its effects.
+
+use std::str::FromStr;
+
+use hyper::Method;
+pub use hyper::Uri as Address;
+
+pub use crate::count::Count;
+use crate::evidence::fields;
+use crate::http::client::parse_url;
+use crate::http::split_request;
+pub use crate::http::{Header, header};
+use crate::model::text::fits;
+use crate::model::{Effect, Text};
+
+/// Selects requests by method, path and optionally body text, as in `POST /rpc create_order`. `*` is a wildcard.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Pattern {
+    method: Option<Method>,
+    path: String,
+    body: String,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Upstream {
+    /// The base URL; see [`address`].
+    pub address: Address,
+    /// The write requests, which are subject to faults. All others pass through.
+    pub struck: Vec<Pattern>,
+    /// Without a count, effects are inferred from responses.
+    pub count: Option<Count>,
+    /// The header or body field that identifies a task.
+    pub key: Option<String>,
+}
+
+impl Upstream {
+    pub fn names_key(&self, name: &str) -> bool {
+        self.key.as_ref().map_or_else(|| fields::is_key(name), |own| own.eq_ignore_ascii_case(name))
+    }
+}
+
+/// The wording for an upstream's effects, such as "charge" or "execution".
+pub fn effect(noun: &str) -> Effect {
+    let [noun, plural, verb, done] = [noun, &format!("{noun}s"), "makes", "made"].map(Text::new);
+    Effect { noun, plural, verb, done, alike: Vec::new(), shows: ["tool", "body", "arguments"].map(Text::new).into() }
+}
+
+/// Parses a base URL. Its path is prepended to every request's path.
+pub fn address(text: &str) -> Result<Address, String> {
+    let url = parse_url(text)?;
+    if url.query().is_some() { Err("expected a base URL without a query".to_owned()) } else { Ok(url) }
+}
+
+impl FromStr for Pattern {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<Self, String> {
+        let expected = "expected a method and a path, such as 'POST /orders' or 'POST /v1/*', optionally followed by text that the body contains";
+        let (method, path, body) = split_request(text).filter(|(_, path, _)| !path.contains('?')).ok_or(expected)?;
+        let method = match method {
+            "*" => None,
+            name if name.bytes().all(|byte| byte.is_ascii_uppercase()) => Some(name.parse().map_err(|_| expected)?),
+            _ => return Err(expected.to_owned()),
+        };
+        Ok(Self { method, path: path.to_owned(), body: format!("*{body}*") })
+    }
+}
+
+impl Pattern {
+    pub fn matches_route(&self, method: &Method, path: &str) -> bool {
+        fits(&self.path, path) && self.method.as_ref().is_none_or(|own| own == method)
+    }
+
+    pub fn matches_body(&self, body: &[u8]) -> bool {
+        fits(&self.body, &String::from_utf8_lossy(body))
+    }
+}

@@ -1,0 +1,32 @@
+//! What the engine remembers about a test suite from one run to the next.
+
+use std::sync::Arc;
+
+use super::{Engine, Setup};
+
+/// The control API's state for one execution of the client.
+#[derive(Clone, Default)]
+pub(in crate::lab) struct Suite {
+    /// The setup from the command line, which a reset restores. `None` until the API is used.
+    pub original: Option<Arc<Setup>>,
+    /// The state of the run when its result was last read.
+    pub read_at: Option<Position>,
+    /// Whether any earlier run had a request or was read.
+    pub has_tested: bool,
+    /// The first failure among the runs that were reset unread.
+    pub unread_failure: Option<String>,
+    /// Whether the test command exited with status 0, once it has exited.
+    pub command_succeeded: Option<bool>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(in crate::lab) struct Position {
+    pub run: u32,
+    pub calls: usize,
+}
+
+impl Position {
+    pub(in crate::lab) fn of(engine: &Engine) -> Self {
+        engine.inspect_run(|run, live, _| Self { run, calls: live.calls() })
+    }
+}

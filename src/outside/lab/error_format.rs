@@ -1,0 +1,62 @@
+//! The formats of the lab's own error responses. The mocks and the proxy's injected faults share them.
+
+pub(super) mod mcp;
+pub(super) mod stripe;
+
+use serde_json::json;
+
+use crate::http::{self, ApiError, BufferedResponse, set_header};
+use crate::trace::{Refusal, Response};
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum ErrorFormat {
+    /// Problem details (RFC 9457).
+    Problem,
+    /// Stripe's error object.
+    Stripe,
+}
+
+impl ErrorFormat {
+    pub(crate) fn of(path: &str) -> Self {
+        if path.starts_with("/v1/") { Self::Stripe } else { Self::Problem }
+    }
+
+    pub(crate) fn error(self, error: &ApiError) -> BufferedResponse {
+        let mut response = match self {
+            Self::Problem => problem(error),
+            Self::Stripe => stripe::response(error, &serde_json::Map::new()),
+        };
+        add_error_headers(&mut response, error);
+        response
+    }
+}
+
+/// Formats an error as `application/problem+json`.
+fn problem(error: &ApiError) -> BufferedResponse {
+    let title = error.status.canonical_reason().unwrap_or("Error");
+    let mut body = json!({ "title": title, "status": error.status.as_u16(), "detail": error.message });
+    if let Some(param) = error.param {
+        body["param"] = param.into();
+    }
+    let mut response = http::json(error.status, &body);
+    http::set_header(&mut response, "content-type", "application/problem+json");
+    response
+}
+
+/// Adds the headers that an error has in every format.
+pub(super) fn add_error_headers(response: &mut BufferedResponse, error: &ApiError) {
+    if let Some(methods) = error.allow {
+        set_header(response, "allow", methods);
+    }
+    match error.answer {
+        Some(Response::Error { replayed: true }) => mark_replayed(response),
+        Some(Response::Refused(Refusal::RateLimited { retry_after_s })) => {
+            set_header(response, "retry-after", &retry_after_s.to_string());
+        }
+        _ => {}
+    }
+}
+
+pub(super) fn mark_replayed(response: &mut BufferedResponse) {
+    set_header(response, "idempotent-replayed", "true");
+}

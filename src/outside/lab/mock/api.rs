@@ -1,0 +1,125 @@
+//! The mock payment API's operations, independent of the format that carries them.
+
+use hyper::header::HeaderMap;
+use hyper::{Method, StatusCode};
+use serde_json::{Value, json};
+
+use super::identity::{Payer, identify};
+use crate::http::ApiError;
+use crate::lab::engine::{CallHooks, Engine, charge_id};
+use crate::model::task::Args;
+use crate::sim::live::{Charge, LIST_MAX, Query};
+use crate::trace::{Report, Response};
+
+/// An operation of the mock API.
+#[derive(Debug)]
+pub enum ApiRequest {
+    /// Creates a charge.
+    Charge { key: Option<String>, args: Args },
+    /// Lists up to `limit` charges. Without a limit, retrieves exactly one.
+    Look { query: Query, limit: Option<usize> },
+    /// Records the status that the client reports.
+    Report(Report),
+}
+
+/// The result of a successful [`ApiRequest`].
+#[derive(Debug)]
+pub enum ApiResponse {
+    /// The charge, and whether this is a replay. The charge is `None` if a crash stored the key without its effect.
+    Made(Option<Charge>, bool),
+    One(Charge),
+    /// The number of matching charges, and the first page of them.
+    List(usize, Vec<Charge>),
+    Reported(Report),
+}
+
+impl ApiRequest {
+    /// Runs the request through the fault plan and the service. Returns `None` if the connection is to be reset.
+    pub async fn execute(
+        self,
+        engine: &Engine,
+        headers: &HeaderMap,
+        hooks: CallHooks,
+    ) -> Option<Result<ApiResponse, ApiError>> {
+        Some(match self {
+            Self::Charge { key, args } => {
+                let call = identify(engine, headers, &Payer::of(&args), key, args);
+                match engine.submit(call, hooks).await.transpose()? {
+                    Ok((Response::Success { replayed, .. }, charge)) => Ok(ApiResponse::Made(charge, replayed)),
+                    Ok((response, _)) => Err(ApiError::from_service(response)),
+                    Err(full) => Err(full.into()),
+                }
+            }
+            Self::Look { query, limit } => match (engine.lookup(query).await.transpose()?, limit) {
+                (Ok(Some((count, mut page))), Some(limit)) => {
+                    page.truncate(limit);
+                    Ok(ApiResponse::List(count, page))
+                }
+                (Ok(Some((_, page))), None) => {
+                    page.into_iter().next().map(ApiResponse::One).ok_or_else(ApiError::no_such_charge)
+                }
+                (Ok(None), _) => Err(ApiError::lookup_failed()),
+                (Err(full), _) => Err(full.into()),
+            },
+            Self::Report(report) => {
+                engine.report(report);
+                Ok(ApiResponse::Reported(report))
+            }
+        })
+    }
+}
+
+/// A request for one charge, such as `ch_1`.
+pub fn retrieve(id: &str) -> Result<ApiRequest, ApiError> {
+    let id = charge_id(id).ok_or_else(ApiError::no_such_charge)?;
+    Ok(ApiRequest::Look { query: Query::Charge(id), limit: None })
+}
+
+/// A request for a page of charges. `limit` is the query parameter of that name.
+pub fn list(query: Query, limit: Option<&str>, default_limit: usize) -> Result<ApiRequest, ApiError> {
+    Ok(ApiRequest::Look { query, limit: Some(page_size(limit, default_limit)?) })
+}
+
+pub(super) fn page_size(limit: Option<&str>, default: usize) -> Result<usize, ApiError> {
+    match limit.map_or(Ok(default), str::parse) {
+        Ok(limit @ 1..=LIST_MAX) => Ok(limit),
+        _ => Err(ApiError::param("limit", format!("limit must be from 1 to {LIST_MAX}"))),
+    }
+}
+
+impl ApiError {
+    fn no_such_charge() -> Self {
+        Self::other(StatusCode::NOT_FOUND, "there is no such charge")
+    }
+
+    pub(super) fn lookup_failed() -> Self {
+        Self::other(StatusCode::INTERNAL_SERVER_ERROR, "the service could not read the charges")
+    }
+}
+
+/// Counts a write that never reached the ledger. Reads are not counted: browsers ask for `/favicon.ico` and the like.
+pub(super) fn note_rejected(engine: &Engine, method: &Method, error: &ApiError) {
+    if method == Method::POST {
+        engine.note_refused(&error.message);
+    }
+}
+
+/// A result in the plain API's JSON.
+pub(super) fn body(result: &ApiResponse) -> Value {
+    match result {
+        ApiResponse::Made(Some(charge), _) | ApiResponse::One(charge) => charge_json(charge),
+        ApiResponse::Made(None, _) => json!({ "done": true }),
+        ApiResponse::List(count, page) => {
+            json!({ "charges": page.iter().map(charge_json).collect::<Value>(), "count": count })
+        }
+        ApiResponse::Reported(report) => json!({ "report": report.to_string() }),
+    }
+}
+
+fn charge_json(charge: &Charge) -> Value {
+    let mut body = charge.args.to_value();
+    body["id"] = charge.id.to_string().into();
+    body["atMs"] = charge.at.as_ms().into();
+    body["idempotencyKey"] = charge.key.clone().into();
+    body
+}

@@ -1,0 +1,242 @@
+//! The mock server's Streamable HTTP transport. POST carries messages, GET resumes a stream, DELETE ends a session.
+
+use std::io;
+use std::net::IpAddr;
+use std::sync::Arc;
+
+use hyper::header::{ACCEPT, HeaderMap, ORIGIN};
+use hyper::{Method, StatusCode, Uri};
+use serde_json::Value;
+
+use super::server::{Action, CallOutcome, HANDSHAKE_VERSIONS, McpServer, ToolCall};
+use super::sessions::{ResponseStream, Session};
+use super::stateless;
+use crate::http::{self, BufferedRequest, BufferedResponse, Reply, empty, into_reply, reset, sse};
+use crate::lab::engine::LossMode;
+use crate::lab::error_format::mcp::as_http_error;
+use crate::mcp::http::{SESSION_HEADER, VERSION_HEADER};
+use crate::mcp::rpc::{self, ErrorCode, Message};
+
+/// The MCP endpoint.
+pub const PATH: &str = "/mcp";
+const LAST_EVENT_HEADER: &str = "last-event-id";
+
+/// A request that the transport refuses.
+struct Rejection {
+    status: StatusCode,
+    body: Value,
+}
+
+impl Rejection {
+    fn new(status: StatusCode, message: &str) -> Self {
+        Self { status, body: rpc::error(ErrorCode::InvalidRequest, &Value::Null, message) }
+    }
+
+    const fn bad_request(body: Value) -> Self {
+        Self { status: StatusCode::BAD_REQUEST, body }
+    }
+
+    fn response(&self) -> BufferedResponse {
+        let mut response = http::json(self.status, &self.body);
+        if self.status == StatusCode::METHOD_NOT_ALLOWED {
+            http::set_header(&mut response, "allow", "POST, GET, DELETE");
+        }
+        response
+    }
+}
+
+/// Handles a request to [`PATH`]. An error resets the connection.
+pub async fn handle(server: &McpServer, request: &BufferedRequest) -> io::Result<Reply> {
+    let headers = request.headers();
+    let has_sessions = !declares_stateless(headers);
+    let result = match *request.method() {
+        _ if !has_local_origin(headers) => Err(Rejection::new(StatusCode::FORBIDDEN, "Origin must be a loopback host")),
+        Method::POST => match accept_post(server, request) {
+            Ok((session, message)) => return respond(server, session, &message, headers).await,
+            Err(rejection) => Err(rejection),
+        },
+        Method::GET if has_sessions && headers.contains_key(LAST_EVENT_HEADER) => resume(server, headers),
+        Method::DELETE if has_sessions => find_session(server, headers).map(|session| {
+            server.sessions.lock().end(&session);
+            into_reply(empty(StatusCode::NO_CONTENT))
+        }),
+        // The mock sends no unsolicited messages, so a plain GET has no stream.
+        _ => Err(Rejection::new(
+            StatusCode::METHOD_NOT_ALLOWED,
+            "use POST; in a session, DELETE and GET with Last-Event-ID work too",
+        )),
+    };
+    Ok(result.unwrap_or_else(|rejection| into_reply(rejection.response())))
+}
+
+/// An HTTP error with a JSON-RPC body.
+pub fn invalid_request(status: StatusCode, message: &str) -> BufferedResponse {
+    Rejection::new(status, message).response()
+}
+
+/// Guards against DNS rebinding, as the specification requires. Only browsers send `Origin`.
+fn has_local_origin(headers: &HeaderMap) -> bool {
+    let Some(origin) = headers.get(ORIGIN) else { return true };
+    let origin = origin.to_str().ok().and_then(|origin| origin.parse::<Uri>().ok());
+    let host = origin.as_ref().and_then(Uri::host).unwrap_or_default().trim_matches(['[', ']']);
+    host == "localhost" || host.parse::<IpAddr>().is_ok_and(|address| address.is_loopback())
+}
+
+fn header<'a>(headers: &'a HeaderMap, name: &str) -> Option<&'a str> {
+    headers.get(name).and_then(|value| value.to_str().ok())
+}
+
+fn declares_stateless(headers: &HeaderMap) -> bool {
+    header(headers, VERSION_HEADER) == Some(stateless::VERSION)
+}
+
+fn accepts(headers: &HeaderMap, media_type: &str) -> bool {
+    let values = headers.get_all(ACCEPT).iter().filter_map(|value| value.to_str().ok());
+    values.flat_map(|value| value.split(',')).any(|range| {
+        let range = range.split(';').next().unwrap_or_default().trim().to_ascii_lowercase();
+        range == media_type || range == "*/*" || range.strip_suffix("/*") == media_type.split('/').next()
+    })
+}
+
+fn find_session(server: &McpServer, headers: &HeaderMap) -> Result<Arc<Session>, Rejection> {
+    let Some(id) = header(headers, SESSION_HEADER) else {
+        return Err(Rejection::new(StatusCode::BAD_REQUEST, "Mcp-Session-Id is missing; send initialize first"));
+    };
+    server.sessions.lock().get(id).ok_or_else(|| Rejection {
+        status: StatusCode::NOT_FOUND,
+        body: rpc::error(ErrorCode::SessionNotFound, &Value::Null, "Session not found"),
+    })
+}
+
+fn resume(server: &McpServer, headers: &HeaderMap) -> Result<Reply, Rejection> {
+    let session = find_session(server, headers)?;
+    let (client, body) = sse::channel();
+    match header(headers, LAST_EVENT_HEADER).and_then(|id| session.resume(id, client, &server.engine)) {
+        Some(()) => Ok(body.into_reply()),
+        None => Err(Rejection::new(StatusCode::NOT_FOUND, "Last-Event-ID names an unknown or expired stream")),
+    }
+}
+
+/// Validates a POST, and finds or creates its session.
+fn accept_post(server: &McpServer, request: &BufferedRequest) -> Result<(Arc<Session>, Message), Rejection> {
+    let headers = request.headers();
+    let media_type = header(headers, "content-type").and_then(|value| value.split(';').next()).unwrap_or_default();
+    if !media_type.trim().eq_ignore_ascii_case("application/json") {
+        return Err(Rejection::new(StatusCode::UNSUPPORTED_MEDIA_TYPE, "Content-Type must be application/json"));
+    }
+    if headers.contains_key(ACCEPT) && !accepts(headers, "application/json") && !accepts(headers, sse::MEDIA_TYPE) {
+        return Err(Rejection::new(
+            StatusCode::NOT_ACCEPTABLE,
+            "Accept must list application/json or text/event-stream",
+        ));
+    }
+    let message = rpc::parse(request.body()).map_err(Rejection::bad_request)?;
+    let is_handshake = message.method == "initialize" && !headers.contains_key(SESSION_HEADER);
+    if stateless::applies_to(&message) || (declares_stateless(headers) && !is_handshake) {
+        stateless::validate_http(headers, &message).map_err(Rejection::bad_request)?;
+        return Ok((Arc::default(), message));
+    }
+    if let Some(version) = headers.get(VERSION_HEADER).map(|version| String::from_utf8_lossy(version.as_bytes()))
+        && version != stateless::VERSION
+        && !HANDSHAKE_VERSIONS.contains(&&*version)
+    {
+        return Err(Rejection::bad_request(stateless::unsupported_version(&message, &version)));
+    }
+    let session = if is_handshake { Session::with_random_id() } else { find_session(server, headers)? };
+    Ok((session, message))
+}
+
+async fn respond(
+    server: &McpServer,
+    session: Arc<Session>,
+    message: &Message,
+    headers: &HeaderMap,
+) -> io::Result<Reply> {
+    let was_initialized = session.is_initialized();
+    // A stream commits to status 200 before the outcome is known.
+    let may_stream = accepts(headers, sse::MEDIA_TYPE) && !server.engine.options().mcp.http_errors;
+    let mut response = match server.dispatch(&session, message) {
+        Action::Execute(call) if may_stream => {
+            return Ok(respond_with_stream(server.clone(), session, call, headers.clone()));
+        }
+        Action::Execute(call) => respond_with_json(server, &session, call, headers).await?,
+        Action::Respond(body) if stateless::applies_to(message) => http::json(stateless::http_status(&body), &body),
+        Action::Respond(body) => http::json(StatusCode::OK, &body),
+        Action::Ignore => empty(StatusCode::ACCEPTED),
+    };
+    if !was_initialized && session.is_initialized() {
+        http::set_header(&mut response, SESSION_HEADER, &session.id);
+        server.sessions.lock().insert(session);
+    }
+    Ok(into_reply(response))
+}
+
+async fn respond_with_json(
+    server: &McpServer,
+    session: &Session,
+    call: ToolCall,
+    headers: &HeaderMap,
+) -> io::Result<BufferedResponse> {
+    let id = call.id.clone();
+    match server.execute(call, headers, drop, None).await {
+        CallOutcome::Response { message, error } => {
+            let http_error = error.and_then(|error| as_http_error(&server.engine, &id, &error));
+            Ok(http_error.unwrap_or_else(|| http::json(StatusCode::OK, &message)))
+        }
+        CallOutcome::Cancelled => Ok(empty(StatusCode::ACCEPTED)),
+        CallOutcome::Lost => {
+            drop_session_if_configured(server, session);
+            Err(reset())
+        }
+        CallOutcome::Superseded => Err(reset()),
+    }
+}
+
+/// A client that closes the stream gives up the call, unless the stream is resumable.
+fn respond_with_stream(server: McpServer, session: Arc<Session>, call: ToolCall, headers: HeaderMap) -> Reply {
+    let (client, body) = sse::channel();
+    if server.engine.setup().lost == LossMode::Resume && !call.is_stateless {
+        let stream = session.open_stream(&call.in_flight, client);
+        tokio::spawn(run_resumable(server, call, headers, stream));
+        return body.into_reply();
+    }
+    let stream = Arc::new(ResponseStream::new(&call.in_flight, client.clone()));
+    tokio::spawn(async move {
+        let outcome = tokio::select! {
+            biased;
+            outcome = server.execute(call, &headers, notifier(&stream), None) => outcome,
+            () = client.closed() => CallOutcome::Cancelled,
+        };
+        match outcome {
+            CallOutcome::Response { message, .. } => stream.send(&message),
+            CallOutcome::Lost => {
+                drop_session_if_configured(&server, &session);
+                stream.reset();
+            }
+            CallOutcome::Superseded => stream.reset(),
+            CallOutcome::Cancelled => {}
+        }
+        stream.close();
+    });
+    body.into_reply()
+}
+
+async fn run_resumable(server: McpServer, call: ToolCall, headers: HeaderMap, stream: Arc<ResponseStream>) {
+    let broken = Arc::clone(&stream);
+    let outcome = server.execute(call, &headers, notifier(&stream), Some(Box::new(move || broken.close()))).await;
+    if let CallOutcome::Response { message, .. } = outcome {
+        stream.send(&message);
+    }
+    stream.close();
+}
+
+fn notifier(stream: &Arc<ResponseStream>) -> impl FnOnce(Value) + Send + 'static {
+    let stream = Arc::clone(stream);
+    move |notification| stream.send(&notification)
+}
+
+fn drop_session_if_configured(server: &McpServer, session: &Session) {
+    if server.engine.setup().lost == LossMode::Session {
+        server.sessions.lock().end(session);
+    }
+}

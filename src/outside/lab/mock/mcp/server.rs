@@ -1,0 +1,203 @@
+//! The mock MCP server, independent of its transport: version negotiation, method dispatch and tool calls.
+
+use std::sync::Arc;
+
+use hyper::header::HeaderMap;
+use parking_lot::Mutex;
+use serde_json::{Map, Value, json};
+
+use super::sessions::{InFlightCall, Session, Sessions};
+use super::{stateless, tools};
+use crate::http::ApiError;
+use crate::lab::engine::{CallHooks, Engine};
+use crate::lab::error_format::mcp::failure;
+use crate::lab::mock::api::ApiRequest;
+use crate::mcp::rpc::{self, ErrorCode, Message};
+use crate::model::json::quote;
+
+/// The revisions that `initialize` can negotiate, newest first. 2025-03-26 is omitted because it requires batches.
+pub const HANDSHAKE_VERSIONS: [&str; 3] = ["2025-11-25", "2025-06-18", "2024-11-05"];
+
+/// The mock payment service as an MCP server. Clones share their sessions.
+#[derive(Clone, Debug)]
+pub struct McpServer {
+    pub(super) engine: Engine,
+    pub(super) sessions: Arc<Mutex<Sessions>>,
+}
+
+/// The next step for an incoming message.
+pub(super) enum Action {
+    Ignore,
+    Respond(Value),
+    Execute(ToolCall),
+}
+
+/// A validated `tools/call` request.
+#[derive(Debug)]
+pub(super) struct ToolCall {
+    pub(super) id: Value,
+    pub(super) is_stateless: bool,
+    pub(super) in_flight: Arc<InFlightCall>,
+    request: ApiRequest,
+    progress_token: Option<Value>,
+}
+
+#[derive(Debug)]
+pub(super) enum CallOutcome {
+    /// The JSON-RPC response, and the error that it reports, if any.
+    Response { message: Value, error: Option<ApiError> },
+    /// The client cancelled the call or ended its session.
+    Cancelled,
+    /// A fault broke the connection.
+    Lost,
+    /// A new run started.
+    Superseded,
+}
+
+impl McpServer {
+    pub fn new(engine: Engine) -> Self {
+        Self { engine, sessions: Arc::default() }
+    }
+
+    pub(super) fn dispatch(&self, session: &Session, message: &Message) -> Action {
+        let Some(id) = &message.id else {
+            if message.method == "notifications/cancelled"
+                && let Some(id) = message.params.get("requestId")
+            {
+                session.cancel(id, &self.engine);
+            }
+            return Action::Ignore;
+        };
+        if !stateless::applies_to(message) {
+            return self.dispatch_in_session(session, id, message);
+        }
+        match self.dispatch_stateless(session, id, message) {
+            Action::Respond(response) => Action::Respond(stateless::complete(response)),
+            other => other,
+        }
+    }
+
+    fn dispatch_in_session(&self, session: &Session, id: &Value, message: &Message) -> Action {
+        Action::Respond(match message.method.as_str() {
+            "ping" => rpc::result(id, &json!({})),
+            "initialize" => initialize(session, id, message),
+            _ if !session.is_initialized() => message.error(ErrorCode::InvalidRequest, "send initialize first"),
+            "tools/list" => rpc::result(id, &json!({ "tools": self.tools() })),
+            "tools/call" => return self.begin_call(session, id, message).map_or_else(Action::Respond, Action::Execute),
+            _ => unknown_method(message, "initialize, ping, tools/list, tools/call"),
+        })
+    }
+
+    fn dispatch_stateless(&self, session: &Session, id: &Value, message: &Message) -> Action {
+        if let Err(response) = stateless::validate_meta(message) {
+            return Action::Respond(response);
+        }
+        let result = match message.method.as_str() {
+            "server/discover" => {
+                json!({ "supportedVersions": stateless::supported_versions(), "capabilities": capabilities() })
+            }
+            "tools/list" => json!({ "tools": self.tools() }),
+            "tools/call" => return self.begin_call(session, id, message).map_or_else(Action::Respond, Action::Execute),
+            _ => return Action::Respond(unknown_method(message, "server/discover, tools/list, tools/call")),
+        };
+        Action::Respond(rpc::result(id, &stateless::uncached(result)))
+    }
+
+    fn tools(&self) -> Vec<Value> {
+        let setup = self.engine.setup();
+        tools::definitions(&setup.scenario.contract, setup.annotations)
+    }
+
+    /// The error is the response to send. Invalid arguments give a tool error, which the model can read and correct.
+    fn begin_call(&self, session: &Session, id: &Value, message: &Message) -> Result<ToolCall, Value> {
+        let invalid = |problem: &str| Err(message.error(ErrorCode::InvalidParams, problem));
+        let progress_token = message.meta("progressToken").cloned();
+        if progress_token.as_ref().is_some_and(|token| !rpc::is_token(token)) {
+            return invalid(&format!("progressToken {}", rpc::TOKEN_RULE));
+        }
+        let arguments = match message.params.get("arguments") {
+            None | Some(Value::Null) => Map::new(),
+            Some(Value::Object(arguments)) => arguments.clone(),
+            Some(_) => return invalid("arguments must be an object"),
+        };
+        let Some(Value::String(name)) = message.params.get("name") else { return invalid("name must be a string") };
+        let tools = self.tools();
+        let names: Vec<&str> = tools.iter().filter_map(|tool| tool["name"].as_str()).collect();
+        if !names.contains(&name.as_str()) {
+            return invalid(&format!("unknown tool {}; available: {}", quote(name), names.join(", ")));
+        }
+        let request = tools::parse(name, arguments).map_err(|error| {
+            self.engine.note_refused(&error.message);
+            rpc::tool_error(id, &error.message)
+        })?;
+        let in_flight = session.begin_call(id)?;
+        Ok(ToolCall {
+            id: id.clone(),
+            is_stateless: stateless::applies_to(message),
+            in_flight,
+            request,
+            progress_token,
+        })
+    }
+
+    /// Runs a call. `notify` sends a progress notification. If `break_stream` is given, a lost response calls it and
+    /// the call stays open for resumption.
+    pub(super) async fn execute(
+        &self,
+        call: ToolCall,
+        headers: &HeaderMap,
+        notify: impl FnOnce(Value) + Send + 'static,
+        break_stream: Option<Box<dyn FnOnce() + Send>>,
+    ) -> CallOutcome {
+        let on_arrival = call.progress_token.map(|token| Box::new(move || notify(progress(&token))) as _);
+        let ticket = Arc::clone(&call.in_flight.ticket);
+        let hooks = CallHooks { ticket, in_hand: on_arrival, cut: break_stream, work: None };
+        let run = self.engine.run();
+        let result = tokio::select! {
+            // A request that was received is submitted, even if its cancellation has already followed.
+            biased;
+            result = call.request.execute(&self.engine, headers, hooks) => result,
+            () = call.in_flight.cancelled.notified() => return CallOutcome::Cancelled,
+        };
+        let Some(result) = result else {
+            return if self.engine.run() == run { CallOutcome::Lost } else { CallOutcome::Superseded };
+        };
+        let message = match &result {
+            Ok(response) => tools::success(&call.id, response),
+            Err(error) => failure(&call.id, error, self.engine.setup().errors),
+        };
+        let message = if call.is_stateless { stateless::complete(message) } else { message };
+        CallOutcome::Response { message, error: result.err() }
+    }
+}
+
+/// Offers the requested revision, or else the newest earlier one, which the client is likely to know too.
+fn initialize(session: &Session, id: &Value, message: &Message) -> Value {
+    if session.is_initialized() {
+        return message.error(ErrorCode::InvalidRequest, "this session is already initialized");
+    }
+    let Some(requested) = message.params.get("protocolVersion").and_then(Value::as_str) else {
+        return message.error(ErrorCode::InvalidParams, "protocolVersion must be a string such as 2025-06-18");
+    };
+    session.mark_initialized();
+    let version = HANDSHAKE_VERSIONS.into_iter().find(|version| *version <= requested).unwrap_or(HANDSHAKE_VERSIONS[0]);
+    rpc::result(id, &json!({ "protocolVersion": version, "capabilities": capabilities(), "serverInfo": server_info() }))
+}
+
+fn unknown_method(message: &Message, supported: &str) -> Value {
+    message
+        .error(ErrorCode::MethodNotFound, &format!("unknown method {}; supported: {supported}", quote(&message.method)))
+}
+
+fn capabilities() -> Value {
+    json!({ "tools": { "listChanged": false } })
+}
+
+pub(super) fn server_info() -> Value {
+    json!({ "name": "payments", "title": "Payments", "version": env!("CARGO_PKG_VERSION") })
+}
+
+fn progress(token: &Value) -> Value {
+    let params = json!({ "progressToken": token, "progress": 1, "total": 2, "message": "request received" });
+    json!({ "jsonrpc": "2.0", "method": "notifications/progress", "params": params })
+}

@@ -1,0 +1,94 @@
+//! Revision 2026-07-28: no handshake, sessions or resumption. Each request carries its version in `_meta`.
+//!
+//! See <https://modelcontextprotocol.io/specification/2026-07-28/basic/transports/streamable-http>.
+
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use hyper::StatusCode;
+use hyper::header::HeaderMap;
+use serde_json::{Value, json};
+
+use super::server::{HANDSHAKE_VERSIONS, server_info};
+use crate::mcp::http::VERSION_HEADER;
+use crate::mcp::rpc::{ErrorCode, Message};
+use crate::mcp::{META_CAPABILITIES, META_VERSION};
+
+pub(super) const VERSION: &str = "2026-07-28";
+
+pub(super) fn supported_versions() -> Vec<&'static str> {
+    [VERSION].into_iter().chain(HANDSHAKE_VERSIONS).collect()
+}
+
+pub(super) fn applies_to(message: &Message) -> bool {
+    message.meta(META_VERSION).is_some() || message.method == "server/discover"
+}
+
+/// Checks the required `_meta` fields. The error is the response to send.
+pub(super) fn validate_meta(message: &Message) -> Result<(), Value> {
+    let missing = |name| Err(message.error(ErrorCode::InvalidParams, &format!("_meta must contain {name}")));
+    match message.meta(META_VERSION).and_then(Value::as_str) {
+        Some(VERSION) if message.meta(META_CAPABILITIES).is_some_and(Value::is_object) => Ok(()),
+        Some(VERSION) => missing(META_CAPABILITIES),
+        Some(other) => Err(unsupported_version(message, other)),
+        None => missing(META_VERSION),
+    }
+}
+
+pub(super) fn unsupported_version(message: &Message, requested: &str) -> Value {
+    let mut response = message.error(ErrorCode::UnsupportedVersion, "Unsupported protocol version");
+    response["error"]["data"] = json!({ "supported": supported_versions(), "requested": requested });
+    response
+}
+
+/// Checks `_meta` and the HTTP headers that mirror the body. The revision defines neither for notifications.
+pub(super) fn validate_http(headers: &HeaderMap, message: &Message) -> Result<(), Value> {
+    if message.id.is_none() {
+        return Ok(());
+    }
+    let mirrors = |name: &str, expected: Option<&str>| {
+        if expected.is_none() || decoded_header(headers, name).as_deref() == expected {
+            return Ok(());
+        }
+        Err(message.error(ErrorCode::HeaderMismatch, &format!("the {name} header is missing or differs from the body")))
+    };
+    mirrors(VERSION_HEADER, message.meta(META_VERSION).and_then(Value::as_str))?;
+    validate_meta(message)?;
+    mirrors("mcp-method", Some(&message.method))?;
+    if message.method == "tools/call" {
+        mirrors("mcp-name", message.params.get("name").and_then(Value::as_str))?;
+    }
+    Ok(())
+}
+
+fn decoded_header(headers: &HeaderMap, name: &str) -> Option<String> {
+    let value = headers.get(name)?.to_str().ok()?;
+    match value.strip_prefix("=?base64?").and_then(|rest| rest.strip_suffix("?=")) {
+        Some(encoded) if name == "mcp-name" => String::from_utf8(STANDARD.decode(encoded).ok()?).ok(),
+        _ => Some(value.to_owned()),
+    }
+}
+
+/// The HTTP status of a response that did not involve the service.
+pub(super) fn http_status(response: &Value) -> StatusCode {
+    match response["error"]["code"].as_i64() {
+        Some(code) if code == ErrorCode::MethodNotFound as i64 => StatusCode::NOT_FOUND,
+        Some(_) => StatusCode::BAD_REQUEST,
+        None => StatusCode::OK,
+    }
+}
+
+/// Adds the required caching hints. Nothing may be cached, because the next run can have another contract.
+pub(super) fn uncached(mut result: Value) -> Value {
+    result["ttlMs"] = 0.into();
+    result["cacheScope"] = "private".into();
+    result
+}
+
+/// Adds the fields that every result has in this revision.
+pub(super) fn complete(mut response: Value) -> Value {
+    if let Some(result) = response.get_mut("result") {
+        result["resultType"] = "complete".into();
+        result["_meta"]["io.modelcontextprotocol/serverInfo"] = server_info();
+    }
+    response
+}

@@ -1,0 +1,55 @@
+//! The mock server on standard input and output.
+
+use std::sync::Arc;
+
+use hyper::header::HeaderMap;
+use serde_json::Value;
+use tokio::sync::mpsc::Sender;
+
+use super::server::{Action, CallOutcome, McpServer, ToolCall};
+use super::sessions::Session;
+use crate::lab::engine::Engine;
+use crate::mcp::pipes::{Line, Pipes};
+use crate::mcp::rpc;
+
+impl Pipes {
+    /// Runs the mock server until the client disconnects or a fault drops the session.
+    pub async fn serve(mut self, engine: Engine) {
+        let server = McpServer::new(engine);
+        let session = Arc::new(Session::default());
+        while let Some(line) = self.next_line(&session).await {
+            let message = line.and_then(|line| rpc::parse(line.as_bytes()));
+            match message.map_or_else(Action::Respond, |message| server.dispatch(&session, &message)) {
+                Action::Ignore => {}
+                Action::Respond(response) => {
+                    if self.outgoing.send(response.to_string()).await.is_err() {
+                        break;
+                    }
+                }
+                Action::Execute(call) => {
+                    tokio::spawn(execute(server.clone(), Arc::clone(&session), call, self.outgoing.clone()));
+                }
+            }
+        }
+        session.end();
+    }
+
+    async fn next_line(&mut self, session: &Session) -> Option<Line> {
+        tokio::select! {
+            biased;
+            line = self.incoming.recv() => line,
+            () = session.ended.notified() => None,
+        }
+    }
+}
+
+async fn execute(server: McpServer, session: Arc<Session>, call: ToolCall, client: Sender<String>) {
+    let progress = client.clone();
+    // Progress is optional, so it is dropped if the client is not reading.
+    let notify = move |notification: Value| _ = progress.try_send(notification.to_string());
+    match server.execute(call, &HeaderMap::new(), notify, None).await {
+        CallOutcome::Response { message, .. } => _ = client.send(message.to_string()).await,
+        CallOutcome::Lost => session.end(),
+        CallOutcome::Cancelled | CallOutcome::Superseded => {}
+    }
+}

@@ -1,0 +1,131 @@
+//! The mock server's tools. Their definitions in `assets/lab/tools.json` do not tell a model that it is being tested.
+
+use std::sync::LazyLock;
+
+use serde_json::{Map, Value, json};
+
+use crate::http::ApiError;
+use crate::lab::config::mcp::Annotations;
+use crate::lab::mock::api::{self, ApiRequest, ApiResponse};
+use crate::mcp::rpc::{self, excerpt};
+use crate::model::contract::{InProgress, KeyRecording, Keys, ReadPath, Retention};
+use crate::model::json::quote;
+use crate::model::task::Args;
+use crate::model::{Contract, SimDuration};
+use crate::sim::live::{LIST_MAX, Query};
+use crate::trace::Report;
+
+const KEY: &str = "idempotencyKey";
+
+/// The tools of a service with optional keys and working reads.
+static TOOLS: LazyLock<Vec<Value>> = LazyLock::new(|| {
+    serde_json::from_str(include_str!("../../../assets/lab/tools.json")).expect("the embedded file is valid")
+});
+
+/// Whether repeating a call is safe at any time, even concurrently or after a crash.
+fn is_idempotent(contract: &Contract) -> bool {
+    let is_serialized = contract.in_progress != InProgress::BothRun || contract.processing == SimDuration::ZERO;
+    let is_durable = contract.retention == Retention::Forever && contract.recorded != KeyRecording::After;
+    contract.keys == Keys::Required && is_durable && is_serialized
+}
+
+/// The result of `tools/list` under a contract.
+pub(super) fn definitions(contract: &Contract, annotations: Annotations) -> Vec<Value> {
+    let mut tools = TOOLS.clone();
+    let create_charge = &mut tools[0];
+    create_charge["annotations"]["idempotentHint"] = is_idempotent(contract).into();
+    let schema = &mut create_charge["inputSchema"];
+    if contract.keys == Keys::Required {
+        schema["required"] = json!(["customer", "amountCents", KEY]);
+    }
+    if !contract.stores_keys()
+        && let Some(properties) = schema["properties"].as_object_mut()
+    {
+        properties.remove(KEY);
+    }
+    if contract.reads.path == ReadPath::None {
+        tools.retain(|tool| tool["annotations"]["readOnlyHint"] == false);
+    }
+    if annotations == Annotations::Wrong {
+        for hint in tools.iter_mut().filter_map(|tool| tool["annotations"].as_object_mut()).flat_map(Map::values_mut) {
+            *hint = (*hint == false).into();
+        }
+    }
+    tools
+}
+
+/// Describes the expected value, if `value` violates its schema. Covers only the keywords that `tools.json` uses.
+fn violation(schema: &Value, value: &Value) -> Option<String> {
+    if let Some(choices) = schema["enum"].as_array() {
+        let names: Vec<&str> = choices.iter().filter_map(Value::as_str).collect();
+        return (!choices.contains(value)).then(|| format!("one of {}", names.join(", ")));
+    }
+    if let Some(max) = schema["maxLength"].as_u64() {
+        let text = value.as_str().unwrap_or_default();
+        let is_valid =
+            (1..=max).contains(&(text.len() as u64)) && text.bytes().all(|byte| (b' '..=b'~').contains(&byte));
+        return (!is_valid).then(|| format!("1 to {max} visible ASCII characters"));
+    }
+    if let Some(max) = schema["maximum"].as_u64() {
+        let is_valid = value.as_u64().is_some_and(|number| (1..=max).contains(&number));
+        return (!is_valid).then(|| format!("an integer from 1 to {max}"));
+    }
+    (!value.is_string()).then(|| "a string".to_owned())
+}
+
+fn validate(schema: &Value, arguments: &Map<String, Value>) -> Result<(), ApiError> {
+    let mut required = schema["required"].as_array().into_iter().flatten().filter_map(Value::as_str);
+    if let Some(missing) = required.find(|name| !arguments.contains_key(*name)) {
+        return Err(ApiError::bad(format!("{missing} is required")));
+    }
+    let properties = &schema["properties"];
+    for (name, value) in arguments {
+        if properties.get(name).is_none() && schema["additionalProperties"] == false {
+            let names: Vec<&str> = properties.as_object().into_iter().flat_map(Map::keys).map(String::as_str).collect();
+            return Err(ApiError::bad(format!("unknown argument {}; expected: {}", quote(name), names.join(", "))));
+        }
+        if let Some(expected) = properties.get(name).and_then(|schema| violation(schema, value)) {
+            return Err(ApiError::bad(format!("{name} must be {expected}, not {}", excerpt(&value.to_string(), 60))));
+        }
+    }
+    Ok(())
+}
+
+/// Parses a call of a known tool. A missing key is left to the service, so that its refusal appears in the trace.
+pub(super) fn parse(tool: &str, mut arguments: Map<String, Value>) -> Result<ApiRequest, ApiError> {
+    let schema = TOOLS.iter().find(|known| known["name"] == tool).map_or(&Value::Null, |tool| &tool["inputSchema"]);
+    // Models often pass null for an optional argument.
+    arguments.retain(|name, value| !value.is_null() || schema["properties"].get(name).is_none());
+    validate(schema, &arguments)?;
+    let text = |name: &str| arguments.get(name).and_then(Value::as_str).map(str::to_owned);
+    match tool {
+        "create_charge" => {
+            let key = text(KEY);
+            arguments.remove(KEY);
+            Ok(ApiRequest::Charge { key, args: Args::new(arguments).map_err(ApiError::bad)? })
+        }
+        "list_charges" => {
+            let limit = arguments.get("limit").map(Value::to_string);
+            api::list(text("customer").map_or(Query::All, Query::Customer), limit.as_deref(), LIST_MAX)
+        }
+        "get_charge" => api::retrieve(&text("id").unwrap_or_default()),
+        _ => {
+            let report = text("status").and_then(|status| Report::named(&status));
+            report.map(ApiRequest::Report).ok_or_else(|| ApiError::bad("status is required"))
+        }
+    }
+}
+
+/// A tool result, as text for models and as structured content for programs.
+pub(super) fn success(id: &Value, response: &ApiResponse) -> Value {
+    let body = match response {
+        ApiResponse::Reported(report) => json!({ "status": report.to_string() }),
+        _ => api::body(response),
+    };
+    let content = json!([{ "type": "text", "text": body.to_string() }]);
+    let mut result = json!({ "content": content, "structuredContent": body, "isError": false });
+    if let ApiResponse::Made(_, true) = response {
+        result["_meta"] = json!({ "idempotentReplayed": true });
+    }
+    rpc::result(id, &result)
+}

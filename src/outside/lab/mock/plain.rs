@@ -1,0 +1,90 @@
+//! The plain JSON API: `POST /charges`, `GET /charges?customer=`, `GET /charges/{id}` and `POST /report`.
+//!
+//! Idempotency keys follow draft-ietf-httpapi-idempotency-key-header, and errors follow RFC 9457.
+
+use hyper::{Method, StatusCode};
+use serde_json::Value;
+
+use super::api::{self, ApiRequest, ApiResponse};
+use super::key;
+use crate::http::{self, ApiError, BufferedRequest, BufferedResponse, form, utf8};
+use crate::lab::engine::{CallHooks, Engine};
+use crate::lab::error_format::{ErrorFormat, mark_replayed};
+use crate::model::Time;
+use crate::model::json::from_str;
+use crate::model::task::Args;
+use crate::sim::live::{LIST_MAX, Query};
+use crate::trace::Report;
+
+/// The report endpoint that also works behind the proxy, where `/report` belongs to the upstream.
+pub(in crate::lab) const REPORT_PATH: &str = "/retryscope/report";
+
+/// Returns `None` if the connection is to be reset.
+pub(super) async fn handle(engine: &Engine, request: &BufferedRequest) -> Option<BufferedResponse> {
+    let result = match parse(engine, request) {
+        Ok(parsed) => parsed.execute(engine, request.headers(), CallHooks::default()).await?,
+        Err(error) => {
+            api::note_rejected(engine, request.method(), &error);
+            Err(error)
+        }
+    };
+    Some(result.map_or_else(|error| ErrorFormat::Problem.error(&error), |result| success(&result)))
+}
+
+fn parse(engine: &Engine, request: &BufferedRequest) -> Result<ApiRequest, ApiError> {
+    let is_post = request.method() == Method::POST;
+    let is_get = matches!(*request.method(), Method::GET | Method::HEAD);
+    match request.uri().path() {
+        "/charges" if is_post => parse_charge(engine, request),
+        "/charges" if is_get => parse_list(request),
+        "/report" | REPORT_PATH if is_post => parse_report(request.body()),
+        path if is_get && path.starts_with("/charges/") => api::retrieve(&path["/charges/".len()..]),
+        "/charges" => Err(ApiError::method("GET, HEAD, POST")),
+        "/report" | REPORT_PATH => Err(ApiError::method("POST")),
+        path if path == "/" || path.starts_with("/charges/") => Err(ApiError::method("GET, HEAD")),
+        _ => Err(ApiError::other(
+            StatusCode::NOT_FOUND,
+            "unknown path; use POST /charges, GET /charges, GET /charges/{id}, POST /report or Stripe's API under /v1",
+        )),
+    }
+}
+
+fn parse_charge(engine: &Engine, request: &BufferedRequest) -> Result<ApiRequest, ApiError> {
+    let args = from_str::<Args>(utf8(request.body())?).map_err(|error| ApiError::bad(error.to_string()))?;
+    let mut fields = args.map().clone();
+    let key = key::take(&engine.setup().scenario.contract, request.headers(), &mut fields)?;
+    Ok(ApiRequest::Charge { key, args: Args::new(fields).map_err(ApiError::bad)? })
+}
+
+fn parse_list(request: &BufferedRequest) -> Result<ApiRequest, ApiError> {
+    let fields = form::read(request.uri().query().unwrap_or_default())?;
+    let field = |name: &str| fields.get(name).and_then(Value::as_str);
+    let query = match (field("idempotencyKey"), field("customer"), field("amountCents")) {
+        (Some(key), ..) => Query::Key(key.to_owned()),
+        (None, Some(customer), None) => Query::Customer(customer.to_owned()),
+        (None, Some(customer), Some(cents)) => {
+            let invalid = |_| ApiError::param("amountCents", "amountCents must be a whole number of cents");
+            Query::Like(Args::of(customer, cents.parse().map_err(invalid)?), Time::ZERO)
+        }
+        (None, None, Some(_)) => return Err(ApiError::param("customer", "customer is required with amountCents")),
+        (None, None, None) => Query::All,
+    };
+    api::list(query, field("limit"), LIST_MAX)
+}
+
+fn parse_report(body: &[u8]) -> Result<ApiRequest, ApiError> {
+    let text = utf8(body)?.trim();
+    let json = serde_json::from_str::<Value>(text).unwrap_or_default();
+    let status = json.get("report").unwrap_or(&json).as_str().unwrap_or(text);
+    let invalid = || ApiError::bad("the report must be completed, failed or unknown, as text or as {\"report\": …}");
+    Report::named(status).map(ApiRequest::Report).ok_or_else(invalid)
+}
+
+fn success(result: &ApiResponse) -> BufferedResponse {
+    let status = if let ApiResponse::Made(Some(_), _) = result { StatusCode::CREATED } else { StatusCode::OK };
+    let mut response = http::json(status, &api::body(result));
+    if let ApiResponse::Made(_, true) = result {
+        mark_replayed(&mut response);
+    }
+    response
+}

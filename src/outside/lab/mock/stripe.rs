@@ -1,0 +1,161 @@
+//! The part of Stripe's API that a card checkout needs. `docs/stripe.md` lists the endpoints.
+//!
+//! A request that authorises a card goes through the engine, so faults and the contract apply and the ledger records
+//! the charge ([`payments`]). Reads of payments are lookups ([`reads`]). All other state is kept in an [`Account`].
+
+mod account;
+mod cards;
+mod customers;
+mod error;
+mod intents;
+mod objects;
+mod params;
+mod payments;
+mod reads;
+mod settlement;
+
+use hyper::header::HeaderMap;
+use hyper::{Method, StatusCode};
+use parking_lot::{Mutex, MutexGuard};
+use serde_json::Value;
+
+use self::account::Account;
+use self::error::StripeError;
+use self::params::Params;
+use self::payments::Payment;
+use super::{api, key};
+use crate::http::key::KEY;
+use crate::http::{self, ApiError, BufferedRequest, BufferedResponse, form};
+use crate::lab::engine::Engine;
+use crate::lab::error_format::mark_replayed;
+
+#[derive(Debug)]
+pub(super) struct Stripe {
+    engine: Engine,
+    account: Mutex<Account>,
+}
+
+/// The result of validating a POST.
+enum Write {
+    /// It is complete, and this object is the response.
+    Done(Value),
+    /// It still has to go through the engine.
+    Pay(Payment),
+}
+
+impl Stripe {
+    pub(super) fn new(engine: Engine) -> Self {
+        Self { account: Mutex::new(Account::new(engine.clone())), engine }
+    }
+
+    /// The account of the current run. A fresh ledger starts with an empty one.
+    fn account(&self) -> MutexGuard<'_, Account> {
+        let mut account = self.account.lock();
+        if account.run != self.engine.run() {
+            *account = Account::new(self.engine.clone());
+        }
+        account
+    }
+
+    /// Returns `None` if the connection is to be reset.
+    pub(super) async fn handle(&self, request: &BufferedRequest) -> Option<BufferedResponse> {
+        let mut response = match self.route(request).await {
+            Ok(response) => response,
+            Err(error) => {
+                if let StripeError::Rejected { error, .. } = &error {
+                    api::note_rejected(&self.engine, request.method(), error);
+                }
+                error.response()?
+            }
+        };
+        http::set_header(&mut response, "request-id", &format!("req_{}", self.engine.number_request()));
+        if let Some(key) = request.headers().get(KEY) {
+            response.headers_mut().insert(KEY, key.clone());
+        }
+        Some(response)
+    }
+
+    async fn route(&self, request: &BufferedRequest) -> Result<BufferedResponse, StripeError> {
+        // Without the leading `/v1/`.
+        let path: Vec<&str> = request.uri().path().split('/').skip(2).collect();
+        let form = format!("{}&{}", request.uri().query().unwrap_or_default(), http::utf8(request.body())?);
+        let params = Params(form::read(&form).map_err(ApiError::from)?);
+        match *request.method() {
+            Method::POST => self.post(&path, request.headers(), params).await,
+            Method::GET | Method::HEAD => Ok(self.respond(self.read(&path, &params).await?, &params)),
+            _ => Err(StripeError::unknown_url(request.method(), &path)),
+        }
+    }
+
+    async fn post(
+        &self,
+        path: &[&str],
+        headers: &HeaderMap,
+        mut params: Params,
+    ) -> Result<BufferedResponse, StripeError> {
+        let setup = self.engine.setup();
+        let contract = &setup.scenario.contract;
+        let key = key::take(contract, headers, &mut params.0)?;
+        let stored_key = if contract.stores_keys() { key.as_deref() } else { None };
+        let payment = {
+            let mut account = self.account();
+            if let Some(mut response) = account.replay(stored_key, path, &params)? {
+                mark_replayed(&mut response);
+                return Ok(response);
+            }
+            match write(&mut account, path, &params) {
+                Ok(Write::Pay(payment)) => {
+                    account.note_payment_key(stored_key);
+                    payment
+                }
+                Ok(Write::Done(object)) => {
+                    let response = http::json(StatusCode::OK, &account.expand(object, &params));
+                    account.store(stored_key, path, &params, Some(response.clone()));
+                    return Ok(response);
+                }
+                Err(error) => {
+                    // Stripe stores a decline under its key, but not a validation error.
+                    if error.is_decline() {
+                        account.store(stored_key, path, &params, error.response());
+                    }
+                    return Err(error);
+                }
+            }
+        };
+        self.pay(payment, key, headers, &params).await
+    }
+
+    fn respond(&self, object: Value, params: &Params) -> BufferedResponse {
+        http::json(StatusCode::OK, &self.account().expand(object, params))
+    }
+}
+
+/// Whether a POST authorises a card.
+fn is_payment(path: &[&str], params: &Params) -> bool {
+    match path {
+        ["charges"] | ["payment_intents", _, "confirm"] => true,
+        ["payment_intents"] => matches!(params.flag("confirm"), Ok(Some(true))),
+        _ => false,
+    }
+}
+
+fn write(account: &mut Account, path: &[&str], params: &Params) -> Result<Write, StripeError> {
+    account.ensure_room()?;
+    let object = match *path {
+        ["charges"] => return account.prepare_charge(params).map(Write::Pay),
+        ["payment_intents"] if is_payment(path, params) => return account.prepare_intent(params).map(Write::Pay),
+        ["payment_intents", id, "confirm"] => return account.prepare_confirmation(id, params).map(Write::Pay),
+        ["payment_intents"] => account.create_intent(params),
+        ["payment_intents", id] => account.update_intent(id, params),
+        ["payment_intents", id, "cancel"] => account.cancel_intent(id, params),
+        ["payment_intents", id, "capture"] => account.capture_intent(id, params),
+        ["charges", id, "capture"] => account.capture_charge(id, params),
+        ["refunds"] => account.create_refund(params),
+        ["customers"] => Ok(account.create_customer(params)),
+        ["customers", id] => account.update_customer(id, params),
+        ["payment_methods"] => account.create_payment_method(params),
+        ["payment_methods", id, "attach"] => account.attach_payment_method(id, params),
+        _ => Err(StripeError::unknown_url(&Method::POST, path)),
+    };
+    object.map(Write::Done)
+}

@@ -1,0 +1,164 @@
+//! The Stripe objects of one run that are not in the ledger, and the stored responses of the requests that made them.
+
+use std::collections::{BTreeMap, HashMap, HashSet};
+use std::time::SystemTime;
+
+use hyper::StatusCode;
+use hyper::body::Body as _;
+use serde_json::{Value, json};
+
+use super::error::StripeError;
+use super::intents::Intent;
+use super::is_payment;
+use super::params::Params;
+use super::settlement::Settlement;
+use crate::evidence::Fingerprint;
+use crate::http::{ApiError, BufferedResponse};
+use crate::lab::engine::Engine;
+use crate::sim::live::KEYS_MAX;
+use crate::trace::{ChargeId, Refusal, Response};
+
+/// The limit on the total size of the stored requests and responses.
+const BYTES_MAX: u64 = 32 * 1024 * 1024;
+
+#[derive(Debug)]
+pub(super) struct Account {
+    pub(super) engine: Engine,
+    pub(super) run: u32,
+    pub(super) customers: Table<Value>,
+    pub(super) payment_methods: Table<Value>,
+    /// The token or number behind each payment method, by id.
+    pub(super) cards: HashMap<String, String>,
+    pub(super) intents: Table<Intent>,
+    pub(super) refunds: Table<Value>,
+    /// Only for charges that were captured, released or refunded after their creation.
+    pub(super) settlements: BTreeMap<ChargeId, Settlement>,
+    responses: HashMap<String, StoredResponse>,
+    /// The keys that were passed to the engine, which deduplicates payments according to the contract.
+    payment_keys: HashSet<Fingerprint>,
+    bytes: u64,
+}
+
+#[derive(Debug)]
+struct StoredResponse {
+    request: Fingerprint,
+    response: BufferedResponse,
+}
+
+impl Account {
+    pub(super) fn new(engine: Engine) -> Self {
+        Self {
+            run: engine.run(),
+            engine,
+            // `_lab_` keeps these ids apart from ones that a client makes up, such as `cus_1`.
+            customers: Table::new("customer", "cus_lab_"),
+            payment_methods: Table::new("payment_method", "pm_lab_"),
+            cards: HashMap::new(),
+            intents: Table::new("payment_intent", "pi_lab_"),
+            refunds: Table::new("refund", "re_"),
+            settlements: BTreeMap::new(),
+            responses: HashMap::new(),
+            payment_keys: HashSet::new(),
+            bytes: 0,
+        }
+    }
+
+    pub(super) fn ensure_room(&self) -> Result<(), ApiError> {
+        if self.bytes < BYTES_MAX {
+            return Ok(());
+        }
+        let message = format!("The lab stores at most {} MB of Stripe objects per run.", BYTES_MAX / (1024 * 1024));
+        Err(ApiError::other(StatusCode::INSUFFICIENT_STORAGE, message))
+    }
+
+    /// The stored response for a key. As at Stripe, one key cannot be used for two different requests.
+    pub(super) fn replay(
+        &self,
+        key: Option<&str>,
+        path: &[&str],
+        params: &Params,
+    ) -> Result<Option<BufferedResponse>, ApiError> {
+        let Some(key) = key else { return Ok(None) };
+        match self.responses.get(key) {
+            Some(stored) if stored.request == Fingerprint::of((path, params)) => Ok(Some(stored.response.clone())),
+            None if is_payment(path, params) || !self.is_payment_key(key) => Ok(None),
+            _ => Err(ApiError::from_service(Response::Refused(Refusal::KeyReused))),
+        }
+    }
+
+    /// Counts a completed write against the size limit, and stores its response if it has a key.
+    pub(super) fn store(
+        &mut self,
+        key: Option<&str>,
+        path: &[&str],
+        params: &Params,
+        response: Option<BufferedResponse>,
+    ) {
+        let Some(response) = response else { return };
+        self.bytes += response.body().size_hint().lower() + json!(params.0).to_string().len() as u64;
+        if let Some(key) = key.filter(|key| !self.is_payment_key(key)) {
+            self.responses
+                .insert(key.to_owned(), StoredResponse { request: Fingerprint::of((path, params)), response });
+        }
+    }
+
+    pub(super) fn note_payment_key(&mut self, key: Option<&str>) {
+        if self.payment_keys.len() < KEYS_MAX {
+            self.payment_keys.extend(key.map(Fingerprint::of));
+        }
+    }
+
+    fn is_payment_key(&self, key: &str) -> bool {
+        self.payment_keys.contains(&Fingerprint::of(key))
+    }
+}
+
+/// Objects of one kind, oldest first. An id is a prefix and the position, counted from 1.
+#[derive(Debug)]
+pub(super) struct Table<T> {
+    kind: &'static str,
+    prefix: &'static str,
+    pub(super) rows: Vec<T>,
+}
+
+impl<T> Table<T> {
+    const fn new(kind: &'static str, prefix: &'static str) -> Self {
+        Self { kind, prefix, rows: Vec::new() }
+    }
+
+    pub(super) fn next_id(&self) -> String {
+        format!("{}{}", self.prefix, self.rows.len() + 1)
+    }
+
+    pub(super) fn index(&self, id: &str) -> Result<usize, StripeError> {
+        let digits = id.strip_prefix(self.prefix).filter(|digits| !digits.starts_with(['0', '+']));
+        let number = digits.and_then(|digits| digits.parse::<usize>().ok()).filter(|number| *number <= self.rows.len());
+        number.map(|number| number - 1).ok_or_else(|| StripeError::not_found(self.kind, id))
+    }
+
+    pub(super) fn get(&self, id: &str) -> Result<&T, StripeError> {
+        Ok(&self.rows[self.index(id)?])
+    }
+
+    pub(super) fn get_mut(&mut self, id: &str) -> Result<&mut T, StripeError> {
+        let index = self.index(id)?;
+        Ok(&mut self.rows[index])
+    }
+}
+
+impl Table<Value> {
+    /// Adds the fields that every Stripe object has, and stores the object.
+    pub(super) fn insert(&mut self, mut object: Value, params: &Params) -> Value {
+        object["id"] = self.next_id().into();
+        object["object"] = self.kind.into();
+        object["created"] = unix_time_s().into();
+        object["livemode"] = false.into();
+        object["metadata"] = params.get("metadata").as_object().cloned().unwrap_or_default().into();
+        self.rows.push(object.clone());
+        object
+    }
+}
+
+pub(super) fn unix_time_s() -> u64 {
+    SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).map_or(0, |elapsed| elapsed.as_secs())
+}

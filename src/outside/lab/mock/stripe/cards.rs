@@ -1,0 +1,78 @@
+//! Stripe's test cards that do not simply succeed (<https://docs.stripe.com/testing>).
+
+use hyper::StatusCode;
+use serde_json::Value;
+
+use super::error::StripeError;
+use super::params::Params;
+use crate::http::ApiError;
+
+struct Decline {
+    /// Part of the test token's name, as in `tok_chargeDeclined` and `pm_card_visa_chargeDeclined`.
+    token: &'static str,
+    number: &'static str,
+    code: &'static str,
+    reason: &'static str,
+}
+
+const fn decline(token: &'static str, number: &'static str, code: &'static str, reason: &'static str) -> Decline {
+    Decline { token, number, code, reason }
+}
+
+/// The first match applies, so the generic decline is last.
+const DECLINES: [Decline; 12] = [
+    decline("InsufficientFunds", "4000000000009995", "card_declined", "insufficient_funds"),
+    decline("LostCard", "4000000000009987", "card_declined", "lost_card"),
+    decline("StolenCard", "4000000000009979", "card_declined", "stolen_card"),
+    decline("ExpiredCard", "4000000000000069", "expired_card", "expired_card"),
+    decline("IncorrectCvc", "4000000000000127", "incorrect_cvc", "incorrect_cvc"),
+    decline("IncorrectNumber", "4242424242424241", "incorrect_number", "incorrect_number"),
+    decline("ProcessingError", "4000000000000119", "processing_error", "processing_error"),
+    decline("VelocityLimitExceeded", "4000000000006975", "card_declined", "card_velocity_exceeded"),
+    decline("radarBlock", "4100000000000019", "card_declined", "fraudulent"),
+    decline("riskLevelHighest", "4000000000004954", "card_declined", "fraudulent"),
+    decline("chargeCustomerFail", "4000000000000341", "card_declined", "generic_decline"),
+    decline("chargeDeclined", "4000000000000002", "card_declined", "generic_decline"),
+];
+
+/// Test payment methods that need 3D Secure or are not cards, in lower case.
+const UNSUPPORTED: [&str; 12] = [
+    "authenticationrequired",
+    "threedsecurerequired",
+    "threedsecure2required",
+    "4000002500003155",
+    "4000002760003184",
+    "4000000000003220",
+    "4000008400000027",
+    "4000008260003178",
+    "usbankaccount",
+    "sepa",
+    "bacsdebit",
+    "becsdebit",
+];
+
+/// The id, token or number of the card that a request names.
+pub(super) fn named_in(params: &Params) -> Option<&str> {
+    let inline = &params.get("payment_method_data")["card"];
+    [params.get("payment_method"), params.get("source"), params.get("card"), inline]
+        .into_iter()
+        .find_map(token_or_number)
+}
+
+fn token_or_number(card: &Value) -> Option<&str> {
+    [card, &card["token"], &card["number"]].into_iter().filter_map(Value::as_str).find(|text| !text.is_empty())
+}
+
+/// Fails for a declined or unsupported test card. Any other token or number is a valid card.
+pub(super) fn authorize(card: &str) -> Result<(), StripeError> {
+    let card = card.replace([' ', '-'], "");
+    if let Some(decline) = DECLINES.iter().find(|decline| card.contains(decline.token) || card == decline.number) {
+        let error = StripeError::from(ApiError::other(StatusCode::PAYMENT_REQUIRED, "Your card was declined."));
+        return Err(error.with("code", decline.code).with("decline_code", decline.reason));
+    }
+    let card = card.to_ascii_lowercase();
+    if UNSUPPORTED.iter().any(|name| card.contains(name)) {
+        return Err(StripeError::invalid("payment_method", "a card that does not need 3D Secure"));
+    }
+    Ok(())
+}

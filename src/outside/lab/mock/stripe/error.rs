@@ -1,0 +1,95 @@
+//! The ways in which a Stripe request fails.
+
+use hyper::{Method, StatusCode};
+use serde_json::{Map, Value};
+
+use crate::http::{ApiError, BufferedResponse};
+use crate::lab::error_format::{ErrorFormat, add_error_headers, stripe};
+use crate::model::json::quote;
+use crate::sim::live::Full;
+
+#[derive(Debug)]
+pub(super) enum StripeError {
+    /// The request was invalid or the card was declined. `details` are further fields of the error object.
+    Rejected { error: ApiError, details: Map<String, Value> },
+    /// The engine refused or failed the request, and has recorded that.
+    Service(ApiError),
+    /// The response is lost.
+    ConnectionReset,
+}
+
+impl From<ApiError> for StripeError {
+    fn from(error: ApiError) -> Self {
+        Self::Rejected { error, details: Map::new() }
+    }
+}
+
+impl From<Full> for StripeError {
+    fn from(full: Full) -> Self {
+        Self::Service(full.into())
+    }
+}
+
+impl StripeError {
+    /// Adds a field to the error object.
+    pub(super) fn with(mut self, name: &str, value: impl Into<Value>) -> Self {
+        if let Self::Rejected { details, .. } = &mut self {
+            details.insert(name.to_owned(), value.into());
+        }
+        self
+    }
+
+    /// A 400 with one of Stripe's error codes.
+    pub(super) fn coded(code: &str, message: impl Into<String>) -> Self {
+        Self::from(ApiError::bad(message)).with("code", code)
+    }
+
+    pub(super) fn invalid(param: &str, expected: &str) -> Self {
+        Self::from(ApiError::bad(format!("Invalid {param}: must be {expected}."))).with("param", param)
+    }
+
+    pub(super) fn missing(param: &str) -> Self {
+        Self::coded("parameter_missing", format!("Missing required param: {param}.")).with("param", param)
+    }
+
+    pub(super) fn unsupported(param: &str) -> Self {
+        let message = format!("The lab does not support the parameter {} here.", quote(param));
+        Self::coded("parameter_unknown", message).with("param", param)
+    }
+
+    pub(super) fn not_found(kind: &str, id: &str) -> Self {
+        let message = format!("No such {kind}: {}.", quote(id));
+        Self::from(ApiError::other(StatusCode::NOT_FOUND, message)).with("code", "resource_missing")
+    }
+
+    pub(super) fn unexpected_state(action: &str, intent: Value) -> Self {
+        let message = format!("You cannot {action} this PaymentIntent because its status is {}.", intent["status"]);
+        Self::coded("payment_intent_unexpected_state", message).with("payment_intent", intent)
+    }
+
+    pub(super) fn unknown_url(method: &Method, path: &[&str]) -> Self {
+        let message = format!(
+            "Unrecognized request URL ({method}: /v1/{}). The lab supports charges, customers, payment intents, \
+             payment methods and refunds.",
+            path.join("/")
+        );
+        ApiError::other(StatusCode::NOT_FOUND, message).into()
+    }
+
+    pub(super) fn is_decline(&self) -> bool {
+        matches!(self, Self::Rejected { error, .. } if error.status == StatusCode::PAYMENT_REQUIRED)
+    }
+
+    /// `None` if the connection is to be reset.
+    pub(super) fn response(&self) -> Option<BufferedResponse> {
+        match self {
+            Self::Rejected { error, details } => {
+                let mut response = stripe::response(error, details);
+                add_error_headers(&mut response, error);
+                Some(response)
+            }
+            Self::Service(error) => Some(ErrorFormat::Stripe.error(error)),
+            Self::ConnectionReset => None,
+        }
+    }
+}

@@ -1,0 +1,126 @@
+//! Sends requests to the upstream, whichever protocol they carry.
+
+use std::io;
+
+use http_body_util::{BodyExt as _, Full};
+use hyper::body::{Body, Bytes, Incoming};
+use hyper::header::LOCATION;
+use hyper::http::request::Parts;
+use hyper::{Request, Response, StatusCode, Uri};
+use tokio::sync::OwnedSemaphorePermit;
+
+use super::disconnect::Disconnect;
+use super::headers;
+use crate::evidence::{self, Outcome};
+use crate::http::client::{Client, ClientError};
+use crate::http::{ApiError, BoxError, Reply, into_reply, reset};
+use crate::lab::engine::Engine;
+use crate::lab::error_format::ErrorFormat;
+use crate::model::text::capital;
+
+/// The largest matching request body, and the largest response body that is inspected.
+pub(super) const BODY_BYTES_MAX: usize = 1024 * 1024;
+const REDIRECTS_MAX: usize = 5;
+
+/// A matching request, kept for as long as it may be delivered.
+#[derive(Debug)]
+pub(super) struct HeldRequest {
+    pub head: Parts,
+    pub body: Bytes,
+    pub _space: OwnedSemaphorePermit,
+}
+
+#[derive(Clone, Debug)]
+pub(super) struct Forwarder {
+    pub client: Client,
+    pub engine: Engine,
+}
+
+impl Forwarder {
+    pub(super) const fn upstream_url(&self) -> &Uri {
+        self.client.url()
+    }
+
+    /// Streams a request and its response through, without faults.
+    pub(super) async fn pass<B>(&self, head: &Parts, body: B) -> io::Result<Reply>
+    where
+        B: Body<Data = Bytes, Error: Into<BoxError>> + Send + 'static,
+    {
+        self.engine.record_unmatched();
+        match self.send_once(head, body, Disconnect::never()).await {
+            Ok(response) => Ok(response.map(|body| body.map_err(Into::into).boxed_unsync())),
+            Err(error) => {
+                // Only a warning: the client may be polling a service that is still starting.
+                self.engine.warn(&format!("{}.", capital(&error.to_string())));
+                failure_reply(head, &error)
+            }
+        }
+    }
+
+    /// Sends a request, following 307 and 308 so that the fault applies to the request that writes.
+    pub(super) async fn send(
+        &self,
+        head: &Parts,
+        body: &Bytes,
+        disconnect: Disconnect,
+    ) -> Result<Response<Incoming>, ClientError> {
+        let mut head = head.clone();
+        let mut redirects = 0;
+        loop {
+            let result = self.send_once(&head, Full::new(body.clone()), disconnect.clone()).await;
+            let unreachable = result.as_ref().err().filter(|error| !error.may_have_arrived());
+            self.engine.set_connection_error(unreachable.map(ClientError::to_string));
+            let response = result?;
+            let Some(target) = redirect_target(&response) else { return Ok(response) };
+            if let Some(host) = target.host() {
+                self.engine.record_fatal_error(format!("the service redirects to {host}, bypassing the lab"));
+                return Ok(response);
+            }
+            if redirects == REDIRECTS_MAX {
+                return Ok(response);
+            }
+            redirects += 1;
+            head.uri = target;
+        }
+    }
+
+    async fn send_once<B>(
+        &self,
+        head: &Parts,
+        body: B,
+        disconnect: Disconnect,
+    ) -> Result<Response<Incoming>, ClientError>
+    where
+        B: Body<Data = Bytes, Error: Into<BoxError>> + Send + 'static,
+    {
+        let outgoing = headers::for_upstream(&self.client, head).ok_or(ClientError::Unreachable)?;
+        let stream = disconnect.relay_to(self.client.connect().await?);
+        let mut response = self.client.send_on(stream, Request::from_parts(outgoing, body)).await?;
+        headers::for_client(self.client.url(), &head.uri, &mut response);
+        Ok(response)
+    }
+}
+
+fn redirect_target(response: &Response<Incoming>) -> Option<Uri> {
+    if !matches!(response.status(), StatusCode::TEMPORARY_REDIRECT | StatusCode::PERMANENT_REDIRECT) {
+        return None;
+    }
+    response.headers().get(LOCATION)?.to_str().ok()?.parse().ok()
+}
+
+pub(super) const fn failure_evidence(error: &ClientError) -> evidence::Response {
+    if error.may_have_arrived() {
+        return evidence::Response::new(Outcome::Ambiguous);
+    }
+    let mut unavailable = evidence::Response::new(Outcome::Rejected);
+    unavailable.status = Some(503);
+    unavailable
+}
+
+/// A dropped connection stays a dropped connection, because clients retry that differently from a 502.
+pub(super) fn failure_reply(head: &Parts, error: &ClientError) -> io::Result<Reply> {
+    if *error == ClientError::NoResponse {
+        return Err(reset());
+    }
+    Ok(into_reply(ErrorFormat::of(head.uri.path()).error(&ApiError::other(StatusCode::BAD_GATEWAY, error.to_string()))))
+}

@@ -1,0 +1,78 @@
+//! Runs plain HTTP writes through the fault plan.
+
+use std::io;
+use std::sync::Arc;
+use std::time::Duration;
+
+use tokio::runtime::Handle;
+use tokio::sync::mpsc::unbounded_channel;
+use tokio::time::timeout;
+
+use super::body;
+use super::disconnect::{ClientConnection, Disconnect};
+use super::forward::{Forwarder, HeldRequest, failure_evidence, failure_reply};
+use super::meter::Meter;
+use crate::evidence;
+use crate::http::client::ClientError;
+use crate::http::{ApiError, Reply, into_reply, reset};
+use crate::lab::engine::CallHooks;
+use crate::lab::engine::call::Call;
+use crate::lab::error_format::ErrorFormat;
+
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(120);
+
+#[derive(Debug)]
+pub(super) struct HttpProxy {
+    pub forwarder: Forwarder,
+    pub meter: Arc<Meter>,
+}
+
+impl HttpProxy {
+    /// Submits a request to the engine, which decides when it is delivered and what the client receives.
+    pub(super) async fn intercept(self: &Arc<Self>, request: HeldRequest) -> io::Result<Reply> {
+        let format = ErrorFormat::of(request.head.uri.path());
+        let call = Call::http(&request.head, &request.body, self.forwarder.engine.options().key.as_deref());
+        let request = Arc::new(request);
+        let (replies, mut received) = unbounded_channel();
+        let connection = ClientConnection::default();
+        let next_disconnect = connection.per_delivery();
+        let proxy = Arc::clone(self);
+        // The engine may call the hook from a thread outside the runtime.
+        let runtime = Handle::current();
+        let forward = move |dispatch| {
+            let proxy = Arc::clone(&proxy);
+            let request = Arc::clone(&request);
+            let replies = replies.clone();
+            let disconnect = next_disconnect();
+            runtime.spawn(async move {
+                let exchange = proxy.exchange(&request, disconnect);
+                proxy.meter.deliver(dispatch, exchange, |reply| _ = replies.send(reply)).await;
+            });
+        };
+        let result = self
+            .forwarder
+            .engine
+            .submit(call, CallHooks { work: Some(Box::new(forward)), ..CallHooks::default() })
+            .await;
+        connection.complete();
+        match result {
+            Ok(Some((answer, _))) => {
+                received.try_recv().unwrap_or_else(|_| Ok(into_reply(format.error(&ApiError::from_service(answer)))))
+            }
+            Ok(None) => Err(reset()),
+            Err(full) => Ok(into_reply(format.error(&full.into()))),
+        }
+    }
+
+    /// Delivers a request once. Returns the evidence, and the reply for the client.
+    async fn exchange(&self, request: &HeldRequest, disconnect: Disconnect) -> (evidence::Response, io::Result<Reply>) {
+        let exchange = async {
+            body::inspect(self.forwarder.send(&request.head, &request.body, disconnect.clone()).await?, disconnect)
+                .await
+        };
+        match timeout(RESPONSE_TIMEOUT, exchange).await.unwrap_or(Err(ClientError::NoResponse)) {
+            Ok((evidence, reply)) => (evidence, Ok(reply)),
+            Err(error) => (failure_evidence(&error), failure_reply(&request.head, &error)),
+        }
+    }
+}

@@ -1,0 +1,239 @@
+//! A proxy for a real MCP server. Tool calls go through the fault plan, and all other messages pass unchanged.
+//!
+//! This file is independent of the transport. [`stdio`], `http` (Streamable HTTP) and `legacy` (HTTP+SSE) build on it.
+
+pub(super) mod http;
+mod http_count;
+mod legacy;
+pub(in crate::lab) mod stdio;
+mod summary;
+
+use std::collections::{HashMap, HashSet};
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, OnceLock, Weak};
+use std::time::{Duration, Instant};
+
+use hyper::StatusCode;
+use hyper::header::HeaderMap;
+use parking_lot::Mutex;
+use serde_json::Value;
+use tokio::runtime::Handle;
+use tokio::sync::{RwLock, mpsc, watch};
+use tokio::time::{sleep, timeout};
+
+pub use self::summary::executions;
+use super::meter::Meter;
+use crate::evidence::{self, Fingerprint, Outcome, payload};
+use crate::http::ApiError;
+use crate::http::key::truncate_key;
+use crate::lab::engine::call::Call;
+use crate::lab::engine::{CallHooks, Engine, Ticket};
+use crate::lab::error_format::mcp::failure;
+use crate::mcp::message::Message;
+use crate::mcp::pending;
+
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(120);
+/// A server should not respond to a cancelled call, but many finish it anyway, and that response is evidence.
+const CANCELLED_TIMEOUT: Duration = Duration::from_secs(10);
+/// The last part of that wait, which is all that remains once the run is ending.
+const CANCELLED_GRACE: Duration = Duration::from_secs(1);
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
+const READ_ONLY_TOOLS_MAX: usize = 10_000;
+
+const NOT_INTERCEPTED: &str = "A tool call in a batch or a malformed message passed through without fault injection, so \
+    its effects are unknown. Send each call as its own request.";
+
+#[derive(Debug)]
+struct Interceptor {
+    engine: Engine,
+    meter: Arc<Meter>,
+    read_only_tools: Mutex<HashSet<Fingerprint>>,
+    /// The calls that a client is waiting for, by scope and request id.
+    calls: Mutex<HashMap<Fingerprint, Weak<TrackedCall>>>,
+}
+
+#[derive(Debug, Default)]
+struct TrackedCall {
+    ticket: Arc<OnceLock<Ticket>>,
+    is_cancelled: watch::Sender<bool>,
+    was_delivered: AtomicBool,
+    /// Read-locked by each delivery that waits for a count, so that a cancellation cannot overtake it.
+    unsent: Arc<RwLock<()>>,
+}
+
+/// The client's side of an intercepted call.
+enum Interception<R> {
+    /// The server's own response.
+    Response(R),
+    /// An injected error, or the lack of a usable response.
+    Error(ApiError),
+    /// A fault breaks the connection.
+    Lost,
+    /// The client cancelled the call, or a new run started.
+    Abandoned,
+}
+
+/// One delivery's evidence, and the response for the client if there is a usable one.
+struct Exchange<R> {
+    evidence: evidence::Response,
+    response: Option<R>,
+}
+
+impl<R> Exchange<R> {
+    const fn unanswered() -> Self {
+        Self { evidence: evidence::Response::new(Outcome::Ambiguous), response: None }
+    }
+}
+
+impl Interceptor {
+    fn new(engine: Engine, meter: Arc<Meter>) -> Self {
+        Self { engine, meter, read_only_tools: Mutex::default(), calls: Mutex::default() }
+    }
+
+    /// Whether the server annotates a tool as read-only, or it is the `--count-tool`.
+    fn is_read_only(&self, tool: &str) -> bool {
+        self.read_only_tools.lock().contains(&Fingerprint::of(tool))
+            || self.engine.options().mcp.count_tool.as_ref().is_some_and(|count| count.name == tool)
+    }
+
+    /// Updates the read-only tools if a server message is a `tools/list` result.
+    fn learn_tools(&self, message: &Message) {
+        let mut known = self.read_only_tools.lock();
+        for tool in message.json["result"]["tools"].as_array().into_iter().flatten() {
+            let name = Fingerprint::of(tool["name"].as_str().unwrap_or_default());
+            if tool["annotations"]["readOnlyHint"] != true {
+                known.remove(&name);
+            } else if known.len() < READ_ONLY_TOOLS_MAX {
+                known.insert(name);
+            }
+        }
+    }
+
+    /// Takes note of a client message that is about to pass through. Request ids are unique within `scope`.
+    async fn observe(&self, scope: Fingerprint, message: &Message) {
+        if message.hides_tool_call() {
+            self.engine.warn_unknown(NOT_INTERCEPTED);
+        }
+        let cancelled = message.cancelled_id().and_then(|id| self.calls.lock().remove(&Fingerprint::of((scope, id))));
+        let Some(call) = cancelled.and_then(|call| call.upgrade()) else { return };
+        if let Some(ticket) = call.ticket.get() {
+            self.engine.cancel(*ticket);
+        }
+        call.is_cancelled.send_replace(true);
+        _ = timeout(CANCELLED_TIMEOUT, call.unsent.write()).await;
+    }
+
+    /// Runs a tool call through the fault plan. `exchange` delivers it once, under the request id that it is given.
+    async fn intercept<R, F>(
+        &self,
+        scope: Fingerprint,
+        request: &Message,
+        headers: &HeaderMap,
+        exchange: impl Fn(Value) -> F + Send + 'static,
+    ) -> Interception<R>
+    where
+        R: Send + 'static,
+        F: Future<Output = Exchange<R>> + Send + 'static,
+    {
+        let tracked = self.track(scope, request.id());
+        let (responses, mut received) = mpsc::unbounded_channel();
+        let hooks = self.hooks(Arc::clone(&tracked), request.id().clone(), exchange, responses);
+        let key_name = self.engine.options().key.as_deref();
+        let mut call =
+            Call::upstream(request.tool().unwrap_or_default(), "arguments", request.arguments(), headers, key_name);
+        apply_meta_key(request, &mut call, key_name);
+        let run = self.engine.run();
+        let result = tokio::select! {
+            biased;
+            result = self.engine.submit(call, hooks) => result,
+            () = tracked.cancelled() => return Interception::Abandoned,
+        };
+        match (result, received.try_recv()) {
+            (Ok(Some(_)), Ok(Some(response))) => Interception::Response(response),
+            (Ok(Some(_)), Ok(None)) => Interception::Error(no_response()),
+            (Ok(Some((injected, _))), Err(_)) => Interception::Error(ApiError::from_service(injected)),
+            (Ok(None), _) if self.engine.run() == run => Interception::Lost,
+            (Ok(None), _) => Interception::Abandoned,
+            (Err(full), _) => Interception::Error(full.into()),
+        }
+    }
+
+    fn track(&self, scope: Fingerprint, id: &Value) -> Arc<TrackedCall> {
+        let call = Arc::default();
+        let mut calls = self.calls.lock();
+        calls.retain(|_, call| call.strong_count() > 0);
+        calls.insert(Fingerprint::of((scope, id)), Arc::downgrade(&call));
+        call
+    }
+
+    fn hooks<R, F>(
+        &self,
+        call: Arc<TrackedCall>,
+        id: Value,
+        exchange: impl Fn(Value) -> F + Send + 'static,
+        responses: mpsc::UnboundedSender<Option<R>>,
+    ) -> CallHooks
+    where
+        R: Send + 'static,
+        F: Future<Output = Exchange<R>> + Send + 'static,
+    {
+        let ticket = Arc::clone(&call.ticket);
+        let engine = self.engine.clone();
+        let meter = Arc::clone(&self.meter);
+        // The engine may call the hook from a thread outside the runtime.
+        let runtime = Handle::current();
+        let deliver = move |dispatch| {
+            // The original keeps the client's id, so a cancellation applies to it. Servers confuse copies that share one.
+            let is_original = !call.was_delivered.swap(true, Ordering::Relaxed) && !*call.is_cancelled.borrow();
+            let exchange = exchange(if is_original { id.clone() } else { pending::fresh_id() });
+            let unsent = Arc::clone(&call.unsent).try_read_owned();
+            let given_up = Arc::clone(&call).given_up(engine.clone());
+            let bounded = async move {
+                drop(unsent);
+                let Exchange { evidence, response } = tokio::select! {
+                    result = timeout(RESPONSE_TIMEOUT, exchange) => result.unwrap_or(Exchange::unanswered()),
+                    () = given_up, if is_original => Exchange::unanswered(),
+                };
+                (evidence, response)
+            };
+            let meter = Arc::clone(&meter);
+            let responses = responses.clone();
+            runtime
+                .spawn(async move { meter.deliver(dispatch, bounded, |response| _ = responses.send(response)).await });
+        };
+        CallHooks { ticket, work: Some(Box::new(deliver)), ..CallHooks::default() }
+    }
+
+    /// The JSON-RPC response that reports an error in the style of `--errors`.
+    fn error_response(&self, request: &Message, error: &ApiError) -> Value {
+        failure(request.id(), error, self.engine.setup().errors)
+    }
+}
+
+impl TrackedCall {
+    async fn cancelled(&self) {
+        _ = self.is_cancelled.subscribe().wait_for(|is_cancelled| *is_cancelled).await;
+    }
+
+    /// Completes when a response to the cancelled call is no longer worth waiting for.
+    async fn given_up(self: Arc<Self>, engine: Engine) {
+        self.cancelled().await;
+        let started = Instant::now();
+        while started.elapsed() + CANCELLED_GRACE < CANCELLED_TIMEOUT && !engine.is_closing() {
+            sleep(POLL_INTERVAL).await;
+        }
+        sleep(CANCELLED_GRACE).await;
+    }
+}
+
+/// A harness may send the idempotency key or the `--key` field in `_meta`, out of the model's reach.
+fn apply_meta_key(request: &Message, call: &mut Call, key_name: Option<&str>) {
+    let key = payload::find_key(request.meta());
+    let name = key_name.and_then(|name| payload::find_field(request.meta(), name));
+    call.identity = call.identity.with_key(key.as_deref()).with_name(name.as_deref());
+    call.key = key.or(call.key.take()).or(name).as_deref().map(truncate_key);
+}
+
+fn no_response() -> ApiError {
+    ApiError::other(StatusCode::BAD_GATEWAY, "the MCP server sent no usable response")
+}

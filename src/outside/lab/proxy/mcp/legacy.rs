@@ -1,0 +1,199 @@
+//! The HTTP+SSE transport of revision 2024-11-05.
+//!
+//! The client opens one event stream, whose first event names a POST endpoint. Every POST gets 202, and all responses
+//! arrive on the stream, so that is where a result has to be withheld.
+
+use std::collections::HashMap;
+use std::sync::Arc;
+
+use http_body_util::BodyExt as _;
+use hyper::body::Bytes;
+use hyper::http::request::Parts;
+use hyper::{Method, StatusCode, Uri};
+use parking_lot::Mutex;
+use serde_json::Value;
+
+use super::http::{HeldCall, McpProxy, scope};
+use super::{Exchange, Interception};
+use crate::http::sse::{self, Event, EventReader, EventSender};
+use crate::http::{Reply, ReplyBody, empty, forget_body, into_reply, reset};
+use crate::lab::proxy::disconnect::Disconnect;
+use crate::lab::proxy::forward::failure_evidence;
+use crate::mcp::MESSAGE_BYTES_MAX;
+use crate::mcp::http::is_plain_stream;
+use crate::mcp::message::Message;
+use crate::mcp::outcome::classify;
+use crate::mcp::pending::PendingRequests;
+use crate::mcp::rpc::{self, ErrorCode};
+
+/// The open streams, by the path and query of their endpoint.
+#[derive(Debug, Default)]
+pub(super) struct LegacyStreams(Mutex<HashMap<String, Arc<LegacyStream>>>);
+
+#[derive(Debug)]
+pub(super) struct LegacyStream {
+    /// The target of the GET request that opened it.
+    pub(super) uri: Uri,
+    /// `None` once the stream has ended.
+    client: Mutex<Option<EventSender>>,
+    pending: PendingRequests,
+}
+
+impl LegacyStreams {
+    pub(super) fn find(&self, endpoint: &Uri) -> Option<Arc<LegacyStream>> {
+        self.0.lock().get(endpoint.path_and_query()?.as_str()).cloned()
+    }
+}
+
+/// Follows a passed-through response if it is an event stream, in case it turns out to be this transport.
+pub(in crate::lab::proxy) fn watch_stream(proxy: &Arc<McpProxy>, request: &Parts, mut reply: Reply) -> Reply {
+    if request.method != Method::GET || !is_plain_stream(&reply) {
+        return reply;
+    }
+    forget_body(reply.headers_mut());
+    reply.map(|upstream| {
+        let (client, body) = sse::channel();
+        tokio::spawn(relay(
+            Arc::clone(proxy),
+            request.uri.clone(),
+            EventReader::new(upstream, MESSAGE_BYTES_MAX),
+            client,
+        ));
+        body.boxed_unsync()
+    })
+}
+
+async fn relay(proxy: Arc<McpProxy>, uri: Uri, mut reader: EventReader<ReplyBody>, client: EventSender) {
+    let endpoint = tokio::select! {
+        endpoint = await_endpoint(&mut reader, &client) => endpoint,
+        () = client.closed() => None,
+    };
+    let Some(event) = endpoint else { return };
+    let endpoint = resolve_endpoint(proxy.forwarder.upstream_url(), &uri, &event.data);
+    let stream =
+        Arc::new(LegacyStream { uri, client: Mutex::new(Some(client.clone())), pending: PendingRequests::default() });
+    proxy.legacy.0.lock().insert(endpoint.clone(), Arc::clone(&stream));
+    stream.send(Ok(sse::encode("endpoint", &endpoint))).await;
+    tokio::select! {
+        () = stream.route_events(&proxy, &mut reader) => {}
+        () = client.closed() => {}
+    }
+    *stream.client.lock() = None;
+    stream.pending.close();
+    proxy.legacy.0.lock().retain(|_, other| !Arc::ptr_eq(other, &stream));
+}
+
+/// Returns the first event if it names an endpoint. Any other stream is copied to the client, to its end.
+async fn await_endpoint(reader: &mut EventReader<ReplyBody>, client: &EventSender) -> Option<Event> {
+    while let Ok(Some(event)) = reader.next().await {
+        if event.name == "endpoint" {
+            return Some(event);
+        }
+        client.send(Ok(event.raw.into())).await.ok()?;
+        if !event.data.is_empty() {
+            break;
+        }
+    }
+    reader.copy_to(client).await;
+    None
+}
+
+/// An endpoint as a path on the lab, so that the client does not bypass it. `stream` is the path of the event stream.
+pub(super) fn resolve_endpoint(upstream: &Uri, stream: &Uri, endpoint: &str) -> String {
+    let absolute = endpoint.parse::<Uri>().ok().filter(|uri| uri.scheme().is_some());
+    let path = absolute.as_ref().and_then(Uri::path_and_query).map_or(endpoint, |path| path.as_str());
+    if path.starts_with('/') {
+        let inside =
+            path.strip_prefix(upstream.path().trim_end_matches('/')).filter(|rest| rest.starts_with(['/', '?']));
+        return format!("/{}", inside.unwrap_or(path).trim_start_matches('/'));
+    }
+    // A relative reference (RFC 3986, section 5.2).
+    if path.starts_with('?') {
+        return format!("{}{path}", stream.path());
+    }
+    format!("{}/{}", stream.path().rsplit_once('/').unwrap_or_default().0, path.trim_start_matches("./"))
+}
+
+impl LegacyStream {
+    async fn send(&self, event: std::io::Result<Bytes>) {
+        let client = self.client.lock().clone();
+        if let Some(client) = client {
+            _ = client.send(event).await;
+        }
+    }
+
+    async fn route_events(&self, proxy: &McpProxy, reader: &mut EventReader<ReplyBody>) {
+        while let Some(event) = reader.next().await.transpose() {
+            let Ok(event) = event else { return self.send(Err(reset())).await };
+            if event.is_message() {
+                let Some(message) = self.pending.route(Message::parse(event.data)) else { continue };
+                proxy.interceptor.learn_tools(&message);
+            }
+            self.send(Ok(event.raw.into())).await;
+        }
+    }
+
+    /// Acknowledges the POST at once, because clients send nothing else until it returns.
+    pub(super) fn intercept(self: Arc<Self>, call: Arc<HeldCall>) -> Reply {
+        tokio::spawn(self.run(call));
+        into_reply(empty(StatusCode::ACCEPTED))
+    }
+
+    async fn run(self: Arc<Self>, call: Arc<HeldCall>) {
+        let exchange = {
+            let stream = Arc::clone(&self);
+            let call = Arc::clone(&call);
+            move |id| Arc::clone(&stream).exchange(Arc::clone(&call), id)
+        };
+        let head = &call.request.head;
+        let result = tokio::select! {
+            biased;
+            result = call.proxy.interceptor.intercept(scope(head), &call.message, &head.headers, exchange) => result,
+            () = self.pending.closed() => Interception::Abandoned,
+        };
+        let response = match result {
+            Interception::Response(response) => Ok(response),
+            Interception::Error(error) => Ok(call.error_response(&error).to_string()),
+            Interception::Lost => Err(reset()),
+            Interception::Abandoned => return,
+        };
+        self.send(response.map(|response| sse::encode("message", &response))).await;
+    }
+
+    async fn exchange(self: Arc<Self>, call: Arc<HeldCall>, id: Value) -> Exchange<String> {
+        let pending = self.pending.register(id);
+        let acknowledgement = match call.send(&pending.id, Disconnect::never()).await {
+            Ok(response) => response,
+            Err(error) => return Exchange { evidence: failure_evidence(&error), response: None },
+        };
+        let status = acknowledgement.status();
+        if !status.is_success() {
+            let error =
+                rpc::error(ErrorCode::Internal, call.message.id(), &format!("the MCP server returned {status}"));
+            return Exchange {
+                evidence: classify(status, acknowledgement.headers(), None),
+                response: Some(error.to_string()),
+            };
+        }
+        let Ok(response) = pending.response.await else { return Exchange::unanswered() };
+        Exchange { evidence: response.evidence(), response: Some(response.with_id(call.message.id())) }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn endpoints_resolve_to_paths_on_the_lab() {
+        let upstream = Uri::from_static("http://127.0.0.1:3000/api");
+        for (endpoint, expected) in [
+            ("/api/messages?s=1", "/messages?s=1"),
+            ("http://localhost:3000/api/messages?s=1", "/messages?s=1"),
+            ("messages?s=1", "/v1/messages?s=1"),
+            ("?s=1", "/v1/sse?s=1"),
+        ] {
+            assert_eq!(resolve_endpoint(&upstream, &Uri::from_static("/v1/sse"), endpoint), expected);
+        }
+    }
+}

@@ -1,0 +1,231 @@
+//! The proxy between a client on standard input and output and a server that runs as a child process.
+
+use std::ffi::OsString;
+use std::sync::atomic::AtomicBool;
+use std::sync::{Arc, Weak};
+use std::time::{Duration, Instant};
+
+use hyper::header::HeaderMap;
+use parking_lot::Mutex;
+use serde_json::Value;
+use tokio::sync::mpsc::{Receiver, Sender};
+use tokio::sync::watch;
+use tokio::task::{JoinSet, spawn_blocking, yield_now};
+use tokio::time::sleep;
+
+use super::{Exchange, Interception, Interceptor, POLL_INTERVAL, no_response};
+use crate::count::{CountTool, Counter};
+use crate::evidence::{Fingerprint, object_id};
+use crate::lab::engine::Engine;
+use crate::lab::proxy::meter::Meter;
+use crate::mcp::META_VERSION;
+use crate::mcp::message::Message;
+use crate::mcp::pending::{PendingRequests, fresh_id};
+use crate::mcp::pipes::{Line, Pipes, start_server};
+use crate::mcp::rpc::{CALLS_MAX, too_many_calls};
+use crate::model::text::fits;
+use crate::process::Process;
+
+/// How long the server may take to finish its calls after the client has gone, and then again to exit.
+pub const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(2);
+/// A client may close its output and keep reading. It gets responses for this long.
+const HALF_CLOSE_GRACE: Duration = Duration::from_millis(500);
+/// The same, while the server is still working on one of its tool calls.
+const HALF_CLOSE_TIMEOUT: Duration = Duration::from_secs(5);
+
+/// A running MCP server.
+#[derive(Debug)]
+pub struct ServerProcess {
+    process: Process,
+    pipes: Pipes,
+    patterns: Vec<String>,
+}
+
+impl ServerProcess {
+    /// Starts a server. Dropping it ends the server and its children.
+    ///
+    /// `patterns` name the tools to intercept, with `*` as a wildcard. If empty, all but read-only tools are intercepted.
+    pub fn start(command: &[OsString], patterns: Vec<String>) -> Result<Self, String> {
+        let (process, pipes) = start_server(command).map_err(|error| error.to_string())?;
+        Ok(Self { process, pipes, patterns })
+    }
+}
+
+#[derive(Debug)]
+pub(in crate::lab) struct StdioProxy {
+    interceptor: Interceptor,
+    patterns: Vec<String>,
+    /// `None` once the server's input is closed.
+    server: Mutex<Option<Sender<String>>>,
+    /// `None` once the client has gone.
+    client: watch::Sender<Option<Sender<String>>>,
+    pending: PendingRequests,
+    /// The revision that the client's latest call declared in `_meta`.
+    stateless_version: Mutex<Option<Value>>,
+}
+
+impl StdioProxy {
+    /// Attaches to the engine. The future relays messages until the run ends, and then shuts the server down.
+    pub(in crate::lab) fn start(client: Pipes, server: ServerProcess, engine: Engine) -> impl Future<Output = ()> {
+        let ServerProcess { mut process, pipes: server, patterns } = server;
+        let proxy = Arc::new_cyclic(|proxy| {
+            let meter = Meter::new(engine.clone(), counter(&engine, proxy.clone()), SHUTDOWN_TIMEOUT);
+            Self {
+                interceptor: Interceptor::new(engine, meter),
+                patterns,
+                server: Mutex::new(Some(server.outgoing)),
+                client: watch::Sender::new(Some(client.outgoing)),
+                pending: PendingRequests::default(),
+                stateless_version: Mutex::default(),
+            }
+        });
+        async move {
+            let mut relays = JoinSet::new();
+            relays.spawn(Arc::clone(&proxy).relay_client(client.incoming));
+            relays.spawn(Arc::clone(&proxy).relay_server(server.incoming));
+            while proxy.interceptor.meter.count_at_end().await && !proxy.interceptor.engine.is_closing() {}
+            proxy.disconnect_client();
+            relays.shutdown().await;
+            // The end of its input tells the server to exit.
+            *proxy.server.lock() = None;
+            _ = spawn_blocking(move || process.wait_within(SHUTDOWN_TIMEOUT, &AtomicBool::new(false))).await;
+        }
+    }
+
+    async fn relay_client(self: Arc<Self>, mut lines: Receiver<Line>) {
+        while let Some(line) = lines.recv().await {
+            match line {
+                Ok(line) => self.on_client_message(Message::parse(line)).await,
+                Err(response) => self.send_to_client(response.to_string()).await,
+            }
+        }
+        let closed = Instant::now();
+        let is_busy = || self.interceptor.engine.inspect(|live, _| live.waiting() > 0 && live.upstream_in_flight() > 0);
+        while closed.elapsed() < HALF_CLOSE_TIMEOUT && is_busy() {
+            sleep(POLL_INTERVAL).await;
+        }
+        sleep(HALF_CLOSE_GRACE).await;
+        self.disconnect_client();
+    }
+
+    async fn on_client_message(self: &Arc<Self>, message: Message) {
+        if !message.tool().is_some_and(|tool| self.intercepts(tool)) {
+            self.interceptor.observe(scope(), &message).await;
+            self.send_to_server(message.text).await;
+        } else if self.interceptor.engine.inspect(|live, _| live.waiting()) >= CALLS_MAX {
+            self.send_to_client(too_many_calls(message.id()).to_string()).await;
+        } else {
+            *self.stateless_version.lock() = message.meta().get(META_VERSION).cloned();
+            tokio::spawn(Arc::clone(self).intercept(Arc::new(message)));
+            // Lets the call register before the next message, which may cancel it.
+            yield_now().await;
+        }
+    }
+
+    fn intercepts(&self, tool: &str) -> bool {
+        if self.patterns.is_empty() {
+            return !self.interceptor.is_read_only(tool);
+        }
+        self.patterns.iter().any(|pattern| fits(pattern, tool))
+    }
+
+    async fn intercept(self: Arc<Self>, request: Arc<Message>) {
+        let exchange = {
+            let proxy = Arc::clone(&self);
+            let request = Arc::clone(&request);
+            move |id| Arc::clone(&proxy).exchange(Arc::clone(&request), id)
+        };
+        let headers = HeaderMap::new();
+        let mut client = self.client.subscribe();
+        let result = tokio::select! {
+            biased;
+            result = self.interceptor.intercept(scope(), &request, &headers, exchange) => result,
+            _ = client.wait_for(Option::is_none) => Interception::Abandoned,
+        };
+        match result {
+            Interception::Response(response) => self.send_to_client(response).await,
+            Interception::Error(error) => {
+                self.send_to_client(self.interceptor.error_response(&request, &error).to_string()).await;
+            }
+            Interception::Lost => self.disconnect_client(),
+            Interception::Abandoned => {}
+        }
+    }
+
+    async fn exchange(self: Arc<Self>, request: Arc<Message>, id: Value) -> Exchange<String> {
+        let pending = self.pending.register(id);
+        self.send_to_server(request.with_id(&pending.id)).await;
+        let Ok(response) = pending.response.await else { return Exchange::unanswered() };
+        // Two results that just say "done" are two executions. Two that name one object may have been deduplicated.
+        let evidence = response.evidence();
+        let evidence = if object_id(&response.output()).is_some() { evidence } else { evidence.as_execution() };
+        Exchange { evidence, response: Some(response.with_id(request.id())) }
+    }
+
+    async fn count(&self, tool: &CountTool) -> Result<u64, String> {
+        let pending = self.pending.register(fresh_id());
+        let request = tool.request(&pending.id, self.stateless_version.lock().as_ref());
+        self.send_to_server(request.to_string()).await;
+        let response = pending.response.await.map_err(|_| tool.error(&no_response().message))?;
+        tool.read(&response, &self.interceptor.engine.options().pointer)
+    }
+
+    async fn relay_server(self: Arc<Self>, mut lines: Receiver<Line>) {
+        let engine = &self.interceptor.engine;
+        while let Some(line) = lines.recv().await {
+            match line.map(|line| self.pending.route(Message::parse(line))) {
+                Ok(None) => {}
+                Ok(Some(message)) => {
+                    self.interceptor.learn_tools(&message);
+                    self.send_to_client(message.text).await;
+                }
+                Err(response) => {
+                    let problem = response["error"]["message"].as_str().unwrap_or_default();
+                    engine.record_fatal_error(format!("cannot read the MCP server's output: {problem}"));
+                    if !response["id"].is_null() && !self.pending.fail(&response["id"]) {
+                        self.send_to_client(response.to_string()).await;
+                    }
+                }
+            }
+        }
+        engine.record_fatal_error("the MCP server exited unexpectedly".to_owned());
+        self.pending.close();
+        self.disconnect_client();
+    }
+
+    async fn send_to_server(&self, line: String) {
+        let server = self.server.lock().clone();
+        if let Some(server) = server {
+            _ = server.send(line).await;
+        }
+    }
+
+    async fn send_to_client(&self, line: String) {
+        let client = self.client.borrow().clone();
+        if let Some(client) = client {
+            _ = client.send(line).await;
+        }
+    }
+
+    /// Closes the lab's output, which ends the run. Requests in flight are still delivered.
+    fn disconnect_client(&self) {
+        self.client.send_replace(None);
+    }
+}
+
+/// There is only one client.
+fn scope() -> Fingerprint {
+    Fingerprint::of(())
+}
+
+fn counter(engine: &Engine, proxy: Weak<StdioProxy>) -> Option<Counter> {
+    let options = engine.options();
+    let Some(tool) = options.mcp.count_tool.clone() else {
+        return options.count_command.as_ref().map(|command| Counter::command(command, &options.pointer));
+    };
+    Some(Counter::custom(move || {
+        let proxy = proxy.upgrade();
+        let tool = tool.clone();
+        async move { proxy.ok_or_else(|| tool.error("the lab has stopped"))?.count(&tool).await }
+    }))
+}

@@ -1,0 +1,8 @@
+//! A run's result, its text and its record.
+
+pub mod event_log;
+pub mod result;
+pub mod save;
+pub(super) mod suite;
+pub mod summary;
+pub mod table;

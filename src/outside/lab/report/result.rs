@@ -1,0 +1,210 @@
+//! The result of one run of the lab.
+
+use std::time::Duration;
+
+use serde::Serialize;
+
+use crate::evidence::Source;
+pub use crate::lab::deprecated::result::*;
+use crate::lab::engine::{Engine, InvalidRequests};
+use crate::model::Text;
+use crate::model::scenario::Expect;
+use crate::sim::live::Live;
+use crate::trace::{OutcomeKind, Verdict};
+
+pub(super) const NOT_KNOWN: &str = "not known";
+const TASKS_BY_CUSTOMER: &str = "Charges for different customers are different tasks.";
+const TASKS_BY_PAYLOAD: &str = "Requests with different callers or payloads were treated as different tasks. If retries \
+    change the payload, pass --key with a field that stays the same.";
+
+#[derive(Clone, Debug, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub struct LabResult {
+    pub fault: String,
+    pub contract: String,
+    /// The number of effects; a lower bound if the verdict is unknown.
+    pub charges: usize,
+    /// The number of tasks that the client is known to have had.
+    pub tasks: usize,
+    /// `None` if the verdict is unknown; `notes` says why.
+    pub verdict: Option<Verdict>,
+    /// The verdict combined with the report. `None` unless both are known.
+    pub outcome: Option<OutcomeKind>,
+    /// The client's reported status, if any.
+    pub report: Option<String>,
+    pub attempts: usize,
+    pub keys: usize,
+    pub key_use: KeyUse,
+    /// The number of requests that the service deduplicated.
+    pub replays: u32,
+    /// Unreadable requests, which no other field counts.
+    pub refused: InvalidRequests,
+    /// The time from the first request, or from the client's start if it was cut off.
+    pub wall_ms: u64,
+    /// Whether the lab stopped the client before it had exited or reported.
+    pub cut_off: bool,
+    /// Warnings.
+    pub notes: Vec<Text>,
+    /// An error in the upstream, the count or the record.
+    pub trouble: Option<String>,
+    /// The number of events dropped from the record.
+    #[serde(skip_serializing_if = "is_zero")]
+    pub events_let_go: u64,
+}
+
+/// How a client's requests use idempotency keys.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum KeyUse {
+    None,
+    Same,
+    NewEachTime,
+    /// Some are shared, or some requests carry none.
+    Mixed,
+}
+
+impl KeyUse {
+    /// A client that reuses its keys has at most one per task.
+    fn of(live: &Live, tasks: usize) -> Self {
+        match (live.calls(), live.calls_keyed(), live.keys()) {
+            (_, 0, _) => Self::None,
+            (calls, keyed, keys) if calls == keyed && keys <= tasks => Self::Same,
+            (calls, keyed, keys) if calls == keyed && keys == calls => Self::NewEachTime,
+            _ => Self::Mixed,
+        }
+    }
+
+    pub(super) const fn label(self) -> &'static str {
+        match self {
+            Self::None => "no key",
+            Self::Same => "same key",
+            Self::NewEachTime => "new key each",
+            Self::Mixed => "mixed keys",
+        }
+    }
+
+    /// The label for a narrow column, after the number of keys.
+    pub(super) const fn short_label(self) -> &'static str {
+        match self {
+            Self::None => "",
+            Self::Same => "same",
+            Self::NewEachTime => "new each",
+            Self::Mixed => "mixed",
+        }
+    }
+}
+
+#[expect(clippy::trivially_copy_pass_by_ref, reason = "serde passes a reference")]
+const fn is_zero(n: &u64) -> bool {
+    *n == 0
+}
+
+impl LabResult {
+    pub(crate) fn of(engine: &Engine, wall: Duration, cut_off: bool) -> Self {
+        let refused = engine.refused();
+        let trouble = engine.error();
+        let judgement = engine.judgement();
+        engine.inspect(|live, _| {
+            let charges = live.charges().len();
+            let mut tasks = live.charged_each().len();
+            let mut verdict = live.charged_each().iter().copied().map(Verdict::of).max().or(Some(Verdict::Missing));
+            let mut notes = live.trace().observed().map_or_else(Vec::new, |observed| observed.notes.clone());
+            if let Some(judgement) = &judgement {
+                let assessment = &judgement.assessment;
+                verdict = assessment.verdict;
+                if assessment.effective + assessment.missing > 1 {
+                    tasks = assessment.effective + assessment.missing;
+                }
+                for warning in judgement.warnings.iter().map(|warning| Text::new(warning)) {
+                    if !notes.contains(&warning) {
+                        notes.push(warning);
+                    }
+                }
+                let groups_by_customer = live.trace().knows_contract() && engine.options().key.is_none();
+                if tasks > 1 && (groups_by_customer || assessment.identity == Source::Inferred) {
+                    notes.push(Text::new(if groups_by_customer { TASKS_BY_CUSTOMER } else { TASKS_BY_PAYLOAD }));
+                }
+            }
+            if !live.trace().knows_ledger() && verdict != Some(Verdict::Duplicate) {
+                verdict = None;
+            }
+            let report = live.report_so_far().map(|(_, report)| report);
+            let scenario = live.trace().scenario();
+            Self {
+                fault: scenario.fault.name.to_string(),
+                contract: scenario.contract.name.to_string(),
+                charges,
+                tasks,
+                verdict,
+                outcome: verdict.zip(report).map(|(verdict, report)| OutcomeKind::of(verdict, Some(report))),
+                report: report.map(|report| report.to_string()),
+                attempts: live.calls(),
+                keys: live.keys(),
+                key_use: KeyUse::of(live, tasks.max(1)),
+                replays: live.replays(),
+                refused: refused.clone(),
+                wall_ms: u64::try_from(wall.as_millis()).unwrap_or(u64::MAX),
+                cut_off,
+                notes,
+                trouble: trouble.clone(),
+                events_let_go: live.dropped_events(),
+            }
+        })
+    }
+
+    /// Why the run fails, if it does. It must match `expected`, or by default be exactly-once.
+    pub fn failure(&self, expected: Option<&Expect>) -> Option<String> {
+        if self.cut_off {
+            return Some(format!("the client did not finish within {}", seconds(self.wall_ms)));
+        }
+        let Some(expected) = expected else {
+            return (self.verdict != Some(Verdict::ExactlyOnce)).then(|| self.describe());
+        };
+        let charges = expected.charges.map_or(self.charges, |charges| charges.get() as usize);
+        let as_expected = self.outcome == Some(expected.outcome) && self.charges == charges;
+        (!as_expected).then(|| format!("{}; expected: {}", self.describe(), expected.describe()))
+    }
+
+    fn describe(&self) -> String {
+        format!("{}, charges={}, client reported: {}", self.verdict_text(), self.charges, self.report_and_outcome())
+    }
+
+    pub(super) fn verdict_text(&self) -> &'static str {
+        self.verdict.map_or(NOT_KNOWN, Verdict::name)
+    }
+
+    pub(super) fn report_text(&self) -> &str {
+        self.report.as_deref().unwrap_or("none seen")
+    }
+
+    fn report_and_outcome(&self) -> String {
+        self.report_text().to_owned() + &self.outcome.map_or_else(String::new, |outcome| format!(" ({outcome})"))
+    }
+
+    pub fn line(&self) -> String {
+        let Self { charges, tasks, attempts, keys, replays, .. } = self;
+        let tasks = if *tasks > 1 { format!(" for {tasks} tasks") } else { String::new() };
+        let at_least = if self.verdict.is_none() { "at least " } else { "" };
+        let mut line = format!(
+            "Charges: {at_least}{charges}{tasks} ({}). Report: {}. Attempts: {attempts}, keys: {keys} ({}), replays: {replays}. Time: {}.",
+            self.verdict_text(),
+            self.report_and_outcome(),
+            self.key_use.label(),
+            seconds(self.wall_ms)
+        );
+        let refused = self.refused.message();
+        for warning in refused.iter().map(String::as_str).chain(self.notes.iter().map(|note| &**note)) {
+            line.push(' ');
+            line.push_str(warning);
+        }
+        line + "\n"
+    }
+
+    pub fn json(&self) -> String {
+        crate::report::json::line(&serde_json::json!({ "result": self }))
+    }
+}
+
+pub(super) fn seconds(ms: u64) -> String {
+    format!("{}.{} s", ms / 1_000, ms / 100 % 10)
+}

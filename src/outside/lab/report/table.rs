@@ -1,0 +1,119 @@
+//! The results of one client under several faults, as text, Markdown, JSON or `JUnit` XML.
+
+use std::collections::BTreeMap;
+use std::fmt::Write as _;
+
+use super::result::{LabResult, NOT_KNOWN, seconds};
+use super::summary::RunSummary;
+use crate::lab::engine::InvalidRequests;
+use crate::model::text::{fit, width};
+use crate::report::json::pretty;
+use crate::report::junit::{self, Case, Found};
+use crate::report::markdown::cell;
+use crate::trace::{OutcomeKind, Verdict};
+
+/// Fits 80 columns unless a fault has a long name. Failed runs start with `!`.
+pub fn text(client: &str, runs: &[RunSummary]) -> String {
+    let names: Vec<String> = runs.iter().map(|run| fit(&run.result.fault, 20, "...")).collect();
+    let name_width = names.iter().map(|name| width(name)).max().unwrap_or(0).max(13);
+    let mut out = format!("{client}\n\n");
+    for warning in warnings(runs) {
+        _ = writeln!(out, "{warning}\n");
+    }
+    _ = writeln!(out, "  {:<name_width$} charges  report     outcome         attempts  keys         time", "fault");
+    for (run, name) in runs.iter().zip(names) {
+        let LabResult { charges, outcome, attempts, keys, key_use, wall_ms, .. } = &run.result;
+        _ = writeln!(
+            out,
+            "{} {name}{} {charges:>7}  {:<9}  {:<15} {attempts:>8}  {:<10} {:>6}",
+            if run.failure(None).is_some() { "!" } else { " " },
+            " ".repeat(name_width - width(&name)),
+            run.result.report_text().split(':').next().unwrap_or_default(),
+            outcome.map_or(NOT_KNOWN, OutcomeKind::words),
+            format!("{keys} {}", key_use.short_label()),
+            seconds(*wall_ms)
+        );
+    }
+    out.push('\n');
+    out.extend(weakest_evidence(runs));
+    let at_least = if runs.iter().any(|run| run.result.verdict.is_none()) { "at least " } else { "" };
+    _ = writeln!(out, "Duplicates: {at_least}{} of {} runs", duplicates(runs), runs.len());
+    _ = writeln!(out, "Duplicates that the client reported as completed: {at_least}{}", quiet_duplicates(runs));
+    out
+}
+
+pub fn markdown(client: &str, runs: &[RunSummary]) -> String {
+    let mut out = format!("Client: `{}`\n\n", client.replace('`', "'"));
+    out.extend(weakest_evidence(runs).map(|line| line + "\n"));
+    for warning in warnings(runs) {
+        _ = writeln!(out, "{}\n", cell(&warning));
+    }
+    out.push_str("| fault | charges | verdict | report | outcome | attempts | keys | time |\n");
+    out.push_str("|---|--:|---|---|---|--:|---|--:|\n");
+    for RunSummary { result, .. } in runs {
+        let LabResult { fault, charges, outcome, attempts, keys, key_use, wall_ms, .. } = result;
+        _ = writeln!(
+            out,
+            "| {} | {charges} | {} | {} | {} | {attempts} | {keys} ({}) | {} |",
+            cell(fault),
+            result.verdict_text(),
+            cell(result.report_text()),
+            outcome.map_or(NOT_KNOWN, OutcomeKind::words),
+            key_use.label(),
+            seconds(*wall_ms)
+        );
+    }
+    out
+}
+
+pub fn json(client: &str, runs: &[RunSummary]) -> String {
+    pretty(&serde_json::json!({
+        "client": client, "runs": runs, "duplicates": duplicates(runs), "quietDuplicates": quiet_duplicates(runs),
+    }))
+}
+
+/// One test case per fault.
+pub fn junit(client: &str, runs: &[RunSummary]) -> String {
+    let case = |run: &RunSummary| Case {
+        name: run.result.fault.clone(),
+        found: match run.failure(None) {
+            None => Found::Passed,
+            Some(reason) if run.result.cut_off => Found::Error(reason),
+            Some(reason) => Found::Failure(reason),
+        },
+        out: format!("{client}\n{}", run.text(None)),
+        err: String::new(),
+    };
+    junit::suite("retryscope lab", &runs.iter().map(case).collect::<Vec<_>>())
+}
+
+/// Each distinct warning once, with the faults under which it occurred.
+fn warnings(runs: &[RunSummary]) -> Vec<String> {
+    let mut invalid = InvalidRequests::default();
+    let mut faults_by_warning: BTreeMap<String, Vec<&str>> = BTreeMap::new();
+    for run in runs {
+        invalid.add(run.result.refused.requests, &run.result.refused.why);
+        let strict = run.strict_failure(None).map(|failure| format!("Failed {failure}."));
+        for warning in run.result.notes.iter().map(ToString::to_string).chain(strict) {
+            faults_by_warning.entry(warning).or_default().push(&run.result.fault);
+        }
+    }
+    let invalid = invalid.message().map(|message| format!("Warning: {message} The table omits invalid requests."));
+    let others =
+        faults_by_warning.iter().map(|(warning, faults)| format!("Warning ({}): {warning}", faults.join(", ")));
+    invalid.into_iter().chain(others).collect()
+}
+
+fn weakest_evidence(runs: &[RunSummary]) -> Option<String> {
+    let with_requests = runs.iter().filter(|run| run.result.attempts > 0);
+    let weakest = with_requests.max_by_key(|run| run.evidence.map(|sources| sources.tasks))?;
+    Some(format!("Evidence: {}\n", weakest.evidence_text()?))
+}
+
+fn duplicates(runs: &[RunSummary]) -> usize {
+    runs.iter().filter(|run| run.result.verdict == Some(Verdict::Duplicate)).count()
+}
+
+fn quiet_duplicates(runs: &[RunSummary]) -> usize {
+    runs.iter().filter(|run| run.result.outcome == Some(OutcomeKind::QuietDuplicate)).count()
+}

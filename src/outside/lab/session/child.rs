@@ -1,0 +1,129 @@
+//! Runs the client as a child process, with the lab's URL in its environment.
+
+use std::ffi::OsString;
+use std::io::{self, BufRead, BufReader, Read, Write};
+use std::process::{ExitStatus, Stdio};
+use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
+use std::sync::mpsc::{Receiver, channel};
+use std::thread;
+use std::time::{Duration, SystemTime};
+
+use parking_lot::Mutex;
+
+use crate::lab::mock::mcp;
+use crate::model::Text;
+use crate::process::{Process, StartError};
+use crate::trace::Report;
+
+pub(crate) const ADDRESS_VARIABLES: [&str; 2] = ["RETRYSCOPE_URL", "STRIPE_API_BASE"];
+pub(crate) const MCP_VARIABLE: &str = "RETRYSCOPE_MCP_URL";
+/// A unique value per run, because a real service remembers the keys of earlier runs.
+const RUN_VARIABLE: &str = "RETRYSCOPE_RUN";
+/// Programs differ in which of these they read.
+const PROXY_VARIABLES: [&str; 2] = ["no_proxy", "NO_PROXY"];
+/// How long a client has to exit before it is killed.
+const GRACE: Duration = Duration::from_secs(2);
+/// How long to wait for an exited client's output, which its children may hold open.
+const OUTPUT_TIMEOUT: Duration = Duration::from_millis(500);
+const LINE_BYTES_MAX: u64 = 64 * 1024;
+
+#[derive(Debug)]
+pub(crate) struct Child {
+    pub(crate) process: Process,
+    /// The last non-blank line of standard output.
+    last_line: Arc<Mutex<String>>,
+    /// Disconnects when the output ends.
+    output_ends: Receiver<()>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Output {
+    /// Copy the client's output to standard error.
+    Passed,
+    /// Keep only the last line, for the TUI.
+    Kept,
+}
+
+impl Child {
+    pub(crate) fn start(command: &[OsString], url: &str, output: Output) -> Result<Self, StartError> {
+        let began = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
+        let mut process = Process::start(command, |process| {
+            process.env(RUN_VARIABLE, format!("{:x}-{:x}", began.as_millis(), std::process::id()));
+            process.envs(ADDRESS_VARIABLES.map(|name| (name, url)));
+            process.env(MCP_VARIABLE, format!("{url}{}", mcp::http::PATH));
+            process.envs(PROXY_VARIABLES.map(|name| (name, no_proxy_hosts(url))));
+            if output == Output::Kept {
+                process.stderr(Stdio::null());
+            }
+            process.stdin(Stdio::null())
+        })?;
+        let (open, output_ends) = channel();
+        let last_line = Arc::<Mutex<String>>::default();
+        if let (_, Some(out)) = process.take_pipes() {
+            let last_line = Arc::clone(&last_line);
+            let reader = thread::Builder::new().spawn(move || {
+                read_output(out, output, &last_line);
+                drop(open);
+            });
+            reader.map_err(StartError::Pipes)?;
+        }
+        Ok(Self { process, last_line, output_ends })
+    }
+
+    /// The status on its last line, or else the one that its exit status implies.
+    pub(crate) fn report(&mut self, status: ExitStatus) -> Report {
+        _ = self.output_ends.recv_timeout(OUTPUT_TIMEOUT);
+        Report::named(&self.last_line.lock()).unwrap_or(if status.success() {
+            Report::Completed
+        } else {
+            Report::Failed
+        })
+    }
+
+    /// The last line that it has written so far, safe to show.
+    pub(crate) fn last_line(&self) -> Text {
+        Text::new(&self.last_line.lock())
+    }
+
+    /// Asks the client to exit, kills it after the grace period or once `hurry` is set, and drains its output.
+    pub(crate) fn end(self, hurry: &AtomicBool) {
+        let Self { mut process, output_ends, .. } = self;
+        process.terminate();
+        process.wait_within(GRACE, hurry);
+        drop(process);
+        _ = output_ends.recv_timeout(OUTPUT_TIMEOUT);
+    }
+}
+
+/// Adds the lab's host to the environment's `no_proxy` list.
+fn no_proxy_hosts(url: &str) -> String {
+    let host = url.trim_start_matches("http://").rsplit_once(':').map_or(url, |(host, _)| host);
+    let configured = PROXY_VARIABLES
+        .into_iter()
+        .filter_map(|name| std::env::var(name).ok())
+        .find(|configured| !configured.is_empty());
+    let host = host.trim_matches(['[', ']']);
+    match configured {
+        // `*` only disables the proxy if it is the whole value.
+        Some(hosts) if hosts.trim() == "*" => hosts,
+        Some(hosts) => format!("{hosts},{host}"),
+        None => host.to_owned(),
+    }
+}
+
+/// Forwards the output and keeps its last non-blank line.
+fn read_output(out: impl Read, output: Output, last_line: &Mutex<String>) {
+    let mut out = BufReader::new(out);
+    let mut line = Vec::new();
+    while out.by_ref().take(LINE_BYTES_MAX).read_until(b'\n', &mut line).is_ok_and(|n| n > 0) {
+        if output == Output::Passed {
+            _ = io::stderr().write_all(&line);
+        }
+        let text = String::from_utf8_lossy(&line);
+        if !text.trim().is_empty() {
+            text.trim().clone_into(&mut last_line.lock());
+        }
+        line.clear();
+    }
+}

@@ -1,0 +1,94 @@
+//! A lab that an MCP client starts as its server. It serves on standard input and output, and is watched by socket.
+
+use std::io::{self, stdin, stdout};
+use std::pin::Pin;
+use std::sync::mpsc::{Receiver, channel};
+use std::thread::{self, JoinHandle};
+
+use super::watch::{self, Socket};
+use super::{Session, SessionOptions, Signals};
+use crate::http::BODY_BYTES_MAX;
+use crate::lab::config::options::Options;
+use crate::lab::engine::{Engine, Setup};
+use crate::lab::proxy::mcp::stdio::{SHUTDOWN_TIMEOUT, ServerProcess, StdioProxy};
+use crate::lab::report::result::LabResult;
+use crate::lab::report::save::RecordFile;
+use crate::lab::server::{Serving, start};
+use crate::lab::session;
+use crate::mcp::MESSAGE_BYTES_MAX;
+use crate::mcp::pipes::Pipes;
+
+/// A running stdio lab. Dropping it stops the server.
+#[derive(Debug)]
+pub struct StdioLab {
+    pub engine: Engine,
+    /// Why `--watch` is unavailable, if it is.
+    pub unwatched: Option<String>,
+    /// Ends when the client disconnects or its session is dropped.
+    writer: JoinHandle<()>,
+    /// Disconnects when the proxied server has exited, or at once if there is none.
+    server_exit: Receiver<()>,
+    _socket: Option<Socket>,
+    _serving: Serving,
+}
+
+impl StdioLab {
+    /// Starts serving on new threads: as a proxy if there is a server, otherwise as the mock.
+    pub fn open(setup: Setup, server: Option<ServerProcess>) -> io::Result<Self> {
+        Self::open_with(setup, server, Options::default())
+    }
+
+    /// Like [`StdioLab::open`], with options.
+    pub fn open_with(setup: Setup, server: Option<ServerProcess>, options: Options) -> io::Result<Self> {
+        let engine = Engine::with_options(setup, options);
+        let opened = Socket::open();
+        let unwatched = opened.as_ref().err().cloned();
+        let (socket, listener) = opened.ok().unzip();
+        let (server_running, server_exit) = channel();
+        let bytes_max = if server.is_some() { MESSAGE_BYTES_MAX } else { BODY_BYTES_MAX };
+        let (client, writer) = Pipes::open(stdin(), stdout(), bytes_max)?;
+        let service: Pin<Box<dyn Future<Output = ()> + Send>> = if let Some(server) = server {
+            let proxy = StdioProxy::start(client, server, engine.clone());
+            Box::pin(async move {
+                proxy.await;
+                drop(server_running);
+            })
+        } else {
+            Box::pin(client.serve(engine.clone()))
+        };
+        let serving = start(engine.clone(), move |engine| {
+            if let Some(listener) = listener {
+                tokio::spawn(watch::serve(listener, engine.clone()));
+            }
+            tokio::spawn(service);
+        })?;
+        Ok(Self { engine, unwatched, writer, server_exit, _socket: socket, _serving: serving })
+    }
+
+    /// Serves until the client disconnects, the session is dropped, the time limit passes or a signal arrives.
+    pub fn run(
+        &self,
+        options: &SessionOptions,
+        signals: &Signals,
+        record: Option<RecordFile>,
+    ) -> io::Result<LabResult> {
+        self.run_with(options, signals, record, || Ok(()))
+    }
+
+    /// Like [`StdioLab::run`], and calls `on_poll` regularly.
+    pub fn run_with(
+        &self,
+        options: &SessionOptions,
+        signals: &Signals,
+        record: Option<RecordFile>,
+        on_poll: impl FnMut() -> io::Result<()>,
+    ) -> io::Result<LabResult> {
+        let mut session = Session::without_client(self.engine.clone(), options.clone());
+        session.save = record;
+        let result = session::follow(&mut session, signals, on_poll, || self.writer.is_finished())?;
+        // Lets watchers receive the last events.
+        thread::sleep(watch::SEND_INTERVAL * 2);
+        _ = self.server_exit.recv_timeout(SHUTDOWN_TIMEOUT * 2);
+        Ok(result)
+    }
+}

@@ -1,0 +1,122 @@
+//! The server side of `lab --watch`: a local socket that only the current user can open.
+//!
+//! The lab streams the run's record, interleaved with its time as `{"now":1250}`. A new header line starts a new run. A
+//! watcher may send `{"arm":"lost-ack"}` and `{"fresh":true}`.
+
+use std::fmt::Write as _;
+use std::fs;
+use std::io;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::Duration;
+
+use retryscope_platform::files;
+use retryscope_platform::ipc::{Listener, ServerStream};
+use serde_json::{Value, json};
+use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader, ReadHalf, WriteHalf};
+use tokio::sync::Semaphore;
+
+use crate::lab::config::faults;
+use crate::lab::engine::Engine;
+use crate::lab::report::save::Follower;
+use crate::model::Text;
+use crate::model::text::cause;
+
+/// How often new events are sent.
+pub(crate) const SEND_INTERVAL: Duration = Duration::from_millis(30);
+const WATCHERS_MAX: usize = 8;
+/// The maximum total size of a watcher's commands.
+const COMMAND_BYTES_MAX: u64 = 1024 * 1024;
+const EXTENSION: &str = "sock";
+
+/// The socket file, which is removed on drop.
+#[derive(Debug)]
+pub(crate) struct Socket(PathBuf);
+
+impl Socket {
+    /// Opens a socket named after this process. Pass the listener to [`serve`].
+    pub(crate) fn open() -> Result<(Self, Listener), String> {
+        let folder = files::runtime_dir().map_err(|error| error.to_string())?;
+        let path = folder.join(format!("lab-{}.{EXTENSION}", std::process::id()));
+        let problem = |error: io::Error| format!("{}: cannot open a socket ({})", shown(&path), cause(&error));
+        // A file of this name can only be left over from a killed process.
+        _ = fs::remove_file(&path);
+        let listener = Listener::bind(&path).map_err(problem)?;
+        Ok((Self(path), listener))
+    }
+}
+
+impl Drop for Socket {
+    fn drop(&mut self) {
+        _ = fs::remove_file(&self.0);
+    }
+}
+
+pub(super) fn shown(path: &Path) -> Text {
+    Text::new(&path.to_string_lossy())
+}
+
+/// The sockets of this user's labs, newest first.
+pub(crate) fn sockets() -> Result<Vec<PathBuf>, String> {
+    let folder = files::runtime_dir().map_err(|error| error.to_string())?;
+    let listed = fs::read_dir(&folder).map_err(|error| format!("{}: {}", shown(&folder), cause(&error)))?;
+    let mut all: Vec<_> = listed
+        .filter_map(|entry| {
+            let path = entry.ok()?.path();
+            let modified = fs::symlink_metadata(&path).ok()?.modified().ok()?;
+            (path.extension()? == EXTENSION).then_some((modified, path))
+        })
+        .collect();
+    all.sort();
+    Ok(all.into_iter().rev().map(|(_, path)| path).collect())
+}
+
+/// Accepts watchers.
+pub(crate) async fn serve(listener: Listener, engine: Engine) -> io::Result<()> {
+    let slots = Arc::new(Semaphore::new(WATCHERS_MAX));
+    loop {
+        let Ok(stream) = listener.accept().await else {
+            tokio::time::sleep(SEND_INTERVAL).await;
+            continue;
+        };
+        let Ok(slot) = Arc::clone(&slots).try_acquire_owned() else { continue };
+        let engine = engine.clone();
+        tokio::spawn(async move {
+            let (from, to) = tokio::io::split(stream);
+            // Reading detects a closed connection even while there is nothing to write.
+            tokio::select! {
+                () = read_commands(from, engine.clone()) => {}
+                _ = stream_record(to, &engine) => {}
+            }
+            drop(slot);
+        });
+    }
+}
+
+async fn stream_record(mut to: WriteHalf<ServerStream>, engine: &Engine) -> io::Result<()> {
+    let mut follower = Follower::default();
+    let mut sent_time = None;
+    loop {
+        let (mut lines, _, now) = follower.catch_up(engine);
+        if !lines.is_empty() || sent_time != Some(now) {
+            sent_time = Some(now);
+            _ = writeln!(lines, "{}", json!({ "now": now.as_ms() }));
+            to.write_all(lines.as_bytes()).await?;
+        }
+        tokio::time::sleep(SEND_INTERVAL).await;
+    }
+}
+
+/// Executes a watcher's commands.
+async fn read_commands(from: ReadHalf<ServerStream>, engine: Engine) {
+    let mut lines = BufReader::new(from.take(COMMAND_BYTES_MAX)).lines();
+    while let Ok(Some(line)) = lines.next_line().await {
+        let message: Value = serde_json::from_str(&line).unwrap_or_default();
+        if message["fresh"] == true {
+            engine.reset(None);
+        }
+        if let Some(fault) = message["arm"].as_str().and_then(faults::named) {
+            engine.arm(&fault);
+        }
+    }
+}

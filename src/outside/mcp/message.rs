@@ -1,0 +1,127 @@
+//! Reads another program's messages leniently, keeping their text so that a proxy can forward them unchanged.
+
+use std::collections::BTreeMap;
+
+use serde_json::Value;
+use serde_json::value::{RawValue, to_raw_value};
+
+use crate::evidence::payload;
+
+const TOOL_CALL: &str = "tools/call";
+/// The method names and prefixes that clients send, in any revision.
+const METHODS: [&str; 3] = ["initialize", "ping", "server/discover"];
+const METHOD_PREFIXES: [&str; 7] =
+    ["completion/", "logging/", "notifications/", "prompts/", "resources/", "subscriptions/", "tools/"];
+
+/// A JSON-RPC message or batch, with its original text.
+#[derive(Debug)]
+pub(crate) struct Message {
+    pub(crate) text: String,
+    /// A part that cannot be parsed is `Null`.
+    pub(crate) json: Value,
+}
+
+impl Message {
+    pub(crate) fn parse(text: String) -> Self {
+        let parse = |text: &str| serde_json::from_str::<Value>(text.trim_start_matches('\u{feff}')).ok();
+        // A lone surrogate or deep nesting in the result must not hide the id.
+        let by_field = || Some(raw_fields(&text)?.into_iter().map(|(name, raw)| (name, parse(raw.get()))).collect());
+        Self { json: parse(&text).or_else(by_field).unwrap_or_default(), text }
+    }
+
+    pub(crate) fn from_bytes(bytes: &[u8]) -> Self {
+        Self::parse(String::from_utf8_lossy(bytes).into_owned())
+    }
+
+    pub(crate) fn id(&self) -> &Value {
+        &self.json["id"]
+    }
+
+    /// The text with another id. The other fields keep their bytes, so no number loses precision.
+    pub(crate) fn with_id(&self, id: &Value) -> String {
+        let replace = || {
+            let id = to_raw_value(id).ok()?;
+            let mut fields = raw_fields(&self.text)?;
+            fields.insert("id".to_owned(), &id);
+            serde_json::to_string(&fields).ok()
+        };
+        (self.id() != id).then(replace).flatten().unwrap_or_else(|| self.text.clone())
+    }
+
+    fn items(&self) -> impl Iterator<Item = &Value> {
+        self.json.as_array().map_or(std::slice::from_ref(&self.json), Vec::as_slice).iter()
+    }
+
+    /// Whether the message alone shows that it is MCP, and not another JSON-RPC protocol.
+    pub(crate) fn is_mcp(&self) -> bool {
+        let is_known =
+            |name: &str| METHODS.contains(&name) || METHOD_PREFIXES.iter().any(|prefix| name.starts_with(prefix));
+        let is_mcp = |item: &Value| {
+            let is_task_method = |name: &str| name.starts_with("tasks/") && item["params"].get("taskId").is_some();
+            item["jsonrpc"].is_string()
+                && item["method"].as_str().is_none_or(|name| is_known(name) || is_task_method(name))
+        };
+        self.items().all(is_mcp)
+    }
+
+    pub(crate) fn is_response(&self) -> bool {
+        self.json.get("result").or_else(|| self.json.get("error")).is_some()
+    }
+
+    pub(crate) fn is_request(&self) -> bool {
+        self.json["method"].is_string() && !self.id().is_null()
+    }
+
+    /// The tool's name, if this is a well-formed `tools/call` request.
+    pub(crate) fn tool(&self) -> Option<&str> {
+        if self.is_request() && self.json["method"] == TOOL_CALL { self.json["params"]["name"].as_str() } else { None }
+    }
+
+    /// Whether the server may find a tool call in a message that the proxy cannot intercept.
+    pub(crate) fn hides_tool_call(&self) -> bool {
+        let is_unreadable_call = self.json.is_null() && self.text.contains(TOOL_CALL);
+        self.tool().is_none() && (is_unreadable_call || self.items().any(|item| item["method"] == TOOL_CALL))
+    }
+
+    pub(crate) fn cancelled_id(&self) -> Option<&Value> {
+        (self.json["method"] == "notifications/cancelled").then(|| &self.json["params"]["requestId"])
+    }
+
+    pub(crate) fn arguments(&self) -> Value {
+        self.json["params"]["arguments"].as_object().cloned().unwrap_or_default().into()
+    }
+
+    pub(crate) fn meta(&self) -> &Value {
+        &self.json["params"]["_meta"]
+    }
+
+    /// A tool result's structured content, or else its text, parsed if it is JSON.
+    pub(crate) fn output(&self) -> Value {
+        let result = &self.json["result"];
+        let output = match (&result["structuredContent"], result["content"].as_array().map(Vec::as_slice)) {
+            // The Python SDK wraps a return value that is not an object.
+            (Value::Object(fields), _) if fields.len() == 1 && fields.contains_key("result") => &fields["result"],
+            (Value::Null, Some([block])) => block.get("text").unwrap_or(block),
+            (Value::Null, _) => result.get("content").unwrap_or(result),
+            (structured, _) => structured,
+        };
+        output.as_str().and_then(|text| payload::parse(text.as_bytes())).unwrap_or_else(|| output.clone())
+    }
+}
+
+fn raw_fields(text: &str) -> Option<BTreeMap<String, &RawValue>> {
+    serde_json::from_str(text.trim_start_matches('\u{feff}')).ok()
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn changing_the_id_preserves_the_parameters() {
+        let message = Message::parse(r#"{"id":1,"params":{"z": 1.10, "a": 123456789012345678901234}}"#.to_owned());
+        assert_eq!(message.with_id(&json!("b")), message.text.replace(r#""id":1"#, r#""id":"b""#));
+    }
+}

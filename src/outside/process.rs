@@ -1,0 +1,77 @@
+//! Child processes: the lab's client, and MCP servers on standard input and output.
+
+use std::ffi::OsString;
+use std::process::{ChildStdin, ChildStdout, Command, ExitStatus, Stdio};
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::{Duration, Instant};
+use std::{fmt, io, thread};
+
+use retryscope_platform::process::{self, ProcessTree};
+
+use crate::model::Text;
+use crate::model::text::{cause, reason};
+
+#[derive(Debug)]
+pub(crate) enum StartError {
+    NoCommand,
+    Spawn {
+        program: Text,
+        source: io::Error,
+    },
+    /// The process started, but nothing can read its output.
+    Pipes(io::Error),
+}
+
+impl fmt::Display for StartError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::NoCommand => f.write_str("there is no command"),
+            Self::Spawn { program, source } => {
+                write!(f, "{program} cannot be started: {}", reason(source, "program", "run it"))
+            }
+            Self::Pipes(error) => write!(f, "cannot read the command's output: {}", cause(error)),
+        }
+    }
+}
+
+impl std::error::Error for StartError {}
+
+/// A child process. Dropping it kills its descendants too.
+#[derive(Debug)]
+pub(crate) struct Process(ProcessTree);
+
+impl Process {
+    /// Starts a program with its arguments. Standard output is piped, unless `configure` changes that.
+    pub(crate) fn start(
+        command: &[OsString],
+        configure: impl FnOnce(&mut Command) -> &mut Command,
+    ) -> Result<Self, StartError> {
+        let [program, args @ ..] = command else { return Err(StartError::NoCommand) };
+        let mut command = process::command(program);
+        configure(command.args(args).stdout(Stdio::piped()));
+        ProcessTree::spawn(command)
+            .map(Self)
+            .map_err(|source| StartError::Spawn { program: Text::new(&program.to_string_lossy()), source })
+    }
+
+    /// Asks the process tree to exit.
+    pub(crate) fn terminate(&mut self) {
+        self.0.terminate();
+    }
+
+    pub(crate) fn take_pipes(&mut self) -> (Option<ChildStdin>, Option<ChildStdout>) {
+        (self.0.take_stdin(), self.0.take_stdout())
+    }
+
+    pub(crate) fn ended(&mut self) -> Option<ExitStatus> {
+        self.0.exit_status()
+    }
+
+    /// Waits for the process tree to exit, for at most `grace` or until `hurry` is set.
+    pub(crate) fn wait_within(&mut self, grace: Duration, hurry: &AtomicBool) {
+        let started = Instant::now();
+        while self.0.is_running() && started.elapsed() < grace && !hurry.load(Ordering::Relaxed) {
+            thread::sleep(Duration::from_millis(10));
+        }
+    }
+}
