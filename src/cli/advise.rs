@@ -4,9 +4,11 @@ use std::path::PathBuf;
 
 use clap::Args;
 
+#[expect(deprecated, reason = "keeps the released paths")]
+pub use super::deprecated::advise::{AdviseOptions, open};
 use super::out::Out;
 use super::output::{Failure, print};
-use super::terminal::{exporting, look, on_a_terminal, run};
+use super::terminal::{self, appearance, exporting, on_a_terminal};
 use super::values::{LookOptions, SummaryFormat, named};
 use super::{challenge, input, progress};
 use crate::advise::{
@@ -39,33 +41,33 @@ const ASSUMED: &str = "No answers were given, so these defaults are assumed. Pas
 const FILE: &str = "retries.json";
 
 #[derive(Debug, Args)]
-pub struct AdviseOptions {
+pub(super) struct AdviseArgs {
     /// Same as --scenario
     #[arg(value_name = "FILE", conflicts_with_all = ["contract", "scenario"])]
-    pub file: Option<PathBuf>,
+    pub(super) file: Option<PathBuf>,
     /// Start from this service contract
     #[arg(long, value_name = "CONTRACT", value_parser = named::<Contract>())]
-    pub contract: Option<Contract>,
+    pub(super) contract: Option<Contract>,
     /// Start from a scenario file, ignoring its fault
     #[arg(long, value_name = "FILE", conflicts_with = "contract")]
-    pub scenario: Option<PathBuf>,
+    pub(super) scenario: Option<PathBuf>,
     /// Answer a question (repeatable; see --help)
     #[arg(long = "answer", value_name = "QUESTION=ANSWER", long_help = answers_help())]
-    pub answers: Vec<String>,
+    pub(super) answers: Vec<String>,
     /// Print the advice instead of opening the TUI
     #[arg(long, value_name = "FORMAT")]
-    pub format: Option<SummaryFormat>,
+    pub(super) format: Option<SummaryFormat>,
     /// Write the recommended scenario to a new file
     #[arg(long, value_name = "FILE")]
-    pub scenario_out: Option<PathBuf>,
+    pub(super) scenario_out: Option<PathBuf>,
     /// Overwrite the --scenario-out file
     #[arg(long, requires = "scenario_out")]
-    pub force: bool,
+    pub(super) force: bool,
     #[command(flatten)]
-    pub look: LookOptions,
+    pub(super) display: LookOptions,
 }
 
-fn answers_help() -> String {
+pub(super) fn answers_help() -> String {
     let each = questions().into_iter().map(|question| {
         let answers: Vec<String> = question.answers.into_iter().map(|answer| answer.id).collect();
         format!("{}={}", question.id, answers.join("|"))
@@ -74,7 +76,7 @@ fn answers_help() -> String {
 }
 
 /// Opens the questionnaire or prints the advice. Returns the exit status.
-pub fn open(options: &AdviseOptions) -> Result<u8, Failure> {
+pub(super) fn run(options: &AdviseArgs) -> Result<u8, Failure> {
     let file = options.file.as_ref().or(options.scenario.as_ref());
     let scenario = match file {
         Some(file) => without_fault(&input::scenario(file)?),
@@ -95,9 +97,9 @@ pub fn open(options: &AdviseOptions) -> Result<u8, Failure> {
         format!("--answer: {error}{hint}")
     })?;
     if options.format.is_none() && options.scenario_out.is_none() && on_a_terminal() {
-        let mut app = challenge::around(&scenario, look(&options.look))?;
+        let mut app = challenge::around(&scenario, appearance(&options.display))?;
         app.update(Some(Action::Advise));
-        return run(exporting(app));
+        return terminal::run(exporting(app));
     }
     if !is_affordable(&scenario) {
         return Err(input::of(file.map(PathBuf::as_path), &format!("strategy: {TOO_LONG}")).into());

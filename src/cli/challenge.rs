@@ -4,8 +4,10 @@ use std::path::PathBuf;
 
 use clap::{Args, Subcommand};
 
+#[expect(deprecated, reason = "keeps the released paths")]
+pub use super::deprecated::challenge::{ChallengeCommand, ChallengeOptions, open};
 use super::output::{Failure, print, warn, with_lf};
-use super::terminal::{exporting, look, on_a_terminal, run};
+use super::terminal::{self, appearance, exporting, on_a_terminal};
 use super::values::LookOptions;
 use super::{challenge_progress, input};
 use crate::challenge::{Challenge, Kind, STARTER, facts};
@@ -19,25 +21,25 @@ use crate::tui::theme::Appearance;
 
 #[derive(Debug, Default, Args)]
 #[command(args_conflicts_with_subcommands = true)]
-pub struct ChallengeOptions {
+pub(super) struct ChallengeArgs {
     /// Without a subcommand, the list of challenges opens.
     #[command(subcommand)]
-    pub command: Option<ChallengeCommand>,
+    pub(super) command: Option<ChallengeSubcommand>,
     /// Challenge files to play instead of the built-in ones
     #[arg(value_name = "FILE")]
-    pub files: Vec<PathBuf>,
+    pub(super) files: Vec<PathBuf>,
     /// Delete saved progress
     #[arg(long)]
-    pub reset: bool,
+    pub(super) reset: bool,
     /// Do not load or save progress
     #[arg(long, conflicts_with = "reset")]
-    pub no_save: bool,
+    pub(super) no_save: bool,
     #[command(flatten)]
-    pub look: LookOptions,
+    pub(super) display: LookOptions,
 }
 
 #[derive(Debug, Subcommand)]
-pub enum ChallengeCommand {
+pub(super) enum ChallengeSubcommand {
     /// Print a template challenge
     New,
     /// Print the JSON Schema for challenge files
@@ -50,11 +52,11 @@ pub enum ChallengeCommand {
     },
 }
 
-pub fn open(options: &ChallengeOptions) -> Result<u8, Failure> {
+pub(super) fn run(options: &ChallengeArgs) -> Result<u8, Failure> {
     match &options.command {
-        Some(ChallengeCommand::New) => return print(&with_lf(STARTER)).map(|()| 0),
-        Some(ChallengeCommand::Schema) => return print(&with_lf(Challenge::SCHEMA)).map(|()| 0),
-        Some(ChallengeCommand::Check { files }) => return check(files),
+        Some(ChallengeSubcommand::New) => return print(&with_lf(STARTER)).map(|()| 0),
+        Some(ChallengeSubcommand::Schema) => return print(&with_lf(Challenge::SCHEMA)).map(|()| 0),
+        Some(ChallengeSubcommand::Check { files }) => return check(files),
         None => {}
     }
     let own = read_all(&options.files)?;
@@ -76,9 +78,9 @@ pub fn open(options: &ChallengeOptions) -> Result<u8, Failure> {
         return print(&challenges.each().map(line).collect::<String>()).map(|()| 0);
     }
     let first = Scenario::new(Strategy::presets()[0].clone(), Fault::presets()[0].clone());
-    let mut app = around(&first, look(&options.look))?;
+    let mut app = around(&first, appearance(&options.display))?;
     app.show_challenges(challenges);
-    run(exporting(app))
+    terminal::run(exporting(app))
 }
 
 /// Creates the TUI on a run, with the built-in lesson available.

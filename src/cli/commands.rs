@@ -6,9 +6,10 @@ use std::path::{Path, PathBuf};
 use serde_json::{Map, Value};
 
 use super::input::{self, Kind};
+pub use super::lesson::check as lesson_check;
 use super::output::{Failure, print, warn, with_lf};
+use super::progress;
 use super::values::{CiFormat, Format, SetOptions, SummaryFormat, Which};
-use crate::lesson;
 use crate::model::json::{self, quote};
 use crate::model::task::Name;
 use crate::model::{Scenario, Text, gallery, key};
@@ -83,24 +84,6 @@ fn run_to_check(file: &Path) -> Result<Trace, String> {
     if is_record { input::record(file) } else { input::run(file) }
 }
 
-/// `lesson check`: fails on errors. Advice on style is only a warning.
-pub fn lesson_check(file: &Path) -> Result<u8, Failure> {
-    let text = input::text(file)?;
-    match lesson::from_str(&text) {
-        Ok(lesson) => {
-            for warning in lesson::warnings(&text) {
-                warn(&format!("{}: {warning}", input::shown(file)));
-            }
-            let chapters = lesson.chapters.len();
-            let beats = lesson.beats.len();
-            let questions = lesson.beats.iter().filter(|beat| beat.question.is_some()).count();
-            let all = format!("chapters={chapters}, beats={beats}, questions={questions}");
-            print(&format!("{}: valid, {all}\n", input::shown(file))).map(|()| 0)
-        }
-        Err(errors) => print(&(input::in_a(Kind::Lesson, file, errors) + "\n")).map(|()| 1),
-    }
-}
-
 pub fn fields(name: Option<&str>) -> Result<String, Failure> {
     match report::fields::text(name) {
         none if none.is_empty() => {
@@ -133,4 +116,12 @@ pub fn cases(format: Format) -> Result<String, Failure> {
 pub fn key(task: &Name, tool: &Name, args: &str) -> Result<String, Failure> {
     let args: Map<String, Value> = json::from_str(args).map_err(|errors| format!("--args: {errors}"))?;
     Ok(format!("{}\n", key::intent_key(task, tool, &args.into())))
+}
+
+pub(super) fn study(format: Format) -> String {
+    let parts = progress::shown("study", |_| crate::search::study::study());
+    match format {
+        Format::Text => report::study::text(&parts),
+        Format::Json => report::study::json(&parts),
+    }
 }

@@ -1,21 +1,13 @@
-//! Former names of public items, re-exported at their released paths.
+//! The option types and entry points of earlier releases, re-exported at their released paths.
+//!
+//! These types are exhaustive, so they cannot gain an option. The program does not use them: each entry point converts
+//! its options to the command's private type.
+#![expect(deprecated, reason = "these items refer to each other")]
 
-use super::quick_save;
-use crate::advise::Advice;
-use crate::model::Scenario;
-use crate::trace::Trace;
-
-#[deprecated = "use `export::page::run` and write the result"]
-pub fn keep(run: &Trace, ascii: bool) -> Result<String, String> {
-    quick_save::run(run, ascii)
-}
-
-#[deprecated = "use `report::json::pretty` and write the result"]
-pub fn keep_scenario(scenario: &Scenario) -> Result<String, String> {
-    quick_save::scenario(scenario)
-}
-
-#[deprecated = "use `report::advise::markdown` and write the result"]
-pub fn keep_advice(advice: &Advice) -> Result<String, String> {
-    quick_save::advice(advice)
-}
+pub(super) mod advise;
+pub(super) mod challenge;
+pub mod evidence;
+pub(super) mod export;
+pub(super) mod import;
+pub(super) mod parser;
+pub(super) mod quiz;

@@ -3,10 +3,10 @@
 use std::path::PathBuf;
 use std::str::FromStr;
 
-use clap::{Arg, ArgAction, Args, ValueEnum};
+use clap::{Args, ValueEnum};
 
 #[expect(deprecated, reason = "keeps the released paths")]
-pub use super::deprecated::{keep, keep_advice, keep_scenario};
+pub use super::deprecated::export::{Export, Format, export, keep, keep_advice, keep_scenario};
 use super::out::Out;
 use super::output::{Failure, print};
 use super::values::Which;
@@ -37,53 +37,55 @@ const SIZE_DEFAULT: Size = Size(100, 30);
 const OUTPUT: &str = "Output";
 const IMAGES: &str = "Images and recordings";
 
-/// The ID of the `--animate` option.
-pub(super) const ANIMATE: &str = "animate";
-
 #[derive(Debug, Args)]
-pub struct Export {
+#[expect(clippy::struct_excessive_bools, reason = "independent command-line flags")]
+pub(super) struct ExportArgs {
     #[command(flatten)]
-    pub which: Which,
+    pub(super) which: Which,
     /// Export incident N of `retryscope cases`
     #[arg(long, value_name = "N", conflicts_with = "Which",
           value_parser = clap::value_parser!(u16).range(1..=gallery::FILES.len() as i64))]
-    pub case: Option<u16>,
+    pub(super) case: Option<u16>,
     /// Export all 16 runs
     #[arg(long, conflicts_with_all = ["Which", "case"])]
-    pub matrix: bool,
+    pub(super) matrix: bool,
     /// Export the built-in lesson, or a lesson file
     #[arg(long, value_name = "FILE", num_args = 0..=1, conflicts_with_all = ["Which", "case", "matrix"])]
-    pub lesson: Option<Option<PathBuf>>,
+    #[expect(clippy::option_option, reason = "this is how clap reads an option whose value is optional")]
+    pub(super) lesson: Option<Option<PathBuf>>,
     /// Output format
     #[arg(long, value_name = "FORMAT", help_heading = OUTPUT)]
-    pub format: Format,
+    pub(super) format: ExportFormat,
     /// Write to a new file instead of standard output
     #[arg(long, value_name = "FILE", help_heading = OUTPUT)]
-    pub out: Option<PathBuf>,
+    pub(super) out: Option<PathBuf>,
     /// Overwrite the --out file
     #[arg(long, requires = "out", help_heading = OUTPUT)]
-    pub force: bool,
+    pub(super) force: bool,
     /// Clock time, such as 00:37 or 37s [default: the end]
     #[arg(long, value_name = "TIME", help_heading = IMAGES)]
-    pub at: Option<Time>,
+    pub(super) at: Option<Time>,
     /// Terminal size in columns and rows [default: 100x30]
     #[arg(long, value_name = "WxH", help_heading = IMAGES)]
-    pub size: Option<Size>,
+    pub(super) size: Option<Size>,
     /// Screen to show [default: run]
     #[arg(long, value_name = "SCREEN", help_heading = IMAGES)]
-    pub screen: Option<Screen>,
+    pub(super) screen: Option<Screen>,
     /// Colour theme
     ///
     /// By default, an SVG follows the viewer's light or dark mode, and a recording uses the terminal's colours.
     #[arg(long, value_name = "THEME", help_heading = IMAGES)]
-    pub theme: Option<Theme>,
+    pub(super) theme: Option<Theme>,
     /// Draw with ASCII characters only
     #[arg(long, help_heading = IMAGES)]
-    pub ascii: bool,
+    pub(super) ascii: bool,
+    /// Make the SVG play the run in a loop
+    #[arg(long, conflicts_with_all = ["at", "screen", "matrix"], help_heading = IMAGES)]
+    pub(super) animate: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-pub enum Format {
+pub(super) enum ExportFormat {
     /// An interactive page that works offline
     Html,
     /// An image of a screen
@@ -125,110 +127,90 @@ impl FromStr for Size {
     }
 }
 
-impl Format {
+impl ExportFormat {
     fn name(self) -> String {
         self.to_possible_value().map_or_else(String::new, |value| value.get_name().to_owned())
     }
 }
 
-/// `--animate`. It is not a field of [`Export`], because that would break programs that construct the struct.
-pub(super) fn animate_option() -> Arg {
-    Arg::new(ANIMATE)
-        .long(ANIMATE)
-        .help("Make the SVG play the run in a loop")
-        .help_heading(IMAGES)
-        .action(ArgAction::SetTrue)
-        .conflicts_with_all(["at", "screen", "matrix"])
-}
-
-/// Writes the export to `--out` or standard output.
-pub fn export(options: &Export) -> Result<(), Failure> {
-    ExportJob { options, animate: false }.write()
-}
-
-pub(super) struct ExportJob<'a> {
-    pub(super) options: &'a Export,
-    pub(super) animate: bool,
-}
-
-impl ExportJob<'_> {
+impl ExportArgs {
+    /// Writes the export to `--out` or standard output.
     pub(super) fn write(&self) -> Result<(), Failure> {
         self.validate()?;
         progress::share(None)?;
         let content = self.render()?;
-        let Some(file) = &self.options.out else { return print(&content) };
-        Out::open(file, self.options.force)?.write(&content)?;
+        let Some(file) = &self.out else { return print(&content) };
+        Out::open(file, self.force)?.write(&content)?;
         print(&format!("Written to {}\n", input::shown(file)))
     }
 
     /// Refuses options that have no effect in the chosen format.
     fn validate(&self) -> Result<(), String> {
-        use Format::{Ansi, Cast, Html, Svg, Txt};
-        let options = self.options;
-        let rules: [(&str, bool, &[Format]); 8] = [
-            ("--at", options.at.is_some(), &[Svg, Txt, Ansi]),
-            ("--screen", options.screen.is_some(), &[Svg, Txt, Ansi]),
-            ("--size", options.size.is_some(), &[Svg, Txt, Ansi, Cast]),
-            ("--theme", options.theme.is_some(), &[Svg, Ansi, Cast]),
-            ("--ascii", options.ascii, &[Html, Svg, Txt, Ansi, Cast]),
+        use ExportFormat::{Ansi, Cast, Html, Svg, Txt};
+        let rules: [(&str, bool, &[ExportFormat]); 8] = [
+            ("--at", self.at.is_some(), &[Svg, Txt, Ansi]),
+            ("--screen", self.screen.is_some(), &[Svg, Txt, Ansi]),
+            ("--size", self.size.is_some(), &[Svg, Txt, Ansi, Cast]),
+            ("--theme", self.theme.is_some(), &[Svg, Ansi, Cast]),
+            ("--ascii", self.ascii, &[Html, Svg, Txt, Ansi, Cast]),
             ("--animate", self.animate, &[Svg]),
-            ("--lesson", options.lesson.is_some(), &[Html]),
-            ("--matrix", options.matrix, &[Html, Svg, Txt, Ansi]),
+            ("--lesson", self.lesson.is_some(), &[Html]),
+            ("--matrix", self.matrix, &[Html, Svg, Txt, Ansi]),
         ];
         for (option, is_given, formats) in rules {
-            if is_given && !formats.contains(&options.format) {
+            if is_given && !formats.contains(&self.format) {
                 let allowed = formats.iter().map(|format| format.name()).collect::<Vec<_>>().join(", ");
-                return Err(format!("found {option} with --format {}, allowed: with {allowed}", options.format.name()));
+                return Err(format!("found {option} with --format {}, allowed: with {allowed}", self.format.name()));
             }
         }
         Ok(())
     }
 
     fn selected_run(&self) -> Result<Trace, String> {
-        match self.options.case.and_then(|number| gallery::cases().nth(usize::from(number) - 1)) {
+        match self.case.and_then(|number| gallery::cases().nth(usize::from(number) - 1)) {
             Some((_, case)) => simulate(&case).map_err(|error| error.to_string()),
-            None => self.options.which.run(),
+            None => self.which.run(),
         }
     }
 
     fn render(&self) -> Result<String, Failure> {
-        let options = self.options;
-        if let Some(file) = &options.lesson {
-            return Ok(page::lesson(&input::lesson_state(file.as_deref(), false)?, options.ascii)?);
+        if let Some(file) = &self.lesson {
+            return Ok(page::lesson(&input::lesson_state(file.as_deref(), false)?, self.ascii)?);
         }
-        if options.matrix && options.format == Format::Html {
-            return Ok(page::matrix(options.ascii)?);
+        if self.matrix && self.format == ExportFormat::Html {
+            return Ok(page::matrix(self.ascii)?);
         }
         let run = self.selected_run()?;
-        Ok(match options.format {
-            Format::Html => page::run(&run, options.ascii)?,
-            Format::Svg | Format::Txt | Format::Ansi | Format::Cast => self.render_screen(run)?,
-            Format::Mermaid => mermaid::diagram(&run),
-            Format::Perfetto => perfetto::trace(&run),
-            Format::Otlp => otlp::trace(&run),
-            Format::Csv => table::csv(&run),
-            Format::Jsonl => table::jsonl(&run),
+        Ok(match self.format {
+            ExportFormat::Html => page::run(&run, self.ascii)?,
+            ExportFormat::Svg | ExportFormat::Txt | ExportFormat::Ansi | ExportFormat::Cast => {
+                self.render_screen(run)?
+            }
+            ExportFormat::Mermaid => mermaid::diagram(&run),
+            ExportFormat::Perfetto => perfetto::trace(&run),
+            ExportFormat::Otlp => otlp::trace(&run),
+            ExportFormat::Csv => table::csv(&run),
+            ExportFormat::Jsonl => table::jsonl(&run),
         })
     }
 
     fn render_screen(&self, run: Trace) -> Result<String, String> {
-        let options = self.options;
-        let look =
-            Appearance { theme: options.theme.unwrap_or_default(), ascii: options.ascii, ..Appearance::default() };
-        let Size(columns, rows) = options.size.unwrap_or(SIZE_DEFAULT);
+        let appearance =
+            Appearance { theme: self.theme.unwrap_or_default(), ascii: self.ascii, ..Appearance::default() };
+        let Size(columns, rows) = self.size.unwrap_or(SIZE_DEFAULT);
         let size = (columns, rows);
-        let screen = options.screen.unwrap_or(if options.matrix { Screen::Summary } else { Screen::Run });
+        let screen = self.screen.unwrap_or(if self.matrix { Screen::Summary } else { Screen::Run });
         let title = run.title();
-        let at = if options.format == Format::Cast { Some(Time::ZERO) } else { options.at };
-        let mut app = screen.open(run, at, look);
+        let at = if self.format == ExportFormat::Cast { Some(Time::ZERO) } else { self.at };
+        let mut app = screen.open(run, at, appearance);
         // The resolution of a map depends on the screen size.
         app.resized(size.into());
         app.finish_tasks();
-        Ok(match options.format {
-            Format::Svg if self.animate => svg::animation(&mut app, size, options.theme, &title)?,
-            Format::Svg => svg::picture(&mut app, size, options.theme, &title),
-            Format::Ansi => Picture::of(&app, size).ansi(),
-            Format::Cast => cast::cast(&mut app, size, &title)?,
+        Ok(match self.format {
+            ExportFormat::Svg if self.animate => svg::animation(&mut app, size, self.theme, &title)?,
+            ExportFormat::Svg => svg::picture(&mut app, size, self.theme, &title),
+            ExportFormat::Ansi => Picture::of(&app, size).ansi(),
+            ExportFormat::Cast => cast::cast(&mut app, size, &title)?,
             _ => Picture::of(&app, size).text(),
         })
     }

@@ -7,11 +7,13 @@ mod screen;
 use std::num::NonZeroUsize;
 use std::path::PathBuf;
 
-use clap::{Args, Command};
+use clap::Args;
 use serde::Serialize;
 
 use self::explain::Explanation;
 use self::files::FileError;
+#[expect(deprecated, reason = "keeps the released paths")]
+pub use super::deprecated::import::{Import, import};
 use super::out::Out;
 use super::output::{Failure, print};
 use super::terminal::on_a_terminal;
@@ -41,66 +43,47 @@ Examples:
   retryscope import session.har --scenario-out mine.json";
 
 #[derive(Debug, Default, Args)]
-pub struct Import {
-    /// A log or a directory of logs; - is standard input
-    #[arg(value_name = "FILE")]
-    pub file: PathBuf,
+pub(super) struct ImportArgs {
+    /// Logs or directories of logs; - is standard input
+    #[arg(value_name = "FILE", required = true)]
+    pub(super) files: Vec<PathBuf>,
+    /// Exit with status 1 on a duplicate or possible duplicate
+    #[arg(long)]
+    pub(super) check: bool,
+    /// Show and save the run of finding N [default: 1]
+    #[arg(long, value_name = "N")]
+    pub(super) finding: Option<NonZeroUsize>,
     /// Print in this format instead of opening the TUI
     #[arg(long, value_name = "FORMAT")]
-    pub format: Option<Format>,
+    pub(super) format: Option<Format>,
     /// Save the run as a record
     #[arg(long, value_name = "FILE")]
-    pub out: Option<PathBuf>,
+    pub(super) out: Option<PathBuf>,
     /// Save the inferred retry policy as a scenario
     #[arg(long, value_name = "FILE")]
-    pub scenario_out: Option<PathBuf>,
+    pub(super) scenario_out: Option<PathBuf>,
     #[command(flatten)]
-    pub look: LookOptions,
+    pub(super) display: LookOptions,
     #[command(flatten)]
-    pub wanted: Selection,
-}
-
-// `Import` is public and exhaustive, so a new field would break its users. New options go here.
-#[derive(Debug, Default, Args)]
-pub(super) struct MoreOptions {
-    /// More logs or directories
-    #[arg(value_name = "MORE", help_heading = None::<&str>)]
-    more_files: Vec<PathBuf>,
-    /// Exit with status 1 on a duplicate or possible duplicate
-    #[arg(long, help_heading = None::<&str>)]
-    check: bool,
-    /// Show and save the run of finding N [default: 1]
-    #[arg(long, value_name = "N", help_heading = None::<&str>)]
-    finding: Option<NonZeroUsize>,
+    pub(super) selection: Selection,
     /// The attribute or argument that identifies a task
     #[arg(long, value_name = "NAME", help_heading = "Selection")]
-    task_field: Option<String>,
+    pub(super) task_field: Option<String>,
     /// Treat these tools or shell commands as writes
     #[arg(long, value_name = "PATTERN", help_heading = "Selection")]
-    write_tool: Vec<String>,
+    pub(super) write_tool: Vec<String>,
     /// Treat these tools or shell commands as safe to repeat
     #[arg(long, value_name = "PATTERN", help_heading = "Selection")]
-    read_tool: Vec<String>,
+    pub(super) read_tool: Vec<String>,
 }
 
-/// Adds [`MoreOptions`] to the subcommand.
-pub(super) fn with_more_options(command: Command) -> Command {
-    MoreOptions::augment_args(command)
-}
-
-/// Imports one file or directory, and returns the exit status.
-pub fn import(options: &Import) -> Result<u8, Failure> {
-    run(options, &MoreOptions::default())
-}
-
-pub(super) fn run(args: &Import, more: &MoreOptions) -> Result<u8, Failure> {
+pub(super) fn run(args: &ImportArgs) -> Result<u8, Failure> {
     let mut options = Options::default();
-    options.selection = args.wanted.clone();
-    options.task_field.clone_from(&more.task_field);
-    options.write_tools.clone_from(&more.write_tool);
-    options.read_tools.clone_from(&more.read_tool);
-    let paths: Vec<PathBuf> = [args.file.clone()].into_iter().chain(more.more_files.iter().cloned()).collect();
-    let (analysis, errors) = files::analyze(&paths, options);
+    options.selection = args.selection.clone();
+    options.task_field.clone_from(&args.task_field);
+    options.write_tools.clone_from(&args.write_tool);
+    options.read_tools.clone_from(&args.read_tool);
+    let (analysis, errors) = files::analyze(&args.files, options);
     let problems = || errors.iter().map(ToString::to_string).collect::<Vec<_>>().join("\n");
     if analysis.summary.files == 0 {
         return Err(problems().into());
@@ -109,8 +92,8 @@ pub(super) fn run(args: &Import, more: &MoreOptions) -> Result<u8, Failure> {
         return Err(format!("{}\n{problem}", problems()).trim_start().to_owned().into());
     }
 
-    let index = more.finding.map_or(0, |number| number.get() - 1);
-    if more.finding.is_some() && index >= analysis.findings.len() {
+    let index = args.finding.map_or(0, |number| number.get() - 1);
+    if args.finding.is_some() && index >= analysis.findings.len() {
         return Err(
             format!("--finding {}: the import has {}", index + 1, counted(analysis.findings.len(), "finding")).into()
         );
@@ -118,14 +101,14 @@ pub(super) fn run(args: &Import, more: &MoreOptions) -> Result<u8, Failure> {
     let explanation = analysis.run(index).map(Explanation::new);
     save(args, explanation.as_ref())?;
     // With many files, one run would bury the overview.
-    let shows_run = analysis.summary.files == 1 || more.finding.is_some() || args.scenario_out.is_some();
-    let shown = if shows_run && !more.check { explanation.as_ref() } else { None };
+    let shows_run = analysis.summary.files == 1 || args.finding.is_some() || args.scenario_out.is_some();
+    let shown = if shows_run && !args.check { explanation.as_ref() } else { None };
     let policy = shown.map(|shown| shown.policy(args.scenario_out.as_deref())).unwrap_or_default();
     let mut status = 0;
     match args.format {
         Some(Format::Json) => print(&json(&analysis, &errors, explanation.as_ref()))?,
-        None if on_a_terminal() && !more.check && explanation.is_some() => {
-            status = screen::show(&analysis, more.finding.map(|_| index), errors.len(), &args.look)?;
+        None if on_a_terminal() && !args.check && explanation.is_some() => {
+            status = screen::show(&analysis, args.finding.map(|_| index), errors.len(), &args.display)?;
             print(format!("{analysis}\n{policy}").trim_end_matches('\n'))?;
             print("\n")?;
         }
@@ -137,13 +120,13 @@ pub(super) fn run(args: &Import, more: &MoreOptions) -> Result<u8, Failure> {
     if !errors.is_empty() {
         status = Failure::from(problems()).tell();
     }
-    Ok(if more.check && analysis.has_duplicates() { 1 } else { status })
+    Ok(if args.check && analysis.has_duplicates() { 1 } else { status })
 }
 
 /// A transcript of reads is a normal result. Spans without a call, or a filter that matches nothing, are a mistake.
-fn nothing_to_judge(args: &Import, summary: &Summary) -> Option<String> {
-    let is_filtered = !args.wanted.calls.is_empty() || args.wanted.trace.is_some();
-    let name = if summary.files == 1 { format!("{}: ", super::input::shown(&args.file)) } else { String::new() };
+fn nothing_to_judge(args: &ImportArgs, summary: &Summary) -> Option<String> {
+    let is_filtered = !args.selection.calls.is_empty() || args.selection.trace.is_some();
+    let name = if summary.files == 1 { format!("{}: ", super::input::shown(&args.files[0])) } else { String::new() };
     if summary.tasks > 0 || (summary.transcripts > 0 && !is_filtered) {
         None
     } else if is_filtered {
@@ -158,7 +141,7 @@ fn nothing_to_judge(args: &Import, summary: &Summary) -> Option<String> {
     }
 }
 
-fn save(args: &Import, explanation: Option<&Explanation>) -> Result<(), String> {
+fn save(args: &ImportArgs, explanation: Option<&Explanation>) -> Result<(), String> {
     // Both files are created before either is written.
     let record_file = args.out.as_deref().map(Out::create).transpose()?;
     let scenario_file = args.scenario_out.as_deref().map(Out::create).transpose()?;

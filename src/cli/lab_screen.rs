@@ -4,7 +4,7 @@ use std::cell::RefCell;
 use std::rc::Rc;
 
 use super::output::{Failure, print};
-use super::terminal::{exporting, look, run};
+use super::terminal::{appearance, exporting, run};
 use super::values::LookOptions;
 use crate::lab::Lab;
 use crate::lab::child::Output;
@@ -77,7 +77,7 @@ pub(super) fn open(
     setup: &Setup,
     options: SessionOptions,
     save: Option<RecordFile>,
-    appearance: &LookOptions,
+    display: &LookOptions,
 ) -> Result<u8, Failure> {
     // Capture signals first, so that one cannot orphan the client.
     let signals = Signals::capture();
@@ -86,7 +86,7 @@ pub(super) fn open(
     let session = Rc::new(RefCell::new(session));
     let feed = LabFeed { session: Rc::clone(&session), signals };
     let trace = lab.engine.inspect(|live, _| live.trace().clone());
-    let mut app = App::showing(trace, LessonState::built_in(), look(appearance));
+    let mut app = App::showing(trace, LessonState::built_in(), appearance(display));
     app.go_live(Box::new(feed));
     let status = run(exporting(app))?;
     let mut session = session.borrow_mut();

@@ -5,10 +5,12 @@ use std::path::{Path, PathBuf};
 
 use clap::{Args, Subcommand, ValueEnum};
 
+#[expect(deprecated, reason = "keeps the released paths")]
+pub use super::deprecated::quiz::{QuizCommand, QuizOptions, open};
 use super::out::Out;
 use super::output::{Failure, print};
 use super::quiz_results::{QuestionResult, QuizResults};
-use super::terminal::{exporting, look, on_a_terminal, run};
+use super::terminal::{self, appearance, exporting, on_a_terminal};
 use super::values::LookOptions;
 use super::{input, room};
 use crate::lesson;
@@ -21,27 +23,27 @@ use crate::tui::picture::Picture;
 
 #[derive(Debug, Args)]
 #[command(args_conflicts_with_subcommands = true)]
-pub struct QuizOptions {
+pub(super) struct QuizArgs {
     /// Without a subcommand, the quiz starts.
     #[command(subcommand)]
-    pub command: Option<QuizCommand>,
+    pub(super) command: Option<QuizSubcommand>,
     /// Question set: a before the workshop, b after it
     #[arg(long, value_name = "FORM", default_value = "a")]
-    pub form: Form,
+    pub(super) form: Form,
     /// Save the results to a new file
     #[arg(long, value_name = "FILE")]
-    pub out: Option<PathBuf>,
+    pub(super) out: Option<PathBuf>,
     /// Mark the right answers in a printed quiz
     #[arg(long)]
-    pub answers: bool,
+    pub(super) answers: bool,
     #[command(flatten)]
-    pub room: room::RoomOptions,
+    pub(super) room: room::RoomOptions,
     #[command(flatten)]
-    pub look: LookOptions,
+    pub(super) display: LookOptions,
 }
 
 #[derive(Debug, Subcommand)]
-pub enum QuizCommand {
+pub(super) enum QuizSubcommand {
     /// Compare two saved results, question by question
     Compare {
         /// Results of the first quiz
@@ -71,13 +73,14 @@ impl Form {
     }
 }
 
-pub fn open(options: &QuizOptions) -> Result<u8, Failure> {
-    if let Some(QuizCommand::Compare { before, after }) = &options.command {
+pub(super) fn run(options: &QuizArgs) -> Result<u8, Failure> {
+    if let Some(QuizSubcommand::Compare { before, after }) = &options.command {
         return print(&comparison(&read(before)?, &read(after)?)).map(|()| 0);
     }
     let quiz = lesson::from_str(options.form.text()).map_err(|errors| errors.to_string())?;
     let title = quiz.title.clone();
-    let mut app = App::with_lesson(LessonState::quiz(quiz), look(&options.look)).map_err(|error| error.to_string())?;
+    let mut app =
+        App::with_lesson(LessonState::quiz(quiz), appearance(&options.display)).map_err(|error| error.to_string())?;
     room::open(&options.room, &mut app)?;
     if !on_a_terminal() {
         if options.out.is_some() {
@@ -88,7 +91,7 @@ pub fn open(options: &QuizOptions) -> Result<u8, Failure> {
     // Create and discard the file now, so that an unwritable path fails before anyone answers.
     options.out.as_deref().map(Out::create).transpose()?;
     app.analysis.quiz_out.clone_from(&options.out);
-    run(exporting(app))
+    terminal::run(exporting(app))
 }
 
 /// The quiz as printable text, with a screenshot for each question.

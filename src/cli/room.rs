@@ -11,7 +11,7 @@ use crate::room::{Room, address_here};
 use crate::tui::app::App;
 use crate::tui::ballot::Phones;
 
-#[derive(Debug, Args)]
+#[derive(Clone, Debug, Args)]
 pub struct RoomOptions {
     /// Let the audience vote by phone
     #[arg(long)]

@@ -37,7 +37,7 @@ pub(super) fn run(mut program: impl Program) -> Result<u8, Failure> {
     tui::run(&mut program).map_err(|error| Failure::Screen(error.to_string()))
 }
 
-pub(super) fn look(options: &LookOptions) -> Appearance {
+pub(super) fn appearance(options: &LookOptions) -> Appearance {
     let theme = options.theme.unwrap_or(if no_color() { Theme::Mono } else { Theme::Default });
     // Linux console fonts have at most 512 glyphs, and lack many that the TUI uses.
     Appearance { theme, ascii: options.ascii || term() == "linux", ..Appearance::default() }

@@ -60,7 +60,7 @@ pub struct SetOptions {
     pub faults: Vec<String>,
 }
 
-#[derive(Debug, Args)]
+#[derive(Clone, Debug, Args)]
 pub struct Which {
     /// Scenario or recorded run
     ///

@@ -1,7 +1,7 @@
 //! Opens an import in the TUI: the list of findings, or the run if there is no finding.
 
 use crate::cli::output::Failure;
-use crate::cli::terminal::{exporting, look, run};
+use crate::cli::terminal::{appearance, exporting, run};
 use crate::cli::values::LookOptions;
 use crate::import::{Analysis, Finding, FindingKind};
 use crate::model::number::counted;
@@ -24,11 +24,11 @@ pub(super) fn show(
     if analysis.findings.is_empty() {
         // One run of many would say nothing that the summary does not.
         let is_single = summary.files == 1;
-        return if is_single { open(0, look(options)).map_or(Ok(0), run) } else { Ok(0) };
+        return if is_single { open(0, appearance(options)).map_or(Ok(0), run) } else { Ok(0) };
     }
     let unreadable = format!("{} unreadable", counted(unreadable_files, "file"));
     let title = if unreadable_files > 0 { format!("{unreadable}; {summary}") } else { summary.to_string() };
-    let mut list = FindingList::new(title, analysis.findings.iter().map(entry).collect(), look(options), open);
+    let mut list = FindingList::new(title, analysis.findings.iter().map(entry).collect(), appearance(options), open);
     if let Some(index) = opened {
         list.open(index);
     }

@@ -8,7 +8,7 @@ use clap::{Args, ValueEnum};
 use super::countdown::Countdown;
 use super::{LabFormat, LabOptions};
 use crate::cli::output::{Failure, print, written};
-use crate::cli::terminal::{exporting, look, on_a_terminal, run};
+use crate::cli::terminal::{appearance, exporting, on_a_terminal, run};
 use crate::lab::engine::{LossMode, Setup};
 use crate::lab::event_log::EventLog;
 use crate::lab::mcp::proxy::executions;
@@ -117,7 +117,7 @@ pub(super) fn serve_stdio(options: &LabOptions, setup: Setup) -> Result<u8, Fail
 pub(super) fn watch(options: &LabOptions) -> Result<u8, Failure> {
     let (mut lab, trace) = RemoteLab::join()?;
     if options.format.is_none() && on_a_terminal() {
-        let mut app = App::showing(trace, LessonState::built_in(), look(&options.look));
+        let mut app = App::showing(trace, LessonState::built_in(), appearance(&options.look));
         app.go_live(Box::new(lab));
         return run(exporting(app));
     }

@@ -1,4 +1,4 @@
-//! The `explore`, `odds` and `study` commands. An interrupted search prints its partial result.
+//! `explore`: tests a retry policy against every fault plan within bounds. An interrupted search prints its partial result.
 
 use std::path::{Path, PathBuf};
 use std::str::FromStr;
@@ -6,85 +6,80 @@ use std::sync::atomic::Ordering;
 
 use clap::Args;
 
+use super::interrupt::INTERRUPTED;
 use super::out::Out;
 use super::output::{Failure, print, warn};
-use super::values::{CiFormat, Format, named, policy};
+use super::values::{CiFormat, named, policy};
 use super::{input, interrupt, progress};
 use crate::model::fault::OutageResponse;
 use crate::model::{Contract, Fault, Scenario, SimDuration, Strategy, Text};
 use crate::report;
-use crate::report::odds::Row;
 use crate::search::bounds::{OUTAGES, outage_name};
 use crate::search::explore::{Exploration, is_affordable};
-use crate::search::odds::{USUAL_CUT, odds_in_time};
-use crate::search::sample::sample;
 use crate::search::table;
-use crate::search::{Bounds, Chances, Delays, FaultKind, Forbid};
-
-/// The exit status after Ctrl-C: 128 + SIGINT.
-const INTERRUPTED: u8 = 130;
+use crate::search::{Bounds, Delays, FaultKind, Forbid};
 
 /// Search chunks between progress updates.
 const CHUNKS: usize = 32;
 
 #[derive(Debug, Args)]
-pub struct Explore {
+pub(super) struct ExploreArgs {
     /// Scenario files to search, ignoring their faults (- for stdin)
     #[arg(value_name = "FILE", conflicts_with_all = ["strategy", "contract", "scenario", "table"])]
-    pub files: Vec<PathBuf>,
+    pub(super) files: Vec<PathBuf>,
     /// Retry strategy [default: verify-then-retry]
     #[arg(long, value_name = "STRATEGY", value_parser = named::<Strategy>())]
-    pub strategy: Option<Strategy>,
+    pub(super) strategy: Option<Strategy>,
     /// Service contract [default: keyed]
     #[arg(long, value_name = "CONTRACT", value_parser = named::<Contract>())]
-    pub contract: Option<Contract>,
+    pub(super) contract: Option<Contract>,
     /// Scenario file, the same as FILE
     #[arg(long, value_name = "FILE", conflicts_with_all = ["strategy", "contract"])]
-    pub scenario: Option<PathBuf>,
+    pub(super) scenario: Option<PathBuf>,
     /// Inject into the first N calls and lookups
     ///
     /// 1 to 100.
     #[arg(long, value_name = "N", default_value_t = 4, help_heading = "Search bounds",
           value_parser = clap::value_parser!(u32).range(1..=i64::from(Bounds::CALLS_MAX)))]
-    pub calls: u32,
+    pub(super) calls: u32,
     /// Maximum faults per plan, 0 to 8
     #[arg(long, value_name = "N", default_value_t = 3, help_heading = "Search bounds",
           value_parser = clap::value_parser!(u32).range(0..=i64::from(Bounds::FAULTS_MAX)))]
-    pub faults: u32,
+    pub(super) faults: u32,
     /// Fault kinds to inject, comma-separated, or all
     #[arg(long, value_name = "NAMES", value_delimiter = ',', long_help = outcomes_help(), help_heading = "Search bounds")]
-    pub outcomes: Vec<FaultSelector>,
+    pub(super) outcomes: Vec<FaultSelector>,
     /// Try only these delays, such as 90s,5m
     ///
     /// By default, every delay that changes the order of events is tried.
     #[arg(long, value_name = "TIMES", help_heading = "Search bounds", value_delimiter = ',')]
-    pub delays: Vec<SimDuration>,
+    pub(super) delays: Vec<SimDuration>,
     /// Jittered backoff delays to search
     ///
     /// The first N are tried at every significant length, and later ones use the scenario's seed. 0 to 16.
     #[arg(long, value_name = "N", default_value_t = 4, help_heading = "Search bounds",
           value_parser = clap::value_parser!(u32).range(0..=i64::from(Bounds::PAUSES_MAX)))]
-    pub pauses: u32,
+    pub(super) pauses: u32,
     /// Outcomes that fail the search
     ///
     /// Comma-separated: duplicate, missing, or an outcome name. [default: duplicate,false-success]
     #[arg(long, value_name = "NAMES", value_delimiter = ',')]
-    pub forbid: Vec<Forbid>,
+    pub(super) forbid: Vec<Forbid>,
     /// Output format
     #[arg(long, value_name = "FORMAT", default_value = "text", help_heading = "Output")]
-    pub format: CiFormat,
+    pub(super) format: CiFormat,
     /// Save the counterexample as a scenario file
     #[arg(long, value_name = "FILE", help_heading = "Output")]
-    pub out: Option<PathBuf>,
+    pub(super) out: Option<PathBuf>,
     /// Allow very large searches, and overwrite --out
     #[arg(long)]
-    pub force: bool,
+    pub(super) force: bool,
     /// Threads, 1 to 1,024 [default: one per core]
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=1_024))]
-    pub jobs: Option<u16>,
+    pub(super) jobs: Option<u16>,
     /// Print results for all preset strategies and contracts
     #[arg(long, conflicts_with_all = ["strategy", "contract", "scenario", "calls", "faults", "outcomes", "delays", "pauses", "forbid", "out"])]
-    pub table: bool,
+    pub(super) table: bool,
 }
 
 /// One value of `--outcomes`.
@@ -95,9 +90,6 @@ pub enum FaultSelector {
     /// A temporary service outage.
     Outage(OutageResponse),
 }
-
-#[deprecated = "use `FaultSelector`"]
-pub use FaultSelector as Asked;
 
 impl FromStr for FaultSelector {
     type Err = String;
@@ -112,7 +104,7 @@ impl FromStr for FaultSelector {
     }
 }
 
-fn outcomes_help() -> String {
+pub(super) fn outcomes_help() -> String {
     let usual: Vec<&str> = FaultKind::USUAL.iter().map(|kind| kind.name()).collect();
     let all = FaultKind::ALL.map(FaultKind::name).join(", ");
     let outages = OUTAGES.map(outage_name).join(", ");
@@ -122,7 +114,7 @@ fn outcomes_help() -> String {
     )
 }
 
-impl Explore {
+impl ExploreArgs {
     /// The policies to search, each with its file.
     fn policies(&self) -> Result<Vec<(Option<&Path>, Scenario)>, String> {
         if self.out.is_some() && self.files.len() > 1 {
@@ -158,7 +150,7 @@ impl Explore {
     }
 }
 
-pub fn explore(args: &Explore) -> Result<u8, Failure> {
+pub(super) fn run(args: &ExploreArgs) -> Result<u8, Failure> {
     progress::share(args.jobs)?;
     if args.table {
         return print_table(args.format);
@@ -256,103 +248,4 @@ fn check_size(scenario: &Scenario, bounds: &Bounds) -> Result<(), String> {
          --pauses or attempts. Pass --force to run it anyway",
         report::thousands(Bounds::PLANS_MAX),
     ))
-}
-
-#[derive(Debug, Args)]
-pub struct OddsOf {
-    /// Scenario file; its fault is ignored
-    #[arg(value_name = "FILE", conflicts_with_all = ["strategy", "contract", "scenario"])]
-    pub file: Option<PathBuf>,
-    /// Strategies to compare [default: the four main presets]
-    #[arg(long, value_name = "STRATEGY", value_delimiter = ',', value_parser = named::<Strategy>())]
-    pub strategy: Vec<Strategy>,
-    /// Service contract [default: keyed]
-    #[arg(long, value_name = "CONTRACT", value_parser = named::<Contract>())]
-    pub contract: Option<Contract>,
-    /// Scenario file, the same as FILE
-    #[arg(long, value_name = "FILE", conflicts_with_all = ["strategy", "contract"])]
-    pub scenario: Option<PathBuf>,
-    /// JSON file of fault probabilities
-    #[arg(long, value_name = "FILE")]
-    pub odds: Option<PathBuf>,
-    /// Sample N runs instead of enumerating
-    ///
-    /// 1 to 1,000,000,000.
-    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..=1_000_000_000))]
-    pub samples: Option<u64>,
-    /// Random seed for --samples
-    #[arg(long, value_name = "N", default_value_t = 0, requires = "samples")]
-    pub seed: u32,
-    /// Output format
-    #[arg(long, value_name = "FORMAT", default_value = "text")]
-    pub format: Format,
-    /// Threads, 1 to 1,024 [default: one per core]
-    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=1_024))]
-    pub jobs: Option<u16>,
-}
-
-pub fn odds_of(args: &OddsOf) -> Result<u8, Failure> {
-    let scenarios = args.scenarios()?;
-    let chances = match &args.odds {
-        None => Chances::default(),
-        Some(file) => {
-            let text = input::text(file)?;
-            Chances::from_json(&text).map_err(|errors| input::in_file(file, errors))?
-        }
-    };
-    progress::share(args.jobs)?;
-    let stop = interrupt::flag()?;
-    let shown = args.file().map(input::shown);
-    let file = shown.as_deref();
-    let rows = progress::shown(file.unwrap_or("odds"), |progress| {
-        let mut rows = Vec::new();
-        for scenario in scenarios.iter().take_while(|_| !stop.load(Ordering::Relaxed)) {
-            progress.say((rows.len(), scenarios.len()));
-            let strategy = &scenario.strategy;
-            if let Some(runs) = args.samples {
-                rows.push(Row::sampled(strategy, sample(scenario, &chances, runs, args.seed, &stop)));
-            } else if let Some(odds) = odds_in_time(scenario, &chances, USUAL_CUT, &stop) {
-                let odds = odds.map_err(|error| input::of(args.file(), &format!("{}: {error}", strategy.name)))?;
-                rows.push(Row::exact(strategy, odds));
-            }
-        }
-        Ok::<_, String>(rows)
-    })?;
-    let partial = stop.load(Ordering::Relaxed);
-    let odds = report::odds::OddsReport {
-        file,
-        contract: &scenarios[0].contract.name,
-        chances: &chances,
-        assumed: args.odds.is_none(),
-        rows: &rows,
-        partial,
-    };
-    let text = match args.format {
-        Format::Text => report::odds::text(&odds),
-        Format::Json => report::odds::json(&odds),
-    };
-    print(&text).map(|()| if partial { INTERRUPTED } else { 0 })
-}
-
-impl OddsOf {
-    fn file(&self) -> Option<&Path> {
-        self.file.as_deref().or(self.scenario.as_deref())
-    }
-
-    fn scenarios(&self) -> Result<Vec<Scenario>, String> {
-        if let Some(file) = self.file() {
-            return Ok(vec![input::scenario(file)?]);
-        }
-        let strategies = if self.strategy.is_empty() { Strategy::presets().to_vec() } else { self.strategy.clone() };
-        let each = strategies.into_iter();
-        each.map(|strategy| policy(Some(strategy), Fault::preset("none"), self.contract.as_ref())).collect()
-    }
-}
-
-pub fn study(format: Format) -> String {
-    let parts = progress::shown("study", |_| crate::search::study::study());
-    match format {
-        Format::Text => report::study::text(&parts),
-        Format::Json => report::study::json(&parts),
-    }
 }

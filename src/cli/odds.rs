@@ -1,0 +1,108 @@
+//! `odds`: computes the probability of each outcome. An interrupted search prints its partial result.
+
+use std::path::{Path, PathBuf};
+use std::sync::atomic::Ordering;
+
+use clap::Args;
+
+use super::interrupt::INTERRUPTED;
+use super::output::{Failure, print};
+use super::values::{Format, named, policy};
+use super::{input, interrupt, progress};
+use crate::model::{Contract, Fault, Scenario, Strategy};
+use crate::report;
+use crate::report::odds::Row;
+use crate::search::Chances;
+use crate::search::odds::{USUAL_CUT, odds_in_time};
+use crate::search::sample::sample;
+
+#[derive(Debug, Args)]
+pub(super) struct OddsArgs {
+    /// Scenario file; its fault is ignored
+    #[arg(value_name = "FILE", conflicts_with_all = ["strategy", "contract", "scenario"])]
+    pub(super) file: Option<PathBuf>,
+    /// Strategies to compare [default: the four main presets]
+    #[arg(long, value_name = "STRATEGY", value_delimiter = ',', value_parser = named::<Strategy>())]
+    pub(super) strategy: Vec<Strategy>,
+    /// Service contract [default: keyed]
+    #[arg(long, value_name = "CONTRACT", value_parser = named::<Contract>())]
+    pub(super) contract: Option<Contract>,
+    /// Scenario file, the same as FILE
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["strategy", "contract"])]
+    pub(super) scenario: Option<PathBuf>,
+    /// JSON file of fault probabilities
+    #[arg(long, value_name = "FILE")]
+    pub(super) odds: Option<PathBuf>,
+    /// Sample N runs instead of enumerating
+    ///
+    /// 1 to 1,000,000,000.
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..=1_000_000_000))]
+    pub(super) samples: Option<u64>,
+    /// Random seed for --samples
+    #[arg(long, value_name = "N", default_value_t = 0, requires = "samples")]
+    pub(super) seed: u32,
+    /// Output format
+    #[arg(long, value_name = "FORMAT", default_value = "text")]
+    pub(super) format: Format,
+    /// Threads, 1 to 1,024 [default: one per core]
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=1_024))]
+    pub(super) jobs: Option<u16>,
+}
+
+pub(super) fn run(args: &OddsArgs) -> Result<u8, Failure> {
+    let scenarios = args.scenarios()?;
+    let chances = match &args.odds {
+        None => Chances::default(),
+        Some(file) => {
+            let text = input::text(file)?;
+            Chances::from_json(&text).map_err(|errors| input::in_file(file, errors))?
+        }
+    };
+    progress::share(args.jobs)?;
+    let stop = interrupt::flag()?;
+    let shown = args.file().map(input::shown);
+    let file = shown.as_deref();
+    let rows = progress::shown(file.unwrap_or("odds"), |progress| {
+        let mut rows = Vec::new();
+        for scenario in scenarios.iter().take_while(|_| !stop.load(Ordering::Relaxed)) {
+            progress.say((rows.len(), scenarios.len()));
+            let strategy = &scenario.strategy;
+            if let Some(runs) = args.samples {
+                rows.push(Row::sampled(strategy, sample(scenario, &chances, runs, args.seed, &stop)));
+            } else if let Some(odds) = odds_in_time(scenario, &chances, USUAL_CUT, &stop) {
+                let odds = odds.map_err(|error| input::of(args.file(), &format!("{}: {error}", strategy.name)))?;
+                rows.push(Row::exact(strategy, odds));
+            }
+        }
+        Ok::<_, String>(rows)
+    })?;
+    let partial = stop.load(Ordering::Relaxed);
+    let odds = report::odds::OddsReport {
+        file,
+        contract: &scenarios[0].contract.name,
+        chances: &chances,
+        assumed: args.odds.is_none(),
+        rows: &rows,
+        partial,
+    };
+    let text = match args.format {
+        Format::Text => report::odds::text(&odds),
+        Format::Json => report::odds::json(&odds),
+    };
+    print(&text).map(|()| if partial { INTERRUPTED } else { 0 })
+}
+
+impl OddsArgs {
+    fn file(&self) -> Option<&Path> {
+        self.file.as_deref().or(self.scenario.as_deref())
+    }
+
+    fn scenarios(&self) -> Result<Vec<Scenario>, String> {
+        if let Some(file) = self.file() {
+            return Ok(vec![input::scenario(file)?]);
+        }
+        let strategies = if self.strategy.is_empty() { Strategy::presets().to_vec() } else { self.strategy.clone() };
+        let each = strategies.into_iter();
+        each.map(|strategy| policy(Some(strategy), Fault::preset("none"), self.contract.as_ref())).collect()
+    }
+}
