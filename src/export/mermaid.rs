@@ -57,11 +57,11 @@ fn statement(trace: &Trace, event: &Event) -> Option<(String, String)> {
         EventKind::ArrivedToNobody(id) => Some(arrival(trace, trace.message(id), at, ", ignored")),
         EventKind::Committed { charge, request, .. } => {
             let noun = &trace.task_of(event.agent).effect().noun;
-            Some(("S->>L".to_owned(), format!("{at} {noun} {charge} for {}", name(request))))
+            Some(("S->>L".to_owned(), format!("{at} {noun} {} for {}", trace.effect_id(charge), name(request))))
         }
-        EventKind::Stood { charge } => note("L", format!("{charge} already existed")),
+        EventKind::Stood { charge } => note("L", format!("{} already existed", trace.effect_id(charge))),
         EventKind::Replayed { charge: Some(charge), request } => {
-            note("S", format!("replays {charge} for {}", name(request)))
+            note("S", format!("replays {} for {}", trace.effect_id(charge), name(request)))
         }
         EventKind::Replayed { charge: None, request } => {
             note("S", format!("replays a success without an effect for {}", name(request)))
@@ -69,7 +69,7 @@ fn statement(trace: &Trace, event: &Event) -> Option<(String, String)> {
         EventKind::Refused { refusal, request } => note("S", format!("refuses {}: {refusal}", name(request))),
         EventKind::Read { lookup, found, lag } => {
             let stale = if lag.is_zero() { String::new() } else { format!(", from a replica {} behind", lag.human()) };
-            let found = found.map_or_else(|| "no match".to_owned(), |charge| charge.to_string());
+            let found = found.map_or_else(|| "no match".to_owned(), |charge| trace.effect_id(charge));
             note("L", format!("read for {}{stale}: {found}", name(lookup)))
         }
         EventKind::Failed { request, .. } => note("S", format!("server error on {}", name(request))),
@@ -84,7 +84,7 @@ fn statement(trace: &Trace, event: &Event) -> Option<(String, String)> {
         EventKind::HarnessCrashed { .. } => note("A", "the agent crashes".to_owned()),
         EventKind::HarnessResumed { .. } => note("A", "the agent resumes".to_owned()),
         EventKind::TimedOut { attempt } => note("A", format!("attempt {attempt} times out")),
-        EventKind::LookupTimedOut { lookup } => note("A", format!("lookup {lookup} times out")),
+        EventKind::LookupTimedOut { lookup } => note("A", format!("{} times out", name(lookup))),
         EventKind::Reported(report) => note("A", format!("reports: {report}")),
         // These events are evident from the timestamps.
         EventKind::Began { .. }

@@ -26,9 +26,9 @@ fn an_e_mail_is_sent_twice_and_nothing_is_charged() {
     let run = run(EMAIL);
     let story = report::story::text(&run);
     for said in [
-        "Task: an e-mail (ann@acme.example, Invoice 7) (invoice-7, tool send_email). Goal: exactly once.",
+        "Task: an e-mail (ann@example.com, Invoice 7) (invoice-7, tool send_email). Goal: exactly once.",
         "keys are ignored: every request is a new e-mail",
-        "The service sends an e-mail (ann@acme.example, Invoice 7) for request 2",
+        "The service sends an e-mail (ann@example.com, Invoice 7) for request 2",
         "This is e-mail number 2.",
         "the agent cannot know whether the e-mail was sent",
         "Ledger: 2 e-mails.",
@@ -37,9 +37,9 @@ fn an_e_mail_is_sent_twice_and_nothing_is_charged() {
         assert!(story.contains(said), "{said}\n{story}");
     }
     let diagram = mermaid::diagram(&run);
-    assert!(diagram.contains("e-mail ch_2 for") && diagram.contains("2 e-mails, the agent reported"), "{diagram}");
+    assert!(diagram.contains("e-mail em_2 for") && diagram.contains("2 e-mails, the agent reported"), "{diagram}");
     for spoken in [story, diagram] {
-        assert!(!spoken.contains("charge"), "{spoken}");
+        assert!(!spoken.contains("charge") && !spoken.contains("ch_"), "{spoken}");
     }
     // Every summary format names the contract.
     let key_reuse = key_reuse_under(&run.scenario().contract);
@@ -70,7 +70,8 @@ fn json_omits_payment_fields_for_other_tools() {
     let run = run(EMAIL);
     let written: Value = serde_json::from_str(&report::json::run(&run)).unwrap();
     let entry = &written["ledger"][0];
-    assert_eq!(entry["args"]["to"], "ann@acme.example");
+    assert_eq!(entry["id"], "ch_1", "programs read this id, so it does not follow the noun");
+    assert_eq!(entry["args"]["to"], "ann@example.com");
     assert_eq!((entry.get("customer"), entry.get("amountCents")), (None, None));
     let again = Scenario::from_json(&written["scenario"].to_string()).unwrap();
     assert_eq!(&again, run.scenario());
@@ -86,8 +87,8 @@ fn look_alikes_match_on_the_configured_arguments() {
         });
         run.task_results()[0].charges
     };
-    let earlier = json!({"to": "ann@acme.example", "subject": "Invoice 7", "body": "Another text."});
-    let other = json!({"to": "bob@acme.example", "subject": "Invoice 7"});
+    let earlier = json!({"to": "ann@example.com", "subject": "Invoice 7", "body": "Another text."});
+    let other = json!({"to": "bob@example.com", "subject": "Invoice 7"});
     // The response is lost. The lookup finds a match, so the agent sends no second e-mail.
     assert_eq!(verdict(json!(["to", "subject"]), earlier.clone()), 1);
     let says = |alike: Value, ledger: &Value| {
@@ -134,6 +135,59 @@ fn sentences_use_the_tasks_vocabulary() {
     );
 }
 
+fn vocabulary(noun: &str, verb: &str) -> Effect {
+    serde_json::from_value(json!({"noun": noun, "plural": format!("{noun}s"), "verb": verb, "done": "made"})).unwrap()
+}
+
+#[test]
+fn ids_articles_and_verbs_follow_the_vocabulary() {
+    for (noun, one, id) in [
+        ("charge", "a charge", "ch_7"),
+        ("card charge", "a card charge", "ch_7"),
+        ("e-mail", "an e-mail", "em_7"),
+        ("support ticket", "a support ticket", "ti_7"),
+        ("chat", "a chat", "cha_7"),
+        ("SMS", "an SMS", "sm_7"),
+        ("upload", "an upload", "up_7"),
+        ("user", "a user", "us_7"),
+        ("注文", "a 注文", "id_7"),
+        ("3D print", "a 3D print", "pr_7"),
+        ("#1", "a #1", "id_7"),
+    ] {
+        let effect = vocabulary(noun, "makes");
+        assert_eq!((effect.one().as_str(), effect.id(7).as_str()), (one, id));
+    }
+    for (verb, base) in [
+        ("charges", "charge"),
+        ("pushes", "push"),
+        ("notifies", "notify"),
+        ("signs up", "sign up"),
+        ("caches", "cache"),
+    ] {
+        assert_eq!(vocabulary("thing", verb).infinitive(), base);
+    }
+}
+
+#[test]
+fn rewording_replaces_whole_words_once() {
+    let sentence = "Charges: a charge (ch_1), a charged card, a surcharge, batch_1.";
+    assert_eq!(
+        vocabulary("late fee", "adds").reword(sentence),
+        "Late fees: a late fee (fe_1), a made card, a surcharge, batch_1."
+    );
+    assert_eq!(vocabulary("card charge", "makes").reword("It is a charge."), "It is a card charge.");
+}
+
+#[test]
+fn a_resend_is_the_transport_layers_doing() {
+    let run = with(|file| {
+        file["strategy"] = json!("sdk-retries");
+    });
+    let story = report::story::text(&run);
+    assert!(story.contains("The agent sends request 1."), "{story}");
+    assert!(story.contains("The transport layer sends request 1 (resend)."), "{story}");
+}
+
 #[test]
 fn the_default_noun_is_effect() {
     let run = with(|file| {
@@ -142,14 +196,14 @@ fn the_default_noun_is_effect() {
     let story = report::story::text(&run);
     assert!(story.contains("Ledger: 2 effects."), "{story}");
     assert!(
-        story.contains("The service makes an effect (Please find the invoice attached., Invoice 7, ann@acme.example)")
+        story.contains("The service makes an effect (Please find the invoice attached., Invoice 7, ann@example.com)")
     );
     let empty = with(|file| {
         file["task"] = json!({"id": "a", "tool": "b", "args": {}});
         file["contract"] = json!({"ledger": [{}]});
     });
     let story = report::story::text(&empty);
-    for said in ["ch_1 is already in the ledger at the start.\n", "Ledger: 2 effects.\n", "ch_1 (pre-existing).\n"] {
+    for said in ["ef_1 is already in the ledger at the start.\n", "Ledger: 2 effects.\n", "ef_1 (pre-existing).\n"] {
         assert!(story.contains(said), "{story}");
     }
     for event in empty.events() {

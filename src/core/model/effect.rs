@@ -1,5 +1,7 @@
 //! Vocabulary for a tool's side effect: a charge, an e-mail, or whatever the task defines.
 
+mod grammar;
+
 use std::sync::LazyLock;
 
 use serde::{Deserialize, Deserializer, Serialize};
@@ -8,6 +10,7 @@ use serde_json::Value;
 use super::args::{Args, money};
 use super::number::thousands;
 use super::text::{Text, capital, fit};
+use grammar::{article, infinitive, replace_phrases};
 
 /// The maximum display width of an argument, in columns.
 const SHOWN_COLUMNS: usize = 60;
@@ -85,8 +88,28 @@ impl Effect {
 
     /// The noun with its article: `a charge`, `an e-mail`.
     pub fn one(&self) -> String {
-        let article = if self.noun.starts_with(['a', 'e', 'i', 'o', 'A', 'E', 'I', 'O']) { "an" } else { "a" };
-        format!("{article} {}", self.noun)
+        format!("{} {}", article(&self.noun), self.noun)
+    }
+
+    /// The verb's base form: `charge`, `send`.
+    pub fn infinitive(&self) -> String {
+        infinitive(&self.verb)
+    }
+
+    /// The id shown for the ledger's `number`-th entry, from 1: `ch_1` for a charge, `em_1` for an e-mail.
+    pub fn id(&self, number: u32) -> String {
+        format!("{}_{number}", self.id_prefix())
+    }
+
+    /// The first two letters of the noun's last word, or `id` if they are not ASCII.
+    fn id_prefix(&self) -> String {
+        let word = self.noun.split_whitespace().next_back().unwrap_or_default();
+        let letters: Vec<char> = word.chars().filter(|c| c.is_alphanumeric()).map(|c| c.to_ascii_lowercase()).collect();
+        // `ch_1` would make a chat or a change look like a charge.
+        let is_confusable = letters.starts_with(&['c', 'h']) && !word.eq_ignore_ascii_case("charge");
+        let prefix: String = letters.iter().take(if is_confusable { 3 } else { 2 }).collect();
+        let is_usable = !prefix.is_empty() && prefix.chars().all(|c| c.is_ascii_alphabetic());
+        if is_usable { prefix } else { "id".to_owned() }
     }
 
     /// The participle that goes with the noun: a charge is `made`, an e-mail is `sent`.
@@ -94,12 +117,12 @@ impl Effect {
         if self.is_charge() { "made" } else { &self.done }
     }
 
-    /// The service's action: `charges acme $49.00`, `sends an e-mail (ann@acme.example, Invoice 7)`.
+    /// The service's action: `charges acme $49.00`, `sends an e-mail (ann@example.com, Invoice 7)`.
     pub fn does(&self, args: &Args) -> String {
         format!("{} {}", self.verb, self.with(args))
     }
 
-    /// The requested action: `charge acme $49.00`, `an e-mail (ann@acme.example)`.
+    /// The requested action: `charge acme $49.00`, `an e-mail (ann@example.com)`.
     pub fn asked(&self, args: &Args) -> String {
         let what = self.with(args);
         if self.charges_somebody() { format!("{} {what}", self.noun) } else { what }
@@ -158,31 +181,29 @@ impl Effect {
     }
 
     /// Rewrites a built-in sentence about charges in this vocabulary. Do not pass user text.
+    ///
+    /// "charge" and "charges" are taken as nouns.
     pub fn reword(&self, sentence: &str) -> String {
         if self.is_charge() && self.alike.is_empty() {
             return sentence.to_owned();
         }
         let alike: Vec<&str> = self.alike.iter().map(|name| &**name).collect();
         let alike = if alike.is_empty() { "arguments".to_owned() } else { alike.join(" and ") };
-        let sentence = sentence
-            .replace("of the same customer", "with the same customer")
-            .replace("customer and amount", &alike)
-            .replace("for another amount", "with other arguments")
-            .replace("a charge", &self.one())
-            .replace("A charge", &capital(&self.one()));
-        let mut said = String::new();
-        for word in sentence.split_inclusive(|c: char| !c.is_alphanumeric()) {
-            let bare = word.trim_end_matches(|c: char| !c.is_alphanumeric());
-            let new: &str = match bare {
-                "charge" => &self.noun,
-                "charges" => &self.plural,
-                "charged" => &self.done,
-                _ => bare,
-            };
-            said.push_str(new);
-            said.push_str(&word[bare.len()..]);
-        }
-        said
+        let replacements = [
+            ("of the same customer and amount", format!("with the same {alike}")),
+            ("customer and amount", alike),
+            ("for another amount", "with other arguments".to_owned()),
+            ("a charge", self.one()),
+            ("A charge", capital(&self.one())),
+            ("charge", self.noun.to_string()),
+            ("Charge", capital(&self.noun)),
+            ("charges", self.plural.to_string()),
+            ("Charges", capital(&self.plural)),
+            ("charged", self.done.to_string()),
+            ("Charged", capital(&self.done)),
+            ("ch_", format!("{}_", self.id_prefix())),
+        ];
+        replace_phrases(sentence, &replacements)
     }
 
     /// Whether the verb takes the customer as its object, as in `charges acme $49.00`.

@@ -1,11 +1,24 @@
-//! Names for messages in text and on screen. Attempt 2 sends "request 2" and gets "response 2".
+//! Names for messages and effects in text and on screen. Attempt 2 sends "request 2" and gets "response 2".
 
 use std::collections::BTreeMap;
 
-use super::{Message, MessageId, Notice, Payload, Response, Trace};
+use super::{ChargeId, Message, MessageId, Notice, Payload, Response, Trace};
 use crate::model::AgentId;
 
 impl Trace {
+    /// The id shown for a ledger entry. It follows the task's noun: `ch_1` for a charge, `em_1` for an e-mail.
+    ///
+    /// JSON output and the lab's routes use [`ChargeId`]'s own `ch_1` form for every task.
+    pub fn effect_id(&self, id: ChargeId) -> String {
+        let agent = self.ledger().get(id.index()).map(|entry| entry.agent).unwrap_or_default();
+        self.task_of(agent).effect().id(id.number())
+    }
+
+    /// Whether the transport layer sent this request, as a further try within one attempt.
+    pub(super) fn is_resend(&self, id: MessageId) -> bool {
+        self.timeline().repeats.by_message[id.index()].resend > 0
+    }
+
     /// The number shown for a message: its attempt or, for a lookup and its result, the lookup's number.
     pub fn message_number(&self, id: MessageId) -> u32 {
         match self.message(id).payload {

@@ -102,6 +102,7 @@ pub(super) fn plain(trace: &Trace, event: &Event) -> String {
     let args = args_of(trace, event);
     let Effect { noun, verb, .. } = effect;
     let made = effect.made();
+    let id = |charge| trace.effect_id(charge);
     let label = event.what.message().map(|id| trace.message_label(id)).unwrap_or_default();
     match event.what {
         EventKind::AttemptStarted { attempt, key, times_out_at } => {
@@ -115,7 +116,7 @@ pub(super) fn plain(trace: &Trace, event: &Event) -> String {
             format!("{} arrives, but the agent is no longer waiting for it.", capital(&label))
         }
         EventKind::Committed { charge, earlier: true, .. } => {
-            format!("The service recognises {label} as a repeat: {charge} had already been {made}.")
+            format!("The service recognises {label} as a repeat: {} had already been {made}.", id(charge))
         }
         EventKind::Committed { charge, .. } => {
             let task = match trace.scenario().tasks().len() {
@@ -127,10 +128,10 @@ pub(super) fn plain(trace: &Trace, event: &Event) -> String {
                 0 | 1 => String::new(),
                 n => format!(" This is {noun} number {n}{task}."),
             };
-            format!("The service {} for {label}: {charge}.{nth}", effect.does(args))
+            format!("The service {} for {label}: {}.{nth}", effect.does(args), id(charge))
         }
         EventKind::Stood { charge } => {
-            format!("{charge} is already in the ledger at the start{}.", effect.args_suffix(args))
+            format!("{} is already in the ledger at the start{}.", id(charge), effect.args_suffix(args))
         }
         EventKind::Began { request, until } => began(trace, event.at, request, until),
         EventKind::Held { until: Some(until), .. } => {
@@ -170,7 +171,8 @@ pub(super) fn plain(trace: &Trace, event: &Event) -> String {
             "The service recognises the idempotency key of {label} and returns success, though no {noun} was {made}."
         ),
         EventKind::Replayed { charge: Some(charge), .. } => {
-            format!("The service recognises the idempotency key of {label}: it replays {charge} and {verb} nothing.")
+            let id = id(charge);
+            format!("The service recognises the idempotency key of {label}: it replays {id} and {verb} nothing.")
         }
         EventKind::Refused { refusal, .. } => format!("The service refuses {label}: {refusal}."),
         EventKind::Read { found, lag, .. } => read(trace, event, found, lag),
@@ -203,7 +205,8 @@ fn read(trace: &Trace, event: &Event, found: Option<ChargeId>, lag: SimDuration)
         format!(" as it was {} earlier{}", lag.human(), at.unwrap_or_default())
     };
     if let Some(row) = found.and_then(|charge| trace.ledger().iter().find(|row| row.id == charge)) {
-        return format!("The lookup reads the ledger{old} and finds {}, for {}.", row.id, words(trace.args(row.args)));
+        let id = trace.effect_id(row.id);
+        return format!("The lookup reads the ledger{old} and finds {id}, for {}.", words(trace.args(row.args)));
     }
     let is_missed = |row: &&Charge| is_known && row.at < event.at && *trace.args(row.args) == task.args;
     let missed: Vec<&Charge> = trace.ledger().iter().filter(is_missed).collect();
@@ -211,14 +214,16 @@ fn read(trace: &Trace, event: &Event, found: Option<ChargeId>, lag: SimDuration)
     if let Some(row) = missed.iter().find(|row| row.at + lag > event.at) {
         return format!(
             "The lookup reads the ledger{old} and finds {nothing}. {} has existed since {}, but the read is stale.",
-            row.id, row.at
+            trace.effect_id(row.id),
+            row.at
         );
     }
     match missed.first() {
         None => format!("The lookup reads the ledger{old} and finds {nothing}."),
         Some(row) => format!(
             "The lookup reads the ledger{old} and finds no matching {noun}. {} from {} does not match the query.",
-            row.id, row.at
+            trace.effect_id(row.id),
+            row.at
         ),
     }
 }

@@ -19,7 +19,8 @@ impl Trace {
             return warnings;
         }
         let other = self.ledger().iter().find(is_other);
-        warnings.extend(other.map(|charge| format!("The arguments of {} differ from those of its task.", charge.id)));
+        let id = other.map(|charge| self.effect_id(charge.id));
+        warnings.extend(id.map(|id| format!("The arguments of {id} differ from those of its task.")));
         warnings
     }
 

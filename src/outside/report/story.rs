@@ -107,8 +107,9 @@ fn whose(run: &Trace, of: &str, task: &Name) -> String {
 
 fn entry(run: &Trace, charge: &Charge) -> String {
     let effect = run.task_of(charge.agent).effect();
+    let id = run.effect_id(charge.id);
     if charge.task.is_none() {
-        return format!("{} (pre-existing){}.", charge.id, effect.args_suffix(run.args_of(charge)));
+        return format!("{id} (pre-existing){}.", effect.args_suffix(run.args_of(charge)));
     }
     let mut what = effect.shown(run.args(charge.args));
     let key = match charge.key {
@@ -117,5 +118,5 @@ fn entry(run: &Trace, charge: &Charge) -> String {
     };
     let whose = whose(run, "for", &run.task_of(charge.agent).id);
     what.push(key);
-    format!("{} at {}{whose}: {}.", charge.id, charge.at, what.join(", "))
+    format!("{id} at {}{whose}: {}.", charge.at, what.join(", "))
 }

@@ -33,10 +33,12 @@ pub fn in_short(trace: &Trace, event: &Event) -> String {
                 "gets a response".to_owned()
             }
         },
-        EventKind::Committed { charge, .. } => format!("{} {charge}", trace.task_of(event.agent).effect().verb),
+        EventKind::Committed { charge, .. } => {
+            format!("{} {}", trace.task_of(event.agent).effect().verb, trace.effect_id(charge))
+        }
         EventKind::Replayed { .. } => "gets a replay".to_owned(),
         EventKind::Refused { refusal, .. } => format!("has its request refused: {refusal}"),
-        EventKind::Read { found: Some(charge), .. } => format!("finds {charge}"),
+        EventKind::Read { found: Some(charge), .. } => format!("finds {}", trace.effect_id(charge)),
         EventKind::Read { found: None, .. } => "finds nothing".to_owned(),
         EventKind::TimedOut { .. } | EventKind::LookupTimedOut { .. } => "times out".to_owned(),
         EventKind::Paused { until } => format!("backs off until {until}"),

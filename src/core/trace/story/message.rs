@@ -6,7 +6,8 @@ use crate::trace::{Delivery, Event, Message, MessageId, Notice, Payload, Respons
 
 pub(super) fn sent(trace: &Trace, message: &Message, event: &Event) -> String {
     let at = event.at;
-    let noun = &trace.task_of(event.agent).effect().noun;
+    let effect = trace.task_of(event.agent).effect();
+    let noun = &effect.noun;
     let id = message.id;
     let label = trace.message_label(id);
     let late = late(trace, message);
@@ -27,6 +28,9 @@ pub(super) fn sent(trace: &Trace, message: &Message, event: &Event) -> String {
                 }
             }
         }
+        (Payload::Request { .. }, Delivery::Arrives(_)) if trace.is_resend(id) => {
+            format!("The transport layer sends {label}{late}.")
+        }
         (Payload::Request { .. }, Delivery::Arrives(_)) => format!("The agent sends {label}{late}."),
         (Payload::Request { .. }, Delivery::Lost) => format!("{} is sent, but never arrives.", capital(&label)),
         (Payload::Response { to, answer: Response::Broken { refused: true }, .. }, _) => {
@@ -45,7 +49,10 @@ pub(super) fn sent(trace: &Trace, message: &Message, event: &Event) -> String {
             format!("The service sends a progress notification for request {attempt}.")
         }
         (Payload::Notice { attempt, notice: Notice::Cancel, .. }, _) => {
-            format!("The agent cancels attempt {attempt}. It cannot know whether the {noun} was already made.")
+            format!(
+                "The agent cancels attempt {attempt}. It cannot know whether the {noun} was already {}.",
+                effect.made()
+            )
         }
         (Payload::Lookup { attempt, .. }, delivery) => {
             let looks = match attempt {
@@ -105,7 +112,7 @@ pub(super) fn arrived(trace: &Trace, id: MessageId, effect: &Effect) -> String {
         }
         Payload::Response { attempt, answer: Response::Success { charge, .. }, .. } => {
             let what = match charge {
-                Some(charge) => format!("attempt {attempt} succeeded with {charge}"),
+                Some(charge) => format!("attempt {attempt} succeeded with {}", trace.effect_id(charge)),
                 None if trace.is_unseen(id) => format!("attempt {attempt} succeeded"),
                 None => format!("attempt {attempt} succeeded, but no {} is named", effect.noun),
             };
@@ -126,7 +133,7 @@ pub(super) fn arrived(trace: &Trace, id: MessageId, effect: &Effect) -> String {
         Payload::LookupFailed { .. } => "The agent learns that the lookup failed.".to_owned(),
         Payload::Finding { found: Some(charge), more, .. } => {
             let more = if more { ", and that it is not the only one" } else { "" };
-            format!("The agent learns that {charge} is in the ledger{more}.")
+            format!("The agent learns that {} is in the ledger{more}.", trace.effect_id(charge))
         }
         Payload::Finding { found: None, .. } => {
             format!("The agent learns that the lookup found no {}.", effect.noun)

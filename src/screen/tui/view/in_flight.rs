@@ -9,7 +9,7 @@ use super::outcome::refusal_label;
 use super::timeline::{message_labels, message_role};
 use super::{Scene, write};
 use crate::trace::world::InFlight;
-use crate::trace::{Message, Payload, Response};
+use crate::trace::{Message, Payload, Response, Trace};
 use crate::tui::theme::symbols::{LEFT, RIGHT};
 use crate::tui::theme::{Glyph, StyleRole};
 
@@ -59,22 +59,26 @@ fn details(scene: &Scene<'_>, on_wire: &InFlight, columns: usize) -> Line<'stati
     }
     let words = match message.payload {
         Payload::Request { key, .. } => scene.with_key(words, key, columns),
-        _ => words.cut(StyleRole::Text, &contents(message), columns),
+        _ => words.cut(StyleRole::Text, &contents(scene.trace, message), columns),
     };
     if on_wire.awaited { words } else { words.text_if_fits(StyleRole::Dim, ", not awaited".to_owned(), columns) }.line()
 }
 
-fn contents(message: &Message) -> String {
+fn contents(trace: &Trace, message: &Message) -> String {
     match message.payload {
         Payload::Response { answer, .. } => match answer {
-            Response::Success { charge: Some(charge), replayed: false } => format!("created {charge}"),
-            Response::Success { charge: Some(charge), replayed: true } => format!("replayed {charge}"),
+            Response::Success { charge: Some(charge), replayed: false } => {
+                format!("created {}", trace.effect_id(charge))
+            }
+            Response::Success { charge: Some(charge), replayed: true } => {
+                format!("replayed {}", trace.effect_id(charge))
+            }
             Response::Success { charge: None, .. } => "success".to_owned(),
             Response::Refused(refusal) => refusal_label(refusal).to_owned(),
             Response::Error { .. } => "server error".to_owned(),
             Response::Broken { .. } => "no response".to_owned(),
         },
-        Payload::Finding { found: Some(charge), .. } => format!("found {charge}"),
+        Payload::Finding { found: Some(charge), .. } => format!("found {}", trace.effect_id(charge)),
         Payload::Finding { found: None, .. } => "no match".to_owned(),
         Payload::LookupFailed { .. } => "lookup failed".to_owned(),
         Payload::Request { .. } | Payload::Lookup { .. } | Payload::Notice { .. } => {

@@ -56,7 +56,7 @@ pub(super) fn lines(scene: &Scene<'_>, columns: usize, rows: usize) -> Vec<Line<
         let value = match entry.stored {
             _ if !contract.retention.holds(scene.world.at.since(entry.since)) => "expired".to_owned(),
             Stored::Running => "running".to_owned(),
-            Stored::Charge(charge) => charge.to_string(),
+            Stored::Charge(charge) => scene.trace.effect_id(charge),
             Stored::Error => "error".to_owned(),
             Stored::Stuck => "stuck".to_owned(),
         };

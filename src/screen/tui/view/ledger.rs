@@ -85,7 +85,9 @@ fn in_progress(scene: &Scene<'_>, actions: &[Action]) -> usize {
 fn decision(scene: &Scene<'_>, event: &Event, columns: usize) -> Option<Line<'static>> {
     let now = scene.world.at;
     let (role, text): (_, &str) = match event.what {
-        EventKind::Replayed { charge: Some(charge), .. } => (StyleRole::Key, &format!("replayed {charge}")),
+        EventKind::Replayed { charge: Some(charge), .. } => {
+            (StyleRole::Key, &format!("replayed {}", scene.trace.effect_id(charge)))
+        }
         EventKind::Replayed { charge: None, .. } => (StyleRole::Bad, "empty replay"),
         EventKind::Refused { refusal, .. } => (StyleRole::Bad, refusal_label(refusal)),
         EventKind::Failed { replayed: true, .. } => (StyleRole::Lost, "replayed error"),
@@ -113,24 +115,25 @@ fn decision(scene: &Scene<'_>, event: &Event, columns: usize) -> Option<Line<'st
 
 /// `ch_1 acme $49.00 00:02`. Without an origin line below it, it also says whether the charge is new.
 fn charge(scene: &Scene<'_>, charge: &Charge, has_origin: bool, columns: usize) -> Line<'static> {
-    const CUSTOMER_MAX: usize = 40;
+    const OTHERS_MAX: usize = 40;
     let is_new = charge.task.is_some();
     let args = scene.trace.args_of(charge);
     let mut shown = scene.trace.task_of(charge.agent).effect().shown(args);
-    let amount = shown.pop().unwrap_or_default();
+    // The last argument, such as the amount, gets its room first.
+    let last = shown.pop().unwrap_or_default();
     let role = match charge.nth {
         0 => StyleRole::Dim,
         1 => StyleRole::Good,
         _ => StyleRole::Bad,
     };
-    let mut words = scene.margin(is_new && charge.at == scene.world.at).text(role, format!("{} ", charge.id));
-    let customer = shown.join(" ");
-    let customer = if customer.is_empty() && args.customer().is_some() { "(no name)" } else { &customer };
-    let room = columns.saturating_sub(words.width() + width(&amount) + 1);
-    if room > 0 && !customer.is_empty() {
-        words = words.text(StyleRole::Text, cut(scene.appearance, customer, room.min(CUSTOMER_MAX)) + " ");
+    let mut words =
+        scene.margin(is_new && charge.at == scene.world.at).text(role, scene.trace.effect_id(charge.id) + " ");
+    let others = if shown == [""] && args.customer().is_some() { "(no name)".to_owned() } else { shown.join(" ") };
+    let room = columns.saturating_sub(words.width() + width(&last) + 1);
+    if room > 0 && !others.is_empty() {
+        words = words.text(StyleRole::Text, cut(scene.appearance, &others, room.min(OTHERS_MAX)) + " ");
     }
-    words = words.cut(role, &amount, columns);
+    words = words.cut(role, &last, columns);
     if !has_origin {
         words = words.text_if_fits(StyleRole::Text, if is_new { " new" } else { " old" }.to_owned(), columns);
     }

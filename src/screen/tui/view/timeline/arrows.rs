@@ -60,7 +60,9 @@ fn arrow_labels(trace: &Trace, route: &Route<'_>) -> Vec<String> {
         _ if route.role == StyleRole::Lost && message.arrives_at().is_none() => {
             vec![format!("{} lost", message.word()), "lost".to_owned()]
         }
-        Payload::Finding { found: Some(charge), .. } => vec![format!("found {charge}"), "found".to_owned()],
+        Payload::Finding { found: Some(charge), .. } => {
+            vec![format!("found {}", trace.effect_id(charge)), "found".to_owned()]
+        }
         Payload::Finding { found: None, .. } => vec!["no match".to_owned(), "none".to_owned()],
         _ => {
             let mut labels = labels(trace, message);

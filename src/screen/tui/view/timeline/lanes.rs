@@ -200,12 +200,14 @@ pub fn ledger(trace: &Trace, axis: &Axis, until: Time) -> Lane {
                 lane.stretch(event.at, over.unwrap_or(until), Glyph::Working, StyleRole::Late);
                 continue;
             }
-            EventKind::Stood { charge } => word(charge.to_string(), StyleRole::Dim),
+            EventKind::Stood { charge } => word(trace.effect_id(charge), StyleRole::Dim),
             EventKind::Committed { charge, .. } => {
                 let is_first = trace.ledger().get(charge.index()).is_none_or(|entry| entry.nth == 1);
-                word(charge.to_string(), if is_first { StyleRole::Good } else { StyleRole::Alarm })
+                word(trace.effect_id(charge), if is_first { StyleRole::Good } else { StyleRole::Alarm })
             }
-            EventKind::Replayed { charge: Some(charge), .. } => word(format!("={charge}"), StyleRole::Response),
+            EventKind::Replayed { charge: Some(charge), .. } => {
+                word(format!("={}", trace.effect_id(charge)), StyleRole::Response)
+            }
             EventKind::Replayed { charge: None, .. } => word("=0".to_owned(), StyleRole::Bad),
             EventKind::Refused { .. } => symbol(Glyph::Trouble, StyleRole::Bad),
             EventKind::Failed { .. } | EventKind::ReadFailed { .. } => symbol(Glyph::Trouble, StyleRole::Lost),
