@@ -28,6 +28,7 @@ pub mod quiz;
 mod quiz_results;
 pub mod room;
 pub mod screen;
+mod starter;
 mod subcommand;
 mod terminal;
 pub mod values;

@@ -18,9 +18,10 @@ const COLUMNS_MAX: usize = 110;
 /// The most characters of description and possible values that fit on an option's line in `-h`.
 const SHORT_HELP_MAX: usize = 32;
 
-const GROUPS: [(&str, &[&str]); 5] = [
+const GROUPS: [(&str, &[&str]); 6] = [
     ("Learn", &["summary", "run", "cases", "challenge", "quiz", "notes"]),
     ("Test", &["explore", "lab", "probe", "check"]),
+    ("Fix", &["starter"]),
     ("Analyse", &["import", "advise", "odds", "study", "key"]),
     ("Author", &["scenario", "lesson", "export", "fields", "schema"]),
     ("Set up", &["completions", "man"]),

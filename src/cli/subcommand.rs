@@ -8,6 +8,7 @@ use super::output::{Failure, print, with_lf};
 use super::values::{CiFormat, Format, LookOptions, SetOptions, SummaryFormat, Which, named};
 use super::{
     advise, challenge, commands, examples, explore, export, import, lab, lesson, odds, pages, probe, quiz, screen,
+    starter,
 };
 use crate::model::task::Name;
 use crate::model::{Contract, Scenario};
@@ -118,6 +119,9 @@ pub(super) enum Command {
     /// Find duplicates in agent transcripts, traces and logs
     #[command(after_help = import::EXAMPLES)]
     Import(Box<import::ImportArgs>),
+    /// Write an agent and a service to fix, with solutions
+    #[command(after_help = starter::EXAMPLES)]
+    Starter(starter::StarterArgs),
     /// Compare the model with a published study of agent retries
     Study {
         /// Output format
@@ -173,6 +177,7 @@ impl Command {
             Self::Lab(args) => lab::open(&args),
             Self::Probe(args) => probe::run(&args),
             Self::Import(args) => import::run(&args),
+            Self::Starter(args) => starter::run(&args),
             Self::Study { format } => printed(commands::study(format)),
             Self::Export(args) => args.write().map(|()| 0),
             Self::Completions { shell } => printed(pages::completions(shell)),

@@ -1,0 +1,147 @@
+"""An orders service that creates duplicates. README.md has the exercise. Usage: service.py [PORT]"""
+
+import json
+import sqlite3
+import sys
+import time
+from contextlib import closing, suppress
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from typing import NamedTuple
+
+ROUTES = ("/orders", "/preorders")
+# A stand-in for your authentication.
+USERS = {"Bearer alice": "alice", "Bearer bob": "bob"}
+PRICES_CENTS = {"book": 1200, "pen": 300}
+BODY_MAX_BYTES = 64 * 1024
+KEY_MAX_LENGTH = 255
+
+SCHEMA = """
+PRAGMA journal_mode = WAL;
+CREATE TABLE IF NOT EXISTS orders (
+    id          INTEGER PRIMARY KEY,
+    user_id     TEXT NOT NULL,
+    route       TEXT NOT NULL,
+    item        TEXT NOT NULL,
+    price_cents INTEGER NOT NULL
+);
+CREATE TABLE IF NOT EXISTS idempotency_keys (key TEXT NOT NULL, status INTEGER, body TEXT);
+"""
+
+
+class Request(NamedTuple):
+    user_id: str
+    key: str
+    route: str
+    body: dict[str, str]
+
+
+class Response(NamedTuple):
+    status: int
+    body: str
+    is_replay: bool = False
+
+
+def error(status: int, message: str) -> Response:
+    return Response(status, json.dumps({"error": message}))
+
+
+def connect() -> sqlite3.Connection:
+    # With isolation_level=None, a statement commits at once unless it follows BEGIN.
+    return sqlite3.connect("orders.db", timeout=10, isolation_level=None)
+
+
+def look_up_price(item: str) -> int:
+    """A stand-in for a slow call without side effects. It fails for an item that is not in the catalogue."""
+    time.sleep(0.03)
+    return PRICES_CENTS[item]
+
+
+def insert_order(db: sqlite3.Connection, request: Request, price_cents: int) -> Response:
+    """The effect that must happen once."""
+    item = request.body["item"]
+    order = db.execute(
+        "INSERT INTO orders (user_id, route, item, price_cents) VALUES (?, ?, ?, ?)",
+        (request.user_id, request.route, item, price_cents),
+    )
+    return Response(201, json.dumps({"id": order.lastrowid, "item": item, "priceCents": price_cents}))
+
+
+def create_order(db: sqlite3.Connection, request: Request) -> Response:
+    """Replays the response if the key is known, and otherwise creates the order."""
+    stored = db.execute("SELECT status, body FROM idempotency_keys WHERE key = ?", (request.key,)).fetchone()
+    if stored:
+        status, body = stored
+        return Response(status, body, is_replay=True)
+    price_cents = look_up_price(request.body["item"])
+    response = insert_order(db, request, price_cents)
+    db.execute("INSERT INTO idempotency_keys VALUES (?, ?, ?)", (request.key, response.status, response.body))
+    return response
+
+
+class Handler(BaseHTTPRequestHandler):
+    timeout = 10
+
+    def do_GET(self) -> None:
+        if self.path != "/orders/count":
+            return self.respond(error(404, "not found"))
+        with closing(connect()) as db:
+            self.respond(Response(200, str(db.execute("SELECT count(*) FROM orders").fetchone()[0])))
+
+    def do_POST(self) -> None:
+        try:
+            response = self.handle_order()
+        except Exception as failure:
+            self.log_error("%r", failure)
+            response = error(500, "internal error")
+        self.respond(response)
+
+    def handle_order(self) -> Response:
+        length = self.headers.get("Content-Length", "")
+        if not length.isdecimal() or int(length) > BODY_MAX_BYTES:
+            return error(400, f"Content-Length must be at most {BODY_MAX_BYTES}")
+        data = self.rfile.read(int(length))
+        if self.path not in ROUTES:
+            return error(404, "not found")
+        user_id = USERS.get(self.headers.get("Authorization", ""))
+        if user_id is None:
+            return error(401, "unknown user")
+        key = self.headers.get("Idempotency-Key", "")
+        if not 0 < len(key) <= KEY_MAX_LENGTH:
+            return error(400, f"Idempotency-Key must have 1 to {KEY_MAX_LENGTH} characters")
+        try:
+            body = json.loads(data) if len(data) == int(length) else None
+        except ValueError:
+            body = None
+        if not isinstance(body, dict) or not isinstance(body.get("item"), str):
+            return error(400, 'the body must be JSON such as {"item": "book"}')
+        with closing(connect()) as db:
+            return create_order(db, Request(user_id, key, self.path, body))
+
+    def respond(self, response: Response) -> None:
+        body = response.body.encode()
+        # The client may have timed out and disconnected.
+        with suppress(ConnectionError):
+            self.send_response(response.status)
+            self.send_header("Content-Type", "application/json")
+            self.send_header("Content-Length", str(len(body)))
+            if response.is_replay:
+                self.send_header("Idempotent-Replayed", "true")
+            self.end_headers()
+            self.wfile.write(body)
+
+
+class Server(ThreadingHTTPServer):
+    request_queue_size = 128
+
+
+def main() -> None:
+    with closing(connect()) as db:
+        db.executescript(SCHEMA)
+    with Server(("127.0.0.1", int(sys.argv[1]) if len(sys.argv) > 1 else 3000), Handler) as server:
+        print(f"Listening on http://127.0.0.1:{server.server_port}", flush=True)
+        with suppress(KeyboardInterrupt):
+            server.serve_forever()
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,8 @@
+import eslint from "@eslint/js";
+import typescript from "typescript-eslint";
+
+export default typescript.config({
+  files: ["**/*.ts"],
+  extends: [eslint.configs.recommended, typescript.configs.recommendedTypeChecked],
+  languageOptions: { parserOptions: { projectService: true } },
+});
