@@ -26,7 +26,7 @@ use tokio::net::TcpStream;
 use tokio::runtime::Builder;
 
 use crate::lab::api::{BufferedResponse, read_body, set_header};
-use crate::lab::server::{HEAD_WITHIN, accept, heard, listen};
+use crate::lab::server::{HEAD_TIMEOUT, accept, defer_eof, listen};
 use crate::tui::ballot::{self as tui, Question, Reveal};
 
 pub use ballot::NEW_OF_ADDRESS;
@@ -109,8 +109,8 @@ async fn connection(stream: TcpStream, from: IpAddr, ballot: &Mutex<Ballot>) {
         service_fn(|request| async move { Ok::<_, std::convert::Infallible>(handle(request, from, ballot).await) });
     // Phones poll every second. Keep-alive would exhaust the file limit, which is 256 on some systems.
     let mut settings = http1::Builder::new();
-    settings.keep_alive(false).timer(TokioTimer::new()).header_read_timeout(HEAD_WITHIN).max_buf_size(HEAD_BYTES_MAX);
-    _ = settings.serve_connection(heard(stream), service).await;
+    settings.keep_alive(false).timer(TokioTimer::new()).header_read_timeout(HEAD_TIMEOUT).max_buf_size(HEAD_BYTES_MAX);
+    _ = settings.serve_connection(defer_eof(stream), service).await;
 }
 
 async fn handle(request: Request<Body>, from: IpAddr, ballot: &Mutex<Ballot>) -> BufferedResponse {

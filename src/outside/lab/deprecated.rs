@@ -1,4 +1,7 @@
 //! Released names of the lab's API.
+//!
+//! rustc ignores `#[deprecated]` on a re-export, so old names are aliases and wrappers. Enums stay re-exports, because
+//! `use` cannot import variants through an alias.
 
 pub(super) mod mcp;
 
@@ -12,52 +15,59 @@ use crate::model::scenario::Expect;
 
 #[deprecated(note = "renamed to `event_log`")]
 pub mod tell {
-    pub use crate::lab::event_log::EventLog as Teller;
+    pub type Teller<W> = crate::lab::event_log::EventLog<W>;
 }
 
 #[deprecated(note = "renamed to `api`")]
-pub mod ask {
-    use hyper::header::HeaderMap;
-
-    pub use crate::lab::api::{
-        ApiError as Unusable, ApiRequest as Ask, ApiResponse as Said, BODY_BYTES_MAX, BODY_TIMEOUT as BODY_WITHIN,
-        BoxError as Broken, BufferedRequest as Incoming, BufferedResponse as Answered, KEY, KEY_BYTES_MAX, Reply,
-        closing, idempotency_key as key, into_reply as whole, json, list, read_body as body_of, reset, retrieve as one,
-        set_header as set, take_key, truncate_key as cut,
-    };
-    use crate::lab::engine::{CallHooks, Engine};
-
-    impl Ask {
-        #[deprecated(note = "use `execute`")]
-        pub async fn carry_out(self, engine: &Engine, hooks: CallHooks) -> Option<Result<Said, Unusable>> {
-            self.execute(engine, &HeaderMap::new(), hooks).await
-        }
-    }
-}
+pub mod ask;
 
 #[deprecated(note = "renamed to `stdio`")]
 pub mod piped {
-    pub use crate::lab::stdio::StdioLab as Piped;
+    pub type Piped = crate::lab::stdio::StdioLab;
 }
 
 pub(super) mod save {
-    #[deprecated]
-    pub use crate::lab::save::RecordFile as Save;
+    #[deprecated(note = "renamed to `RecordFile`")]
+    pub type Save = crate::lab::save::RecordFile;
 }
 
 pub(super) mod server {
-    #[deprecated]
-    pub use crate::lab::server::{DeferredEof as Heard, HEAD_TIMEOUT as HEAD_WITHIN, defer_eof as heard};
+    use std::time::Duration;
+
+    use hyper_util::rt::TokioIo;
+    use tokio::io::Join;
+    use tokio::net::TcpStream;
+    use tokio::net::tcp::OwnedWriteHalf;
+
+    use crate::http::listener::{DeferredEof, HEAD_TIMEOUT, defer_eof};
+
+    #[deprecated(note = "renamed to `DeferredEof`")]
+    pub type Heard = DeferredEof;
+
+    #[deprecated(note = "renamed to `HEAD_TIMEOUT`")]
+    pub const HEAD_WITHIN: Duration = HEAD_TIMEOUT;
+
+    #[deprecated(note = "renamed to `defer_eof`")]
+    pub fn heard(stream: TcpStream) -> TokioIo<Join<DeferredEof, OwnedWriteHalf>> {
+        defer_eof(stream)
+    }
 }
 
 pub(super) mod session {
-    #[deprecated]
-    pub use crate::lab::session::{POLL_INTERVAL as LOOK_EVERY, SessionOptions as Terms};
+    use std::time::Duration;
+
+    use crate::lab::session::{POLL_INTERVAL, SessionOptions};
+
+    #[deprecated(note = "renamed to `POLL_INTERVAL`")]
+    pub const LOOK_EVERY: Duration = POLL_INTERVAL;
+
+    #[deprecated(note = "renamed to `SessionOptions`")]
+    pub type Terms = SessionOptions;
 }
 
 pub(super) mod watched {
-    #[deprecated]
-    pub use crate::lab::watched::RemoteLab as Watched;
+    #[deprecated(note = "renamed to `RemoteLab`")]
+    pub type Watched = crate::lab::watched::RemoteLab;
 }
 
 pub(super) mod result {

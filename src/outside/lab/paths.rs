@@ -31,11 +31,11 @@ pub mod mcp {
     pub use crate::count::CountTool;
     pub use crate::lab::config::mcp::{Annotations, Errors, Settings};
     #[doc(hidden)]
+    #[expect(deprecated, reason = "keeps the released paths")]
     pub use crate::lab::deprecated::mcp::{between, door};
 
     pub mod http {
-        #[doc(hidden)]
-        pub use self::invalid_request as unusable;
+        pub use crate::lab::deprecated::mcp::http::*;
         pub use crate::lab::mock::mcp::http::{PATH, handle, invalid_request};
     }
 

@@ -1,26 +1,50 @@
-//! Former names.
+//! Released names of the MCP modules.
 
+#[deprecated(note = "use `mcp::proxy`")]
 pub mod between {
-    #[deprecated(note = "use `mcp::proxy`")]
-    pub use crate::lab::mcp::proxy::{
-        MESSAGE_BYTES_MAX, executions,
-        stdio::{SHUTDOWN_TIMEOUT as ENDS_WITHIN, ServerProcess as Server},
-    };
+    use std::time::Duration;
 
     use tokio::sync::mpsc::UnboundedReceiver;
 
     use crate::lab::engine::{CountRequest, Engine};
-    use crate::lab::mcp::stdio::Pipes;
-    use crate::lab::proxy::mcp::stdio::StdioProxy;
+    use crate::lab::mcp::proxy;
+    use crate::lab::proxy::mcp::stdio::{SHUTDOWN_TIMEOUT, ServerProcess, StdioProxy};
+    use crate::mcp::pipes::Pipes;
 
-    /// The proxy now registers with the engine by itself, so `_ends` is unused.
+    pub type Server = ServerProcess;
+
+    pub const ENDS_WITHIN: Duration = SHUTDOWN_TIMEOUT;
+    pub const MESSAGE_BYTES_MAX: usize = proxy::MESSAGE_BYTES_MAX;
+
+    pub fn executions(engine: &Engine) -> String {
+        proxy::executions(engine)
+    }
+
+    /// The proxy registers with the engine by itself, so `_ends` is unused.
     #[deprecated(note = "use `StdioLab::open`")]
-    pub async fn serve(pipes: Pipes, server: Server, engine: Engine, _ends: UnboundedReceiver<CountRequest>) {
+    pub async fn serve(pipes: Pipes, server: ServerProcess, engine: Engine, _ends: UnboundedReceiver<CountRequest>) {
         StdioProxy::start(pipes, server, engine).await;
     }
 }
 
+#[deprecated(note = "use `mcp::server`")]
 pub mod door {
-    #[deprecated(note = "use `mcp::server`")]
-    pub use crate::lab::mcp::server::{HANDSHAKE_VERSIONS as VERSIONS, McpServer as Mcp};
+    use crate::lab::mcp::server::{HANDSHAKE_VERSIONS, McpServer};
+
+    pub type Mcp = McpServer;
+
+    pub const VERSIONS: [&str; 3] = HANDSHAKE_VERSIONS;
+}
+
+pub(in crate::lab) mod http {
+    use hyper::StatusCode;
+
+    use crate::http::BufferedResponse;
+    use crate::lab::mcp::http::invalid_request;
+
+    #[doc(hidden)]
+    #[deprecated(note = "use `invalid_request`")]
+    pub fn unusable(status: StatusCode, message: &str) -> BufferedResponse {
+        invalid_request(status, message)
+    }
 }

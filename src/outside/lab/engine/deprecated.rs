@@ -13,11 +13,33 @@ use crate::model::Time;
 use crate::sim::live::{Live, Query, UpstreamOutcome};
 
 pub(super) mod aliases {
-    #[deprecated]
-    pub use crate::lab::engine::{
-        CallHooks as OnTheWay, CallResult as Came, ChargeResponse as Answered, CountRequest as Ends, Dispatch as Order,
-        InvalidRequests as Refused, LookupResponse as Found, LossMode as Lost,
+    // A re-export, because `use` cannot import variants through an alias.
+    #[doc(hidden)]
+    pub use crate::lab::engine::LossMode as Lost;
+    use crate::lab::engine::{
+        CallHooks, CallResult, ChargeResponse, CountRequest, Dispatch, InvalidRequests, LookupResponse,
     };
+
+    #[deprecated(note = "renamed to `CallHooks`")]
+    pub type OnTheWay = CallHooks;
+
+    #[deprecated(note = "renamed to `CallResult`")]
+    pub type Came<T> = CallResult<T>;
+
+    #[deprecated(note = "renamed to `ChargeResponse`")]
+    pub type Answered = ChargeResponse;
+
+    #[deprecated(note = "renamed to `CountRequest`")]
+    pub type Ends = CountRequest;
+
+    #[deprecated(note = "renamed to `Dispatch`")]
+    pub type Order = Dispatch;
+
+    #[deprecated(note = "renamed to `InvalidRequests`")]
+    pub type Refused = InvalidRequests;
+
+    #[deprecated(note = "renamed to `LookupResponse`")]
+    pub type Found = LookupResponse;
 }
 
 pub(super) fn with_heuristics(live: Live, is_counted: bool) -> Live {
