@@ -1,10 +1,18 @@
 //! `--count`: counts effects with an HTTP request.
 
-use hyper::Method;
+use std::fmt;
+
+use http_body_util::Full;
+use hyper::body::Bytes;
+use hyper::header::{ACCEPT, CONTENT_TYPE, HeaderMap, HeaderValue};
+use hyper::{Method, Request};
 use serde_json::Value;
 
-use super::parse_count;
-use crate::http::{Header, split_request};
+use super::output::{self, OutputError, parse_count};
+use crate::http::client::{self, Client, ClientError};
+use crate::http::sse::{self, EventReader};
+use crate::http::{Header, encoding, split_request};
+use crate::mcp::http::{is_plain_stream, next_response};
 
 /// A request whose response lists or counts the service's effects.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -37,8 +45,79 @@ impl Count {
         Ok(Self { method, path, body, pointer, headers: Vec::new() })
     }
 
+    /// Reads the count in a response body.
     pub fn read(&self, body: &[u8]) -> Result<u64, String> {
-        let Self { method, path, pointer, .. } = self;
-        parse_count(body, pointer).map_err(|problem| format!("{method} {path}: {problem}"))
+        parse_count(body, &self.pointer).map_err(|error| self.describe(&RequestError::Output(error)))
+    }
+
+    pub(super) fn describe(&self, error: &RequestError) -> String {
+        format!("{} {}: {error}", self.method, self.path)
+    }
+
+    /// Sends the request. `overrides` replace its headers of the same name.
+    pub(super) async fn fetch(&self, client: &Client, overrides: &[Header]) -> Result<u64, RequestError> {
+        let request = self.request(client, overrides)?;
+        let response = client.send_on(client.connect().await?, request).await?;
+        if !response.status().is_success() {
+            return Err(RequestError::Status(response.status().as_u16()));
+        }
+        let body = if is_plain_stream(&response) {
+            // An MCP server may answer in an event stream, and need not close it.
+            next_response(&mut EventReader::new(response.into_body(), output::BYTES_MAX)).await?.text.into()
+        } else {
+            let response = client::buffer(response, output::BYTES_MAX).await?;
+            encoding::decode(response.headers(), response.body()).ok_or(RequestError::Encoding)?
+        };
+        parse_count(&body, &self.pointer).map_err(RequestError::Output)
+    }
+
+    fn request(&self, client: &Client, overrides: &[Header]) -> Result<Request<Full<Bytes>>, RequestError> {
+        let mut request = Request::new(Full::from(self.body.clone()));
+        *request.method_mut() = self.method.clone();
+        let path = format!("{}{}", client.url().path().trim_end_matches('/'), self.path);
+        *request.uri_mut() = path.parse().map_err(|_| RequestError::InvalidPath)?;
+        let headers = request.headers_mut();
+        // Apollo Server requires it even on GET.
+        headers.insert(CONTENT_TYPE, HeaderValue::from_static("application/json"));
+        if serde_json::from_str::<Value>(&self.body).is_ok_and(|body| body.get("jsonrpc").is_some()) {
+            // MCP servers refuse a client that does not accept both.
+            headers.insert(ACCEPT, format!("application/json, {}", sse::MEDIA_TYPE).parse().expect("valid ASCII"));
+        }
+        for replacements in [&self.headers, overrides] {
+            headers.extend(replacements.iter().cloned().collect::<HeaderMap>());
+        }
+        Ok(request)
     }
 }
+
+#[derive(Debug)]
+pub(super) enum RequestError {
+    InvalidPath,
+    Client(ClientError),
+    Status(u16),
+    Encoding,
+    Output(OutputError),
+}
+
+impl From<ClientError> for RequestError {
+    fn from(error: ClientError) -> Self {
+        Self::Client(error)
+    }
+}
+
+impl fmt::Display for RequestError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::InvalidPath => f.write_str("invalid path"),
+            Self::Client(error) => error.fmt(f),
+            Self::Status(status @ (401 | 403)) => {
+                write!(f, "the service returned {status}; pass credentials with --count-header")
+            }
+            Self::Status(status) => write!(f, "the service returned {status}"),
+            Self::Encoding => f.write_str("cannot decompress the response"),
+            Self::Output(error) => error.fmt(f),
+        }
+    }
+}
+
+impl std::error::Error for RequestError {}

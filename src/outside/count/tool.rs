@@ -1,10 +1,11 @@
 //! `--count-tool`: counts a server's effects by calling one of its tools.
 
+use std::fmt;
 use std::str::FromStr;
 
 use serde_json::{Map, Value, json};
 
-use super::parse_count;
+use super::output::{OutputError, parse_count};
 use crate::mcp::message::Message;
 use crate::mcp::rpc::excerpt;
 use crate::mcp::{META_CAPABILITIES, META_VERSION};
@@ -17,6 +18,26 @@ pub struct CountTool {
     pub(crate) name: String,
     arguments: Map<String, Value>,
 }
+
+#[derive(Debug)]
+pub(crate) enum ToolError {
+    /// The JSON-RPC error's message, or the failed result.
+    Failed(Value),
+    SeveralBlocks,
+    Output(OutputError),
+}
+
+impl fmt::Display for ToolError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Failed(problem) => write!(f, "the call failed with {problem}"),
+            Self::SeveralBlocks => f.write_str("the result has several content blocks; return one number or JSON list"),
+            Self::Output(error) => error.fmt(f),
+        }
+    }
+}
+
+impl std::error::Error for ToolError {}
 
 impl FromStr for CountTool {
     type Err = &'static str;
@@ -42,23 +63,24 @@ impl CountTool {
         json!({ "jsonrpc": "2.0", "id": id, "method": "tools/call", "params": params })
     }
 
-    pub(crate) fn read(&self, response: &Message, pointer: &str) -> Result<u64, String> {
+    pub(crate) fn read(&self, response: &Message, pointer: &str) -> Result<u64, ToolError> {
         let result = &response.json["result"];
         if !result.is_object() || result["isError"] == true {
             let problem = response.json["error"].get("message").cloned().unwrap_or_else(|| response.output());
-            return Err(self.error(&format!("the call failed with {problem}")));
+            return Err(ToolError::Failed(problem));
         }
         let count = |value: &Value| parse_count(value.to_string().as_bytes(), pointer);
         let output = response.output();
         // Several content blocks may be rows, or a heading and a table.
         if result["content"].as_array().is_some_and(|blocks| blocks.len() > 1) && output == result["content"] {
-            return Err(self.error("the result has several content blocks; return one number or JSON list"));
+            return Err(ToolError::SeveralBlocks);
         }
-        count(&result["structuredContent"]).or_else(|_| count(&output)).map_err(|problem| self.error(&problem))
+        count(&result["structuredContent"]).or_else(|_| count(&output)).map_err(ToolError::Output)
     }
 
-    pub(crate) fn error(&self, problem: &str) -> String {
-        format!("--count-tool {}: {}", self.name, excerpt(problem, ERROR_COLUMNS_MAX))
+    /// A problem as the text that [`Counter::custom`](super::Counter::custom) takes.
+    pub(crate) fn error(&self, problem: &(impl fmt::Display + ?Sized)) -> String {
+        format!("--count-tool {}: {}", self.name, excerpt(&problem.to_string(), ERROR_COLUMNS_MAX))
     }
 }
 

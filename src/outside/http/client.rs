@@ -91,9 +91,11 @@ pub struct Client {
 impl Client {
     /// A client for the scheme, host and port of `url`. HTTPS trusts the system's roots and the PEM file `ca_cert`.
     pub fn new(url: &Uri, ca_cert: Option<&Path>) -> Result<Self, ClientError> {
-        let trusted = ca_cert.map(tls::read_certificates).transpose().map_err(ClientError::CaFile)?;
+        let trusted = ca_cert.map(tls::read_certificates).transpose();
+        let trusted = trusted.map_err(|error| ClientError::CaFile(error.to_string()))?;
         let is_https = url.scheme_str() == Some("https");
-        let tls = is_https.then(|| tls::config(trusted.unwrap_or_default())).transpose().map_err(ClientError::Tls)?;
+        let tls = is_https.then(|| tls::config(trusted.unwrap_or_default())).transpose();
+        let tls = tls.map_err(|error| ClientError::Tls(error.to_string()))?;
         Ok(Self { url: url.clone(), tls })
     }
 

@@ -1,7 +1,8 @@
 //! Certificate verification for HTTPS services.
 
+use std::fmt;
 use std::fs::File;
-use std::io::Read as _;
+use std::io::{self, Read as _};
 use std::path::Path;
 use std::sync::Arc;
 
@@ -15,41 +16,58 @@ use tokio_rustls::rustls::{
     CertificateError, ClientConfig, DigitallySignedStruct, Error, RootCertStore, SignatureScheme,
 };
 
+use super::BoxError;
 use crate::model::Text;
 use crate::model::text::reason;
 
 const PEM_BYTES_MAX: u64 = 4 * 1024 * 1024;
 
-/// Reads the certificates of a PEM file. The error names the file.
-pub(super) fn read_certificates(path: &Path) -> Result<Vec<CertificateDer<'static>>, String> {
-    let problem = |text: &str| format!("{}: {text}", Text::new(&path.to_string_lossy()));
+#[derive(Debug)]
+pub(super) enum CaFileError {
+    Unreadable { file: Text, source: io::Error },
+    NoCertificate { file: Text },
+}
+
+impl fmt::Display for CaFileError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Unreadable { file, source } => write!(f, "{file}: {}", reason(source, "file", "read it")),
+            Self::NoCertificate { file } => {
+                write!(f, "{file}: found no valid certificate; expected PEM, starting with -----BEGIN CERTIFICATE-----")
+            }
+        }
+    }
+}
+
+impl std::error::Error for CaFileError {}
+
+/// Reads the certificates of a PEM file.
+pub(super) fn read_certificates(path: &Path) -> Result<Vec<CertificateDer<'static>>, CaFileError> {
+    let name = || Text::new(&path.to_string_lossy());
     let mut pem = Vec::new();
     let read = File::open(path).and_then(|file| file.take(PEM_BYTES_MAX).read_to_end(&mut pem));
-    read.map_err(|error| problem(&reason(&error, "file", "read it")))?;
+    read.map_err(|source| CaFileError::Unreadable { file: name(), source })?;
     // PEM is ASCII, so this removes a byte order mark and converts UTF-16.
     pem.retain(|byte| byte.is_ascii() && *byte != 0);
     let certificates = CertificateDer::pem_slice_iter(&pem).collect::<Result<Vec<_>, _>>().unwrap_or_default();
     let (usable, _) = RootCertStore::empty().add_parsable_certificates(certificates.clone());
     if usable == 0 {
-        return Err(problem("found no valid certificate; expected PEM, starting with -----BEGIN CERTIFICATE-----"));
+        return Err(CaFileError::NoCertificate { file: name() });
     }
     Ok(certificates)
 }
 
 /// Trusts the system's root certificates and `trusted`.
-pub(super) fn config(trusted: Vec<CertificateDer<'static>>) -> Result<Arc<ClientConfig>, String> {
+pub(super) fn config(trusted: Vec<CertificateDer<'static>>) -> Result<Arc<ClientConfig>, BoxError> {
     let mut roots = RootCertStore::empty();
     roots.add_parsable_certificates(rustls_native_certs::load_native_certs().certs);
     roots.add_parsable_certificates(trusted.clone());
     #[expect(deprecated, reason = "ring lacks post-quantum key exchange, but builds much faster than aws-lc")]
     let provider = Arc::new(ring::default_provider());
-    let standard = WebPkiServerVerifier::builder_with_provider(Arc::new(roots), Arc::clone(&provider))
-        .build()
-        .map_err(|error| error.to_string())?;
+    let standard = WebPkiServerVerifier::builder_with_provider(Arc::new(roots), Arc::clone(&provider)).build()?;
     let verifier = Arc::new(Verifier { standard, trusted });
     let config = ClientConfig::builder_with_provider(provider)
-        .with_safe_default_protocol_versions()
-        .map_err(|error| error.to_string())?
+        .with_safe_default_protocol_versions()?
         .dangerous()
         .with_custom_certificate_verifier(verifier)
         .with_no_client_auth();

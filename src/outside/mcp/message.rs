@@ -48,7 +48,8 @@ impl Message {
         (self.id() != id).then(replace).flatten().unwrap_or_else(|| self.text.clone())
     }
 
-    fn items(&self) -> impl Iterator<Item = &Value> {
+    /// The message itself, or each message of a batch.
+    pub(crate) fn items(&self) -> impl Iterator<Item = &Value> {
         self.json.as_array().map_or(std::slice::from_ref(&self.json), Vec::as_slice).iter()
     }
 
@@ -109,7 +110,8 @@ impl Message {
     }
 }
 
-fn raw_fields(text: &str) -> Option<BTreeMap<String, &RawValue>> {
+/// The fields of a JSON object, each with its original text.
+pub(crate) fn raw_fields(text: &str) -> Option<BTreeMap<String, &RawValue>> {
     serde_json::from_str(text.trim_start_matches('\u{feff}')).ok()
 }
 

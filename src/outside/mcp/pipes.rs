@@ -69,7 +69,7 @@ pub(crate) fn start_server(command: &[OsString]) -> Result<(Process, Pipes), Sta
 }
 
 /// `None` at the end of the input.
-fn read_line(input: &mut impl BufRead, bytes_max: usize) -> Option<Line> {
+pub(crate) fn read_line(input: &mut impl BufRead, bytes_max: usize) -> Option<Line> {
     let mut line = Vec::new();
     if input.by_ref().take(OVERSIZE_FACTOR * bytes_max as u64).read_until(b'\n', &mut line).ok()? == 0 {
         return None;

@@ -85,7 +85,7 @@ impl HttpCounter {
         let mut client = CountClient { forwarder: &forwarder, head: target.head, legacy_stream: None };
         let response =
             client.call(&self.tool, target.transport).await.map_err(|error| self.tool.error(&error.to_string()))?;
-        self.tool.read(&response, &forwarder.engine.options().pointer)
+        self.tool.read(&response, &forwarder.engine.options().pointer).map_err(|error| self.tool.error(&error))
     }
 }
 

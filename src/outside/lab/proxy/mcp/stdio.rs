@@ -167,7 +167,7 @@ impl StdioProxy {
         let request = tool.request(&pending.id, self.stateless_version.lock().as_ref());
         self.send_to_server(request.to_string()).await;
         let response = pending.response.await.map_err(|_| tool.error(&no_response().message))?;
-        tool.read(&response, &self.interceptor.engine.options().pointer)
+        tool.read(&response, &self.interceptor.engine.options().pointer).map_err(|error| tool.error(&error))
     }
 
     async fn relay_server(self: Arc<Self>, mut lines: Receiver<Line>) {
