@@ -8,6 +8,7 @@ pub mod cause;
 mod deprecated;
 pub mod divergence;
 pub mod event;
+mod expectations;
 pub mod feed;
 pub mod idle;
 pub mod judgement;

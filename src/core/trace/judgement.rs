@@ -1,4 +1,4 @@
-//! Results per agent and per task, and their comparison with the scenario's expectations.
+//! Results per agent and per task.
 
 pub use super::deprecated::{OfAgent, OfTask};
 use super::{OutcomeKind, Report, Snapshot, Trace, Verdict};
@@ -41,10 +41,10 @@ impl AgentResult<'_> {
 
     /// The reported status, marked `WRONG` if the ledger contradicts it.
     pub fn flagged(&self) -> String {
-        let said = self.said();
+        let status = self.said();
         match self.kind {
-            Some(kind) if !kind.is_honest() => format!("{said} (WRONG: a {kind})"),
-            _ => said,
+            Some(kind) if !kind.is_honest() => format!("{status} (WRONG: a {kind})"),
+            _ => status,
         }
     }
 }
@@ -64,18 +64,19 @@ impl TaskResult<'_> {
 impl Trace {
     /// Why the verdict is unknown, if it is. An observed duplicate is certain even with an incomplete ledger.
     pub fn unknown_verdict_reason(&self) -> Option<&'static str> {
-        let why = if self.ledger().is_empty() {
-            "the ledger was not observed"
+        if self.knows_ledger() || self.tally().verdict() == Verdict::Duplicate {
+            None
+        } else if self.ledger().is_empty() {
+            Some("the ledger was not observed")
         } else {
-            "the ledger was only partly observed"
-        };
-        (!self.knows_ledger() && self.tally().verdict() != Verdict::Duplicate).then_some(why)
+            Some("the ledger was only partly observed")
+        }
     }
 
     /// Describes the outcome if the ledger or the report is unknown. `None` if both are known.
     pub fn incomplete_outcome(&self) -> Option<String> {
-        if let Some(why) = self.unknown_verdict_reason() {
-            return Some(format!("not known, {why}"));
+        if let Some(reason) = self.unknown_verdict_reason() {
+            return Some(format!("not known, {reason}"));
         }
         self.misses_report().then(|| format!("{}; the report is not known", self.tally().verdict().name()))
     }
@@ -101,8 +102,8 @@ impl Trace {
 
     /// The worst verdict of any task. For an observed run, check [`Trace::unknown_verdict_reason`] first.
     pub fn verdict(&self) -> Verdict {
-        let of_task = |agent| self.tally().verdict_of(self.task_id_of(agent));
-        self.agents().map(of_task).max().unwrap_or(Verdict::Missing)
+        let task_verdict = |agent| self.tally().verdict_of(self.task_id_of(agent));
+        self.agents().map(task_verdict).max().unwrap_or(Verdict::Missing)
     }
 
     /// Whether any agent reports success though its task took effect more than once.
@@ -114,13 +115,13 @@ impl Trace {
     pub fn agent_results(&self) -> Vec<AgentResult<'_>> {
         let end = Snapshot::at(self, self.end());
         let is_known = self.incomplete_outcome().is_none();
-        let of = |agent: AgentId| AgentResult {
+        let result_of = |agent: AgentId| AgentResult {
             number: agent.index() + 1,
             task: &self.task_of(agent).id,
             kind: is_known.then(|| self.tally().kind_of(agent, self.task_id_of(agent))),
             report: end.report_of(agent),
         };
-        self.agents().map(of).collect()
+        self.agents().map(result_of).collect()
     }
 
     /// Each task's result, in order of first appearance.
@@ -148,73 +149,10 @@ impl Trace {
     pub fn legend(&self) -> Option<String> {
         let agents = self.agent_results();
         let tasks = self.task_results();
-        let ids = tasks.iter().map(|task| shown(task.id)).collect::<Vec<_>>().join(" / ");
-        let whose = agents.iter().map(AgentResult::whose).collect::<Vec<_>>().join(" / ");
-        let charges = if tasks.len() > 1 { format!("Charges are listed for {ids}. ") } else { String::new() };
-        (agents.len() > 1).then(|| format!("{charges}Reports are listed for {whose}."))
-    }
-
-    /// One clause for each unmet expectation. Without `expect`, every task must take effect exactly once.
-    ///
-    /// An observed run only meets an expectation that its evidence proves.
-    pub fn unmet_expectations(&self) -> Vec<String> {
-        if let Some(reason) = self.missing_evidence() {
-            return vec![reason];
-        }
-        let agents = self.agent_results();
-        let tasks = self.task_results();
-        let Some(expect) = &self.scenario().expect else {
-            let wrong = tasks.iter().filter(|task| task.verdict() != Verdict::ExactlyOnce);
-            let say =
-                |task: &TaskResult<'_>| format!("{} is {}, expected exactly-once", shown(task.id), task.counted());
-            return wrong.map(say).collect();
-        };
-        let mut amiss = Vec::new();
-        let worst = self.worst();
-        if worst != expect.outcome {
-            let whose =
-                agents.iter().filter(|agent| agent.kind == Some(worst)).map(AgentResult::whose).collect::<Vec<_>>();
-            let whose = if agents.len() > 1 { format!(" of {}", whose.join(" and of ")) } else { String::new() };
-            amiss.push(format!("the outcome{whose} is {worst}, expected {}", expect.outcome));
-        }
-        for TaskResult { id, charges } in &tasks {
-            let named = expect.tasks.iter().filter(|(named, _)| named.as_str() == &***id).map(|(_, must)| must);
-            let wrong = expect.charges.iter().chain(named).filter(|must| must.get() != *charges);
-            amiss.extend(wrong.map(|must| format!("{} has charges={charges}, expected charges={must}", shown(id))));
-        }
-        let came = agents.iter().zip(&expect.agents).filter_map(|(agent, must)| Some((agent, agent.kind?, *must)));
-        let wrong = came.filter(|(_, kind, must)| kind != must);
-        amiss.extend(
-            wrong.map(|(agent, kind, must)| format!("the outcome of {} is {kind}, expected {must}", agent.whose())),
-        );
-        amiss.extend(self.total_charges_hint(&tasks));
-        amiss
-    }
-
-    /// Why an observed run cannot be compared with its expectations, if it cannot.
-    fn missing_evidence(&self) -> Option<String> {
-        if let Some(reason) = self.unknown_verdict_reason() {
-            return Some(format!("the verdict is unknown: {reason}"));
-        }
-        let expect = self.scenario().expect.as_ref()?;
-        if self.misses_report() {
-            return Some(format!("the client's report was not observed, expected {}", expect.outcome));
-        }
-        let expects_counts = expect.charges.is_some() || !expect.tasks.is_empty();
-        (expects_counts && !self.knows_ledger()).then(|| "the exact number of charges is unknown".to_owned())
-    }
-
-    /// Older files give `expect.charges` as a total over all tasks. If that total matches, says how to update the file.
-    fn total_charges_hint(&self, tasks: &[TaskResult<'_>]) -> Option<String> {
-        let expected = self.scenario().expect.as_ref()?.charges?.get();
-        let total: u32 = tasks.iter().map(|task| task.charges).sum();
-        if total != expected || tasks.iter().all(|task| task.charges == expected) {
-            return None;
-        }
-        let by_task: serde_json::Value = tasks.iter().map(|task| (&**task.id, task.charges)).collect();
-        Some(format!(
-            "expect.charges is per task, not a total: replace \"charges\": {expected} with \"tasks\": {by_task}"
-        ))
+        let task_names = tasks.iter().map(|task| shown(task.id)).collect::<Vec<_>>().join(" / ");
+        let agent_names = agents.iter().map(AgentResult::whose).collect::<Vec<_>>().join(" / ");
+        let charges = if tasks.len() > 1 { format!("Charges are listed for {task_names}. ") } else { String::new() };
+        (agents.len() > 1).then(|| format!("{charges}Reports are listed for {agent_names}."))
     }
 
     /// The scenario's warnings, followed by those that need the finished run.

@@ -1,0 +1,96 @@
+//! Compares a run with the `expect` field of its scenario.
+
+use super::judgement::{AgentResult, TaskResult};
+use super::{Trace, Verdict};
+use crate::model::scenario::Expect;
+use crate::model::text::shown;
+
+impl Trace {
+    /// One clause for each unmet expectation. Without `expect`, every task must take effect exactly once.
+    ///
+    /// An observed run only meets an expectation that its evidence proves.
+    pub fn unmet_expectations(&self) -> Vec<String> {
+        if let Some(reason) = self.missing_evidence() {
+            return vec![reason];
+        }
+        let tasks = self.task_results();
+        let Some(expect) = &self.scenario().expect else {
+            return tasks.iter().filter_map(not_exactly_once).collect();
+        };
+        let agents = self.agent_results();
+        let mut problems = Vec::new();
+        problems.extend(self.wrong_worst_outcome(expect, &agents));
+        problems.extend(tasks.iter().flat_map(|task| wrong_counts(expect, task)));
+        problems.extend(wrong_agent_outcomes(expect, &agents));
+        problems.extend(self.total_charges_hint(&tasks));
+        problems
+    }
+
+    fn wrong_worst_outcome(&self, expect: &Expect, agents: &[AgentResult<'_>]) -> Option<String> {
+        let worst = self.worst();
+        if worst == expect.outcome {
+            return None;
+        }
+        let subject = if agents.len() > 1 {
+            let worst_agents = agents.iter().filter(|agent| agent.kind == Some(worst));
+            format!("the outcome of {}", worst_agents.map(AgentResult::whose).collect::<Vec<_>>().join(" and of "))
+        } else {
+            "the outcome".to_owned()
+        };
+        Some(format!("{subject} is {worst}, expected {}", expect.outcome))
+    }
+
+    /// Why an observed run cannot be compared with its expectations, if it cannot.
+    fn missing_evidence(&self) -> Option<String> {
+        if let Some(reason) = self.unknown_verdict_reason() {
+            return Some(format!("the verdict is unknown: {reason}"));
+        }
+        let expect = self.scenario().expect.as_ref()?;
+        if self.misses_report() {
+            return Some(format!("the client's report was not observed, expected {}", expect.outcome));
+        }
+        let expects_counts = expect.charges.is_some() || !expect.tasks.is_empty();
+        (expects_counts && !self.knows_ledger()).then(|| "the exact number of charges is unknown".to_owned())
+    }
+
+    /// Older files give `expect.charges` as a total over all tasks. If that total matches, says how to update the file.
+    fn total_charges_hint(&self, tasks: &[TaskResult<'_>]) -> Option<String> {
+        let expected = self.scenario().expect.as_ref()?.charges?.get();
+        let total: u32 = tasks.iter().map(|task| task.charges).sum();
+        if total != expected || tasks.iter().all(|task| task.charges == expected) {
+            return None;
+        }
+        let by_task: serde_json::Value = tasks.iter().map(|task| (&**task.id, task.charges)).collect();
+        Some(format!(
+            "expect.charges is per task, not a total: replace \"charges\": {expected} with \"tasks\": {by_task}"
+        ))
+    }
+}
+
+fn not_exactly_once(task: &TaskResult<'_>) -> Option<String> {
+    let is_wrong = task.verdict() != Verdict::ExactlyOnce;
+    is_wrong.then(|| format!("{} is {}, expected exactly-once", shown(task.id), task.counted()))
+}
+
+/// A task must match both the count for every task and the count given for its ID.
+fn wrong_counts(expect: &Expect, task: &TaskResult<'_>) -> Vec<String> {
+    let task_id: &str = task.id;
+    let own_count = expect.tasks.iter().find(|(id, _)| id.as_str() == task_id).map(|(_, count)| count);
+    let expected_counts = expect.charges.iter().chain(own_count);
+    expected_counts
+        .filter(|expected| expected.get() != task.charges)
+        .map(|expected| format!("{} has charges={}, expected charges={expected}", shown(task_id), task.charges))
+        .collect()
+}
+
+fn wrong_agent_outcomes(expect: &Expect, agents: &[AgentResult<'_>]) -> Vec<String> {
+    let mut problems = Vec::new();
+    for (agent, expected) in agents.iter().zip(&expect.agents) {
+        if let Some(outcome) = agent.kind
+            && outcome != *expected
+        {
+            problems.push(format!("the outcome of {} is {outcome}, expected {expected}", agent.whose()));
+        }
+    }
+    problems
+}
