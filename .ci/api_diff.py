@@ -16,6 +16,17 @@ ITEM_PATH = re.compile(r"retryscope\w*(?:::\w+)+")
 IGNORED = re.compile(r"^pub (mod|use) |^impl.*( !core::|(Freeze|Unpin|UnwindSafe|StructuralPartialEq) for )")
 
 
+def alias_target(crate: Json, alias: Json) -> int | None:
+    """The ID of the type that an alias names, if it is defined in the same crate."""
+    target: int | None = alias["type"].get("resolved_path", {}).get("id")
+    return target if str(target) in crate["index"] else None
+
+
+def has_public_constructor(struct_kind: Any) -> bool:
+    """Whether this is a unit struct, or a tuple struct without private fields."""
+    return struct_kind == "unit" or (isinstance(struct_kind, dict) and None not in struct_kind.get("tuple", [None]))
+
+
 class Api:
     """The public API of one version of the workspace."""
 
@@ -25,6 +36,9 @@ class Api:
         self.types: dict[str, str] = {}
         # The members of each type that callers can construct or match exhaustively.
         self.exhaustive: dict[str, set[str]] = {}
+        self.aliases: set[str] = set()
+        # Callers can import the variants or the constructor of these, which a type alias does not allow.
+        self.not_aliasable: set[str] = set()
         self.lines: list[str] = []
         for file in sorted(directory.glob("*.json")):
             crate = json.loads(file.read_text())
@@ -44,8 +58,14 @@ class Api:
                     self.visit(crate, use["id"], path if use["is_glob"] else f"{path}::{use['name']}")
                 else:
                     self.visit(crate, child_id, f"{path}::{child['name']}")
+        elif kind == "type_alias" and (target := alias_target(crate, inner)):
+            # A deprecated alias stands in for the type that had this path.
+            self.visit(crate, target, path)
+            self.aliases.add(path)
         elif kind in ("struct", "enum", "trait", "type_alias"):
             self.types[path] = "::".join(crate["paths"][str(item_id)]["path"])
+            if kind in ("enum", "trait") or has_public_constructor(inner.get("kind")):
+                self.not_aliasable.add(path)
             body = inner["kind"].get("plain", {}) if isinstance(inner.get("kind"), dict) else inner
             members = body.get("variants") or body.get("fields")
             if members and not body.get("has_stripped_fields") and "non_exhaustive" not in item["attrs"]:
@@ -67,6 +87,7 @@ def normalize(line: str, definitions: dict[str, str]) -> str:
 
 def breaking_changes(old: Api, new: Api) -> set[str]:
     changes = {f"removed: {path}" for path in old.paths - new.paths}
+    changes |= {f"replaced by a type alias: {path}" for path in (old.not_aliasable - old.aliases) & new.aliases}
     for path, members in old.exhaustive.items():
         if members != new.exhaustive.get(path):
             changes.add(f"fields or variants changed: {old.types[path]}")

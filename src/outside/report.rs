@@ -61,7 +61,7 @@ fn terms(runs: &[Trace]) -> Vec<String> {
     }
     if let Some(source) = &contract.source {
         lines.push(format!("Read {} at {}", source.read, source.address));
-        lines.extend(source.unsaid.iter().map(|unsaid| format!("Not said there: {unsaid}.")));
+        lines.extend(source.unsaid.iter().map(|assumption| format!("Not said there: {assumption}.")));
     }
     lines.extend(run.legend().as_deref().map(stable_wording::sentence));
     lines
@@ -81,7 +81,7 @@ fn totals(runs: &[Trace]) -> Vec<String> {
     {
         let mut of_kind = runs.iter().filter(|run| run.worst() == kind);
         let first = of_kind.next().map(|run| run.scenario().task.effect().reword(total(kind)));
-        lines.extend(first.map(|said| format!("{said}: {}", 1 + of_kind.count())));
+        lines.extend(first.map(|label| format!("{label}: {}", 1 + of_kind.count())));
     }
     let policy =
         |run: &Trace| format!("{}: {}", shown(&run.scenario().strategy.title()), run.scenario().strategy.brief());

@@ -17,8 +17,8 @@ use super::{
     AgentId, ArgsId, Contract, Fault, FaultPlan, Participants, Scenario, SimDuration, Strategy, Text, json, key,
 };
 
-#[deprecated(note = "amounts are plain `u64` cents")]
-pub use super::args::Cents;
+// rustc ignores a deprecation on `pub use`, so these only show in the documentation. They cannot become type aliases,
+// which would break `use Kind::*` and the constructors of tuple structs.
 #[deprecated(note = "renamed")]
 pub use super::contract::{
     KeyRecording as Recorded, PriorCharge as Prior, StoredOutcomes as Stores, UnfinishedKey as Unfinished,
@@ -30,8 +30,6 @@ pub use super::kind::OutcomeKind as Kind;
 #[deprecated(note = "renamed")]
 pub use super::strategy::{RetryTrigger as Trouble, SuccessCache as Memo};
 #[deprecated(note = "renamed")]
-pub use super::time::SimDuration as Span;
-#[deprecated(note = "renamed")]
 pub use super::{
     fault::{
         LookupOutcome as LookupFate, MessageDelivery as ResponseFate, RequestDelivery as RequestFate,
@@ -39,6 +37,13 @@ pub use super::{
     },
     strategy::Reaction as OnRefused,
 };
+
+/// An amount of money.
+#[deprecated(note = "amounts are plain `u64` cents")]
+pub type Cents = super::args::Cents;
+/// The earlier name of [`SimDuration`].
+#[deprecated(note = "renamed to `SimDuration`")]
+pub type Span = SimDuration;
 
 /// The earlier name of [`participants`](super::participants).
 #[deprecated(note = "use `model::participants`")]

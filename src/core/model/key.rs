@@ -38,8 +38,8 @@ pub fn names_key(name: &str) -> bool {
 /// Whether a header or attribute of that name marks a replayed response, such as `Idempotent-Replayed`.
 pub fn names_replay(name: &str) -> bool {
     let letters = letters(name);
-    let said = letters.strip_prefix("idempotent").or_else(|| letters.strip_prefix("idempotency"));
-    said.is_some_and(|said| ["replay", "replayed"].contains(&said))
+    let suffix = letters.strip_prefix("idempotent").or_else(|| letters.strip_prefix("idempotency"));
+    suffix.is_some_and(|suffix| ["replay", "replayed"].contains(&suffix))
 }
 
 fn letters(name: &str) -> String {

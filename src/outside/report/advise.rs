@@ -11,6 +11,10 @@ use crate::model::Scenario;
 use crate::search::Bounds;
 use crate::sim::simulate;
 
+/// Where to find code for the fix.
+const FIX_POINTER: &str =
+    "For code to copy, run `retryscope starter python DIR` (or `typescript`), or read docs/fix.md.";
+
 /// The CI command that guards the recommended policy. If that policy is not safe, it only checks the run without
 /// faults.
 pub fn ci_line(advice: &Advice, file: &str) -> String {
@@ -41,6 +45,7 @@ pub fn text(advice: &Advice, file: &str) -> String {
         for item in checklist::of(advice) {
             writeln!(out, "[ ] {item}")?;
         }
+        writeln!(out, "\n{FIX_POINTER}")?;
         writeln!(
             out,
             "\nSave the recommended scenario with --scenario-out, then run this in CI:\n  {}",
@@ -60,6 +65,7 @@ pub fn markdown(advice: &Advice, file: &str) -> String {
         for item in checklist::of(advice) {
             writeln!(out, "- [ ] {item}")?;
         }
+        writeln!(out, "\n{FIX_POINTER}")?;
         writeln!(out, "\n## Current setup\n\n| Question | Answer |\n|---|---|")?;
         for (ask, answer) in answers(&advice.scenario) {
             writeln!(out, "| {} | {} |", super::markdown::cell(&ask), super::markdown::cell(&answer))?;

@@ -2,6 +2,7 @@
 
 use serde::Serialize;
 
+#[expect(deprecated, reason = "keeps the released path")]
 pub use super::deprecated::Checked;
 use super::json::{self, RunJson};
 use super::junit::{Case, Found, suite};
@@ -59,13 +60,13 @@ impl CheckResult {
             [one] => vec![one.counted()],
             several => several.iter().map(|task| format!("{}: {}", shown(task.id), task.counted())).collect(),
         };
-        let said = |agent: &AgentResult<'_>| match agents.len() {
+        let report_of = |agent: &AgentResult<'_>| match agents.len() {
             1 if self.run.misses_report() => "no report observed".to_owned(),
             1 => format!("agent reported: {}", agent.flagged()),
             _ => format!("{} reported: {}", agent.whose(), agent.flagged()),
         };
         let between = if tasks.len() + agents.len() > 2 { "; " } else { ", " };
-        tasks.into_iter().chain(agents.iter().map(said)).collect::<Vec<_>>().join(between)
+        tasks.into_iter().chain(agents.iter().map(report_of)).collect::<Vec<_>>().join(between)
     }
 
     /// One line: `pass` or `FAIL`, the file, the results, and the reasons for a failure.

@@ -1,4 +1,7 @@
 //! Names from earlier releases, re-exported at their original paths.
 
-#[deprecated(note = "renamed")]
-pub use super::{check::CheckResult as Checked, json::EventJson as EventForm};
+#[deprecated = "use `CheckResult`"]
+pub type Checked = super::check::CheckResult;
+
+#[deprecated = "use `EventJson`"]
+pub type EventForm = super::json::EventJson;

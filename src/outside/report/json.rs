@@ -6,6 +6,7 @@ use std::fmt::Write as _;
 use serde::Serialize;
 use serde_json::{Value, json};
 
+#[expect(deprecated, reason = "keeps the released path")]
 pub use super::deprecated::EventForm;
 use super::duplicates;
 use crate::model::text::is_hidden;
@@ -238,11 +239,11 @@ fn charge_json(trace: &Trace, charge: &Charge) -> Value {
     let args = trace.args_of(charge);
     let customer = args.customer();
     let cents = args.amount_cents();
-    let said = usize::from(customer.is_some()) + usize::from(cents.is_some());
+    let own_fields = usize::from(customer.is_some()) + usize::from(cents.is_some());
     let several = charge.task.is_some() && trace.agents().len() > 1;
     let form = json!({
         "id": charge.id.to_string(), "atMs": charge.at, "customer": customer, "amountCents": cents,
-        "args": (said != args.map().len()).then_some(args), "task": several.then(|| &trace.task_of(charge.agent).id),
+        "args": (own_fields != args.map().len()).then_some(args), "task": several.then(|| &trace.task_of(charge.agent).id),
     });
     with_nullable(merge_non_null([form]), "key", key_text(trace, charge.key))
 }

@@ -28,7 +28,7 @@ pub struct OddsReport<'a> {
 }
 
 #[deprecated = "use `OddsReport`"]
-pub use OddsReport as Said;
+pub type Said<'a> = OddsReport<'a>;
 
 #[derive(Clone, Debug, PartialEq)]
 pub struct Row {

@@ -80,8 +80,8 @@ fn ending(out: &mut impl Write, run: &Trace) -> fmt::Result {
         };
         writeln!(out, "Verdict{}: {}: {meaning}.", whose(run, "of", task.id), task.verdict().name())?;
     }
-    if let Some(said) = run.incomplete_outcome() {
-        return writeln!(out, "Outcome: {said}.");
+    if let Some(outcome) = run.incomplete_outcome() {
+        return writeln!(out, "Outcome: {outcome}.");
     }
     let kinds = agents.iter().filter_map(|agent| Some((agent, agent.kind?)));
     for (agent, kind) in kinds.filter(|(_, kind)| agents.len() > 1 || *kind != OutcomeKind::Right) {

@@ -31,9 +31,9 @@ fn write(out: &mut impl Write, runs: &[Trace], key_reuse: &KeyReuse) -> fmt::Res
             let title = title(run);
             let verdict = run.verdict().word();
             let charges = run.charged();
-            let said = run.said();
+            let report = run.said();
             let name = named(run).map_or_else(String::new, |kind| format!("  ({kind})"));
-            writeln!(out, "  {title:<columns$} charges={charges}  {verdict:<9}  agent said: {said}{name}")?;
+            writeln!(out, "  {title:<columns$} charges={charges}  {verdict:<9}  agent said: {report}{name}")?;
         }
         writeln!(out)?;
     }

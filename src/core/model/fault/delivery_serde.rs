@@ -1,5 +1,7 @@
 //! The file format of deliveries: a keyword or an object.
 
+use std::fmt;
+
 use serde::{Deserialize, Deserializer};
 
 use super::delivery::{Copies, MessageDelivery, RequestDelivery};
@@ -50,22 +52,49 @@ const REQUEST_WORDS: [&str; 4] = ["deliver", "lose", "reset", "refuse"];
 const MESSAGE_WORDS: [&str; 3] = ["deliver", "lose", "reset"];
 const MESSAGE_FORM: &str = r#"{"delay": "40s"} or {"delay": {"from": "40s", "to": "2h"}}"#;
 
+/// An object that is valid JSON, but not a delivery.
+#[derive(Debug)]
+enum DeliveryError {
+    EmptyRange {
+        from: SimDuration,
+        to: SimDuration,
+    },
+    /// The names of the fields that were present.
+    UnknownForm(Vec<&'static str>),
+}
+
+impl fmt::Display for DeliveryError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::EmptyRange { from, to } => {
+                write!(f, "found from {from} to {to}, allowed: at least 1ms, and not longer than \"to\"")
+            }
+            Self::UnknownForm(fields) if fields.is_empty() => write!(f, "found no fields, allowed: {REQUEST_FORMS}"),
+            Self::UnknownForm(fields) => write!(f, "found {}, allowed: {REQUEST_FORMS}", fields.join(" and ")),
+        }
+    }
+}
+
 impl DelayFields {
     /// Returns `(from, to)`. Fails unless `0 < from <= to`.
     pub fn checked(self) -> Result<(SimDuration, SimDuration), String> {
+        self.range().map_err(|error| error.to_string())
+    }
+
+    fn range(self) -> Result<(SimDuration, SimDuration), DeliveryError> {
         let Self { from, to } = self;
         if from == SimDuration::ZERO || from > to {
-            return Err(format!("found from {from} to {to}, allowed: at least 1ms, and not longer than \"to\""));
+            return Err(DeliveryError::EmptyRange { from, to });
         }
         Ok((from, to))
     }
 }
 
 impl TryFrom<DelayFields> for Delay {
-    type Error = String;
+    type Error = DeliveryError;
 
-    fn try_from(fields: DelayFields) -> Result<Self, String> {
-        fields.checked().map(|(from, to)| Self(MessageDelivery::Drawn { from, to }))
+    fn try_from(fields: DelayFields) -> Result<Self, DeliveryError> {
+        fields.range().map(|(from, to)| Self(MessageDelivery::Drawn { from, to }))
     }
 }
 
@@ -78,9 +107,9 @@ impl<'de> Deserialize<'de> for Delay {
 }
 
 impl TryFrom<RequestFields> for RequestDelivery {
-    type Error = String;
+    type Error = DeliveryError;
 
-    fn try_from(fields: RequestFields) -> Result<Self, String> {
+    fn try_from(fields: RequestFields) -> Result<Self, DeliveryError> {
         let RequestFields { delay, copies, apart, lease, deliveries } = fields;
         match (delay, copies, apart, lease, deliveries) {
             (Some(Delay(delay)), None, None, None, None) => Ok(Self::Once(delay)),
@@ -88,11 +117,9 @@ impl TryFrom<RequestFields> for RequestDelivery {
             (None, None, None, Some(lease), Some(deliveries)) => Ok(Self::Leased { lease, deliveries }),
             (delay, copies, apart, lease, deliveries) => {
                 let names = ["delay", "copies", "apart", "lease", "deliveries"];
-                let there = [delay.is_some(), copies.is_some(), apart.is_some(), lease.is_some(), deliveries.is_some()];
-                let found = names.into_iter().zip(there).filter(|(_, there)| *there);
-                let found: Vec<&str> = found.map(|(name, _)| name).collect();
-                let found = if found.is_empty() { "no fields".to_owned() } else { found.join(" and ") };
-                Err(format!("found {found}, allowed: {REQUEST_FORMS}"))
+                let given = [delay.is_some(), copies.is_some(), apart.is_some(), lease.is_some(), deliveries.is_some()];
+                let fields = names.into_iter().zip(given).filter_map(|(name, is_given)| is_given.then_some(name));
+                Err(DeliveryError::UnknownForm(fields.collect()))
             }
         }
     }
