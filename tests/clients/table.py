@@ -1,4 +1,4 @@
-"""Runs real clients against the lab and compares the results with the tables in docs/clients.md.
+"""Runs real clients against the lab and compares the results with the tables in docs/client-results.md.
 
 Usage: table.py PROGRAM PAGE. Set UPDATE_CLIENTS=1 to rewrite the tables.
 """
