@@ -103,22 +103,13 @@ fn summary(bencher: Bencher, size: (u16, u16)) {
     draw(bencher, &app, size);
 }
 
-/// The evidence tabs, after their computation has finished.
+/// The Explore tabs, after their computation has finished.
 #[divan::bench(args = SIZES, consts = [0, 1, 2, 3])]
-fn evidence<const SHEET: usize>(bencher: Bencher, size: (u16, u16)) {
+fn explore<const SHEET: usize>(bencher: Bencher, size: (u16, u16)) {
     let mut app = app();
     app.resized(Size::new(size.0, size.1));
     app.update(Some(Action::Evidence));
     app.update(Some(Action::Nth(SHEET)));
-    app.finish_tasks();
-    draw(bencher, &app, size);
-}
-
-/// The run screen with the risk strip.
-#[divan::bench(args = SIZES)]
-fn risk(bencher: Bencher, size: (u16, u16)) {
-    let mut app = app();
-    app.update(Some(Action::Odds));
     app.finish_tasks();
     draw(bencher, &app, size);
 }

@@ -9,8 +9,6 @@ use std::sync::Mutex;
 
 use retryscope::model::by_name::Preset as _;
 use retryscope::model::{Contract, Fault, Scenario, Strategy, gallery};
-use retryscope::tui::keys::{KeyContext, RULES, TABLE};
-use strum::VariantArray as _;
 
 /// Tests run concurrently, and some rewrite pages.
 static WRITING: Mutex<()> = Mutex::new(());
@@ -39,22 +37,6 @@ fn assert_shows(name: &str, begin: &str, end: &str, right: &str) {
 }
 
 #[test]
-fn it_lists_the_keys() {
-    let mut list = "\n| alike on all screens | |\n|---|---|\n".to_owned();
-    for (keys, meaning) in RULES {
-        writeln!(list, "| {} | {meaning} |", labels(keys)).expect("a string");
-    }
-    for place in KeyContext::VARIANTS {
-        let title = place.into_str();
-        write!(list, "\n| {title} | |\n|---|---|\n").expect("a string");
-        for binding in TABLE.iter().filter(|binding| binding.places.contains(place) && !binding.help.is_empty()) {
-            writeln!(list, "| {} | {} |", labels(binding.keys), binding.help).expect("a string");
-        }
-    }
-    assert_shows("docs/keys.md", "<!-- keys: kept current by tests/readme.rs -->", "<!-- end of keys -->", &list);
-}
-
-#[test]
 fn the_readme_shows_the_sixteen_runs() {
     let mut table = "\n| Strategy |".to_owned();
     for fault in Fault::presets() {
@@ -72,10 +54,6 @@ fn the_readme_shows_the_sixteen_runs() {
         table.push('\n');
     }
     assert_shows("README.md", "<!-- runs: kept current by tests/readme.rs -->", "<!-- end of runs -->", &table);
-}
-
-fn labels(keys: &str) -> String {
-    keys.split(' ').map(|key| format!("`{key}`")).collect::<Vec<_>>().join(" ")
 }
 
 /// Each example parses, runs and has the outcome that it expects.

@@ -311,6 +311,7 @@ fn the_screen_says_why_a_client_was_charged_twice_and_goes_on_saying_so() {
     };
     insta::assert_snapshot!(Picture::of(&open(), (80, 24)).text());
     // No key replaces the live run, even when followed by Enter.
+    #[expect(deprecated, reason = "the released table lists every action of a screen")]
     for binding in keys::at(open().key_context()) {
         let mut app = open();
         for action in [Some(binding.action), Some(Action::Open), None] {

@@ -39,7 +39,7 @@ fn an_html_export_never_overwrites_a_file() {
     let mut session = Session::new().prelude(&start).arg("--strategy=naive-retry").arg("--fault=lost-ack").start();
     session.send(CTRL_S);
     wait_for("the file name", || session.screen().contains("retryscope-naive-retry-lost-ack-2.html"));
-    session.send(b"@");
+    session.send(b"\x13");
     wait_for("the next file name", || session.screen().contains("retryscope-naive-retry-lost-ack-3.html"));
     session.send(b"q");
     session.assert_exit(0);

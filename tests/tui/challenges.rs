@@ -270,7 +270,7 @@ fn solving_a_challenge_by_keyboard_saves_progress() {
     assert_snapshot!("list-80x24", screen(&app));
     press(&mut app, "Enter u");
     assert!(screen(&app).contains("Nothing more to undo"));
-    press(&mut app, "h");
+    press(&mut app, "!");
     assert!(screen(&app).contains("Hint 1 of 2: What makes this agent"));
     assert_eq!(app.take_save(), None, "nothing is solved yet");
     assert!(screen(&app).contains("Not solved yet."));
@@ -297,7 +297,7 @@ fn solving_a_challenge_by_keyboard_saves_progress() {
     assert_eq!((app.screen, app.challenges().choice), (Screen::Challenges, 1));
     press(&mut app, "Esc i");
     assert!(app.edit().is_some_and(|edit| edit.rows().len() > 40), "outside of challenges all can be edited");
-    press(&mut app, "h");
+    press(&mut app, "!");
     assert!(matches!(&app.told, Some(StatusMessage::News(news)) if news.contains("No challenge is open")));
 }
 

@@ -101,7 +101,7 @@ fn compare_counts_the_runs_that_do_not_fit() {
     let own = r#"{"strategy": "naive-retry", "fault": [{"call": 1, "request": "lose"}]}"#;
     let scenario = Scenario::from_json(own).expect("a scenario");
     let mut app = App::new(&scenario, LessonState::built_in(), Appearance::default()).expect("a short run");
-    press(&mut app, "c Tab");
+    press(&mut app, "c c");
     let hidden = |rows| Picture::of(&app, (60, rows)).text().lines().any(|line| line.starts_with(" 1 more "));
     assert_eq!([18, 19].map(hidden), [true, false]);
 }

@@ -60,13 +60,13 @@ fn an_edit_applies_immediately_and_can_be_undone() {
 }
 
 #[test]
-fn page_keys_move_between_sections() {
+fn tab_moves_between_sections() {
     let mut app = open("naive-retry", "lost-ack");
     let parts = edited(&app).rows().iter().filter(|row| row.depth == 0).map(|row| row.label.clone());
     let parts: Vec<String> = parts.collect();
     let forward = parts[1..].iter().chain(&parts[..1]);
     let back = parts.iter().rev();
-    for (key, part) in forward.map(|part| ("PgDn", part)).chain(back.map(|part| ("PgUp", part))) {
+    for (key, part) in forward.map(|part| ("Tab", part)).chain(back.map(|part| ("BackTab", part))) {
         press(&mut app, key);
         assert_eq!(row(&app).0, *part, "{key}");
     }

@@ -6,7 +6,7 @@ mod compare;
 mod details;
 mod edit;
 mod findings;
-mod key_hints;
+mod keys;
 mod lesson;
 mod maps;
 mod paint;

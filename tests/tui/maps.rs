@@ -1,4 +1,4 @@
-//! The evidence screen: snapshots, key handling, and results that do not depend on chunk size.
+//! The Explore screen: snapshots, key handling, and results that do not depend on chunk size.
 
 use std::time::Duration;
 
@@ -69,31 +69,6 @@ fn in_ascii() {
 }
 
 #[test]
-fn the_risk_lane_follows_the_run() {
-    let mut app = opened();
-    app.resized(Size::new(80, 24));
-    press(&mut app, "r ] ] ]");
-    assert_snapshot!("risk-80x24", screen(&app));
-    assert_snapshot!("risk-60x18", text(&paint(&app, (60, 18))));
-    let share = |app: &mut App| rows_with(app, " from here") + &rows_with(app, "outcome is final");
-    let along: Vec<String> = (0..5)
-        .map(|_| {
-            press(&mut app, "]");
-            share(&mut app)
-        })
-        .collect();
-    assert_snapshot!(along.join("\n"), @r"
-    95 % of plans (not a probability) end in a duplicate from here: 472 of 496.
-    97 % of plans (not a probability) end in a duplicate from here: 70 of 72.
-    97 % of plans (not a probability) end in a duplicate from here: 31 of 32.
-    The outcome is final: a duplicate.
-    The outcome is final: a duplicate.
-    ");
-    press(&mut app, "r");
-    assert!(!screen(&app).contains("\n risk "), "the key hides it again");
-}
-
-#[test]
 fn a_passing_search_states_its_bounds() {
     let mut app = app("pinned-intent-key", "none", Appearance::default());
     press(&mut app, "e");
@@ -105,14 +80,14 @@ fn a_passing_search_states_its_bounds() {
     Every fault plan within these bounds was run, except 396 redundant plans. More
     ");
     assert!(!screen(&app).contains("Enter open"), "there is no run to open");
-    press(&mut app, "- - ]");
+    press(&mut app, "← ← ↓ →");
     assert_snapshot!(certificate(&mut app), @r"
     ✓ None of 26 fault plans ends in a duplicate, or a false success.
     Searched: at most 5 calls and 1 fault; fault kinds: request-lost,
     Every fault plan within these bounds was run. More calls, more faults or other
     ");
     // Something else is forbidden: an honest unknown becomes the counterexample.
-    press(&mut app, "+ + F");
+    press(&mut app, "↑ → → ↓ ↓ ←");
     assert_snapshot!(rows_with(&mut app, "fault plans end"), @"✗ 4,424 of 9,393 fault plans end in anything but right.");
     assert_snapshot!(rows_with(&mut app, " enough: "), @r"3 faults are enough: call 1: the request is lost; call 2: the request is lost;");
 }
@@ -164,8 +139,8 @@ fn esc_stops_a_search_first_and_then_goes_back() {
     let mut app = opened();
     app.key(key("e"));
     // With more faults the search takes seconds, and input does not wait for it.
-    app.key(key("+"));
-    app.key(key("+"));
+    app.key(key("→"));
+    app.key(key("→"));
     assert!(app.evidence.is_running() && app.wake().is_some());
     app.key(key("Esc"));
     assert_eq!(app.screen, Screen::Evidence);
@@ -190,7 +165,7 @@ fn leaving_the_screen_stops_the_work() {
     for leave in ["s", "e", "2", "l"] {
         let mut app = opened();
         app.key(key("e"));
-        app.key(key("+"));
+        app.key(key("→"));
         assert!(app.evidence.search.task.is_running());
         app.key(key(leave));
         assert!(!app.evidence.search.task.is_running(), "{leave}");
@@ -203,7 +178,7 @@ fn an_oversized_search_is_refused() {
     let mut app = opened();
     press(&mut app, "e");
     app.evidence.search.bounds = Bounds { calls: 9, faults: 5, ..Bounds::default() };
-    press(&mut app, "]");
+    press(&mut app, "→");
     let screen = screen(&app);
     let refused = screen.contains("This search may need more than");
     assert!(refused || app.evidence.search.counterexample().is_some(), "{screen}");
@@ -274,13 +249,13 @@ fn the_cursor_moves_over_the_map_and_enter_opens_its_run() {
 #[test]
 fn changing_an_axis_recomputes_the_map() {
     let mut app = opened();
-    press(&mut app, "e 2 x");
+    press(&mut app, "e 2 X");
     let first = app.evidence.heat.parameters;
     assert_snapshot!(rows_with(&mut app, "Y axis"), @r"Y axis: commit delay. X axis: response delay.");
     press(&mut app, "X");
     assert_ne!(app.evidence.heat.parameters, first);
     for _ in 0..PARAMETERS.len() {
-        press(&mut app, "y");
+        press(&mut app, "Y");
         let [x, y] = app.evidence.heat.parameters;
         assert_ne!(x, y, "the axes have different parameters");
         let chart = app.evidence.heat.task.latest.as_ref().expect("a map");
@@ -297,7 +272,7 @@ fn half_cells_double_the_rows_if_colour_is_available() {
     let rows = |app: &App| app.evidence.heat.task.latest.as_ref().map_or(0, |chart| chart.y.values.len());
     at(&mut app, (200, 60));
     let whole = rows(&app);
-    press(&mut app, "z");
+    press(&mut app, "+");
     assert!(rows(&app) >= 60 && rows(&app) > whole, "{whole} {}", rows(&app));
     assert!(text(&paint(&app, (200, 60))).contains("▀▀▀"));
     app.look.ascii = true;
@@ -414,8 +389,8 @@ fn finer_cells_need_colours() {
     {
         let mut app = app("naive-retry", "late-commit", appearance);
         press(&mut app, "e 2");
-        assert_eq!(text(&at(&mut app, (80, 24))).contains("z finer"), offered);
-        press(&mut app, "z");
+        assert_eq!(text(&at(&mut app, (80, 24))).contains("+ finer"), offered);
+        press(&mut app, "+");
         assert_eq!(text(&at(&mut app, (80, 24))).contains("needs colours"), !offered);
     }
 }
@@ -433,7 +408,7 @@ fn the_odds_of_another_strategy_open_its_run() {
 }
 
 #[test]
-fn the_lesson_resumes_after_the_evidence_screen() {
+fn the_lesson_resumes_after_the_explore_screen() {
     let mut app = opened();
     press(&mut app, "l → →");
     let page = app.lesson_state().progress();

@@ -136,7 +136,7 @@ fn esc_restores_the_previous_run() {
         }
         assert_eq!((app.screen, open(&app)), (Screen::Run, before), "{keys}");
     }
-    for keys in ["] o Enter ] Esc Esc", "s p Esc", "s m Esc"] {
+    for keys in ["] o Enter ] Esc Esc", "s p Esc", "s z Esc"] {
         let mut app = imported(BROWSER);
         press(&mut app, keys);
         assert!(app.is_observed() && app.screen == Screen::Run, "{keys}");

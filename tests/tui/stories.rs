@@ -60,7 +60,7 @@ fn why_verify_then_retry_charges_twice() {
     ]       00:37 ▮▮ paused, verify then retry × late-commit: Reported: nothing yet Ledger: 1 charge
             The service charges acme $49.00 for request 2: ch_1. Request 1 is still in flight.
     ]       00:39 ▮▮ paused, verify then retry × late-commit: Reported: completed Ledger: 1 charge
-            The agent reports: completed. Request 1 is still in flight.
+            The agent reports: completed. Request 1 is still in flight. Nothing happens for 51 s: ] jumps to the next event.
     ]       01:30 ▮▮ paused, verify then retry × late-commit: Reported: completed Ledger: 2 charges ✗ DUPLICATE
             The service charges acme $49.00 for request 1: ch_2. This is charge number 2. The agent believes there is one charge, but the ledger holds 2 charges. Response 1 is still in flight.
     ]       01:32 ■ end, verify then retry × late-commit: Reported: completed Ledger: 2 charges ✗ DUPLICATE
@@ -71,7 +71,7 @@ fn why_verify_then_retry_charges_twice() {
 
 #[test]
 fn back_goes_through_the_same_screens() {
-    for (forward, back) in [("]", "["), ("→", "←"), ("PgDn", "PgUp"), ("↓", "↑")] {
+    for (forward, back) in [("]", "["), ("→", "←"), ("PgDn", "PgUp"), (">", "<")] {
         let mut app = opened();
         let mut screens = vec![screen(&app)];
         while app.at() < app.trace().end() {
@@ -93,7 +93,7 @@ fn a_wrong_key_loses_nothing() {
     let before = frame(&app);
     assert_snapshot!(storyboard(&mut app, "1 Tab f F2 3 2"), @r"
     1       00:35 ▮▮ paused, naive retry × late-commit: Reported: completed Ledger: 1 charge
-            The agent reports: completed. Request 1 is still in flight.
+            The agent reports: completed. Request 1 is still in flight. Nothing happens for 55 s: ] jumps to the next event.
     Tab     00:35 ▮▮ paused, verify then retry × late-commit: Reported: nothing yet Ledger: no charge
             Attempt 2 starts with no idempotency key and a 30 s timeout. Request 1 is still in flight.
     f       00:05 ■ end, verify then retry × redelivery: Reported: completed Ledger: 2 charges ✗ DUPLICATE
@@ -101,7 +101,7 @@ fn a_wrong_key_loses_nothing() {
     F2      00:35 ▮▮ paused, verify then retry × late-commit: Reported: nothing yet Ledger: no charge
             Attempt 2 starts with no idempotency key and a 30 s timeout. Request 1 is still in flight.
     3       00:35 ▮▮ paused, new key per attempt × late-commit: Reported: completed Ledger: 1 charge
-            The agent reports: completed. Request 1 is still in flight.
+            The agent reports: completed. Request 1 is still in flight. Nothing happens for 55 s: ] jumps to the next event.
     2       00:35 ▮▮ paused, verify then retry × late-commit: Reported: nothing yet Ledger: no charge
             Attempt 2 starts with no idempotency key and a 30 s timeout. Request 1 is still in flight.
     ");
@@ -135,13 +135,13 @@ fn the_summary_opens_a_run() {
 fn help_closes_and_esc_never_quits() {
     let mut app = opened();
     assert_snapshot!(storyboard(&mut app, "? → s 3 Esc ? ? Esc Esc Esc"), @r"
-    ?       Help, page 1 of 2, arrows turn, Esc closes
-    →       Help, page 2 of 2, arrows turn, Esc closes
-    s       Help, page 2 of 2, arrows turn, Esc closes
-    3       Help, page 2 of 2, arrows turn, Esc closes
+    ?       Help, main keys, 1/4, → more, Esc closes
+    →       Help, more keys, 2/4, → more, Esc closes
+    s       Help, more keys, 2/4, → more, Esc closes
+    3       Help, more keys, 2/4, → more, Esc closes
     Esc     00:00 ▮▮ paused, verify then retry × late-commit: Reported: nothing yet Ledger: no charge
             Attempt 1 starts with no idempotency key and a 30 s timeout. → steps the clock, ] jumps to the next event.
-    ?       Help, page 1 of 2, arrows turn, Esc closes
+    ?       Help, main keys, 1/4, → more, Esc closes
     ?       00:00 ▮▮ paused, verify then retry × late-commit: Reported: nothing yet Ledger: no charge
             Attempt 1 starts with no idempotency key and a 30 s timeout. → steps the clock, ] jumps to the next event.
     Esc     00:00 ▮▮ paused, verify then retry × late-commit: Reported: nothing yet Ledger: no charge
@@ -285,7 +285,7 @@ fn themes_cycle() {
 
 #[test]
 fn caps_lock_and_other_layouts() {
-    // The same physical keys with caps lock, in Cyrillic, in Greek, and their letter-free aliases.
+    // The same physical keys with caps lock, in Cyrillic and in Greek.
     let frames = |names: &str| {
         let mut app = opened();
         let story: Vec<String> = names
@@ -297,12 +297,10 @@ fn caps_lock_and_other_layouts() {
             .collect();
         story
     };
-    let latin = frames("] [ s s t h b b f ? Esc p P o k K Esc d Esc s m M s");
-    assert_eq!(frames("] [ S S T H B B f ? Esc p P O k K Esc D Esc S m M S"), latin, "caps lock");
-    assert_eq!(frames("ъ х ы ы е р и и а F1 Esc з З щ л Л Esc в Esc ы ь Ь ы"), latin, "Cyrillic");
-    assert_eq!(frames("] [ σ σ τ η β β φ ? Esc π Π ο κ Κ Esc δ Esc σ μ Μ σ"), latin, "Greek");
-    let none = "PgDn PgUp F4 F4 F6 F7 . . F3 F1 Esc > < , Tab BackTab Esc % Esc F4 Tab BackTab F4";
-    assert_eq!(frames(none), latin, "no letters");
+    let latin = frames("] [ s s t h b b f ? Esc p P o Esc d Esc m m s z Z s");
+    assert_eq!(frames("] [ S S T H B B f ? Esc p P O Esc D Esc M M S z Z S"), latin, "caps lock");
+    assert_eq!(frames("ъ х ы ы е р и и а F1 Esc з З щ Esc в Esc ь ь ы я Я ы"), latin, "Cyrillic");
+    assert_eq!(frames("] [ σ σ τ η β β φ ? Esc π Π ο Esc δ Esc μ μ σ ζ Ζ σ"), latin, "Greek");
     for quit in ["q", "Q", "й", "Й", "F10"] {
         assert!(frames(quit)[0].starts_with("Quit(0)"), "{quit}");
     }
@@ -326,28 +324,28 @@ fn quit_interrupt_and_suspend_work_on_every_screen() {
 const KEYS: [&str; 53] = [
     "→", "←", "↑", "↓", "]", "[", "PgUp", "PgDn", "Home", "End", "space", "+", "-", "1", "2", "3", "4", "5", "Tab",
     "f", "F", "h", "s", "t", ".", "b", "?", "Esc", "Enter", "F1", "F5", "w", "x", "c", "ъ", "Ctrl-Z", "p", "P", "0",
-    "m", "M", "o", "d", "k", "з", "π", "e", "r", "y", "z", "C", "g", ">",
+    "m", "Z", "o", "d", "k", "з", "π", "e", "r", "y", "z", "C", "g", ">",
 ];
 
 #[test]
 fn a_smaller_grid_keeps_the_choice_inside() {
     let mut app = opened();
     // A case with a custom strategy, then a preset, then another contract.
-    press(&mut app, "o PgDn [ Enter 1 p");
+    press(&mut app, "o PgDn ↑ Enter 1 p");
     assert_valid(&app);
 }
 
 #[test]
 fn returning_to_the_advice_clamps_the_clock() {
     let mut app = opened();
-    press(&mut app, ". → ↓ y Enter s s Esc");
+    press(&mut app, ". → ] y Enter s s Esc");
     assert_valid(&app);
 }
 
 #[test]
 fn leaving_compare_snaps_the_clock_to_a_stop() {
     let mut app = opened();
-    press(&mut app, "F5 o s m Esc f ↓ c ] Esc");
+    press(&mut app, "F5 o s z Esc f ] c ] Esc");
     assert_valid(&app);
 }
 

@@ -25,7 +25,7 @@ fn one_key_switches_to_a_service_that_ignores_keys() {
     press(&mut app, "s P P");
     assert_snapshot!(screen(&app));
     assert_eq!(app.trace().scenario().contract.name.as_str(), "github-create-issue");
-    press(&mut app, "Home");
+    press(&mut app, "0");
     assert!(contract_rows(&app).starts_with(" Contract 1 of 14: keyed."), "{}", contract_rows(&app));
     press(&mut app, "p");
     assert_snapshot!(contract_rows(&app), @r"
@@ -93,7 +93,7 @@ fn switching_contract_keeps_the_clock() {
 #[test]
 fn all_named_strategies_and_faults_scroll_with_the_choice() {
     let mut app = opened();
-    press(&mut app, "s m M");
+    press(&mut app, "s z Z");
     assert_eq!(app.grid().strategies.len(), Strategy::all().len());
     for _ in 0..9 {
         press(&mut app, "→ ↓");
@@ -107,9 +107,9 @@ fn all_named_strategies_and_faults_scroll_with_the_choice() {
         assert!(reversed.count() > 0, "{size:?}\n{}", text(&shown));
     }
     let chosen = app.grid().scenario(app.grid().choice);
-    press(&mut app, "m M");
+    press(&mut app, "z Z");
     assert_eq!((app.grid().strategies.len(), app.grid().faults.len()), (4, 4));
-    press(&mut app, "m M");
+    press(&mut app, "z Z");
     assert_eq!(app.grid().strategies.len(), Strategy::all().len());
     assert_eq!(chosen.contract, app.grid().scenario(app.grid().choice).contract);
 }

@@ -36,7 +36,7 @@ fn an_alternative_can_be_opened_and_closed() {
 #[test]
 fn the_original_and_the_changed_run_share_the_clock() {
     let mut app = open_at("verify-then-retry", "late-commit", 1);
-    press(&mut app, "/ →");
+    press(&mut app, "x →");
     assert_eq!(secs(&app), 2);
     assert!(
         text(&paint(&app, (100, 24)))

@@ -7,6 +7,7 @@ use crate::advise::{self, Advice, Question};
 use crate::model::{Contract, Scenario};
 use crate::sim::simulate;
 use crate::trace::Trace;
+#[expect(deprecated, reason = "released paths")]
 pub use crate::tui::deprecated::advising::{Advising, Told};
 
 #[derive(Debug)]

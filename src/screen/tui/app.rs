@@ -6,9 +6,10 @@ mod cases;
 mod challenges;
 mod dispatch;
 mod edit;
-mod evidence;
+mod explore;
 mod files;
 mod lesson;
+mod menu;
 mod navigation;
 mod observed;
 mod overlays;
@@ -23,7 +24,7 @@ use ratatui::layout::Size;
 
 use super::clock::Player;
 use super::grid::Grid;
-use super::keys::{Action, KeyContext};
+use super::keymap::{Action, Context};
 use super::lesson::{LessonState, PageKind};
 use super::live::Live;
 use super::maps::{Evidence, Tab};
@@ -45,6 +46,7 @@ pub struct App {
     pub player: Player,
     pub screen: Screen,
     pub overlay: Option<Overlay>,
+    pub(super) modal: Option<Modal>,
     pub analysis: Analysis,
     pub evidence: Evidence,
     pub look: Appearance,
@@ -145,6 +147,14 @@ pub enum Overlay {
     Blank,
 }
 
+/// A screen that opens over the current one and takes its keys. An [`Overlay`] can cover it in turn.
+///
+/// New screens are added here, because [`Screen`] and [`Overlay`] are public and cannot grow.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Modal {
+    Menu { selected: usize },
+}
+
 /// A message that is shown until the next key press.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum StatusMessage {
@@ -171,6 +181,7 @@ impl App {
             player: Player::default(),
             screen: Screen::Run,
             overlay: None,
+            modal: None,
             analysis: Analysis::default(),
             evidence: Evidence::default(),
             look: appearance,
@@ -228,42 +239,49 @@ impl App {
         }
     }
 
-    pub fn key_context(&self) -> KeyContext {
+    /// Whether an overlay or a modal screen hides the current screen.
+    pub(super) const fn is_covered(&self) -> bool {
+        self.overlay.is_some() || self.modal.is_some()
+    }
+
+    /// The context whose keys the footer and the help list.
+    pub(super) fn context(&self) -> Context {
         match (self.lesson(), self.screen) {
-            _ if matches!(self.overlay, Some(Overlay::Details(_))) => KeyContext::Details,
-            (Some(lesson), _) if lesson.page().kind == PageKind::Question => KeyContext::Ask,
-            (Some(_), _) => KeyContext::Lesson,
-            (None, Screen::Run) if self.live.is_some() => KeyContext::Live,
-            (None, Screen::Run) if self.is_observed() => KeyContext::Observed,
-            (None, Screen::Run) => KeyContext::Run,
-            (None, Screen::Summary) => KeyContext::Summary,
-            (None, Screen::Cases) => KeyContext::Cases,
-            (None, Screen::Why) => KeyContext::Why,
-            (None, Screen::WhatIf) => KeyContext::WhatIf,
-            (None, Screen::Compare) => KeyContext::Compare,
+            _ if matches!(self.modal, Some(Modal::Menu { .. })) => Context::Menu,
+            _ if matches!(self.overlay, Some(Overlay::Details(_))) => Context::Details,
+            (Some(lesson), _) if lesson.page().kind == PageKind::Question => Context::Question,
+            (Some(_), _) => Context::Lesson,
+            (None, Screen::Run) if self.live.is_some() => Context::Live,
+            (None, Screen::Run) if self.is_observed() => Context::Recorded,
+            (None, Screen::Run) => Context::Run,
+            (None, Screen::Summary) => Context::Summary,
+            (None, Screen::Cases) => Context::Cases,
+            (None, Screen::Why) => Context::Why,
+            (None, Screen::WhatIf) => Context::WhatIf,
+            (None, Screen::Compare) => Context::Compare,
             (None, Screen::Evidence) => self.tab_context(),
-            (None, Screen::Edit) if self.challenges().fault_picker().is_some() => KeyContext::Ladder,
-            (None, Screen::Edit) if self.edit().is_some_and(|edit| edit.typed.is_some()) => KeyContext::Typing,
-            (None, Screen::Edit) => KeyContext::Edit,
-            (None, Screen::Challenges) => KeyContext::Challenges,
-            (None, Screen::Advice) => KeyContext::Advice,
+            (None, Screen::Edit) if self.challenges().fault_picker().is_some() => Context::FaultPicker,
+            (None, Screen::Edit) if self.edit().is_some_and(|edit| edit.typed.is_some()) => Context::Typing,
+            (None, Screen::Edit) => Context::Edit,
+            (None, Screen::Challenges) => Context::Challenges,
+            (None, Screen::Advice) => Context::Advice,
         }
     }
 
     /// The number of items that the digit keys select from.
     pub fn selectable_count(&self) -> usize {
         let Analysis { why, what_if, compare, .. } = &self.analysis;
-        let listed = match self.key_context() {
-            KeyContext::Ask => Some(self.lesson.poll().hands.len()),
-            KeyContext::Run | KeyContext::Summary | KeyContext::Lesson => Some(self.grid.strategies.len()),
-            KeyContext::Search | KeyContext::Map | KeyContext::Policies | KeyContext::Odds => Some(Tab::ALL.len()),
-            KeyContext::Why => why.as_ref().map(|why| why.links.len()),
-            KeyContext::WhatIf => what_if.as_ref().map(WhatIf::listed),
-            KeyContext::Compare => compare.as_ref().map(|compare| compare.runs.rows.len()),
-            KeyContext::Cases => Some(self.analysis.cases.listed().count()),
-            KeyContext::Challenges => Some(self.challenges().each().len()),
-            KeyContext::Ladder => self.challenges().fault_picker().map(WhatIf::listed),
-            KeyContext::Advice => self.advising().map(|advising| advising.questions.len()),
+        let listed = match self.context() {
+            Context::Question => Some(self.lesson.poll().hands.len()),
+            Context::Run | Context::Summary => Some(self.grid.strategies.len()),
+            Context::Search | Context::Map | Context::Policies | Context::Odds => Some(Tab::ALL.len()),
+            Context::Why => why.as_ref().map(|why| why.links.len()),
+            Context::WhatIf => what_if.as_ref().map(WhatIf::listed),
+            Context::Compare => compare.as_ref().map(|compare| compare.runs.rows.len()),
+            Context::Cases => Some(self.analysis.cases.listed().count()),
+            Context::Challenges => Some(self.challenges().each().len()),
+            Context::FaultPicker => self.challenges().fault_picker().map(WhatIf::listed),
+            Context::Advice => self.advising().map(|advising| advising.questions.len()),
             _ => None,
         };
         listed.unwrap_or(0)
@@ -272,6 +290,6 @@ impl App {
     /// Records the terminal size, which sets the resolution of the maps.
     pub fn resized(&mut self, size: Size) {
         self.evidence.size = Some(size);
-        self.update_evidence();
+        self.update_tasks();
     }
 }

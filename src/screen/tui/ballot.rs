@@ -4,6 +4,7 @@ use std::fmt::Debug;
 use std::time::Duration;
 
 use crate::lesson::Choice;
+#[expect(deprecated, reason = "released paths")]
 pub use crate::tui::deprecated::ballot::LOOK_EVERY;
 use crate::tui::lesson::{LessonState, PageKind};
 

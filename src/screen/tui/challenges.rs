@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use crate::challenge::{Challenge, Grade, Kind};
 use crate::trace::{MessageId, Trace};
+#[expect(deprecated, reason = "released paths")]
 pub use crate::tui::deprecated::challenges::Open;
 use crate::tui::what_if::WhatIf;
 

@@ -1,5 +1,6 @@
 //! Moving a selection through a list.
 
+#[expect(deprecated, reason = "released paths")]
 pub use crate::tui::deprecated::choice::{Way, stepped, turned};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

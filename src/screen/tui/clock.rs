@@ -14,122 +14,149 @@ pub const ROUND: [u64; 20] = [
     3_600_000, 7_200_000, 14_400_000, 43_200_000, 86_400_000,
 ];
 
+/// The time at which the last of the runs ends.
 pub fn end(runs: &[&Trace]) -> Time {
     runs.iter().map(|trace| trace.end()).max().unwrap_or_default()
 }
 
+/// The time of the first event after `at`, in any of the runs.
 pub fn next_event(runs: &[&Trace], at: Time) -> Option<Time> {
     runs.iter().filter_map(|trace| trace.next_event(at)).min()
 }
 
+/// The time of the last event before `at`, in any of the runs.
 pub fn event_before(runs: &[&Trace], at: Time) -> Option<Time> {
     runs.iter().filter_map(|trace| trace.event_before(at)).max()
 }
 
-/// The stop after `at`: the next tick, an event if one comes sooner, the end at the latest.
+/// The stop after `at`: the next whole tick or the next event, whichever comes first. The clock never passes the end.
 pub fn next_stop(runs: &[&Trace], at: Time) -> Time {
-    let tick = Time::from_ms((at.as_ms() / TICK.as_ms() + 1) * TICK.as_ms());
-    let end = end(runs);
-    next_event(runs, at).unwrap_or(end).min(tick).min(end).max(at.min(end))
+    let next_tick = tick_at_or_before(at) + TICK;
+    let next_event = next_event(runs, at).unwrap_or_else(|| end(runs));
+    next_tick.min(next_event)
 }
 
-/// The stop before `at`: the tick before, or an event if one comes later.
+/// The stop before `at`: the previous whole tick or the previous event, whichever comes last.
 pub fn stop_before(runs: &[&Trace], at: Time) -> Time {
-    let tick = Time::from_ms(at.as_ms().saturating_sub(1) / TICK.as_ms() * TICK.as_ms());
-    event_before(runs, at).unwrap_or(Time::ZERO).max(tick)
+    let just_before = Time::from_ms(at.as_ms().saturating_sub(1));
+    let previous_tick = tick_at_or_before(just_before);
+    let previous_event = event_before(runs, at).unwrap_or(Time::ZERO);
+    previous_tick.max(previous_event)
+}
+
+const fn tick_at_or_before(at: Time) -> Time {
+    Time::from_ms(at.as_ms() - at.as_ms() % TICK.as_ms())
 }
 
 /// Converts wall time into clock steps during playback.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Player {
     pub playing: bool,
-    speed: usize,
-    accumulated: Duration,
-    autoplay: Option<Autoplay>,
+    /// The speed that the user chose, as an index into [`Player::SPEEDS`].
+    speed_index: usize,
+    /// Wall time that has passed since the last step.
+    since_step: Duration,
+    animation: Option<Animation>,
 }
 
-/// Automatic playback up to a given time.
+/// Playback that the lesson starts. It has its own speed, pauses at each event and stops by itself.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-struct Autoplay {
+struct Animation {
     until: Time,
-    /// In ticks per second.
-    speed: u32,
-    /// The pause at each event.
+    ticks_per_second: u32,
     event_pause: Duration,
-    left: Duration,
+    /// What is left of the current pause.
+    pause_left: Duration,
 }
 
 impl Default for Player {
     /// Paused, at 4 ticks per second.
     fn default() -> Self {
-        Self { playing: false, speed: 2, accumulated: Duration::ZERO, autoplay: None }
+        Self { playing: false, speed_index: 2, since_step: Duration::ZERO, animation: None }
     }
 }
 
 impl Player {
     /// The speeds, in ticks per second.
     pub const SPEEDS: [u32; 6] = [1, 2, 4, 8, 16, 32];
+    /// The lowest speed of an animation, in ticks per second.
+    const ANIMATION_SPEED_MIN: u32 = 4;
 
+    /// The current speed, in ticks per second.
     pub fn speed(&self) -> u32 {
-        self.autoplay.map_or(Self::SPEEDS[self.speed], |autoplay| autoplay.speed)
+        self.animation.map_or(Self::SPEEDS[self.speed_index], |animation| animation.ticks_per_second)
     }
 
-    /// The time at which automatic playback stops.
+    /// The time at which the current animation stops.
     pub fn until(&self) -> Option<Time> {
-        self.autoplay.map(|autoplay| autoplay.until)
+        self.animation.map(|animation| animation.until)
     }
 
-    /// Plays up to `until` at the given speed, but at least 4 ticks per second, pausing for `dwells` at each event.
+    /// Starts an animation up to `until`, of at least 4 ticks per second, that waits for `event_pause` at each event.
     pub fn play_until(&mut self, until: Time, ticks_a_second: u64, event_pause: Duration) {
-        let speed = u32::try_from(ticks_a_second).unwrap_or(u32::MAX).max(4);
-        let autoplay = Some(Autoplay { until, speed, event_pause, left: Duration::ZERO });
-        *self = Self { playing: true, accumulated: Duration::ZERO, autoplay, ..*self };
+        let ticks_per_second = u32::try_from(ticks_a_second).unwrap_or(u32::MAX).max(Self::ANIMATION_SPEED_MIN);
+        self.reset();
+        self.playing = true;
+        self.animation = Some(Animation { until, ticks_per_second, event_pause, pause_left: Duration::ZERO });
     }
 
-    /// Starts the pause at an event. Returns false in normal playback, which does not pause.
+    /// Starts an animation's pause at an event. Returns `false` in normal playback, which does not pause.
     pub fn dwell(&mut self) -> bool {
-        self.autoplay.iter_mut().for_each(|autoplay| autoplay.left = autoplay.event_pause);
-        self.autoplay.is_some()
+        let Some(animation) = &mut self.animation else { return false };
+        animation.pause_left = animation.event_pause;
+        true
     }
 
+    /// Selects the next faster or slower speed.
     pub fn turn_speed(&mut self, way: StepDirection) {
-        self.speed = clamped_step(self.speed, Self::SPEEDS.len(), way);
+        self.speed_index = clamped_step(self.speed_index, Self::SPEEDS.len(), way);
     }
 
+    /// Starts or stops normal playback.
     pub fn toggle(&mut self) {
-        *self = Self { playing: !self.playing, accumulated: Duration::ZERO, autoplay: None, ..*self };
+        self.reset();
+        self.playing = !self.playing;
     }
 
     pub fn pause(&mut self) {
-        *self = Self { playing: false, accumulated: Duration::ZERO, autoplay: None, ..*self };
+        self.reset();
+        self.playing = false;
     }
 
+    /// The wall time until the next step is due. `None` while paused.
     pub fn wait(&self) -> Option<Duration> {
-        let left = self.autoplay.map_or(Duration::ZERO, |autoplay| autoplay.left);
-        self.playing.then(|| left + self.step().saturating_sub(self.accumulated))
+        let pause_left = self.animation.map_or(Duration::ZERO, |animation| animation.pause_left);
+        self.playing.then(|| pause_left + self.step_interval().saturating_sub(self.since_step))
     }
 
-    /// Adds elapsed wall time and returns the number of steps due.
-    pub fn pass(&mut self, elapsed: Duration) -> u32 {
+    /// Adds elapsed wall time and returns the number of steps that are due.
+    pub fn pass(&mut self, mut elapsed: Duration) -> u32 {
         if !self.playing {
             return 0;
         }
-        self.accumulated += elapsed;
-        if let Some(autoplay) = &mut self.autoplay {
-            let paused = elapsed.min(autoplay.left);
-            autoplay.left -= paused;
-            self.accumulated -= paused;
+        // A pause uses up the time first.
+        if let Some(animation) = &mut self.animation {
+            let paused = elapsed.min(animation.pause_left);
+            animation.pause_left -= paused;
+            elapsed -= paused;
         }
-        let mut due = 0;
-        while self.accumulated >= self.step() {
-            self.accumulated -= self.step();
-            due += 1;
+        self.since_step += elapsed;
+        let mut steps = 0;
+        while self.since_step >= self.step_interval() {
+            self.since_step -= self.step_interval();
+            steps += 1;
         }
-        due
+        steps
     }
 
-    fn step(&self) -> Duration {
+    fn step_interval(&self) -> Duration {
         Duration::from_secs(1) / self.speed()
+    }
+
+    /// Ends any animation and forgets a partial step.
+    const fn reset(&mut self) {
+        self.since_step = Duration::ZERO;
+        self.animation = None;
     }
 }
 
@@ -162,7 +189,7 @@ mod tests {
     }
 
     #[test]
-    fn playing_owes_a_step_for_each_part_of_a_second() {
+    fn playback_takes_one_step_per_interval() {
         let mut player = Player::default();
         player.toggle();
         assert_eq!(player.wait(), Some(Duration::from_millis(250)));

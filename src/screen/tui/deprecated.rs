@@ -1,75 +1,87 @@
-//! Names from earlier releases. Each module here is re-exported by the module of the same name.
+//! Released items that the TUI no longer uses. Each is re-exported at its released path.
+//!
+//! A renamed enum stays a re-export, although rustc cannot deprecate one: `use Alias::Variant` does not compile for a
+//! type alias.
 
+pub(super) mod action;
+pub(super) mod context;
+pub(super) mod keys;
 mod methods;
 
 pub(super) mod theme {
     #[deprecated(note = "use `Appearance`")]
-    pub use crate::tui::theme::Appearance as Look;
-}
-
-pub(super) mod keys {
-    #[deprecated(note = "use `KeyContext`")]
-    pub use crate::tui::keys::KeyContext as Place;
-    #[deprecated(note = "use `unbound_key_hint`")]
-    pub use crate::tui::keys::unbound_key_hint as elsewhere;
+    pub type Look = crate::tui::theme::Appearance;
 }
 
 pub(super) mod choice {
-    #[deprecated(note = "use `StepDirection`")]
+    /// The former name of `StepDirection`.
     pub use crate::tui::choice::StepDirection as Way;
+    use crate::tui::choice::{StepDirection, clamped_step, wrapping_step};
+
     #[deprecated(note = "use `clamped_step`")]
-    pub use crate::tui::choice::clamped_step as stepped;
+    pub fn stepped(index: usize, len: usize, way: StepDirection) -> usize {
+        clamped_step(index, len, way)
+    }
+
     #[deprecated(note = "use `wrapping_step`")]
-    pub use crate::tui::choice::wrapping_step as turned;
+    pub fn turned(index: usize, len: usize, way: StepDirection) -> usize {
+        wrapping_step(index, len, way)
+    }
 }
 
 pub(super) mod app {
-    #[deprecated(note = "use `SaveRequest`")]
+    /// The former name of `SaveRequest`.
     pub use crate::tui::app::SaveRequest as Save;
-    #[deprecated(note = "use `StatusMessage`")]
+    /// The former name of `StatusMessage`.
     pub use crate::tui::app::StatusMessage as Told;
 }
 
 pub(super) mod challenges {
     #[deprecated(note = "use `OpenChallenge`")]
-    pub use crate::tui::challenges::OpenChallenge as Open;
+    pub type Open = crate::tui::challenges::OpenChallenge;
 }
 
 pub(super) mod advising {
     #[deprecated(note = "use `AdviceState`")]
-    pub use crate::tui::advising::AdviceState as Advising;
+    pub type Advising = crate::tui::advising::AdviceState;
     #[deprecated(note = "use `Assessment`")]
-    pub use crate::tui::advising::Assessment as Told;
+    pub type Told = crate::tui::advising::Assessment;
 }
 
 pub(super) mod compare {
-    #[deprecated(note = "use `CompareBy`")]
+    /// The former name of `CompareBy`.
     pub use crate::tui::compare::CompareBy as By;
 }
 
 pub(super) mod presenter {
     #[deprecated(note = "use `PresenterNotes`")]
-    pub use crate::tui::presenter::PresenterNotes as Prompt;
+    pub type Prompt = crate::tui::presenter::PresenterNotes;
 }
 
 pub(super) mod picture {
     #[deprecated(note = "use `ResolvedStyle`")]
-    pub use crate::tui::picture::ResolvedStyle as Ink;
+    pub type Ink = crate::tui::picture::ResolvedStyle;
 }
 
 pub(super) mod heat {
+    use crate::search::map::Map;
+    use crate::tui::maps::heat::{HeatMap, current_cell};
+
     #[deprecated(note = "use `HeatMap`")]
-    pub use crate::tui::maps::heat::HeatMap as Heat;
+    pub type Heat = HeatMap;
+
     #[deprecated(note = "use `current_cell`")]
-    pub use crate::tui::maps::heat::current_cell as own_place;
+    pub fn own_place(map: &Map) -> Option<(usize, usize)> {
+        current_cell(map)
+    }
 }
 
 pub(super) mod ballot {
     #[deprecated(note = "use `POLL_INTERVAL`")]
-    pub use crate::tui::ballot::POLL_INTERVAL as LOOK_EVERY;
+    pub const LOOK_EVERY: std::time::Duration = crate::tui::ballot::POLL_INTERVAL;
 }
 
 pub(super) mod live {
     #[deprecated(note = "use `POLL_INTERVAL`")]
-    pub use crate::tui::live::POLL_INTERVAL as LOOK_EVERY;
+    pub const LOOK_EVERY: std::time::Duration = crate::tui::live::POLL_INTERVAL;
 }

@@ -7,7 +7,7 @@ use ratatui::Frame;
 use ratatui::layout::{Position, Size};
 
 use super::app::Opener;
-use super::keys::{self, Action, KeyContext};
+use super::keymap::{self, Action, Context};
 use super::runtime::Runtime;
 use super::theme::Appearance;
 use super::{ControlFlow, Program, view};
@@ -88,7 +88,7 @@ impl<F: Fn(usize, Appearance) -> Option<Runtime>> FindingList<F> {
 
     fn list_key(&mut self, key: KeyEvent) -> ControlFlow {
         // All lists share their keys.
-        let Some(action) = keys::action(KeyContext::Cases, &key) else { return ControlFlow::Continue };
+        let Some(action) = keymap::action(Context::Cases, &key) else { return ControlFlow::Continue };
         let state = &mut self.state;
         match action {
             Action::Open => self.open(self.state.selected),
@@ -115,7 +115,7 @@ impl<F: Fn(usize, Appearance) -> Option<Runtime>> Program for FindingList<F> {
     fn key(&mut self, key: KeyEvent) -> ControlFlow {
         let Some(run) = &mut self.run else { return self.list_key(key) };
         let app = run.app_mut();
-        if app.returns_to_findings() && keys::action(app.key_context(), &key) == Some(Action::Close) {
+        if app.returns_to_findings() && keymap::action(app.context(), &key) == Some(Action::Close) {
             self.state.appearance = app.look;
             self.run = None;
             return ControlFlow::Continue;

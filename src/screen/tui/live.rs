@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use crate::model::Time;
 pub use crate::trace::feed::Feed;
+#[expect(deprecated, reason = "released paths")]
 pub use crate::tui::deprecated::live::LOOK_EVERY;
 
 pub const POLL_INTERVAL: Duration = Duration::from_millis(50);

@@ -1,4 +1,4 @@
-//! State of the evidence screen's four tabs: search, parameter map, policy map and probabilities.
+//! State of the Explore screen's four tabs: search, parameter map, policy map and probabilities.
 //!
 //! Each tab computes on a background thread ([`work`]) and caches the result. Rendering only reads it.
 
@@ -25,7 +25,6 @@ pub enum Tab {
     Search,
     Map,
     Policies,
-    #[strum(serialize = "Odds: likelihood")]
     Odds,
 }
 
@@ -44,7 +43,7 @@ pub struct Evidence {
     pub heat: heat::HeatMap,
     pub policy: policy::Policies,
     pub chance: chance::Odds,
-    /// The duplicate risk lane of the run screen.
+    /// Not shown on any screen. It is kept for programs that drive it themselves.
     pub risk: risk::RiskLane,
     /// The terminal size, once known.
     pub size: Option<Size>,

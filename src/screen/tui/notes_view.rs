@@ -17,7 +17,7 @@ use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::text::Line;
 
-use super::keys::{self, Action, KeyContext};
+use super::keymap::{self, Action, Context};
 use super::presenter::{NotesFolder, PresenterNotes};
 use super::theme::{Appearance, StyleRole};
 use super::view::lines::{columns_in, lower, paragraph, wrap};
@@ -100,7 +100,7 @@ impl Program for NotesView {
     }
 
     fn key(&mut self, key: KeyEvent) -> ControlFlow {
-        let action = keys::action(KeyContext::Anywhere, &key);
+        let action = keymap::action(Context::Anywhere, &key);
         if action == Some(Action::Theme) {
             self.appearance.theme = self.appearance.theme.next();
         }

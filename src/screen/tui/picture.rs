@@ -8,6 +8,7 @@ use ratatui::{Frame, Terminal, TerminalOptions, Viewport};
 
 use super::theme::rgb::{GROUND, Rgb, TEXT, rgb};
 use crate::model::text::width;
+#[expect(deprecated, reason = "released paths")]
 pub use crate::tui::deprecated::picture::Ink;
 
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -11,6 +11,7 @@ use retryscope_platform::files;
 use serde::{Deserialize, Serialize};
 
 use crate::model::Text;
+#[expect(deprecated, reason = "released paths")]
 pub use crate::tui::deprecated::presenter::Prompt;
 
 /// The size limit of a notes file, in bytes.

@@ -3,6 +3,7 @@
 pub mod rgb;
 pub(super) mod symbols;
 
+#[expect(deprecated, reason = "released paths")]
 pub use crate::tui::deprecated::theme::Look;
 use clap::ValueEnum;
 use ratatui::style::{Color, Modifier, Style};

@@ -13,6 +13,7 @@ mod comparison;
 mod details;
 mod edit;
 mod event_log;
+mod explore;
 pub(super) mod findings;
 mod footer;
 mod help;
@@ -25,7 +26,7 @@ mod lesson;
 mod letters;
 pub(super) mod lines;
 mod list;
-mod maps;
+mod menu;
 mod narration;
 mod outcome;
 mod pane;
@@ -49,7 +50,7 @@ use ratatui::style::Style;
 use ratatui::text::Line;
 pub(super) use scene::Scene;
 
-use super::app::{App, Click, Overlay, Screen};
+use super::app::{App, Click, Modal, Overlay, Screen};
 use super::picture::Picture;
 use super::theme::{Appearance, Glyph, StyleRole};
 
@@ -68,24 +69,31 @@ pub fn draw(frame: &mut Frame<'_>, app: &App) {
     if appearance.background() != Style::new() {
         frame.buffer_mut().set_style(area, appearance.background());
     }
-    match (app.overlay, app.screen) {
+    match (app.overlay, app.modal) {
         (Some(Overlay::Blank), _) => {}
         _ if area.width < SIZE_MIN.0 || area.height < SIZE_MIN.1 => too_small(frame, area, appearance),
         (Some(Overlay::Help(page)), _) => help::draw(frame, area, app, page),
         (Some(Overlay::Details(first)), _) => details::draw(frame, area, app, first),
         (Some(Overlay::Join), _) => join::draw(frame, area, app),
-        (None, Screen::Run) => run::draw(frame, area, app),
-        (None, Screen::Summary) => summary::draw(frame, area, app),
-        (None, Screen::Cases) => cases::draw(frame, area, app),
-        (None, Screen::Why) => why::draw(frame, area, app),
-        (None, Screen::WhatIf) => what_if::draw(frame, area, app),
-        (None, Screen::Compare) => compare::draw(frame, area, app),
-        (None, Screen::Evidence) => maps::draw(frame, area, app),
-        (None, Screen::Edit) => edit::draw(frame, area, app),
-        (None, Screen::Challenges) => challenges::draw(frame, area, app),
-        (None, Screen::Advice) => advising::draw(frame, area, app),
+        (None, Some(Modal::Menu { selected })) => menu::draw(frame, area, app, selected),
+        (None, None) => draw_screen(frame, area, app),
     }
     replace_non_ascii(frame, appearance);
+}
+
+fn draw_screen(frame: &mut Frame<'_>, area: Rect, app: &App) {
+    match app.screen {
+        Screen::Run => run::draw(frame, area, app),
+        Screen::Summary => summary::draw(frame, area, app),
+        Screen::Cases => cases::draw(frame, area, app),
+        Screen::Why => why::draw(frame, area, app),
+        Screen::WhatIf => what_if::draw(frame, area, app),
+        Screen::Compare => compare::draw(frame, area, app),
+        Screen::Evidence => explore::draw(frame, area, app),
+        Screen::Edit => edit::draw(frame, area, app),
+        Screen::Challenges => challenges::draw(frame, area, app),
+        Screen::Advice => advising::draw(frame, area, app),
+    }
 }
 
 /// In ASCII mode, replaces the symbols in text that does not come from the theme.
@@ -101,7 +109,7 @@ pub(super) fn replace_non_ascii(frame: &mut Frame<'_>, appearance: Appearance) {
 
 /// Whether the screen has clickable parts. Elsewhere the mouse is left to the terminal, for selecting text.
 pub(super) fn is_clickable(app: &App) -> bool {
-    app.overlay.is_none() && (app.screen == Screen::Summary || app.has_code())
+    !app.is_covered() && (app.screen == Screen::Summary || app.has_code())
 }
 
 /// The target of a click at `position` on a screen that fills `area`.

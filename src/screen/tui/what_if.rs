@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
-use super::choice::{clamped_step, wrapping_step};
+use super::choice::{StepDirection, clamped_step, wrapping_step};
 use super::compare::{Row, Runs};
-use super::keys::{Action, Direction};
+use super::keymap::{Action, Direction};
 use crate::model::Time;
 use crate::sim::alternatives::{Alternative, AlternativesError, alternatives};
 use crate::trace::{Message, MessageId, Payload, Snapshot, Trace};
@@ -30,9 +30,9 @@ impl WhatIf {
     /// yet.
     pub fn new(trace: &Arc<Trace>, asked_at: Time) -> Option<Self> {
         let instants = std::iter::successors(Some(asked_at), |at| trace.event_before(*at));
-        let mut wires = instants.map(|at| (at, Snapshot::at(trace, at).wire));
-        let (at, wire) = wires.find(|(_, wire)| !wire.is_empty())?;
-        let messages = wire.into_iter().map(|on_wire| on_wire.message).collect();
+        let mut in_flight = instants.map(|at| (at, Snapshot::at(trace, at).wire));
+        let (at, sent) = in_flight.find(|(_, sent)| !sent.is_empty())?;
+        let messages = sent.into_iter().map(|sent| sent.message).collect();
         let mut what_if = Self { asked_at, ..Self::of(trace, at, messages, 0) };
         what_if.show(trace);
         Some(what_if)
@@ -90,11 +90,10 @@ impl WhatIf {
     }
 
     /// Moves the selection. Returns whether the action was handled.
-    pub fn choose(&mut self, trace: &Trace, action: Action) -> bool {
+    pub(super) fn move_selection(&mut self, trace: &Trace, action: Action) -> bool {
         match action {
-            Action::Move(direction @ (Direction::Left | Direction::Right)) => {
-                self.choose_message(trace, wrapping_step(self.message, self.messages.len(), direction.way()));
-            }
+            Action::Tab(way) => self.step_message(trace, way),
+            Action::Move(direction @ (Direction::Left | Direction::Right)) => self.step_message(trace, direction.way()),
             Action::Move(direction) => {
                 self.alternative = clamped_step(self.alternative, self.listed(), direction.way());
             }
@@ -102,6 +101,10 @@ impl WhatIf {
             _ => return false,
         }
         true
+    }
+
+    fn step_message(&mut self, trace: &Trace, way: StepDirection) {
+        self.choose_message(trace, wrapping_step(self.message, self.messages.len(), way));
     }
 
     /// Selects a message and its first alternative that differs from the original.

@@ -62,7 +62,7 @@ fn ticks_move_the_clock_but_not_past_a_question() {
 #[test]
 fn a_strategy_and_fault_can_be_picked_from_the_title_page() {
     let mut app = lesson();
-    press(&mut app, "2 f");
+    press(&mut app, "Esc 2 f");
     let scenario = app.trace().scenario();
     assert_eq!((&*scenario.strategy.name, &*scenario.fault.name), ("verify-then-retry", "late-commit"));
     assert_eq!((app.key_context(), app.at()), (KeyContext::Run, Time::ZERO));

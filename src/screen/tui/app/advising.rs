@@ -2,7 +2,7 @@
 
 use super::{App, SaveRequest, Screen};
 use crate::tui::advising::AdviceState;
-use crate::tui::keys::{Action, Direction};
+use crate::tui::keymap::{Action, Direction};
 
 impl App {
     pub fn advising(&self) -> Option<&AdviceState> {
@@ -14,8 +14,8 @@ impl App {
         match action {
             Action::Move(direction @ (Direction::Left | Direction::Right)) => advising.cycle_answer(direction.way()),
             Action::Contract(way) => advising.cycle_contract(way),
-            Action::Judge if advising.mended => advising.apply_fix(),
-            Action::Judge => advising.request_fix(),
+            Action::Check if advising.mended => advising.apply_fix(),
+            Action::Check => advising.request_fix(),
             Action::Export => {
                 advising.save();
                 if advising.take_save() {

@@ -11,11 +11,12 @@ use crate::tui::advising::AdviceState;
 use crate::tui::ballot::Phones;
 use crate::tui::cases::Cases;
 use crate::tui::challenges::Challenges;
+use crate::tui::choice::wrapping_step;
 use crate::tui::clock;
 use crate::tui::compare::{Compare, CompareBy, Runs};
 use crate::tui::edit::Edit;
 use crate::tui::grid::Cell;
-use crate::tui::keys::{Action, Direction};
+use crate::tui::keymap::{Action, Direction};
 use crate::tui::what_if::WhatIf;
 use crate::tui::why::Why;
 
@@ -126,7 +127,7 @@ impl App {
                     self.set_clock(at);
                 }
             }
-            Action::Why | Action::Close => self.close_analysis(),
+            Action::Why | Action::Close => self.return_from_analysis(),
             _ => return false,
         }
         true
@@ -140,9 +141,9 @@ impl App {
                     self.open_from_here(&scenario);
                 }
             }
-            Action::Close | Action::WhatIf => self.close_analysis(),
+            Action::Close | Action::WhatIf => self.return_from_analysis(),
             _ => {
-                if !what_if.choose(self.grid.open(), action) {
+                if !what_if.move_selection(self.grid.open(), action) {
                     return false;
                 }
                 what_if.show(self.grid.open());
@@ -160,9 +161,15 @@ impl App {
                 _ = action.move_selection(&mut compare.runs.row, compare.runs.rows.len());
             }
             Action::Fault(way) => {
-                let cell = compare.neighbour(&self.grid, way);
+                let base = compare.base();
                 let by = compare.by;
-                self.compare(cell, by);
+                self.compare(Cell { fault: wrapping_step(base.fault, self.grid.faults.len(), way), ..base }, by);
+            }
+            Action::Tab(way) => {
+                let base = compare.base();
+                let by = compare.by;
+                let strategy = wrapping_step(base.strategy, self.grid.strategies.len(), way);
+                self.compare(Cell { strategy, ..base }, by);
             }
             Action::Compare => {
                 let cell = compare.base();
@@ -177,7 +184,7 @@ impl App {
                     None => self.back_to_observed(),
                 }
             }
-            Action::Close => self.close_analysis(),
+            Action::Close => self.return_from_analysis(),
             _ => return false,
         }
         true

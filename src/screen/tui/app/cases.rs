@@ -1,7 +1,7 @@
 //! Actions in the browser for the built-in cases.
 
 use super::App;
-use crate::tui::keys::Action;
+use crate::tui::keymap::Action;
 
 impl App {
     pub(super) fn act_in_cases(&mut self, action: Action) -> bool {

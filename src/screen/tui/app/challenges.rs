@@ -4,7 +4,7 @@ use super::{App, SaveRequest, Screen};
 use crate::tui::challenges::{Challenges, OpenChallenge};
 use crate::tui::choice::StepDirection;
 use crate::tui::edit::Edit;
-use crate::tui::keys::{Action, Direction};
+use crate::tui::keymap::{Action, Direction};
 
 impl App {
     pub fn challenges(&self) -> &Challenges {
@@ -29,16 +29,12 @@ impl App {
     /// Returns whether the action was handled.
     pub(super) fn act_in_challenge(&mut self, action: Action) -> bool {
         if !self.is_challenged() {
-            let needs_challenge = matches!(action, Action::Hint | Action::Judge);
-            if needs_challenge {
-                self.notify("No challenge is open. Press j to pick one.");
-            }
-            return needs_challenge;
+            return false;
         }
         match action {
-            Action::Chapter(StepDirection::Forward) => self.analysis.challenges.toggle_fault_picker(self.grid.open()),
+            Action::Tab(StepDirection::Forward) => self.analysis.challenges.toggle_fault_picker(self.grid.open()),
             Action::Hint => self.analysis.challenges.next_hint(),
-            Action::Judge => self.judge_all(),
+            Action::Check => self.judge_all(),
             Action::Close => self.toggle_challenges(),
             _ => return self.act_on_timeline(action),
         }
@@ -77,7 +73,7 @@ impl App {
             Action::Remove => placing.alternative = 0,
             Action::Open => {}
             _ => {
-                let is_taken = placing.choose(self.grid.open(), action);
+                let is_taken = placing.move_selection(self.grid.open(), action);
                 if matches!(action, Action::Move(Direction::Left | Direction::Right)) {
                     placing.choose_first(true);
                 }

@@ -2,15 +2,15 @@
 
 use crossterm::event::{KeyCode, KeyEvent};
 
-use super::{App, Mode, Overlay, SaveRequest, Screen, StatusMessage};
+use super::{App, Modal, Mode, Overlay, SaveRequest, Screen, StatusMessage};
 use crate::model::Time;
 use crate::tui::choice::StepDirection;
-use crate::tui::keys::{self, Action};
+use crate::tui::keymap::{self, Action, Context};
 use crate::tui::{ControlFlow, clock};
 
 impl App {
     /// Applies an action, or `None` for an unbound key, and tells the event loop how to continue.
-    pub fn update(&mut self, action: Option<Action>) -> ControlFlow {
+    pub(in crate::tui) fn apply(&mut self, action: Option<Action>) -> ControlFlow {
         self.told = None;
         self.analysis.edit.iter_mut().for_each(|edit| edit.refused = None);
         let kiosk = self.kiosk.take().is_some();
@@ -27,27 +27,26 @@ impl App {
             (Some(Overlay::Blank | Overlay::Join), _) => self.overlay = None,
             (Some(Overlay::Help(page)), Some(action)) => self.act_in_help(page, action),
             (Some(Overlay::Details(first)), Some(action)) => self.act_in_details(first, action),
-            (None, Some(action)) => self.act(action),
+            (None, Some(action)) => match self.modal {
+                Some(Modal::Menu { selected }) => self.act_in_menu(selected, action),
+                None => self.act(action),
+            },
             (_, None) => {}
         }
-        self.update_evidence();
+        self.update_tasks();
         self.sync_phones();
         flow
     }
 
     pub(super) fn act(&mut self, action: Action) {
-        if self.page_keys_resume() && !matches!(action, Action::Blank | Action::Close) {
+        if self.page_keys_resume() && !matches!(action, Action::Blank | Action::Close | Action::Code) {
             self.mode = Mode::Free;
         }
-        let listed = self.selectable_count();
-        if let Action::Nth(n) = action
-            && n >= listed
+        if self.act_on_observed(action)
+            || self.reject_if_unavailable(action)
+            || self.reject_if_unlisted(action)
+            || self.act_on_screen(action)
         {
-            self.told = (listed > 0)
-                .then(|| StatusMessage::Elsewhere(format!("There is no {} here: the last is {listed}.", n + 1)));
-            return;
-        }
-        if self.act_on_observed(action) || self.reject_if_unavailable(action) || self.act_on_screen(action) {
             return;
         }
         let at = self.at;
@@ -70,18 +69,20 @@ impl App {
                 }
             }
             Action::Future => self.future = !self.future,
-            Action::Odds => self.evidence.risk.shown = !self.evidence.risk.shown,
+            Action::Code => self.run.shows_code = !self.run.shows_code,
+            Action::Menu => self.open_menu(),
             Action::Contract(way) => self.turn_contract(way),
-            Action::ContractOwn => self.show_under(self.grid.own[0].contract.clone()),
+            Action::ResetContract => self.show_under(self.grid.own[0].contract.clone()),
             Action::Summary => self.toggle_summary(),
             Action::Cases => self.toggle(Screen::Cases),
-            Action::Evidence => self.toggle(Screen::Evidence),
+            Action::Explore => self.toggle(Screen::Evidence),
+            Action::ExploreTab(tab) => self.open_explore(tab),
             Action::Challenges => self.toggle_challenges(),
             Action::Advise => self.toggle(Screen::Advice),
-            Action::Edit => self.open_edit(),
-            Action::Why => self.open_why(),
-            Action::WhatIf => self.open_what_if(),
-            Action::Compare => self.open_compare(),
+            Action::Edit => self.open_over_page(Screen::Edit, Self::open_edit),
+            Action::Why => self.open_over_page(Screen::Why, Self::open_why),
+            Action::WhatIf => self.open_over_page(Screen::WhatIf, Self::open_what_if),
+            Action::Compare => self.open_over_page(Screen::Compare, Self::open_compare),
             Action::Lesson => self.resume(),
             Action::Close => self.close(),
             Action::Details => self.open_overlay(Overlay::Details(0)),
@@ -97,6 +98,16 @@ impl App {
         }
     }
 
+    /// Explains a digit that is beyond the end of the list, and returns whether it is one.
+    fn reject_if_unlisted(&mut self, action: Action) -> bool {
+        let Action::Nth(index) = action else { return false };
+        let count = self.selectable_count();
+        if index >= count && count > 0 {
+            self.told = Some(StatusMessage::Elsewhere(format!("There is no {} here: the last is {count}.", index + 1)));
+        }
+        index >= count
+    }
+
     /// Applies a screen-specific action. Returns whether it was handled.
     fn act_on_screen(&mut self, action: Action) -> bool {
         match self.screen {
@@ -108,7 +119,7 @@ impl App {
             Screen::Why => self.act_in_why(action),
             Screen::WhatIf => self.act_in_what_if(action),
             Screen::Compare => self.act_in_compare(action),
-            Screen::Evidence => self.act_in_evidence(action),
+            Screen::Evidence => self.act_in_explore(action),
             Screen::Edit => self.act_in_challenge(action) || self.act_in_edit(action),
             Screen::Challenges => self.act_in_challenges(action),
             Screen::Advice => self.act_in_advice(action),
@@ -124,19 +135,14 @@ impl App {
         if self.handle_text_input(&key) {
             return ControlFlow::Continue;
         }
-        let context = self.key_context();
-        let asleep = self.overlay.is_some() || self.is_kiosk();
-        if !asleep && self.has_code() && keys::is_code_key(context, &key) {
-            let shows_code = !self.run.shows_code;
-            let flow = self.update(None);
-            self.run.shows_code = shows_code;
-            return flow;
-        }
-        let turns_back = self.page_keys_resume() && !asleep && matches!(key.code, KeyCode::PageDown | KeyCode::PageUp);
-        let action = if turns_back { Some(Action::Lesson) } else { keys::action(context, &key) };
-        let flow = self.update(action);
-        if action.is_none() && !asleep && !self.is_locked() {
-            self.told = keys::unbound_key_hint(context, &key).map(StatusMessage::Elsewhere);
+        let context = if matches!(self.overlay, Some(Overlay::Help(_))) { Context::Help } else { self.context() };
+        let is_listening = self.overlay.is_none() && !self.is_kiosk();
+        let is_clicker = matches!(key.code, KeyCode::PageDown | KeyCode::PageUp);
+        let resumes_lesson = is_clicker && is_listening && self.page_keys_resume();
+        let action = if resumes_lesson { Some(Action::Lesson) } else { keymap::action(context, &key) };
+        let flow = self.apply(action);
+        if action.is_none() && is_listening && !self.is_locked() {
+            self.told = keymap::unbound_key_hint(context, &key).map(StatusMessage::Elsewhere);
         }
         flow
     }

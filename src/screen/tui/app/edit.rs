@@ -6,7 +6,7 @@ use super::{App, SaveRequest, Screen};
 use crate::model::text::is_hidden;
 use crate::tui::choice::StepDirection;
 use crate::tui::edit::{Edit, Row, RowKind, ValueKind};
-use crate::tui::keys::{Action, Direction, latin};
+use crate::tui::keymap::{self, Action, Context, Direction, latin};
 
 /// The limit on typed text, equal to the longest allowed name.
 const TYPED_MAX: usize = 200;
@@ -31,7 +31,7 @@ impl App {
 
     /// The editor, if it has the keyboard focus.
     fn open_editor(&mut self) -> Option<&mut Edit> {
-        if self.screen == Screen::Edit && self.overlay.is_none() { self.analysis.edit.as_mut() } else { None }
+        if self.screen == Screen::Edit && !self.is_covered() { self.analysis.edit.as_mut() } else { None }
     }
 
     /// Handles a key as text input. Returns whether it was consumed.
@@ -46,19 +46,23 @@ impl App {
             };
             return edit.typed.is_some();
         };
-        match key.code {
-            KeyCode::Enter => {
+        if let (KeyCode::Char(character), true) = (key.code, plain) {
+            self.paste(character.encode_utf8(&mut [0; 4]));
+            return true;
+        }
+        match keymap::action(Context::Typing, key) {
+            Some(Action::Open) => {
                 if edit.enter() {
                     self.show_edited();
                 }
             }
-            KeyCode::Esc => {
+            Some(Action::Close) => {
                 edit.typed = None;
                 edit.refused = None;
             }
-            KeyCode::Backspace => _ = typed.pop(),
-            KeyCode::Char(c) if plain => self.paste(c.encode_utf8(&mut [0; 4])),
-            _ => return !plain && key.code != KeyCode::Char('c') && key.code != KeyCode::Char('z'),
+            Some(Action::Remove) => _ = typed.pop(),
+            Some(_) => return false,
+            None => {}
         }
         true
     }
@@ -88,7 +92,7 @@ impl App {
             Action::Remove => edit.remove(),
             Action::Undo => _ = edit.undo(),
             Action::Redo => _ = edit.redo(),
-            Action::Chapter(way) => edit.move_to_part(way),
+            Action::Tab(way) => edit.move_to_part(way),
             Action::Export => self.save = Some(SaveRequest::Scenario),
             _ if action.move_selection(&mut edit.cursor, rows) => {}
             _ => return false,

@@ -47,7 +47,7 @@ impl App {
             (Screen::Compare, Some(by)) => self.compare(self.grid.chosen, by),
             _ => self.update_advice(),
         }
-        self.update_evidence();
+        self.update_tasks();
     }
 
     /// Takes the pending request to write a file.

@@ -7,9 +7,9 @@ use std::time::Duration;
 use ratatui::layout::Size;
 
 use super::{App, Mode, Overlay, Screen, StatusMessage};
-use crate::model::{Text, Time};
+use crate::model::Text;
 use crate::tui::choice::StepDirection;
-use crate::tui::keys::Action;
+use crate::tui::keymap::Action;
 use crate::tui::lesson::{LessonState, PageKind};
 use crate::tui::presenter::PresenterNotes;
 
@@ -131,7 +131,6 @@ impl App {
         let lesson = &mut self.lesson;
         match action {
             Action::Nth(n) if lesson.page().kind == PageKind::Question => lesson.pick(n),
-            Action::Nth(_) | Action::Fault(_) => self.select_run_from_lesson(action),
             Action::Tick(way) => self.tick_in_lesson(way),
             Action::Move(direction) => lesson.choose(direction.way()),
             Action::Hand(way) => lesson.count_hand(way),
@@ -152,24 +151,6 @@ impl App {
             self.show_page();
         }
         true
-    }
-
-    /// Whether the strategy and fault keys work on the current page.
-    pub(in crate::tui) fn selects_runs_from_lesson(&self) -> bool {
-        // In a room, a digit on an answer page is a hand counted too late.
-        let is_late_vote = self.lesson.room && self.lesson.page().kind == PageKind::Answer;
-        !(self.lesson.locked || self.lesson.is_quiz() || is_late_vote)
-    }
-
-    /// Leaves the lesson for the selected strategy or fault, with the clock at the start.
-    fn select_run_from_lesson(&mut self, action: Action) {
-        if !self.selects_runs_from_lesson() {
-            return;
-        }
-        self.leave();
-        self.screen = Screen::Run;
-        self.act_on_run(action);
-        self.step(Time::ZERO);
     }
 
     /// A second consecutive press also clears the answers, which cannot be undone.

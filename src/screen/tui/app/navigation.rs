@@ -7,11 +7,35 @@ use crate::tui::grid::{Cell, Grid};
 
 impl App {
     pub(super) fn open_overlay(&mut self, overlay: Overlay) {
+        self.pause_for_overlay();
+        self.overlay = Some(overlay);
+    }
+
+    pub(super) fn pause_for_overlay(&mut self) {
         // An answer's playback is only suspended. Stopping it would show the explanation at the wrong time.
         if !self.is_playing_answer() {
             self.player.pause();
         }
-        self.overlay = Some(overlay);
+    }
+
+    /// Opens a screen about the current run. If that leaves a lesson page, Esc will return to it.
+    pub(super) fn open_over_page(&mut self, screen: Screen, open: fn(&mut Self)) {
+        if self.lesson().is_some() {
+            self.leave();
+            self.history.push(HistoryEntry { over_page: true, ..self.before(screen) });
+        }
+        open(self);
+    }
+
+    /// Closes Why, What if or Compare, and returns to the lesson page, challenge or run from which it was opened.
+    pub(super) fn return_from_analysis(&mut self) {
+        let is_over_page = self.history.last().is_some_and(|entry| entry.over_page && entry.screen == self.screen);
+        self.close_analysis();
+        if is_over_page {
+            self.resume();
+        } else {
+            self.screen = self.home();
+        }
     }
 
     /// Leaves the lesson or closes the current screen.

@@ -6,7 +6,7 @@ use super::{App, Opener, Screen, StatusMessage};
 use crate::model::by_name::Preset;
 use crate::model::{Fault, FaultPlan, SimDuration, Time};
 use crate::tui::choice::{StepDirection, wrapping_step};
-use crate::tui::keys::Action;
+use crate::tui::keymap::Action;
 use crate::tui::live::{Feed, Live};
 
 /// The resolution of a live run's clock, in milliseconds.
@@ -25,7 +25,7 @@ impl App {
 
     /// Whether Esc leaves the run for the findings of an import.
     pub(in crate::tui) fn returns_to_findings(&self) -> bool {
-        let is_at_top = self.screen == Screen::Run && self.overlay.is_none() && self.history.is_empty();
+        let is_at_top = self.screen == Screen::Run && !self.is_covered() && self.history.is_empty();
         self.opener == Opener::Findings && is_at_top && self.lesson().is_none() && !self.returns_to_summary()
     }
 
@@ -77,7 +77,7 @@ impl App {
 
     /// Applies an action to an observed run. Returns whether it was handled.
     pub(super) fn act_on_observed(&mut self, action: Action) -> bool {
-        if self.screen == Screen::Run && action == Action::ContractOwn && self.grid.seen.is_some() {
+        if self.screen == Screen::Run && action == Action::ResetContract && self.grid.seen.is_some() {
             self.back_to_observed();
             return true;
         }
@@ -95,7 +95,7 @@ impl App {
             }
             Action::End => live.follows = true,
             Action::Fault(direction) => self.arm(direction),
-            Action::Fresh => {
+            Action::ResetLedger => {
                 live.feed.begin_anew();
                 live.follows = true;
                 self.follow();

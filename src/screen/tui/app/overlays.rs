@@ -4,7 +4,7 @@ use super::{App, Overlay, Screen};
 use crate::sim::details::{self, Paragraph};
 use crate::trace::Trace;
 use crate::tui::choice::{StepDirection, clamped_step};
-use crate::tui::keys::Action;
+use crate::tui::keymap::Action;
 
 impl App {
     /// Scrolls the details. Other actions close them and then apply as usual.

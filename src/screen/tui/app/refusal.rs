@@ -2,11 +2,12 @@
 
 use super::{Analysis, App, Screen, StatusMessage};
 use crate::tui::choice::StepDirection;
-use crate::tui::keys::Action::{
-    self, Advise, Big, Cases, Challenges, Chapter, Close, Compare, Count, Details, Evidence, Grain, Hand, Kiosk,
-    Lesson, Move, Notes, Nth, Open, PageBack, PageForward, Summary, WhatIf,
+use crate::tui::keymap::Action::{
+    self, Advise, Big, Cases, Challenges, Chapter, Check, Close, Code, Compare, Contract, Count, Details, Edit,
+    Explore, ExploreTab, Fault, Finer, Hand, Hint, Kiosk, Lesson, Menu, Move, Notes, Nth, Open, PageBack, PageForward,
+    Summary, Tab, WhatIf, Why,
 };
-use crate::tui::keys::{Direction, KeyContext};
+use crate::tui::keymap::{Context, Direction};
 use crate::tui::lesson::{LessonState, PageKind};
 
 impl App {
@@ -21,15 +22,22 @@ impl App {
     pub(in crate::tui) fn refusal(&self, action: Action) -> Option<&'static str> {
         match self.lesson() {
             // The arrows scroll the details.
-            _ if matches!(action, Move(_)) && self.key_context() == KeyContext::Details => None,
+            _ if matches!(action, Move(_)) && self.context() == Context::Details => None,
+            _ if action == Code && !self.has_code() => Some("This screen has no code to show."),
             // The key skips the playback.
             Some(_) if action == PageForward && self.is_playing_answer() => None,
             Some(lesson) => refused_in_lesson(lesson, action),
-            None if action == Grain && self.look.is_plain() => Some("The finer map needs colours and Unicode."),
+            None if matches!(action, Hint | Check) && self.screen == Screen::Edit && !self.is_challenged() => {
+                Some("No challenge is open. Press j to pick one.")
+            }
+            None if matches!(action, Finer(_)) && self.appearance().is_plain() => {
+                Some("The finer map needs colours and Unicode.")
+            }
             None if matches!(action, Notes | Big) && !matches!(self.screen, Screen::Run | Screen::Summary) => {
                 Some("Notes and the large view work in the lesson, a run and the summary. Esc goes back.")
             }
             None if matches!(action, Move(_) | Open) => self.empty_list_reason(action),
+            None if matches!(action, Tab(_)) && self.screen == Screen::WhatIf => self.empty_list_reason(action),
             None if self.is_observed() => self.refused_for_recording(action),
             None => None,
         }
@@ -38,33 +46,37 @@ impl App {
     /// The reason if a list is empty, or has no other item to move to.
     fn empty_list_reason(&self, action: Action) -> Option<&'static str> {
         let Analysis { why, what_if, .. } = &self.analysis;
-        let listed = match self.key_context() {
-            KeyContext::Why => why.as_ref()?.charges.len(),
-            KeyContext::WhatIf => what_if.as_ref()?.messages.len(),
-            KeyContext::Search | KeyContext::Map | KeyContext::Policies | KeyContext::Odds if action == Open => {
+        let listed = match self.context() {
+            Context::Why => why.as_ref()?.charges.len(),
+            Context::WhatIf => what_if.as_ref()?.messages.len(),
+            Context::Search | Context::Map | Context::Policies | Context::Odds if action == Open => {
                 usize::from(self.evidence_scenario().is_some())
             }
             _ => return None,
         };
         match (listed, action) {
             (0, _) => Some("There is nothing to select here. Esc goes back to the run."),
-            (1, Move(Direction::Left | Direction::Right)) => Some("This is the only one."),
+            (1, Move(Direction::Left | Direction::Right) | Tab(_)) => Some("This is the only one."),
             _ => None,
         }
     }
 
     /// The reason if the action needs a simulated run.
     fn refused_for_recording(&self, action: Action) -> Option<&'static str> {
-        match action {
-            // Opening another run would disconnect the view from the lab.
-            Summary | Cases | Lesson | Notes | Compare | Evidence | Challenges | Advise if self.live.is_some() => {
-                Some("Not available in the lab. Run retryscope without arguments to see it.")
-            }
-            WhatIf | Evidence => Some(
+        let changes_run =
+            matches!(action, Nth(_) | Tab(_) | Fault(_) | Contract(_)) && self.context() == Context::Recorded;
+        let needs_simulation = changes_run || matches!(action, WhatIf | Edit | Explore | ExploreTab(_));
+        let opens_other_run = matches!(action, Summary | Cases | Lesson | Notes | Compare | Challenges | Advise);
+        if self.live.is_some() && (needs_simulation || opens_other_run) {
+            // Another run would disconnect the view from the lab.
+            Some("Not available in the lab. Run retryscope without arguments to see it.")
+        } else if needs_simulation {
+            Some(
                 "This run was recorded, so it cannot be rerun with changes. c compares it with \
                  simulated runs, w explains each ledger entry.",
-            ),
-            _ => None,
+            )
+        } else {
+            None
         }
     }
 }
@@ -79,7 +91,8 @@ fn refused_in_lesson(lesson: &LessonState, action: Action) -> Option<&'static st
         Count | Hand(_) if !lesson.room => Some("Press v to start counting hands."),
         Nth(_) | Move(_) if lesson.is_answered() => Some("Already revealed. Press Home twice to start over."),
         // These screens would give the answer away.
-        Close | Details | Summary | Cases | Evidence | Challenges | Advise | Kiosk
+        Close | Menu | Details | Summary | Cases | Explore | ExploreTab(_) | Challenges | Advise | Kiosk | Why
+        | WhatIf | Compare | Edit
             if lesson.is_quiz() && lesson.page().kind == PageKind::Question =>
         {
             Some("The answers are shown after the last question.")

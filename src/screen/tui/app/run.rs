@@ -4,7 +4,7 @@ use super::{App, Screen};
 use crate::model::{Strategy, Time};
 use crate::tui::choice::{StepDirection, wrapping_step};
 use crate::tui::grid::Cell;
-use crate::tui::keys::{Action, KeyContext};
+use crate::tui::keymap::{Action, Context};
 
 /// The target of a mouse click.
 #[derive(Clone, Copy, Debug)]
@@ -71,24 +71,24 @@ impl App {
 
     pub(in crate::tui) fn click(&mut self, click: Click) {
         match click {
-            Click::Action(action) => _ = self.update(Some(action)),
+            Click::Action(action) => _ = self.apply(Some(action)),
             Click::Run(_) if self.is_locked() => {}
             Click::Run(cell) if self.screen == Screen::Summary => {
-                self.update(None);
+                self.apply(None);
                 if self.lesson().is_some() {
-                    self.update(Some(Action::Summary));
+                    self.apply(Some(Action::Summary));
                 }
                 self.grid.choice = cell;
-                self.update(Some(Action::Open));
+                self.apply(Some(Action::Open));
             }
             Click::Run(cell) => {
-                self.update(None);
+                self.apply(None);
                 if self.lesson().is_some() {
                     self.step(Time::ZERO);
                 }
                 self.leave();
                 self.choose(cell);
-                self.update_evidence();
+                self.update_tasks();
                 self.sync_phones();
             }
         }
@@ -96,7 +96,7 @@ impl App {
 
     /// Whether the current screen can show the strategy's code.
     pub(in crate::tui) fn has_code(&self) -> bool {
-        self.screen == Screen::Run && !self.is_observed() && self.key_context() != KeyContext::Details
+        self.screen == Screen::Run && !self.is_observed() && !matches!(self.context(), Context::Details | Context::Menu)
     }
 
     pub(in crate::tui) fn shows_code(&self) -> bool {

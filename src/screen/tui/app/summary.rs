@@ -4,7 +4,7 @@ use super::{App, Screen, StatusMessage};
 use crate::model::Contract;
 use crate::tui::choice::{StepDirection, wrapping_step};
 use crate::tui::grid::{Cell, Sets};
-use crate::tui::keys::Action;
+use crate::tui::keymap::Action;
 
 impl App {
     pub(super) fn act_in_summary(&mut self, action: Action) -> bool {

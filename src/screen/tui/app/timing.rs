@@ -3,13 +3,27 @@
 use std::time::Duration;
 
 use super::{App, Overlay, SaveRequest};
-use crate::model::Time;
+use crate::model::{SimDuration, Time};
 use crate::tui::advising::AdviceState;
-use crate::tui::keys::KeyContext;
+use crate::tui::keymap::Context;
 use crate::tui::maps::work::AnyTask;
 use crate::tui::{ballot, clock, live, maps};
 
+/// A longer wait for the next event is worth a jump.
+const IDLE_MIN: SimDuration = SimDuration::secs(3);
+
 impl App {
+    /// The time until the next event, if the clock is paused and stepping there would take several presses.
+    pub(in crate::tui) fn idle_time(&self) -> Option<SimDuration> {
+        let arrows_step_clock =
+            matches!(self.context(), Context::Run | Context::Recorded | Context::WhatIf | Context::Compare);
+        if !arrows_step_clock || self.player.playing {
+            return None;
+        }
+        let wait = clock::next_event(&self.visible_runs(), self.at)?.since(self.at);
+        (wait > IDLE_MIN).then_some(wait)
+    }
+
     /// Sets the clock, clamped to the end of the run.
     pub fn set_clock(&mut self, at: Time) {
         self.at = at.min(self.end_of_run());
@@ -38,7 +52,7 @@ impl App {
         }
         let end = self.end_on_screen();
         let until = self.player.until().unwrap_or(end).min(end);
-        if self.overlay.is_none() {
+        if !self.is_covered() {
             for _ in 0..self.player.pass(elapsed) {
                 self.at = clock::next_stop(&self.visible_runs(), self.at).min(until);
                 if self.visible_runs().iter().any(|trace| !trace.events_at(self.at).is_empty()) && self.player.dwell() {
@@ -59,9 +73,9 @@ impl App {
         let works = self.evidence.is_running() || advises || advice.is_some_and(AnyTask::is_running);
         let appearance = works.then_some(maps::work::POLL_EVERY);
         let live = self.live.as_ref().map(|_| live::POLL_INTERVAL);
-        let votes = self.key_context() == KeyContext::Ask || self.overlay == Some(Overlay::Join);
+        let votes = self.context() == Context::Question || self.overlay == Some(Overlay::Join);
         let votes = (votes && self.analysis.phones.is_some()).then_some(ballot::POLL_INTERVAL);
-        let step = if self.overlay.is_none() { self.player.wait() } else { None };
+        let step = if !self.is_covered() { self.player.wait() } else { None };
         [step, page, appearance, live, votes].into_iter().flatten().min()
     }
 }

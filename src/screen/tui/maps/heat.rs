@@ -9,8 +9,9 @@ use crate::model::Scenario;
 use crate::search::map::{Axis, Map, PARAMETERS, Parameter};
 use crate::tui::choice::{StepDirection, wrapping_step};
 use crate::tui::clock::ROUND;
+#[expect(deprecated, reason = "released paths")]
 pub use crate::tui::deprecated::heat::{Heat, own_place};
-use crate::tui::keys::Direction;
+use crate::tui::keymap::Direction;
 use crate::tui::theme::Appearance;
 
 /// Cells computed between cancellation checks.

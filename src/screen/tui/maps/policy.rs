@@ -8,7 +8,7 @@ use crate::search::map::{KEYS, VERIFIES};
 use crate::search::{Bounds, Forbid};
 use crate::tui::choice::{StepDirection, wrapping_step};
 use crate::tui::grid::named_contracts;
-use crate::tui::keys::Direction;
+use crate::tui::keymap::Direction;
 
 /// The findings computed so far, in row-major order (key, then lookup). `None` marks an invalid combination.
 pub type Page = Vec<Option<Findings>>;

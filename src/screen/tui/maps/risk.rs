@@ -1,4 +1,4 @@
-//! The risk lane: the share of continuations that end in a duplicate, along the current run.
+//! The share of continuations that end in a duplicate, along a run. No screen shows it; it is a released type.
 
 use super::work::{AnyTask, Task};
 use crate::model::Scenario;
@@ -8,7 +8,7 @@ use crate::search::risk::{Moment, Risk};
 /// Search steps between progress updates.
 const STEPS: u64 = 2_000;
 
-/// State of the lane below the timeline.
+/// Computes the shares in the background.
 #[derive(Debug, Default)]
 pub struct RiskLane {
     pub shown: bool,

@@ -7,8 +7,8 @@ use crate::model::Scenario;
 use crate::search::explore::{Exploration, Findings, is_affordable};
 use crate::search::{Bounds, Forbid};
 use crate::trace::OutcomeKind;
-use crate::tui::choice::{StepDirection, wrapping_step};
-use crate::tui::keys::Action;
+use crate::tui::choice::{StepDirection, clamped_step, wrapping_step};
+use crate::tui::keymap::Direction;
 
 /// Search chunks between progress updates.
 const CHUNKS: usize = 4;
@@ -44,6 +44,19 @@ pub const FORBIDDEN: [(&str, &[Forbid]); 5] = [
     ),
 ];
 
+/// A row of the tab's form.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(in crate::tui) enum Setting {
+    #[default]
+    Faults,
+    Calls,
+    Forbidden,
+}
+
+impl Setting {
+    pub(in crate::tui) const ALL: [Self; 3] = [Self::Faults, Self::Calls, Self::Forbidden];
+}
+
 #[derive(Debug, Default)]
 pub struct Search {
     pub bounds: Bounds,
@@ -51,6 +64,7 @@ pub struct Search {
     pub forbidden: usize,
     /// The findings; `None` if the search was refused as too large.
     pub task: Task<Option<Findings>>,
+    pub(in crate::tui) selected: Setting,
     /// The inputs of the cached search.
     about: Option<(Scenario, Bounds, usize)>,
 }
@@ -83,17 +97,28 @@ impl Search {
         }
     }
 
-    /// Handles the tab's own actions. Returns whether this was one.
-    pub fn act(&mut self, action: Action) -> bool {
-        match action {
-            Action::Play if self.task.stop() => {}
-            Action::Play => self.task.renew(),
-            Action::Calls(way) => self.bounds.calls = step_within(self.bounds.calls, 1..=CALLS_MAX, way),
-            Action::Faults(way) => self.bounds.faults = step_within(self.bounds.faults, 0..=FAULTS_MAX, way),
-            Action::Fault(way) => self.forbidden = wrapping_step(self.forbidden, FORBIDDEN.len(), way),
-            _ => return false,
+    pub(in crate::tui) fn restart_or_stop(&mut self) {
+        if !self.task.stop() {
+            self.task.renew();
         }
-        true
+    }
+
+    /// Up and down select a setting. Left and right change it.
+    pub(in crate::tui) fn step(&mut self, direction: Direction) {
+        match direction {
+            Direction::Left | Direction::Right => self.change(self.selected, direction.way()),
+            Direction::Up | Direction::Down => {
+                self.selected = Setting::ALL[clamped_step(self.selected as usize, Setting::ALL.len(), direction.way())];
+            }
+        }
+    }
+
+    pub(in crate::tui) fn change(&mut self, setting: Setting, way: StepDirection) {
+        match setting {
+            Setting::Faults => self.bounds.faults = step_within(self.bounds.faults, 0..=FAULTS_MAX, way),
+            Setting::Calls => self.bounds.calls = step_within(self.bounds.calls, 1..=CALLS_MAX, way),
+            Setting::Forbidden => self.forbidden = wrapping_step(self.forbidden, FORBIDDEN.len(), way),
+        }
     }
 
     /// The smallest counterexample, once the search is complete.

@@ -63,7 +63,7 @@ impl<T: Send + 'static> Task<T> {
         let work = Arc::new(Publisher { published: Mutex::default(), stop: AtomicBool::default() });
         let publisher = Arc::clone(&work);
         let before = self.thread.take();
-        let started = thread::Builder::new().name("evidence".to_owned()).spawn(move || {
+        let started = thread::Builder::new().name("search".to_owned()).spawn(move || {
             // Wait for the cancelled worker, so that two never run at once.
             before.map(JoinHandle::join);
             if !publisher.is_stopped() {

@@ -101,7 +101,7 @@ pub(super) fn task(challenge: &Challenge, open: &OpenChallenge) -> (StyleRole, S
                 Kind::Mend => " Press = to check your fix.",
                 Kind::Read => "",
             };
-            let hint = if challenge.hints.is_empty() { "" } else { " h shows a hint." };
+            let hint = if challenge.hints.is_empty() { "" } else { " ! shows a hint." };
             (StyleRole::Title, format!("{}{submit}{hint}", challenge.ask))
         }
     }

@@ -74,7 +74,7 @@ fn message(app: &App, area: Rect) -> Vec<Line<'static>> {
 }
 
 fn has_caption(app: &App) -> bool {
-    app.screen == Screen::Run && app.overlay.is_none()
+    app.screen == Screen::Run && !app.is_covered()
 }
 
 /// The clock and the playback state: `00:37 ▮▮ paused`.

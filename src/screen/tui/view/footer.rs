@@ -7,7 +7,8 @@ use super::layout;
 use super::lines::{LineBuilder, write};
 use crate::model::text::width;
 use crate::tui::app::App;
-use crate::tui::keys::{self, Action, Binding, KeyContext};
+use crate::tui::choice::StepDirection::Forward;
+use crate::tui::keymap::{self, Action, Binding, Context, DIGITS};
 use crate::tui::theme::StyleRole;
 
 /// Entries get their columns in this order.
@@ -15,18 +16,20 @@ use crate::tui::theme::StyleRole;
 enum Rank {
     /// Help, back and quit.
     Exit,
-    /// The controls that every run shows.
+    /// The controls without which the screen cannot be used.
     Core,
+    Menu,
     Screen,
-    Clock,
-    /// Keys that open another screen.
-    Global,
+    /// Keys that are only shown in a wide terminal.
+    Extra,
 }
 
 struct Entry {
     key: String,
     label: &'static str,
     rank: Rank,
+    /// Whether the key is highlighted as the best one to press now.
+    is_suggested: bool,
 }
 
 impl Entry {
@@ -36,6 +39,7 @@ impl Entry {
 }
 
 pub(super) fn draw(frame: &mut Frame<'_>, row: Rect, app: &App) {
+    let appearance = app.appearance();
     let mut entries = entries(app, frame.area());
     let columns = usize::from(row.width);
     let essential: usize = entries.iter().filter(|entry| entry.rank <= Rank::Core).map(|entry| entry.width() + 2).sum();
@@ -43,7 +47,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, row: Rect, app: &App) {
     let (margin, gap) = if is_tight { ("", " ") } else { (" ", "  ") };
     if is_tight {
         for entry in &mut entries {
-            entry.key = keys::abbreviated(&entry.key).to_owned();
+            entry.key = abbreviated(&entry.key).to_owned();
         }
     }
     let mut shown: Vec<usize> = (0..entries.len()).collect();
@@ -55,65 +59,101 @@ pub(super) fn draw(frame: &mut Frame<'_>, row: Rect, app: &App) {
         remaining.is_some()
     });
     shown.sort_unstable();
-    let mut words = LineBuilder::new(app.appearance()).text(StyleRole::Text, margin);
-    for Entry { key, label, .. } in shown.into_iter().map(|index| &entries[index]) {
-        words = words.text(StyleRole::Key, key.clone()).text(StyleRole::Text, format!(" {label}{gap}"));
+    let mut line = LineBuilder::new(appearance).text(StyleRole::Text, margin);
+    for Entry { key, label, is_suggested, .. } in shown.into_iter().map(|index| &entries[index]) {
+        line = if *is_suggested {
+            line.styled_text(format!("{key} {label}"), appearance.filled(StyleRole::Key)).text(StyleRole::Text, gap)
+        } else {
+            line.text(StyleRole::Key, key.clone()).text(StyleRole::Text, format!(" {label}{gap}"))
+        };
     }
-    write(frame, row, &words.line());
+    write(frame, row, &line.line());
 }
 
 /// The entries in display order: core controls, other keys, then back, help and quit.
 fn entries(app: &App, screen: Rect) -> Vec<Entry> {
-    let mut entries: Vec<Entry> = keys::at(app.key_context()).filter_map(|binding| entry(app, binding)).collect();
-    if app.has_code() && !layout::has_code(screen, app) {
-        let label = if app.shows_code() { "hide" } else { "code" };
-        let rank = if app.lesson().is_some() || screen.width >= 80 { Rank::Core } else { Rank::Screen };
-        entries.push(Entry { key: keys::CODE_KEYS[..1].to_owned(), label, rank });
-    }
-    if app.returns_to_findings() {
-        entries.insert(0, Entry { key: "Esc".to_owned(), label: "findings", rank: Rank::Exit });
+    let context = app.context();
+    // Between distant events, the jump takes the place of the play key.
+    let suggests_jump = app.idle_time().is_some() && app.trace().events_at(app.at()).is_empty();
+    let mut entries = Vec::new();
+    for binding in keymap::bindings(context) {
+        let Some(label) = label(app, context, binding) else { continue };
+        if !is_offered(app, context, binding.action, screen) {
+            continue;
+        }
+        let is_suggested = suggests_jump && binding.action == Action::Event(Forward);
+        let (label, rank) = match binding.action {
+            _ if is_suggested => ("skip", Rank::Core),
+            Action::Play if suggests_jump => (label, Rank::Screen),
+            _ => (label, rank(app, context, binding)),
+        };
+        entries.push(Entry { key: key_label(app, binding), label, rank, is_suggested });
     }
     entries.sort_by_key(|entry| (entry.rank == Rank::Exit, entry.rank != Rank::Core));
     entries
 }
 
-fn entry(app: &App, binding: &Binding) -> Option<Entry> {
-    let context = app.key_context();
-    let label = match binding.action {
-        Action::Lock if app.is_locked() => "unlock",
-        Action::Nth(_) if context == KeyContext::Ask => "answer",
-        _ => binding.footer?,
-    };
-    if !is_offered(app, binding) {
-        return None;
+fn label(app: &App, context: Context, binding: &Binding) -> Option<&'static str> {
+    match (binding.action, context) {
+        (Action::Lock, _) if app.is_locked() => Some("unlock"),
+        (Action::Code, _) if app.shows_code() => Some("hide"),
+        (Action::Close, Context::Lesson | Context::Question) => Some("explore"),
+        (Action::Close, Context::Typing) => Some("cancel"),
+        (Action::Close, Context::Run | Context::Recorded | Context::Live) => {
+            app.returns_to_findings().then_some("findings")
+        }
+        _ => binding.footer,
     }
-    let key = match binding.keys.split(' ').next()? {
-        "1-9" => format!("1-{}", app.selectable_count().min(9)),
-        key => keys::footer_label(key, binding.action, app.appearance().ascii).to_owned(),
-    };
-    let rank = match (binding.places, binding.action) {
-        (_, Action::Help | Action::Quit | Action::Close | Action::Lock) => Rank::Exit,
-        (_, action) if action.is_core_at(context) => Rank::Core,
-        ([KeyContext::Clock], _) if context != KeyContext::Run => Rank::Clock,
-        ([KeyContext::Anywhere], _) => Rank::Global,
-        _ => Rank::Screen,
-    };
-    Some(Entry { key, label, rank })
 }
 
-fn is_offered(app: &App, binding: &Binding) -> bool {
-    use KeyContext::{Ask, Cases, Lesson, Map, Odds, Policies, Search, Summary, Typing};
-    match (binding.action, app.key_context()) {
-        // A screen does not list the key that opens it, and the lesson has its links on the last page.
-        (Action::Lesson | Action::Evidence | Action::Cases, Lesson | Ask)
-        | (Action::Evidence, Search | Map | Policies | Odds)
-        | (Action::Fault(_), Ask)
-        | (Action::Summary, Summary)
-        | (Action::Cases, Cases) => false,
-        (Action::Nth(_) | Action::Fault(_), Lesson) if !app.selects_runs_from_lesson() => false,
-        (Action::Tick(_) | Action::Nth(_) | Action::Fault(_), Lesson) if !app.has_code() => false,
+fn is_offered(app: &App, context: Context, action: Action, screen: Rect) -> bool {
+    match (action, context) {
         // While typing, letters are text.
-        (_, Typing) => binding.places.contains(&Typing),
-        (action, _) => app.refusal(action).is_none() && (!app.is_locked() || action.works_while_locked()),
+        (_, Context::Typing) => matches!(action, Action::Open | Action::Close),
+        (Action::Summary | Action::Lesson | Action::Menu, Context::Menu) => false,
+        (Action::Summary | Action::Lesson, _) if app.is_on_screen_of(action) => false,
+        (Action::Code, _) if layout::has_code(screen, app) => false,
+        (Action::Tick(_), Context::Lesson) if !app.has_code() => false,
+        _ => app.refusal(action).is_none() && (!app.is_locked() || action.works_while_locked()),
+    }
+}
+
+fn rank(app: &App, context: Context, binding: &Binding) -> Rank {
+    use Context::{Anywhere, Clock, Edit, FaultPicker, FixIt, Lesson, Live, Question, Recorded, Run};
+    match (binding.action, context) {
+        (Action::Help | Action::Quit | Action::Close, _) => Rank::Exit,
+        (Action::Lock, _) if app.is_locked() => Rank::Exit,
+        (Action::Tick(_) | Action::Play, Run | Recorded)
+        | (Action::Nth(_) | Action::Fault(_) | Action::Summary, Run)
+        | (Action::PageForward | Action::PageBack | Action::Nth(_) | Action::Code, Lesson | Question)
+        | (Action::Tick(_), Lesson)
+        | (Action::Move(_) | Action::Open, FixIt | FaultPicker)
+        | (Action::Check, Edit) => Rank::Core,
+        (Action::Menu, Run | Recorded | Lesson | Question) => Rank::Menu,
+        (Action::Lock, _) => Rank::Extra,
+        _ if binding.contexts == [Anywhere] || (binding.contexts[0] == Clock && !matches!(context, Run | Live)) => {
+            Rank::Extra
+        }
+        _ => Rank::Screen,
+    }
+}
+
+/// The main key. For the clock it names both directions.
+fn key_label(app: &App, binding: &Binding) -> String {
+    let ascii = app.appearance().ascii;
+    match (binding.main_key(), binding.action) {
+        (DIGITS, _) => format!("1-{}", app.selectable_count().min(9)),
+        ("→", Action::Tick(_)) if !ascii => "←→".to_owned(),
+        (">", Action::Tick(_)) => "<>".to_owned(),
+        (key, _) => keymap::label(key, ascii).to_owned(),
+    }
+}
+
+/// A shorter key name for narrow terminals.
+fn abbreviated(key: &str) -> &str {
+    match key {
+        "←→" => "→",
+        "space" => "spc",
+        _ => key,
     }
 }

@@ -4,13 +4,12 @@ use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::text::Line;
 
+use super::chrome;
 use super::lines::{LineBuilder, extent, write_all};
 use super::outcome::outcome_style;
-use super::{chrome, layout};
-use crate::model::text::width;
 use crate::trace::OutcomeKind;
 use crate::tui::app::App;
-use crate::tui::keys::{self, Action, Binding, KeyContext};
+use crate::tui::keymap::{self, Action, Binding, Context};
 use crate::tui::theme::{Appearance, Glyph, StyleRole};
 
 /// The width of the key names.
@@ -18,70 +17,73 @@ const LABELS: usize = 9;
 /// The width of an entry with the longest help text.
 const COLUMN: u16 = 39;
 
+/// A part of the help. Each starts on a new page.
+struct Section {
+    title: &'static str,
+    entries: Vec<Entry>,
+}
+
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, page: usize) {
     let appearance = app.appearance();
-    let inner = Rect { x: area.x + 1, y: area.y + 1, width: area.width - 2, height: area.height.saturating_sub(1) };
-    let rows = usize::from(inner.height).max(1);
-    let parts = sections(app, area);
-    // Use as many columns as fit without truncation.
+    let inner = Rect { x: area.x + 1, y: area.y + 2, width: area.width - 2, height: area.height.saturating_sub(2) };
     let column_count = (inner.width / COLUMN).clamp(1, 3);
-    let columns = if column_count == 3 && parts.iter().all(|part| part.len() <= rows) {
-        parts.into()
-    } else {
-        columns(parts.into_iter().flat_map(|part| std::iter::once(heading("")).chain(part)), rows)
-    };
-    let pages: Vec<&[Vec<Entry>]> = columns.chunks(column_count.into()).collect();
-    let page = page % pages.len().max(1);
-    let closes = match pages.len() {
-        0 | 1 => "Esc closes".to_owned(),
-        all => format!("page {} of {all}, arrows turn, Esc closes", page + 1),
-    };
-    chrome::bar(frame, Rect { height: 1, ..area }, appearance, "Help", &closes);
+    let mut pages = Vec::new();
+    for section in sections(app) {
+        let columns = columns(section.entries, usize::from(inner.height).max(1));
+        pages.extend(columns.chunks(column_count.into()).map(|columns| (section.title, columns.to_vec())));
+    }
+    let page = page % pages.len();
+    let (title, columns) = &pages[page];
+    let position = format!("{}/{}  {} more  Esc closes", page + 1, pages.len(), appearance.right_arrow());
+    chrome::bar(frame, Rect { height: 1, ..area }, appearance, &format!("Help  {title}"), &position);
     let column_width = inner.width / column_count;
-    for (n, column) in pages.get(page).copied().unwrap_or_default().iter().enumerate() {
-        let x = inner.x + column_width * extent(n);
+    for (index, column) in columns.iter().enumerate() {
+        let x = inner.x + column_width * extent(index);
         let lines = column.iter().map(|entry| entry.line(appearance, column_width.into()));
         write_all(frame, Rect { x, width: column_width, ..inner }, lines);
     }
 }
 
-/// The keys of this screen with the basic ones first, the global keys, and the symbols.
-fn sections(app: &App, screen: Rect) -> [Vec<Entry>; 3] {
+fn sections(app: &App) -> [Section; 3] {
     let appearance = app.appearance();
-    let context = app.key_context();
-    let available =
-        keys::at(context).filter(|binding| !binding.help.is_empty() && app.refusal(binding.action).is_none());
-    let has_basics = keys::at(context).any(|binding| binding.action.is_core_at(context));
-    let mut basic = vec![heading("Basics")];
-    let mut local = vec![heading("On this screen")];
-    let mut global = vec![heading("Everywhere")];
-    if app.has_code() && !layout::has_code(screen, app) {
-        local.push(key(appearance, keys::CODE_KEYS, keys::CODE_HELP));
+    let is_available = |binding: &&Binding| match binding.action {
+        Action::Lesson => app.lesson().is_none(),
+        // The ends of the lesson should not change its list of keys.
+        Action::PageForward | Action::PageBack | Action::Chapter(_) => true,
+        action => app.refusal(action).is_none(),
+    };
+    let available = || keymap::bindings(app.context()).filter(is_available);
+    let row = |binding: &Binding| key(appearance, binding.main_key(), binding.help.to_owned());
+    let others = |is_global: bool| {
+        available().filter(move |binding| !binding.is_basic && (binding.contexts == [Context::Anywhere]) == is_global)
+    };
+    let aliases = available().flat_map(|binding| {
+        let main_key = keymap::label(binding.main_key(), appearance.ascii);
+        binding.aliases().map(move |alias| key(appearance, alias, format!("same as {main_key}")))
+    });
+    let groups: [(&str, Vec<Entry>); 3] = [
+        ("On this screen", others(false).map(row).collect()),
+        ("Everywhere", others(true).map(row).collect()),
+        ("Aliases", aliases.collect()),
+    ];
+    let mut more = Vec::new();
+    for (title, entries) in groups.into_iter().filter(|(_, entries)| !entries.is_empty()) {
+        more.extend([heading(""), heading(title)]);
+        more.extend(entries);
     }
-    for Binding { places, keys, action, help, .. } in available {
-        let section = match action {
-            Action::Help | Action::Quit if has_basics => &mut basic,
-            _ if action.is_core_at(context) => &mut basic,
-            _ if places.contains(&KeyContext::Anywhere) => &mut global,
-            _ => &mut local,
-        };
-        section.push(key(appearance, keys, help));
-    }
-    if has_basics {
-        basic.push(heading(""));
-        local.splice(..0, basic);
-    }
-    global.extend([heading(""), heading("Conventions")]);
-    global.extend(keys::RULES.iter().map(|(keys, meaning)| key(appearance, keys, meaning)));
-    [local, global, symbols(appearance)]
+    [
+        Section { title: "main keys", entries: available().filter(|binding| binding.is_basic).map(row).collect() },
+        Section { title: "more keys", entries: more },
+        Section { title: "symbols", entries: symbols(appearance, &app.trace().scenario().task.effect().id(1)) },
+    ]
 }
 
-const fn heading(description: &'static str) -> Entry {
-    Entry { role: StyleRole::Title, label: String::new(), description }
+fn heading(description: &str) -> Entry {
+    Entry { role: StyleRole::Title, label: String::new(), description: description.to_owned() }
 }
 
 /// Splits entries into columns. No column ends with a heading or starts with a blank line.
-fn columns(entries: impl Iterator<Item = Entry>, rows: usize) -> Vec<Vec<Entry>> {
+fn columns(entries: Vec<Entry>, rows: usize) -> Vec<Vec<Entry>> {
     let mut columns: Vec<Vec<Entry>> = vec![Vec::new()];
     for entry in entries {
         let is_heading = entry.label.is_empty();
@@ -98,17 +100,18 @@ fn columns(entries: impl Iterator<Item = Entry>, rows: usize) -> Vec<Vec<Entry>>
 }
 
 /// A key or symbol with its description, or a heading if the label is empty.
+#[derive(Clone)]
 struct Entry {
     role: StyleRole,
     label: String,
-    description: &'static str,
+    description: String,
 }
 
 impl Entry {
     fn line(&self, appearance: Appearance, columns: usize) -> Line<'static> {
         let words = LineBuilder::new(appearance);
         if self.label.is_empty() {
-            return words.text(self.role, self.description).line();
+            return words.text(self.role, self.description.clone()).line();
         }
         // Keep a space before the next column.
         let words = words.text(self.role, format!("{:>LABELS$}", self.label));
@@ -116,29 +119,28 @@ impl Entry {
     }
 }
 
-fn key(appearance: Appearance, keys: &'static str, description: &'static str) -> Entry {
-    // The first key, and as many aliases as fit.
-    let label = keys
-        .split(' ')
-        .map(|key| keys::label(key, appearance.ascii).to_owned())
-        .reduce(|label, key| if width(&label) + 1 + width(&key) <= LABELS { format!("{label} {key}") } else { label });
-    Entry { role: StyleRole::Key, label: label.unwrap_or_default(), description }
+fn key(appearance: Appearance, key: &'static str, description: String) -> Entry {
+    Entry { role: StyleRole::Key, label: keymap::label(key, appearance.ascii).to_owned(), description }
 }
 
-/// The symbols of the timeline and of the outcomes.
-fn symbols(appearance: Appearance) -> Vec<Entry> {
-    let symbol = |role, label: &str, description| Entry { role, label: label.to_owned(), description };
+/// The symbols of the timeline and of the outcomes. `effect_id` is the id of a ledger entry.
+fn symbols(appearance: Appearance, effect_id: &str) -> Vec<Entry> {
+    let symbol = |role, label: &str, description: &str| Entry {
+        role,
+        label: label.to_owned(),
+        description: description.to_owned(),
+    };
     let glyph = |role, glyph, description| symbol(role, appearance.glyph(glyph), description);
     let mut symbols = vec![
-        symbol(StyleRole::Title, "", "Symbols"),
+        symbol(StyleRole::Title, "", "Timeline"),
         symbol(StyleRole::Title, "1 2 3", "an attempt starts"),
         glyph(StyleRole::Unknown, Glyph::TimedOut, "timeout: outcome unknown"),
         glyph(StyleRole::Lost, Glyph::Lost, "a message is lost"),
         glyph(StyleRole::Unknown, Glyph::Unsure, "unknown or not observed"),
         glyph(StyleRole::Lookup, Glyph::Lookup, "a lookup"),
-        symbol(StyleRole::Good, "ch_1", "a ledger entry"),
+        symbol(StyleRole::Good, effect_id, "a ledger entry"),
         glyph(StyleRole::Good, Glyph::Holding, "waiting, or committed"),
-        symbol(StyleRole::Response, "=ch_1", "replayed, no new effect"),
+        symbol(StyleRole::Response, &format!("={effect_id}"), "replayed, no new effect"),
         glyph(StyleRole::Response, Glyph::Working, "the service is processing"),
         glyph(StyleRole::Lost, Glyph::Down, "the service or agent is down"),
         glyph(StyleRole::Bad, Glyph::Trouble, "refused, or an error"),
@@ -168,7 +170,7 @@ mod tests {
     #[test]
     fn timeline_symbols_are_unambiguous() {
         for ascii in [false, true] {
-            let mut shown = symbols(Appearance { ascii, ..Appearance::default() });
+            let mut shown = symbols(Appearance { ascii, ..Appearance::default() }, "ch_1");
             shown.truncate(shown.iter().position(|entry| entry.description == "Outcomes").expect("a heading"));
             let mut labels: Vec<String> =
                 shown.into_iter().map(|entry| entry.label).filter(|label| !label.is_empty()).collect();

@@ -13,7 +13,7 @@ use super::text_block::{Priority, TextBlock, prose};
 use super::{Scene, caption};
 use crate::model::text::width;
 use crate::tui::app::{App, Medium};
-use crate::tui::keys::{self, Action, KeyContext};
+use crate::tui::keymap::{self, Action, Context};
 use crate::tui::lesson::{Link, PageKind};
 use crate::tui::theme::StyleRole;
 
@@ -85,7 +85,7 @@ pub(super) fn ending(text: &mut TextBlock, app: &App, columns: usize) {
     text.add(Priority::Required, score(app.appearance(), &lesson.score(), columns));
     text.add_space();
     for Link { key, label, .. } in lesson.links() {
-        if let Some(binding) = keys::named(KeyContext::Lesson, key) {
+        if let Some(binding) = keymap::named(Context::Lesson, key) {
             text.add_button(button(app, key, width(key), label, columns), binding.action);
         }
     }

@@ -93,6 +93,7 @@ fn lab_instructions(app: &App, columns: usize) -> Vec<Line<'static>> {
 fn hint(app: &App) -> Option<String> {
     let right = app.appearance().right_arrow();
     Some(match app.at() {
+        at if at > Time::ZERO && app.idle_time().is_some() && !app.page_keys_resume() => idle_hint(app)?,
         _ if app.is_observed() || app.lesson().is_some() => return None,
         _ if app.page_keys_resume() => format!("{right} steps the clock. PgDn or F5 returns to the lesson."),
         at if at >= app.end_of_run() => format!("End of the run: {right} opens the summary, Home rewinds."),
@@ -101,6 +102,12 @@ fn hint(app: &App) -> Option<String> {
         Time::ZERO => format!("{right} steps the clock, ] jumps to the next event."),
         _ => return None,
     })
+}
+
+fn idle_hint(app: &App) -> Option<String> {
+    // The length of the wait would give away a hidden future.
+    let wait = if app.shows_future() { app.idle_time()?.human() } else { "a while".to_owned() };
+    Some(format!("Nothing happens for {wait}: ] jumps to the next event."))
 }
 
 /// The first warning about the scenario.

@@ -17,7 +17,6 @@ use ratatui::text::Line;
 
 use super::layout::{self, Demand, RunLayout};
 use super::lines::{columns_in, lower, paragraph, write_all};
-use super::maps::risk;
 use super::pane::{self, Border};
 use super::text_block::TextBlock;
 use super::{Scene, calls, chrome, code, event_log, lesson, narration, panes, selectors, status, timeline};
@@ -97,11 +96,9 @@ fn highlighted_pane(app: &App) -> Option<Pane> {
 
 fn draw_timeline(frame: &mut Frame<'_>, mut area: Rect, app: &App, scene: &Scene<'_>) {
     if app.lesson().is_none() {
-        // The risk strip may take the rows of the timeline's border.
-        let height = area.height - risk::rows(app, area.height + 2);
-        risk::draw(frame, lower(area, height.into()), app, scene);
-        let timeline_min = height.saturating_sub(CALLS_MIN).clamp(BORDERED_TIMELINE_MIN, BORDERED_TIMELINE_MIN + 2);
-        area = calls::draw(frame, Rect { height, ..area }, scene, timeline_min);
+        let timeline_min =
+            area.height.saturating_sub(CALLS_MIN).clamp(BORDERED_TIMELINE_MIN, BORDERED_TIMELINE_MIN + 2);
+        area = calls::draw(frame, area, scene, timeline_min);
     }
     if area.height < BORDERED_TIMELINE_MIN {
         return timeline::draw(frame, area, scene);

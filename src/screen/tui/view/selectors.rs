@@ -13,7 +13,6 @@ use super::{layout, list};
 use crate::model::text::width;
 use crate::tui::app::App;
 use crate::tui::grid::Cell;
-use crate::tui::keys::KeyContext;
 use crate::tui::theme::{Appearance, Glyph, StyleRole};
 
 const LABEL_COLUMNS: u16 = 10;
@@ -51,10 +50,10 @@ fn items(area: Rect, app: &App) -> Vec<Item> {
     let mut rows = area.rows();
     let (Some(upper), Some(lower)) = (rows.next(), rows.next()) else { return Vec::new() };
     let grid = app.grid();
-    // At a question, the digits select an answer.
-    let has_digits = app.key_context() != KeyContext::Ask;
+    // In the lesson, only a click selects a run.
+    let has_keys = app.lesson().is_none();
     let strategies = grid.strategies.iter().enumerate().map(|(index, strategy)| Choice {
-        shortcut: if has_digits && index < 9 { format!("{} ", index + 1) } else { String::new() },
+        shortcut: if has_keys && index < 9 { format!("{} ", index + 1) } else { String::new() },
         name: strategy.title(),
         opens: Cell { strategy: index, ..grid.chosen },
     });
@@ -65,7 +64,7 @@ fn items(area: Rect, app: &App) -> Vec<Item> {
     });
     let label = |text| LineBuilder::new(app.appearance()).text(StyleRole::Dim, text);
     let mut items = row(upper, label(" Strategy"), &strategies.collect::<Vec<_>>(), grid.chosen.strategy);
-    let label = label(" Fault  ").text(StyleRole::Key, "f");
+    let label = label(" Fault  ").text(StyleRole::Key, if has_keys { "f" } else { "" });
     items.extend(row(lower, label, &faults.collect::<Vec<_>>(), grid.chosen.fault));
     items
 }

@@ -3,7 +3,7 @@
 use ratatui::text::Line;
 
 use super::lines::{LineBuilder, extent, wrap};
-use crate::tui::keys::Action;
+use crate::tui::keymap::Action;
 use crate::tui::theme::{Appearance, StyleRole};
 
 /// Sections get their rows in this order.

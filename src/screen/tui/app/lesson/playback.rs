@@ -8,7 +8,7 @@ use crate::tui::app::{App, SaveRequest, Screen, StatusMessage};
 use crate::tui::choice::StepDirection;
 use crate::tui::clock;
 use crate::tui::compare::CompareBy;
-use crate::tui::keys::Action;
+use crate::tui::keymap::Action;
 use crate::tui::lesson::PageKind;
 
 /// The speed of an animation, in real time.

@@ -12,7 +12,7 @@ use ratatui::text::Line;
 use crate::lesson::ResolvedQuestion;
 use crate::model::text::width;
 use crate::tui::app::App;
-use crate::tui::keys::Action;
+use crate::tui::keymap::Action;
 use crate::tui::lesson::{LessonState, PageKind};
 use crate::tui::theme::{Appearance, Glyph, StyleRole};
 use crate::tui::view::lines::{self, LineBuilder, best_fit};

@@ -12,7 +12,6 @@
 mod chance;
 mod heat;
 mod policy;
-pub(super) mod risk;
 mod search;
 
 use ratatui::Frame;

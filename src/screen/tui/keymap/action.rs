@@ -1,79 +1,96 @@
 //! The actions that keys trigger.
 
-use super::KeyContext;
 use crate::tui::ControlFlow;
 use crate::tui::choice::{StepDirection, clamped_step};
+use crate::tui::maps::Tab;
 
 /// The number of list rows that a page key moves.
 const PAGE: usize = 5;
 
-/// The meaning of a key. [`TABLE`](super::TABLE) describes its effect on each screen.
+/// The meaning of a key, a click or a menu entry. The key table describes its effect on each screen.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Action {
+pub(in crate::tui) enum Action {
+    // The clock.
     Tick(StepDirection),
     Event(StepDirection),
     Start,
     End,
     Play,
     Speed(StepDirection),
-    /// Selects a strategy, answer, row or tab by its index.
-    Nth(usize),
-    Fault(StepDirection),
     /// Shows or hides future events.
     Future,
-    Summary,
-    Theme,
-    Blank,
-    Help,
-    Close,
+
+    // Selections.
     Move(Direction),
+    /// Selects a strategy, answer, row or tab by its index.
+    Nth(usize),
+    /// Switches to the next strategy, tab, message or section.
+    Tab(StepDirection),
     Open,
+    Close,
+
+    // The run.
+    Fault(StepDirection),
     Contract(StepDirection),
-    ContractOwn,
+    ResetContract,
+    ResetLedger,
     EveryStrategy,
     EveryFault,
-    Cases,
-    Details,
+    /// Swaps the timeline for the code, in a terminal too small for both.
+    Code,
+    Export,
+
+    // Screens.
+    Menu,
+    Lesson,
+    Summary,
     Why,
     WhatIf,
     Compare,
-    Lesson,
-    Lock,
+    Details,
+    Edit,
+    /// Opens the Explore screen on its last tab, or closes it.
+    Explore,
+    ExploreTab(Tab),
+    Cases,
+    Challenges,
+    Advise,
+    Help,
+
+    // The lesson.
     PageForward,
     PageBack,
-    /// Moves between lesson chapters or editor sections.
     Chapter(StepDirection),
     FirstPage,
-    Hand(StepDirection),
-    Room,
-    Join,
-    Count,
-    Notes,
-    Big,
+    Lock,
+    /// Starts autoplay.
     Kiosk,
-    Evidence,
-    Tab(StepDirection),
-    /// Changes the search's limit on calls.
-    Calls(StepDirection),
-    /// Changes the search's limit on faults.
-    Faults(StepDirection),
-    /// Changes the map's x-axis parameter.
-    Across(StepDirection),
-    /// Changes the map's y-axis parameter.
-    Upward(StepDirection),
-    Grain,
-    /// Shows or hides the duplicate risk below the timeline.
-    Odds,
-    Export,
-    Edit,
+    /// Starts counting hands, or shows the votes.
+    Room,
+    /// Shows the room's address.
+    Join,
+    Hand(StepDirection),
+    /// Switches between the first and the second count of hands.
+    Count,
+
+    // The map.
+    XAxis(StepDirection),
+    YAxis(StepDirection),
+    Finer(StepDirection),
+
+    // The editor and challenges.
     Remove,
     Undo,
     Redo,
-    Challenges,
-    Advise,
     Hint,
-    Judge,
-    Fresh,
+    /// Submits a challenge, or looks for a fix on the advice screen.
+    Check,
+
+    // The display and the process.
+    Notes,
+    Big,
+    Theme,
+    Blank,
     Quit,
     Interrupt,
     Suspend,
@@ -106,7 +123,7 @@ impl Direction {
 }
 
 impl Action {
-    pub const fn control_flow(self) -> ControlFlow {
+    pub(in crate::tui) const fn control_flow(self) -> ControlFlow {
         match self {
             Self::Quit => ControlFlow::Quit(0),
             // The shell's convention: 128 + SIGINT.
@@ -117,7 +134,7 @@ impl Action {
     }
 
     /// Whether it works while the lesson is locked against accidental key presses.
-    pub const fn works_while_locked(self) -> bool {
+    pub(in crate::tui) const fn works_while_locked(self) -> bool {
         matches!(
             self,
             Self::PageForward
@@ -132,27 +149,15 @@ impl Action {
                 | Self::Join
                 | Self::Blank
                 | Self::Big
+                | Self::Code
                 | Self::Theme
                 | Self::Lock
                 | Self::Interrupt
         )
     }
 
-    /// Whether it is one of the basic controls, which the footer and the help list first.
-    pub(in crate::tui) const fn is_core_at(self, context: KeyContext) -> bool {
-        match context {
-            KeyContext::Run => {
-                matches!(self, Self::Tick(_) | Self::Play | Self::Nth(_) | Self::Fault(_) | Self::Summary)
-            }
-            KeyContext::Observed => matches!(self, Self::Tick(_) | Self::Play),
-            KeyContext::Lesson => matches!(self, Self::PageForward | Self::PageBack | Self::Tick(_)),
-            KeyContext::Ask => matches!(self, Self::PageForward | Self::PageBack | Self::Nth(_)),
-            _ => false,
-        }
-    }
-
-    /// Moves the selection in a list of length `all`. Returns whether the action is a movement.
-    pub fn move_selection(self, index: &mut usize, len: usize) -> bool {
+    /// Moves the selection in a list of length `len`. Returns whether the action is a movement.
+    pub(in crate::tui) fn move_selection(self, index: &mut usize, len: usize) -> bool {
         let last = len.saturating_sub(1);
         *index = match self {
             Self::Move(direction @ (Direction::Up | Direction::Down)) => clamped_step(*index, len, direction.way()),

@@ -1,40 +1,41 @@
-//! Actions on the evidence tabs.
+//! Actions on the Explore screen, and the background tasks.
 
 use super::{Analysis, App, Screen};
 use crate::model::Scenario;
 use crate::sim::simulate;
 use crate::trace::Trace;
-use crate::tui::keys::{Action, KeyContext};
+use crate::tui::choice::StepDirection;
+use crate::tui::keymap::{Action, Context};
 use crate::tui::maps::Tab;
 use crate::tui::maps::work::AnyTask;
 
 impl App {
-    pub(super) const fn tab_context(&self) -> KeyContext {
+    pub(super) const fn tab_context(&self) -> Context {
         match self.evidence.tab {
-            Tab::Search => KeyContext::Search,
-            Tab::Map => KeyContext::Map,
-            Tab::Policies => KeyContext::Policies,
-            Tab::Odds => KeyContext::Odds,
+            Tab::Search => Context::Search,
+            Tab::Map => Context::Map,
+            Tab::Policies => Context::Policies,
+            Tab::Odds => Context::Odds,
         }
     }
 
-    pub(super) fn act_in_evidence(&mut self, action: Action) -> bool {
-        let evidence = &mut self.evidence;
-        match (action, evidence.tab) {
+    pub(super) fn act_in_explore(&mut self, action: Action) -> bool {
+        let tabs = &mut self.evidence;
+        match (action, tabs.tab) {
             (Action::Nth(n), _) => self.turn_to(Tab::ALL[n]),
             (Action::Tab(way), tab) => self.turn_to(tab.turn(way)),
-            (Action::Across(way), _) => evidence.heat.turn(0, way),
-            (Action::Upward(way), _) => evidence.heat.turn(1, way),
-            (Action::Grain, _) => evidence.heat.fine = !evidence.heat.fine,
-            (Action::Contract(way), Tab::Odds) => evidence.chance.turn_contract(way),
-            (Action::Contract(way), _) => evidence.policy.turn_page(way),
-            (Action::Start, Tab::Map) => evidence.heat.home(),
-            (Action::Start, Tab::Policies) => evidence.policy.home(),
-            (Action::Move(direction), Tab::Map) => evidence.heat.step(direction),
-            (Action::Move(direction), Tab::Policies) => evidence.policy.step(direction),
+            (Action::XAxis(way), _) => tabs.heat.turn(0, way),
+            (Action::YAxis(way), _) => tabs.heat.turn(1, way),
+            (Action::Finer(way), _) => tabs.heat.fine = way == StepDirection::Forward,
+            (Action::Contract(way), Tab::Odds) => tabs.chance.turn_contract(way),
+            (Action::Contract(way), _) => tabs.policy.turn_page(way),
+            (Action::Start, Tab::Map) => tabs.heat.home(),
+            (Action::Start, Tab::Policies) => tabs.policy.home(),
+            (Action::Move(direction), Tab::Map) => tabs.heat.step(direction),
+            (Action::Move(direction), Tab::Policies) => tabs.policy.step(direction),
             (Action::Move(_), Tab::Odds) => {
-                let all = evidence.chance.rows().len();
-                return action.move_selection(&mut evidence.chance.choice, all);
+                let all = tabs.chance.rows().len();
+                return action.move_selection(&mut tabs.chance.choice, all);
             }
             (Action::Open, _) => {
                 if let Some(scenario) = self.evidence_scenario() {
@@ -42,15 +43,16 @@ impl App {
                 }
             }
             // The first Esc only cancels a running computation.
-            (Action::Close, _) => return evidence.stop(),
-            (_, Tab::Search) => return evidence.search.act(action),
+            (Action::Close, _) => return tabs.stop(),
+            (Action::Play, Tab::Search) => tabs.search.restart_or_stop(),
+            (Action::Move(direction), Tab::Search) => tabs.search.step(direction),
             _ => return false,
         }
         true
     }
 
     /// Starts the background tasks that the current screen needs and cancels the others.
-    pub(super) fn update_evidence(&mut self) {
+    pub(super) fn update_tasks(&mut self) {
         let free = self.lesson().is_none();
         if self.screen != Screen::Why {
             self.analysis.why = None;
@@ -62,11 +64,6 @@ impl App {
             self.evidence.open(self.grid.open().scenario(), self.look);
         } else {
             self.evidence.leave();
-        }
-        if self.screen == Screen::Run && free {
-            self.evidence.risk.open(self.grid.open().scenario());
-        } else {
-            self.evidence.risk.task.leave();
         }
     }
 
@@ -81,6 +78,13 @@ impl App {
         let why = why.iter_mut().flat_map(|why| &mut why.advice).map(|task| task as &mut dyn AnyTask);
         let advising = advising.iter_mut().map(|advising| &mut advising.told as &mut dyn AnyTask);
         self.evidence.tasks().into_iter().chain(why).chain(advising)
+    }
+
+    pub(super) fn open_explore(&mut self, tab: Tab) {
+        if !self.is_on_screen_of(Action::Explore) {
+            self.toggle(Screen::Evidence);
+        }
+        self.turn_to(tab);
     }
 
     fn turn_to(&mut self, tab: Tab) {

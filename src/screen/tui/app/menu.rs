@@ -1,0 +1,55 @@
+//! Actions in the menu.
+
+use super::{App, Modal, Screen, StatusMessage};
+use crate::tui::keymap::Action;
+use crate::tui::menu::ENTRIES;
+
+impl App {
+    pub(super) fn open_menu(&mut self) {
+        self.pause_for_overlay();
+        self.modal = Some(Modal::Menu { selected: 0 });
+    }
+
+    pub(super) fn act_in_menu(&mut self, mut selected: usize, action: Action) {
+        match action {
+            _ if action.move_selection(&mut selected, ENTRIES.len()) => self.modal = Some(Modal::Menu { selected }),
+            Action::Close | Action::Menu => self.modal = None,
+            Action::Open => self.open_from_menu(ENTRIES[selected].action),
+            Action::Help | Action::Theme | Action::Blank => self.act(action),
+            _ => self.open_from_menu(action),
+        }
+    }
+
+    fn open_from_menu(&mut self, action: Action) {
+        if let Some(reason) = self.refusal(action) {
+            self.told = Some(StatusMessage::Elsewhere(reason.to_owned()));
+            return;
+        }
+        self.modal = None;
+        // On its own screen, a shortcut would close it.
+        if !self.is_on_screen_of(action) {
+            self.act(action);
+        }
+    }
+
+    /// Whether the screen that `action` opens is already open.
+    pub(in crate::tui) fn is_on_screen_of(&self, action: Action) -> bool {
+        if self.lesson().is_some() {
+            return action == Action::Lesson;
+        }
+        let opened_by = match self.screen {
+            Screen::Run => return false,
+            Screen::Edit if self.is_challenged() => return false,
+            Screen::Edit => Action::Edit,
+            Screen::Summary => Action::Summary,
+            Screen::Cases => Action::Cases,
+            Screen::Why => Action::Why,
+            Screen::WhatIf => Action::WhatIf,
+            Screen::Compare => Action::Compare,
+            Screen::Evidence => Action::Explore,
+            Screen::Challenges => Action::Challenges,
+            Screen::Advice => Action::Advise,
+        };
+        action == opened_by
+    }
+}

@@ -1,0 +1,93 @@
+//! The released [`KeyContext`] enum, as an adapter to `keymap::Context`.
+
+use crate::tui::app::App;
+use crate::tui::keymap::Context;
+
+/// The context of a key press.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, strum::IntoStaticStr, strum::VariantArray)]
+#[strum(const_into_str)]
+pub enum KeyContext {
+    #[strum(serialize = "in the lesson")]
+    Lesson,
+    #[strum(serialize = "at a question")]
+    Ask,
+    #[strum(serialize = "on screens with a clock")]
+    Clock,
+    #[strum(serialize = "on the run screen")]
+    Run,
+    #[strum(serialize = "on a recorded run")]
+    Observed,
+    #[strum(serialize = "in the lab")]
+    Live,
+    #[strum(serialize = "why?")]
+    Why,
+    #[strum(serialize = "what if?")]
+    WhatIf,
+    #[strum(serialize = "in the comparison")]
+    Compare,
+    #[strum(serialize = "in the summary")]
+    Summary,
+    #[strum(serialize = "in the cases")]
+    Cases,
+    #[strum(serialize = "in the run details")]
+    Details,
+    #[strum(serialize = "on all evidence tabs")]
+    Evidence,
+    #[strum(serialize = "on the search tab")]
+    Search,
+    #[strum(serialize = "on the map")]
+    Map,
+    #[strum(serialize = "on the policy map")]
+    Policies,
+    #[strum(serialize = "on the odds tab")]
+    Odds,
+    #[strum(serialize = "in the editor")]
+    Edit,
+    #[strum(serialize = "while typing a value")]
+    Typing,
+    #[strum(serialize = "in the challenge list")]
+    Challenges,
+    #[strum(serialize = "on a challenge's timeline")]
+    Ladder,
+    #[strum(serialize = "in the advice questionnaire")]
+    Advice,
+    #[strum(serialize = "everywhere")]
+    Anywhere,
+}
+
+/// Generates the conversions in both directions from pairs of a released and a current variant.
+macro_rules! conversions {
+    ($($released:ident = $current:ident),* $(,)?) => {
+        impl KeyContext {
+            pub(super) const fn current(self) -> Context {
+                match self {
+                    $(Self::$released => Context::$current,)*
+                }
+            }
+
+            pub(super) const fn released(context: Context) -> Option<Self> {
+                match context {
+                    $(Context::$current => Some(Self::$released),)*
+                    _ => None,
+                }
+            }
+        }
+    };
+}
+
+conversions! {
+    Lesson = Lesson, Ask = Question, Clock = Clock, Run = Run, Observed = Recorded, Live = Live, Why = Why,
+    WhatIf = WhatIf, Compare = Compare, Summary = Summary, Cases = Cases, Details = Details, Evidence = Explore,
+    Search = Search, Map = Map, Policies = Policies, Odds = Odds, Edit = Edit, Typing = Typing,
+    Challenges = Challenges, Ladder = FaultPicker, Advice = Advice, Anywhere = Anywhere,
+}
+
+impl App {
+    /// The context of the next key press. A screen that is newer than [`KeyContext`] counts as `Anywhere`.
+    pub fn key_context(&self) -> KeyContext {
+        match self.context() {
+            Context::FixIt => KeyContext::Edit,
+            context => KeyContext::released(context).unwrap_or(KeyContext::Anywhere),
+        }
+    }
+}

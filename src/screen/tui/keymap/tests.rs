@@ -1,0 +1,127 @@
+//! Rules for the whole key table, and the page that is generated from it.
+
+use std::fmt::Write as _;
+
+use strum::VariantArray as _;
+
+use super::Direction::{Left, Right};
+use super::*;
+use crate::tui::choice::StepDirection::{Back, Forward};
+
+fn pressed(context: Context, key: char, modifiers: KeyModifiers) -> Option<Action> {
+    action(context, &KeyEvent::new(KeyCode::Char(key), modifiers))
+}
+
+/// The actions that share the meaning of a key in [`CONVENTIONS`].
+fn equivalent_actions(key: &str) -> Vec<Action> {
+    match key {
+        "→" => vec![Action::Tick(Forward), Action::PageForward, Action::Move(Right)],
+        "←" => vec![Action::Tick(Back), Action::PageBack, Action::Move(Left)],
+        "PgDn" => vec![Action::Event(Forward), Action::PageForward, Action::Move(Right)],
+        "PgUp" => vec![Action::Event(Back), Action::PageBack, Action::Move(Left)],
+        "]" => vec![Action::Event(Forward), Action::Chapter(Forward)],
+        "[" => vec![Action::Event(Back), Action::Chapter(Back)],
+        "+" => vec![Action::Speed(Forward), Action::Hand(Forward), Action::Finer(Forward)],
+        "-" => vec![Action::Speed(Back), Action::Hand(Back), Action::Finer(Back)],
+        "Tab" => vec![Action::Tab(Forward), Action::Count],
+        "Home" => vec![Action::Start, Action::FirstPage],
+        "space" => vec![Action::Play, Action::PageForward],
+        "Enter" => vec![Action::Open, Action::PageForward],
+        "Backspace" => vec![Action::Remove, Action::PageBack],
+        _ => panic!("{key} has no convention"),
+    }
+}
+
+#[test]
+fn a_key_means_the_same_on_every_screen() {
+    let has_convention = |key| CONVENTIONS.iter().any(|(keys, _)| keys.split(' ').any(|other| other == key));
+    for binding in BINDINGS {
+        for key in binding.keys.split(' ') {
+            let first = BINDINGS.iter().find(|row| row.has_key(key)).unwrap();
+            let allowed = if has_convention(key) { equivalent_actions(key) } else { vec![first.action] };
+            assert!(allowed.contains(&binding.action), "{key} is {:?} in {:?}", binding.action, binding.contexts);
+        }
+    }
+}
+
+#[test]
+fn no_key_is_bound_twice_on_one_screen() {
+    for context in Context::VARIANTS {
+        let keys: Vec<&str> = bindings(*context).flat_map(|binding| binding.keys.split(' ')).collect();
+        for (index, key) in keys.iter().enumerate() {
+            assert!(!keys[..index].contains(key), "{key} is bound twice in {context:?}");
+        }
+    }
+}
+
+#[test]
+fn modifiers_other_than_shift_change_the_key() {
+    for modifiers in [KeyModifiers::CONTROL, KeyModifiers::ALT, KeyModifiers::SUPER] {
+        assert_eq!(pressed(Context::Run, 'q', modifiers), None, "{modifiers}");
+    }
+    assert_eq!(pressed(Context::Run, 'c', KeyModifiers::CONTROL), Some(Action::Interrupt));
+    assert_eq!(pressed(Context::Run, 'Q', KeyModifiers::SHIFT), Some(Action::Quit));
+    assert_eq!(pressed(Context::Run, 'F', KeyModifiers::SHIFT), Some(Action::Fault(Back)));
+}
+
+#[test]
+fn a_capital_with_its_own_meaning_never_acts_as_the_lowercase_letter() {
+    assert_eq!(pressed(Context::Recorded, 'c', KeyModifiers::NONE), Some(Action::Compare));
+    assert_eq!(pressed(Context::Recorded, 'C', KeyModifiers::SHIFT), None);
+    assert_eq!(pressed(Context::Lesson, 'c', KeyModifiers::NONE), None);
+}
+
+#[test]
+fn the_first_page_of_the_help_has_about_a_dozen_keys_one_per_action() {
+    for context in Context::VARIANTS {
+        let basics: Vec<Action> = bindings(*context).filter(|row| row.is_basic).map(|row| row.action).collect();
+        assert!(basics.len() <= 14, "{} in {context:?}", basics.len());
+        for (index, action) in basics.iter().enumerate() {
+            assert!(!basics[..index].contains(action), "{action:?} twice in {context:?}");
+        }
+    }
+}
+
+#[test]
+fn help_texts_fit_in_half_of_80_columns() {
+    let long: Vec<&str> = BINDINGS.iter().map(|binding| binding.help).filter(|help| help.len() > 28).collect();
+    assert!(long.is_empty(), "{long:?}");
+}
+
+#[test]
+fn the_main_keys_work_without_latin_letters() {
+    let is_letter = |key: &str| matches!(key.as_bytes(), [key] if key.is_ascii_alphabetic());
+    for action in [Action::Menu, Action::Fault(Forward), Action::Blank, Action::Help, Action::Quit] {
+        let mut keys = BINDINGS.iter().filter(|row| row.action == action).flat_map(|row| row.keys.split(' '));
+        assert!(keys.any(|key| !is_letter(key)), "{action:?}");
+    }
+}
+
+fn markdown_table<'a>(title: &str, rows: impl Iterator<Item = (&'a str, &'a str)>) -> String {
+    let mut table = format!("\n| {} | |\n|---|---|\n", crate::model::text::capital(title));
+    for (keys, help) in rows {
+        // A pipe ends a cell even inside a code span.
+        let keys: Vec<String> = keys.split(' ').map(|key| format!("`{}`", key.replace('|', "\\|"))).collect();
+        writeln!(table, "| {} | {help} |", keys.join(", ")).unwrap();
+    }
+    table
+}
+
+#[test]
+fn the_docs_list_every_key() {
+    const START: &str = "<!-- keys: kept current by src/screen/tui/keymap/tests.rs -->";
+    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/keys.md");
+    let page = std::fs::read_to_string(path).unwrap();
+    let (introduction, _) = page.split_once(START).unwrap();
+    let mut expected = format!("{introduction}{START}");
+    expected += &markdown_table("keys that depend on the screen", CONVENTIONS.iter().copied());
+    for context in Context::VARIANTS {
+        let rows = BINDINGS.iter().filter(|binding| binding.contexts.contains(context));
+        expected += &markdown_table(context.into_str(), rows.map(|binding| (binding.keys, binding.help)));
+    }
+    if std::env::var_os("UPDATE_README").is_some() {
+        std::fs::write(path, expected).unwrap();
+    } else {
+        assert_eq!(page, expected, "regenerate it with UPDATE_README=1 cargo test --lib keymap");
+    }
+}

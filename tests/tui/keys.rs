@@ -1,0 +1,153 @@
+//! Keys across screens: the clock keys, the menu, the help, and hints about keys.
+
+use retryscope::model::Time;
+use retryscope::tui::app::{App, Overlay, Screen};
+use retryscope::tui::keys::KeyContext;
+
+use crate::paint::{SIZE, open_at, opened, paint, press, row, screen, secs, text};
+
+/// The next key restores the footer.
+#[test]
+fn an_unbound_key_shows_a_hint() {
+    let mut app = opened();
+    let footer = |app: &App| row(&paint(app, SIZE), SIZE.1 - 1);
+    for (there, key, shown) in [
+        ("o", "p", "p does nothing here; on the run screen: next service contract"),
+        ("o", "w", "w does nothing here; on the run screen: explain a ledger entry"),
+        ("c", "x", "x does nothing here; on the run screen: open or close What if"),
+        ("c", "r", "r does nothing here; in the lab: reset the ledger"),
+    ] {
+        press(&mut app, there);
+        let before = footer(&app);
+        press(&mut app, key);
+        assert!(footer(&app).contains(shown), "{}", footer(&app));
+        press(&mut app, "Home");
+        assert_eq!(footer(&app), before, "{there} {key}");
+        press(&mut app, "Esc");
+    }
+}
+
+/// A global key either works or explains why it does not.
+#[test]
+fn global_keys_respond_on_every_screen() {
+    for opener in ["Home", "s", "o", "e", "w", "x", "c", "i", "j", "y", "d"] {
+        for key in ["s", "e", "l", "o", "j", "d", "t", "n", "g", "?", ".", "m"] {
+            let mut app = opened();
+            press(&mut app, "] ]");
+            press(&mut app, opener);
+            let before = paint(&app, SIZE);
+            press(&mut app, key);
+            assert!(paint(&app, SIZE) != before, "{key} on {opener}\n{}", text(&before));
+        }
+    }
+}
+
+#[test]
+fn angle_brackets_step_the_clock_on_every_screen_that_has_one() {
+    for opener in ["", "w", "x", "c", "i", "j Enter", "j 6 Enter", "l", "l Esc End"] {
+        let mut app = open_at("verify-then-retry", "late-commit", 20);
+        press(&mut app, opener);
+        let start = app.at();
+        let scenario = app.trace().scenario().clone();
+        press(&mut app, "<");
+        assert_eq!(secs(&app) + 1, start.as_ms() / 1_000, "{opener}");
+        press(&mut app, ">");
+        assert_eq!((app.at(), app.trace().scenario()), (start, &scenario), "{opener}");
+    }
+}
+
+#[test]
+fn a_digit_never_leaves_the_lesson() {
+    let mut app = opened();
+    press(&mut app, "l");
+    while !app.lesson_state().is_at_end() {
+        let page = app.lesson_state().progress();
+        press(&mut app, "0 1 2 3 4 5 6 7 8 9 f F");
+        assert!(app.lesson().is_some() && app.lesson_state().progress() == page, "{page:?}");
+        press(&mut app, "→");
+    }
+}
+
+/// The menu's entries after the lesson, in order, each with the context that it opens.
+const MENU: [KeyContext; 13] = {
+    use KeyContext::{
+        Advice, Cases, Challenges, Compare, Details, Edit, Map, Odds, Policies, Search, Summary, WhatIf, Why,
+    };
+    [Summary, Why, WhatIf, Compare, Details, Edit, Search, Map, Policies, Odds, Cases, Challenges, Advice]
+};
+
+#[test]
+fn the_menu_leads_from_every_screen_to_every_other() {
+    for opener in ["", "l", "s", "w", "c", "o", "j Enter"] {
+        for (index, context) in MENU.into_iter().enumerate() {
+            let mut app = open_at("naive-retry", "lost-ack", 35);
+            press(&mut app, &format!("{opener} m {} Enter", "↓ ".repeat(index + 1)));
+            assert_eq!(app.key_context(), context, "from {opener:?}");
+            press(&mut app, "m Enter");
+            assert!(app.lesson().is_some(), "from {opener:?} and {context:?}");
+        }
+    }
+}
+
+#[test]
+fn esc_returns_from_the_menu_and_its_screens_to_the_lesson_page() {
+    let mut app = opened();
+    press(&mut app, "l");
+    let page = screen(&app);
+    for keys in ["m Esc", "m m", "m l", "m w Esc", "m x Esc", "m c Esc", "m d Esc", "m o Esc", "m ? Esc Esc"] {
+        press(&mut app, keys);
+        assert_eq!(screen(&app), page, "{keys}");
+    }
+}
+
+#[test]
+fn the_menu_describes_each_screen_in_full_at_80_columns() {
+    let mut app = opened();
+    press(&mut app, "m");
+    assert!(!screen(&app).contains('…'));
+    insta::assert_snapshot!("menu-80x24", screen(&app));
+}
+
+#[test]
+fn the_help_opens_on_the_main_keys_and_has_the_rest_behind_them() {
+    let mut app = opened();
+    press(&mut app, "?");
+    let first = screen(&app);
+    assert!((10..=14).contains(&first.lines().skip(1).filter(|line| !line.is_empty()).count()), "{first}");
+    assert!(!first.contains("F3") && !first.contains("a lookup"), "{first}");
+    press(&mut app, "→");
+    assert!(screen(&app).contains("next service contract"), "{}", screen(&app));
+    press(&mut app, "→");
+    assert!(screen(&app).contains("same as"), "{}", screen(&app));
+    press(&mut app, "→");
+    assert!(screen(&app).contains("a lookup"));
+    assert_eq!((app.overlay, app.screen, app.at()), (Some(Overlay::Help(3)), Screen::Run, Time::ZERO));
+}
+
+#[test]
+fn a_long_wait_offers_the_jump_at_every_size() {
+    for opener in ["", "c"] {
+        let mut app = open_at("verify-then-retry", "late-commit", 40);
+        press(&mut app, opener);
+        for size in [(44, 16), (60, 18), (80, 24), (120, 40)] {
+            assert!(row(&paint(&app, size), size.1 - 1).contains("] skip"), "{opener} {size:?}");
+        }
+    }
+    let mut app = open_at("verify-then-retry", "late-commit", 39);
+    assert!(screen(&app).contains("Nothing happens for 51 s: ] jumps to the next event."));
+    press(&mut app, "h");
+    assert!(screen(&app).contains("Nothing happens for a while"), "the hidden future stays hidden");
+    assert!(!screen(&open_at("verify-then-retry", "late-commit", 34)).contains("] skip"));
+}
+
+#[test]
+#[expect(deprecated, reason = "these are the items under test")]
+fn the_released_table_describes_the_current_keys() {
+    use retryscope::tui::keys::{self, Action};
+    let summary = keys::at(KeyContext::Run).find(|binding| binding.action == Action::Summary);
+    assert_eq!(summary.map(|binding| binding.keys), Some("s F4"));
+    assert_eq!(keys::action(KeyContext::Ask, &crate::paint::key("2")), Some(Action::Nth(1)));
+    let mut app = opened();
+    app.evidence.search.act(Action::Calls(retryscope::tui::choice::StepDirection::Back));
+    assert_eq!(app.evidence.search.bounds.calls, 3);
+}
