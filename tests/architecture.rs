@@ -51,7 +51,7 @@ const ALL: [Layers; 6] = [
     Layers {
         crate_root: "src/outside",
         parent: "lab/proxy",
-        order: &[&["disconnect", "headers", "meter", "tunnel"], &["forward"], &["body"], &["http", "mcp"]],
+        order: &[&["cookies", "disconnect", "headers", "meter", "tunnel"], &["forward"], &["body"], &["http", "mcp"]],
     },
 ];
 

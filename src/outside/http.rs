@@ -2,6 +2,7 @@
 
 mod body;
 pub mod client;
+pub(crate) mod connection;
 pub mod encoding;
 mod error;
 pub(crate) mod form;

@@ -72,12 +72,6 @@ pub fn defer_eof(stream: TcpStream) -> TokioIo<Join<DeferredEof, OwnedWriteHalf>
     TokioIo::new(join(DeferredEof { stream, has_ended: false }, to))
 }
 
-/// Undoes [`defer_eof`].
-pub(crate) fn into_stream(io: TokioIo<Join<DeferredEof, OwnedWriteHalf>>) -> Option<TcpStream> {
-    let (reader, writer) = io.into_inner().into_inner();
-    reader.stream.reunite(writer).ok()
-}
-
 /// Delays EOF by one poll, so that hyper handles a request sent just before the client closed.
 #[derive(Debug)]
 pub struct DeferredEof {

@@ -67,7 +67,7 @@ pub(super) fn handles(path: &str) -> bool {
     path.strip_prefix(PREFIX).is_some_and(|route| route != "report")
 }
 
-pub(super) async fn respond(request: Request<Incoming>, peer: Option<IpAddr>, engine: &Engine) -> Reply {
+pub(super) async fn respond(request: Request<Incoming>, peer: IpAddr, engine: &Engine) -> Reply {
     let mut response =
         Response::builder().header("content-type", "application/json").header("cache-control", "no-store");
     if let Some(method) = method_of(request.uri().path()) {
@@ -88,7 +88,7 @@ fn method_of(path: &str) -> Option<&'static str> {
     }
 }
 
-async fn execute(request: Request<Incoming>, peer: Option<IpAddr>, engine: Engine) -> Result<Value, ControlError> {
+async fn execute(request: Request<Incoming>, peer: IpAddr, engine: Engine) -> Result<Value, ControlError> {
     access::check(peer, request.headers()).map_err(|reason| ControlError::new(StatusCode::FORBIDDEN, reason))?;
     let command = parse(request).await?;
     // Commands wait for in-flight requests, which this thread has to keep serving.

@@ -2,6 +2,7 @@
 //! Everything else is streamed through.
 
 mod body;
+mod cookies;
 mod disconnect;
 mod forward;
 mod headers;

@@ -3,7 +3,7 @@
 use std::convert::Infallible;
 use std::future::poll_fn;
 use std::io;
-use std::net::{SocketAddr, TcpListener as StdListener};
+use std::net::{IpAddr, SocketAddr, TcpListener as StdListener};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread::{self, JoinHandle};
@@ -11,8 +11,9 @@ use std::thread::{self, JoinHandle};
 use hyper::body::Incoming as Body;
 use hyper::server::conn::http1;
 use hyper::service::service_fn;
-use hyper::{Request, StatusCode};
-use hyper_util::rt::TokioTimer;
+use hyper::{Request, StatusCode, Version};
+use hyper_util::rt::{TokioIo, TokioTimer};
+use tokio::io::AsyncWriteExt as _;
 use tokio::net::TcpStream;
 use tokio::runtime::Builder;
 use tokio::sync::oneshot;
@@ -26,9 +27,9 @@ use super::error_format::ErrorFormat;
 use super::mock::{Mock, REPORT_PATH};
 use super::proxy::Proxy;
 use super::proxy::tunnel::Tunnel;
-use crate::http::listener::into_stream;
+use crate::http::connection::Connection;
 pub use crate::http::listener::{DeferredEof, HEAD_TIMEOUT, accept, defer_eof, listen};
-use crate::http::{ApiError, closing, into_reply};
+use crate::http::{ApiError, Reply, closing, into_reply};
 
 const HEAD_BYTES_MAX: usize = 64 * 1024;
 const TOO_LONG: &str = "the request head exceeds 64 KiB";
@@ -108,71 +109,80 @@ impl Drop for Serving {
     }
 }
 
-/// Serves the proxy if there is one, otherwise the mock service.
 async fn serve(listener: StdListener, engine: Engine, proxy: Option<Arc<Proxy>>) -> io::Result<Infallible> {
-    let mock = Mock::new(engine.clone());
-    accept(listener, |stream, _, has_request| {
-        let engine = engine.clone();
-        let mock = mock.clone();
-        let proxy = proxy.clone();
-        async move { connection(stream, &has_request, &engine, &mock, proxy.as_ref()).await }
-    })
-    .await
+    let router = Router { mock: Mock::new(engine.clone()), engine, proxy };
+    accept(listener, |stream, peer, has_request| router.clone().serve(stream, peer.ip(), has_request)).await
 }
 
-async fn connection(
-    stream: TcpStream,
-    has_request: &AtomicBool,
-    engine: &Engine,
-    mock: &Mock,
-    proxy: Option<&Arc<Proxy>>,
-) {
-    _ = stream.set_nodelay(true);
-    let peer = stream.peer_addr().ok().map(|address| address.ip());
-    let tunnel = &Tunnel::default();
-    let service = service_fn(|request| {
-        has_request.store(true, Ordering::Relaxed);
-        Box::pin(async move {
-            if head_bytes(&request) > HEAD_BYTES_MAX {
-                engine.note_refused(TOO_LONG);
-                let too_long = ApiError::other(StatusCode::REQUEST_HEADER_FIELDS_TOO_LARGE, TOO_LONG);
-                return Ok(into_reply(closing(ErrorFormat::of(request.uri().path()).error(&too_long))));
+/// Serves the proxy if there is one, otherwise the mock service.
+#[derive(Clone)]
+struct Router {
+    engine: Engine,
+    mock: Mock,
+    proxy: Option<Arc<Proxy>>,
+}
+
+impl Router {
+    async fn serve(self, stream: TcpStream, peer: IpAddr, has_request: Arc<AtomicBool>) {
+        _ = stream.set_nodelay(true);
+        let client = Connection::new(stream);
+        let tunnel = Tunnel::default();
+        let service = service_fn(|mut request: Request<Body>| {
+            has_request.store(true, Ordering::Relaxed);
+            let interim = client.begin_request();
+            // HTTP/1.0 has no interim responses.
+            if self.proxy.is_some() && request.version() == Version::HTTP_11 {
+                request.extensions_mut().insert(interim);
             }
-            if control::handles(request.uri().path()) {
-                return Ok(control::respond(request, peer, engine).await);
-            }
-            match proxy {
-                Some(proxy) if request.uri().path() != REPORT_PATH => {
-                    proxy.handle(request).await.map(|reply| tunnel.prepare(reply))
-                }
-                _ => mock.handle(request).await,
-            }
-        })
-    });
-    let mut settings = http1::Builder::new();
-    settings.timer(TokioTimer::new()).header_read_timeout(HEAD_TIMEOUT).max_buf_size(HEAD_BYTES_MAX);
-    settings.preserve_header_case(proxy.is_some());
-    let mut connection = settings.serve_connection(defer_eof(stream), service);
-    let ended = poll_fn(|context| connection.poll_without_shutdown(context)).await;
-    let parts = connection.into_parts();
-    let Some(mut stream) = into_stream(parts.io) else { return };
-    match ended {
-        Ok(()) => {
-            tunnel.run(&mut stream, &parts.read_buf).await;
-            _ = tokio::io::AsyncWriteExt::shutdown(&mut stream).await;
+            Box::pin(async {
+                let reply = self.route(request, peer).await;
+                client.end_request();
+                reply.map(|reply| tunnel.prepare(reply))
+            })
+        });
+        let mut settings = http1::Builder::new();
+        settings.timer(TokioTimer::new()).header_read_timeout(HEAD_TIMEOUT).max_buf_size(HEAD_BYTES_MAX);
+        settings.half_close(true).preserve_header_case(self.proxy.is_some());
+        let mut connection = settings.serve_connection(TokioIo::new(client.clone()), service);
+        let ended = tokio::select! {
+            biased;
+            ended = poll_fn(|context| connection.poll_without_shutdown(context)) => ended,
+            // Dropping the handler tells the engine.
+            () = client.disconnected() => return,
+        };
+        if let Err(error) = ended {
+            return self.handle_error(&error, &client);
         }
-        Err(error) => handle_error(&error, &stream, engine),
+        let parts = connection.into_parts();
+        let mut client = parts.io.into_inner();
+        tunnel.run(&mut client, &parts.read_buf).await;
+        _ = client.shutdown().await;
     }
-}
 
-/// A handler's error asks for a TCP reset. hyper has already responded to a malformed request.
-fn handle_error(error: &hyper::Error, stream: &TcpStream, engine: &Engine) {
-    if error.is_user() {
-        _ = stream.set_zero_linger();
-    } else if error.is_parse_too_large() {
-        engine.note_refused(TOO_LONG);
-    } else if error.is_parse() {
-        engine.note_refused(&format!("invalid request ({error}); expected HTTP/1.1 without TLS"));
+    /// An error resets the connection.
+    async fn route(&self, request: Request<Body>, peer: IpAddr) -> io::Result<Reply> {
+        let path = request.uri().path();
+        if head_bytes(&request) > HEAD_BYTES_MAX {
+            self.engine.note_refused(TOO_LONG);
+            let too_long = ApiError::other(StatusCode::REQUEST_HEADER_FIELDS_TOO_LARGE, TOO_LONG);
+            return Ok(into_reply(closing(ErrorFormat::of(path).error(&too_long))));
+        }
+        match &self.proxy {
+            _ if control::handles(path) => Ok(control::respond(request, peer, &self.engine).await),
+            Some(proxy) if path != REPORT_PATH => proxy.handle(request).await,
+            _ => self.mock.handle(request).await,
+        }
+    }
+
+    /// A handler's error asks for a TCP reset. hyper has already responded to a malformed request.
+    fn handle_error(&self, error: &hyper::Error, client: &Connection) {
+        if error.is_user() {
+            client.reset_on_close();
+        } else if error.is_parse_too_large() {
+            self.engine.note_refused(TOO_LONG);
+        } else if error.is_parse() {
+            self.engine.note_refused(&format!("invalid request ({error}); expected HTTP/1.1 without TLS"));
+        }
     }
 }
 

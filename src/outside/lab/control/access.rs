@@ -6,8 +6,8 @@ use hyper::header::{HOST, HeaderMap, ORIGIN};
 use hyper::http::uri::Authority;
 
 /// Returns the reason if the request must be refused.
-pub(super) fn check(peer: Option<IpAddr>, headers: &HeaderMap) -> Result<(), &'static str> {
-    if !peer.is_some_and(|peer| peer.to_canonical().is_loopback()) {
+pub(super) fn check(peer: IpAddr, headers: &HeaderMap) -> Result<(), &'static str> {
+    if !peer.to_canonical().is_loopback() {
         return Err("the control API accepts loopback callers only");
     }
     // After DNS rebinding a foreign page is same-origin, but its host name is still in `Host`.
@@ -39,10 +39,10 @@ mod tests {
     fn only_loopback_peers_are_accepted() {
         let headers = HeaderMap::from_iter([(HOST, "[::1]:4242".parse().unwrap())]);
         for peer in ["127.0.0.1", "::1", "::ffff:127.0.0.1"] {
-            assert_eq!(check(peer.parse().ok(), &headers), Ok(()), "{peer}");
+            assert_eq!(check(peer.parse().unwrap(), &headers), Ok(()), "{peer}");
         }
-        for peer in ["192.0.2.1", "2001:db8::1", "unknown"] {
-            assert!(check(peer.parse().ok(), &headers).is_err(), "{peer}");
+        for peer in ["192.0.2.1", "2001:db8::1"] {
+            assert!(check(peer.parse().unwrap(), &headers).is_err(), "{peer}");
         }
     }
 }

@@ -7,7 +7,7 @@ use std::time::Duration;
 use http_body_util::{BodyExt as _, Full};
 use hyper::Response;
 use hyper::body::{Body, Bytes, Frame, Incoming};
-use hyper::header::CONTENT_TYPE;
+use hyper::header::{CONTENT_TYPE, HeaderMap, HeaderValue, TRANSFER_ENCODING};
 
 use super::disconnect::Disconnect;
 use super::forward::BODY_BYTES_MAX;
@@ -37,15 +37,26 @@ pub(super) async fn inspect(
             frame = rest.frame() => frame,
             () = &mut abandoned => return Err(ClientError::NoResponse),
         };
-        let Some(frame) = frame else {
-            let response = Response::from_parts(head, Bytes::from(start));
-            return Ok((classify(&response), into_reply(response.map(Full::new))));
-        };
-        start.extend_from_slice(&frame.map_err(|_| ClientError::NoResponse)?.into_data().unwrap_or_default());
+        let frame = frame.transpose().map_err(|_| ClientError::NoResponse)?;
+        if let Some(data) = frame.as_ref().and_then(Frame::data_ref) {
+            start.extend_from_slice(data);
+            continue;
+        }
+        let response = Response::from_parts(head, Bytes::from(start));
+        let evidence = classify(&response);
+        return Ok((evidence, with_trailers(response, frame.and_then(|frame| frame.into_trailers().ok()))));
     }
     let evidence = evidence::Response::http(head.status.as_u16(), header_pairs(&head.headers), None);
     let body = ResumedBody { start: start.into(), rest };
     Ok((evidence, Response::from_parts(head, body.map_err(Into::into).boxed_unsync())))
+}
+
+fn with_trailers(response: Response<Bytes>, trailers: Option<HeaderMap>) -> Reply {
+    let mut reply = into_reply(response.map(Full::new));
+    let Some(trailers) = trailers else { return reply };
+    // Trailers need chunks, which hyper would not choose for a body of known length.
+    reply.headers_mut().insert(TRANSFER_ENCODING, HeaderValue::from_static("chunked"));
+    reply.map(|body| body.with_trailers(std::future::ready(Some(Ok(trailers)))).boxed_unsync())
 }
 
 /// A body whose first bytes have already been read.

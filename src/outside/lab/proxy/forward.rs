@@ -4,15 +4,17 @@ use std::io;
 
 use http_body_util::{BodyExt as _, Full};
 use hyper::body::{Body, Bytes, Incoming};
-use hyper::header::LOCATION;
+use hyper::ext::on_informational;
+use hyper::header::{LOCATION, SET_COOKIE};
 use hyper::http::request::Parts;
 use hyper::{Request, Response, StatusCode, Uri};
 use tokio::sync::OwnedSemaphorePermit;
 
 use super::disconnect::Disconnect;
-use super::headers;
+use super::{cookies, headers};
 use crate::evidence::{self, Outcome};
 use crate::http::client::{Client, ClientError};
+use crate::http::connection::Interim;
 use crate::http::{ApiError, BoxError, Reply, into_reply, reset};
 use crate::lab::engine::Engine;
 use crate::lab::error_format::ErrorFormat;
@@ -65,22 +67,32 @@ impl Forwarder {
         disconnect: Disconnect,
     ) -> Result<Response<Incoming>, ClientError> {
         let mut head = head.clone();
+        let mut cookies = Vec::new();
         let mut redirects = 0;
         loop {
             let result = self.send_once(&head, Full::new(body.clone()), disconnect.clone()).await;
             let unreachable = result.as_ref().err().filter(|error| !error.may_have_arrived());
             self.engine.set_connection_error(unreachable.map(ClientError::to_string));
-            let response = result?;
-            let Some(target) = redirect_target(&response) else { return Ok(response) };
-            if let Some(host) = target.host() {
-                self.engine.record_fatal_error(format!("the service redirects to {host}, bypassing the lab"));
-                return Ok(response);
+            let mut response = result?;
+            cookies.extend(response.headers().get_all(SET_COOKIE).iter().cloned());
+            match redirect_target(&response) {
+                Some(target) if target.host().is_some() => {
+                    let host = target.host().unwrap_or_default();
+                    self.engine.record_fatal_error(format!("the service redirects to {host}, bypassing the lab"));
+                }
+                Some(target) if redirects < REDIRECTS_MAX => {
+                    redirects += 1;
+                    let path = format!("{}{}", headers::base_path(self.client.url()), target.path());
+                    cookies::send(&mut head.headers, &cookies, &path);
+                    head.uri = target;
+                    continue;
+                }
+                _ => {}
             }
-            if redirects == REDIRECTS_MAX {
-                return Ok(response);
-            }
-            redirects += 1;
-            head.uri = target;
+            // The client gets the cookies of every hop, as if it had followed the redirects itself.
+            response.headers_mut().remove(SET_COOKIE);
+            response.headers_mut().extend(cookies.into_iter().map(|cookie| (SET_COOKIE, cookie)));
+            return Ok(response);
         }
     }
 
@@ -93,9 +105,18 @@ impl Forwarder {
     where
         B: Body<Data = Bytes, Error: Into<BoxError>> + Send + 'static,
     {
-        let outgoing = headers::for_upstream(&self.client, head).ok_or(ClientError::Unreachable)?;
+        let outgoing = headers::for_upstream(&self.client, head, body.size_hint().exact().is_some());
+        let mut request = Request::from_parts(outgoing.ok_or(ClientError::Unreachable)?, body);
+        if let Some(interim) = request.extensions_mut().remove::<Interim>() {
+            on_informational(&mut request, move |response| {
+                // The lab has answered `Expect` itself.
+                if response.status() != StatusCode::CONTINUE {
+                    interim.send(response.status(), response.headers());
+                }
+            });
+        }
         let stream = disconnect.relay_to(self.client.connect().await?);
-        let mut response = self.client.send_on(stream, Request::from_parts(outgoing, body)).await?;
+        let mut response = self.client.send_on(stream, request).await?;
         headers::for_client(self.client.url(), &head.uri, &mut response);
         Ok(response)
     }

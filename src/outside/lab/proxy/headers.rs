@@ -1,7 +1,8 @@
 //! Rewrites headers so that the service sees a request addressed to itself, and the client stays with the lab.
 
 use hyper::header::{
-    CONNECTION, Entry, HOST, HeaderMap, HeaderValue, LOCATION, ORIGIN, REFERER, SET_COOKIE, UPGRADE, VIA,
+    CONNECTION, Entry, HOST, HeaderMap, HeaderValue, LOCATION, ORIGIN, REFERER, SET_COOKIE, TE, TRAILER,
+    TRANSFER_ENCODING, UPGRADE, VIA,
 };
 use hyper::http::request::Parts;
 use hyper::{Response, StatusCode, Uri, Version};
@@ -9,10 +10,9 @@ use hyper::{Response, StatusCode, Uri, Version};
 use crate::http::client::Client;
 
 /// Hop-by-hop headers (RFC 9110, section 7.6.1), and `Expect`, which the lab answers itself.
-const HOP_BY_HOP: [&str; 10] = [
+const HOP_BY_HOP: [&str; 9] = [
     "connection",
     "te",
-    "trailer",
     "transfer-encoding",
     "upgrade",
     "keep-alive",
@@ -27,18 +27,33 @@ pub(super) fn is_websocket(headers: &HeaderMap) -> bool {
 }
 
 /// The head of a client's request as the upstream gets it. `None` if the joined path is invalid.
-pub(super) fn for_upstream(client: &Client, head: &Parts) -> Option<Parts> {
+pub(super) fn for_upstream(client: &Client, head: &Parts, has_known_length: bool) -> Option<Parts> {
     let mut outgoing = head.clone();
     let path = head.uri.path_and_query().map_or("/", |path| path.as_str());
     outgoing.uri = format!("{}{path}", base_path(client.url())).parse().ok()?;
     outgoing.version = Version::HTTP_11;
     let headers = &mut outgoing.headers;
     remove_hop_by_hop(headers, is_websocket(&head.headers));
+    if has_known_length {
+        headers.remove(TRAILER);
+    } else {
+        // Without the header, hyper assumes that a GET has no body.
+        headers.insert(TRANSFER_ENCODING, HeaderValue::from_static("chunked"));
+    }
+    if accepts_trailers(&head.headers) {
+        headers.insert(TE, HeaderValue::from_static("trailers"));
+        headers.append(CONNECTION, HeaderValue::from_static("TE"));
+    }
     if let Some(lab_host) = headers.insert(HOST, client.host()) {
         readdress(headers, lab_host.to_str().unwrap_or_default(), client.url());
     }
     headers.append(VIA, HeaderValue::from_static("1.1 retryscope"));
     Some(outgoing)
+}
+
+fn accepts_trailers(headers: &HeaderMap) -> bool {
+    let values = headers.get_all(TE).iter().filter_map(|value| value.to_str().ok());
+    values.flat_map(|value| value.split(',')).any(|coding| coding.trim().eq_ignore_ascii_case("trailers"))
 }
 
 /// CSRF checks compare `Origin` and `Referer` with the host, so every header that names the lab must change with `Host`.
@@ -100,7 +115,7 @@ fn lab_cookie(cookie: &str, upstream: &Uri) -> String {
     name_and_value.into_iter().chain(attributes).collect::<Vec<_>>().join(";")
 }
 
-fn base_path(upstream: &Uri) -> &str {
+pub(super) fn base_path(upstream: &Uri) -> &str {
     upstream.path().trim_end_matches('/')
 }
 

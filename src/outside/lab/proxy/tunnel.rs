@@ -5,9 +5,9 @@ use hyper::upgrade::OnUpgrade;
 use hyper_util::rt::TokioIo;
 use parking_lot::Mutex;
 use tokio::io::{AsyncWriteExt as _, copy_bidirectional};
-use tokio::net::TcpStream;
 
 use crate::http::Reply;
+use crate::http::connection::Connection;
 
 /// The upstream half of a client connection that may be upgraded.
 #[derive(Debug, Default)]
@@ -23,7 +23,7 @@ impl Tunnel {
     }
 
     /// Copies bytes both ways until the connections close. `read_ahead` is what the client sent after its request.
-    pub(crate) async fn run(&self, client: &mut TcpStream, read_ahead: &[u8]) {
+    pub(crate) async fn run(&self, client: &mut Connection, read_ahead: &[u8]) {
         let Some(upgrade) = self.0.lock().take() else { return };
         let Ok(mut upstream) = upgrade.await.map(TokioIo::new) else { return };
         if upstream.write_all(read_ahead).await.is_ok() {

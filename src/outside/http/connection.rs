@@ -1,0 +1,186 @@
+//! A client's connection, with two things that hyper's server lacks: interim responses, and telling a half-close from a
+//! disconnect.
+
+use std::io::{self, IoSlice};
+use std::pin::Pin;
+use std::sync::{Arc, Weak};
+use std::task::{Context, Poll, ready};
+use std::time::{Duration, Instant};
+
+use hyper::{HeaderMap, StatusCode};
+use parking_lot::Mutex;
+use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
+use tokio::net::TcpStream;
+
+/// A half-close follows its request at once. A later end of file is a client that has timed out.
+const HALF_CLOSE_WINDOW: Duration = Duration::from_millis(100);
+/// How long a half-closed client may wait. Nothing shows when it gives up.
+const HALF_CLOSE_TIMEOUT: Duration = Duration::from_secs(120);
+const RESET_POLL_INTERVAL: Duration = Duration::from_millis(5);
+const UNSENT_BYTES_MAX: usize = 64 * 1024;
+/// The first byte of every response.
+const RESPONSE_START: &[u8] = b"H";
+
+/// Clones share the socket. hyper must be set to `half_close(true)`, and leave it to [`Self::disconnected`].
+#[derive(Clone, Debug)]
+pub(crate) struct Connection(Arc<Mutex<Socket>>);
+
+#[derive(Debug)]
+struct Socket {
+    stream: TcpStream,
+    requests: u64,
+    /// When the current request arrived, until its response is ready.
+    pending_since: Option<Instant>,
+    /// Whether hyper has written only whole responses so far.
+    is_flushed: bool,
+    /// Whether the next response's first byte was sent ahead.
+    has_sent_start: bool,
+    /// Bytes that precede hyper's next write.
+    unsent: Vec<u8>,
+}
+
+/// Sends 1xx responses to one request, until its final response is ready.
+#[derive(Clone, Debug)]
+pub(crate) struct Interim {
+    /// Weak, because a delayed request outlives its connection.
+    socket: Weak<Mutex<Socket>>,
+    request: u64,
+}
+
+impl Connection {
+    pub(crate) fn new(stream: TcpStream) -> Self {
+        let socket = Socket {
+            stream,
+            requests: 0,
+            pending_since: None,
+            is_flushed: true,
+            has_sent_start: false,
+            unsent: Vec::new(),
+        };
+        Self(Arc::new(Mutex::new(socket)))
+    }
+
+    pub(crate) fn begin_request(&self) -> Interim {
+        let mut socket = self.0.lock();
+        socket.requests += 1;
+        socket.pending_since = Some(Instant::now());
+        Interim { socket: Arc::downgrade(&self.0), request: socket.requests }
+    }
+
+    /// Call this before the final response is handed to hyper.
+    pub(crate) fn end_request(&self) {
+        self.0.lock().pending_since = None;
+    }
+
+    /// Makes closing the connection send a TCP reset.
+    pub(crate) fn reset_on_close(&self) {
+        _ = self.0.lock().stream.set_zero_linger();
+    }
+
+    /// Completes when the client has gone. Poll it after hyper's connection, in the same task.
+    ///
+    /// A half-close and a full close both read as end of file. Only a closed socket answers data with a reset, so this
+    /// sends the first byte of the response ahead.
+    pub(crate) async fn disconnected(&self) {
+        std::future::poll_fn(|context| self.poll_end_of_file(context)).await;
+        let may_be_waiting = self.0.lock().send_start();
+        // Lets a request that arrived just before the end of file reach its handler.
+        tokio::task::yield_now().await;
+        let started = Instant::now();
+        while may_be_waiting && started.elapsed() < HALF_CLOSE_TIMEOUT && !self.was_reset() {
+            tokio::time::sleep(RESET_POLL_INTERVAL.max(started.elapsed() / 10)).await;
+        }
+    }
+
+    fn poll_end_of_file(&self, context: &mut Context<'_>) -> Poll<()> {
+        match ready!(self.0.lock().stream.poll_peek(context, &mut ReadBuf::new(&mut [0]))) {
+            Ok(0) | Err(_) => Poll::Ready(()),
+            // The task is polled again when hyper has a use for these bytes.
+            Ok(_) => Poll::Pending,
+        }
+    }
+
+    fn was_reset(&self) -> bool {
+        !matches!(self.0.lock().stream.take_error(), Ok(None))
+    }
+}
+
+impl Interim {
+    pub(crate) fn send(&self, status: StatusCode, headers: &HeaderMap) {
+        let Some(socket) = self.socket.upgrade() else { return };
+        let mut socket = socket.lock();
+        if socket.requests != self.request || socket.pending_since.is_none() || !socket.is_flushed {
+            return;
+        }
+        let reason = status.canonical_reason().unwrap_or_default();
+        let mut head = format!("HTTP/1.1 {} {reason}\r\n", status.as_u16()).into_bytes();
+        for (name, value) in headers {
+            head.extend([name.as_str().as_bytes(), b": ", value.as_bytes(), b"\r\n"].concat());
+        }
+        head.extend(b"\r\n");
+        if socket.unsent.len() + head.len() <= UNSENT_BYTES_MAX {
+            let sent = if std::mem::take(&mut socket.has_sent_start) { RESPONSE_START.len() } else { 0 };
+            socket.send_ahead(&head[sent..]);
+        }
+    }
+}
+
+impl Socket {
+    /// Sends the response's first byte, and returns true, if the end of file may be a half-close.
+    fn send_start(&mut self) -> bool {
+        let is_prompt = self.pending_since.is_some_and(|since| since.elapsed() < HALF_CLOSE_WINDOW);
+        self.has_sent_start = is_prompt && self.is_flushed;
+        self.has_sent_start && self.send_ahead(RESPONSE_START)
+    }
+
+    /// Returns whether everything was sent without waiting.
+    fn send_ahead(&mut self, bytes: &[u8]) -> bool {
+        self.unsent.extend(bytes);
+        let sent = self.stream.try_write(&self.unsent).unwrap_or(0);
+        self.unsent.drain(..sent);
+        self.unsent.is_empty()
+    }
+}
+
+impl AsyncRead for Connection {
+    fn poll_read(self: Pin<&mut Self>, context: &mut Context<'_>, to: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
+        Pin::new(&mut self.0.lock().stream).poll_read(context, to)
+    }
+}
+
+impl AsyncWrite for Connection {
+    fn poll_write(self: Pin<&mut Self>, context: &mut Context<'_>, bytes: &[u8]) -> Poll<io::Result<usize>> {
+        self.poll_write_vectored(context, &[IoSlice::new(bytes)])
+    }
+
+    fn poll_write_vectored(
+        self: Pin<&mut Self>,
+        context: &mut Context<'_>,
+        slices: &[IoSlice<'_>],
+    ) -> Poll<io::Result<usize>> {
+        let Socket { stream, is_flushed, has_sent_start, unsent, .. } = &mut *self.0.lock();
+        *is_flushed = false;
+        while !unsent.is_empty() {
+            let sent = ready!(Pin::new(&mut *stream).poll_write(context, unsent))?;
+            unsent.drain(..sent);
+        }
+        if std::mem::take(has_sent_start) {
+            return Poll::Ready(Ok(RESPONSE_START.len()));
+        }
+        Pin::new(stream).poll_write_vectored(context, slices)
+    }
+
+    fn is_write_vectored(&self) -> bool {
+        true
+    }
+
+    /// hyper flushes only after it has written all that it had buffered.
+    fn poll_flush(self: Pin<&mut Self>, _: &mut Context<'_>) -> Poll<io::Result<()>> {
+        self.0.lock().is_flushed = true;
+        Poll::Ready(Ok(()))
+    }
+
+    fn poll_shutdown(self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
+        Pin::new(&mut self.0.lock().stream).poll_shutdown(context)
+    }
+}

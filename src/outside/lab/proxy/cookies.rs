@@ -1,0 +1,41 @@
+//! Returns the cookies that a redirect sets, as a client with a cookie jar would (RFC 6265, section 5).
+
+use hyper::header::{COOKIE, HeaderMap, HeaderValue};
+
+/// Updates the `Cookie` header of a request for `path` with the values of `Set-Cookie` headers.
+pub(super) fn send(request: &mut HeaderMap, set_cookies: &[HeaderValue], path: &str) {
+    if set_cookies.is_empty() {
+        return;
+    }
+    let present = request.get_all(COOKIE).iter().filter_map(|value| value.to_str().ok());
+    let mut pairs: Vec<&str> = present.flat_map(|value| value.split(';')).map(str::trim).collect();
+    for cookie in set_cookies.iter().filter_map(|value| value.to_str().ok()) {
+        if !attribute(cookie, "path").is_none_or(|scope| covers(scope, path)) {
+            continue;
+        }
+        let pair = cookie.split(';').next().unwrap_or_default().trim();
+        pairs.retain(|other| name(other) != name(pair));
+        let is_deleted =
+            attribute(cookie, "max-age").and_then(|age| age.parse::<i64>().ok()).is_some_and(|age| age <= 0);
+        if !is_deleted {
+            pairs.push(pair);
+        }
+    }
+    match pairs.join("; ").parse::<HeaderValue>() {
+        Ok(value) if !value.is_empty() => request.insert(COOKIE, value),
+        _ => request.remove(COOKIE),
+    };
+}
+
+fn name(pair: &str) -> &str {
+    pair.split('=').next().unwrap_or_default().trim()
+}
+
+fn attribute<'a>(cookie: &'a str, wanted: &str) -> Option<&'a str> {
+    let mut attributes = cookie.split(';').skip(1).filter_map(|attribute| attribute.split_once('='));
+    attributes.find(|(name, _)| name.trim().eq_ignore_ascii_case(wanted)).map(|(_, value)| value.trim())
+}
+
+fn covers(scope: &str, path: &str) -> bool {
+    path.strip_prefix(scope).is_some_and(|rest| rest.is_empty() || rest.starts_with('/') || scope.ends_with('/'))
+}
