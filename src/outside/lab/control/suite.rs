@@ -7,14 +7,21 @@ use serde_json::{Value, json};
 
 use super::ControlError;
 use crate::lab::config::scale;
-use crate::lab::engine::suite::Position;
+use crate::lab::engine::suite::{Position, Traffic};
 use crate::lab::engine::{Engine, Setup};
-use crate::lab::report::suite::{is_unread, run_failure, unread_failure};
+use crate::lab::report::suite::{OVERLAP, is_unread, run_failure, unread_failure};
 use crate::model::Fault;
 use crate::sim::live::FaultSchedule;
 
-/// Starts an empty ledger, with `fault` or else the fault from the command line.
+/// Begins a test.
 pub(super) fn reset(engine: &Engine, fault: Option<Fault>) -> Value {
+    let traffic = traffic(engine);
+    engine.suite().overlap.note_reset(traffic);
+    start_run(engine, fault)
+}
+
+/// Starts an empty ledger, with `fault` or else the fault from the command line.
+fn start_run(engine: &Engine, fault: Option<Fault>) -> Value {
     let mut setup = Setup::clone(&original_setup(engine));
     if is_unread(engine) {
         // Waiting also keeps an upstream's late effects out of the next test's count.
@@ -36,13 +43,14 @@ pub(super) fn reset(engine: &Engine, fault: Option<Fault>) -> Value {
 /// Injects `fault`, counting the next request as call 1. The ledger is kept.
 pub(super) fn arm(engine: &Engine, fault: Fault) -> Result<Value, ControlError> {
     if Position::of(engine).calls == 0 {
-        return Ok(reset(engine, Some(fault)));
+        return Ok(start_run(engine, Some(fault)));
     }
     if fault.plan.len() > usize::from(fault.plan.call(1).is_some()) {
         let message = "fault: after the first request, a plan can only cover call 1; reset first";
         return Err(ControlError { status: StatusCode::CONFLICT, ..ControlError::invalid("fault", message) });
     }
     original_setup(engine);
+    engine.suite().overlap.note_arm();
     engine.arm(&fault);
     Ok(json!({ "fault": fault.name }))
 }
@@ -51,13 +59,12 @@ pub(super) fn arm(engine: &Engine, fault: Fault) -> Result<Value, ControlError> 
 pub(super) fn result(engine: &Engine) -> Value {
     original_setup(engine);
     let run = engine.run();
+    let traffic = traffic(engine);
+    let is_overlapping = engine.suite().overlap.note_result(traffic);
     let mut summary = engine.settle();
     summary.suite = None;
-    let failure = if engine.run() == run {
-        run_failure(engine, &summary)
-    } else {
-        Some("another test reset the lab meanwhile; give each worker its own lab".to_owned())
-    };
+    let was_reset = engine.run() != run;
+    let failure = if is_overlapping || was_reset { Some(OVERLAP.to_owned()) } else { run_failure(engine, &summary) };
     let mut suite = engine.suite();
     suite.read_at = Some(Position { run, calls: summary.result.attempts });
     suite.has_tested = true;
@@ -65,6 +72,10 @@ pub(super) fn result(engine: &Engine) -> Value {
     body["passed"] = failure.is_none().into();
     body["failure"] = failure.into();
     body
+}
+
+fn traffic(engine: &Engine) -> Traffic {
+    engine.inspect(|live, _| Traffic::of(live))
 }
 
 /// Marks the API as used, and returns the setup from before that.

@@ -1,7 +1,10 @@
 //! What the engine remembers about a test suite from one run to the next.
 
+mod overlap;
+
 use std::sync::Arc;
 
+pub(in crate::lab) use self::overlap::{Overlap, Traffic};
 use super::{Engine, Setup};
 
 /// The control API's state for one execution of the client.
@@ -15,6 +18,7 @@ pub(in crate::lab) struct Suite {
     pub has_tested: bool,
     /// The first failure among the runs that were reset unread.
     pub unread_failure: Option<String>,
+    pub overlap: Overlap,
     /// Whether the test command exited with status 0, once it has exited.
     pub command_succeeded: Option<bool>,
 }

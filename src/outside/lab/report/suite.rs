@@ -9,6 +9,10 @@ use super::summary::RunSummary;
 use crate::lab::engine::Engine;
 use crate::lab::engine::suite::Position;
 
+pub(in crate::lab) const OVERLAP: &str = "tests overlapped: one reset the lab before another had read its result. Start \
+    one lab per worker, and read the result once at the end of every test";
+const FAULT_MISSED: &str = "the fault was never injected, so nothing was tested";
+
 /// The result of the whole suite, which replaces the last run's in the exit status.
 #[derive(Clone, Debug, Serialize)]
 pub(in crate::lab) struct SuiteResult {
@@ -20,7 +24,9 @@ impl SuiteResult {
     pub(in crate::lab) fn of(engine: &Engine, current: &RunSummary) -> Option<Self> {
         let suite = engine.suite().clone();
         suite.original.as_ref()?;
-        let failure = if suite.command_succeeded == Some(false) {
+        let failure = if suite.overlap.is_detected() {
+            Some(OVERLAP.to_owned())
+        } else if suite.command_succeeded == Some(false) {
             Some("the test command failed or did not finish".to_owned())
         } else if suite.unread_failure.is_some() {
             suite.unread_failure
@@ -56,7 +62,7 @@ pub(in crate::lab) fn run_failure(engine: &Engine, summary: &RunSummary) -> Opti
         return Some("no valid write request reached the lab".to_owned());
     }
     let failure = result.trouble.clone().or_else(|| result.failure(None)).or_else(|| summary.strict_failure(None));
-    failure.or_else(|| misses_fault(engine).then(|| "the fault was never injected, so nothing was tested".to_owned()))
+    failure.or_else(|| misses_fault(engine).then(|| FAULT_MISSED.to_owned())).or_else(|| untested_writes(engine))
 }
 
 fn misses_fault(engine: &Engine) -> bool {
@@ -64,5 +70,18 @@ fn misses_fault(engine: &Engine) -> bool {
     engine.inspect(|live, _| {
         let hit_lookup = plan.lookups.iter().any(|fault| fault.lookup.get() as usize <= live.lookups());
         live.is_armed() || !(plan.is_empty() || hit_lookup || live.faulted_calls().next().is_some())
+    })
+}
+
+/// A failure if the fault went to requests without an effect, such as a login, and to no task that wrote.
+fn untested_writes(engine: &Engine) -> Option<String> {
+    let judgement = engine.judgement()?;
+    let first = judgement.untested.first()?;
+    let faulted = engine.inspect(|live, _| live.faulted_calls().next())?;
+    (judgement.untested.len() >= judgement.assessment.effective).then(|| {
+        format!(
+            "the fault went to request {faulted}, and no fault touched the write in {first}. Narrow --match, or arm \
+             the fault with POST /retryscope/fault just before the write"
+        )
     })
 }

@@ -1,0 +1,80 @@
+//! Detects tests that use one lab at the same time.
+//!
+//! A test begins with a reset and ends when it reads its result. A second reset alone proves nothing, because a test need
+//! not read its result. While an earlier test is still open, each of these is a sign of overlap:
+//!
+//! - A run's result is read twice. Overlapping tests always end this way.
+//! - A result is read although no request has arrived, or while a client is waiting.
+//! - A reset follows a failed request, so that its retry would arrive in the next run.
+
+use crate::sim::live::Live;
+use crate::trace::{EventKind, Payload, Response};
+
+#[derive(Clone, Default)]
+pub(in crate::lab) struct Overlap {
+    /// The number of resets that no result has followed.
+    open_tests: u32,
+    /// Whether the current run began while another test was open.
+    is_shared: bool,
+    /// Whether the current run's result was read since its last fault was armed.
+    was_read: bool,
+    is_detected: bool,
+}
+
+/// The state of a run's requests when a command arrives.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(in crate::lab) enum Traffic {
+    None,
+    Waiting,
+    /// The last request failed for its client.
+    MayRetry,
+    Complete,
+}
+
+impl Traffic {
+    pub(in crate::lab) fn of(live: &Live) -> Self {
+        if live.calls() == 0 {
+            return Self::None;
+        }
+        if live.waiting() > 0 {
+            return Self::Waiting;
+        }
+        let trace = live.trace();
+        let last_ending = trace.events().iter().rev().find_map(|event| match event.what {
+            EventKind::TimedOut { .. } => Some(Self::MayRetry),
+            EventKind::Arrived(id) => match trace.message(id).payload {
+                Payload::Response { answer: Response::Success { .. }, .. } => Some(Self::Complete),
+                Payload::Response { .. } => Some(Self::MayRetry),
+                _ => None,
+            },
+            _ => None,
+        });
+        last_ending.unwrap_or(Self::Complete)
+    }
+}
+
+impl Overlap {
+    pub(in crate::lab) const fn is_detected(&self) -> bool {
+        self.is_detected
+    }
+
+    pub(in crate::lab) fn note_reset(&mut self, traffic: Traffic) {
+        self.is_shared = self.open_tests > 0;
+        self.is_detected |= self.is_shared && matches!(traffic, Traffic::Waiting | Traffic::MayRetry);
+        self.open_tests = self.open_tests.saturating_add(1);
+        self.was_read = false;
+    }
+
+    pub(in crate::lab) const fn note_arm(&mut self) {
+        self.was_read = false;
+    }
+
+    /// Returns whether the result may belong to another test.
+    pub(in crate::lab) fn note_result(&mut self, traffic: Traffic) -> bool {
+        let is_suspect = self.was_read || matches!(traffic, Traffic::None | Traffic::Waiting);
+        self.is_detected |= self.is_shared && self.open_tests > 0 && is_suspect;
+        self.open_tests = self.open_tests.saturating_sub(1);
+        self.was_read = true;
+        self.is_shared && self.is_detected
+    }
+}
