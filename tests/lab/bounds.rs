@@ -8,7 +8,7 @@ use std::time::Duration;
 use retryscope::lab::api::BODY_BYTES_MAX;
 
 use crate::service::{ACME, pay};
-use crate::wire::{charges, connect, exchange, open, request, setup};
+use crate::sockets::{charges, connect, exchange, open, request, setup};
 
 #[test]
 fn invalid_requests_are_refused_and_the_lab_keeps_serving() {

@@ -16,7 +16,7 @@ use retryscope::lab::save::RecordFile;
 use retryscope::lab::session::{Session, SessionOptions};
 use serde_json::Value;
 
-use crate::wire::{PATIENCE, connect, open, request, setup, until};
+use crate::sockets::{PATIENCE, connect, open, request, setup, until};
 
 /// The environment variable that selects the client's behaviour.
 const BEHAVIOUR: &str = "RETRYSCOPE_TEST_BEHAVIOUR";

@@ -5,4 +5,4 @@ mod command;
 mod mcp;
 mod proxy;
 mod service;
-mod wire;
+mod sockets;

@@ -13,7 +13,7 @@ use retryscope::sim::live::FaultSchedule;
 use retryscope::trace::{Belief, Delivery, Notice, Payload, Snapshot};
 use serde_json::{Value, json};
 
-use crate::wire::{charged_each, charges, open, setup, until};
+use crate::sockets::{charged_each, charges, open, setup, until};
 
 mod buyer;
 mod client;
@@ -251,6 +251,27 @@ fn progress_is_sent_when_the_request_arrives() {
     lab.engine.set_time(Time::from_ms(20_000));
     client.cancel(id);
     assert_eq!(stream.event().unwrap(), None);
+}
+
+#[test]
+fn a_cancelled_call_without_a_stream_still_gets_json_or_events() {
+    for (accept, media_type) in
+        [("application/json", "application/json"), ("application/json, text/event-stream", "text/event-stream")]
+    {
+        let mut options = retryscope::lab::options::Options::default();
+        options.mcp.http_errors = true;
+        let lab = Lab::open_with((std::net::Ipv4Addr::LOCALHOST, 0).into(), setup("lost-ack"), None, options).unwrap();
+        let client = Client::begin(lab.address);
+        let params = json!({ "name": "create_charge", "arguments": acme() });
+        let call = json!({ "jsonrpc": "2.0", "id": 1, "method": "tools/call", "params": params });
+        let response = std::thread::scope(|scope| {
+            let waiting = scope.spawn(|| client.post(&call, accept).unwrap());
+            until(&lab, |lab| charges(lab) == 1);
+            client.cancel(1);
+            waiting.join().unwrap()
+        });
+        assert_eq!((response.status, response.header("content-type").as_deref()), (200, Some(media_type)));
+    }
 }
 
 #[test]

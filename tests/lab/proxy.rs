@@ -7,6 +7,7 @@ mod faults;
 mod identity;
 mod server;
 mod shop;
+mod suites;
 mod tls;
 mod transparency;
 mod verdicts;
@@ -39,13 +40,13 @@ use serde_json::{Value, json};
 
 use self::server::{Request, respond, serve};
 use self::shop::Shop;
-use crate::wire::{self, Answer, PATIENCE, charges, connect, exchange, request, until};
+use crate::sockets::{self, Answer, PATIENCE, charges, connect, exchange, request, until};
 
 const ORDER: &str = r#"{"customer":"acme","amountCents":4900}"#;
 
 /// Stretches delays so that the run ends first, however slow the machine is.
 fn setup(fault: &str) -> Setup {
-    Setup { lost: LossMode::Reset, ..Setup::new(scaled(wire::setup(fault).scenario, 30.0)) }
+    Setup { lost: LossMode::Reset, ..Setup::new(scaled(sockets::setup(fault).scenario, 30.0)) }
 }
 
 fn in_front_of(shop: SocketAddr, pattern: &str, count: Option<Count>, setup: Setup) -> Lab {

@@ -19,7 +19,7 @@ use retryscope::model::{Contract, SimDuration};
 use retryscope::report::story;
 use retryscope::trace::{self, Belief, EventKind, OutcomeKind, Payload, Snapshot, Verdict, record};
 
-use crate::wire::{Answer, charged_each, charges, connect, exchange, open, request, setup, until};
+use crate::sockets::{Answer, charged_each, charges, connect, exchange, open, request, setup, until};
 
 mod checkout;
 mod vendors;
@@ -154,7 +154,7 @@ fn each_customer_is_one_task() {
     for (key, customer, charged) in
         [("d", "", &[2, 1, 1][..]), ("e", "&customer=bolt", &[2, 2, 1]), ("f", "", &[2, 2, 2])]
     {
-        let form = format!("amount=100&currency=usd{customer}");
+        let form = format!("amount=100&currency=usd&source=tok_visa{customer}");
         assert_eq!(pay_stripe(&lab, key, "/v1/charges", &form).status, 200);
         assert_eq!(charged_each(&lab), charged, "{form}");
     }
@@ -204,10 +204,10 @@ fn a_run_has_the_verdict_of_its_worst_task() {
 fn form_names_nest_and_values_are_decoded() {
     let lab = open(setup("none"));
     let ask = |form: &str| exchange(&lab, &request("POST", "/v1/charges", "", form)).unwrap();
-    let made = ask("amount=4900&currency=usd&metadata[order]=a%26b+c&expand[]=x&expand[]=y");
+    let made = ask("amount=4900&currency=usd&source=tok_visa&metadata[order]=a%26b+c&expand[]=x&expand[]=y");
     assert_eq!((made.status, &made.body["metadata"]["order"]), (200, &"a&b c".into()));
     for wrong in ["a=%", "a=%4", "a=%zz", "a=%ff", "a[b][c][d][e]=1", &"a=1&".repeat(201)] {
-        assert_eq!(ask(&format!("amount=4900&currency=usd&{wrong}")).status, 400, "{wrong}");
+        assert_eq!(ask(&format!("amount=4900&currency=usd&source=tok_visa&{wrong}")).status, 400, "{wrong}");
     }
 }
 
@@ -322,7 +322,7 @@ fn concurrent_clients_get_the_contracts_guarantee() {
             let lab = open(at_once);
             thread::scope(|scope| {
                 for _ in 0..CLIENTS {
-                    scope.spawn(|| pay(&lab, keyed.then_some("one"), ACME));
+                    scope.spawn(|| if keyed { vendors::pay_anywhere(&lab, "one") } else { pay(&lab, None, ACME) });
                 }
             });
             lab.engine.finish(lab.engine.run());

@@ -8,6 +8,9 @@ use serde_json::json;
 use crate::http::{self, ApiError, BufferedResponse, set_header};
 use crate::trace::{Refusal, Response};
 
+/// The draft asks a service to link to its documentation from the errors about keys.
+const KEY_DOCUMENTATION: &str = "https://datatracker.ietf.org/doc/draft-ietf-httpapi-idempotency-key-header/";
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum ErrorFormat {
     /// Problem details (RFC 9457).
@@ -37,6 +40,9 @@ fn problem(error: &ApiError) -> BufferedResponse {
     let mut body = json!({ "title": title, "status": error.status.as_u16(), "detail": error.message });
     if let Some(param) = error.param {
         body["param"] = param.into();
+    }
+    if let Some(Response::Refused(Refusal::KeyMissing | Refusal::KeyReused | Refusal::InProgress)) = error.answer {
+        body["type"] = KEY_DOCUMENTATION.into();
     }
     let mut response = http::json(error.status, &body);
     http::set_header(&mut response, "content-type", "application/problem+json");

@@ -8,7 +8,7 @@ use retryscope::model::SimDuration;
 use rustix::process::{Pid, Signal, kill_process, test_kill_process};
 
 use super::*;
-use crate::wire::charges;
+use crate::sockets::charges;
 
 #[test]
 fn a_stopping_client_cannot_write_to_the_next_run() {

@@ -5,7 +5,7 @@ use std::net::{SocketAddr, TcpStream};
 
 use serde_json::{Value, json};
 
-use crate::wire::PATIENCE;
+use crate::sockets::PATIENCE;
 
 pub(crate) struct Client {
     pub(crate) address: SocketAddr,

@@ -15,7 +15,7 @@ use serde_json::{Value, json};
 
 use super::buyer::Buyer;
 use super::shop::{Behaviour, Deduplication, ResultStyle, Shop, TRANSPORTS};
-use crate::wire::setup;
+use crate::sockets::setup;
 
 const DEFAULT_CASES: u64 = 150;
 const FAULTS: [&str; 9] = [

@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 
 use super::buyer::Buyer;
 use super::shop::{Behaviour, ResultStyle, Shop, TRANSPORTS, Transport};
-use crate::wire::{charges, connect, request, setup, until};
+use crate::sockets::{charges, connect, request, setup, until};
 
 struct Fixture {
     buyer: Buyer,

@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 
 use super::acme;
 use super::client::{Response, send};
-use crate::wire::{charged_each, charges, open, setup, until};
+use crate::sockets::{charged_each, charges, open, setup, until};
 
 const CALL_HEADERS: &str = "mcp-protocol-version: 2026-07-28\r\nmcp-method: tools/call\r\nmcp-name: create_charge\r\n";
 

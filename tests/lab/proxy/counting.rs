@@ -263,7 +263,7 @@ fn concurrent_tasks_are_not_mistaken_for_duplicates() {
     const CLIENTS: usize = 10;
     let shop = Shop::open();
     let count = Some(Count::new("GET /orders", "/data").expect("a count"));
-    let soon = Setup::new(scaled(wire::setup("redelivery").scenario, 0.0001));
+    let soon = Setup::new(scaled(sockets::setup("redelivery").scenario, 0.0001));
     let lab = in_front_of(shop.address, "POST /*", count, Setup { when: FaultSchedule::Every(1), ..soon });
     thread::scope(|scope| {
         for n in 0..CLIENTS {

@@ -131,7 +131,7 @@ fn a_redirect_is_followed_and_is_no_effect() {
 fn unmatched_requests_stream_through() {
     let shop = Shop::open();
     let lab = in_front_of(shop.address, "POST /orders", None, setup("unavailable"));
-    let headers = "x-mine: 1\r\nte: trailers\r\nkeep-alive: 5\r\nproxy-authorization: secret\r\n\
+    let headers = "x-mine: 1\r\nte: gzip\r\nkeep-alive: 5\r\nproxy-authorization: secret\r\n\
                    connection: x-hop\r\nx-hop: 1\r\n";
     let echo = exchange(&lab, &request("PUT", "/echo?a=1", headers, "abc")).expect("a response");
     let seen: BTreeMap<String, String> = serde_json::from_value(echo.body).expect("JSON");

@@ -95,3 +95,88 @@ fn large_and_streaming_responses_arrive_unchanged_but_prove_nothing() {
     let result = finish(&lab).result;
     assert_eq!((result.verdict, result.charges), (None, 0));
 }
+
+#[test]
+fn a_chunked_body_reaches_the_service_with_every_method() {
+    let server = serve(|request, stream| respond(stream, 200, "", &request.body));
+    let lab = proxy_for(&server);
+    for method in ["GET", "DELETE", "OPTIONS", "PUT", "POST"] {
+        let head =
+            format!("{method} / HTTP/1.1\r\nhost: lab\r\nconnection: close\r\ntransfer-encoding: chunked\r\n\r\n");
+        let echo = exchange(&lab, (head + "2\r\nab\r\n1\r\nc\r\n0\r\n\r\n").as_bytes()).expect("a response");
+        assert_eq!(echo.text, "abc", "{method}");
+    }
+}
+
+#[test]
+fn the_cookies_of_a_followed_redirect_reach_the_service_and_the_client() {
+    let server = serve(|request, stream| match request.line.as_str() {
+        "POST /orders" => {
+            let cookies = "set-cookie: shard=2\r\nset-cookie: old=; Max-Age=0\r\nset-cookie: far=1; Path=/sh\r\n";
+            respond(stream, 307, &format!("location: /shard\r\n{cookies}"), "");
+        }
+        _ => respond(stream, 201, "set-cookie: last=1\r\n", &request.headers["cookie"]),
+    });
+    let cookies = "cookie: user=ann; shard=1; old=1\r\n";
+    let response = exchange(&proxy_for(&server), &request("POST", "/orders", cookies, ORDER)).expect("a response");
+    assert_eq!(response.text, "user=ann; shard=2");
+    let received: Vec<_> = response.head.lines().filter_map(|line| line.strip_prefix("set-cookie: ")).collect();
+    assert_eq!(received, ["shard=2", "old=; max-age=0", "far=1; path=/sh", "last=1"]);
+}
+
+#[test]
+fn an_interim_response_arrives_before_the_service_has_finished() {
+    for method in ["POST", "PUT"] {
+        let (finish, finished) = channel();
+        let finished = Mutex::new(finished);
+        let server = serve(move |_, stream| {
+            _ = stream.write_all(b"HTTP/1.1 103 Early Hints\r\nlink: </a.css>\r\n\r\n");
+            _ = finished.lock().expect("no panic").recv_timeout(PATIENCE);
+            respond(stream, 201, "", "done");
+        });
+        let lab = proxy_for(&server);
+        let mut stream = connect(&lab);
+        stream.write_all(&request(method, "/orders", "", ORDER)).expect("the request is sent");
+        assert_eq!(read_through(&mut stream, "\r\n\r\n"), "HTTP/1.1 103 Early Hints\r\nlink: </a.css>\r\n\r\n");
+        finish.send(()).expect("the service waits");
+        assert!(read_through(&mut stream, "done").starts_with("HTTP/1.1 201"), "{method}");
+    }
+}
+
+#[test]
+fn trailers_reach_a_client_that_accepts_them() {
+    let server = serve(|request, stream| {
+        let head = "HTTP/1.1 201 X\r\ntransfer-encoding: chunked\r\ntrailer: digest\r\n\r\n";
+        _ = write!(stream, "{head}2\r\n{{}}\r\n0\r\ndigest: {}\r\n\r\n", request.headers["te"]);
+    });
+    let lab = proxy_for(&server);
+    for method in ["POST", "PUT"] {
+        let response = exchange(&lab, &request(method, "/orders", "te: trailers\r\n", ORDER)).expect("a response");
+        assert_eq!(response.text, "2\r\n{}\r\n0\r\ndigest: trailers\r\n\r\n", "{method}");
+    }
+}
+
+#[test]
+fn a_half_closed_client_gets_its_response() {
+    let server = serve(|_, stream| {
+        thread::sleep(Duration::from_millis(150));
+        _ = stream.write_all(b"HTTP/1.1 102 Processing\r\n\r\n");
+        respond(stream, 201, "", r#"{"id":1}"#);
+    });
+    for method in ["POST", "PUT"] {
+        let lab = proxy_for(&server);
+        // The lab answers a report under the engine's lock, so the next request and its end of file arrive together.
+        let mut stream = lab.engine.inspect(|_, _| {
+            let mut report = connect(&lab);
+            report.write_all(&request("POST", "/retryscope/report", "", "completed")).expect("the report is sent");
+            let mut stream = connect(&lab);
+            stream.write_all(&request(method, "/orders", "", ORDER)).expect("the request is sent");
+            stream.shutdown(std::net::Shutdown::Write).expect("a half-close");
+            stream
+        });
+        let mut response = String::new();
+        stream.read_to_string(&mut response).expect("a response");
+        assert!(response.starts_with("HTTP/1.1 102 Processing\r\n\r\nHTTP/1.1 201"), "{method}: {response}");
+        assert!(response.ends_with(r#"{"id":1}"#), "{method}: {response}");
+    }
+}

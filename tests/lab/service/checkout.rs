@@ -10,7 +10,7 @@ use retryscope::model::{Contract, SimDuration, Time};
 use retryscope::trace::Verdict;
 use serde_json::{Value, json};
 
-use crate::wire::{charges, connect, exchange, open, request, setup, until};
+use crate::sockets::{charges, connect, exchange, open, request, setup, until};
 
 const ORDER: &str = "amount=500&currency=usd";
 const CONFIRM: &str = "payment_intents/pi_lab_1/confirm";
@@ -100,7 +100,7 @@ fn parameters_that_affect_money_are_honoured_or_refused() {
             json!("payment_method"),
         ),
     ] {
-        let body = post(&lab, path, &format!("{ORDER}&{extra}"));
+        let body = post(&lab, path, &format!("{ORDER}&payment_method_data[card][token]=tok_visa&{extra}"));
         assert_eq!(body.pointer(pointer), Some(&expected), "{extra}: {body}");
     }
     post(&lab, "customers", "source=tok_chargeCustomerFail");
@@ -172,7 +172,7 @@ fn one_key_serves_one_request_on_every_endpoint() {
 fn intents_are_listed_newest_first_however_they_were_confirmed() {
     let lab = open(setup("none"));
     let created = [false, true, false, false, true]
-        .map(|confirm| post(&lab, "payment_intents", &format!("{ORDER}&confirm={confirm}")));
+        .map(|confirm| post(&lab, "payment_intents", &format!("{ORDER}&{CARD}&confirm={confirm}")));
     post(&lab, CONFIRM, CARD);
     let mut cursor = "";
     for (index, intent) in created.iter().enumerate().rev() {
@@ -204,10 +204,99 @@ fn payments_are_grouped_by_task_and_never_by_card() {
     ] {
         let lab = open_resetting(fault, key);
         for number in ["1", "2"] {
-            post(&lab, "customers", profile);
+            post(&lab, "customers", &format!("source=tok_visa&{profile}"));
             let headers = format!("idempotency-key: {number}\r\nx-order: {number}\r\n");
             post_with(&lab, &headers, "charges", &format!("{ORDER}&{}", form.replace('#', number)));
         }
         assert_eq!((verdict(&lab), charges(&lab)), (expected, 2), "{fault}, --key {key:?}, {form}");
+    }
+}
+
+#[test]
+fn a_payment_needs_a_card() {
+    let lab = open(setup("none"));
+    post(&lab, "customers", "");
+    for (path, extra, code) in [
+        ("payment_intents", "confirm=true", "payment_intent_unexpected_state"),
+        ("payment_intents", "confirm=true&payment_method=", "payment_intent_unexpected_state"),
+        ("payment_intents", "confirm=true&customer=cus_lab_1", "payment_intent_unexpected_state"),
+        ("charges", "", "parameter_missing"),
+        ("charges", "customer=cus_lab_1", "missing"),
+    ] {
+        assert_eq!(post(&lab, path, &format!("{ORDER}&{extra}"))["error"]["code"], code, "{path} {extra}");
+    }
+    assert_eq!(charges(&lab), 0);
+}
+
+#[test]
+fn each_account_has_its_own_keys() {
+    for header in ["stripe-account", "stripe-context"] {
+        let lab = open(setup("none"));
+        let id = |account: &str, path, key: &str| {
+            let headers = format!("idempotency-key: {key}\r\n{header}: {account}\r\n");
+            post_with(&lab, &headers, path, &format!("{ORDER}&{CARD}"))["id"].clone()
+        };
+        let accounts = ["acct_1", "acct_2", "", "acct_1"];
+        assert_eq!(accounts.map(|account| id(account, "charges", "a")), ["ch_1", "ch_2", "ch_3", "ch_1"]);
+        let customers = accounts.map(|account| id(account, "customers", "b"));
+        assert_eq!(customers, ["cus_lab_1", "cus_lab_2", "cus_lab_3", "cus_lab_1"]);
+        assert_eq!(post_with(&lab, &format!("{header}: acct_1\r\n"), "refunds", "charge=ch_1")["id"], "re_1");
+    }
+}
+
+#[test]
+fn a_retry_under_another_api_key_is_no_pass() {
+    for (second, expected) in [("sk_a", Some(Verdict::ExactlyOnce)), ("sk_b", None)] {
+        let lab = open_resetting("lost-ack", None);
+        for api_key in ["sk_a", second] {
+            let headers = format!("idempotency-key: k\r\nauthorization: Bearer {api_key}\r\n");
+            post_with(&lab, &headers, "charges", &format!("{ORDER}&{CARD}"));
+        }
+        assert_eq!(verdict(&lab), expected, "{second}");
+    }
+}
+
+#[test]
+fn a_500_that_stripe_would_replay_names_its_contract() {
+    for (contract, fault, has_note) in [
+        ("keyed", "error-after", true),
+        ("keyed", "error-before", true),
+        ("keyed", "none", false),
+        ("stripe-v1", "error-after", false),
+    ] {
+        let mut setup = setup(fault);
+        setup.scenario.contract = Contract::preset(contract).unwrap();
+        let lab = open(setup);
+        post_with(&lab, "idempotency-key: k\r\n", "charges", &format!("{ORDER}&{CARD}"));
+        let notes = lab.engine.settle().result.notes;
+        assert_eq!(notes.iter().any(|note| note.contains("--contract stripe-v1")), has_note, "{contract}, {fault}");
+    }
+}
+
+/// The lists are the fields that are not optional in the types of stripe-python 17.2.0.
+#[test]
+fn objects_have_the_fields_that_stripe_always_sends() {
+    let lab = open(setup("none"));
+    let method = post(&lab, "payment_methods", "type=card&card[token]=tok_visa&billing_details[name]=Ann");
+    let intent = post(&lab, "payment_intents", &format!("{ORDER}&confirm=true&payment_method=pm_lab_1"));
+    let charge = get(&lab, "charges/ch_1");
+    assert_eq!(charge["billing_details"]["name"], "Ann");
+    assert_eq!(intent["payment_method_types"], json!(["card"]));
+    for (object, fields) in [
+        (
+            charge,
+            "amount amount_captured amount_refunded captured currency disputed livemode metadata paid refunded status",
+        ),
+        (
+            intent,
+            "amount amount_capturable amount_received capture_method confirmation_method currency metadata status",
+        ),
+        (method, "livemode type"),
+        (post(&lab, "payment_methods", "type=card&card[token]=tok_visa"), "billing_details"),
+        (post(&lab, "refunds", "charge=ch_1"), "amount currency"),
+    ] {
+        for field in fields.split(' ').chain(["id", "object", "created"]) {
+            assert!(!object[field].is_null(), "{field} in {object}");
+        }
     }
 }

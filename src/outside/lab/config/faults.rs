@@ -3,7 +3,7 @@
 use std::sync::LazyLock;
 
 use crate::model::by_name::Preset as _;
-use crate::model::{Fault, json};
+use crate::model::{Fault, Scenario, SimDuration, json};
 
 /// Simultaneous copies expose a service that checks for a key without locking it.
 const CONCURRENT: &str = r#"{"name": "concurrent", "plan": [{"call": 1, "request": {"copies": 4, "apart": "0ms"}}]}"#;
@@ -24,4 +24,14 @@ pub fn names() -> impl Iterator<Item = &'static str> {
 
 pub fn named(name: &str) -> Option<Fault> {
     all().iter().find(|fault| fault.name.as_str() == name).cloned()
+}
+
+/// The scenario that a run simulates. A real API takes time to process a request, so under `concurrent` the copies must
+/// find the first one in progress. With the presets' processing time of zero, they would get replays instead.
+pub(in crate::lab) fn with_overlapping_copies(scenario: &Scenario) -> Scenario {
+    let mut scenario = scenario.clone();
+    if scenario.contract.source.is_some() && named("concurrent").as_ref() == Some(&scenario.fault) {
+        scenario.contract.processing = scenario.contract.processing.max(SimDuration::ms(1));
+    }
+    scenario
 }

@@ -12,6 +12,7 @@ use super::upstream::UpstreamLink;
 use super::verdict::Evidence;
 use super::{CallHooks, ChargeResponse, Dispatch, EVENTS_KEPT, LookupResponse, LossMode, Setup, Ticket};
 use crate::evidence::Counting;
+use crate::lab::config::faults::with_overlapping_copies;
 use crate::model::{AgentId, Time};
 use crate::sim::live::{Full, Live, Outgoing};
 use crate::trace::{MessageId, Response};
@@ -61,7 +62,7 @@ pub(super) struct Waiter {
 impl State {
     pub(super) fn new(setup: Setup) -> Self {
         Self {
-            live: Live::new(setup.scenario.clone(), setup.when, EVENTS_KEPT),
+            live: Live::new(with_overlapping_copies(&setup.scenario), setup.when, EVENTS_KEPT),
             setup: Arc::new(setup),
             evidence: Some(Evidence::default()),
             current: RunState::default(),
@@ -81,7 +82,8 @@ impl State {
         self.run += 1;
         self.current = RunState::default();
         self.evidence = self.evidence.take().map(|evidence| Evidence::new(evidence.ledger.next_run()));
-        let live = Live::new(self.setup.scenario.clone(), self.setup.when, EVENTS_KEPT).armed_as(&self.live);
+        let live =
+            Live::new(with_overlapping_copies(&self.setup.scenario), self.setup.when, EVENTS_KEPT).armed_as(&self.live);
         self.live = match &self.upstream {
             None => live,
             Some(_) if self.evidence.is_some() => live.with_upstream(),

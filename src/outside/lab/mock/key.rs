@@ -1,4 +1,4 @@
-//! Reads a request's idempotency key from the standard header, or from where the contract's vendor expects it.
+//! Reads a request's idempotency key from where the contract's vendor expects it.
 
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
@@ -7,18 +7,27 @@ use hyper::header::HeaderMap;
 use serde::Deserialize;
 use serde_json::{Map, Value};
 
-use crate::http::ApiError;
-use crate::http::key::KEY_BYTES_MAX;
+use crate::http::key::{KEY, KEY_BYTES_MAX};
+use crate::http::{ApiError, BufferedRequest, form};
 use crate::model::Contract;
 
 const STANDARD_HEADER: &str = "Idempotency-Key";
 
+/// Where a service looks for the key. It ignores every other place.
 #[derive(Deserialize)]
-struct KeyLocation<'a> {
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub(super) struct KeyLocation<'a> {
     header: Option<&'a str>,
     #[serde(default, borrow)]
     fields: Vec<&'a str>,
+    /// Whether the fields may also be query parameters.
+    #[serde(default)]
+    query: bool,
+    max_length: Option<usize>,
 }
+
+static STANDARD: KeyLocation<'static> =
+    KeyLocation { header: Some(STANDARD_HEADER), fields: Vec::new(), query: false, max_length: None };
 
 /// By contract preset. `docs/contracts.md` has the sources.
 static VENDORS: LazyLock<BTreeMap<&str, KeyLocation<'static>>> = LazyLock::new(|| {
@@ -27,50 +36,67 @@ static VENDORS: LazyLock<BTreeMap<&str, KeyLocation<'static>>> = LazyLock::new(|
 
 /// Reads the `Idempotency-Key` header, quoted as in the IETF draft or bare as at Stripe.
 pub fn idempotency_key(headers: &HeaderMap) -> Result<Option<String>, ApiError> {
-    from_header(headers, STANDARD_HEADER)
+    STANDARD.read_header(headers)
 }
 
-/// Reads the key from every place that `contract` accepts, and removes it from `body`.
-pub(super) fn take(
-    contract: &Contract,
-    headers: &HeaderMap,
-    body: &mut Map<String, Value>,
-) -> Result<Option<String>, ApiError> {
-    let standard = idempotency_key(headers)?;
-    let Some(vendor) = VENDORS.get(contract.name.as_str()) else { return Ok(standard) };
-    let mut keys = Vec::from_iter(standard);
-    if let Some(header) = vendor.header {
-        keys.extend(from_header(headers, header)?);
+impl KeyLocation<'static> {
+    pub(super) fn of(contract: &Contract) -> &'static Self {
+        VENDORS.get(contract.name.as_str()).unwrap_or(&STANDARD)
     }
-    for field in &vendor.fields {
-        if let Some(value) = body.remove(*field).filter(|value| !value.is_null()) {
-            keys.push(validate(field, value.as_str())?);
+
+    /// Reads the key, and removes it from `body`.
+    pub(super) fn take(
+        &self,
+        request: &BufferedRequest,
+        body: &mut Map<String, Value>,
+    ) -> Result<Option<String>, ApiError> {
+        let mut keys = Vec::from_iter(self.read_header(request.headers())?);
+        let mut query = if self.query { form::read(request.uri().query().unwrap_or_default())? } else { Map::new() };
+        for field in &self.fields {
+            for value in [body.remove(*field), query.remove(*field)].into_iter().flatten() {
+                if !value.is_null() {
+                    keys.push(self.validate(field, value.as_str())?);
+                }
+            }
+        }
+        keys.dedup();
+        if keys.len() > 1 {
+            return Err(ApiError::param(self.name(), "the request has two different idempotency keys; send one"));
+        }
+        Ok(keys.pop())
+    }
+
+    /// A warning if the request has the standard header, and this service would ignore it.
+    pub(super) fn ignored_header_warning(&self, headers: &HeaderMap) -> Option<String> {
+        let kind = if self.header.is_some() { "header" } else { "field" };
+        (self.header != Some(STANDARD_HEADER) && headers.contains_key(KEY))
+            .then(|| format!("This vendor ignores {STANDARD_HEADER}. Send the key in the {} {kind}.", self.name()))
+    }
+
+    fn name(&self) -> &'static str {
+        self.header.or_else(|| self.fields.first().copied()).unwrap_or(STANDARD_HEADER)
+    }
+
+    fn read_header(&self, headers: &HeaderMap) -> Result<Option<String>, ApiError> {
+        let Some(name) = self.header else { return Ok(None) };
+        let mut values = headers.get_all(name).iter();
+        let Some(value) = values.next() else { return Ok(None) };
+        if values.next().is_some() {
+            return Err(ApiError::param(name, format!("{name} must be sent only once")));
+        }
+        self.validate(name, value.to_str().ok().map(unquote)).map(Some)
+    }
+
+    fn validate(&self, name: &'static str, key: Option<&str>) -> Result<String, ApiError> {
+        let max = self.max_length.unwrap_or(KEY_BYTES_MAX);
+        let is_printable = |byte: u8| byte.is_ascii_graphic() || matches!(byte, b' ' | b'\t');
+        match key {
+            Some(key) if (1..=max).contains(&key.len()) && key.bytes().all(is_printable) => Ok(key.to_owned()),
+            _ => Err(ApiError::param(name, format!("{name} must be 1 to {max} visible ASCII characters"))),
         }
     }
-    keys.dedup();
-    if keys.len() > 1 {
-        return Err(ApiError::param(STANDARD_HEADER, "the request has two different idempotency keys; send one"));
-    }
-    Ok(keys.pop())
-}
-
-fn from_header(headers: &HeaderMap, name: &'static str) -> Result<Option<String>, ApiError> {
-    let mut values = headers.get_all(name).iter();
-    let Some(value) = values.next() else { return Ok(None) };
-    if values.next().is_some() {
-        return Err(ApiError::param(name, format!("{name} must be sent only once")));
-    }
-    validate(name, value.to_str().ok().map(unquote)).map(Some)
 }
 
 fn unquote(text: &str) -> &str {
     text.strip_prefix('"').and_then(|text| text.strip_suffix('"')).unwrap_or(text)
-}
-
-fn validate(name: &'static str, key: Option<&str>) -> Result<String, ApiError> {
-    let is_printable = |byte: u8| byte.is_ascii_graphic() || matches!(byte, b' ' | b'\t');
-    match key {
-        Some(key) if (1..=KEY_BYTES_MAX).contains(&key.len()) && key.bytes().all(is_printable) => Ok(key.to_owned()),
-        _ => Err(ApiError::param(name, format!("{name} must be 1 to {KEY_BYTES_MAX} visible ASCII characters"))),
-    }
 }

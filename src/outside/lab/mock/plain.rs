@@ -6,7 +6,7 @@ use hyper::{Method, StatusCode};
 use serde_json::Value;
 
 use super::api::{self, ApiRequest, ApiResponse};
-use super::key;
+use super::key::KeyLocation;
 use crate::http::{self, ApiError, BufferedRequest, BufferedResponse, form, utf8};
 use crate::lab::engine::{CallHooks, Engine};
 use crate::lab::error_format::{ErrorFormat, mark_replayed};
@@ -52,7 +52,13 @@ fn parse(engine: &Engine, request: &BufferedRequest) -> Result<ApiRequest, ApiEr
 fn parse_charge(engine: &Engine, request: &BufferedRequest) -> Result<ApiRequest, ApiError> {
     let args = from_str::<Args>(utf8(request.body())?).map_err(|error| ApiError::bad(error.to_string()))?;
     let mut fields = args.map().clone();
-    let key = key::take(&engine.setup().scenario.contract, request.headers(), &mut fields)?;
+    let location = KeyLocation::of(&engine.setup().scenario.contract);
+    let key = location.take(request, &mut fields)?;
+    if key.is_none()
+        && let Some(warning) = location.ignored_header_warning(request.headers())
+    {
+        engine.warn(&warning);
+    }
     Ok(ApiRequest::Charge { key, args: Args::new(fields).map_err(ApiError::bad)? })
 }
 

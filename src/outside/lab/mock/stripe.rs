@@ -4,6 +4,7 @@
 //! the charge ([`payments`]). Reads of payments are lookups ([`reads`]). All other state is kept in an [`Account`].
 
 mod account;
+mod caller;
 mod cards;
 mod customers;
 mod error;
@@ -14,16 +15,17 @@ mod payments;
 mod reads;
 mod settlement;
 
-use hyper::header::HeaderMap;
 use hyper::{Method, StatusCode};
 use parking_lot::{Mutex, MutexGuard};
 use serde_json::Value;
 
 use self::account::Account;
+use self::caller::Caller;
 use self::error::StripeError;
 use self::params::Params;
 use self::payments::Payment;
-use super::{api, key};
+use super::api;
+use super::key::{KeyLocation, idempotency_key};
 use crate::http::key::KEY;
 use crate::http::{self, ApiError, BufferedRequest, BufferedResponse, form};
 use crate::lab::engine::Engine;
@@ -81,7 +83,7 @@ impl Stripe {
         let form = format!("{}&{}", request.uri().query().unwrap_or_default(), http::utf8(request.body())?);
         let params = Params(form::read(&form).map_err(ApiError::from)?);
         match *request.method() {
-            Method::POST => self.post(&path, request.headers(), params).await,
+            Method::POST => self.post(&path, request, params).await,
             Method::GET | Method::HEAD => Ok(self.respond(self.read(&path, &params).await?, &params)),
             _ => Err(StripeError::unknown_url(request.method(), &path)),
         }
@@ -90,12 +92,17 @@ impl Stripe {
     async fn post(
         &self,
         path: &[&str],
-        headers: &HeaderMap,
+        request: &BufferedRequest,
         mut params: Params,
     ) -> Result<BufferedResponse, StripeError> {
         let setup = self.engine.setup();
         let contract = &setup.scenario.contract;
-        let key = key::take(contract, headers, &mut params.0)?;
+        let headers = request.headers();
+        let caller = Caller::of(headers)?;
+        // Stripe's SDKs send the standard header, so it counts under every contract.
+        let key = KeyLocation::of(contract).take(request, &mut params.0)?.or(idempotency_key(headers)?);
+        let key = key.map(|key| caller.scope(key));
+        caller.add_account(&mut params);
         let stored_key = if contract.stores_keys() { key.as_deref() } else { None };
         let payment = {
             let mut account = self.account();
@@ -105,7 +112,7 @@ impl Stripe {
             }
             match write(&mut account, path, &params) {
                 Ok(Write::Pay(payment)) => {
-                    account.note_payment_key(stored_key);
+                    account.note_payment_key(stored_key, &caller);
                     payment
                 }
                 Ok(Write::Done(object)) => {

@@ -183,13 +183,24 @@ async fn respond_with_json(
             let http_error = error.and_then(|error| as_http_error(&server.engine, &id, &error));
             Ok(http_error.unwrap_or_else(|| http::json(StatusCode::OK, &message)))
         }
-        CallOutcome::Cancelled => Ok(empty(StatusCode::ACCEPTED)),
+        CallOutcome::Cancelled => Ok(cancelled(&id, headers)),
         CallOutcome::Lost => {
             drop_session_if_configured(server, session);
             Err(reset())
         }
         CallOutcome::Superseded => Err(reset()),
     }
+}
+
+/// A cancelled call should get no response, but every request must get JSON or a stream. So it gets an empty stream if
+/// the client accepts one.
+fn cancelled(id: &Value, headers: &HeaderMap) -> BufferedResponse {
+    if !accepts(headers, sse::MEDIA_TYPE) {
+        return http::json(StatusCode::OK, &rpc::error(ErrorCode::Internal, id, "the call was cancelled"));
+    }
+    let mut response = empty(StatusCode::OK);
+    http::set_header(&mut response, "content-type", sse::MEDIA_TYPE);
+    response
 }
 
 /// A client that closes the stream gives up the call, unless the stream is resumable.

@@ -1,12 +1,13 @@
 //! The Stripe objects of one run that are not in the ledger, and the stored responses of the requests that made them.
 
-use std::collections::{BTreeMap, HashMap, HashSet};
+use std::collections::{BTreeMap, HashMap};
 use std::time::SystemTime;
 
 use hyper::StatusCode;
 use hyper::body::Body as _;
 use serde_json::{Value, json};
 
+use super::caller::Caller;
 use super::error::StripeError;
 use super::intents::Intent;
 use super::is_payment;
@@ -21,6 +22,9 @@ use crate::trace::{ChargeId, Refusal, Response};
 /// The limit on the total size of the stored requests and responses.
 const BYTES_MAX: u64 = 32 * 1024 * 1024;
 
+const TWO_API_KEYS: &str = "One idempotency key was sent with two API keys. Stripe charges twice if they belong to \
+    different accounts. Use one API key for all attempts.";
+
 #[derive(Debug)]
 pub(super) struct Account {
     pub(super) engine: Engine,
@@ -34,8 +38,9 @@ pub(super) struct Account {
     /// Only for charges that were captured, released or refunded after their creation.
     pub(super) settlements: BTreeMap<ChargeId, Settlement>,
     responses: HashMap<String, StoredResponse>,
-    /// The keys that were passed to the engine, which deduplicates payments according to the contract.
-    payment_keys: HashSet<Fingerprint>,
+    /// The keys that were passed to the engine, which deduplicates payments according to the contract. Each
+    /// has the API key that first sent it.
+    payment_keys: HashMap<Fingerprint, Fingerprint>,
     bytes: u64,
 }
 
@@ -58,7 +63,7 @@ impl Account {
             refunds: Table::new("refund", "re_"),
             settlements: BTreeMap::new(),
             responses: HashMap::new(),
-            payment_keys: HashSet::new(),
+            payment_keys: HashMap::new(),
             bytes: 0,
         }
     }
@@ -102,14 +107,17 @@ impl Account {
         }
     }
 
-    pub(super) fn note_payment_key(&mut self, key: Option<&str>) {
-        if self.payment_keys.len() < KEYS_MAX {
-            self.payment_keys.extend(key.map(Fingerprint::of));
+    pub(super) fn note_payment_key(&mut self, key: Option<&str>, caller: &Caller<'_>) {
+        let Some(key) = key.map(Fingerprint::of) else { return };
+        match self.payment_keys.get(&key) {
+            Some(first) if *first != caller.api_key => self.engine.warn_unknown(TWO_API_KEYS),
+            None if self.payment_keys.len() < KEYS_MAX => _ = self.payment_keys.insert(key, caller.api_key),
+            _ => {}
         }
     }
 
     fn is_payment_key(&self, key: &str) -> bool {
-        self.payment_keys.contains(&Fingerprint::of(key))
+        self.payment_keys.contains_key(&Fingerprint::of(key))
     }
 }
 

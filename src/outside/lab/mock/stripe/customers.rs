@@ -10,6 +10,13 @@ use crate::lab::mock::identity::Payer;
 
 const PROFILE: [&str; 7] = ["address", "description", "email", "invoice_settings", "name", "phone", "shipping"];
 
+const BILLING_DETAILS: [&str; 5] = ["address", "email", "name", "phone", "tax_id"];
+
+/// Stripe always sends this object, with `null` for the fields that were not given.
+pub(super) fn billing_details(given: &Value) -> Value {
+    BILLING_DETAILS.into_iter().map(|name| (name, given[name].clone())).collect()
+}
+
 impl Account {
     pub(super) fn create_customer(&mut self, params: &Params) -> Value {
         let mut customer: Value = PROFILE.into_iter().map(|name| (name, params.get(name).clone())).collect();
@@ -51,7 +58,8 @@ impl Account {
 
     fn save_card(&mut self, card: &str, customer: Option<&str>, params: &Params) -> Value {
         self.cards.insert(self.payment_methods.next_id(), card.to_owned());
-        let method = json!({ "type": "card", "customer": customer, "billing_details": params.get("billing_details") });
+        let billing_details = billing_details(params.get("billing_details"));
+        let method = json!({ "type": "card", "customer": customer, "billing_details": billing_details });
         self.payment_methods.insert(method, params)
     }
 
@@ -60,6 +68,11 @@ impl Account {
         let default = || self.customers.get(params.text("customer")?).ok()?["default_source"].as_str();
         let card = cards::named_in(params).or_else(default)?;
         Some(self.cards.get(card).map_or(card, String::as_str))
+    }
+
+    /// A customer that was not created in this run is assumed to have a default card.
+    pub(super) fn has_card(&self, params: &Params) -> bool {
+        self.card(params).is_some() || params.text("customer").is_some_and(|id| self.customers.get(id).is_err())
     }
 
     /// A client that retries its whole checkout creates a second customer object for the same person. So a customer

@@ -3,11 +3,11 @@
 use serde_json::{Value, json};
 
 use super::account::Account;
-use super::cards;
 use super::intents::Intent;
 use super::params::Params;
 use super::payments::{CONFIRMED_ON_CREATION, GUEST};
 use super::settlement::Settlement;
+use super::{cards, customers};
 use crate::sim::live::{CONFIRMATION, Charge};
 
 /// Stripe's limit on the depth of an `expand` path.
@@ -44,12 +44,17 @@ pub(super) fn unpaid_intent(intent: &Intent) -> Value {
 }
 
 fn intent_fields(id: &str, params: &Params, amount: u64, created_unix_s: u64) -> Value {
+    let mut types: Vec<&str> = params.list("payment_method_types").collect();
+    if types.is_empty() {
+        types.push("card");
+    }
     let object = json!({
         "id": id, "object": "payment_intent", "amount": amount, "amount_capturable": 0, "amount_received": 0,
         "capture_method": params.text("capture_method").unwrap_or("automatic"),
         "client_secret": format!("{id}_secret_lab"),
         "confirmation_method": params.text("confirmation_method").unwrap_or("automatic"),
         "created": created_unix_s, "last_payment_error": null, "latest_charge": null, "next_action": null,
+        "payment_method_types": types,
     });
     with_payment_fields(object, params)
 }
@@ -71,6 +76,7 @@ impl Account {
     }
 
     pub(super) fn render_charge(&self, charge: &Charge, settlement: Settlement) -> Value {
+        let params = params(charge);
         let refunded = match settlement {
             Settlement::Authorized => 0,
             Settlement::Released => amount(charge),
@@ -81,9 +87,14 @@ impl Account {
             "amount_captured": settlement.captured(), "captured": settlement.captured() > 0,
             "amount_refunded": refunded, "refunded": refunded > 0 && refunded >= settlement.captured(),
             "created": self.created_unix_s(charge), "paid": true, "payment_intent": intent_id(charge),
-            "status": "succeeded",
+            "status": "succeeded", "disputed": false, "billing_details": self.billing_details(&params),
         });
-        with_payment_fields(object, &params(charge))
+        with_payment_fields(object, &params)
+    }
+
+    fn billing_details(&self, params: &Params) -> Value {
+        let saved = params.text("payment_method").and_then(|id| self.payment_methods.get(id).ok());
+        customers::billing_details(&saved.unwrap_or_else(|| params.get("payment_method_data"))["billing_details"])
     }
 
     pub(super) fn render_intent(&self, charge: &Charge, settlement: Settlement) -> Value {

@@ -2,6 +2,7 @@
 
 use serde_json::{Map, Value};
 
+use super::caller::ACCOUNT_FIELD;
 use super::error::StripeError;
 use crate::model::task::Args;
 
@@ -61,9 +62,10 @@ impl Params {
         self.amount("amount", Args::AMOUNT_MAX)?.ok_or_else(|| StripeError::missing("amount"))
     }
 
-    /// Refuses every parameter but these and `expand`.
+    /// Refuses every parameter but these, `expand` and the connected account.
     pub(super) fn allow_only(&self, names: &[&str]) -> Result<(), StripeError> {
-        let other = self.0.keys().find(|name| *name != "expand" && !names.contains(&name.as_str()));
+        let other =
+            self.0.keys().find(|name| !["expand", ACCOUNT_FIELD].iter().chain(names).any(|known| known == name));
         other.map_or(Ok(()), |name| Err(StripeError::unsupported(name)))
     }
 

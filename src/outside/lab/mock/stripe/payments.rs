@@ -12,6 +12,7 @@ use crate::lab::engine::CallHooks;
 use crate::lab::error_format::mark_replayed;
 use crate::lab::mock::api::{self, ApiResponse};
 use crate::lab::mock::identity::{Payer, identify};
+use crate::model::Contract;
 use crate::model::task::Args;
 use crate::sim::live::CONFIRMATION;
 use crate::trace::{Refusal, Response};
@@ -20,6 +21,9 @@ use crate::trace::{Refusal, Response};
 pub(super) const GUEST: &str = "no customer";
 /// The ledger's `object` for a payment intent that was created with `confirm=true`.
 pub(super) const CONFIRMED_ON_CREATION: &str = "payment_intent";
+
+const ERROR_NOT_STORED: &str = "Stripe stores a 500 under its key and replays it to every retry. The default contract \
+    does not, so pass --contract stripe-v1 to test that.";
 
 /// A valid payment with a card that will be accepted.
 #[derive(Debug)]
@@ -33,12 +37,22 @@ pub(super) struct Payment {
 impl Account {
     pub(super) fn prepare_charge(&self, params: &Params) -> Result<Payment, StripeError> {
         params.validate_charge()?;
+        if !self.has_card(params) {
+            return Err(match params.text("customer") {
+                Some(_) => StripeError::coded("missing", "This customer has no card to charge.").with("param", "card"),
+                None => StripeError::missing("source"),
+            });
+        }
         self.prepare("charge", params)
     }
 
     /// `POST /v1/payment_intents` with `confirm=true`. After a decline the intent exists, and can be confirmed again.
     pub(super) fn prepare_intent(&mut self, params: &Params) -> Result<Payment, StripeError> {
         params.validate_intent()?;
+        if !self.has_card(params) {
+            let message = "This PaymentIntent cannot be confirmed without a payment method.";
+            return Err(StripeError::coded("payment_intent_unexpected_state", message));
+        }
         match self.prepare(CONFIRMED_ON_CREATION, params) {
             Err(error) if error.is_decline() => {
                 let id = self.intents.next_id();
@@ -88,9 +102,16 @@ impl Stripe {
         headers: &HeaderMap,
         params: &Params,
     ) -> Result<BufferedResponse, StripeError> {
+        let has_key = key.is_some();
         let call = identify(&self.engine, headers, &payment.payer, key, payment.args);
         let (result, charge) =
             self.engine.submit(call, CallHooks::default()).await?.ok_or(StripeError::ConnectionReset)?;
+        if matches!(result, Response::Error { .. })
+            && has_key
+            && self.engine.setup().scenario.contract == Contract::default()
+        {
+            self.engine.warn(ERROR_NOT_STORED);
+        }
         let replayed = match (result, payment.intent) {
             (Response::Success { replayed, .. }, _) => replayed,
             (Response::Refused(Refusal::Status { .. }), Some(id)) => {
