@@ -18,6 +18,7 @@ mod screens;
 mod sizes;
 mod stories;
 mod summary;
+mod timeline;
 mod what_if;
 mod why;
 mod work;

@@ -7,6 +7,7 @@ use super::lines::{LineBuilder, extent};
 use super::timeline::Plan;
 use super::timeline::axis::Axis;
 use super::{Scene, chrome, comparison, lesson, list, run, timeline, write};
+use crate::model::SimDuration;
 use crate::sim::TooManyEvents;
 use crate::trace::Trace;
 use crate::tui::app::{App, Screen};
@@ -49,7 +50,8 @@ pub(super) fn draw_runs(frame: &mut Frame<'_>, area: Rect, app: &App, runs: &Run
         draw_caption(frame, caption, app, runs);
     }
 
-    let axis = Axis::new(&runs.idle, timeline::columns(area.width));
+    let axis =
+        Axis::of_runs(&runs.traces().collect::<Vec<_>>(), &runs.idle, SimDuration::ZERO, timeline::columns(area.width));
     // The divergence marker would distract from a lesson page.
     let divergence = if app.lesson().is_none() { runs.parts.map(|(_, parts)| parts.at) } else { None };
     let plan = Plan { axis: &axis, has_scale: false, divergence };

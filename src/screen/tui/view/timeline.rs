@@ -1,11 +1,11 @@
-//! The timeline, a ladder diagram: time runs to the right, and messages are arrows between the agent and the service.
+//! The timeline: time runs to the right, and messages are arrows between the agent and the service.
 //!
 //! ```text
 //!  agent   attempt 1━━━━━━━━━//━━timeout···attempt 2━━━━━━━━━━━━━━━✓ completed
 //!          │ request 1                     │ request 2  response 2 ▲
 //!          ╰──────────╮╭──✗ response lost  ╰──────────╮╭───────────╯
 //!                     ▼│                              ▼│
-//!  service ───────────ch_1───//───────────────────────ch_2────────────────────
+//!  service ───────────ch_1━━// 28 s //━━━━━━━━━━━━━━━━ch_2────────────────────
 //!          ╵00:00     ╵00:02               ╵00:31                  ▴00:35
 //! ```
 //!
@@ -15,9 +15,13 @@ mod arrows;
 pub mod axis;
 #[doc(hidden)]
 pub mod band;
+mod durations;
+mod folds;
+mod intervals;
 mod labels;
 pub mod lanes;
 mod route;
+mod scale;
 
 use std::borrow::Cow;
 use std::ops::Range;
@@ -67,9 +71,9 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, scene: &Scene<'_>) {
     let axis = if scene.trace.observed().is_some() {
         // Real requests are almost instantaneous, so the first one needs room for a label on its left.
         let margin = extent("request 1 ".len()).min(columns / 5);
-        Axis::at_least(&idle, SimDuration::secs(1), columns - margin).indented(margin)
+        Axis::of_runs(&[scene.trace], &idle, SimDuration::secs(1), columns - margin).indented(margin)
     } else {
-        Axis::new(&idle, columns)
+        Axis::of_runs(&[scene.trace], &idle, SimDuration::ZERO, columns)
     };
     draw_planned(frame, area, scene, &Plan { axis: &axis, has_scale: area.height > 3, divergence: None });
 }
@@ -93,14 +97,17 @@ pub(super) fn draw_planned(frame: &mut Frame<'_>, area: Rect, scene: &Scene<'_>,
             (_, 0) => painter.name(frame, row, &agent.to_string(), StyleRole::Request),
             _ => painter.name(frame, row, &agent.to_string(), StyleRole::Other),
         }
-        painter.lane(frame, row, &lanes::agent(scene.trace, agent, plan.axis, until));
+        let labels = painter.lane(frame, row, &lanes::agent(scene.trace, agent, plan.axis, until));
+        painter.fold_symbols(frame, row, &labels);
     }
     if agent_rows < agents && plan.has_scale {
         painter.name(frame, top + agent_rows, &format!("+{} more", agents - agent_rows), StyleRole::Dim);
     }
     painter.arrows(frame, top + agent_rows, &Arrows::new(scene, plan.axis, arrow_rows, until));
     painter.name(frame, service_row, "service", StyleRole::Text);
-    painter.lane(frame, service_row, &lanes::ledger(scene.trace, plan.axis, until));
+    let mut service = lanes::ledger(scene.trace, plan.axis, until);
+    durations::add(painter.appearance, plan.axis, &mut service.marks);
+    painter.lane(frame, service_row, &service);
     if plan.has_scale {
         painter.scale(frame, rows);
     }
@@ -146,7 +153,8 @@ impl<'a> Painter<'a> {
         put(frame, (self.chart.x + 1 - NAMES, self.chart.y + row), name, usize::from(NAMES) - 1, self.style(role));
     }
 
-    fn lane(&self, frame: &mut Frame<'_>, row: u16, lane: &Lane) {
+    /// Draws a lane, and returns the columns of its labels.
+    fn lane(&self, frame: &mut Frame<'_>, row: u16, lane: &Lane) -> Vec<Range<u16>> {
         // Resolve overlaps first, so that each cell is drawn once.
         let mut topmost: Vec<Option<&Stretch>> = vec![None; self.chart.width.into()];
         for stretch in &lane.stretches {
@@ -164,13 +172,18 @@ impl<'a> Painter<'a> {
             self.put(frame, column, row, self.appearance.glyph(glyph), role);
         }
         let labels = labels::of(self.appearance, &lane.marks, self.chart.width);
+        for label in &labels {
+            self.put(frame, label.column, row, &label.text, self.dimmed_if_future(label.mark.role, label.mark.at));
+        }
+        labels.iter().map(|label| label.column..label.end()).collect()
+    }
+
+    /// Marks the middle of each fold, unless a label is in the way.
+    fn fold_symbols(&self, frame: &mut Frame<'_>, row: u16, labels: &[Range<u16>]) {
         for column in self.axis.folds().map(|(columns, _)| middle(&columns)) {
-            if labels.iter().all(|label| column + 2 <= label.column || label.end() <= column) {
+            if labels.iter().all(|label| column + 2 < label.start || label.end < column) {
                 self.put(frame, column, row, &self.appearance.glyph(Glyph::Fold).repeat(2), StyleRole::Dim);
             }
-        }
-        for label in labels {
-            self.put(frame, label.column, row, &label.text, self.dimmed_if_future(label.mark.role, label.mark.at));
         }
     }
 
@@ -220,7 +233,7 @@ impl<'a> Painter<'a> {
             label(Glyph::Divergence, at, StyleRole::Divergence);
         }
         for at in std::iter::once(Time::ZERO)
-            .chain(self.axis.fold_ends())
+            .chain(self.axis.fold_edges())
             .chain(self.axis.marks().into_iter().map(|(_, at)| at))
         {
             label(Glyph::Tick, at, StyleRole::Dim);

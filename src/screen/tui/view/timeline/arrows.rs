@@ -180,22 +180,16 @@ impl Arrows {
     /// line. Returns `false` if it does not fit there.
     fn add_delay_label(&mut self, scene: &Scene<'_>, route: &Route<'_>, role: StyleRole) -> bool {
         let name = scene.trace.message_label(route.message.id);
-        let is_free = |column, length| self.is_all(column, route.track, length, Shape::Line(HORIZONTAL));
-        let name_end = route.start + 1 + extent(name.len());
-        if name_end > route.end || !is_free(route.start + 1, extent(name.len())) {
-            return false;
-        }
-        let find = |suffix: &'static str, last_start: u16| {
-            let length = extent(suffix.len());
-            let mut starts = name_end..route.end.saturating_sub(length).min(last_start + 1);
-            Some((starts.find(|column| is_free(*column, length))?, suffix))
+        let short = labels(scene.trace, route.message).pop().unwrap_or_default();
+        let start = route.start + 1;
+        let fits = |label: &String| {
+            let length = extent(label.len());
+            start + length <= route.end && self.is_all(start, route.track, length, Shape::Line(HORIZONTAL))
         };
-        // Apart from the name, "delayed" could be read with the label of another message.
-        let suffix = find(" delayed ", name_end).or_else(|| find(" still in flight ", route.end));
-        self.write(route.start + 1, route.track, &name, role);
-        if let Some((column, text)) = suffix {
-            self.write(column, route.track, text, role);
-        }
+        let delayed = |name: &str| format!("{name} delayed");
+        let choices = [delayed(&name) + " ", delayed(&name), delayed(&short), name.clone()];
+        let Some(label) = choices.into_iter().find(fits) else { return false };
+        self.write(start, route.track, &label, role);
         true
     }
 

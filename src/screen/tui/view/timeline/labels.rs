@@ -18,18 +18,23 @@ impl Label<'_> {
     pub(super) fn end(&self) -> u16 {
         self.column + extent(width(&self.text))
     }
+
+    /// The columns to leave free after it. A bare number needs more, or `1━timeout` would read as one label.
+    fn gap(&self) -> u16 {
+        if is_attempt(self.mark) && self.text == self.mark.word { 3 } else { 1 }
+    }
 }
 
 /// A label for each mark. A spelled-out label always covers the column of its mark.
 pub(super) fn of(appearance: Appearance, marks: &[Mark], columns: u16) -> Vec<Label<'_>> {
     let short = |mark: &Mark| format!("{}{}", mark.glyph.map_or("", |glyph| appearance.glyph(glyph)), mark.word);
     let mut labels: Vec<_> = marks.iter().map(|mark| Label { mark, column: mark.column, text: short(mark) }).collect();
-    // Symbols get the space first, because a number is understood without its noun.
+    // Attempts get the space first, because a symbol is understood on its own and a number is not.
     let mut order: Vec<usize> = (0..marks.len()).collect();
-    order.sort_by_key(|index| marks[*index].glyph.is_none());
+    order.sort_by_key(|index| !is_attempt(&marks[*index]));
     for index in order {
         let mark = &marks[index];
-        let free_from = index.checked_sub(1).map_or(0, |previous| labels[previous].end() + 1);
+        let free_from = index.checked_sub(1).map_or(0, |previous| labels[previous].end() + labels[previous].gap());
         let free_until = labels[index + 1..]
             .iter()
             .take(LOOKAHEAD)
@@ -52,9 +57,13 @@ pub(super) fn of(appearance: Appearance, marks: &[Mark], columns: u16) -> Vec<La
     labels
 }
 
+fn is_attempt(mark: &Mark) -> bool {
+    mark.glyph.is_none() && mark.word.starts_with(|c: char| c.is_ascii_digit())
+}
+
 fn long_form(mark: &Mark) -> Option<String> {
     let text = match mark.glyph {
-        None if mark.word.starts_with(|c: char| c.is_ascii_digit()) => &format!("attempt {}", mark.word),
+        None if is_attempt(mark) => &format!("attempt {}", mark.word),
         None if mark.word.starts_with('=') => "replayed",
         Some(Glyph::TimedOut) => "timeout",
         Some(Glyph::Lookup) => "lookup",

@@ -41,6 +41,10 @@ impl Mark {
     fn columns(&self) -> u16 {
         extent(self.word.len()) + u16::from(self.glyph.is_some())
     }
+
+    pub(super) fn end(&self) -> u16 {
+        self.column + self.columns()
+    }
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -70,14 +74,14 @@ impl Lane {
             let last = axis.columns.saturating_sub(mark.columns());
             let column = axis.column(mark.at).min(last);
             mark.column = if column < free && free <= last.min(column + SHIFT_MAX) { free } else { column };
-            free = mark.column + mark.columns() + u16::from(mark.word.len() > 2);
+            free = mark.end() + u16::from(mark.word.len() > 2);
         }
         // In a crowded lane, keep the first mark and leave a gap between the remaining words.
         let first = marks.first().cloned();
         let mut next = u16::MAX;
         let mut gap = 0;
         for mut mark in marks.into_iter().rev() {
-            if !mark.word.is_empty() && mark.column + mark.columns() + gap > next {
+            if !mark.word.is_empty() && mark.end() + gap > next {
                 gap = 1;
                 mark.word.clear();
             }
@@ -90,7 +94,7 @@ impl Lane {
         if gap > 0
             && let Some(first) = first
         {
-            self.marks.retain(|mark| mark.column >= first.column + first.columns() + u16::from(!mark.word.is_empty()));
+            self.marks.retain(|mark| mark.column >= first.end() + u16::from(!mark.word.is_empty()));
             self.marks.insert(0, first);
         }
     }
@@ -281,16 +285,15 @@ mod tests {
         });
         for trace in few.chain(many) {
             for columns in [20, 32, 52, 72, 192] {
-                let axis = Axis::new(trace.idle(), columns);
+                let axis = Axis::of_runs(&[&trace], trace.idle(), SimDuration::ZERO, columns);
                 let lanes = [agent(&trace, AgentId::default(), &axis, trace.end()), ledger(&trace, &axis, trace.end())];
                 assert_eq!(lanes[0].marks[0].word, "1", "{columns}");
                 for lane in lanes {
-                    let end = |mark: &Mark| mark.column + mark.columns();
-                    assert!(lane.marks.iter().all(|mark| end(mark) <= columns), "{columns} {:?}", lane.marks);
+                    assert!(lane.marks.iter().all(|mark| mark.end() <= columns), "{columns} {:?}", lane.marks);
                     let words = lane.marks.iter().enumerate().filter(|(_, mark)| mark.columns() > 1);
                     for (n, word) in words {
                         let later = &lane.marks[n + 1..];
-                        assert!(later.iter().all(|mark| end(word) <= mark.column), "{columns} {word:?} {later:?}");
+                        assert!(later.iter().all(|mark| word.end() <= mark.column), "{columns} {word:?} {later:?}");
                     }
                 }
             }

@@ -1,0 +1,127 @@
+//! The intervals of a run that the timeline draws, and whose order by length the axis must keep.
+
+use crate::model::{SimDuration, Time};
+use crate::trace::{EventKind, IdlePeriods, Snapshot, Trace};
+
+/// Runs with more events than this are not read event by event, so that a frame's cost does not grow with the run.
+const EVENTS_MAX: usize = 400;
+/// A gap may be folded if it is this many times as long as the typical gap.
+const FOLD_RATIO: u64 = 5;
+/// The duration of the axis for a run that takes no time.
+pub const WHOLE_MIN: SimDuration = SimDuration::secs(10);
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Interval {
+    pub(super) from: Time,
+    pub(super) until: Time,
+}
+
+impl Interval {
+    pub(super) fn duration(self) -> SimDuration {
+        self.until - self.from
+    }
+
+    pub(super) fn contains(self, other: Self) -> bool {
+        self.from <= other.from && other.until <= self.until
+    }
+}
+
+/// The input of an axis.
+pub(super) struct Intervals {
+    pub(super) end: Time,
+    /// Slightly below the median gap between events, which in most runs is the network latency.
+    pub(super) typical: SimDuration,
+    /// The long gaps between events, in time order.
+    pub(super) foldable: Vec<Interval>,
+    /// Shortest first. None starts or ends inside a foldable gap.
+    pub(super) drawn: Vec<Interval>,
+    /// Whether a reported status needs room after the last instant.
+    pub(super) ends_with_report: bool,
+}
+
+impl Intervals {
+    /// The messages, attempts, lookups, waits and gaps of runs on one clock. `idle` must describe the same runs.
+    pub(super) fn of_runs(runs: &[&Trace], idle: &IdlePeriods, end: Time) -> Self {
+        if runs.iter().map(|run| run.event_count()).sum::<usize>() > EVENTS_MAX {
+            return Self::of_idle_periods(idle, end);
+        }
+        let mut drawn = Vec::new();
+        for run in runs {
+            collect(run, &mut drawn);
+        }
+        for interval in &mut drawn {
+            *interval = Interval { from: interval.from.min(end), until: interval.until.min(end) };
+        }
+        let mut instants: Vec<Time> = drawn.iter().flat_map(|interval| [interval.from, interval.until]).collect();
+        instants.extend([Time::ZERO, end]);
+        instants.sort_unstable();
+        instants.dedup();
+        let gaps: Vec<Interval> = instants.windows(2).map(|pair| Interval { from: pair[0], until: pair[1] }).collect();
+        drawn.retain(|interval| interval.from < interval.until);
+        drawn.extend(&gaps);
+        drawn.sort_unstable_by_key(|interval| (interval.duration(), interval.from));
+        drawn.dedup();
+
+        let typical = typical(&gaps);
+        let is_last_report =
+            |run: &&Trace| run.events_at(end).iter().any(|event| matches!(event.what, EventKind::Reported(_)));
+        let foldable = gaps.into_iter().filter(|gap| is_long(*gap, typical)).collect();
+        Self { end, typical, foldable, drawn, ends_with_report: runs.iter().any(is_last_report) }
+    }
+
+    /// Without the events, only a gap that is longer than the rest of the run on either side can be folded. Keeping it
+    /// wider than both sides then keeps the order of all intervals.
+    pub(super) fn of_idle_periods(idle: &IdlePeriods, end: Time) -> Self {
+        let periods = idle.longest_first().into_iter().chain((idle.last() < end).then(|| (idle.last(), end)));
+        let gaps: Vec<Interval> = periods.map(|(from, until)| Interval { from, until }).collect();
+        let typical = typical(&gaps);
+        let mut intervals = Self { end, typical, foldable: Vec::new(), drawn: Vec::new(), ends_with_report: false };
+        if let Some(gap) = gaps.into_iter().max_by_key(|gap| gap.duration()) {
+            let sides = [Interval { from: Time::ZERO, until: gap.from }, Interval { from: gap.until, until: end }];
+            if is_long(gap, typical) && sides.iter().all(|side| side.duration() < gap.duration()) {
+                intervals.foldable.push(gap);
+                intervals.drawn.extend(sides.into_iter().chain([gap]));
+                intervals.drawn.sort_unstable_by_key(|interval| interval.duration());
+            }
+        }
+        intervals
+    }
+}
+
+/// Appends everything that a run draws. An expiry is an empty interval.
+fn collect(run: &Trace, drawn: &mut Vec<Interval>) {
+    let mut add = |from: Time, until: Time| drawn.push(Interval { from, until: until.max(from) });
+    let mut previous = Time::ZERO;
+    for event in run.events() {
+        add(std::mem::replace(&mut previous, event.at), event.at);
+        // An attempt can end before its deadline.
+        if let Some(until) = event.what.until()
+            && !matches!(event.what, EventKind::AttemptStarted { .. })
+        {
+            add(event.at, until);
+        }
+    }
+    let last = Snapshot::at(run, run.end());
+    for attempt in last.attempts() {
+        add(attempt.started_at, attempt.ended.map_or(run.end(), |(at, _)| at));
+    }
+    for lookup in last.lookups() {
+        add(lookup.asked_at, lookup.ended.map_or(run.end(), |(at, _)| at));
+    }
+    for outage in &run.scenario().fault.plan.outages {
+        add(Time::ZERO + outage.from, Time::ZERO + outage.until);
+    }
+    for (at, _) in run.expiries(run.end()) {
+        add(*at, *at);
+    }
+}
+
+fn typical(gaps: &[Interval]) -> SimDuration {
+    let mut durations: Vec<SimDuration> = gaps.iter().map(|gap| gap.duration()).collect();
+    durations.sort_unstable_by_key(|duration| std::cmp::Reverse(*duration));
+    durations.get(durations.len() * 11 / 20).copied().unwrap_or(SimDuration::ms(1))
+}
+
+fn is_long(gap: Interval, typical: SimDuration) -> bool {
+    gap.duration().as_ms() >= FOLD_RATIO * typical.as_ms()
+}
