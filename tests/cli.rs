@@ -914,6 +914,22 @@ fn an_exported_map_fills_its_picture() {
 }
 
 #[test]
+fn export_refuses_a_screen_that_it_cannot_draw() {
+    let record = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/compat/4187fa44/files/record.json");
+    let export = |screen| run(["export", record, "--format", "txt", "--screen", screen]);
+    for screen in ["what-if", "search", "map"] {
+        let (status, out, err) = export(screen);
+        assert_eq!((status, out.as_str()), (2, ""), "{screen}");
+        assert!(err.contains(&format!("--screen {screen} cannot be drawn")) && err.contains("recorded run"), "{err}");
+    }
+    let (_, run_screen, _) = export("run");
+    for screen in ["big", "summary", "why", "compare", "details", "cases"] {
+        let (status, out, err) = export(screen);
+        assert!(status == 0 && out != run_screen, "{screen}: {err}");
+    }
+}
+
+#[test]
 fn export_rejects_options_that_do_not_apply() {
     for (args, message) in [
         (&["--format", "html", "--at", "3s"] as &[&str], "found --at with --format html, allowed: with svg, txt, ansi"),

@@ -127,10 +127,9 @@ impl FromStr for Size {
     }
 }
 
-impl ExportFormat {
-    fn name(self) -> String {
-        self.to_possible_value().map_or_else(String::new, |value| value.get_name().to_owned())
-    }
+/// An option's value as it is written on the command line.
+fn value_name(value: &impl ValueEnum) -> String {
+    value.to_possible_value().map_or_else(String::new, |value| value.get_name().to_owned())
 }
 
 impl ExportArgs {
@@ -159,8 +158,11 @@ impl ExportArgs {
         ];
         for (option, is_given, formats) in rules {
             if is_given && !formats.contains(&self.format) {
-                let allowed = formats.iter().map(|format| format.name()).collect::<Vec<_>>().join(", ");
-                return Err(format!("found {option} with --format {}, allowed: with {allowed}", self.format.name()));
+                let allowed = formats.iter().map(value_name).collect::<Vec<_>>().join(", ");
+                return Err(format!(
+                    "found {option} with --format {}, allowed: with {allowed}",
+                    value_name(&self.format)
+                ));
             }
         }
         Ok(())
@@ -202,7 +204,9 @@ impl ExportArgs {
         let screen = self.screen.unwrap_or(if self.matrix { Screen::Summary } else { Screen::Run });
         let title = run.title();
         let at = if self.format == ExportFormat::Cast { Some(Time::ZERO) } else { self.at };
-        let mut app = screen.open(run, at, appearance);
+        let mut app = screen
+            .try_open(run, at, appearance)
+            .map_err(|why| format!("--screen {} cannot be drawn for this run. {why}", value_name(&screen)))?;
         // The resolution of a map depends on the screen size.
         app.resized(size.into());
         app.finish_tasks();

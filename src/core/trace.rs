@@ -250,7 +250,7 @@ impl Trace {
 
     /// An agent's actions up to and including `until`.
     pub fn agent_actions(&self, agent: AgentId, until: Time) -> &[Action] {
-        timeline::up_to(&self.timeline().agent_actions[agent.index()], until, |act| act.at)
+        timeline::up_to(&self.timeline().agent_actions[agent.index()], until, |action| action.at)
     }
 
     /// Whether any request of an agent carries a key.
@@ -260,7 +260,7 @@ impl Trace {
 
     /// The service's actions up to and including `until`.
     pub fn service_actions(&self, until: Time) -> &[Action] {
-        timeline::up_to(&self.timeline().service_actions, until, |act| act.at)
+        timeline::up_to(&self.timeline().service_actions, until, |action| action.at)
     }
 
     /// Each change of an agent's belief up to `until`, as `(since, (belief, is_wrong))`.

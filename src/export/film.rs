@@ -58,11 +58,11 @@ pub(super) fn row(pictures: &[Picture], y: u16, palette: &mut Vec<CellStyle>) ->
     let mut segments: Vec<Segment> = Vec::new();
     let mut x = 0;
     let mut own = CellStyle::new();
-    while let Some((symbol, columns, ink)) = cells[0].next() {
+    while let Some((symbol, columns, style)) = cells[0].next() {
         own.clear();
-        own.push(ink);
+        own.push(style);
         for other in &mut cells[1..] {
-            own.push(other.next().map_or(ink, |(.., ink)| ink));
+            own.push(other.next().map_or(style, |(.., style)| style));
         }
         // Fast path: most cells have the same style as the previous one.
         let style = match segments.last() {

@@ -2,7 +2,7 @@
 
 pub use crate::model::text::escape_markup as escape;
 
-/// Revalues each `{{name}}` in one pass, so inserted text is never expanded. Panics on an unknown placeholder.
+/// Replaces each `{{name}}` in one pass, so inserted text is never expanded. Panics on an unknown placeholder.
 pub(super) fn fill(template: &str, values: &[(&str, &str)]) -> String {
     let mut page = String::new();
     let mut rest = template;

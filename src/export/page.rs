@@ -140,9 +140,9 @@ fn cell_styles(film: &Film) -> String {
     style
 }
 
-fn declarations(ink: ResolvedStyle, with_font: bool) -> String {
-    let mut style = format!("color:{};background:{}", ink.text, ink.ground);
-    for (is, on) in [(ink.bold, ";font-weight:bold"), (ink.underlined, ";text-decoration:underline")] {
+fn declarations(cell: ResolvedStyle, with_font: bool) -> String {
+    let mut style = format!("color:{};background:{}", cell.text, cell.ground);
+    for (is, on) in [(cell.bold, ";font-weight:bold"), (cell.underlined, ";text-decoration:underline")] {
         style.push_str(if is && with_font { on } else { "" });
     }
     style

@@ -1,8 +1,10 @@
 //! The screens that can be exported as an image.
 
+use std::fmt;
+
 use crate::model::Time;
 use crate::trace::Trace;
-use crate::tui::app::App;
+use crate::tui::app::{self, App, Overlay, StatusMessage};
 use crate::tui::keys::Action;
 use crate::tui::lesson::LessonState;
 use crate::tui::theme::Appearance;
@@ -59,5 +61,53 @@ impl Screen {
         }
         app.finish_tasks();
         app
+    }
+
+    /// Like [`Self::open`], but fails instead of staying on another screen.
+    pub(crate) fn try_open(self, trace: Trace, at: Option<Time>, appearance: Appearance) -> Result<App, Unavailable> {
+        if trace.observed().is_some() && matches!(self, Self::WhatIf | Self::Search | Self::Map) {
+            return Err(Unavailable::Recorded);
+        }
+        let app = self.open(trace, at, appearance);
+        if self.is_open_in(&app) {
+            return Ok(app);
+        }
+        Err(Unavailable::Refused(match app.told {
+            Some(StatusMessage::Problem(why) | StatusMessage::News(why) | StatusMessage::Elsewhere(why)) => why,
+            None => "It has nothing to show.".to_owned(),
+        }))
+    }
+
+    fn is_open_in(self, app: &App) -> bool {
+        match self {
+            Self::Run | Self::Big => app.screen == app::Screen::Run,
+            Self::Summary => app.screen == app::Screen::Summary,
+            Self::Why => app.screen == app::Screen::Why,
+            Self::WhatIf => app.screen == app::Screen::WhatIf,
+            Self::Compare => app.screen == app::Screen::Compare,
+            Self::Details => matches!(app.overlay, Some(Overlay::Details(_))),
+            Self::Cases => app.screen == app::Screen::Cases,
+            Self::Search | Self::Map => app.screen == app::Screen::Evidence,
+        }
+    }
+}
+
+/// Why a screen cannot be drawn for a run.
+#[derive(Debug)]
+pub(crate) enum Unavailable {
+    /// The screen simulates variations of the run.
+    Recorded,
+    /// The sentence that the TUI would show.
+    Refused(String),
+}
+
+impl fmt::Display for Unavailable {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Self::Recorded => {
+                "A recorded run cannot be simulated again with changes. Export a scenario file, or choose another screen."
+            }
+            Self::Refused(why) => why,
+        })
     }
 }

@@ -131,7 +131,7 @@ impl SpanBuilder<'_> {
                 self.index.commits.push(span);
             }
             EventKind::Stood { charge } => {
-                let span = self.add(Actor::Store, format!("{charge} stood before"), (at, at), None);
+                let span = self.add(Actor::Store, format!("{charge} already existed"), (at, at), None);
                 self.index.commits.push(span);
             }
             EventKind::Replayed { charge, request } => {

@@ -111,11 +111,11 @@ fn dominant_background(segments: &[Segment], palette: &[CellStyle], theme: usize
 fn styles(palette: &[CellStyle], theme: usize, ground: Rgb) -> String {
     let mut styles = format!(".ground{{fill:{ground}}}\n");
     for (n, style) in palette.iter().enumerate() {
-        let ink = style[theme];
-        let bold = if ink.bold { ";font-weight:bold" } else { "" };
-        let underlined = if ink.underlined { ";text-decoration:underline" } else { "" };
-        let behind = if ink.ground == ground { String::new() } else { format!(".g{n}{{fill:{}}}", ink.ground) };
-        writeln!(styles, ".i{n}{{fill:{}{bold}{underlined}}}{behind}", ink.text).expect("a string");
+        let cell = style[theme];
+        let bold = if cell.bold { ";font-weight:bold" } else { "" };
+        let underlined = if cell.underlined { ";text-decoration:underline" } else { "" };
+        let behind = if cell.ground == ground { String::new() } else { format!(".g{n}{{fill:{}}}", cell.ground) };
+        writeln!(styles, ".i{n}{{fill:{}{bold}{underlined}}}{behind}", cell.text).expect("a string");
     }
     styles
 }

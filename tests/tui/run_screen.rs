@@ -79,10 +79,9 @@ fn every_message_of_the_16_runs_has_an_arrowhead_and_the_first_attempts_have_lab
             let timeline = pane(&paint(&app, size), "Timeline").join("\n");
             let delivered = app.trace().messages().filter(|message| message.arrives_at().is_some());
             assert_eq!(timeline.matches(['▲', '▼']).count(), delivered.count(), "{timeline}");
-            let shows_delay = timeline.contains("delayed") || timeline.contains("still in flight");
-            assert_eq!(shows_delay, &*scenario.fault.name == "late-commit", "{timeline}");
+            assert_eq!(timeline.contains("delayed"), &*scenario.fault.name == "late-commit", "{timeline}");
             let labels: &[&str] = match (&*scenario.fault.name, &*scenario.strategy.name) {
-                ("late-commit", "verify-then-retry") => &["timeout", "lookup", "no match", "request 2", "response 2"],
+                ("late-commit", "verify-then-retry") => &["timeout", "lookup", "no match", "response 2"],
                 ("late-commit", _) => &["timeout", "request 2"],
                 ("lost-ack", _) => &["timeout", "response lost"],
                 ("redelivery", _) => &["copy"],
@@ -96,13 +95,16 @@ fn every_message_of_the_16_runs_has_an_arrowhead_and_the_first_attempts_have_lab
 }
 
 #[test]
-fn every_message_of_the_late_commit_has_its_full_label() {
+fn every_message_of_the_late_commit_has_a_label() {
     let mut app = app("verify-then-retry", "late-commit", Appearance::default());
     press(&mut app, "End");
     for size in [(80, 24), (100, 30), (120, 40), (200, 55)] {
         let rows = pane(&paint(&app, size), "Timeline");
         let arrows = rows[1..rows.len() - 1].join("\n");
-        for label in ["request 1", "lookup", "no match", "request 2", "response 2", "response 1"] {
+        // In a narrow terminal, the two long waits need the room.
+        let request = if size.0 < 100 { "req 2" } else { "request 2" };
+        let response = if size.0 < 120 { "resp 1" } else { "response 1" };
+        for label in ["request 1 delayed", "lookup", "no match", request, "response 2", response] {
             assert!(arrows.contains(label), "{label}\n{arrows}");
         }
         assert!(!arrows.contains('┼'), "crossing lines must not look joined\n{arrows}");

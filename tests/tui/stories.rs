@@ -234,40 +234,40 @@ fn the_future_is_hidden_and_shown() {
     }
     assert_snapshot!(story, @"
     h
-    agent   attempt 1────────────────────────────────────────────//───────────────
+    agent   attempt 1─────────────────────────────────────────//──────────────────
             ╰▶ request 1 delayed
             ·
             ·
             ·
-    service ──//─────────────────────────────────────────────────//───────────────
+    service ───// 30 s //────────────────────────────────// 51 s //───────────────
     ]
-    agent   1━timeout────────────────────────────────────────────//───────────────
-            ╰─────▶ request 1 delayed
-                  ·
-                  ·
-                  ·
-    service ──//─────────────────────────────────────────────────//───────────────
+    agent   attempt 1━━timeout────────────────────────────────//──────────────────
+            ╰────────────────▶ request 1 delayed
+                             ·
+                             ·
+                             ·
+    service ───// 30 s //────────────────────────────────// 51 s //───────────────
     ] ] ] ]
-    agent   1━timeout··lookup━━━━━━━━━━━━━━attempt 2━━───────────//───────────────
-            ╰request 1─│ still in flight ──▲│────────▶
-                       │ lookup    no match││ request 2 response 2
-                       ╰─────────╮╭────────╯╰────────╮╭▶
-                                 ▼│                  ▼│
-    service ──//─────────────────lookup──────────────ch_1────────//───────────────
+    agent   attempt 1━━timeout··lookup━━━━attempt 2───────────//──────────────────
+            ╰request 1 delayed ─│─────────▲│───▶
+                                │ lookup  ││ request 2
+                                ╰────╮╭───╯╰───╮╭▶
+                                     ▼│no match▼│ response 2
+    service ───// 30 s //────────────lookup────ch_1──────// 51 s //───────────────
     End
-    agent   1━timeout··lookup━━━━━━━━━━━━━━attempt 2━━━━━━━━━━━✓ completed────────
-            ╰request 1─│ still in flight ──▲│──────────────────▲─────╮         ▲
-                       │ lookup    no match││ request 2        │     │         │
-                       ╰─────────╮╭────────╯╰────────╮╭────────╯     │╭────────╯
-                                 ▼│                  ▼│ response 2   ▼│ response 1
-    service ──//─────────────────lookup──────────────ch_1━━━━━━━━//━━ch_2━━━━━━━━━
+    agent   attempt 1━━timeout··lookup━━━━attempt 2━✓ completed───────────────────
+            ╰request 1 delayed ─│─────────▲│────────▲────────────────────╮    ▲
+                                │ lookup  ││ req 2  │                    │    │
+                                ╰────╮╭───╯╰───╮╭───╯                    │╭───╯
+                                     ▼│no match▼│ response 2             ▼│ resp 1
+    service ───// 30 s //────────────lookup────ch_1━━━━━━// 51 s //━━━━━━ch_2━━━━━
     Home h
-    agent   1─timeout──lookup──────────────attempt 2───────────✓ completed────────
-            ╰▶─────────│request 1 delayed──▲│──────────────────▲─────╮         ▲
-            ·          │ lookup    no match││ request 2        │     │         │
-            ·          ╰─────────╮╭────────╯╰────────╮╭────────╯     │╭────────╯
-            ·                    ▼│                  ▼│ response 2   ▼│ response 1
-    service ──//─────────────────lookup──────────────ch_1────────//──ch_2─────────
+    agent   attempt 1──timeout──lookup────attempt 2─✓ completed───────────────────
+            ╰▶request 1 delayed─│─────────▲│────────▲────────────────────╮    ▲
+            ·                   │ lookup  ││ req 2  │                    │    │
+            ·                   ╰────╮╭───╯╰───╮╭───╯                    │╭───╯
+            ·                        ▼│no match▼│ response 2             ▼│ resp 1
+    service ───// 30 s //────────────lookup────ch_1──────// 51 s //──────ch_2─────
     ");
 }
 

@@ -4,12 +4,15 @@
 #[deprecated(note = "use `advise`, which tests a fix under every fault plan")]
 pub mod remedy;
 
-#[deprecated(note = "renamed")]
+// An enum is re-exported, although rustc then gives no warning, because `use Alias::Variant` does not work through a type
+// alias.
 pub use super::alternatives::AlternativesError as Fixed;
 use super::{KeyReuse, key_reuse_under};
-use crate::model::Contract;
-#[deprecated(note = "renamed")]
-pub use crate::model::Participants as Prepared;
+use crate::model::{Contract, Participants};
+
+/// The earlier name of [`Participants`].
+#[deprecated(note = "renamed to `model::Participants`")]
+pub type Prepared<'a> = Participants<'a>;
 
 /// [`key_reuse_under`] the default contract.
 #[deprecated(note = "use `key_reuse_under`")]

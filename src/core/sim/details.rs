@@ -34,8 +34,8 @@ pub fn of(trace: &Trace, with_future: bool) -> Vec<Paragraph> {
     let contract = &scenario.contract;
     if trace.knows_contract() {
         all.push(("Service", format!("{}: {}.", shown(&contract.name), effect.reword(&contract.describe()))));
-        let (source, unsaid) = sources(contract);
-        all.extend(source.into_iter().chain(unsaid).map(|said| ("", said)));
+        let (source, assumptions) = sources(contract);
+        all.extend(source.into_iter().chain(assumptions).map(|text| ("", text)));
         all.push(("", effect.reword(&key_reuse(contract))));
     } else {
         all.push(("Service", "Its idempotency contract is unknown.".to_owned()));
@@ -50,8 +50,8 @@ pub fn of(trace: &Trace, with_future: bool) -> Vec<Paragraph> {
 }
 
 fn outcome(trace: &Trace) -> String {
-    if let Some(said) = trace.incomplete_outcome() {
-        return capital(&said) + ".";
+    if let Some(outcome) = trace.incomplete_outcome() {
+        return capital(&outcome) + ".";
     }
     let of_one = |kind: OutcomeKind| {
         format!("{}. {}", capital(kind.words()), trace.scenario().task.effect().reword(kind.meaning()))
@@ -82,9 +82,9 @@ fn agents(trace: &Trace) -> Vec<Paragraph> {
             // A real client's strategy is unknown.
             all.push(("Observed", format!("{}. This run was not simulated.", observed.source)));
         } else if let Some(strategy) = other.map_or(Some(&scenario.strategy), |other| other.strategy.as_ref()) {
-            let said = task.effect().reword(&strategy.describe());
+            let description = task.effect().reword(&strategy.describe());
             let whose = if other.is_some() { format!("{who}: ") } else { String::new() };
-            all.push(("Strategy", format!("{whose}{}. {said}", capital(&shown(&strategy.title())))));
+            all.push(("Strategy", format!("{whose}{}. {description}", capital(&shown(&strategy.title())))));
         }
     }
     all
@@ -104,8 +104,8 @@ fn network(scenario: &Scenario) -> String {
 pub fn sources(contract: &Contract) -> (Option<String>, Option<String>) {
     let Some(source) = &contract.source else { return (None, None) };
     let read = format!("Retrieved {} from {}", source.read, source.address);
-    let unsaid: Vec<&str> = source.unsaid.iter().map(|text| &**text).collect();
-    (Some(read), (!unsaid.is_empty()).then(|| format!("Not documented: {}.", unsaid.join("; "))))
+    let gaps: Vec<&str> = source.unsaid.iter().map(|text| &**text).collect();
+    (Some(read), (!gaps.is_empty()).then(|| format!("Not documented: {}.", gaps.join("; "))))
 }
 
 /// Describes how the service handles one idempotency key used for two amounts.

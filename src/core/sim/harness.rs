@@ -219,11 +219,11 @@ impl<R: Recorder> Run<'_, R> {
     #[inline]
     fn verify_or_retry(&mut self) {
         let Agent { attempt, args, key, began_at, .. } = self.agent;
-        let looks = |since| Some(LookupQuery::Looks { like: self.classes.of(args).look_alike, since });
+        let look_alike = |since| Some(LookupQuery::LookAlike { class: self.classes.of(args).look_alike, since });
         let query = match self.spec.strategy.verify {
             Verify::None => return self.next_attempt(),
-            Verify::LookAlike => looks(None),
-            Verify::LookAlikeSince => looks(Some(began_at)),
+            Verify::LookAlike => look_alike(None),
+            Verify::LookAlikeSince => look_alike(Some(began_at)),
             Verify::ByKey => key.map(LookupQuery::Key),
         };
         let has_lookup = self.scenario.contract.reads.path != ReadPath::None;

@@ -326,7 +326,7 @@ impl Live {
     }
 
     /// Runs one simulator step for a call, and emits [`Outgoing::Lost`] if no response can arrive any more.
-    fn step(&mut self, call: u32, act: impl FnOnce(&mut Run<'_, Journal>)) {
+    fn step(&mut self, call: u32, action: impl FnOnce(&mut Run<'_, Journal>)) {
         let participants = Participants::new(&self.scenario);
         self.journal.call = call;
         self.journal.lost = false;
@@ -342,7 +342,7 @@ impl Live {
         let mut run = Run::new(&participants, &self.names.classes, faults, seed, state, journal);
         run.now = self.now;
         run.messages = self.messages;
-        act(&mut run);
+        action(&mut run);
         self.messages = run.messages;
         if self.charges().len() > made {
             for name in self.names_of(call) {

@@ -59,8 +59,8 @@ pub(super) enum LookupResult {
 #[derive(Clone, Copy, Debug)]
 pub(super) enum LookupQuery {
     /// A charge in this look-alike class.
-    Looks {
-        like: u32,
+    LookAlike {
+        class: u32,
         /// Only charges committed in this run, at or after this time.
         since: Option<Time>,
     },

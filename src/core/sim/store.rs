@@ -205,12 +205,12 @@ impl Store {
         let is_sought = move |id: &ChargeId| {
             let row = &self.charges[id.index()];
             match query {
-                LookupQuery::Looks { like, since } => {
-                    row.look_alike == Some(like) && since.is_none_or(|since| row.at.is_some_and(|at| at >= since))
+                LookupQuery::LookAlike { class, since } => {
+                    row.look_alike == Some(class) && since.is_none_or(|since| row.at.is_some_and(|at| at >= since))
                 }
                 LookupQuery::Key(key) => row.key == Some(key),
                 LookupQuery::Customer(customer) => {
-                    row.look_alike.and_then(|like| classes.customer(like)) == Some(customer)
+                    row.look_alike.and_then(|class| classes.customer(class)) == Some(customer)
                 }
                 LookupQuery::Charge(charge) => *id == charge,
                 LookupQuery::All => true,

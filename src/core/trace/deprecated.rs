@@ -10,34 +10,60 @@ use super::world::Gap;
 use super::{Event, OutcomeKind, Report, Snapshot, Tally, Trace, Verdict};
 use crate::model::{Scenario, Time};
 
-#[deprecated(note = "renamed")]
-pub use super::{
-    Delivery as Fate,
-    divergence::{Divergence as Parting, first_divergence as first_parting},
-};
+// Enums are re-exported, although rustc then gives no warning, because `use Alias::Variant` does not work through a type
+// alias.
+pub use super::cause::LinkKind as Kind;
+pub use super::event::{Delivery as Fate, EventKind as What, Response as Answer};
+pub use super::story::Actor as Who;
+pub use super::timeline::ActionSubject as Done;
+pub use super::world::Activity as Doing;
+pub use parting::{Parting, first_parting, parting};
 
 /// The earlier name of [`divergence`](mod@super::divergence).
 #[deprecated(note = "use `trace::divergence`")]
 pub mod parting {
-    pub use crate::trace::divergence::{
-        Divergence as Parting, divergence as parting, first_divergence as first_parting,
-    };
+    use crate::trace::{Divergence, Trace, divergence, first_divergence};
+
+    /// The earlier name of [`Divergence`].
+    #[deprecated(note = "renamed to `Divergence`")]
+    pub type Parting = Divergence;
+
+    /// The earlier name of [`divergence()`].
+    #[deprecated(note = "renamed to `divergence`")]
+    pub fn parting(one: &Trace, other: &Trace) -> Option<Divergence> {
+        divergence(one, other)
+    }
+
+    /// The earlier name of [`first_divergence`].
+    #[deprecated(note = "renamed to `first_divergence`")]
+    pub fn first_parting<'a>(traces: impl IntoIterator<Item = &'a Trace>) -> Option<(usize, Divergence)> {
+        first_divergence(traces)
+    }
 }
-#[deprecated(note = "renamed")]
-pub use super::cause::LinkKind as Kind;
-#[deprecated(note = "renamed")]
-pub use super::event::{EventKind as What, Response as Answer};
-#[deprecated(note = "renamed")]
-pub use super::idle::IdlePeriods as Idle;
-#[deprecated(note = "renamed")]
-pub use super::judgement::{AgentResult as OfAgent, TaskResult as OfTask};
-#[deprecated(note = "renamed")]
-pub use super::story::Actor as Who;
-#[deprecated(note = "renamed")]
-pub use super::timeline::{Action as Act, ActionSubject as Done, LedgerStatus as Books};
-#[deprecated(note = "renamed")]
-pub use super::world::{Activity as Doing, InFlight as OnWire};
-pub use parting::parting;
+
+/// The earlier name of [`IdlePeriods`](super::idle::IdlePeriods).
+#[deprecated(note = "renamed to `IdlePeriods`")]
+pub type Idle = super::idle::IdlePeriods;
+
+/// The earlier name of [`AgentResult`](super::judgement::AgentResult).
+#[deprecated(note = "renamed to `AgentResult`")]
+pub type OfAgent<'a> = super::judgement::AgentResult<'a>;
+
+/// The earlier name of [`TaskResult`](super::judgement::TaskResult).
+#[deprecated(note = "renamed to `TaskResult`")]
+pub type OfTask<'a> = super::judgement::TaskResult<'a>;
+
+/// The earlier name of [`Action`](super::timeline::Action).
+#[deprecated(note = "renamed to `Action`")]
+pub type Act = super::timeline::Action;
+
+/// The earlier name of [`LedgerStatus`](super::timeline::LedgerStatus).
+#[deprecated(note = "renamed to `LedgerStatus`")]
+pub type Books = super::timeline::LedgerStatus;
+
+/// The earlier name of [`InFlight`](super::world::InFlight).
+#[deprecated(note = "renamed to `InFlight`")]
+pub type OnWire = super::world::InFlight;
 
 /// The result for the first agent and its task.
 #[deprecated(note = "use `Trace::verdict` and `Trace::worst`")]

@@ -1,5 +1,6 @@
 //! Periods without events, which a timeline can collapse.
 
+#[expect(deprecated, reason = "kept at its released path")]
 pub use super::deprecated::Idle;
 use super::event::Event;
 use crate::model::Time;

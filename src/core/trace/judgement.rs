@@ -1,5 +1,6 @@
 //! Results per agent and per task.
 
+#[expect(deprecated, reason = "kept at its released path")]
 pub use super::deprecated::{OfAgent, OfTask};
 use super::{OutcomeKind, Report, Snapshot, Trace, Verdict};
 use crate::model::task::Name;

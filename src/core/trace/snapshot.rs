@@ -1,5 +1,6 @@
 //! The state of a run at one instant: the agents' knowledge, the messages in flight and the ledger.
 
+#[expect(deprecated, reason = "kept at its released path")]
 pub use super::deprecated::{Doing, OnWire};
 use super::state::State;
 use super::timeline::Timeline;
@@ -41,7 +42,7 @@ impl<'a> Snapshot<'a> {
         Self {
             at,
             report: state.agents[0].report,
-            wire: state.wire(log),
+            wire: state.in_flight(log),
             ledger: &timeline.ledger[..state.charges],
             ended: state.ended,
             events,

@@ -177,7 +177,7 @@ impl State {
     }
 
     /// The messages in flight, in sending order.
-    pub(super) fn wire(&self, log: &Log) -> Vec<InFlight> {
+    pub(super) fn in_flight(&self, log: &Log) -> Vec<InFlight> {
         let mut all: Vec<&Message> = self.in_flight.iter().chain(&self.lost).map(|id| log.message(*id)).collect();
         all.sort_unstable_by_key(|message| message.id);
         all.into_iter().map(|message| InFlight { message: *message, awaited: self.awaits(message) }).collect()

@@ -4,6 +4,7 @@
 
 use std::collections::BTreeMap;
 
+#[expect(deprecated, reason = "kept at its released path")]
 pub use super::deprecated::{Act, Books, Done};
 use super::event::{Event, EventKind, Key, Message, MessageId, Payload, Recorder, any_event};
 use super::idle::IdlePeriods;
@@ -309,9 +310,9 @@ impl Timeline {
 
 fn add(actions: &mut Vec<Action>, at: Time, done: ActionSubject, prominence: Prominence) {
     let (before, more_before) = actions.last().map_or((0, 0), |last| (last.told, last.with_more));
-    let told = before + usize::from(prominence != Prominence::Minor);
+    let listed = before + usize::from(prominence != Prominence::Minor);
     let with_more = more_before + usize::from(prominence == Prominence::Detailed);
-    actions.push(Action { at, done, told, with_more });
+    actions.push(Action { at, done, told: listed, with_more });
 }
 
 /// Appends a value if it changed, replacing an earlier value from the same instant.

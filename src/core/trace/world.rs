@@ -2,6 +2,7 @@
 
 use strum::IntoStaticStr;
 
+#[expect(deprecated, reason = "kept at its released path")]
 pub use super::deprecated::{Doing, OnWire};
 use super::event::{ChargeId, Key, Message, MessageId, Response};
 use crate::model::{AgentId, ArgsId, TaskId, Time};

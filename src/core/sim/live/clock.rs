@@ -71,7 +71,7 @@ impl Live {
     }
 
     fn process(&mut self, due: ScheduledEvent) {
-        let act = |run: &mut Run<'_, Journal>| run.dispatch(due);
+        let dispatch = |run: &mut Run<'_, Journal>| run.dispatch(due);
         let agent = due.agent;
         let message = due.message;
         match due.what {
@@ -95,7 +95,7 @@ impl Live {
                 if let (Some(open), Some(found)) = (self.looking.get_mut(&message), found) {
                     open.found = found;
                 }
-                self.step(0, act);
+                self.step(0, dispatch);
                 self.emit_if_lookup_lost(message);
             }
             Step::Request(call) => {
@@ -113,7 +113,7 @@ impl Live {
                 }
             }
             Step::Again(call) | Step::Done(call) => self.serve(call, due),
-            Step::LeaseEnds { call, .. } => self.step(call, act),
+            Step::LeaseEnds { call, .. } => self.step(call, dispatch),
         }
     }
 

@@ -9,8 +9,8 @@ use crate::model::TaskId;
 use crate::model::json::plain;
 use crate::trace::{ChargeId, MessageId, Response};
 
+/// The earlier names of two enums. Type aliases would give a warning, but break `use When::Variant`.
 pub(super) mod aliases {
-    #[deprecated]
     pub use crate::sim::live::{FaultSchedule as When, UpstreamOutcome as Served};
 }
 

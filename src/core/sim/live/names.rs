@@ -46,7 +46,7 @@ pub(super) struct Interner {
     args: BTreeMap<String, ArgsId>,
     latest_args: Option<ArgsId>,
     /// Look-alike classes, by the canonical form of their shared fields.
-    looks: BTreeMap<String, u32>,
+    look_alikes: BTreeMap<String, u32>,
     customers: BTreeMap<String, u32>,
     pub(super) keys: BTreeMap<String, KeyId>,
     /// The total size of all distinct arguments.
@@ -59,7 +59,7 @@ impl Interner {
             classes: ArgsClasses::default(),
             effect,
             args: BTreeMap::new(),
-            looks: BTreeMap::new(),
+            look_alikes: BTreeMap::new(),
             customers: BTreeMap::new(),
             keys: BTreeMap::new(),
             args_bytes: 0,
@@ -107,14 +107,14 @@ impl Interner {
     pub(super) fn look_alike(&mut self, args: &Args) -> u32 {
         let customer = args.customer().map_or_else(String::new, |customer| customer.to_string());
         let customer = number(&mut self.customers, customer);
-        let looks = self.looks_of(args);
-        let look_alike = number(&mut self.looks, looks);
+        let fields = self.shared_fields(args);
+        let look_alike = number(&mut self.look_alikes, fields);
         self.classes.learn_customer(look_alike, customer);
         look_alike
     }
 
     /// The canonical form of the fields that look-alikes share.
-    fn looks_of(&self, args: &Args) -> String {
+    fn shared_fields(&self, args: &Args) -> String {
         let alike = self.effect.alike(args).into_iter();
         key::canonical(&alike.map(|(name, value)| (name, value.clone())).collect())
     }
@@ -129,8 +129,8 @@ impl Interner {
                 LookupQuery::Customer(known.copied().unwrap_or(u32::MAX))
             }
             Query::Like(args, since) => {
-                let like = self.looks.get(&self.looks_of(args)).copied().unwrap_or(u32::MAX);
-                LookupQuery::Looks { like, since: Some(*since).filter(|since| *since > Time::ZERO) }
+                let class = self.look_alikes.get(&self.shared_fields(args)).copied().unwrap_or(u32::MAX);
+                LookupQuery::LookAlike { class, since: Some(*since).filter(|since| *since > Time::ZERO) }
             }
             Query::Key(text) => LookupQuery::Key(Key::Given(self.keys.get(text).copied().unwrap_or(KeyId(u32::MAX)))),
         }

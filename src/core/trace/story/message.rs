@@ -55,13 +55,13 @@ pub(super) fn sent(trace: &Trace, message: &Message, event: &Event) -> String {
             )
         }
         (Payload::Lookup { attempt, .. }, delivery) => {
-            let looks = match attempt {
+            let purpose = match attempt {
                 0 => format!("Before its first attempt, the agent looks for the {noun}"),
                 _ => format!("The agent checks whether attempt {attempt} made the {noun}"),
             };
-            let leaves =
+            let result =
                 if delivery == Delivery::Lost { format!("{label} is lost") } else { format!("it sends {label}{late}") };
-            format!("{looks}: {leaves}.")
+            format!("{purpose}: {result}.")
         }
         // A server error or a connection error.
         (Payload::LookupFailed { to }, Delivery::Arrives(_)) => {

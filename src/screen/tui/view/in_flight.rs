@@ -20,16 +20,16 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, scene: &Scene<'_>) {
     }
     let columns = usize::from(area.width);
     let has_details = 2 * messages.len() <= area.height.into();
-    let entries = messages.iter().rev().map(|on_wire| {
-        [has_details.then(|| details(scene, on_wire, columns)), Some(progress(scene, on_wire, columns))]
+    let entries = messages.iter().rev().map(|in_flight| {
+        [has_details.then(|| details(scene, in_flight, columns)), Some(progress(scene, in_flight, columns))]
     });
     draw_newest(frame, area, scene.appearance, messages.len() * (1 + usize::from(has_details)), entries);
 }
 
 /// `request 1  ────▶·····`. Requests move right, towards the ledger, and responses left.
-fn progress(scene: &Scene<'_>, on_wire: &InFlight, columns: usize) -> Line<'static> {
+fn progress(scene: &Scene<'_>, in_flight: &InFlight, columns: usize) -> Line<'static> {
     let appearance = scene.appearance;
-    let message = &on_wire.message;
+    let message = &in_flight.message;
     let role = message_role(scene.trace, message);
     let label = best_fit(appearance, &message_labels(scene.trace, message), columns.saturating_sub(8));
     let head = scene.margin(message.sent_at == scene.world.at).text(StyleRole::Title, label + " ");
@@ -41,7 +41,7 @@ fn progress(scene: &Scene<'_>, on_wire: &InFlight, columns: usize) -> Line<'stat
         return head.glyph(StyleRole::Bad, Glyph::Lost).text(StyleRole::Bad, " lost").line();
     }
     let length = columns.saturating_sub(head.width() + 2);
-    let covered = usize::try_from(on_wire.progress(scene.world.at)).unwrap_or(0) * length / 1_000;
+    let covered = usize::try_from(in_flight.progress(scene.world.at)).unwrap_or(0) * length / 1_000;
     let behind = appearance.glyph(Glyph::Horizontal).repeat(covered);
     let ahead = appearance.glyph(Glyph::Dot).repeat(length - covered);
     if message.is_outbound() {
@@ -51,8 +51,8 @@ fn progress(scene: &Scene<'_>, on_wire: &InFlight, columns: usize) -> Line<'stat
     }
 }
 
-fn details(scene: &Scene<'_>, on_wire: &InFlight, columns: usize) -> Line<'static> {
-    let message = &on_wire.message;
+fn details(scene: &Scene<'_>, in_flight: &InFlight, columns: usize) -> Line<'static> {
+    let message = &in_flight.message;
     let mut words = LineBuilder::new(scene.appearance).text(StyleRole::Text, "   ");
     if scene.trace.agents().len() > 1 {
         words = words.text(StyleRole::Dim, format!("{} ", message.agent));
@@ -61,7 +61,8 @@ fn details(scene: &Scene<'_>, on_wire: &InFlight, columns: usize) -> Line<'stati
         Payload::Request { key, .. } => scene.with_key(words, key, columns),
         _ => words.cut(StyleRole::Text, &contents(scene.trace, message), columns),
     };
-    if on_wire.awaited { words } else { words.text_if_fits(StyleRole::Dim, ", not awaited".to_owned(), columns) }.line()
+    if in_flight.awaited { words } else { words.text_if_fits(StyleRole::Dim, ", not awaited".to_owned(), columns) }
+        .line()
 }
 
 fn contents(trace: &Trace, message: &Message) -> String {

@@ -75,7 +75,8 @@ fn entries(scene: &Scene<'_>) -> Vec<Entry> {
     let contract = &scene.trace.scenario().contract;
     let actions = scene.trace.service_actions(scene.world.at);
     let mut entries: Vec<Entry> = Vec::new();
-    for event in actions[actions.len().saturating_sub(HISTORY)..].iter().filter_map(|act| act.event(scene.trace)) {
+    for event in actions[actions.len().saturating_sub(HISTORY)..].iter().filter_map(|action| action.event(scene.trace))
+    {
         let Some(request) = event.what.message() else { continue };
         let Payload::Request { key: Some(key), .. } = scene.trace.message(request).payload else { continue };
         let existing = entries.iter().position(|entry| entry.request == request);

@@ -40,7 +40,7 @@ fn draw_log(frame: &mut Frame<'_>, area: Rect, scene: &Scene<'_>, entries: usize
     let columns = usize::from(area.width);
     let rows = usize::from(area.height);
     let has_origins = entries + world.ledger.len() <= rows;
-    let events = scene.trace.service_actions(world.at).iter().rev().filter_map(|act| act.event(scene.trace));
+    let events = scene.trace.service_actions(world.at).iter().rev().filter_map(|action| action.event(scene.trace));
     let events = events.filter_map(|event| {
         let lines = if let EventKind::Stood { charge: id } | EventKind::Committed { charge: id, .. } = event.what {
             let entry = world.ledger.get(id.index())?;
@@ -74,11 +74,11 @@ fn in_progress(scene: &Scene<'_>, actions: &[Action]) -> usize {
         Retention::For(locked) => locked.max(contract.processing),
         Retention::Forever => contract.processing,
     };
-    let is_unfinished = |act: &&Action| match act.event(scene.trace).map(|event| event.what) {
+    let is_unfinished = |action: &&Action| match action.event(scene.trace).map(|event| event.what) {
         Some(EventKind::Began { until, .. } | EventKind::Held { until: Some(until), .. }) => now < until,
         _ => false,
     };
-    actions.iter().rev().take_while(|act| act.at >= now.back(longest)).filter(is_unfinished).count()
+    actions.iter().rev().take_while(|action| action.at >= now.back(longest)).filter(is_unfinished).count()
 }
 
 /// How the service handled a message without committing, such as `request 2: replayed ch_1`.

@@ -188,6 +188,12 @@ impl Arrows {
         };
         let delayed = |name: &str| format!("{name} delayed");
         let choices = [delayed(&name) + " ", delayed(&name), delayed(&short), name.clone()];
+        // While the line is still too short, the full label goes after its tip.
+        let full_end = (start + extent(choices[1].len())).min(route.end);
+        if (start..full_end).any(|column| self.cells[self.index(column, route.track)].shape == Shape::Arrowhead(RIGHT))
+        {
+            return false;
+        }
         let Some(label) = choices.into_iter().find(fits) else { return false };
         self.write(start, route.track, &label, role);
         true
@@ -226,7 +232,7 @@ impl Arrows {
             after().or_else(above).or_else(below)
         } else if route.role == StyleRole::Late && end - start > length {
             inline().or_else(past_tip).or_else(above).or_else(below)
-        } else if end - start >= length / 2 {
+        } else if end - start + 1 >= length / 2 {
             above().or_else(inline).or_else(below)
         } else if message.is_outbound() {
             before().or_else(after)
@@ -241,9 +247,11 @@ impl Arrows {
             return false;
         }
         let at = |column: u16| self.cells[self.index(column.min(self.columns - 1), row)].shape;
-        let neighbours = [column.saturating_sub(1), column + length];
-        (column..column + length).all(|column| at(column) == shape)
-            && !neighbours.into_iter().any(|column| matches!(at(column), Shape::Letter(_)))
+        let sides = [[column.saturating_sub(2), column.saturating_sub(1)], [column + length + 1, column + length]];
+        let is_letter = |column: u16| matches!(at(column), Shape::Letter(_));
+        // One blank between two labels would make them read as one.
+        let touches = |[far, near]: [u16; 2]| is_letter(near) || (is_letter(far) && at(near) == Shape::Empty);
+        (column..column + length).all(|column| at(column) == shape) && !sides.into_iter().any(touches)
     }
 }
 

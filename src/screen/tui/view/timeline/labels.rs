@@ -25,7 +25,7 @@ impl Label<'_> {
     }
 }
 
-/// A label for each mark. A spelled-out label always covers the column of its mark.
+/// A label for each mark. A spelled-out label covers or adjoins the column of its mark.
 pub(super) fn of(appearance: Appearance, marks: &[Mark], columns: u16) -> Vec<Label<'_>> {
     let short = |mark: &Mark| format!("{}{}", mark.glyph.map_or("", |glyph| appearance.glyph(glyph)), mark.word);
     let mut labels: Vec<_> = marks.iter().map(|mark| Label { mark, column: mark.column, text: short(mark) }).collect();
@@ -47,7 +47,9 @@ pub(super) fn of(appearance: Appearance, marks: &[Mark], columns: u16) -> Vec<La
         let Some(text) = long_form(mark) else { continue };
         let length = extent(text.len());
         let first = free_from.max((mark.column + 1).saturating_sub(length));
-        let Some(last) = free_until.checked_sub(length).map(|last| last.min(mark.column)) else { continue };
+        // An attempt often starts in the column after a timeout, and then has to give up that column as a gap.
+        let latest = mark.column + u16::from(is_attempt(mark) && free_from > mark.column);
+        let Some(last) = free_until.checked_sub(length).map(|last| last.min(latest)) else { continue };
         if first <= last {
             // A timeout ends at its instant. Everything else starts there.
             let column = if mark.glyph == Some(Glyph::TimedOut) { first } else { last };
