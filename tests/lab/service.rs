@@ -346,6 +346,17 @@ fn a_lookup_can_precede_the_first_attempt() {
 }
 
 #[test]
+fn a_request_in_many_chunks_takes_effect_although_its_client_closes_at_once() {
+    let lab = open(setup("lost-ack"));
+    let chunks = format!("{ACME:1000}").chars().map(|byte| format!("1\r\n{byte}\r\n")).collect::<Vec<_>>().concat();
+    let request = format!("POST /charges HTTP/1.1\r\nhost: lab\r\ntransfer-encoding: chunked\r\n\r\n{chunks}0\r\n\r\n");
+    for _ in 0..10 {
+        connect(&lab).write_all(request.as_bytes()).unwrap();
+    }
+    until(&lab, |lab| charges(lab) == 10 && lab.engine.inspect(|live, _| live.waiting()) == 0);
+}
+
+#[test]
 fn a_half_closed_connection_gets_its_response() {
     let lab = open(setup("none"));
     // Holding the engine's lock makes each request and its EOF arrive together.

@@ -1,10 +1,12 @@
 //! A client's connection, with two things that hyper's server lacks: interim responses, and telling a half-close from a
 //! disconnect.
 
+use std::future::poll_fn;
 use std::io::{self, IoSlice};
 use std::pin::Pin;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Weak};
-use std::task::{Context, Poll, ready};
+use std::task::{Context, Poll, Wake, Waker, ready};
 use std::time::{Duration, Instant};
 
 use hyper::{HeaderMap, StatusCode};
@@ -21,7 +23,7 @@ const UNSENT_BYTES_MAX: usize = 64 * 1024;
 /// The first byte of every response.
 const RESPONSE_START: &[u8] = b"H";
 
-/// Clones share the socket. hyper must be set to `half_close(true)`, and leave it to [`Self::disconnected`].
+/// Clones share the socket. hyper must be set to `half_close(true)`, because [`Self::drive`] detects disconnects.
 #[derive(Clone, Debug)]
 pub(crate) struct Connection(Arc<Mutex<Socket>>);
 
@@ -77,17 +79,34 @@ impl Connection {
         _ = self.0.lock().stream.set_zero_linger();
     }
 
-    /// Completes when the client has gone. Poll it after hyper's connection, in the same task.
+    /// Runs hyper's side of the connection to its end. Returns `None`, and drops it, if the client has gone first.
     ///
     /// A half-close and a full close both read as end of file. Only a closed socket answers data with a reset, so this
     /// sends the first byte of the response ahead.
-    pub(crate) async fn disconnected(&self) {
-        std::future::poll_fn(|context| self.poll_end_of_file(context)).await;
+    pub(crate) async fn drive<F: Future + Unpin>(&self, mut http: F) -> Option<F::Output> {
+        tokio::select! {
+            biased;
+            output = &mut http => return Some(output),
+            () = poll_fn(|context| self.poll_end_of_file(context)) => {}
+        }
         let may_be_waiting = self.0.lock().send_start();
-        // Lets a request that arrived just before the end of file reach its handler.
-        tokio::task::yield_now().await;
+        // A request that arrived just before the end of file must still reach its handler.
+        if let Poll::Ready(output) = poll_until_idle(&mut http) {
+            return Some(output);
+        }
+        if !may_be_waiting {
+            return None;
+        }
+        tokio::select! {
+            biased;
+            output = http => Some(output),
+            () = self.wait_for_reset() => None,
+        }
+    }
+
+    async fn wait_for_reset(&self) {
         let started = Instant::now();
-        while may_be_waiting && started.elapsed() < HALF_CLOSE_TIMEOUT && !self.was_reset() {
+        while started.elapsed() < HALF_CLOSE_TIMEOUT && !self.was_reset() {
             tokio::time::sleep(RESET_POLL_INTERVAL.max(started.elapsed() / 10)).await;
         }
     }
@@ -103,6 +122,26 @@ impl Connection {
     fn was_reset(&self) -> bool {
         !matches!(self.0.lock().stream.take_error(), Ok(None))
     }
+}
+
+/// Polls a future for as long as it wakes itself, as hyper does for each chunk of a buffered body.
+fn poll_until_idle<F: Future + Unpin>(future: F) -> Poll<F::Output> {
+    struct WakeFlag(AtomicBool);
+
+    impl Wake for WakeFlag {
+        fn wake(self: Arc<Self>) {
+            self.0.store(true, Ordering::Relaxed);
+        }
+    }
+
+    let flag = Arc::new(WakeFlag(AtomicBool::new(true)));
+    let waker = Waker::from(Arc::clone(&flag));
+    let mut future = tokio::task::unconstrained(future);
+    let mut result = Poll::Pending;
+    while result.is_pending() && flag.0.swap(false, Ordering::Relaxed) {
+        result = Pin::new(&mut future).poll(&mut Context::from_waker(&waker));
+    }
+    result
 }
 
 impl Interim {

@@ -144,11 +144,9 @@ impl Router {
         settings.timer(TokioTimer::new()).header_read_timeout(HEAD_TIMEOUT).max_buf_size(HEAD_BYTES_MAX);
         settings.half_close(true).preserve_header_case(self.proxy.is_some());
         let mut connection = settings.serve_connection(TokioIo::new(client.clone()), service);
-        let ended = tokio::select! {
-            biased;
-            ended = poll_fn(|context| connection.poll_without_shutdown(context)) => ended,
-            // Dropping the handler tells the engine.
-            () = client.disconnected() => return,
+        // Dropping the handler of a client that has gone tells the engine.
+        let Some(ended) = client.drive(poll_fn(|context| connection.poll_without_shutdown(context))).await else {
+            return;
         };
         if let Err(error) = ended {
             return self.handle_error(&error, &client);
