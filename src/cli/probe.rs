@@ -18,6 +18,7 @@ use crate::trace::record;
 const EXAMPLES: &str = r#"Examples:
   retryscope probe http://localhost:3000/orders -d '{"item":"book"}' --dry-run
   retryscope probe http://localhost:3000/orders -d @a.json --count 'GET /orders'
+  retryscope probe --tool order -d @a.json --count-tool total -- node server.js
 
 The probe makes real writes and does not undo them.
 

@@ -1,24 +1,29 @@
-//! Tests how a real HTTP service handles idempotency keys: `retryscope probe`.
+//! Tests how a real HTTP service or MCP tool handles idempotency keys: `retryscope probe`.
 //!
-//! [`Probe::new`] validates the [`Options`] without connecting. [`Probe::run`] sends each check's requests and counts their
-//! effects (`checks`, `runner`, `wire`). Pure functions then judge those observations (`judge`) and turn them into a
-//! [`Report`], records for the run screen and a measured contract.
+//! [`Probe::new`] validates the [`Options`] without connecting (`target`, `template`). [`Probe::run`] sends each check's
+//! requests and counts their effects (`checks`, `runner`, `transport`). Pure functions then judge those observations
+//! (`judge`, `comparison`) and turn them into a [`Report`], records for the run screen and a measured contract.
 
 mod catalog;
 mod checks;
+mod comparison;
 mod contract;
 mod error;
+mod history;
 mod judge;
 mod key;
+mod observations;
 mod options;
 mod record;
 mod redact;
+mod reorder;
+mod reply;
 mod report;
 mod runner;
 mod target;
 mod template;
+mod transport;
 mod trial;
-mod wire;
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;

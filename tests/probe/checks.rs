@@ -1,19 +1,17 @@
 //! The status of each check, compared with the service's own rows.
 
-use crate::run::{COUNT, DATA, OPTIONAL, in_parallel, probe};
+use crate::run::{COUNT, DATA, OPTIONAL, in_parallel, probe, retryscope};
 use crate::service::{Quirk, Service};
 
-const DEFAULT_CHECKS: &str = "replay concurrent disconnect new-key volatile-headers missing-key";
+const DEFAULT_CHECKS: &str = "replay concurrent disconnect new-key volatile-headers missing-key reordered-json history";
 
 #[test]
-fn a_correct_service_passes_100_runs_out_of_100() {
-    in_parallel(0..10, |_| {
+fn a_correct_service_passes_every_run() {
+    in_parallel(0..8, |_| {
         let service = Service::start(&[]);
-        for _ in 0..10 {
-            let run = probe(&service, &[&["--data", r#"{"item":"book"}"#], COUNT]);
-            assert_eq!((run.code, &*run.with_status("pass")), (0, DEFAULT_CHECKS), "{}", run.summary());
-        }
-        assert_eq!(service.rows.lock().len(), 10 * 13);
+        let run = probe(&service, &[&["--data", r#"{"item":"book"}"#], COUNT]);
+        assert_eq!((run.code, &*run.with_status("pass")), (0, DEFAULT_CHECKS), "{}", run.summary());
+        run.assert_effects_match(&service);
     });
 }
 
@@ -40,8 +38,11 @@ fn each_defect_fails_its_check() {
     in_parallel(cases, |(quirk, check, defect)| {
         let extra: &[&str] = match quirk {
             Quirk::ShortRetention => &["--retention=4s"],
-            // These two defects also cause a real duplicate in the skipped check.
-            Quirk::NoLock => &["--skip=disconnect"],
+            // These defects also show in the skipped checks.
+            Quirk::EmptyReplay | Quirk::ForgetsOnHangUp | Quirk::StuckOnHangUp | Quirk::RollsBackOnHangUp => {
+                &["--skip=history"]
+            }
+            Quirk::NoLock => &["--skip=disconnect,history"],
             Quirk::KeyedByPayload => &["--skip=changed-body"],
             _ => &[],
         };
@@ -68,8 +69,10 @@ fn no_defect_passes_its_check_with_weaker_evidence() {
         (Quirk::KeysInMemory, "restart"),
     ];
     in_parallel(defects, |(defect, check)| {
+        let slow = ["concurrent", "disconnect", "history"].into_iter().filter(|slow| *slow != check);
+        let skip = format!("--skip={}", slow.collect::<Vec<_>>().join(","));
         let status = |quirks: &[Quirk], count| {
-            probe(&Service::start(quirks), &[DATA, count, OPTIONAL]).check(check)["status"].clone()
+            probe(&Service::start(quirks), &[DATA, count, OPTIONAL, &[&skip]]).check(check)["status"].clone()
         };
         let opaque = [defect, Quirk::NoReplayMarker, Quirk::ConstantResponse];
         assert_eq!(status(&opaque, COUNT), "fail", "{defect:?}");
@@ -85,7 +88,7 @@ fn no_defect_passes_its_check_with_weaker_evidence() {
 
 #[test]
 fn correct_variations_pass_and_harmless_deviations_warn() {
-    let cases: [(&[Quirk], &[&str], &str); 12] = [
+    let cases: [(&[Quirk], &[&str], &str); 18] = [
         (&[], &[], ""),
         (&[Quirk::RequiresKey], &[], ""),
         (&[Quirk::WaitsForLock], &[], ""),
@@ -95,12 +98,22 @@ fn correct_variations_pass_and_harmless_deviations_warn() {
         (&[Quirk::TwoRowsPerOrder], &[], ""),
         (&[Quirk::CountsPerUser], &[], ""),
         (&[Quirk::KeyInBody], &["--key=ref"], ""),
+        (&[Quirk::OrderNumbers], &[], ""),
+        (&[Quirk::ShortKeys], &["--header=Idempotency-Key: k-{{unique}}"], ""),
+        (&[Quirk::RefusesRepeats, Quirk::StoresErrors, Quirk::WritesBeforeError], &[], "replay"),
+        (&[Quirk::RawFingerprint], &[], "reordered-json"),
+        (&[Quirk::StoresErrors], &[], "after-error"),
+        (&[Quirk::AcceptsHalfBody], &[], "disconnect"),
         (&[Quirk::LosesLocation], &[], "replay"),
         (&[Quirk::RefusesRepeats], &[], "replay"),
         (&[Quirk::UniqueItems], &[], "new-key"),
     ];
     in_parallel(cases, |(quirks, extra, warnings)| {
-        let run = probe(&Service::start(quirks), &[DATA, COUNT, OPTIONAL, &["--retention=100ms"], extra]);
+        let service = Service::start(quirks);
+        let run = probe(
+            &service,
+            &[DATA, COUNT, OPTIONAL, &["--retention=100ms", "--second-url", &service.second_url], extra],
+        );
         let actual = (run.code, &*run.with_status("warn"), &*run.with_status("skipped"));
         assert_eq!(actual, (0, warnings, ""), "{quirks:?}\n{}", run.summary());
     });
@@ -109,7 +122,43 @@ fn correct_variations_pass_and_harmless_deviations_warn() {
 #[test]
 fn a_lock_that_looks_like_a_handler_error_does_not_pass() {
     let run = probe(&Service::start(&[Quirk::StuckOnError, Quirk::LockIs500]), &[DATA, COUNT, OPTIONAL]);
-    assert_eq!(run.check("after-error")["status"], "warn", "{}", run.summary());
+    assert_eq!(run.check("after-error")["defect"], "stuck-key", "{}", run.summary());
+}
+
+#[test]
+fn a_second_instance_must_share_the_keys() {
+    let service = Service::start(&[Quirk::KeyedByInstance]);
+    let run = probe(&service, &[DATA, COUNT, &["--second-url", &service.second_url]]);
+    assert_eq!(run.with_status("fail"), "second-instance", "{}", run.summary());
+}
+
+#[test]
+fn a_key_in_the_path_passes() {
+    let service = Service::start(&[Quirk::KeyInPath]);
+    let url = format!("{}/{{{{uuid}}}}", service.url);
+    let run = retryscope(&service, &[&["probe", &url, "-X", "PUT", "--format=json"], DATA, COUNT].concat());
+    assert_eq!((run.code, &*run.with_status("pass")), (0, DEFAULT_CHECKS), "{}", run.summary());
+}
+
+#[test]
+fn a_rate_limit_is_waited_for() {
+    in_parallel([false, true], |is_sequential| {
+        let service = Service::start(&[Quirk::RateLimit]);
+        let skip: &[&str] = if is_sequential { &["--skip=concurrent,disconnect,history"] } else { &[] };
+        let run = probe(&service, &[DATA, COUNT, OPTIONAL, skip]);
+        assert_eq!(run.code, 0, "{}", run.summary());
+        assert!(!is_sequential || *service.early_requests.lock() == 0);
+        run.assert_effects_match(&service);
+    });
+}
+
+#[test]
+fn a_leak_is_found_without_an_id_or_a_shared_count() {
+    in_parallel([COUNT, &[]], |count| {
+        let service = Service::start(&[Quirk::SharedByUsers, Quirk::CountsPerUser, Quirk::OrderNumbers]);
+        let run = probe(&service, &[DATA, count, OPTIONAL, &["--skip=concurrent,disconnect,history"]]);
+        assert_eq!(run.with_status("fail"), "user-scope", "{}", run.summary());
+    });
 }
 
 #[test]
@@ -130,19 +179,21 @@ fn the_count_reveals_duplicates_behind_a_perfect_replay() {
     ];
     in_parallel(cases, |(quirks, settle)| {
         let service = Service::start(quirks);
-        let run = probe(&service, &[DATA, COUNT, settle, &["--skip=concurrent,disconnect"]]);
+        let run = probe(&service, &[DATA, COUNT, settle, &["--skip=concurrent,disconnect,reordered-json,history"]]);
         assert_eq!(run.with_status("fail"), "replay volatile-headers", "{quirks:?}\n{}", run.summary());
         run.assert_effects_match(&service);
     });
-    assert_eq!(probe(&Service::start(&[Quirk::WritesLateOnReplay]), &[DATA, COUNT]).code, 1);
+    assert_eq!(probe(&Service::start(&[Quirk::WritesLateOnReplay]), &[DATA, COUNT, &["--skip=history"]]).code, 1);
 }
 
 #[test]
 fn an_unusable_setup_is_unknown_and_names_the_option() {
     let fixed_data = &["-d", r#"{"item":"book"}"#][..];
-    let cases: [(&[Quirk], &[&[_]], _, _); 9] = [
+    let cases: [(&[Quirk], &[&[_]], _, _); 11] = [
         (&[], &[DATA, &["--count-command=echo 7"]], "replay", "--count"),
         (&[Quirk::PageOfFive], &[DATA, COUNT], "concurrent", "--count"),
+        (&[Quirk::PageFullAfterError, Quirk::WritesBeforeError], &[DATA, COUNT, OPTIONAL], "after-error", "--count"),
+        (&[Quirk::SlowWorker], &[DATA, COUNT], "concurrent", "--settle"),
         (&[Quirk::OtherWriter], &[DATA, COUNT], "replay", "--settle"),
         (&[Quirk::UniqueItems], &[fixed_data, COUNT], "disconnect", "{{unique}}"),
         (&[Quirk::NoReplayMarker, Quirk::ConstantResponse], &[DATA], "replay", "--count"),

@@ -23,7 +23,7 @@ fn a_dry_run_states_the_bound_and_connects_to_nothing() {
 fn bad_input_exits_2_before_any_write() {
     let service = Service::start(&[]);
     fs::write(service.dir.join("taken"), "A: b\nsecret-value\n").unwrap();
-    let cases: [(&[&str], &str); 12] = [
+    let cases: [(&[&str], &str); 14] = [
         (&["-H", "secret-value"], "--header: header 1"),
         (&["-H", "@taken"], "taken: line 2"),
         (&["-X", "GET"], "--request"),
@@ -32,6 +32,8 @@ fn bad_input_exits_2_before_any_write() {
         (&["--other-data", r#"{ "item": "book {{unique}}" }"#], "must differ"),
         (&["--other-url", "/orders"], "must differ"),
         (&["-H", "X-User: a", "--other-user", "x-user: a"], "must differ"),
+        (&["--second-url", "/orders"], "--second-url"),
+        (&["-H", "Idempotency-Key: a b {{uuid}}"], "--key"),
         (&["--count", "DELETE /orders"], "--count"),
         (&["--count", "GET /orders", "--pointer", "/nothing"], "cannot count"),
         (&["--scenario-out", "taken"], "--force"),
@@ -72,11 +74,17 @@ fn bodies_and_headers_are_read_from_files() {
 }
 
 #[test]
+fn a_body_may_start_with_hyphens() {
+    let run = probe(&Service::start(&[]), &[&["-d", "--boundary", "--other-data", "--other", "--dry-run"]]);
+    assert_eq!(run.code, 0, "{run:?}");
+}
+
+#[test]
 fn every_format_explains_a_failure_without_credentials() {
     let formats = [
         ("text", ["fail     replay", "skipped  retention         needs --retention", "Usual cause:"]),
         ("markdown", ["| `replay` | fail |", "| `retention` | skipped |", "    Fix:"]),
-        ("junit", ["<failure message=\"2 effects", "<skipped message=\"needs --retention\"/>", "tests=\"12\""]),
+        ("junit", ["<failure message=\"2 effects", "<skipped message=\"needs --retention\"/>", "tests=\"15\""]),
         ("json", ["\"status\": \"fail\"", "needs --retention", "\"defect\": \"duplicate\""]),
     ];
     in_parallel(formats, |(format, expected)| {
@@ -106,6 +114,7 @@ fn records_have_the_counted_effects_and_the_same_verdict() {
         ("replay", Verdict::ExactlyOnce),
         ("new-key", Verdict::ExactlyOnce),
         ("route-scope", Verdict::ExactlyOnce),
+        ("history", Verdict::Duplicate),
         ("concurrent", Verdict::Duplicate),
         ("after-error", Verdict::Duplicate),
         ("user-scope", Verdict::Missing),
@@ -137,7 +146,10 @@ fn explore_judges_a_policy_against_the_measured_contract() {
     ];
     in_parallel(cases, |(quirk, field, value, code)| {
         let service = Service::start(&[quirk]);
-        probe(&service, &[DATA, COUNT, OPTIONAL, &["--retention=4s", "--scenario-out=contract.json"]]);
+        probe(
+            &service,
+            &[DATA, COUNT, OPTIONAL, &["--retention=4s", "--skip=history", "--scenario-out=contract.json"]],
+        );
         let scenario: Value = serde_json::from_slice(&fs::read(service.dir.join("contract.json")).unwrap()).unwrap();
         assert_eq!(scenario["contract"][field], value, "{scenario}");
         let run = retryscope(&service, &["explore", "contract.json", "--faults=1", "--outcomes=all"]);

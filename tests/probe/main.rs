@@ -3,5 +3,8 @@
 mod checks;
 mod command;
 mod control;
+mod differential;
+mod machine;
+mod mcp;
 mod run;
 mod service;

@@ -1,5 +1,6 @@
 //! Runs the program against a test service and reads its report.
 
+use std::path::Path;
 use std::process::Command;
 use std::thread;
 
@@ -28,7 +29,11 @@ pub(crate) struct Run {
 
 /// Runs the program in the service's directory.
 pub(crate) fn retryscope(service: &Service, args: &[&str]) -> Run {
-    let output = Command::new(env!("CARGO_BIN_EXE_retryscope")).args(args).current_dir(&service.dir).output().unwrap();
+    program(args, &service.dir)
+}
+
+pub(crate) fn program(args: &[&str], dir: impl AsRef<Path>) -> Run {
+    let output = Command::new(env!("CARGO_BIN_EXE_retryscope")).args(args).current_dir(dir).output().unwrap();
     let [stdout, stderr] = [output.stdout, output.stderr].map(|bytes| String::from_utf8(bytes).unwrap());
     Run { code: output.status.code().unwrap(), stdout, stderr }
 }
@@ -56,7 +61,7 @@ impl Run {
         serde_json::from_str(&self.stdout).unwrap_or_else(|_| panic!("{self:?}"))
     }
 
-    fn checks(&self) -> Vec<Value> {
+    pub(crate) fn checks(&self) -> Vec<Value> {
         self.json()["checks"].as_array().unwrap().clone()
     }
 

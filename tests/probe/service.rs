@@ -1,7 +1,7 @@
 //! An order service with switchable defects. It keeps its own list of rows, independent of the probe's count.
 
 use std::collections::HashMap;
-use std::io::{BufRead as _, BufReader, Read as _, Write as _};
+use std::io::{Read as _, Write as _};
 use std::net::{TcpListener, TcpStream};
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -38,6 +38,12 @@ pub(crate) enum Quirk {
     ShortRetention,
     KeysInMemory,
     EmptyReplay,
+    /// Keeps keys apart for each MCP session.
+    KeyedBySession,
+    /// Keeps keys apart for each port.
+    KeyedByInstance,
+    /// Commits half of a body, and replays that success.
+    AcceptsHalfBody,
     // Harmless variations.
     LosesLocation,
     RefusesRepeats,
@@ -53,36 +59,63 @@ pub(crate) enum Quirk {
     KeyInBody,
     EchoesCredentials,
     Gzip,
+    /// Compares the bytes of a body, and not its value.
+    RawFingerprint,
+    /// Replays an error instead of releasing the key.
+    StoresErrors,
+    ShortKeys,
+    KeyInPath,
+    /// Answers every seventh write with 429, and all others until its `Retry-After` has passed.
+    RateLimit,
+    /// Wraps each result in an envelope, and names no field like an id.
+    OrderNumbers,
+    McpSessions,
+    McpStateless,
     // Unusable counts.
     PageOfFive,
     OtherWriter,
+    /// The page is full after the first effect of a failing request.
+    PageFullAfterError,
+    /// Only the very first effect is prompt.
+    SlowWorker,
 }
 
-struct Request {
-    method: String,
+pub(crate) struct Request {
+    pub(crate) method: String,
     path: String,
     headers: HashMap<String, String>,
-    body: Value,
+    bytes: Vec<u8>,
+    pub(crate) body: Value,
 }
 
 impl Request {
-    fn read(stream: &TcpStream) -> Option<Self> {
-        let mut reader = BufReader::new(stream);
-        let head: Vec<_> = reader.by_ref().lines().map_while(Result::ok).take_while(|line| !line.is_empty()).collect();
-        let mut words = head.first()?.split(' ').map(str::to_owned);
-        let fields = head.iter().filter_map(|line| line.split_once(": "));
-        let headers: HashMap<_, _> = fields.map(|(name, value)| (name.to_lowercase(), value.to_owned())).collect();
-        let mut body = vec![0; headers.get("content-length").map_or(0, |length| length.parse().unwrap())];
-        reader.read_exact(&mut body).ok()?;
-        Some(Self {
-            method: words.next()?,
-            path: words.next()?,
-            headers,
-            body: serde_json::from_slice(&body).unwrap_or_default(),
-        })
+    pub(crate) fn read_head(mut stream: &TcpStream) -> Option<Self> {
+        let mut head = Vec::new();
+        while !head.ends_with(b"\r\n\r\n") {
+            // Peeking leaves the body unread.
+            let mut buffer = [0; 1024];
+            let available = stream.peek(&mut buffer).ok().filter(|available| *available > 0)?;
+            let end = buffer[..available].windows(4).position(|window| window == b"\r\n\r\n");
+            let part = &mut buffer[..end.map_or(1, |end| end + 4)];
+            stream.read_exact(part).ok()?;
+            head.extend(part.iter());
+        }
+        let head = String::from_utf8(head).ok()?;
+        let mut words = head.split(' ').map(str::to_owned);
+        let fields = head.lines().filter_map(|line| line.split_once(": "));
+        let headers = fields.map(|(name, value)| (name.to_lowercase(), value.to_owned())).collect();
+        Some(Self { method: words.next()?, path: words.next()?, headers, bytes: Vec::new(), body: Value::Null })
     }
 
-    fn header(&self, name: &str) -> &str {
+    /// Reads what is left of the body, and returns whether it is complete.
+    pub(crate) fn read_body(&mut self, stream: &TcpStream) -> bool {
+        let length = self.header("content-length").parse().unwrap_or(0);
+        _ = stream.take((length - self.bytes.len()) as u64).read_to_end(&mut self.bytes);
+        self.body = serde_json::from_slice(&self.bytes).unwrap_or_default();
+        self.bytes.len() == length
+    }
+
+    pub(crate) fn header(&self, name: &str) -> &str {
         self.headers.get(name).map_or("", String::as_str)
     }
 }
@@ -116,11 +149,16 @@ pub(crate) struct Row {
 #[derive(Default)]
 pub(crate) struct Service {
     pub(crate) url: String,
+    /// The origin of a second port of the same service.
+    pub(crate) second_url: String,
     /// A directory for this test. Creating the file `restarted` in it simulates a restart.
     pub(crate) dir: PathBuf,
     pub(crate) rows: Mutex<Vec<Row>>,
     pub(crate) connections: Mutex<usize>,
     pub(crate) writes_received: Mutex<u64>,
+    /// Requests that came before a `Retry-After` had passed.
+    pub(crate) early_requests: Mutex<usize>,
+    blocked_until: Mutex<Option<Instant>>,
     quirks: Vec<Quirk>,
     keys: Mutex<HashMap<String, Entry>>,
 }
@@ -133,13 +171,17 @@ impl Service {
         _ = std::fs::remove_dir_all(&dir);
         std::fs::create_dir_all(&dir).unwrap();
         let url = format!("http://{address}/orders");
-        let service = Arc::new(Self { url, dir, quirks: quirks.to_vec(), ..Self::default() });
-        let weak = Arc::downgrade(&service);
-        thread::spawn(move || {
-            while let (Ok((stream, _)), Some(service)) = (listener.accept(), Weak::upgrade(&weak)) {
-                thread::spawn(move || service.serve(stream));
-            }
-        });
+        let second = TcpListener::bind("127.0.0.1:0").unwrap();
+        let second_url = format!("http://{}", second.local_addr().unwrap());
+        let service = Arc::new(Self { url, second_url, dir, quirks: quirks.to_vec(), ..Self::default() });
+        for listener in [listener, second] {
+            let weak = Arc::downgrade(&service);
+            thread::spawn(move || {
+                while let (Ok((stream, _)), Some(service)) = (listener.accept(), Weak::upgrade(&weak)) {
+                    thread::spawn(move || service.serve(stream));
+                }
+            });
+        }
         service
     }
 
@@ -149,8 +191,22 @@ impl Service {
 
     fn serve(self: Arc<Self>, mut stream: TcpStream) {
         *self.connections.lock() += 1;
-        let Some(request) = Request::read(&stream) else { return };
+        let Some(mut request) = Request::read_head(&stream) else { return };
+        if !request.read_body(&stream) {
+            if !self.has(Quirk::AcceptsHalfBody) {
+                return;
+            }
+            request.body = json!({ "item": "half" });
+        }
+        if self.has(Quirk::McpSessions) || self.has(Quirk::McpStateless) {
+            return self.serve_mcp(request, stream);
+        }
         let mut response = if request.method == "GET" { self.count(&request) } else { self.post(&request, &stream) };
+        if self.has(Quirk::OrderNumbers) && response.status == 201 {
+            let number = format!("A-{}", response.body["id"]);
+            response.body = json!({ "number": number, "generated": *self.connections.lock() });
+            response.headers.clear();
+        }
         if self.has(Quirk::EchoesCredentials) && response.body.is_object() {
             response.body["echo"] = json!([request.header("authorization"), request.path, request.body["password"]]);
         }
@@ -166,6 +222,33 @@ impl Service {
         _ = stream.write_all(&[head.into_bytes(), body].concat());
     }
 
+    /// Presents `post` as the tool `order`, and answers in an event stream.
+    fn serve_mcp(self: &Arc<Self>, mut request: Request, mut stream: TcpStream) {
+        let message = request.body.take();
+        request.body = message["params"]["arguments"].clone();
+        let has_sessions = self.has(Quirk::McpSessions);
+        let schema = json!({ "properties": { "item": {}, "idempotencyKey": {} } });
+        let (member, content) = match (message["method"].as_str().unwrap(), message["params"]["name"].as_str()) {
+            ("initialize", _) if has_sessions => ("result", json!({ "protocolVersion": "2025-06-18" })),
+            _ if has_sessions && request.header("mcp-session-id").is_empty() => ("error", json!({ "code": -32_600 })),
+            ("tools/list", _) => {
+                ("result", json!({ "tools": [{ "name": "order", "inputSchema": schema }, { "name": "count" }] }))
+            }
+            (_, Some("count")) => ("result", json!({ "structuredContent": { "result": self.rows.lock().len() } })),
+            (_, Some("order")) => {
+                let Response { status, body, .. } = self.post(&request, &stream);
+                let text =
+                    body["error"].as_str().map_or_else(|| format!("created order {}", body["id"]), str::to_owned);
+                ("result", json!({ "content": [{ "type": "text", "text": text }], "isError": status >= 400 }))
+            }
+            _ => ("error", json!({ "code": -32_601 })),
+        };
+        let event = json!({ "jsonrpc": "2.0", "id": message["id"], member: content });
+        let session = *self.connections.lock();
+        let head = format!("HTTP/1.1 200 OK\r\ncontent-type: text/event-stream\r\nmcp-session-id: s{session}\r\n\r\n");
+        _ = stream.write_all(format!("{head}: hello\n\ndata: {event}\n\n").as_bytes());
+    }
+
     fn count(&self, request: &Request) -> Response {
         let mut rows = self.rows.lock();
         if self.has(Quirk::OtherWriter) {
@@ -173,13 +256,21 @@ impl Service {
         }
         let visible =
             rows.iter().filter(|row| !self.has(Quirk::CountsPerUser) || row.user == request.header("authorization"));
-        let page = if self.has(Quirk::PageOfFive) { 5 } else { usize::MAX };
+        let page = match rows.iter().position(|row| row.item == "boom") {
+            Some(index) if self.has(Quirk::PageFullAfterError) => index + 1,
+            _ if self.has(Quirk::PageOfFive) => 5,
+            _ => usize::MAX,
+        };
         Response { status: 200, headers: String::new(), body: visible.take(page).map(|row| row.item.clone()).collect() }
     }
 
     fn key<'a>(&self, request: &'a Request) -> &'a str {
         if self.has(Quirk::KeyInBody) {
             request.body["ref"].as_str().unwrap_or_default()
+        } else if self.has(Quirk::McpSessions) || self.has(Quirk::McpStateless) {
+            request.body["idempotencyKey"].as_str().unwrap_or_default()
+        } else if self.has(Quirk::KeyInPath) {
+            &request.path
         } else {
             request.header("idempotency-key")
         }
@@ -192,7 +283,11 @@ impl Service {
             self.keys.lock().clear();
         }
         let key = self.key(request);
-        if request.header("authorization") == "Bearer expired" {
+        if self.has(Quirk::RateLimit) && self.is_rate_limited() {
+            return Response { headers: "retry-after: 0.3\r\n".to_owned(), ..error(429, "slow down") };
+        } else if self.has(Quirk::ShortKeys) && key.len() > 16 {
+            return error(400, "the key is too long");
+        } else if request.header("authorization") == "Bearer expired" {
             return error(401, "bad token");
         } else if !request.body["item"].is_string() {
             return error(422, "item is required");
@@ -211,8 +306,11 @@ impl Service {
                 request.header("authorization")
             },
             if self.has(Quirk::SharedByRoutes) { "" } else { &request.path },
+            if self.has(Quirk::KeyedBySession) { request.header("mcp-session-id") } else { "" },
+            if self.has(Quirk::KeyedByInstance) { request.header("host") } else { "" },
         ]
         .join("|");
+        let body = if self.has(Quirk::RawFingerprint) { String::from_utf8_lossy(&request.bytes).into() } else { body };
         let fingerprint = body + if self.has(Quirk::FingerprintsTracing) { request.header("traceparent") } else { "" };
         let entry = Entry { fingerprint, created: Instant::now(), response: None };
         if let Some(response) = self.claim(&slot, &entry, request) {
@@ -226,12 +324,23 @@ impl Service {
         }
         if (failed && self.has(Quirk::StuckOnError)) || (hung_up && self.has(Quirk::StuckOnHangUp)) {
             // The lock stays.
-        } else if failed || (hung_up && self.has(Quirk::ForgetsOnHangUp)) {
+        } else if (failed && !self.has(Quirk::StoresErrors)) || (hung_up && self.has(Quirk::ForgetsOnHangUp)) {
             self.keys.lock().remove(&slot);
         } else {
             self.keys.lock().insert(slot, Entry { response: Some(response.clone()), ..entry });
         }
         response
+    }
+
+    fn is_rate_limited(&self) -> bool {
+        let mut blocked_until = self.blocked_until.lock();
+        if blocked_until.is_some_and(|end| Instant::now() < end) {
+            *self.early_requests.lock() += 1;
+            return true;
+        }
+        let is_limited = self.writes_received.lock().is_multiple_of(7);
+        *blocked_until = is_limited.then(|| Instant::now() + Duration::from_millis(300));
+        is_limited
     }
 
     /// Takes the key, or returns the response for a key that is already taken.
@@ -301,6 +410,9 @@ impl Service {
         let status = if self.has(Quirk::Queued) {
             self.write_later(request, Duration::from_millis(100));
             202
+        } else if self.has(Quirk::SlowWorker) && !self.rows.lock().is_empty() {
+            self.write_later(request, Duration::from_secs(3));
+            201
         } else {
             self.write(request);
             201
@@ -334,7 +446,7 @@ impl Service {
     }
 }
 
-fn has_hung_up(stream: &TcpStream) -> bool {
+pub(crate) fn has_hung_up(stream: &TcpStream) -> bool {
     stream.set_nonblocking(true).unwrap();
     let is_closed = matches!(stream.peek(&mut [0]), Ok(0));
     stream.set_nonblocking(false).unwrap();

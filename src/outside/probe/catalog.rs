@@ -4,10 +4,26 @@ use clap::ValueEnum;
 use strum::{Display, VariantArray};
 
 use super::Options;
+use super::history::{OPERATIONS, Percent, STEPS_PER_OPERATION_MAX};
 
 /// Simultaneous copies in one round of the `concurrent` check.
 pub(super) const COPIES: usize = 8;
-pub(super) const ROUNDS: usize = 5;
+/// Half of the rounds are released at the first byte, and half at the last.
+pub(super) const ROUNDS: usize = 10;
+/// The rounds that are split between two instances.
+pub(super) const SPLIT_ROUNDS: usize = 4;
+/// How often `replay` asks for the stored response.
+pub(super) const REPLAYS: usize = 3;
+/// When `disconnect` hangs up and retries at once, in percent of the response time.
+pub(super) const INTERRUPTIONS: [Percent; 5] = [10, 70, 0, 40, 90];
+/// Each of those may be told to wait by `Retry-After`. After this many waits, the rest are left out.
+pub(super) const INTERRUPTION_WAITS_MAX: usize = 2;
+/// When it hangs up and retries after the handler has ended. They crowd towards the end, where handlers commit.
+pub(super) const HANG_UPS: [Percent; 8] = [0, 20, 40, 55, 70, 80, 90, 96];
+/// Those, and one in the middle of the body.
+const DISCONNECTS: usize = INTERRUPTIONS.len() + HANG_UPS.len() + 1;
+/// Requests that belong to no check's own plan: tests of the count, resends after 429, second tries and shrinking.
+pub(super) const RESERVE: usize = 100;
 /// The most times that a request is repeated while its key is locked.
 pub(super) const RETRIES: usize = 6;
 
@@ -28,6 +44,9 @@ pub enum Check {
     AfterError,
     Retention,
     Restart,
+    ReorderedJson,
+    SecondInstance,
+    History,
 }
 
 impl Check {
@@ -50,6 +69,8 @@ impl Check {
             Self::AfterError if options.failing_data.is_none() => Some("needs --failing-data"),
             Self::Retention if options.retention.is_none() => Some("needs --retention"),
             Self::Restart if options.restart_command.is_none() => Some("needs --restart-command"),
+            Self::ReorderedJson if !sends_json(options) => Some("needs a JSON body"),
+            Self::SecondInstance if options.second_url.is_none() => Some("needs --second-url"),
             _ => None,
         }
     }
@@ -58,19 +79,25 @@ impl Check {
         match self {
             Self::MissingKey => 1,
             Self::NewKey => 2,
-            Self::ChangedBody | Self::UserScope | Self::RouteScope => 3,
-            Self::Replay | Self::VolatileHeaders | Self::AfterError | Self::Retention | Self::Restart => 1 + RETRIES,
-            Self::Disconnect => 3 * (1 + RETRIES) + 1,
+            Self::ChangedBody => 3,
+            Self::UserScope | Self::RouteScope => 2 + RETRIES,
+            Self::VolatileHeaders | Self::AfterError | Self::Retention | Self::Restart | Self::ReorderedJson => {
+                1 + RETRIES
+            }
+            Self::Replay => 1 + REPLAYS * RETRIES,
+            Self::Disconnect => DISCONNECTS * (1 + RETRIES),
             Self::Concurrent => ROUNDS * (COPIES + RETRIES),
+            Self::SecondInstance => 2 + RETRIES + SPLIT_ROUNDS * (COPIES + RETRIES),
+            Self::History => OPERATIONS * (STEPS_PER_OPERATION_MAX + RETRIES),
         }
     }
 
     /// The requests in words, for `--dry-run`.
     pub(super) fn requests(self) -> String {
         let text = match self {
-            Self::Replay => "a request, then a retry",
+            Self::Replay => &format!("a request, then {REPLAYS} retries"),
             Self::Concurrent => &format!("{ROUNDS} rounds of {COPIES} simultaneous copies, each followed by a retry"),
-            Self::Disconnect => "3 abandoned requests, each with a retry; a plain one if they have no effect",
+            Self::Disconnect => &format!("{DISCONNECTS} abandoned requests, each with a retry"),
             Self::ChangedBody => "a request, then --other-data with the same key and with a new key",
             Self::NewKey => "one payload under two keys",
             Self::VolatileHeaders => "a request, then a retry with new tracing headers",
@@ -80,7 +107,16 @@ impl Check {
             Self::AfterError => "--failing-data, then a retry",
             Self::Retention => "a request, then a retry after --retention",
             Self::Restart => "a request, then a retry after --restart-command",
+            Self::ReorderedJson => "a request, then a retry with its JSON members reordered",
+            Self::SecondInstance => &format!("a retry at --second-url, and {SPLIT_ROUNDS} rounds of copies to both"),
+            Self::History => &format!("{OPERATIONS} interleaved operations, then a retry of each"),
         };
         text.to_owned()
     }
+}
+
+fn sends_json(options: &Options) -> bool {
+    let body = options.data.as_deref().unwrap_or_default().replace("{{unique}}", "1");
+    options.tool.is_some()
+        || serde_json::from_str::<serde_json::Value>(&body).is_ok_and(|json| json.is_object() || json.is_array())
 }

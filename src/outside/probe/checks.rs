@@ -1,61 +1,136 @@
-//! The requests of each check. `judge` interprets the results.
+//! Runs the checks in order. The submodules hold their requests, and `judge` interprets the results.
 
-use std::process::Stdio;
-use std::time::{Duration, Instant};
+mod history;
+mod repeat;
+mod restart;
+mod separate;
 
-use tokio::time::sleep;
+use std::time::Duration;
 
-use super::catalog::ROUNDS;
-use super::runner::{POLL_INTERVAL, Runner};
-use super::target::{Target, duration};
-use super::template::{Operation, Request};
-use super::trial::{Exchange, Observations, Role, Trial};
-use super::wire::Delivery;
-use super::{Check, Error, judge, key};
+use serde_json::Value;
 
-/// How long to retry a completed request. A service may store its response just after sending it.
-const REPLAY_WAIT: Duration = Duration::from_millis(750);
-/// The pause before a single reuse of a key, for the same reason.
+use super::judge::{self, Status};
+use super::observations::Observations;
+use super::runner::Runner;
+use super::target::Target;
+use super::template::Request;
+use super::transport::Transport;
+use super::trial::Role;
+use super::{Check, Error, Options};
+use crate::evidence::fields;
+
+/// The pause before a single reuse of a key. A service may store its response just after sending it.
 const STORE_WAIT: Duration = Duration::from_millis(100);
-/// The idle time at the end, which reveals late effects and other writers.
-const FINAL_WAIT: Duration = Duration::from_millis(750);
-const RESTART_TIMEOUT: Duration = Duration::from_secs(120);
+/// A race does not happen on every try.
+const CONFIRMATIONS_MAX: usize = 2;
+const UNCONFIRMED: &str = "the count was off once, but not on another try, so it may include a late effect of an earlier \
+                           request; pass --settle with the longest delay of an effect";
 
 pub(super) async fn run(target: &Target, mut progress: impl FnMut(Check)) -> Result<Observations, Error> {
-    let mut runner = Runner::start(target).await?;
-    for check in target.checks() {
-        progress(check);
-        match check {
-            Check::Replay => runner.replay().await?,
-            Check::NewKey => runner.new_key().await,
-            Check::Concurrent => runner.concurrent().await,
-            Check::Disconnect => runner.disconnect().await,
-            Check::ChangedBody => runner.reuse_key(check, Role::OtherBody).await,
-            Check::UserScope => runner.reuse_key(check, Role::OtherUser).await,
-            Check::RouteScope => runner.reuse_key(check, Role::OtherUrl).await,
-            Check::VolatileHeaders => runner.volatile_headers().await,
-            Check::MissingKey => runner.missing_key().await,
-            Check::AfterError => runner.after_error().await,
-            Check::Retention => runner.retention().await,
-            Check::Restart => runner.restart().await,
+    let mut transport = Transport::new(target.options.server.clone(), target.timeout());
+    for template in [&target.template].into_iter().chain(target.variants.get(&Check::SecondInstance)) {
+        if let Err(error) = transport.connect(&template.new_request()).await {
+            return Err(Error::Unreachable { target: target.describe(template), problem: error.to_string() });
         }
     }
-    if runner.is_counting() {
-        runner.expect_idle(FINAL_WAIT).await;
+    let keyed = with_declared_key(target, &mut transport).await?;
+    let target = keyed.as_ref().unwrap_or(target);
+    let mut runner = Runner::start(target, transport).await?;
+    for check in target.checks() {
+        progress(check);
+        runner.allow(check);
+        runner.run_check(check).await?;
+        runner.confirm_failure(check).await?;
+        if check == Check::History {
+            runner.shrink_history().await;
+        }
     }
+    runner.verify_idle().await;
+    runner.verify_count().await;
     Ok(runner.observations)
 }
 
+/// Looks up `--tool`. Returns a new target if the user has named no key and the tool declares an argument for it.
+async fn with_declared_key(target: &Target, transport: &mut Transport) -> Result<Option<Target>, Error> {
+    let Some(name) = &target.options.tool else { return Ok(None) };
+    let Some(tools) = transport.tools(&target.template.new_request()).await else { return Ok(None) };
+    let Some(tool) = tools.iter().find(|tool| tool["name"] == name.as_str()) else {
+        let names = tools.iter().filter_map(|tool| tool["name"].as_str()).collect::<Vec<_>>().join(", ");
+        return Err(Error::invalid("--tool", target.redactor.text(&format!("no such tool; the server has: {names}"))));
+    };
+    let properties = tool.pointer("/inputSchema/properties").and_then(Value::as_object);
+    match properties.and_then(|properties| properties.keys().find(|name| fields::is_key(name))) {
+        Some(key) if target.template.key.is_fallback() => {
+            Target::new(Options { key: Some(key.clone()), ..target.options.clone() }).map(Some)
+        }
+        _ => Ok(None),
+    }
+}
+
 impl Runner<'_> {
-    fn new_request(&self) -> Request {
-        self.target.template.request(&Operation::new())
+    async fn run_check(&mut self, check: Check) -> Result<(), Error> {
+        match check {
+            Check::Replay => self.replay().await?,
+            Check::NewKey => self.new_key().await,
+            Check::Concurrent => self.concurrent().await,
+            Check::Disconnect => self.disconnect().await,
+            Check::ChangedBody => self.reuse_key(check, Role::OtherBody).await,
+            Check::UserScope => self.reuse_key(check, Role::OtherUser).await,
+            Check::RouteScope => self.reuse_key(check, Role::OtherUrl).await,
+            Check::VolatileHeaders => self.volatile_headers().await,
+            Check::MissingKey => self.missing_key().await,
+            Check::AfterError => self.after_error().await,
+            Check::Retention => self.retention().await,
+            Check::Restart => self.restart().await,
+            Check::ReorderedJson => self.reordered_json().await,
+            Check::SecondInstance => self.second_instance().await,
+            Check::History => self.history().await,
+        }
+        Ok(())
+    }
+
+    /// A failure that only the count shows could be the late effect of an earlier trial. It stands if the count then stays
+    /// still, and the check fails again.
+    async fn confirm_failure(&mut self, check: Check) -> Result<(), Error> {
+        let finding = judge::check(check, &self.observations);
+        // Nothing precedes `replay`, and the other two have already waited for late effects.
+        let is_isolated = matches!(check, Check::Replay | Check::Retention | Check::Restart);
+        if finding.status != Status::Fail
+            || is_isolated
+            || self.target.options.settle.is_some()
+            || judge::fails_without_count(check, &self.observations)
+            || judge::check(Check::Replay, &self.observations).defect == finding.defect
+        {
+            return Ok(());
+        }
+        self.verify_idle().await;
+        if !self.is_counting() {
+            return Ok(());
+        }
+        let mut earlier = self.observations.trials.remove(&check).unwrap_or_default();
+        for _ in 0..CONFIRMATIONS_MAX {
+            if !self.can_afford(check.requests_max()) {
+                break;
+            }
+            Box::pin(self.run_check(check)).await?;
+            if judge::check(check, &self.observations).status == Status::Fail {
+                self.observations.auxiliary.extend(earlier);
+                return Ok(());
+            }
+            self.observations.auxiliary.extend(self.observations.trials.remove(&check).unwrap_or_default());
+        }
+        earlier[finding.trial].problem = Some(UNCONFIRMED.to_owned());
+        self.observations.trials.insert(check, earlier);
+        Ok(())
     }
 
     /// Sends a trial's first request and waits for its effect. Returns whether it succeeded.
     async fn begin(&mut self, request: &Request) -> bool {
-        self.send(Role::First, request, Delivery::Whole).await;
+        self.send(Role::First, request).await;
         let succeeded = self.trial.first().success().is_some();
-        self.await_effects(succeeded.into()).await;
+        if succeeded {
+            self.require_effect().await;
+        }
         succeeded
     }
 
@@ -65,168 +140,7 @@ impl Runner<'_> {
         self.finish_trial(check, succeeded.into()).await;
     }
 
-    async fn replay(&mut self) -> Result<(), Error> {
-        let request = self.new_request();
-        self.send(Role::First, &request, Delivery::Whole).await;
-        let first = self.trial.first().clone();
-        let rejected = || Error::FirstRequest { response: first.ending.to_string() };
-        let original = first.success().ok_or_else(rejected)?;
-        self.observations.latency = first.ended.saturating_sub(first.sent);
-        self.calibrate_count().await;
-        // A redirect may lead to the result or to a login page. Only a counted effect shows which.
-        if matches!(original.status, 301 | 302) && !self.is_counting() {
-            return Err(rejected());
-        }
-        let has_result = |retry: &Exchange| retry.reply().is_some_and(|reply| reply.has_same_content(original));
-        self.retry(&request, REPLAY_WAIT, has_result).await;
-        self.finish(Check::Replay).await;
-        Ok(())
+    fn has_failed(&self, check: Check) -> bool {
+        judge::check_trials(check, &self.observations).status.fails()
     }
-
-    async fn new_key(&mut self) {
-        let request = self.new_request();
-        if self.begin(&request).await {
-            // The very first request may have included the service's warm-up.
-            let first = self.trial.first();
-            self.observations.latency = self.observations.latency.min(first.ended.saturating_sub(first.sent));
-            let again = self.target.template.request(&request.operation.with_key(Some(key::uuid())));
-            self.send(Role::NewKey, &again, Delivery::Whole).await;
-        }
-        let expected = self.trial.successes().count() as u64;
-        self.finish_trial(Check::NewKey, expected).await;
-    }
-
-    async fn concurrent(&mut self) {
-        for _ in 0..ROUNDS {
-            let request = self.new_request();
-            self.send_copies(&request).await;
-            // A refused copy may have released the lock or overwritten the stored response.
-            self.retry(&request, self.lock_wait(), |_| false).await;
-            self.finish(Check::Concurrent).await;
-            if judge::check(Check::Concurrent, &self.observations).status.fails() {
-                return;
-            }
-        }
-    }
-
-    async fn disconnect(&mut self) {
-        let latency = self.observations.latency;
-        let hang_ups = [
-            (Role::Abandoned, Delivery::Abandon(latency / 2)),
-            (Role::Abandoned, Delivery::Abandon(Duration::ZERO)),
-            (Role::Truncated, Delivery::Truncate(POLL_INTERVAL)),
-        ];
-        for (role, delivery) in hang_ups {
-            let request = self.new_request();
-            self.send(role, &request, delivery).await;
-            // Long enough for the service to notice the hang-up, and short enough to overlap its handler.
-            sleep((latency / 8).min(Duration::from_millis(5))).await;
-            self.retry(&request, self.lock_wait(), |_| false).await;
-            // The abandoned handler may still be running.
-            sleep(latency).await;
-            self.finish_trial(Check::Disconnect, 1).await;
-            if self.observations.of(Check::Disconnect).last().and_then(Trial::counted) == Some(0) {
-                // A control tells a lost write from a count that has stopped rising.
-                self.send(Role::Control, &self.new_request(), Delivery::Whole).await;
-                return self.finish(Check::Disconnect).await;
-            }
-            if judge::check(Check::Disconnect, &self.observations).status.fails() {
-                return;
-            }
-        }
-    }
-
-    /// Reuses a key for a changed request, then sends that request under a fresh key as a control.
-    async fn reuse_key(&mut self, check: Check, role: Role) {
-        let variant = &self.target.variants[&check];
-        let request = self.new_request();
-        if !self.begin(&request).await {
-            return self.finish(check).await;
-        }
-        sleep(STORE_WAIT).await;
-        self.send(role, &variant.request(&request.operation), Delivery::Whole).await;
-        let expected = self.trial.successes().filter(|reply| !reply.is_marked_replay).count() as u64;
-        self.finish_trial(check, expected).await;
-
-        self.send(Role::Control, &variant.request(&Operation::new()), Delivery::Whole).await;
-        self.finish(check).await;
-    }
-
-    async fn volatile_headers(&mut self) {
-        let template = &self.target.template;
-        let operation = Operation::new();
-        if self.begin(&template.traced_request(&operation)).await {
-            self.retry(&template.traced_request(&operation), REPLAY_WAIT, |_| false).await;
-        }
-        self.finish(Check::VolatileHeaders).await;
-    }
-
-    async fn missing_key(&mut self) {
-        self.send(Role::First, &self.target.template.request(&Operation::new().with_key(None)), Delivery::Whole).await;
-        self.finish(Check::MissingKey).await;
-    }
-
-    async fn after_error(&mut self) {
-        let request = self.target.variants[&Check::AfterError].request(&Operation::new());
-        if !self.begin(&request).await {
-            self.settle().await;
-            let status = self.trial.first().status();
-            self.retry(&request, self.lock_wait(), |retry| retry.status() == status).await;
-        }
-        self.finish(Check::AfterError).await;
-    }
-
-    async fn retention(&mut self) {
-        let request = self.new_request();
-        if self.begin(&request).await {
-            self.expect_idle(duration(self.target.options.retention.unwrap_or_default())).await;
-            self.retry(&request, REPLAY_WAIT, |_| false).await;
-        }
-        self.finish(Check::Retention).await;
-    }
-
-    async fn restart(&mut self) {
-        let request = self.new_request();
-        if self.begin(&request).await {
-            // The restart resets the baseline, which would hide late effects of earlier checks.
-            self.expect_idle(FINAL_WAIT).await;
-            match self.restart_service().await {
-                Ok(()) => self.retry(&request, self.target.timeout(), Exchange::is_refused).await,
-                Err(problem) => self.trial.problem = Some(format!("--restart-command {problem}")),
-            }
-        }
-        self.finish(Check::Restart).await;
-    }
-
-    async fn restart_service(&mut self) -> Result<(), String> {
-        run_command(self.target.options.restart_command.as_deref().unwrap_or_default()).await?;
-        let deadline = Instant::now() + self.target.timeout();
-        // An in-memory ledger starts again from zero.
-        while self.target.template.client.connect().await.is_err() || self.reset_count().await.is_err() {
-            if Instant::now() > deadline {
-                return Err("ran, but the service was not back within --timeout".to_owned());
-            }
-            sleep(POLL_INTERVAL).await;
-        }
-        Ok(())
-    }
-}
-
-/// Runs a shell command. Its background children keep running, since the restarted service may be one of them.
-async fn run_command(command: &str) -> Result<(), String> {
-    let mut shell = retryscope_platform::process::shell(command);
-    // A service that inherited our output would keep the caller's pipe open.
-    shell.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());
-    let mut child = shell.spawn().map_err(|error| format!("could not start: {error}"))?;
-    let deadline = Instant::now() + RESTART_TIMEOUT;
-    while Instant::now() < deadline {
-        match child.try_wait().map_err(|error| format!("failed: {error}"))? {
-            Some(status) if status.success() => return Ok(()),
-            Some(status) => return Err(format!("failed ({status})")),
-            None => sleep(POLL_INTERVAL).await,
-        }
-    }
-    _ = child.kill();
-    _ = child.wait();
-    Err(format!("did not exit within {} s; start the service in the background", RESTART_TIMEOUT.as_secs()))
 }

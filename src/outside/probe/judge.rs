@@ -3,17 +3,24 @@
 //! Harm fails, a harmless deviation from the IETF `Idempotency-Key` draft warns, and ambiguous evidence is unknown.
 
 mod advice;
+mod history;
 mod repeat;
+mod rules;
 mod separate;
 
-pub(super) use advice::{Advice, Defect};
+pub(super) use advice::{Advice, Cause, Defect};
 
 use super::Check;
-use super::trial::{Counting, Ending, Observations, Reply, Role, Trial};
+use super::comparison::{Comparison, Relation};
+use super::observations::{Counting, Observations};
+use super::reply::Reply;
+use super::trial::{Ending, Role, Trial};
 
-const NEEDS_COUNT: &str = "the responses do not show how many effects there were; pass --count or --count-command";
+const NEEDS_COUNT: &str =
+    "the responses do not show how many effects there were; pass --count, --count-command or --count-tool";
 const NO_EFFECT: &str = "a successful request did not raise the count; put {{unique}} in --data, use a --count that is not \
                          paginated, or raise --settle";
+const DUPLICATES_UNTESTED: &str = "the key is not stuck, but duplicates were not tested: that needs a count";
 const BLIND_COUNT: &str = "the first write did not raise the count; check --count, or raise --settle";
 const NOISY_COUNT: &str = "the count changed on its own; stop other writers, or raise --settle";
 
@@ -41,13 +48,19 @@ pub(super) struct Finding {
     pub(super) status: Status,
     pub(super) summary: String,
     pub(super) defect: Option<Defect>,
+    /// Set if the trial shows more than [`Cause::usual`] assumes.
+    pub(super) cause: Option<Cause>,
     /// The index of the trial that shows it.
     pub(super) trial: usize,
 }
 
 impl Finding {
     pub(super) fn new(status: Status, summary: impl Into<String>) -> Self {
-        Self { status, summary: summary.into(), defect: None, trial: 0 }
+        Self { status, summary: summary.into(), defect: None, cause: None, trial: 0 }
+    }
+
+    fn because(self, cause: Cause) -> Self {
+        Self { cause: self.defect.map(|_| cause), ..self }
     }
 }
 
@@ -70,28 +83,57 @@ fn fail(defect: Defect, summary: impl Into<String>) -> Finding {
 /// A rule returns `Err` with its finding if it decides the trial, so that rules chain with `?`.
 type Rule<T = ()> = Result<T, Finding>;
 
-/// The most severe finding among a check's trials.
+/// The result of a check.
 pub(super) fn check(check: Check, observations: &Observations) -> Finding {
+    let worst = check_trials(check, observations);
+    // The responses can still prove a defect, but the user asked for a count and must not get a pass without one.
+    match observations.counting {
+        _ if worst.status == Status::Fail => worst,
+        Counting::Blind => unknown(BLIND_COUNT),
+        Counting::Stalled => unknown(NO_EFFECT),
+        Counting::Noisy => unknown(NOISY_COUNT),
+        Counting::Off | Counting::Reliable { .. } => worst,
+    }
+}
+
+/// The most severe finding among a check's trials, whatever has become of the count.
+pub(super) fn check_trials(check: Check, observations: &Observations) -> Finding {
+    worst(check, observations, |trial| observations.effects(trial))
+}
+
+/// Whether the responses alone prove a defect.
+pub(super) fn fails_without_count(check: Check, observations: &Observations) -> bool {
+    worst(check, observations, |_| None).status == Status::Fail
+}
+
+/// The position, in order of first use, of a key whose own responses in a history are wrong.
+pub(super) fn suspect_operation(trial: &Trial, observations: &Observations) -> Option<usize> {
+    let judge = Judge { observations, comparison: &observations.comparison(), trial, effects: None };
+    let operations = trial.by_key();
+    let stuck = (!judge.retry_is_answered()).then(|| &trial.last().key);
+    let duplicated = operations.iter().position(|operation| judge.of_operation(operation).no_duplicate().is_err());
+    duplicated.or_else(|| operations.iter().position(|operation| Some(&operation.first().key) == stuck))
+}
+
+fn worst(check: Check, observations: &Observations, effects: impl Fn(&Trial) -> Option<u64>) -> Finding {
     let trials = observations.of(check);
+    let comparison = &observations.comparison();
     let mut worst = Finding::new(Status::Skipped, "not run");
     for (index, trial) in trials.iter().enumerate().filter(|(_, trial)| trial.first().role != Role::Control) {
-        let judge = Judge { observations, trial, effects: observations.effects(trial) };
+        let judge = Judge { observations, comparison, trial, effects: effects(trial) };
         let (Ok(finding) | Err(finding)) = judge.decide(check, trials.get(index + 1));
         if finding.status > worst.status {
             worst = Finding { trial: index, ..finding };
         }
     }
-    // The responses can still prove a defect, but the user asked for a count and must not get a pass without one.
-    match observations.counting {
-        Counting::Blind if worst.status != Status::Fail => unknown(BLIND_COUNT),
-        Counting::Noisy if worst.status != Status::Fail => unknown(NOISY_COUNT),
-        _ => worst,
-    }
+    worst
 }
 
 /// One trial under judgement.
+#[derive(Clone, Copy)]
 struct Judge<'a> {
     observations: &'a Observations,
+    comparison: &'a Comparison,
     trial: &'a Trial,
     /// `None` without a reliable count.
     effects: Option<u64>,
@@ -101,9 +143,12 @@ impl Judge<'_> {
     fn decide(&self, check: Check, control: Option<&Trial>) -> Rule<Finding> {
         self.was_carried_out()?;
         match check {
-            Check::Replay => self.replay(),
+            Check::Replay => self.replay().map_err(|finding| self.explain_replay(finding)),
             Check::Concurrent => self.concurrent(),
-            Check::Disconnect => self.disconnect(control),
+            Check::Disconnect => self.disconnect(),
+            Check::ReorderedJson => self.reordered_json(),
+            Check::SecondInstance => self.second_instance(control),
+            Check::History => Ok(self.history()),
             Check::VolatileHeaders => self.later_retry("with new tracing headers"),
             Check::Retention => self.later_retry("after the wait"),
             Check::Restart => self.later_retry("after the restart"),
@@ -123,7 +168,7 @@ impl Judge<'_> {
         if let Ending::NotSent(problem) = &self.trial.last().ending {
             return Err(unknown(format!("a request was not sent: {problem}")));
         }
-        if self.trial.last().status() == Some(429) && self.effects <= Some(1) {
+        if self.trial.last().is_rate_limited() && self.effects <= Some(self.trial.by_key().len() as u64) {
             return Err(unknown("the service answered 429; lift its rate limit for the probe, or raise --lock-wait"));
         }
         Ok(())
@@ -144,25 +189,10 @@ impl Judge<'_> {
         unknown(format!("a new operation got {status}; if payloads must differ, put {{{{unique}}}} in --data"))
     }
 
-    /// The responses to the separate operations of the calibration checks.
-    fn samples(&self) -> Vec<&Reply> {
-        let replay = self.observations.of(Check::Replay).iter().filter_map(|trial| trial.first().success());
-        replay.chain(self.observations.of(Check::NewKey).iter().flat_map(Trial::successes)).collect()
-    }
-
-    /// Whether separate operations get different ids. An id that the request supplied does not qualify.
-    fn ids_are_unique(&self) -> bool {
-        let samples = self.samples();
-        samples.len() > 1 && samples.windows(2).all(|pair| pair[0].names_other_object(pair[1]))
-    }
-
-    /// Whether `reply` provably describes the same operation as `original`. Equal responses prove that only if separate
-    /// operations get different ones. Three samples are needed, because a clock may tick between two.
+    /// Whether `reply` provably describes the same operation as `original`: by measured identifiers, and with no other id
+    /// or number that could belong to a second effect.
     fn is_same_result(&self, reply: &Reply, original: &Reply) -> bool {
-        let samples = self.samples();
-        let bodies_differ =
-            samples.len() > 2 && samples.windows(2).all(|pair| !pair[0].evidence.same_body(&pair[1].evidence));
-        (self.ids_are_unique() && reply.evidence.same_object(&original.evidence) == Some(true))
-            || (bodies_differ && reply.has_same_content(original))
+        self.comparison.relation(reply, original) == Relation::Same
+            && (reply.evidence.same_object(&original.evidence) == Some(true) || reply.has_same_content(original))
     }
 }

@@ -7,6 +7,7 @@ use serde_json::Value;
 
 use super::Error;
 use crate::evidence::fields;
+use crate::model::json::plain;
 
 /// 64 bits that differ between calls and processes: the standard library seeds each `RandomState` from the OS.
 pub(super) fn random() -> u64 {
@@ -27,34 +28,79 @@ pub(super) struct KeyLocation {
     json: Option<Vec<String>>,
     form: Option<String>,
     query: Option<String>,
+    /// A field of an MCP call's `_meta`.
+    pub(super) meta: Option<String>,
+    /// Whether the key is in `_meta` only because nothing else was named.
+    is_fallback: bool,
 }
 
 impl KeyLocation {
     /// Finds the key in a sample request, by `name` or else by the usual names. If it is absent, it is added as a header.
     /// A name without a hyphen could equally be a field, so it is also added to a JSON body.
     pub(super) fn find(name: Option<&str>, headers: &HeaderMap, query: &str, body: &str) -> Result<Self, Error> {
+        let mut location = Self::find_present(name, headers, query, body);
+        if location == Self::default() {
+            let name = name.unwrap_or("Idempotency-Key");
+            location.header = name.parse().ok();
+            if json_object(body).is_some() && !name.contains(['-', ' ', ':']) {
+                location.json = field_path(name);
+            }
+        }
+        location.or_invalid()
+    }
+
+    /// The same for the arguments of an MCP tool. If the key is absent, it is added as an argument, or without a name to
+    /// `_meta`, which no input schema rejects.
+    pub(super) fn find_for_tool(name: Option<&str>, headers: &HeaderMap, arguments: &str) -> Result<Self, Error> {
+        let mut location = Self::find_present(name, headers, "", arguments);
+        if location == Self::default() {
+            match name.map(|name| (name, name.strip_prefix("_meta."))) {
+                Some((_, Some(field))) => location.meta = Some(field.to_owned()),
+                Some((name, None)) => location.json = field_path(name),
+                None => return Ok(Self { meta: Some("idempotencyKey".to_owned()), is_fallback: true, ..location }),
+            }
+        }
+        location.or_invalid()
+    }
+
+    fn find_present(name: Option<&str>, headers: &HeaderMap, query: &str, body: &str) -> Self {
         let is_key = |field: &str| name.map_or_else(|| fields::is_key(field), |name| name.eq_ignore_ascii_case(field));
         let in_form = |form: &str| form.split('&').map(field_name).find(|field| is_key(field)).map(str::to_owned);
-        let json = serde_json::from_str::<Value>(body).ok().filter(Value::is_object);
-        let mut location = Self {
+        let json = json_object(body);
+        Self {
             header: headers.keys().find(|header| is_key(header.as_str())).cloned(),
             json: json.as_ref().and_then(|json| find_path(json, &is_key)),
             form: if json.is_some() { None } else { in_form(body) },
             query: in_form(query),
-        };
-        if location == Self::default() {
-            let name = name.unwrap_or("Idempotency-Key");
-            let path: Vec<_> =
-                name.split(['.', '/', '[', ']']).filter(|step| !step.is_empty()).map(Into::into).collect();
-            location.header = name.parse().ok();
-            if json.is_some() && !name.contains(['-', ' ', ':']) && !path.is_empty() {
-                location.json = Some(path);
-            }
+            ..Self::default()
         }
-        if location == Self::default() {
+    }
+
+    fn or_invalid(self) -> Result<Self, Error> {
+        if self == Self::default() {
             return Err(Error::invalid("--key", "expected the name of a header or a field, such as Idempotency-Key"));
         }
-        Ok(location)
+        Ok(self)
+    }
+
+    pub(super) const fn is_fallback(&self) -> bool {
+        self.is_fallback
+    }
+
+    /// The values that a sample request has in place of the key.
+    pub(super) fn values(&self, headers: &HeaderMap, query: &str, body: &str) -> Vec<String> {
+        let in_form = |form: &str, name: &String| {
+            form.split('&').find_map(|pair| pair.strip_prefix(name.as_str())?.strip_prefix('=')).map(str::to_owned)
+        };
+        let in_json =
+            |path: &Vec<String>| path.iter().try_fold(&json_object(body)?, |value, name| value.get(name)).map(plain);
+        let values = [
+            self.header.as_ref().and_then(|name| Some(headers.get(name)?.to_str().ok()?.trim_matches('"').to_owned())),
+            self.json.as_ref().and_then(in_json),
+            self.form.as_ref().and_then(|name| in_form(body, name)),
+            self.query.as_ref().and_then(|name| in_form(query, name)),
+        ];
+        values.into_iter().flatten().collect()
     }
 
     /// Sets the key in a body, or removes it if `key` is `None`.
@@ -81,9 +127,21 @@ impl KeyLocation {
             self.json.as_ref().map(|path| format!("JSON field {}", path.join("."))),
             self.form.as_ref().map(|name| format!("form field {name}")),
             self.query.as_ref().map(|name| format!("query parameter {name}")),
+            self.meta.as_ref().map(|name| format!("_meta field {name}")),
         ];
-        places.into_iter().flatten().collect::<Vec<_>>().join(" and ")
+        let places = places.into_iter().flatten().collect::<Vec<_>>().join(" and ");
+        if self.is_fallback { format!("the tool's key argument if it has one, else {places}") } else { places }
     }
+}
+
+fn json_object(body: &str) -> Option<Value> {
+    serde_json::from_str(body).ok().filter(Value::is_object)
+}
+
+/// Splits `meta.ref`, `meta[ref]` or `/meta/ref`.
+fn field_path(name: &str) -> Option<Vec<String>> {
+    let path: Vec<_> = name.split(['.', '/', '[', ']']).filter(|step| !step.is_empty()).map(Into::into).collect();
+    (!path.is_empty()).then_some(path)
 }
 
 fn field_name(pair: &str) -> &str {
@@ -107,7 +165,11 @@ fn set_path(json: &mut Value, path: &[String], key: Option<&str>) {
     let Some(object) = json.as_object_mut() else { return };
     match (path, key) {
         ([], _) => {}
-        ([name], Some(key)) => _ = object.insert(name.clone(), key.into()),
+        ([name], Some(key)) => {
+            // A sample of `"key": {{unique}}` asks for a number.
+            let number = key.parse::<u64>().ok().filter(|_| object.get(name).is_some_and(Value::is_number));
+            object.insert(name.clone(), number.map_or_else(|| key.into(), Value::from));
+        }
         ([name], None) => _ = object.remove(name),
         ([name, rest @ ..], _) => set_path(object.entry(name).or_insert(serde_json::json!({})), rest, key),
     }

@@ -1,5 +1,6 @@
 //! The probe's settings. Field comments are the command's help.
 
+use std::ffi::OsString;
 use std::path::PathBuf;
 
 use clap::Args;
@@ -10,14 +11,16 @@ use crate::model::SimDuration;
 const REQUEST: &str = "Request";
 const COUNTING: &str = "Counting effects";
 const CHECKS: &str = "Checks";
+const MCP: &str = "MCP tools";
 
 // URLs and headers stay strings here, because clap would quote an invalid value, credentials included.
 #[derive(Args, Clone, Debug, Default)]
 #[group(id = "probe-options")]
-#[command(group = clap::ArgGroup::new("counter").args(["count", "count_command"]))]
+#[command(group = clap::ArgGroup::new("counter").args(["count", "count_command", "count_tool"]))]
 #[non_exhaustive]
 pub struct Options {
     /// Endpoint to test
+    #[arg(required_unless_present = "server", default_value = "", hide_default_value = true)]
     pub url: String,
     /// HTTP method [default: POST]
     #[arg(short = 'X', long = "request", alias = "method", value_name = "METHOD", help_heading = REQUEST)]
@@ -29,7 +32,7 @@ pub struct Options {
     ///
     /// {{unique}} becomes a nine-digit number and {{uuid}} a UUID. The default content type is JSON if the body is JSON,
     /// otherwise a form.
-    #[arg(short, long, value_name = "BODY", help_heading = REQUEST)]
+    #[arg(short, long, value_name = "BODY", allow_hyphen_values = true, help_heading = REQUEST)]
     pub data: Option<String>,
     /// Key header or field [default: Idempotency-Key]
     #[arg(long, value_name = "NAME", help_heading = REQUEST)]
@@ -43,6 +46,18 @@ pub struct Options {
     /// Allow real writes to a non-loopback host
     #[arg(long, help_heading = REQUEST)]
     pub allow_remote: bool,
+
+    /// MCP tool to test; --data holds its arguments
+    #[arg(long, value_name = "NAME", conflicts_with = "method", help_heading = MCP)]
+    pub tool: Option<String>,
+    /// Count with a tool that returns a number or a list
+    ///
+    /// JSON arguments may follow the name: 'list_orders {"all": true}'.
+    #[arg(long, value_name = "TOOL", requires = "tool", help_heading = MCP)]
+    pub count_tool: Option<String>,
+    /// Command that starts a stdio server, instead of URL
+    #[arg(last = true, value_name = "COMMAND", requires = "tool", help_heading = MCP)]
+    pub server: Vec<OsString>,
 
     /// Count with a request, such as 'GET /orders'
     ///
@@ -66,7 +81,7 @@ pub struct Options {
     pub settle: Option<SimDuration>,
 
     /// Another valid body, for changed-body
-    #[arg(long, value_name = "BODY", help_heading = CHECKS)]
+    #[arg(long, value_name = "BODY", allow_hyphen_values = true, help_heading = CHECKS)]
     pub other_data: Option<String>,
     /// Another user's header, for user-scope
     #[arg(long, value_name = "HEADER", help_heading = CHECKS)]
@@ -76,8 +91,13 @@ pub struct Options {
     /// It must accept the same body.
     #[arg(long, value_name = "URL", help_heading = CHECKS)]
     pub other_url: Option<String>,
+    /// Another instance of the service, for second-instance
+    ///
+    /// Without a path, it gets the path and query of URL.
+    #[arg(long, value_name = "URL", help_heading = CHECKS)]
+    pub second_url: Option<String>,
     /// Body that fails the handler, for after-error
-    #[arg(long, value_name = "BODY", help_heading = CHECKS)]
+    #[arg(long, value_name = "BODY", allow_hyphen_values = true, help_heading = CHECKS)]
     pub failing_data: Option<String>,
     /// Repeat a request after this wait, for retention
     #[arg(long, value_name = "TIME", help_heading = CHECKS)]
@@ -89,9 +109,12 @@ pub struct Options {
     pub restart_command: Option<String>,
     /// How long a key may stay locked [default: 2s]
     ///
-    /// Three times the service's response time is added.
+    /// Three times the service's response time is added. A Retry-After is honoured up to this or --timeout.
     #[arg(long, value_name = "TIME", help_heading = CHECKS)]
     pub lock_wait: Option<SimDuration>,
+    /// Random seed, for history [default: 1]
+    #[arg(long, value_name = "N", help_heading = CHECKS)]
+    pub seed: Option<u64>,
     /// Check ids to skip, comma-separated
     #[arg(long, value_name = "IDS", value_delimiter = ',', hide_possible_values = true, help_heading = CHECKS)]
     pub skip: Vec<Check>,

@@ -8,7 +8,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use super::judge::{Defect, Finding};
-use super::trial::{Counting, Ending, Exchange, Observations, Role, Trial};
+use super::observations::{Counting, Observations};
+use super::trial::{Ending, Exchange, Role, Trial};
 use super::{Check, Report};
 use crate::model::task::{Args, Name, Task};
 use crate::model::{AgentId, ArgsId, Fault, Scenario, Strategy, TaskId, Text, Time};
@@ -50,6 +51,18 @@ fn args(request: &Exchange) -> Args {
         .expect("no reserved name")
 }
 
+/// Identifies the intended operation of a request within its trial.
+#[derive(PartialEq, Eq)]
+struct TaskName<'a> {
+    key: Option<&'a str>,
+    /// Whether another user or endpoint makes it a separate operation under the same key.
+    is_other_scope: bool,
+}
+
+fn task(request: &Exchange) -> TaskName<'_> {
+    TaskName { key: request.key.as_deref(), is_other_scope: matches!(request.role, Role::OtherUser | Role::OtherUrl) }
+}
+
 /// The phases of an exchange, in order.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Phase {
@@ -72,7 +85,7 @@ fn build(check: Check, finding: &Finding, trial: &Trial, observations: &Observat
         requests: BTreeMap::new(),
         responses: BTreeMap::new(),
         charges: BTreeMap::new(),
-        effects_per_task: [0; 2],
+        effects_per_task: Vec::new(),
         now: Time::ZERO,
     };
     let mut steps = Vec::new();
@@ -109,11 +122,14 @@ fn attribute_effects(trial: &Trial, counting: Counting) -> Vec<u64> {
     const EFFECTS_MAX: usize = 1_000;
     let exchanges = &trial.exchanges;
     let is_new_result = |index: usize| {
-        let mut earlier =
-            exchanges[..index].iter().filter_map(Exchange::success).filter(|reply| !reply.is_marked_replay);
+        let own = exchanges[..index].iter().filter(|earlier| task(earlier) == task(&exchanges[index]));
+        let mut earlier = own.filter_map(Exchange::success).filter(|reply| !reply.is_marked_replay);
         exchanges[index].success().is_some_and(|reply| {
             !reply.is_marked_replay && earlier.all(|other| reply.evidence.is_distinct_from(&other.evidence))
         })
+    };
+    let has_abandoned_before = |index: usize| {
+        exchanges[..index].iter().any(|earlier| earlier.role == Role::Abandoned && earlier.key == exchanges[index].key)
     };
     let Counting::Reliable { unit } = counting else {
         return (0..exchanges.len()).map(|index| is_new_result(index).into()).collect();
@@ -125,13 +141,22 @@ fn attribute_effects(trial: &Trial, counting: Counting) -> Vec<u64> {
         // The requests since the previous count, likeliest writer first.
         let mut writers: Vec<usize> = (start..=end).collect();
         writers.sort_by_key(|&index| match &exchanges[index] {
-            exchange if exchange.role == Role::Abandoned => 0,
+            exchange if exchange.role == Role::Abandoned && !has_abandoned_before(index) => 0,
             _ if is_new_result(index) => 1,
             exchange if exchange.is_refused() || exchange.is_marked_replay() => 3,
             _ => 2,
         });
-        for (&writer, _) in writers.iter().cycle().zip(0..counted.div_ceil(unit)).take(EFFECTS_MAX) {
-            effects[writer] += 1;
+        for _ in (0..counted.div_ceil(unit)).take(EFFECTS_MAX) {
+            // Every task gets its first effect before any gets a second.
+            let is_done = |index: usize| {
+                exchanges
+                    .iter()
+                    .zip(&effects)
+                    .any(|(other, count)| *count > 0 && task(other) == task(&exchanges[index]))
+            };
+            if let Some(&writer) = writers.iter().min_by_key(|&&index| (is_done(index), effects[index])) {
+                effects[writer] += 1;
+            }
         }
         start = end + 1;
     }
@@ -147,7 +172,8 @@ struct Builder<'a> {
     requests: BTreeMap<usize, MessageId>,
     responses: BTreeMap<usize, MessageId>,
     charges: BTreeMap<usize, ChargeId>,
-    effects_per_task: [u32; 2],
+    /// Tasks are numbered in the order of their first effect.
+    effects_per_task: Vec<(TaskName<'a>, u32)>,
     now: Time,
 }
 
@@ -175,7 +201,7 @@ impl Builder<'_> {
             .map(|text| *self.keys.entry(text).or_insert_with(|| Key::Given(self.trace.learn_key(Text::new(text)))));
         match phase {
             Phase::Send => {
-                let is_changed = matches!(exchange.role, Role::OtherBody | Role::OtherUser | Role::OtherUrl);
+                let is_changed = task(exchange).is_other_scope || exchange.body != self.trial.first().body;
                 let args = if is_changed { self.trace.learn_args(args(exchange)) } else { ArgsId::default() };
                 self.record(EventKind::AttemptStarted { attempt, key, times_out_at: None });
                 let payload = Payload::Request { attempt, call: attempt, copy_of: None, key, args };
@@ -200,13 +226,15 @@ impl Builder<'_> {
     }
 
     fn commit(&mut self, index: usize, key: Option<Key>) {
-        let is_separate = matches!(self.trial.exchanges[index].role, Role::NewKey | Role::OtherUser | Role::OtherUrl);
-        // Tasks are numbered in the order of their first effect.
-        let task = usize::from(is_separate && self.effects_per_task[0] > 0);
-        let charge = ChargeId::from_index(self.effects_per_task.iter().sum());
-        self.effects_per_task[task] += 1;
+        let name = task(&self.trial.exchanges[index]);
+        let charge = ChargeId::from_index(self.effects_per_task.iter().map(|(_, effects)| effects).sum());
+        let task = self.effects_per_task.iter().position(|(known, _)| *known == name).unwrap_or_else(|| {
+            self.effects_per_task.push((name, 0));
+            self.effects_per_task.len() - 1
+        });
+        self.effects_per_task[task].1 += 1;
         self.charges.insert(index, charge);
-        let nth = Some(self.effects_per_task[task]);
+        let nth = Some(self.effects_per_task[task].1);
         let request = self.requests[&index];
         self.record(EventKind::Committed {
             charge,
@@ -229,14 +257,16 @@ impl Builder<'_> {
         };
         if reply.is_success() {
             let own = self.charges.get(&index).copied();
-            let charge = own.or(self.charges.values().next().copied());
+            let exchanges = &self.trial.exchanges;
+            let same_key = self.charges.iter().find(|(writer, _)| exchanges[**writer].key == exchanges[index].key);
+            let charge = own.or(same_key.or(self.charges.iter().next()).map(|(_, charge)| *charge));
             let replayed = own.is_none() && charge.is_some();
             if replayed {
                 self.record(EventKind::Replayed { charge, request });
             }
             Some(Response::Success { charge, replayed })
-        } else if (300..500).contains(&reply.status) {
-            let refusal = Refusal::Status { status: reply.status };
+        } else if let Some(status @ 300..500) = reply.status {
+            let refusal = Refusal::Status { status };
             self.record(EventKind::Refused { refusal, request });
             Some(Response::Refused(refusal))
         } else {

@@ -34,7 +34,7 @@ impl Redactor {
                 redactor.add_header(value.trim());
             }
         }
-        for url in options.other_url.iter().chain(&options.count).chain([&options.url]) {
+        for url in options.other_url.iter().chain(&options.second_url).chain(&options.count).chain([&options.url]) {
             let query = url.split_once('?').unwrap_or_default().1;
             form_fields(query).for_each(|(_, value)| redactor.add(value));
         }

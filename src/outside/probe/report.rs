@@ -11,9 +11,10 @@ pub(super) use plan::plan;
 use strum::VariantArray as _;
 
 use super::Check;
-use super::judge::{self, Advice, Defect, Finding, Status};
+use super::judge::{self, Advice, Cause, Defect, Finding, Status};
+use super::observations::{Counting, Observations};
 use super::target::Target;
-use super::trial::{Counting, Observations, Trial};
+use super::trial::Trial;
 use crate::model::SimDuration;
 
 /// An output format.
@@ -78,9 +79,11 @@ impl Report {
 
     fn advice(&self, check: Check) -> Option<Advice> {
         let defect = self.findings[&check].defect?;
-        // If even a plain retry duplicates, that explains every other duplicate.
-        let ignores_keys = defect == Defect::Duplicate && self.findings[&Check::Replay].defect == Some(defect);
-        Some(defect.advice(if ignores_keys { Check::Replay } else { check }))
+        // If even a plain retry duplicates or is stuck, that explains every other case of it.
+        let is_general = matches!(defect, Defect::Duplicate | Defect::StuckKey)
+            && self.findings[&Check::Replay].defect == Some(defect);
+        let source = if is_general { Check::Replay } else { check };
+        Some(self.findings[&source].cause.unwrap_or(Cause::usual(defect, source)).advice())
     }
 
     fn count(&self, status: Status) -> usize {
@@ -88,12 +91,12 @@ impl Report {
     }
 
     fn requests_sent(&self) -> usize {
-        self.observations.trials.values().flatten().map(|trial| trial.exchanges.len()).sum()
+        self.observations.all().map(|trial| trial.exchanges.len() + trial.resent).sum()
     }
 
     /// The total increase of the count, if it was reliable.
     fn effects(&self) -> Option<u64> {
-        self.observations.trials.values().flatten().map(|trial| self.observations.effects(trial)).sum()
+        self.observations.all().map(|trial| self.observations.effects(trial)).sum()
     }
 
     fn totals(&self) -> String {
@@ -107,9 +110,12 @@ impl Report {
         let total = self.effects().map(|effects| format!(": {effects} in total")).unwrap_or_default();
         match self.observations.counting {
             Counting::Off => {
-                "Only responses were compared. Pass --count or --count-command to count effects.".to_owned()
+                "Only responses were compared. Pass --count, --count-command or --count-tool to count effects."
+                    .to_owned()
             }
-            Counting::Blind | Counting::Noisy => "The count was unusable, so only responses were compared.".to_owned(),
+            Counting::Blind | Counting::Stalled | Counting::Noisy => {
+                "The count was unusable, so only responses were compared.".to_owned()
+            }
             Counting::Reliable { unit: 1 } => format!("Effects were counted{total}."),
             Counting::Reliable { unit } => {
                 format!(

@@ -1,95 +1,197 @@
 //! The steps that checks are made of: send, retry and count.
 
+mod counting;
+
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use tokio::sync::Barrier;
 use tokio::task::JoinSet;
-use tokio::time::sleep;
+use tokio::time::{sleep, sleep_until};
 
-use super::catalog::{COPIES, RETRIES};
+use super::catalog::{RESERVE, RETRIES};
+use super::observations::Observations;
+use super::reply::Reply;
 use super::target::{Target, duration};
 use super::template::Request;
-use super::trial::{Counting, Ending, Exchange, Observations, Role, Trial};
-use super::wire::{self, Delivery, Transfer};
+use super::transport::{Delivery, Release, Transfer, Transport};
+use super::trial::{Ending, Exchange, Role, Trial};
 use super::{Check, Error};
 
 pub(super) const POLL_INTERVAL: Duration = Duration::from_millis(25);
-/// The least wait for the very first effect, whose delay is not known yet.
-const FIRST_EFFECT_WAIT: Duration = Duration::from_secs(2);
-/// The least wait for a later effect that a response has promised.
-const EFFECT_WAIT: Duration = Duration::from_millis(500);
 /// The least wait for all simultaneous copies to connect.
 const BARRIER_WAIT: Duration = Duration::from_millis(200);
-/// The least delay assumed for a service that answers 202.
-const QUEUE_LAG: Duration = Duration::from_millis(50);
+/// How often a request that got 429 is sent again.
+const RESENDS: u32 = 3;
+const LIMIT_REACHED: &str =
+    "the announced number of requests was used up; lift the service's rate limit, or use --skip";
+
+/// A request of a batch, to be sent `delay` after the batch starts.
+pub(super) struct Scheduled {
+    pub(super) role: Role,
+    pub(super) request: Request,
+    pub(super) delivery: Delivery,
+    pub(super) delay: Duration,
+}
 
 pub(super) struct Runner<'a> {
     pub(super) target: &'a Target,
+    pub(super) transport: Transport,
     pub(super) observations: Observations,
     /// The trial in progress.
     pub(super) trial: Trial,
+    /// How many responses had status 429.
+    pub(super) rate_limited: usize,
+    meter: counting::Meter,
     started: Instant,
-    /// `None` after a failed count, so that its effects are not attributed to a later trial.
-    last_count: Option<u64>,
-    /// The longest observed delay between a response and its effect.
-    lag: Duration,
+    /// The end of the latest `Retry-After` of a 429.
+    paused_until: Instant,
+    /// How many more requests may be sent. What one check leaves unused is available to the next.
+    allowance: usize,
 }
 
 impl<'a> Runner<'a> {
-    /// Checks that the service and the count work, before any write.
-    pub(super) async fn start(target: &'a Target) -> Result<Self, Error> {
+    /// Checks that the count works, before any write.
+    pub(super) async fn start(target: &'a Target, transport: Transport) -> Result<Self, Error> {
+        let observations = Observations {
+            has_unique_paths: target.template.has_unique_paths(),
+            seed: target.seed(),
+            ..Observations::default()
+        };
         let mut runner = Self {
             target,
-            observations: Observations::default(),
+            transport,
+            observations,
             trial: Trial::default(),
+            rate_limited: 0,
+            meter: counting::Meter::default(),
             started: Instant::now(),
-            last_count: None,
-            lag: Duration::ZERO,
+            paused_until: Instant::now(),
+            allowance: RESERVE,
         };
-        if let Err(error) = target.template.client.connect().await {
-            return Err(Error::Unreachable { target: target.name(), problem: error.to_string() });
-        }
-        runner.reset_count().await.map_err(Error::Count)?;
+        runner.reset_count().await.map_err(|error| Error::Count(target.redactor.text(&error.to_string())))?;
         Ok(runner)
     }
 
-    pub(super) async fn send(&mut self, role: Role, request: &Request, delivery: Delivery) {
-        let transfer = wire::send(request.clone(), delivery, self.target.timeout()).await;
-        self.record(role, request, transfer);
+    pub(super) const fn allow(&mut self, check: Check) {
+        self.allowance += check.requests_max();
     }
 
-    /// Sends copies on separate connections and releases their last bytes together.
-    pub(super) async fn send_copies(&mut self, request: &Request) {
-        let patience = BARRIER_WAIT + self.observations.latency;
-        let delivery = Delivery::Together { barrier: Arc::new(Barrier::new(COPIES)), patience };
-        let mut copies = JoinSet::new();
-        for _ in 0..COPIES {
-            copies.spawn(wire::send(request.clone(), delivery.clone(), self.target.timeout()));
-            // Connecting all at once would overflow a small listen backlog, and the overflow would miss the barrier.
-            sleep(Duration::from_millis(1)).await;
-        }
-        let mut transfers = copies.join_all().await;
-        transfers.sort_by_key(|transfer| transfer.sent);
-        for transfer in transfers {
-            self.record(Role::Copy, request, transfer);
-        }
+    /// Whether optional work of this many requests leaves some for the final test of the count.
+    pub(super) const fn can_afford(&self, requests: usize) -> bool {
+        requests + (RESENDS as usize) < self.allowance
     }
 
-    /// Retries with exponential backoff for about `budget`, until the response is a success, the service's usual answer to
-    /// a repeat, or accepted by `is_final`.
-    pub(super) async fn retry(&mut self, request: &Request, budget: Duration, is_final: impl Fn(&Exchange) -> bool) {
-        // The doubling pauses add up to the budget.
-        let mut pause = budget / ((1 << (RETRIES - 1)) - 1);
-        for remaining in (0..RETRIES).rev() {
-            self.send(Role::Retry, request, Delivery::Whole).await;
+    /// Sends a whole request, and again after a pause while the service answers 429.
+    pub(super) async fn send(&mut self, role: Role, request: &Request) {
+        // The doubling pauses add up to the lock wait.
+        let mut pause = self.lock_wait() / ((1 << RESENDS) - 1);
+        for remaining in (0..=RESENDS).rev() {
+            self.send_once(role, request, Delivery::Whole).await;
             let last = self.trial.last();
-            let is_answered = last.success().is_some() || self.observations.is_usual_refusal(last) || is_final(last);
-            if is_answered || remaining == 0 || matches!(last.ending, Ending::TimedOut) {
+            let requested = last.retry_after().unwrap_or_default();
+            if !last.is_rate_limited() || remaining == 0 || requested > self.pause_max() {
                 return;
             }
-            sleep(pause).await;
+            self.trial.exchanges.pop();
+            self.trial.resent += 1;
+            sleep(if requested.is_zero() { pause } else { requested }).await;
             pause *= 2;
+        }
+    }
+
+    pub(super) async fn send_once(&mut self, role: Role, request: &Request, delivery: Delivery) {
+        self.send_batch(vec![Scheduled { role, request: request.clone(), delivery, delay: Duration::ZERO }]).await;
+    }
+
+    /// Sends copies on separate connections, and releases them together.
+    pub(super) async fn send_copies(&mut self, copies: Vec<Request>, release: Release) {
+        let barrier = Arc::new(Barrier::new(copies.len()));
+        let delivery = Delivery::Together { release, barrier, patience: BARRIER_WAIT + self.observations.latency };
+        // Connecting all at once would overflow a small listen backlog, and the overflow would miss the barrier.
+        let schedule = |(request, millis)| Scheduled {
+            role: Role::Copy,
+            request,
+            delivery: delivery.clone(),
+            delay: Duration::from_millis(millis),
+        };
+        self.send_batch(copies.into_iter().zip((0..).step_by(2)).map(schedule).collect()).await;
+    }
+
+    /// Sends requests concurrently, waits for all of them, and records them in the order in which they left.
+    pub(super) async fn send_batch(&mut self, batch: Vec<Scheduled>) {
+        sleep_until(self.paused_until.into()).await;
+        let mut prepared = Vec::new();
+        for scheduled in &batch {
+            prepared.push(match self.allowance.checked_sub(1) {
+                Some(allowance) => {
+                    self.allowance = allowance;
+                    self.transport.prepare(&scheduled.request).await.map_err(|error| Transfer::not_sent(&error))
+                }
+                None => Err(Transfer::not_sent(&LIMIT_REACHED)),
+            });
+        }
+        let start = Instant::now();
+        let limit = self.target.timeout();
+        let mut tasks = JoinSet::new();
+        for (Scheduled { role, request, delivery, delay }, outgoing) in batch.into_iter().zip(prepared) {
+            tasks.spawn(async move {
+                sleep_until((start + delay).into()).await;
+                let transfer = match outgoing {
+                    Ok(outgoing) => outgoing.send(delivery, limit).await,
+                    Err(transfer) => transfer,
+                };
+                (role, request, transfer)
+            });
+        }
+        let mut results = tasks.join_all().await;
+        results.sort_by_key(|(_, _, transfer)| transfer.sent);
+        for (role, request, transfer) in results {
+            self.record(role, &request, transfer);
+        }
+    }
+
+    /// Retries for the lock wait, until the service has answered or `is_final` accepts a response.
+    pub(super) async fn retry(&mut self, request: &Request, is_final: impl Fn(&Exchange) -> bool) {
+        self.repeat(Role::Retry, request, self.lock_wait(), is_final).await;
+    }
+
+    /// The same for any role and time. Pauses double, and are never shorter than `Retry-After`.
+    pub(super) async fn repeat(
+        &mut self,
+        role: Role,
+        request: &Request,
+        budget: Duration,
+        is_final: impl Fn(&Exchange) -> bool,
+    ) {
+        self.honour_retry_after(request).await;
+        let start = Instant::now();
+        // The pauses add up to the budget.
+        let mut pause = budget / ((1 << (RETRIES - 1)) - 1);
+        for remaining in (0..RETRIES).rev() {
+            let is_last = remaining == 0 || (remaining < RETRIES - 1 && start.elapsed() >= budget);
+            self.send(role, request).await;
+            let last = self.trial.last();
+            let requested = last.retry_after().unwrap_or_default();
+            let is_hopeless =
+                last.is_rate_limited() || matches!(last.ending, Ending::TimedOut) || requested > self.pause_max();
+            if is_last || is_hopeless || self.observations.is_answered(last) || is_final(last) {
+                return;
+            }
+            sleep(pause.min(budget.saturating_sub(start.elapsed())).max(requested)).await;
+            pause *= 2;
+        }
+    }
+
+    /// Waits as the latest response for this key has asked, unless another request for it has the result already.
+    async fn honour_retry_after(&self, request: &Request) {
+        let earlier = || self.trial.exchanges.iter().filter(|exchange| exchange.key == request.operation.key);
+        if earlier().all(|exchange| exchange.success().is_none())
+            && let Some(latest) = earlier().next_back()
+            && let Some(requested) = latest.retry_after()
+            && requested <= self.pause_max()
+        {
+            sleep_until((self.started + latest.ended + requested).into()).await;
         }
     }
 
@@ -98,122 +200,31 @@ impl<'a> Runner<'a> {
         self.target.options.lock_wait.map_or(Duration::from_secs(2), duration) + 3 * self.observations.latency
     }
 
+    /// The longest `Retry-After` that the probe waits for.
+    fn pause_max(&self) -> Duration {
+        self.lock_wait().max(self.target.timeout())
+    }
+
     fn record(&mut self, role: Role, request: &Request, transfer: Transfer) {
         let redactor = &self.target.redactor;
-        self.trial.exchanges.push(Exchange {
+        let exchange = Exchange {
             role,
-            route: format!("{} {}", request.http.method(), redactor.text(request.http.uri().path())),
+            route: redactor.text(&request.route()),
             key: request.operation.key.clone(),
             body: redactor.body(request.http.body()),
             sent: transfer.sent - self.started,
             ended: transfer.ended - self.started,
-            ending: transfer.into_ending(request, redactor),
+            ending: match transfer.result {
+                Ok(response) => Ending::Reply(Box::new(Reply::new(&response, request, redactor))),
+                Err(ending) => ending,
+            },
             counted: None,
-        });
-    }
-
-    /// Measures how much one operation raises the count, and how late. Call it after the very first request.
-    pub(super) async fn calibrate_count(&mut self) {
-        if self.target.counter.is_none() {
-            return;
-        }
-        if self.trial.first().status() == Some(202) {
-            self.lag = QUEUE_LAG;
-        }
-        self.observations.counting = Counting::Reliable { unit: 1 };
-        self.poll_count(1, FIRST_EFFECT_WAIT).await;
-        self.settle().await;
-        self.observations.counting = match self.trial.counted() {
-            None | Some(0) => Counting::Blind,
-            Some(unit) => Counting::Reliable { unit },
         };
-    }
-
-    /// Counts, waiting a limited time until the trial has `expected` effects.
-    pub(super) async fn await_effects(&mut self, expected: u64) {
-        self.poll_count(expected, EFFECT_WAIT + 3 * (self.lag + self.observations.latency)).await;
-    }
-
-    async fn poll_count(&mut self, expected: u64, patience: Duration) {
-        let Counting::Reliable { unit } = self.observations.counting else { return };
-        let start = Instant::now();
-        let mut waited = Duration::ZERO;
-        while self.count().await.is_some() {
-            if self.trial.counted() >= Some(expected.saturating_mul(unit)) {
-                self.lag = self.lag.max(waited);
-                return;
-            }
-            if waited >= patience.max(self.quiet_time()) {
-                return;
-            }
-            sleep(POLL_INTERVAL).await;
-            waited = start.elapsed();
+        if exchange.is_rate_limited() {
+            self.rate_limited += 1;
+            let requested = exchange.retry_after().filter(|requested| *requested <= self.pause_max());
+            self.paused_until = self.paused_until.max(transfer.ended + requested.unwrap_or_default());
         }
-    }
-
-    /// Counts until a quiet period passes without an effect. A queue may release one duplicate per period.
-    pub(super) async fn settle(&mut self) {
-        if !self.is_counting() {
-            return;
-        }
-        for _ in 0..=self.trial.exchanges.len() {
-            sleep(self.quiet_time()).await;
-            if self.count().await.unwrap_or(0) == 0 {
-                return;
-            }
-        }
-    }
-
-    /// Waits for `expected` effects and for any further ones, then files the trial.
-    pub(super) async fn finish_trial(&mut self, check: Check, expected: u64) {
-        self.await_effects(expected).await;
-        self.settle().await;
-        self.observations.trials.entry(check).or_default().push(std::mem::take(&mut self.trial));
-    }
-
-    /// Stays idle for `wait`. If the count moves meanwhile, effects cannot be attributed to trials.
-    pub(super) async fn expect_idle(&mut self, wait: Duration) {
-        sleep(wait).await;
-        let before = self.last_count;
-        if self.is_counting() && self.reset_count().await.is_ok() && before.is_some() && self.last_count != before {
-            self.observations.counting = Counting::Noisy;
-        }
-    }
-
-    pub(super) const fn is_counting(&self) -> bool {
-        matches!(self.observations.counting, Counting::Reliable { .. })
-    }
-
-    fn quiet_time(&self) -> Duration {
-        self.target.options.settle.map_or(POLL_INTERVAL + 2 * self.lag, duration)
-    }
-
-    /// Takes a new baseline without attributing the change to a request.
-    pub(super) async fn reset_count(&mut self) -> Result<(), String> {
-        if let Some(counter) = &self.target.counter {
-            let count = counter.count().await;
-            self.last_count = count.as_ref().ok().copied();
-            count.map_err(|error| self.target.redactor.text(&error.to_string()))?;
-        }
-        Ok(())
-    }
-
-    /// Adds the increase of the count to the latest exchange, and returns it.
-    async fn count(&mut self) -> Option<u64> {
-        let before = self.last_count;
-        if let Err(problem) = self.reset_count().await {
-            self.trial.problem.get_or_insert(format!("the count failed: {problem}"));
-            return None;
-        }
-        let Some(before) = before else {
-            self.trial.problem.get_or_insert("the count before this check failed; check --count".to_owned());
-            return None;
-        };
-        let Some(increase) = self.last_count?.checked_sub(before) else {
-            self.observations.counting = Counting::Noisy;
-            return None;
-        };
-        *self.trial.exchanges.last_mut()?.counted.get_or_insert(0) += increase;
-        Some(increase)
+        self.trial.exchanges.push(exchange);
     }
 }

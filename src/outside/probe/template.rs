@@ -1,10 +1,14 @@
 //! Request templates, and the values that fill them.
 
-use hyper::Method;
-use hyper::header::{CONNECTION, CONTENT_LENGTH, HOST, HeaderMap, HeaderValue};
+use hyper::header::{CONNECTION, HOST, HeaderMap, HeaderName, HeaderValue};
+use hyper::{Method, Uri};
+use serde_json::{Map, Value};
 
 use super::key::{KeyLocation, random, uuid};
 use crate::http::client::Client;
+
+const UNIQUE: &str = "{{unique}}";
+const UUID: &str = "{{uuid}}";
 
 /// The generated values of one operation. Its retries reuse them.
 #[derive(Clone)]
@@ -16,16 +20,22 @@ pub(super) struct Operation {
 }
 
 impl Operation {
+    /// New values, and no key.
     pub(super) fn new() -> Self {
-        Self { key: Some(uuid()), unique: (100_000_000 + random() % 900_000_000).to_string(), uuid: uuid() }
+        Self { key: None, unique: (100_000_000 + random() % 900_000_000).to_string(), uuid: uuid() }
     }
 
-    pub(super) fn with_key(&self, key: Option<String>) -> Self {
-        Self { key, ..self.clone() }
+    pub(super) fn without_key(self) -> Self {
+        Self { key: None, ..self }
     }
 
     pub(super) fn fill(&self, text: &str) -> String {
-        text.replace("{{unique}}", &self.unique).replace("{{uuid}}", &self.uuid)
+        text.replace(UNIQUE, &self.unique).replace(UUID, &self.uuid)
+    }
+
+    /// The inverse of [`fill`](Self::fill).
+    pub(super) fn unfill(&self, text: &str) -> String {
+        text.replace(&self.uuid, UUID).replace(&self.unique, UNIQUE)
     }
 
     /// Replaces the generated values by a constant. A response that only echoes them does not identify an effect.
@@ -34,29 +44,133 @@ impl Operation {
     }
 }
 
+#[derive(Clone)]
+pub(super) enum Endpoint {
+    Http(Client),
+    /// An MCP server that the probe starts.
+    Stdio,
+}
+
+impl Endpoint {
+    pub(super) const fn url(&self) -> Option<&Uri> {
+        match self {
+            Self::Http(client) => Some(client.url()),
+            Self::Stdio => None,
+        }
+    }
+}
+
+/// Who talks to whom. Each has an MCP session of its own.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Peer {
+    Main,
+    /// The main client after it has reconnected.
+    Reconnected,
+    OtherUser,
+    OtherUrl,
+    SecondInstance,
+}
+
+/// What a body is.
+#[derive(Clone, PartialEq, Eq)]
+pub(super) enum Framing {
+    Plain,
+    /// A whole `tools/call` message, which may get a new JSON-RPC id for each attempt.
+    JsonRpc {
+        renumber: bool,
+    },
+    /// The arguments of this MCP tool.
+    Tool(String),
+}
+
+impl Framing {
+    pub(super) fn tool(&self) -> Option<&str> {
+        if let Self::Tool(name) = self { Some(name) } else { None }
+    }
+}
+
 /// A request with placeholders and no key.
 #[derive(Clone)]
 pub(super) struct Template {
-    pub(super) client: Client,
+    pub(super) endpoint: Endpoint,
+    pub(super) peer: Peer,
+    pub(super) framing: Framing,
     pub(super) method: Method,
     pub(super) headers: HeaderMap,
     pub(super) body: String,
     pub(super) key: KeyLocation,
+    /// The form of a key, with placeholders.
+    pub(super) key_pattern: String,
 }
 
-/// A request that is ready to send.
+/// A request with all its values.
 #[derive(Clone)]
 pub(super) struct Request {
-    pub(super) client: Client,
+    pub(super) endpoint: Endpoint,
+    pub(super) peer: Peer,
+    pub(super) framing: Framing,
     pub(super) operation: Operation,
+    pub(super) key_header: Option<HeaderName>,
+    /// The `_meta` of a tool call.
+    pub(super) meta: Map<String, Value>,
+    /// Over standard input, only its body is used.
     pub(super) http: hyper::Request<String>,
 }
 
+impl Request {
+    /// The method and path, or the tool.
+    pub(super) fn route(&self) -> String {
+        let path = self.http.uri().path();
+        match (self.framing.tool(), &self.endpoint) {
+            (Some(tool), Endpoint::Stdio) => tool.to_owned(),
+            (Some(tool), Endpoint::Http(_)) => format!("{path} {tool}"),
+            (None, _) => format!("{} {path}", self.http.method()),
+        }
+    }
+
+    /// Standard input has only one session, so this changes nothing there.
+    pub(super) fn in_new_session(self) -> Self {
+        if self.endpoint.url().is_some() { Self { peer: Peer::Reconnected, ..self } } else { self }
+    }
+}
+
 impl Template {
+    pub(super) fn new_operation(&self) -> Operation {
+        Operation { key: Some(Operation::new().fill(&self.key_pattern)), ..Operation::new() }
+    }
+
+    pub(super) fn new_request(&self) -> Request {
+        self.request(&self.new_operation())
+    }
+
+    /// A new operation that keeps the values of `operation`, except those in the path, which are part of its identity.
+    pub(super) fn with_same_payload(&self, operation: &Operation) -> Operation {
+        let mut next = self.new_operation();
+        if !self.path().contains(UNIQUE) {
+            next.unique.clone_from(&operation.unique);
+        }
+        if !self.path().contains(UUID) {
+            next.uuid.clone_from(&operation.uuid);
+        }
+        next
+    }
+
+    pub(super) fn has_unique_paths(&self) -> bool {
+        self.path().contains(UNIQUE) || self.path().contains(UUID)
+    }
+
+    /// Whether a request can end in the middle of its body.
+    pub(super) fn can_truncate(&self) -> bool {
+        self.endpoint.url().is_some() && !self.body.is_empty()
+    }
+
+    fn path(&self) -> &str {
+        self.endpoint.url().map_or("/", Uri::path)
+    }
+
     pub(super) fn request(&self, operation: &Operation) -> Request {
         let key = operation.key.as_deref();
-        let url = self.client.url();
-        let path = url.query().map_or_else(|| url.path().to_owned(), |query| format!("{}?{query}", url.path()));
+        let path = self.endpoint.url().map_or_else(|| "/".to_owned(), path_and_query);
         let path = self.key.apply_to_path(operation.fill(&path), key);
         let body = self.key.apply_to_body(operation.fill(&self.body), key);
 
@@ -72,21 +186,31 @@ impl Template {
             let quote = if is_quoted { "\"" } else { "" };
             headers.extend(key.map(|key| (name.clone(), header_value(&format!("{quote}{key}{quote}")))));
         }
-        headers.entry(HOST).or_insert_with(|| self.client.host());
-        headers.insert(CONTENT_LENGTH, body.len().into());
+        if let Endpoint::Http(client) = &self.endpoint {
+            headers.entry(HOST).or_insert_with(|| client.host());
+        }
         headers.insert(CONNECTION, HeaderValue::from_static("close"));
 
         let mut http = hyper::Request::new(body);
         *http.method_mut() = self.method.clone();
         *http.uri_mut() = path.parse().expect("the URL was validated, and generated values are URL-safe");
         *http.headers_mut() = headers;
-        Request { client: self.client.clone(), operation: operation.clone(), http }
+        Request {
+            endpoint: self.endpoint.clone(),
+            peer: self.peer,
+            framing: self.framing.clone(),
+            operation: operation.clone(),
+            key_header: self.key.header.clone(),
+            meta: self.key.meta.clone().zip(key.map(Value::from)).into_iter().collect(),
+            http,
+        }
     }
 
     /// The request with new values in the headers that clients and proxies change on every attempt.
     pub(super) fn traced_request(&self, operation: &Operation) -> Request {
         let mut request = self.request(operation);
         let traceparent = format!("00-{:016x}{:016x}-{:016x}-01", random(), random(), random());
+        request.meta.insert("traceparent".to_owned(), traceparent.as_str().into());
         for (name, value) in [("traceparent", traceparent), ("x-request-id", uuid()), ("x-correlation-id", uuid())] {
             if self.key.header.as_ref().is_none_or(|key| key != name) {
                 request.http.headers_mut().insert(name, header_value(&value));
@@ -94,6 +218,10 @@ impl Template {
         }
         request
     }
+}
+
+pub(super) fn path_and_query(url: &Uri) -> String {
+    url.query().map_or_else(|| url.path().to_owned(), |query| format!("{}?{query}", url.path()))
 }
 
 fn header_value(text: &str) -> HeaderValue {

@@ -1,52 +1,15 @@
-//! The probe's observations, as plain data. All text is redacted and safe to print.
+//! One experiment's requests and results, as plain data. All text is redacted and safe to print.
 
-use std::collections::BTreeMap;
 use std::fmt;
 use std::time::Duration;
 
-use super::Check;
-use crate::evidence::{self, Outcome};
-
-/// A response from the service.
-#[derive(Clone, Debug)]
-pub(super) struct Reply {
-    pub(super) status: u16,
-    pub(super) evidence: evidence::Response,
-    /// Whether it has a header such as `Idempotent-Replayed: true`.
-    pub(super) is_marked_replay: bool,
-    pub(super) location: Option<String>,
-    pub(super) excerpt: String,
-}
-
-impl Reply {
-    pub(super) const fn is_success(&self) -> bool {
-        self.evidence.outcome.looks_successful()
-    }
-
-    pub(super) fn is_readable(&self) -> bool {
-        self.evidence.outcome != Outcome::Unreadable
-    }
-
-    /// Whether id and body are equal, apart from volatile fields. The status may differ.
-    pub(super) fn has_same_content(&self, other: &Self) -> bool {
-        self.evidence.same_body(&other.evidence) && !self.names_other_object(other)
-    }
-
-    pub(super) fn names_other_object(&self, other: &Self) -> bool {
-        self.evidence.same_object(&other.evidence) == Some(false)
-    }
-
-    /// Whether this is the same kind of response, possibly about another object.
-    pub(super) fn resembles(&self, other: &Self) -> bool {
-        self.status == other.status && (self.has_same_content(other) || self.evidence.is_distinct_from(&other.evidence))
-    }
-}
+use super::reply::Reply;
 
 /// How a request ended for the probe.
 #[derive(Clone, Debug)]
 pub(super) enum Ending {
-    Reply(Reply),
-    /// The probe closed the connection on purpose.
+    Reply(Box<Reply>),
+    /// The probe closed the connection or cancelled the call on purpose.
     HungUp,
     TimedOut,
     /// The connection failed after the request may have arrived.
@@ -59,10 +22,15 @@ impl fmt::Display for Ending {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Reply(reply) => {
+                let kind = match reply.status {
+                    Some(status) if !reply.is_tool_result => status.to_string(),
+                    _ if reply.is_success() => "result".to_owned(),
+                    _ => "error".to_owned(),
+                };
                 let marker = if reply.is_marked_replay { " (replay)" } else { "" };
                 let location = reply.location.as_ref().map(|location| format!("Location: {location}"));
                 let content = if reply.excerpt.is_empty() { &location.unwrap_or_default() } else { &reply.excerpt };
-                f.write_str(format!("{}{marker} {content}", reply.status).trim_end())
+                f.write_str(format!("{kind}{marker} {content}").trim_end())
             }
             Self::HungUp => f.write_str("the probe hung up"),
             Self::TimedOut => f.write_str("no response within --timeout"),
@@ -77,6 +45,7 @@ impl fmt::Display for Ending {
 pub(super) enum Role {
     First,
     Retry,
+    /// Sent while another request for its operation may be running.
     Copy,
     /// Sent in full, without waiting for the response.
     Abandoned,
@@ -94,7 +63,7 @@ pub(super) enum Role {
 #[derive(Clone, Debug)]
 pub(super) struct Exchange {
     pub(super) role: Role,
-    /// Method and path.
+    /// Method and path, or the tool.
     pub(super) route: String,
     pub(super) key: Option<String>,
     pub(super) body: String,
@@ -107,7 +76,7 @@ pub(super) struct Exchange {
 }
 
 impl Exchange {
-    pub(super) const fn reply(&self) -> Option<&Reply> {
+    pub(super) fn reply(&self) -> Option<&Reply> {
         if let Ending::Reply(reply) = &self.ending { Some(reply) } else { None }
     }
 
@@ -116,32 +85,52 @@ impl Exchange {
     }
 
     pub(super) fn status(&self) -> Option<u16> {
-        self.reply().map(|reply| reply.status)
+        self.reply()?.status
+    }
+
+    pub(super) fn retry_after(&self) -> Option<Duration> {
+        self.reply()?.retry_after
+    }
+
+    pub(super) const fn duration(&self) -> Duration {
+        self.ended.saturating_sub(self.sent)
     }
 
     pub(super) fn is_marked_replay(&self) -> bool {
         self.reply().is_some_and(|reply| reply.is_marked_replay)
     }
 
-    /// Whether the service definitely refused the request, for a reason other than a rate limit.
     pub(super) fn is_refused(&self) -> bool {
-        self.reply().is_some_and(|reply| !reply.is_success() && reply.status < 500 && reply.status != 429)
+        self.reply().is_some_and(Reply::is_refusal)
     }
 
-    /// The status, for use in a sentence.
+    /// Whether it was refused with the status that the IETF draft asks for. MCP has no statuses, so any refusal will do.
+    pub(super) fn is_refused_with(&self, status: u16) -> bool {
+        self.reply().is_some_and(|reply| reply.status == Some(status) || (reply.is_tool_result && reply.is_refusal()))
+    }
+
+    pub(super) fn is_temporary(&self) -> bool {
+        self.reply().is_some_and(Reply::is_temporary)
+    }
+
+    pub(super) fn is_rate_limited(&self) -> bool {
+        self.status() == Some(429)
+    }
+
+    /// The kind of response, for use in a sentence.
     pub(super) fn brief(&self) -> String {
-        match self.reply() {
-            Some(reply) if reply.status < 300 && !reply.is_success() => format!("{} with an error body", reply.status),
-            Some(reply) => reply.status.to_string(),
-            None => "no response".to_owned(),
-        }
+        self.reply().map_or_else(|| "no response".to_owned(), Reply::brief)
     }
 }
 
-/// One experiment: a fresh operation and the requests that follow it. A finished trial has at least one exchange.
+/// One experiment: fresh operations and the requests that follow them. A finished trial has at least one exchange.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Trial {
     pub(super) exchanges: Vec<Exchange>,
+    /// Requests that got 429 and were sent again. They are not among the exchanges.
+    pub(super) resent: usize,
+    /// The increase of the count as `--other-user` sees it.
+    pub(super) counted_as_other_user: Option<u64>,
     /// Why the trial could not be carried out as planned.
     pub(super) problem: Option<String>,
 }
@@ -163,43 +152,20 @@ impl Trial {
     pub(super) fn successes(&self) -> impl Iterator<Item = &Reply> {
         self.exchanges.iter().filter_map(Exchange::success)
     }
-}
 
-/// How far the count can be trusted.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(super) enum Counting {
-    #[default]
-    Off,
-    /// One operation raises the count by `unit`.
-    Reliable { unit: u64 },
-    /// The first successful request did not raise it.
-    Blind,
-    /// It changed while the probe was idle.
-    Noisy,
-}
-
-#[derive(Debug, Default)]
-pub(super) struct Observations {
-    pub(super) trials: BTreeMap<Check, Vec<Trial>>,
-    pub(super) counting: Counting,
-    /// The shortest response time of a new operation.
-    pub(super) latency: Duration,
-}
-
-impl Observations {
-    pub(super) fn of(&self, check: Check) -> &[Trial] {
-        self.trials.get(&check).map_or(&[], Vec::as_slice)
+    pub(super) fn has_role(&self, role: Role) -> bool {
+        self.exchanges.iter().any(|exchange| exchange.role == role)
     }
 
-    /// A trial's effects in operations, if the count is reliable. A partial operation counts as one.
-    pub(super) fn effects(&self, trial: &Trial) -> Option<u64> {
-        let Counting::Reliable { unit } = self.counting else { return None };
-        trial.counted().map(|counted| counted.div_ceil(unit))
-    }
-
-    /// Whether the service answers every completed repeat like this. Some use 409 instead of replaying.
-    pub(super) fn is_usual_refusal(&self, exchange: &Exchange) -> bool {
-        let usual = self.of(Check::Replay).first().and_then(|trial| trial.last().reply());
-        exchange.is_refused() && usual.zip(exchange.reply()).is_some_and(|(usual, reply)| reply.resembles(usual))
+    /// The exchanges of each key, in order of first use.
+    pub(super) fn by_key(&self) -> Vec<Self> {
+        let mut parts: Vec<Self> = Vec::new();
+        for exchange in &self.exchanges {
+            match parts.iter_mut().find(|part| part.first().key == exchange.key) {
+                Some(part) => part.exchanges.push(exchange.clone()),
+                None => parts.push(Self { exchanges: vec![exchange.clone()], ..Self::default() }),
+            }
+        }
+        parts
     }
 }

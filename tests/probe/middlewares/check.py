@@ -33,7 +33,7 @@ OPTIONS = [
     "--format=json",
 ]
 # A second row under these checks is a separate, intended operation.
-SEPARATE_OPERATIONS = {"new-key", "user-scope", "route-scope"}
+SEPARATE_OPERATIONS = {"user-scope", "route-scope"}
 
 
 def probe(program: str, command: list[str]) -> dict[str, str]:
@@ -67,7 +67,8 @@ def verify(check: dict[str, Any], rows: Counter[str | None]) -> None:
     print(f"  {check['id']:<17}{check['status']:<8}rows {written}: {check['summary']}")
     assert written == [trial["effects"] for trial in check["trials"]], check
     if check["id"] not in SEPARATE_OPERATIONS:
-        assert (check["defect"] == "duplicate") == any(count > 1 for count in written), check
+        keys = {sent["key"] for trial in check["trials"] for sent in trial["requests"]}
+        assert (check["defect"] == "duplicate") == any(rows[key] > 1 for key in keys), check
 
 
 def documented(page: Path) -> list[dict[str, str]]:

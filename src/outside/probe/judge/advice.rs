@@ -1,13 +1,14 @@
-//! The usual cause and fix of each defect.
+//! Defects, their usual causes and their fixes.
 
 use crate::probe::Check;
 
+/// The harm that a check has observed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, strum::Display)]
 #[strum(serialize_all = "kebab-case")]
 pub(in crate::probe) enum Defect {
     /// One key had several effects.
     Duplicate,
-    /// The retry of an interrupted request never got a result.
+    /// A retry never got a result, because its key stayed locked.
     StuckKey,
     /// The retry of a completed request got an error.
     RetryFails,
@@ -21,74 +22,154 @@ pub(in crate::probe) enum Defect {
     RefusedWrite,
 }
 
-pub(in crate::probe) struct Advice {
-    pub(in crate::probe) cause: &'static str,
-    pub(in crate::probe) fix: &'static str,
+/// The mistake that the evidence points to.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(in crate::probe) enum Cause {
+    KeyIgnored,
+    HandlerRunsOnReplay,
+    ReplayDeletesKey,
+    ResponseNeverStored,
+    ResponseIncomplete,
+    ClaimNotAtomic,
+    GapInLock,
+    RefusalChangesKey,
+    HangUpReleasesKey,
+    LockNotReleased,
+    IncompleteBody,
+    RecordedBeforeCommit,
+    HandlerRunsOnRefusal,
+    VolatileFingerprint,
+    RawFingerprint,
+    PayloadNotCompared,
+    KeyedByPayload,
+    SharedByUsers,
+    SharedByRoutes,
+    SharedState,
+    ErrorReleasesKey,
+    ShortRetention,
+    LocalKeys,
+    Unidentified,
 }
 
-impl Defect {
-    pub(in crate::probe) const fn advice(self, check: Check) -> Advice {
-        match (self, check) {
-            (Self::StuckKey, _) => Advice {
-                cause: "The key is marked as in progress, and an error or a cancellation skips the cleanup.",
-                fix: "Release the key in a finally block, and let the lock expire. If it does expire, raise --lock-wait.",
-            },
-            (Self::LostWrite, _) => Advice {
-                cause: "The key is recorded as done before the effect is committed.",
-                fix: "Commit the key, the effect and the response in one transaction.",
-            },
-            (Self::RefusedWrite, _) => Advice {
-                cause: "The handler runs although the key check has failed.",
-                fix: "Check the key first, and return without calling the handler.",
-            },
-            (Self::Duplicate | Self::RetryFails, Check::VolatileHeaders) => Advice {
-                cause: "The request fingerprint includes headers that change with every attempt.",
-                fix: "Fingerprint only the caller, method, path and body.",
-            },
-            (Self::OtherResult | Self::RetryFails, _) => Advice {
-                cause: "The service detects the repeat, but has not stored the whole response.",
-                fix: "Store the status, body and Location with the key, and return them to every retry.",
-            },
-            (_, Check::Concurrent) => Advice {
-                cause: "The key is checked before the handler and stored after it, so simultaneous requests all pass the check.",
-                fix: "Claim the key atomically before the handler (a unique index, or SET NX), and answer 409 while it is held.",
-            },
-            (_, Check::Disconnect) => Advice {
-                cause: "The key is not held while the handler runs, or is dropped when the response cannot be delivered.",
-                fix: "Hold the key until the handler ends, and store the response even if the client has gone.",
-            },
-            (_, Check::ChangedBody) => Advice {
-                cause: "The payload is not compared with the one that first used the key.",
-                fix: "Store a hash of the payload beside the key, not as part of it, and answer 422 if it differs.",
-            },
-            (_, Check::NewKey) => Advice {
-                cause: "Requests are deduplicated by payload, so a second, intended operation is dropped.",
-                fix: "Deduplicate by key. If a payload field is meant to be the key, name it with --key.",
-            },
-            (_, Check::UserScope) => Advice {
-                cause: "All users share one key space.",
-                fix: "Authenticate first, and store responses under the user and the key together.",
-            },
-            (_, Check::RouteScope) => Advice {
-                cause: "Stored responses are found by key alone.",
-                fix: "Include the method and path in the key's scope or in the request fingerprint.",
-            },
-            (_, Check::AfterError) => Advice {
-                cause: "The handler commits and then fails, and the failure releases the key.",
-                fix: "Roll back the effect with the key, or store the error and replay it.",
-            },
-            (_, Check::Retention) => Advice {
-                cause: "Keys expire or are evicted before the tested time.",
-                fix: "Keep keys for longer than any client or queue can retry.",
-            },
-            (_, Check::Restart) => Advice {
-                cause: "Keys are held in process memory.",
-                fix: "Store keys in the database that holds the effects.",
-            },
-            (_, Check::Replay | Check::VolatileHeaders | Check::MissingKey) => Advice {
-                cause: "The endpoint ignores the idempotency key, or expects it under another name (see --key).",
-                fix: "Store each key with its response, and return that response instead of running the handler again.",
-            },
+pub(in crate::probe) struct Advice {
+    pub(in crate::probe) cause: &'static str,
+    pub(in crate::probe) fix: String,
+}
+
+impl Cause {
+    /// The cause that follows from the defect and the check alone.
+    pub(in crate::probe) const fn usual(defect: Defect, check: Check) -> Self {
+        match (defect, check) {
+            (_, Check::SecondInstance) => Self::LocalKeys,
+            (Defect::StuckKey, Check::Replay) => Self::ResponseNeverStored,
+            (Defect::StuckKey, Check::Disconnect | Check::AfterError) => Self::LockNotReleased,
+            (Defect::StuckKey, Check::Concurrent) => Self::RefusalChangesKey,
+            (Defect::LostWrite, _) => Self::RecordedBeforeCommit,
+            (Defect::RefusedWrite, _) => Self::HandlerRunsOnRefusal,
+            (_, Check::VolatileHeaders) => Self::VolatileFingerprint,
+            (_, Check::ReorderedJson) => Self::RawFingerprint,
+            (_, Check::UserScope) => Self::SharedByUsers,
+            (_, Check::RouteScope) => Self::SharedByRoutes,
+            (Defect::OtherResult | Defect::RetryFails, _) => Self::ResponseIncomplete,
+            (Defect::StuckKey, _) | (_, Check::History) => Self::Unidentified,
+            (_, Check::Concurrent) => Self::ClaimNotAtomic,
+            (_, Check::Disconnect) => Self::HangUpReleasesKey,
+            (_, Check::ChangedBody) => Self::PayloadNotCompared,
+            (_, Check::NewKey) => Self::KeyedByPayload,
+            (_, Check::AfterError) => Self::ErrorReleasesKey,
+            (_, Check::Retention) => Self::ShortRetention,
+            (_, Check::Restart) => Self::LocalKeys,
+            (_, Check::Replay | Check::MissingKey) => Self::KeyIgnored,
+        }
+    }
+
+    pub(in crate::probe) fn advice(self) -> Advice {
+        Advice { cause: self.description(), fix: format!("{} See docs/fix.md.", self.fix()) }
+    }
+
+    const fn description(self) -> &'static str {
+        match self {
+            Self::KeyIgnored => {
+                "The endpoint ignores the idempotency key, or expects it under another name (see --key)."
+            }
+            Self::HandlerRunsOnReplay => "The stored response is returned, but the handler runs as well.",
+            Self::ReplayDeletesKey => "The key is forgotten after it has been replayed.",
+            Self::ResponseNeverStored => "The key is locked, but the response is never stored in place of the lock.",
+            Self::ResponseIncomplete => "The service detects the repeat, but has not stored the whole response.",
+            Self::ClaimNotAtomic => {
+                "The key is checked and claimed in separate steps, so simultaneous requests all pass the check."
+            }
+            Self::GapInLock => "For a part of the handler's time, the key is neither locked nor stored.",
+            Self::RefusalChangesKey => {
+                "A refused request releases or overwrites a key that belongs to another request."
+            }
+            Self::HangUpReleasesKey => {
+                "The key is not held while the handler runs, or is dropped when the client hangs up or cancels."
+            }
+            Self::LockNotReleased => {
+                "The key is marked as in progress, and an error or a cancellation skips the cleanup."
+            }
+            Self::IncompleteBody => "An incomplete body is allowed to claim the key, or to bind it to a payload.",
+            Self::RecordedBeforeCommit => "The key is recorded as done before the effect is committed.",
+            Self::HandlerRunsOnRefusal => "The handler runs although the key check has failed.",
+            Self::VolatileFingerprint => {
+                "The key's scope or fingerprint includes headers, metadata or a session that change between attempts."
+            }
+            Self::RawFingerprint => "The raw bytes of the body are part of the key.",
+            Self::PayloadNotCompared => "The payload is not compared with the one that first used the key.",
+            Self::KeyedByPayload => "Requests are deduplicated by payload, so a second, intended operation is dropped.",
+            Self::SharedByUsers => "All users share one key space.",
+            Self::SharedByRoutes => "Stored responses are found by key alone.",
+            Self::SharedState => "A request for one key evicts or overwrites the state of another key.",
+            Self::ErrorReleasesKey => "The handler commits and then fails, and the failure releases the key.",
+            Self::ShortRetention => "Keys expire or are evicted before the tested time.",
+            Self::LocalKeys => "Keys or locks are held in the memory of one process.",
+            Self::Unidentified => "The evidence does not point to a single cause.",
+        }
+    }
+
+    const fn fix(self) -> &'static str {
+        match self {
+            Self::KeyIgnored => {
+                "Store each key with its response, and return that response instead of running the handler again."
+            }
+            Self::HandlerRunsOnReplay => "Return the stored response without calling the handler.",
+            Self::ReplayDeletesKey => "Keep the key until it expires, and run no cleanup on the path that replays.",
+            Self::ResponseNeverStored => "Store the response under the key when the handler ends, and replay it.",
+            Self::ResponseIncomplete => {
+                "Store the status, body and Location with the key, and return them to every retry."
+            }
+            Self::ClaimNotAtomic => {
+                "Claim the key atomically before the handler (a unique index, or SET NX), and refuse copies while it is held."
+            }
+            Self::GapInLock => "Hold the key from before the handler until its response is stored.",
+            Self::RefusalChangesKey => "Let only the request that claimed a key release it or store its response.",
+            Self::HangUpReleasesKey => {
+                "Hold the key until the handler ends, and store the response even if the client has gone."
+            }
+            Self::LockNotReleased => {
+                "Release the key in a finally block, and let the lock expire. If it does expire, raise --lock-wait."
+            }
+            Self::IncompleteBody => {
+                "Read the whole body before claiming the key, and store nothing if it is incomplete."
+            }
+            Self::RecordedBeforeCommit => "Commit the key, the effect and the response in one transaction.",
+            Self::HandlerRunsOnRefusal => "Check the key first, and return without calling the handler.",
+            Self::VolatileFingerprint => "Fingerprint only the caller, method, path and body.",
+            Self::RawFingerprint => "Find requests by key, and compare a hash of the parsed, canonical JSON.",
+            Self::PayloadNotCompared => {
+                "Store a hash of the payload beside the key, not as part of it, and refuse with 422 if it differs."
+            }
+            Self::KeyedByPayload => {
+                "Deduplicate by key. If a payload field is meant to be the key, name it with --key."
+            }
+            Self::SharedByUsers => "Authenticate first, and store responses under the user and the key together.",
+            Self::SharedByRoutes => "Include the method and path in the key's scope or in the request fingerprint.",
+            Self::SharedState => "Keep a separate record for each key, and no request state in shared variables.",
+            Self::ErrorReleasesKey => "Roll back the effect with the key, or store the error and replay it.",
+            Self::ShortRetention => "Keep keys for longer than any client or queue can retry.",
+            Self::LocalKeys => "Store and claim keys in the database that holds the effects.",
+            Self::Unidentified => "Fix any other failed check first, then follow these requests through the service.",
         }
     }
 }

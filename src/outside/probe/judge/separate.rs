@@ -2,6 +2,9 @@
 
 use super::{Defect, Finding, Judge, NEEDS_COUNT, NO_EFFECT, Rule, fail, pass, unknown, warn};
 use crate::probe::Check;
+use crate::probe::comparison::Relation;
+use crate::probe::observations::Counting;
+use crate::probe::reply::Reply;
 use crate::probe::trial::Trial;
 
 /// How the service handled a changed request under a used key.
@@ -23,13 +26,18 @@ impl Judge<'_> {
             self.trial.first().success().zip(second.success()).ok_or_else(|| self.not_accepted())?;
         let is_distinct = reply.evidence.is_distinct_from(&original.evidence);
         let swallowed = || fail(Defect::WrongReplay, "a new key with the same payload was treated as a repeat");
+        // A service that deduplicates by payload stalls the count, unless the payloads differ.
+        let is_stored_result = self.observations.counting == Counting::Stalled
+            && reply.status != Some(202)
+            && reply.evidence.same_object(&original.evidence) == Some(true);
+        let keys = if self.observations.has_unique_paths { "2 keys and paths" } else { "2 keys" };
         match self.effects {
-            Some(2) => Ok(pass("2 effects for one payload under 2 keys")),
+            Some(2) => Ok(pass(format!("2 effects for one payload under {keys}"))),
             Some(3..) => Err(unknown("2 requests had more than 2 effects; stop other writers, or raise --settle")),
             Some(_) if is_distinct => Err(unknown(NO_EFFECT)),
             Some(_) => Ok(swallowed()),
-            None if reply.is_marked_replay => Ok(swallowed()),
-            None if is_distinct => Ok(pass("2 different results for one payload under 2 keys")),
+            None if reply.is_marked_replay || is_stored_result => Ok(swallowed()),
+            None if is_distinct => Ok(pass(format!("2 different results for one payload under {keys}"))),
             None => Err(unknown(NEEDS_COUNT)),
         }
     }
@@ -44,20 +52,29 @@ impl Judge<'_> {
             (None, Some(1)) => {
                 fail(Defect::RefusedWrite, format!("a request without a key got {status}, but took effect"))
             }
-            (None, _) if self.samples().len() < 2 => self.not_accepted(),
-            (None, _) if request.status() == Some(400) => pass("a key is required: a request without one gets 400"),
+            (None, _) if !self.observations.accepts_new_operations() => self.not_accepted(),
+            (None, _) if request.is_refused_with(400) => {
+                pass(format!("a key is required: a request without one gets {status}"))
+            }
             (None, _) => warn(format!("a key is required, but a request without one got {status} instead of 400")),
         }
     }
 
     pub(super) fn changed_body(&self, control: Option<&Trial>) -> Rule<Finding> {
         let second = self.trial.last();
+        let original = self.original()?;
+        let is_updated = |reply: &Reply| !reply.is_marked_replay && !self.comparison.has_same_content(reply, original);
         Ok(match self.reuse("--other-data", control)? {
+            Reuse::Replayed if self.observations.has_unique_paths && second.success().is_some_and(is_updated) => {
+                warn("a different payload to the same path was accepted, and may have updated the resource")
+            }
             Reuse::Replayed if second.success().is_some() => {
                 fail(Defect::WrongReplay, "a different payload got a success response, but was not carried out")
             }
             Reuse::Executed => fail(Defect::Duplicate, "a different payload under the same key was carried out too"),
-            _ if second.status() == Some(422) => pass("a different payload under the same key is refused with 422"),
+            _ if second.is_refused_with(422) => {
+                pass(format!("a different payload under the same key is refused with {}", second.brief()))
+            }
             _ => warn(format!("a different payload under the same key got {} instead of 422", second.brief())),
         })
     }
@@ -70,6 +87,7 @@ impl Judge<'_> {
         Ok(match self.reuse(option, control)? {
             Reuse::Replayed => fail(Defect::WrongReplay, format!("another {other} got the first {other}'s response")),
             Reuse::Executed => pass(format!("the same key is a new operation for another {other}")),
+            Reuse::Refused | Reuse::Failed if self.trial.last().is_temporary() => self.stuck(),
             Reuse::Refused if reveals_id => warn(format!("another {other} is refused, but sees the first result's id")),
             Reuse::Refused => pass(format!("the same key is refused with {status} for another {other}")),
             Reuse::Failed => warn(format!("no replay, but the same key got {status} for another {other}")),
@@ -79,15 +97,17 @@ impl Judge<'_> {
     fn reuse(&self, option: &str, control: Option<&Trial>) -> Rule<Reuse> {
         let original = self.original()?;
         let second = self.trial.last();
-        let has_effect = self.effects > Some(1);
+        let has_effect =
+            self.effects > Some(1) || (self.effects.is_some() && self.trial.counted_as_other_user > Some(0));
         if let Some(reply) = second.reply() {
             // Separate tables can issue the same id. An id alone does not prove a replay, and a new effect disproves one,
             // unless this service writes on replays too.
             let writes_on_replay =
                 self.observations.of(Check::Replay).iter().any(|trial| self.observations.effects(trial) > Some(1));
-            let has_content = reply.has_same_content(original)
+            let has_content = self.comparison.has_same_content(reply, original)
                 || (!original.excerpt.is_empty() && reply.excerpt.contains(&original.excerpt));
-            let is_copy = has_content && self.is_same_result(reply, original) && (!has_effect || writes_on_replay);
+            let is_same = self.comparison.relation(reply, original) == Relation::Same;
+            let is_copy = has_content && is_same && (!has_effect || writes_on_replay);
             if is_copy || (reply.is_marked_replay && reply.is_success()) {
                 return Ok(Reuse::Replayed);
             }
@@ -111,17 +131,30 @@ impl Judge<'_> {
         };
 
         // The count may not cover the other user or endpoint. The control shows whether it does.
-        let is_counted = self.observations.effects(control) > Some(0);
+        let is_counted =
+            self.effects.is_some() && (control.counted() > Some(0) || control.counted_as_other_user > Some(0));
         let is_unchanged = reply.has_same_content(original);
         let is_readable = reply.is_readable() && fresh.is_readable();
         if has_effect {
             Ok(Reuse::Executed)
         } else if is_counted || (is_unchanged && is_readable && !fresh.has_same_content(original)) {
             Ok(Reuse::Replayed)
-        } else if is_readable && !is_unchanged && !self.is_same_result(reply, original) && reply.resembles(fresh) {
+        } else if is_readable && self.is_own_result(reply, original, fresh) {
             Ok(Reuse::Executed)
         } else {
             Err(unknown(format!("the response could be a replay or a new result; pass a --count that covers {option}")))
         }
+    }
+
+    /// Whether `reply` is like the `fresh` result of the changed request, and differs from `original` in more than a
+    /// number that could be a timestamp.
+    fn is_own_result(&self, reply: &Reply, original: &Reply, fresh: &Reply) -> bool {
+        let is_reworded = !reply.has_same_content(original) && !reply.evidence.is_distinct_from(&original.evidence);
+        let differs = match self.comparison.relation(reply, original) {
+            Relation::Same => false,
+            Relation::Different => true,
+            Relation::Unclear => is_reworded || !reply.fields.has_same_paths(&original.fields),
+        };
+        differs && reply.resembles(fresh)
     }
 }

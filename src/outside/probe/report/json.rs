@@ -4,8 +4,9 @@ use serde_json::{Value, json};
 
 use super::Report;
 use crate::probe::Check;
+use crate::probe::observations::Counting;
 use crate::probe::record::millis;
-use crate::probe::trial::{Counting, Exchange, Trial};
+use crate::probe::trial::{Exchange, Trial};
 use crate::report::json::pretty;
 
 pub(super) fn render(report: &Report) -> String {
@@ -18,6 +19,7 @@ pub(super) fn render(report: &Report) -> String {
         "requests": report.requests_sent(),
         "requestsMax": report.requests_max,
         "effects": report.effects(),
+        "seed": report.observations.seed,
         "checks": Check::all().map(|id| check(report, id)).collect::<Value>(),
     }))
 }
@@ -35,7 +37,7 @@ fn check(report: &Report, id: Check) -> Value {
         "summary": finding.summary,
         "defect": finding.defect.map(|defect| defect.to_string()),
         "cause": advice.as_ref().map(|advice| advice.cause),
-        "fix": advice.as_ref().map(|advice| advice.fix),
+        "fix": advice.as_ref().map(|advice| &advice.fix),
         "trials": report.observations.of(id).iter().map(trial).collect::<Value>(),
     })
 }

@@ -4,10 +4,14 @@ use serde_json::{Value, json};
 
 use super::Format;
 use crate::probe::Check;
+use crate::probe::catalog::RESERVE;
 use crate::probe::target::Target;
-use crate::probe::template::Operation;
 use crate::report::json::pretty;
 use crate::report::junit::{Skipped, suite_with_skipped};
+
+fn key_form(target: &Target) -> &str {
+    if target.template.key_pattern == "{{uuid}}" { "UUID" } else { &target.template.key_pattern }
+}
 
 pub(in crate::probe) fn plan(target: &Target, format: Format) -> String {
     let requests_max = |check: Check| if target.checks().any(|sent| sent == check) { check.requests_max() } else { 0 };
@@ -18,12 +22,20 @@ pub(in crate::probe) fn plan(target: &Target, format: Format) -> String {
     let mut lines = vec![
         format!("Dry run: nothing is sent. The probe would send at most {} write requests.", target.requests_max()),
         format!("Request: {}", target.name()),
-        format!("Body:    {}", target.redactor.body(target.template.request(&Operation::new()).http.body())),
-        format!("Key:     a new UUID per operation, in {}", target.redactor.text(&target.template.key.describe())),
+        format!("Body:    {}", target.redactor.body(target.template.new_request().http.body())),
+        format!(
+            "Key:     a new {} per operation, in {}",
+            key_form(target),
+            target.redactor.text(&target.template.key.describe())
+        ),
         String::new(),
         format!("{:<18}at most  requests (a retry is repeated while its key is locked)", "check"),
     ];
     lines.extend(Check::all().map(|check| format!("{check:<18}{:>7}  {}", requests_max(check), summary(check))));
+    lines.push(format!(
+        "{:<18}{RESERVE:>7}  tests of the count, resends after 429, second tries and shrinking",
+        "(reserve)"
+    ));
     match format {
         Format::Text => lines.join("\n") + "\n",
         Format::Markdown => format!("    {}\n", lines.join("\n    ")),

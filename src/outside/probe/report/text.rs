@@ -4,12 +4,15 @@ use super::Report;
 use crate::model::text::{fit, wrap};
 use crate::probe::Check;
 use crate::probe::judge::Status;
-use crate::probe::trial::Exchange;
+use crate::probe::record::millis;
+use crate::probe::trial::{Exchange, Trial};
 use crate::report::markdown::cell;
 
 const COLUMNS: usize = 100;
 /// A longer trial is shown as its first requests and its last one.
 const REQUESTS_SHOWN: usize = 5;
+/// The same for a history, in which every request matters.
+const STEPS_SHOWN: usize = 16;
 
 pub(super) fn plain(report: &Report) -> String {
     let mut lines = vec![report.target.clone(), String::new()];
@@ -53,6 +56,17 @@ fn explained(report: &Report) -> impl Iterator<Item = Check> {
 /// The requests and effects of the deciding trial, and the usual cause and fix.
 pub(super) fn details(report: &Report, check: Check) -> Vec<String> {
     let Some(trial) = report.trial(check) else { return Vec::new() };
+    let mut lines = if check == Check::History { steps(trial) } else { requests(trial) };
+    let effects = report.observations.effects(trial);
+    lines.push(format!("Effects:     {}", effects.map_or("not counted".to_owned(), |effects| effects.to_string())));
+    if let Some(advice) = report.advice(check) {
+        lines.extend(hanging("Usual cause: ", advice.cause));
+        lines.extend(hanging("Fix:         ", &advice.fix));
+    }
+    lines
+}
+
+fn requests(trial: &Trial) -> Vec<String> {
     let mut lines = Vec::new();
     let mut previous = String::new();
     let hidden = REQUESTS_SHOWN - 2..trial.exchanges.len() - 1;
@@ -68,18 +82,33 @@ pub(super) fn details(report: &Report, check: Check) -> Vec<String> {
             lines.push(format!("  ({} more)", hidden.len()));
         }
     }
-    let effects = report.observations.effects(trial);
-    lines.push(format!("Effects:     {}", effects.map_or("not counted".to_owned(), |effects| effects.to_string())));
-    if let Some(advice) = report.advice(check) {
-        lines.extend(hanging("Usual cause: ", advice.cause));
-        lines.extend(hanging("Fix:         ", advice.fix));
+    lines
+}
+
+/// One line for each request of a history, with the times at which it left and ended.
+fn steps(trial: &Trial) -> Vec<String> {
+    let step = |exchange: &Exchange| {
+        let [sent, ended] = [exchange.sent, exchange.ended].map(|time| millis(time.saturating_sub(trial.first().sent)));
+        let key = short_key(exchange.key.as_deref().unwrap_or_default());
+        let line = format!("{sent:>5} to {ended:>5} ms  key {key}  {:<10} -> {}", exchange.role, exchange.ending);
+        fit(&line, COLUMNS, "...")
+    };
+    let mut lines: Vec<_> = trial.exchanges.iter().take(STEPS_SHOWN).map(step).collect();
+    if trial.exchanges.len() > STEPS_SHOWN {
+        lines.push(format!("({} more; --format json lists them all)", trial.exchanges.len() - STEPS_SHOWN));
     }
     lines
 }
 
 fn request_line(exchange: &Exchange) -> String {
-    let key = exchange.key.as_ref().map_or("no key".to_owned(), |key| format!("key {key:.8}"));
+    let key = exchange.key.as_ref().map_or("no key".to_owned(), |key| format!("key {}", short_key(key)));
     format!("{}  {key}  {}", exchange.route, exchange.body).trim_end().to_owned()
+}
+
+/// The start of a UUID. A key of another form may start with a constant.
+fn short_key(key: &str) -> &str {
+    const UUID_BYTES: usize = 36;
+    if key.len() == UUID_BYTES { &key[..8] } else { key }
 }
 
 /// Wraps `text` with a hanging indent after `label`.

@@ -1,0 +1,123 @@
+//! Carries out a planned history, audits it, and shrinks it if it fails.
+
+use std::time::{Duration, Instant};
+
+use tokio::time::sleep;
+
+use crate::probe::Check;
+use crate::probe::catalog::RETRIES;
+use crate::probe::history::{self, Action, OPERATIONS, Percent, Step};
+use crate::probe::judge;
+use crate::probe::runner::{Runner, Scheduled};
+use crate::probe::template::{Operation, Template};
+use crate::probe::transport::Delivery;
+use crate::probe::trial::{Exchange, Role};
+
+/// Timers are no more precise than this, so a faster handler is treated as taking this long.
+const HANDLER_TIME_MIN: Duration = Duration::from_millis(4);
+/// The time for shrinking, to which [`SHRINK_LATENCIES`] response times are added.
+const SHRINK_TIME: Duration = Duration::from_secs(4);
+const SHRINK_LATENCIES: u32 = 20;
+
+impl<'a> Runner<'a> {
+    pub(super) async fn history(&mut self) {
+        self.run_history(&self.plan()).await;
+    }
+
+    /// Replaces a failing history by shorter ones that fail in the same way, while time and requests last.
+    pub(super) async fn shrink_history(&mut self) {
+        let check = Check::History;
+        let Some(defect) = judge::check(check, &self.observations).defect else { return };
+        let deadline = Instant::now() + SHRINK_TIME + SHRINK_LATENCIES * self.observations.latency;
+        let failed = &self.observations.of(check)[0];
+        let mut last_run = failed.last().ended.saturating_sub(failed.first().sent);
+        let mut steps = self.plan();
+        // Keys appear in a trial in the order in which the plan first uses its operations.
+        let position = judge::suspect_operation(failed, &self.observations);
+        let suspect = position.and_then(|position| history::operations(&steps).get(position).copied());
+        let mut candidates = history::reductions(&steps, suspect).into_iter();
+        while let Some(candidate) = candidates.next() {
+            let requests = candidate.len() + history::operations(&candidate).len() * RETRIES;
+            let start = Instant::now();
+            if start + 2 * last_run > deadline || !self.can_afford(requests + 1) {
+                return;
+            }
+            let longer = self.observations.trials.remove(&check).unwrap_or_default();
+            self.run_history(&candidate).await;
+            last_run = start.elapsed();
+            if judge::check(check, &self.observations).defect == Some(defect) {
+                self.observations.auxiliary.extend(longer);
+                steps = candidate;
+                candidates = history::reductions(&steps, suspect).into_iter();
+            } else {
+                self.observations.auxiliary.extend(self.observations.trials.insert(check, longer).unwrap_or_default());
+            }
+        }
+    }
+
+    fn plan(&self) -> Vec<Step> {
+        history::plan(self.observations.seed, self.refused_variant().is_some())
+    }
+
+    /// The changed request, if `changed-body` has shown that the service refuses it.
+    fn refused_variant(&self) -> Option<&'a Template> {
+        let trial = self.observations.of(Check::ChangedBody).first()?;
+        let is_refused = trial.last().role == Role::OtherBody && trial.last().is_refused();
+        (is_refused && !self.has_failed(Check::ChangedBody)).then(|| &self.target.variants[&Check::ChangedBody])
+    }
+
+    async fn run_history(&mut self, steps: &[Step]) {
+        let original = &self.target.template;
+        let changed = self.refused_variant().unwrap_or(original);
+        let operations = [(); OPERATIONS].map(|()| original.new_operation());
+        let handler_time = self.observations.latency.max(HANDLER_TIME_MIN);
+        let time = |percent: Percent| handler_time * percent / 100;
+        let schedule = |step: &Step| {
+            let (role, template, delivery) = match step.action {
+                Action::Send => (Role::Retry, original, Delivery::Whole),
+                Action::HangUp { after } => (Role::Abandoned, original, Delivery::Abandon(time(after))),
+                Action::ChangeBody => (Role::OtherBody, changed, Delivery::Whole),
+            };
+            let request = template.request(&operations[step.operation]);
+            Scheduled { role, request, delivery, delay: time(step.at - steps[0].at) }
+        };
+        self.send_batch(steps.iter().map(schedule).collect()).await;
+        assign_roles(&mut self.trial.exchanges);
+        // An abandoned handler may still be running.
+        sleep(handler_time).await;
+        self.await_effects(0).await;
+
+        let used = history::operations(steps);
+        for operation in used.iter().map(|index| &operations[*index]) {
+            let template = if self.has_changed_for_good(operation) { changed } else { original };
+            self.retry(&template.request(operation), |_| false).await;
+            if !self.observations.is_answered(self.trial.last()) {
+                return self.finish_trial(Check::History, 0).await;
+            }
+        }
+        self.finish_trial(Check::History, used.len() as u64).await;
+    }
+
+    /// Whether the changed body claimed the key first, which makes it the operation's payload.
+    fn has_changed_for_good(&self, operation: &Operation) -> bool {
+        let own = self.trial.exchanges.iter().filter(|exchange| exchange.key == operation.key);
+        let mut successes = own.filter(|exchange| exchange.success().is_some());
+        successes.next().is_some_and(|first| first.role == Role::OtherBody)
+    }
+}
+
+/// Names each plain request after what was happening to its key when it left.
+fn assign_roles(exchanges: &mut [Exchange]) {
+    for index in 0..exchanges.len() {
+        let (before, [exchange, ..]) = exchanges.split_at_mut(index) else { continue };
+        let mut earlier = before.iter().filter(|other| other.key == exchange.key).peekable();
+        if exchange.role != Role::Retry {
+            continue;
+        }
+        if earlier.peek().is_none() {
+            exchange.role = Role::First;
+        } else if earlier.any(|other| other.role != Role::Abandoned && other.ended > exchange.sent) {
+            exchange.role = Role::Copy;
+        }
+    }
+}

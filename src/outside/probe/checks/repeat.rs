@@ -1,0 +1,194 @@
+//! The requests of the checks that repeat one operation.
+
+use std::time::Duration;
+
+use tokio::time::sleep;
+
+use super::STORE_WAIT;
+use crate::probe::catalog::{COPIES, HANG_UPS, INTERRUPTION_WAITS_MAX, INTERRUPTIONS, REPLAYS, ROUNDS, SPLIT_ROUNDS};
+use crate::probe::observations::{is_final_refusal, is_interim};
+use crate::probe::reorder::reorder;
+use crate::probe::runner::{POLL_INTERVAL, Runner};
+use crate::probe::target::duration;
+use crate::probe::template::Template;
+use crate::probe::transport::{Delivery, Release};
+use crate::probe::trial::{Exchange, Role, Trial};
+use crate::probe::{Check, Error};
+
+/// When the retry follows a hang-up.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum RetryTime {
+    DuringHandler,
+    AfterHandler,
+}
+
+impl Runner<'_> {
+    pub(super) async fn replay(&mut self) -> Result<(), Error> {
+        let request = self.target.template.new_request();
+        self.send(Role::First, &request).await;
+        let first = self.trial.first().clone();
+        let rejected = || Error::FirstRequest { response: first.ending.to_string() };
+        let original = first.success().ok_or_else(rejected)?;
+        self.observations.latency = first.duration();
+        self.calibrate_count().await;
+        // A redirect may lead to the result or to a login page. Only a counted effect shows which.
+        if matches!(original.status, Some(301 | 302)) && !self.is_counting() {
+            return Err(rejected());
+        }
+        let has_result = |retry: &Exchange| {
+            retry.reply().is_some_and(|reply| {
+                reply.has_same_content(original) || (reply.is_success() && !is_interim(reply, original))
+            })
+        };
+        let is_refused = |retry: &Exchange| retry.reply().is_some_and(|reply| is_final_refusal(reply, original));
+        for replay in 0..REPLAYS {
+            // The first refusal may be a lock that expires, so it is retried for the whole lock wait.
+            self.retry(&request, |retry| has_result(retry) || (replay > 0 && is_refused(retry))).await;
+            self.await_effects(1).await;
+            if self.effects() > Some(1) || !(has_result(self.trial.last()) || is_refused(self.trial.last())) {
+                break;
+            }
+        }
+        self.await_late_effects().await;
+        self.finish(Check::Replay).await;
+        Ok(())
+    }
+
+    pub(super) async fn concurrent(&mut self) {
+        self.race(Check::Concurrent, ROUNDS, &self.target.template).await;
+    }
+
+    /// Sends rounds of simultaneous copies, half of them to `other`, and alternates the release point.
+    async fn race(&mut self, check: Check, rounds: usize, other: &Template) {
+        for (release, round) in [Release::FirstByte, Release::LastByte].into_iter().cycle().zip(0..rounds) {
+            // Each round costs a rate-limited service a whole period.
+            if self.rate_limited > 0 && round == SPLIT_ROUNDS {
+                return;
+            }
+            let operation = self.target.template.new_operation();
+            let requests = [self.target.template.request(&operation), other.request(&operation)];
+            self.send_copies(requests.iter().cycle().take(COPIES).cloned().collect(), release).await;
+            // One of the successes ran the handler, so the slowest bounds its time. By now the service is warm.
+            let successes = self.trial.exchanges.iter().filter(|copy| copy.success().is_some());
+            if let Some(slowest) = successes.map(Exchange::duration).max() {
+                self.observations.latency = self.observations.latency.min(slowest);
+            }
+            self.await_effects(0).await;
+            // A refused copy may have released the lock or overwritten the stored response.
+            self.retry(&requests[1], |_| false).await;
+            self.finish(check).await;
+            if self.has_failed(check) {
+                return;
+            }
+        }
+    }
+
+    pub(super) async fn disconnect(&mut self) {
+        let latency = self.observations.latency;
+        let abandon = |percent: u32, retry| (Role::Abandoned, Delivery::Abandon(latency * percent / 100), retry);
+        let mut hang_ups: Vec<_> = INTERRUPTIONS.map(|percent| abandon(percent, RetryTime::DuringHandler)).into();
+        hang_ups.extend(HANG_UPS.map(|percent| abandon(percent, RetryTime::AfterHandler)));
+        if self.target.template.can_truncate() {
+            hang_ups.push((Role::Truncated, Delivery::Truncate(POLL_INTERVAL), RetryTime::AfterHandler));
+        }
+        for (role, delivery, retry) in hang_ups {
+            let has_waited = |trial: &&Trial| {
+                trial.resent > 0 || trial.exchanges.iter().any(|exchange| exchange.retry_after().is_some())
+            };
+            let waits = self.observations.of(Check::Disconnect).iter().filter(has_waited).count();
+            if retry == RetryTime::DuringHandler && waits >= INTERRUPTION_WAITS_MAX {
+                continue;
+            }
+            let is_tested = self.hang_up(role, delivery.clone(), retry).await;
+            if !is_tested && !self.has_failed(Check::Disconnect) {
+                self.hang_up(role, delivery, retry).await;
+            }
+            if self.has_failed(Check::Disconnect) {
+                return;
+            }
+        }
+    }
+
+    /// Returns `false` if a rate limit may have turned the abandoned request away unseen.
+    async fn hang_up(&mut self, role: Role, delivery: Delivery, retry: RetryTime) -> bool {
+        let latency = self.observations.latency;
+        let request = self.target.template.new_request();
+        self.send_once(role, &request, delivery).await;
+        match retry {
+            // Long enough for the service to notice the hang-up, and short enough to overlap its handler.
+            RetryTime::DuringHandler => sleep((latency / 8).min(Duration::from_millis(5))).await,
+            RetryTime::AfterHandler if role == Role::Truncated => {
+                sleep(2 * latency + STORE_WAIT).await;
+                self.settle().await;
+            }
+            RetryTime::AfterHandler => {
+                sleep((latency * 3 / 2).saturating_sub(self.trial.first().duration()) + POLL_INTERVAL).await;
+                self.await_effects(0).await;
+            }
+        }
+        self.retry(&request, |_| false).await;
+        if retry == RetryTime::DuringHandler {
+            // The abandoned handler may still be running.
+            sleep(latency).await;
+        }
+        let is_tested = self.trial.resent == 0 || self.trial.first().counted > Some(0);
+        self.finish_trial(Check::Disconnect, self.observations.is_answered(self.trial.last()).into()).await;
+        is_tested
+    }
+
+    pub(super) async fn volatile_headers(&mut self) {
+        let template = &self.target.template;
+        let operation = template.new_operation();
+        if self.begin(&template.traced_request(&operation)).await {
+            self.retry(&template.traced_request(&operation).in_new_session(), |_| false).await;
+        }
+        self.finish(Check::VolatileHeaders).await;
+    }
+
+    pub(super) async fn reordered_json(&mut self) {
+        let mut request = self.target.template.new_request();
+        if self.begin(&request).await {
+            sleep(STORE_WAIT).await;
+            *request.http.body_mut() = reorder(request.http.body());
+            self.retry(&request, |retry| retry.is_refused() && !retry.is_temporary()).await;
+        }
+        self.finish(Check::ReorderedJson).await;
+    }
+
+    pub(super) async fn second_instance(&mut self) {
+        let check = Check::SecondInstance;
+        let second = &self.target.variants[&check];
+        let request = self.target.template.new_request();
+        if self.begin(&request).await {
+            self.retry(&second.request(&request.operation), |_| false).await;
+        }
+        self.finish(check).await;
+        self.send(Role::Control, &second.new_request()).await;
+        self.finish(check).await;
+        if !self.has_failed(check) {
+            self.race(check, SPLIT_ROUNDS, second).await;
+        }
+    }
+
+    pub(super) async fn after_error(&mut self) {
+        let request = self.target.variants[&Check::AfterError].new_request();
+        self.send(Role::First, &request).await;
+        let first = self.trial.first().clone();
+        if first.success().is_none() {
+            self.settle().await;
+            let fails_alike =
+                |retry: &Exchange| retry.status() == first.status() && retry.is_temporary() == first.is_temporary();
+            self.retry(&request, fails_alike).await;
+        }
+        self.finish(Check::AfterError).await;
+    }
+
+    pub(super) async fn retention(&mut self) {
+        let request = self.target.template.new_request();
+        if self.begin(&request).await {
+            self.stay_idle(duration(self.target.options.retention.unwrap_or_default())).await;
+            self.retry(&request, |_| false).await;
+        }
+        self.finish(Check::Retention).await;
+    }
+}

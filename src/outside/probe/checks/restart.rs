@@ -1,0 +1,83 @@
+//! The `restart` check.
+
+use std::process::{ExitStatus, Stdio};
+use std::time::{Duration, Instant};
+use std::{fmt, io};
+
+use tokio::time::sleep;
+
+use crate::probe::Check;
+use crate::probe::runner::{POLL_INTERVAL, Runner};
+use crate::probe::template::Request;
+use crate::probe::trial::{Exchange, Role};
+
+const COMMAND_TIMEOUT: Duration = Duration::from_secs(120);
+
+enum RestartError {
+    Io(io::Error),
+    Failed(ExitStatus),
+    StillRunning,
+    ServiceDown,
+}
+
+impl fmt::Display for RestartError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Io(error) => write!(f, "could not run: {error}"),
+            Self::Failed(status) => write!(f, "failed ({status})"),
+            Self::StillRunning => {
+                write!(f, "did not exit within {} s; start the service in the background", COMMAND_TIMEOUT.as_secs())
+            }
+            Self::ServiceDown => f.write_str("ran, but the service was not back within --timeout"),
+        }
+    }
+}
+
+impl Runner<'_> {
+    pub(super) async fn restart(&mut self) {
+        let request = self.target.template.new_request();
+        if self.begin(&request).await {
+            // The restart resets the baseline, which would hide late effects of earlier checks.
+            self.verify_idle().await;
+            let is_final = |retry: &Exchange| retry.is_refused() && !retry.is_temporary();
+            match self.restart_service(&request).await {
+                Ok(()) => self.repeat(Role::Retry, &request, self.target.timeout(), is_final).await,
+                Err(error) => self.trial.problem = Some(format!("--restart-command {error}")),
+            }
+        }
+        self.finish(Check::Restart).await;
+    }
+
+    async fn restart_service(&mut self, request: &Request) -> Result<(), RestartError> {
+        self.transport.reset();
+        run_command(self.target.options.restart_command.as_deref().unwrap_or_default()).await?;
+        let deadline = Instant::now() + self.target.timeout();
+        // An in-memory ledger starts again from zero.
+        while self.transport.connect(request).await.is_err() || self.reset_count().await.is_err() {
+            if Instant::now() > deadline {
+                return Err(RestartError::ServiceDown);
+            }
+            sleep(POLL_INTERVAL).await;
+        }
+        Ok(())
+    }
+}
+
+/// Runs a shell command. Its background children keep running, since the restarted service may be one of them.
+async fn run_command(command: &str) -> Result<(), RestartError> {
+    let mut shell = retryscope_platform::process::shell(command);
+    // A service that inherited our output would keep the caller's pipe open.
+    shell.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());
+    let mut child = shell.spawn().map_err(RestartError::Io)?;
+    let deadline = Instant::now() + COMMAND_TIMEOUT;
+    while Instant::now() < deadline {
+        match child.try_wait().map_err(RestartError::Io)? {
+            Some(status) if status.success() => return Ok(()),
+            Some(status) => return Err(RestartError::Failed(status)),
+            None => sleep(POLL_INTERVAL).await,
+        }
+    }
+    _ = child.kill();
+    _ = child.wait();
+    Err(RestartError::StillRunning)
+}

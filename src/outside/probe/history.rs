@@ -1,0 +1,199 @@
+//! Plans the `history` check: a seeded schedule of interleaved requests. No clock and no I/O.
+
+use crate::model::draw::{self, Stream};
+
+/// Times are in percent of the service's response time, so that a plan fits any service.
+pub(super) type Percent = u32;
+
+pub(super) const OPERATIONS: usize = PATTERNS.len();
+/// No pattern has more than this many steps.
+pub(super) const STEPS_PER_OPERATION_MAX: usize = COPIES as usize + 2;
+const COPIES: u32 = 8;
+/// Copies are spread a little beyond the response, because a service may store it after sending it.
+const COPY_SPAN: Percent = 128;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Action {
+    Send,
+    HangUp {
+        after: Percent,
+    },
+    /// Sends `--other-data` under the operation's key.
+    ChangeBody,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct Step {
+    pub(super) operation: usize,
+    pub(super) at: Percent,
+    pub(super) action: Action,
+}
+
+/// The ways to disturb one operation. Every plan has all of them, so that no seed is much weaker than another.
+#[derive(Clone, Copy)]
+enum Pattern {
+    Copies,
+    HangUps,
+    Retries,
+    ChangedBodies,
+}
+
+const PATTERNS: [Pattern; 6] =
+    [Pattern::Retries, Pattern::Copies, Pattern::HangUps, Pattern::ChangedBodies, Pattern::Copies, Pattern::HangUps];
+
+/// The steps in time order. Without `changes_bodies`, plain retries take the place of changed bodies.
+pub(super) fn plan(seed: u64, changes_bodies: bool) -> Vec<Step> {
+    let mut planner = Planner { seed, draws: 0, operation: 0, now: 0, steps: Vec::new() };
+    let change = if changes_bodies { Action::ChangeBody } else { Action::Send };
+    for (operation, pattern) in PATTERNS.into_iter().enumerate() {
+        planner.operation = operation;
+        planner.now = planner.draw(0, 300);
+        match pattern {
+            Pattern::Copies => planner.copies(),
+            Pattern::HangUps => planner.hang_ups(),
+            Pattern::Retries => planner.retries(),
+            Pattern::ChangedBodies => planner.changed_bodies(change),
+        }
+    }
+    planner.steps.sort_by_key(|step| step.at);
+    planner.steps
+}
+
+struct Planner {
+    seed: u64,
+    draws: u64,
+    operation: usize,
+    now: Percent,
+    steps: Vec<Step>,
+}
+
+impl Planner {
+    /// A number from `low` up to but not including `high`.
+    fn draw(&mut self, low: Percent, high: Percent) -> Percent {
+        self.draws += 1;
+        let bits = draw::bits(self.seed, Stream::Sample, self.draws);
+        low + Percent::try_from(bits % u64::from(high - low)).expect("a remainder is below its divisor")
+    }
+
+    fn push(&mut self, action: Action) {
+        self.steps.push(Step { operation: self.operation, at: self.now, action });
+    }
+
+    /// Adds a step after a random pause between `low` and `high`.
+    fn then(&mut self, low: Percent, high: Percent, action: Action) {
+        self.now += self.draw(low, high);
+        self.push(action);
+    }
+
+    /// One copy in each slice of the handler's time, so that no part of it is left out by chance.
+    fn copies(&mut self) {
+        let start = self.now;
+        let slice = COPY_SPAN / COPIES;
+        self.push(Action::Send);
+        for index in 0..COPIES {
+            self.now = start + index * slice;
+            self.then(0, slice, Action::Send);
+        }
+        self.then(100, 200, Action::Send);
+    }
+
+    /// Hangs up on the first request, on its retry, and later on a replay.
+    fn hang_ups(&mut self) {
+        self.hang_up(0, 60);
+        self.hang_up(0, 120);
+        self.push(Action::Send);
+        self.now += 130;
+        self.hang_up(50, 100);
+        self.push(Action::Send);
+    }
+
+    /// Adds a hang-up, and after it a random pause between `low` and `high`.
+    fn hang_up(&mut self, low: Percent, high: Percent) {
+        let after = self.draw(5, 100);
+        self.push(Action::HangUp { after });
+        self.now += after + self.draw(low, high);
+    }
+
+    fn retries(&mut self) {
+        self.push(Action::Send);
+        self.now += 100;
+        for _ in 0..5 {
+            self.then(30, 100, Action::Send);
+        }
+    }
+
+    /// A change while the handler runs and one after it, each followed by a retry.
+    fn changed_bodies(&mut self, change: Action) {
+        self.push(Action::Send);
+        self.then(25, 45, change);
+        self.then(15, 35, Action::Send);
+        self.then(120, 180, change);
+        self.then(50, 100, Action::Send);
+    }
+}
+
+/// The distinct operations of some steps, in order of first use.
+pub(super) fn operations(steps: &[Step]) -> Vec<usize> {
+    let mut operations = Vec::new();
+    for step in steps {
+        if !operations.contains(&step.operation) {
+            operations.push(step.operation);
+        }
+    }
+    operations
+}
+
+/// Shorter versions of a failing plan, the most promising first. `suspect` is an operation whose responses were wrong.
+pub(super) fn reductions(steps: &[Step], suspect: Option<usize>) -> Vec<Vec<Step>> {
+    let keep = |is_kept: &dyn Fn(usize, &Step) -> bool| -> Vec<Step> {
+        steps.iter().enumerate().filter(|(index, step)| is_kept(*index, step)).map(|(_, step)| *step).collect()
+    };
+    let mut operations = operations(steps);
+    operations.sort_by_key(|operation| Some(*operation) != suspect);
+    let mut candidates: Vec<_> = operations.iter().map(|only| keep(&|_, step| step.operation == *only)).collect();
+    // Each operation's first request alone is enough to show that operations disturb one another.
+    candidates.push(keep(&|index, step| steps[..index].iter().all(|earlier| earlier.operation != step.operation)));
+    candidates.extend(operations.iter().rev().map(|dropped| keep(&|_, step| step.operation != *dropped)));
+    let mut size = steps.len() / 2;
+    while size > 0 {
+        // Later steps go first, because the earliest one usually claims the key.
+        for end in (1..=steps.len()).rev().step_by(size) {
+            candidates.push(keep(&|index, _| !(end.saturating_sub(size)..end).contains(&index)));
+        }
+        size /= 2;
+    }
+    candidates.retain(|candidate| (1..steps.len()).contains(&candidate.len()));
+    candidates
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_seed_determines_a_bounded_plan() {
+        assert_ne!(plan(1, true), plan(2, true));
+        for seed in 0..100 {
+            let steps = plan(seed, true);
+            assert_eq!(steps, plan(seed, true));
+            assert_eq!(operations(&steps).len(), OPERATIONS);
+            assert!(steps.len() <= OPERATIONS * STEPS_PER_OPERATION_MAX);
+            assert!(steps.iter().any(|step| step.action == Action::ChangeBody));
+            assert!(plan(seed, false).iter().all(|step| step.action != Action::ChangeBody));
+        }
+    }
+
+    #[test]
+    fn reductions_lead_to_a_minimal_failure() {
+        // Fails if a changed body follows a request of its operation.
+        let fails = |steps: &[Step]| {
+            let follows = |index: usize| steps[..index].iter().any(|step| step.operation == steps[index].operation);
+            (0..steps.len()).any(|index| steps[index].action == Action::ChangeBody && follows(index))
+        };
+        let mut steps = plan(1, true);
+        while let Some(shorter) = reductions(&steps, None).into_iter().find(|candidate| fails(candidate)) {
+            steps = shorter;
+        }
+        assert_eq!(steps.iter().map(|step| step.action).collect::<Vec<_>>(), [Action::Send, Action::ChangeBody]);
+    }
+}

@@ -1,0 +1,133 @@
+//! The rules that every trial of a repeated operation must satisfy.
+
+use super::{Defect, Finding, Judge, NEEDS_COUNT, NO_EFFECT, Rule, fail, unknown, warn};
+use crate::evidence;
+use crate::evidence::classifier::Failure;
+use crate::probe::Check;
+use crate::probe::comparison::Relation;
+use crate::probe::reply::Reply;
+use crate::probe::trial::{Ending, Exchange};
+
+impl Judge<'_> {
+    pub(super) fn no_duplicate(&self) -> Rule {
+        let requests = self.trial.exchanges.len();
+        let is_different = |one: &Reply, other: &Reply| self.comparison.relation(one, other) == Relation::Different;
+        let is_doubtful = |one: &Reply, other: &Reply| self.comparison.relation(one, other) != Relation::Same;
+        let is_renumbered = || {
+            evidence::estimate(self.observations.results(self.trial).map(|reply| &reply.evidence)).min > 1
+                && self.any_two_results(|one, other| {
+                    is_doubtful(one, other) && one.evidence.is_distinct_from(&other.evidence)
+                })
+        };
+        match self.effects {
+            Some(effects @ 2..) => {
+                Err(fail(Defect::Duplicate, format!("{effects} effects from {requests} requests with one key")))
+            }
+            Some(_) if self.any_two_results(|one, other| is_different(one, other) && one.names_other_object(other)) => {
+                Err(fail(Defect::OtherResult, "requests with one key got different ids"))
+            }
+            None if self.has_different_results() || is_renumbered() => {
+                Err(fail(Defect::Duplicate, format!("{requests} requests with one key got different results")))
+            }
+            _ => Ok(()),
+        }
+    }
+
+    pub(super) fn has_different_results(&self) -> bool {
+        self.any_two_results(|one, other| self.comparison.relation(one, other) == Relation::Different)
+    }
+
+    fn any_two_results(&self, are_related: impl Fn(&Reply, &Reply) -> bool) -> bool {
+        let results = || self.observations.results(self.trial);
+        results().enumerate().any(|(index, one)| results().take(index).any(|other| are_related(one, other)))
+    }
+
+    /// Requires positive evidence: a count, replay markers, or equal responses that identify the operation.
+    pub(super) fn one_effect_is_proven(&self) -> Rule {
+        if let Some(effects) = self.effects {
+            return if effects == 0 { Err(unknown(NO_EFFECT)) } else { Ok(()) };
+        }
+        let mut executed = self.trial.successes().filter(|reply| !reply.is_marked_replay);
+        let original = executed.next().filter(|reply| reply.is_readable());
+        let all_match = original.is_some_and(|original| executed.all(|reply| self.is_same_result(reply, original)));
+        let may_hide_effect = |exchange: &Exchange| match &exchange.ending {
+            // The request that holds the lock is in this trial too, so a refusal because of it hides nothing.
+            Ending::Reply(reply) => {
+                reply.failure.is_some_and(|failure| failure.is_ambiguous() && failure != Failure::InProgress)
+                    && !reply.is_temporary()
+                    && !self.observations.is_answered(exchange)
+                    && !self.is_usual_mismatch(reply)
+            }
+            Ending::NotSent(_) => false,
+            Ending::HungUp | Ending::TimedOut | Ending::Broken(_) => true,
+        };
+        if all_match && !self.trial.exchanges.iter().any(may_hide_effect) { Ok(()) } else { Err(unknown(NEEDS_COUNT)) }
+    }
+
+    /// Whether this is the refusal that `changed-body` has already judged.
+    fn is_usual_mismatch(&self, reply: &Reply) -> bool {
+        let usual = self.observations.of(Check::ChangedBody).first().and_then(|trial| trial.last().reply());
+        reply.is_refusal() && usual.is_some_and(|usual| reply.resembles(usual))
+    }
+
+    /// The last retry must name the result, if the first success did.
+    pub(super) fn keeps_its_id(&self) -> Rule {
+        let results = self.trial.last().success().zip(self.observations.results(self.trial).next());
+        let is_lost = results.is_some_and(|(reply, original)| reply.evidence.same_object(&original.evidence).is_none());
+        if is_lost && self.comparison.has_unique_ids() {
+            return Err(fail(Defect::OtherResult, "1 effect, but the retry's response lost the id of the result"));
+        }
+        Ok(())
+    }
+
+    pub(super) fn is_equivalent(&self, reply: &Reply, original: &Reply) -> Rule {
+        let deviation = if original.location.is_some() && reply.location != original.location {
+            "lost the original Location header".to_owned()
+        } else if reply.status != original.status {
+            format!("got {} instead of {}", reply.brief(), original.brief())
+        } else if !self.comparison.has_same_content(reply, original) {
+            "got a different body".to_owned()
+        } else if !reply.is_readable() && reply.location.is_none() {
+            "got a body that could not be decoded and compared".to_owned()
+        } else {
+            return Ok(());
+        };
+        Err(warn(format!("1 effect, but the retry {deviation}")))
+    }
+
+    /// A refused retry says nothing about the key if the service refuses the payload under any key.
+    pub(super) fn accepts_new_operations(&self) -> Rule {
+        if !self.observations.accepts_new_operations() {
+            return Err(unknown("the service refuses this payload under any new key; put {{unique}} in --data"));
+        }
+        Ok(())
+    }
+
+    pub(super) fn retry_is_answered(&self) -> bool {
+        self.observations.is_answered(self.trial.last())
+    }
+
+    /// The retry of a request that is known to have succeeded must get a final answer.
+    pub(super) fn completed_retry_is_answered(&self, circumstances: &str) -> Rule {
+        let retry = self.trial.last();
+        if self.retry_is_answered() {
+            Ok(())
+        } else if retry.is_temporary() || retry.success().is_some() {
+            Err(self.stuck())
+        } else {
+            Err(fail(Defect::RetryFails, format!("the retry {circumstances} got {}", retry.brief())))
+        }
+    }
+
+    pub(super) fn stuck(&self) -> Finding {
+        let retry = self.trial.last();
+        let waited = retry.ended.saturating_sub(self.trial.first().ended);
+        let observed = format!("the retry still got {} after {:.1} s", retry.brief(), waited.as_secs_f64());
+        match retry.retry_after() {
+            Some(requested) if requested > waited => {
+                unknown(format!("{observed}, with Retry-After: {}; raise --lock-wait", requested.as_secs()))
+            }
+            _ => fail(Defect::StuckKey, format!("the key is stuck: {observed}")),
+        }
+    }
+}

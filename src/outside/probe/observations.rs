@@ -1,0 +1,103 @@
+//! Everything that a run has observed, and what follows from it about the service's usual behaviour.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use super::Check;
+use super::comparison::Comparison;
+use super::reply::Reply;
+use super::trial::{Exchange, Trial};
+
+/// How far the count can be trusted.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(super) enum Counting {
+    #[default]
+    Off,
+    /// One operation raises the count by `unit`.
+    Reliable { unit: u64 },
+    /// The first successful request did not raise it.
+    Blind,
+    /// A later plain request did not raise it in time, so it may have hidden a duplicate before.
+    Stalled,
+    /// It changed when no effect was due.
+    Noisy,
+}
+
+#[derive(Debug, Default)]
+pub(super) struct Observations {
+    pub(super) trials: BTreeMap<Check, Vec<Trial>>,
+    /// Trials that no check rests on: tests of the count, and shorter histories that did not fail.
+    pub(super) auxiliary: Vec<Trial>,
+    pub(super) counting: Counting,
+    /// The shortest response time of a new operation.
+    pub(super) latency: Duration,
+    /// Whether each operation has a path of its own, as in `PUT /orders/{{uuid}}`.
+    pub(super) has_unique_paths: bool,
+    pub(super) seed: u64,
+}
+
+impl Observations {
+    pub(super) fn of(&self, check: Check) -> &[Trial] {
+        self.trials.get(&check).map_or(&[], Vec::as_slice)
+    }
+
+    pub(super) fn all(&self) -> impl Iterator<Item = &Trial> {
+        self.trials.values().flatten().chain(&self.auxiliary)
+    }
+
+    /// A trial's effects in operations, if the count is reliable. A partial operation counts as one.
+    pub(super) fn effects(&self, trial: &Trial) -> Option<u64> {
+        let Counting::Reliable { unit } = self.counting else { return None };
+        trial.counted().map(|counted| counted.div_ceil(unit))
+    }
+
+    /// The response to the very first request.
+    fn first_success(&self) -> Option<&Reply> {
+        self.of(Check::Replay).first()?.first().success()
+    }
+
+    /// The responses to the separate operations of the calibration checks.
+    pub(super) fn samples(&self) -> Vec<&Reply> {
+        self.first_success().into_iter().chain(self.of(Check::NewKey).iter().flat_map(Trial::successes)).collect()
+    }
+
+    pub(super) fn accepts_new_operations(&self) -> bool {
+        self.samples().len() > 1
+    }
+
+    pub(super) fn comparison(&self) -> Comparison {
+        let repeated: Vec<_> = self.of(Check::Replay).iter().flat_map(|trial| self.results(trial)).collect();
+        Comparison::learn(&self.samples(), &repeated)
+    }
+
+    /// The successes of a trial that report a finished operation.
+    pub(super) fn results<'a>(&'a self, trial: &'a Trial) -> impl Iterator<Item = &'a Reply> {
+        trial.successes().filter(|reply| self.first_success().is_none_or(|usual| !is_interim(reply, usual)))
+    }
+
+    /// Whether a retry got a final answer: the result, or the refusal that this service gives to every completed repeat.
+    pub(super) fn is_answered(&self, retry: &Exchange) -> bool {
+        let replay = self.of(Check::Replay).first();
+        let (Some(reply), Some(replay)) = (retry.reply(), replay) else { return false };
+        let Some(original) = replay.first().success() else { return false };
+        if reply.is_success() {
+            return !is_interim(reply, original);
+        }
+        // An error that contains the stored result may well mention an order that is "processing".
+        let is_usual = |usual: &Reply| {
+            is_final_refusal(usual, original) && reply.resembles(usual) && reply.is_temporary() == usual.is_temporary()
+        };
+        replay.last().reply().is_some_and(is_usual)
+    }
+}
+
+/// Whether `reply` is a 202 that stands in for a result, from a service that normally responds like `usual`.
+pub(super) fn is_interim(reply: &Reply, usual: &Reply) -> bool {
+    reply.status == Some(202) && usual.status != Some(202) && !reply.fields.has_same_paths(&usual.fields)
+}
+
+/// Whether `reply` refuses a repeat of `original` for good, and not because the key is still locked.
+pub(super) fn is_final_refusal(reply: &Reply, original: &Reply) -> bool {
+    let has_result = reply.has_same_content(original) || reply.evidence.same_object(&original.evidence) == Some(true);
+    reply.is_refusal() && (!reply.is_temporary() || (has_result && reply.retry_after.is_none()))
+}

@@ -1,0 +1,188 @@
+//! A response, classified and redacted.
+
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
+
+use hyper::Response;
+use hyper::body::Bytes;
+use hyper::header::{DATE, HeaderMap, LOCATION, RETRY_AFTER};
+use serde_json::Value;
+
+use super::comparison::Fields;
+use super::redact::Redactor;
+use super::template::{Endpoint, Framing, Request};
+use crate::evidence::classifier::{self, Failure};
+use crate::evidence::{self, Outcome, fields, payload};
+use crate::http::{client, encoding};
+use crate::mcp::http::find_response;
+use crate::mcp::message::Message;
+use crate::mcp::outcome;
+use crate::model::json::plain;
+
+/// How a service says that the first request has not finished. These only add a doubt to a refusal.
+const IN_PROGRESS: [&str; 6] = ["inprogress", "inflight", "outstanding", "beingprocessed", "processing", "locked"];
+
+#[derive(Clone, Debug)]
+pub(super) struct Reply {
+    /// `None` over standard output.
+    pub(super) status: Option<u16>,
+    pub(super) evidence: evidence::Response,
+    /// `None` for a success.
+    pub(super) failure: Option<Failure>,
+    pub(super) fields: Fields,
+    /// Whether it is a JSON-RPC response under a 2xx status or none, so that the status says nothing.
+    pub(super) is_tool_result: bool,
+    /// Whether it has a header such as `Idempotent-Replayed: true`.
+    pub(super) is_marked_replay: bool,
+    mentions_progress: bool,
+    pub(super) retry_after: Option<Duration>,
+    pub(super) location: Option<String>,
+    pub(super) excerpt: String,
+}
+
+impl Reply {
+    pub(super) fn new(response: &Response<Bytes>, request: &Request, redactor: &Redactor) -> Self {
+        let erase = |text: &str| request.operation.erase(text);
+        let status = response.status().as_u16();
+        let headers: Vec<_> =
+            client::header_pairs(response.headers()).map(|(name, value)| (name, erase(value))).collect();
+        let pairs = || headers.iter().map(|(name, value)| (*name, value.as_str()));
+        let is_tool_result = request.framing != Framing::Plain && response.status().is_success();
+        let message = is_tool_result.then(|| find_response(response.headers(), response.body())).flatten();
+        let body = message.as_ref().map(tool_output).or_else(|| {
+            encoding::decode(response.headers(), response.body())
+                .map(|body| String::from_utf8_lossy(&body).into_owned())
+        });
+        let comparable = body.as_deref().map(erase);
+        let content = comparable.as_deref().unwrap_or_default();
+        let evidence = if is_tool_result {
+            let message = message.as_ref().map(|message| Message::parse(erase(&message.text)));
+            outcome::classify(response.status(), response.headers(), message.as_ref())
+        } else {
+            evidence::Response::http(status, pairs(), comparable.as_deref().map(str::as_bytes))
+        };
+        let failure = match &message {
+            Some(message) => tool_failure(message, request.framing.tool()),
+            None => classifier::http(status, content.as_bytes()),
+        };
+        let location = response.headers().get(LOCATION).and_then(|location| location.to_str().ok());
+        let json = payload::parse(content.as_bytes()).unwrap_or_else(|| content.into());
+        Self {
+            status: matches!(request.endpoint, Endpoint::Http(_)).then_some(status),
+            evidence,
+            failure: (!evidence.outcome.looks_successful()).then(|| failure.unwrap_or(Failure::Unrecognised)),
+            fields: Fields::new(&json, location.map(erase).as_deref()),
+            is_tool_result,
+            is_marked_replay: pairs().any(|(name, value)| fields::marks_replay(name, value))
+                || message.is_some_and(|message| message.json["result"]["_meta"]["idempotentReplayed"] == true),
+            mentions_progress: mentions_progress(content),
+            retry_after: retry_after(response.headers()),
+            location: location.and_then(|location| location.split('?').next()).map(|location| redactor.text(location)),
+            excerpt: redactor.body(body.as_deref().unwrap_or("(undecodable body)")),
+        }
+    }
+
+    pub(super) const fn is_success(&self) -> bool {
+        self.failure.is_none()
+    }
+
+    /// Whether the service declined the request, for a reason other than a rate limit, a timeout or its own failure.
+    pub(super) fn is_refusal(&self) -> bool {
+        self.status != Some(429)
+            && self.failure.is_some_and(|failure| !matches!(failure, Failure::ServerError(_) | Failure::TimedOut))
+    }
+
+    /// Whether it asks the client to come back later.
+    pub(super) fn is_temporary(&self) -> bool {
+        !self.is_success()
+            && (self.retry_after.is_some() || matches!(self.status, Some(423 | 425)) || self.mentions_progress)
+    }
+
+    pub(super) fn is_readable(&self) -> bool {
+        self.evidence.outcome != Outcome::Unreadable
+    }
+
+    /// Whether id and body are equal, apart from fields with volatile names. The status may differ.
+    pub(super) fn has_same_content(&self, other: &Self) -> bool {
+        self.evidence.same_body(&other.evidence) && !self.names_other_object(other)
+    }
+
+    pub(super) fn names_other_object(&self, other: &Self) -> bool {
+        self.evidence.same_object(&other.evidence) == Some(false)
+    }
+
+    /// Whether this is the same kind of response, possibly about another object.
+    pub(super) fn resembles(&self, other: &Self) -> bool {
+        self.status == other.status
+            && self.failure == other.failure
+            && (self.has_same_content(other) || self.evidence.is_distinct_from(&other.evidence))
+    }
+
+    /// The kind of response, for use in a sentence.
+    pub(super) fn brief(&self) -> String {
+        match self.status {
+            Some(status @ ..300) if !self.is_tool_result && !self.is_success() => {
+                format!("{status} with an error body")
+            }
+            Some(status) if !self.is_tool_result => status.to_string(),
+            _ if self.is_success() => "a result".to_owned(),
+            _ => "an error".to_owned(),
+        }
+    }
+}
+
+fn tool_output(message: &Message) -> String {
+    match &message.json["error"] {
+        Value::Null => plain(&message.output()),
+        error => error.to_string(),
+    }
+}
+
+fn tool_failure(message: &Message, tool: Option<&str>) -> Option<Failure> {
+    match &message.json["error"] {
+        Value::Null => classifier::tool_result(&message.json["result"], tool),
+        error => Some(classifier::rpc_error(error, tool)),
+    }
+}
+
+/// A message such as "already processed or in progress" names both states, and so says nothing.
+fn mentions_progress(body: &str) -> bool {
+    let body = body.to_lowercase();
+    let letters = body.replace([' ', '-', '_'], "");
+    IN_PROGRESS.iter().any(|phrase| letters.contains(phrase)) && !body.contains(" or ")
+}
+
+/// Seconds, or an HTTP date (RFC 9110, section 10.2.3), which is relative to the service's own clock if that is known.
+fn retry_after(headers: &HeaderMap) -> Option<Duration> {
+    let text = headers.get(RETRY_AFTER)?.to_str().ok()?.trim();
+    if let Ok(seconds) = text.parse() {
+        return Duration::try_from_secs_f64(seconds).ok();
+    }
+    let date = |text: &str| {
+        let seconds = chrono::DateTime::parse_from_rfc2822(text).ok()?.timestamp();
+        UNIX_EPOCH.checked_add(Duration::from_secs(seconds.try_into().ok()?))
+    };
+    let now = headers.get(DATE).and_then(|now| date(now.to_str().ok()?)).unwrap_or_else(SystemTime::now);
+    Some(date(text)?.duration_since(now).unwrap_or_default())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn retry_after_is_seconds_or_a_date() {
+        for (value, millis) in [
+            ("2", Some(2_000)),
+            ("0.5", Some(500)),
+            ("Sun, 06 Nov 1994 08:49:40 GMT", Some(3_000)),
+            ("Sun, 06 Nov 1994 08:00:00 GMT", Some(0)),
+            ("-1", None),
+            ("inf", None),
+            ("soon", None),
+        ] {
+            let headers = [(RETRY_AFTER, value), (DATE, "Sun, 06 Nov 1994 08:49:37 GMT")];
+            let headers = headers.into_iter().map(|(name, value)| (name, value.parse().unwrap())).collect();
+            assert_eq!(retry_after(&headers), millis.map(Duration::from_millis), "{value}");
+        }
+    }
+}

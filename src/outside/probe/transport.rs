@@ -1,0 +1,162 @@
+//! Delivers requests: as plain HTTP, or as MCP tool calls over Streamable HTTP or standard input and output.
+
+mod http;
+mod mcp;
+mod stdio;
+
+use std::collections::BTreeMap;
+use std::ffi::OsString;
+use std::fmt;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use hyper::Response;
+use hyper::body::Bytes;
+use tokio::sync::Barrier;
+use tokio::time::timeout;
+
+use super::template::{Endpoint, Framing, Peer, Request};
+use super::trial::Ending;
+use crate::http::client::ClientError;
+use crate::mcp::message::Message;
+use crate::mcp::pending::fresh_id;
+use crate::process::StartError;
+
+/// The byte that simultaneous copies hold back. A middleware may claim the key before or after it reads the body.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Release {
+    FirstByte,
+    LastByte,
+}
+
+#[derive(Clone)]
+pub(super) enum Delivery {
+    Whole,
+    /// Waits at the release point until every copy is there, or for at most `patience`: a single-threaded server cannot
+    /// accept every copy while the first is incomplete.
+    Together {
+        release: Release,
+        barrier: Arc<Barrier>,
+        patience: Duration,
+    },
+    /// Sends the request, waits this long, and hangs up without reading. An MCP call is also cancelled.
+    Abandon(Duration),
+    /// The same, after only half of the body.
+    Truncate(Duration),
+}
+
+/// The raw result of sending a request. A message from standard output is presented as a response with status 200.
+pub(super) struct Transfer {
+    pub(super) sent: Instant,
+    pub(super) ended: Instant,
+    pub(super) result: Result<Response<Bytes>, Ending>,
+}
+
+impl Transfer {
+    pub(super) fn not_sent(problem: &impl fmt::Display) -> Self {
+        let now = Instant::now();
+        Self { sent: now, ended: now, result: Err(Ending::NotSent(problem.to_string())) }
+    }
+}
+
+/// A message that is ready to send. It borrows nothing, so that several can be in flight.
+pub(super) enum Outgoing {
+    Http(Box<http::Outgoing>),
+    Stdio(stdio::Outgoing),
+}
+
+impl Outgoing {
+    pub(super) async fn send(self, delivery: Delivery, limit: Duration) -> Transfer {
+        let mut sent = Instant::now();
+        let transfer = async {
+            match self {
+                Self::Http(request) => request.send(delivery, &mut sent).await,
+                Self::Stdio(message) => message.send(delivery, &mut sent).await,
+            }
+        };
+        let result = match timeout(limit, transfer).await {
+            Ok(Ok(response)) => response.ok_or(Ending::HungUp),
+            Ok(Err(error)) if error.may_have_arrived() => Err(Ending::Broken(error.to_string())),
+            Ok(Err(error)) => Err(Ending::NotSent(error.to_string())),
+            Err(_) => Err(Ending::TimedOut),
+        };
+        Transfer { sent, ended: Instant::now(), result }
+    }
+}
+
+#[derive(Debug)]
+pub(super) enum TransportError {
+    Connect(ClientError),
+    Start(StartError),
+    /// An MCP request other than the call under test got no JSON-RPC response.
+    NoResponse {
+        method: &'static str,
+        ending: String,
+    },
+    /// The same, with this HTTP status.
+    Status {
+        method: &'static str,
+        status: u16,
+    },
+}
+
+impl fmt::Display for TransportError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Connect(error) => error.fmt(f),
+            Self::Start(error) => error.fmt(f),
+            Self::NoResponse { method, ending } => write!(f, "the MCP request {method} failed: {ending}"),
+            Self::Status { method, status } => write!(f, "the MCP request {method} got status {status} and no result"),
+        }
+    }
+}
+
+/// The state that outlives one request: MCP sessions, and a server that the probe has started.
+pub(super) struct Transport {
+    command: Vec<OsString>,
+    timeout: Duration,
+    server: Option<stdio::Server>,
+    sessions: BTreeMap<Peer, mcp::Session>,
+}
+
+impl Transport {
+    /// `command` starts the MCP server, if the endpoint is [`Endpoint::Stdio`].
+    pub(super) const fn new(command: Vec<OsString>, timeout: Duration) -> Self {
+        Self { command, timeout, server: None, sessions: BTreeMap::new() }
+    }
+
+    /// Checks that `request` could be sent, without sending it.
+    pub(super) async fn connect(&mut self, request: &Request) -> Result<(), TransportError> {
+        if let Endpoint::Http(client) = &request.endpoint {
+            client.connect().await.map_err(TransportError::Connect)?;
+        }
+        self.prepare(request).await.map(drop)
+    }
+
+    /// Forgets all sessions and stops the server. The next request starts afresh.
+    pub(super) fn reset(&mut self) {
+        self.sessions.clear();
+        self.server = None;
+    }
+
+    /// Frames a request, after opening an MCP session if it needs one.
+    pub(super) async fn prepare(&mut self, request: &Request) -> Result<Outgoing, TransportError> {
+        match (&request.framing, &request.endpoint) {
+            (Framing::Tool(name), _) => self.tool_call(request, name, request.http.body()).await,
+            (_, Endpoint::Stdio) => unreachable!("a server command requires --tool"),
+            (framing, Endpoint::Http(client)) => {
+                let mut http = request.http.clone();
+                if matches!(framing, Framing::JsonRpc { renumber: true }) {
+                    *http.body_mut() = Message::parse(http.body().clone()).with_id(&fresh_id());
+                }
+                let is_mcp = *framing != Framing::Plain;
+                Ok(Outgoing::Http(Box::new(http::Outgoing {
+                    client: client.clone(),
+                    http,
+                    is_mcp,
+                    cancellation: None,
+                })))
+            }
+        }
+    }
+}

@@ -1,0 +1,130 @@
+//! Sends HTTP requests with control over their bytes: whole, simultaneously, or followed by a hang-up.
+
+use std::time::{Duration, Instant};
+
+use http_body_util::Empty;
+use hyper::Response;
+use hyper::body::Bytes;
+use hyper::header::{CONTENT_LENGTH, CONTENT_TYPE};
+use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _, duplex};
+use tokio::time::{sleep, timeout};
+
+use super::{Delivery, Release};
+use crate::http::client::{self, Client, ClientError, Stream};
+use crate::http::sse::EventReader;
+use crate::mcp::http::{is_plain_stream, next_response};
+
+const RESPONSE_BYTES_MAX: usize = 8 * 1024 * 1024;
+const CANCELLATION_TIMEOUT: Duration = Duration::from_secs(10);
+
+pub(in crate::probe) struct Outgoing {
+    pub(super) client: Client,
+    pub(super) http: hyper::Request<String>,
+    /// Whether an event stream is read only up to its JSON-RPC response.
+    pub(super) is_mcp: bool,
+    /// The request that follows a hang-up.
+    pub(super) cancellation: Option<hyper::Request<String>>,
+}
+
+impl Outgoing {
+    /// Returns `None` after a hang-up. Sets `sent` to the time of the last write.
+    pub(super) async fn send(
+        &self,
+        delivery: Delivery,
+        sent: &mut Instant,
+    ) -> Result<Option<Response<Bytes>>, ClientError> {
+        let bytes = serialize(&self.http);
+        let held_back = match delivery {
+            Delivery::Whole | Delivery::Abandon(_) => 0,
+            Delivery::Together { release: Release::FirstByte, .. } => bytes.len(),
+            Delivery::Together { release: Release::LastByte, .. } => 1,
+            Delivery::Truncate(_) => self.http.body().len().div_ceil(2),
+        };
+        let (start, rest) = bytes.split_at(bytes.len() - held_back);
+        let mut stream = connect(&self.client, &delivery).await?;
+        *sent = write(&mut stream, start).await;
+        match delivery {
+            Delivery::Whole => {}
+            Delivery::Together { barrier, patience, .. } => {
+                _ = timeout(patience, barrier.wait()).await;
+                *sent = write(&mut stream, rest).await;
+            }
+            Delivery::Abandon(wait) | Delivery::Truncate(wait) => {
+                sleep(wait).await;
+                drop(stream);
+                self.cancel().await;
+                return Ok(None);
+            }
+        }
+        self.read_response(stream).await.map(Some)
+    }
+
+    async fn cancel(&self) {
+        if let Some(cancellation) = &self.cancellation
+            && let Ok(mut stream) = self.client.connect().await
+        {
+            write(&mut stream, &serialize(cancellation)).await;
+            // Waiting for the response would delay the retry, and closing at once could lose the notification.
+            tokio::spawn(async move { timeout(CANCELLATION_TIMEOUT, stream.read_u8()).await });
+        }
+    }
+
+    /// Lets hyper parse the response. It only accepts one after it has written a request, so it writes a placeholder into
+    /// an in-memory pipe, and the service's bytes are then copied into that pipe.
+    async fn read_response(&self, mut stream: Box<dyn Stream>) -> Result<Response<Bytes>, ClientError> {
+        let (parser_end, mut service_end) = duplex(64 * 1024);
+        let copy = async move {
+            _ = service_end.read_u8().await;
+            _ = tokio::io::copy(&mut stream, &mut service_end).await;
+            _ = service_end.shutdown().await;
+            std::future::pending().await
+        };
+        let parse = async {
+            let response = self.client.send_on(parser_end, hyper::Request::new(Empty::<Bytes>::new())).await?;
+            if !(self.is_mcp && is_plain_stream(&response)) {
+                return client::buffer(response, RESPONSE_BYTES_MAX).await;
+            }
+            let (mut head, events) = response.into_parts();
+            let message = next_response(&mut EventReader::new(events, RESPONSE_BYTES_MAX)).await?;
+            head.headers.remove(CONTENT_TYPE);
+            Ok(Response::from_parts(head, message.text.into()))
+        };
+        tokio::select! {
+            response = parse => response,
+            never = copy => never,
+        }
+    }
+}
+
+/// Returns when the write began. A server may respond and close before it has read everything, so errors are left to
+/// the read that follows.
+async fn write(stream: &mut Box<dyn Stream>, bytes: &[u8]) -> Instant {
+    let began = Instant::now();
+    _ = stream.write_all(bytes).await;
+    _ = stream.flush().await;
+    began
+}
+
+/// A copy that finds the listen backlog full reconnects once the others are released. TCP would wait a second.
+async fn connect(client: &Client, delivery: &Delivery) -> Result<Box<dyn Stream>, ClientError> {
+    if let Delivery::Together { patience, .. } = delivery
+        && let Ok(connected) = timeout(*patience * 3 / 2, client.connect()).await
+    {
+        return connected;
+    }
+    client.connect().await
+}
+
+/// hyper decides for itself when to write, so the probe serialises its own requests.
+fn serialize(request: &hyper::Request<String>) -> Vec<u8> {
+    let mut bytes = format!("{} {} HTTP/1.1\r\n", request.method(), request.uri()).into_bytes();
+    let length = request.body().len().into();
+    for (name, value) in request.headers().iter().chain([(&CONTENT_LENGTH, &length)]) {
+        // Title case, as curl and browsers send it, for servers that compare names exactly.
+        let name = name.as_str().split('-').map(crate::model::text::capital).collect::<Vec<_>>().join("-");
+        bytes.extend([name.as_bytes(), b": ", value.as_bytes(), b"\r\n"].concat());
+    }
+    bytes.extend(b"\r\n");
+    bytes.extend(request.body().as_bytes());
+    bytes
+}
