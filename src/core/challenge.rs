@@ -19,6 +19,7 @@ use crate::model::json::{self, Error, Errors};
 use crate::model::number::WholeNumber;
 use crate::model::{Fault, FaultPlan, Scenario, Text};
 
+#[expect(deprecated, reason = "released path")]
 pub use deprecated::Judged;
 pub use judge::{Grade, Score, facts};
 

@@ -27,6 +27,7 @@
 
 pub mod bounds;
 pub mod chances;
+mod coverage;
 mod deprecated;
 pub mod explore;
 pub mod fix;

@@ -13,6 +13,7 @@ pub mod compare;
 mod deprecated;
 pub mod edit;
 pub mod findings;
+mod fix_it;
 pub mod grid;
 mod input;
 mod keymap;
@@ -31,6 +32,7 @@ pub mod theme;
 pub mod view;
 pub mod what_if;
 pub mod why;
+mod wording;
 
 use std::fmt;
 use std::io;

@@ -22,7 +22,7 @@ fn the_lab_view_follows_pauses_and_resets() {
     wait_for("the second charge", || session.screen().contains("2 charges ✗ DUPLICATE"));
     session.send(b"w");
     wait_for("the explanation", || {
-        session.title_bar().contains("why?") && session.screen().contains("no idempotency key")
+        session.title_bar().contains("Why") && session.screen().contains("no idempotency key")
     });
     session.send(b"w");
     wait_for("the run again", || session.screen().contains("DUPLICATE"));

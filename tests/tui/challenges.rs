@@ -307,13 +307,42 @@ fn an_incorrect_policy_is_shown_under_its_counterexample() {
     let mut app = app("naive-retry", "none", Appearance::default());
     app.show_challenges(Challenges::new(all, Progress::default()));
     press(&mut app, "Enter =");
-    let screen = text(&paint(&app, (100, 30)));
-    assert!(screen.contains("The timeline shows a") && !app.trace().worst().is_honest(), "{screen}");
-    assert!(!app.edit().expect("it is open").rows().iter().any(|row| row.pointer.starts_with("/fault")));
-    // Switch to a per-intent key.
-    press(&mut app, "→ → =");
-    let screen = text(&paint(&app, (100, 30)));
-    assert!(screen.contains("Solved!"), "{screen}");
+    assert!(screen(&app).contains("Not solved. Example: on call 1,") && !app.trace().worst().is_honest());
+    // Switch to an intent key.
+    press(&mut app, "→ →");
+    assert!(screen(&app).contains("Not submitted yet. Press Enter"), "{}", screen(&app));
+    press(&mut app, "Enter");
+    assert!(screen(&app).contains("Solved!") && screen(&app).contains("Not tested:"), "{}", screen(&app));
+    assert_eq!(app.take_save(), Some(SaveRequest::Progress));
+}
+
+#[test]
+fn a_fix_it_challenge_shows_code_values_and_how_to_submit() {
+    let mut app = app("naive-retry", "none", Appearance::default());
+    press(&mut app, "j 6 Enter → →");
+    assert_snapshot!("fix-it-80x24", screen(&app));
+    for size in [(60, 18), (80, 24), (120, 40), (200, 55)] {
+        let shown = text(&paint(&app, size));
+        for expected in ["key = intent_key(", "for attempt in", "return \"failed\"", "new each attempt", "Enter submit"]
+        {
+            assert!(shown.contains(expected), "{expected}\n{shown}");
+        }
+        assert!(!shown.contains("memo") && !shown.contains("drift"), "{shown}");
+    }
+    press(&mut app, "Tab");
+    assert!(screen(&app).contains("maxAttempts") && screen(&app).contains("= submit"), "{}", screen(&app));
+    press(&mut app, "Tab u u ↓ → →");
+    assert!(screen(&app).contains("A lookup by key needs a key"), "{}", screen(&app));
+}
+
+#[test]
+fn the_offered_settings_reach_the_best_solution() {
+    for (name, keys) in [("Fix naive retry", "→ → ↓ ↓ ←"), ("Survive two faults", "↓ ↓ → →")] {
+        let mut app = app("naive-retry", "none", Appearance::default());
+        app.show_challenges(Challenges::new(vec![challenge(name)], Progress::default()));
+        press(&mut app, &format!("Enter {keys} Enter"));
+        assert_eq!(app.challenges().each().next().and_then(|(_, optimal)| optimal), Some(true), "{}", screen(&app));
+    }
 }
 
 /// Runs the program without a terminal, with its own state directory.

@@ -129,7 +129,7 @@ fn each_agent_and_task_has_its_own_outcome() {
     press(&mut app, "c");
     assert!(shown(&app, SIZE).contains("✗ 1 / 0 charges"), "{}", shown(&app, SIZE));
     let compared = shown(&app, (120, 40));
-    assert!(compared.contains("1 / 0 charges") && compared.contains("beliefs ✗ done / wrong"), "{compared}");
+    assert!(compared.contains("1 / 0 charges") && compared.contains("agents: ✗ done / wrong"), "{compared}");
     assert!(compared.contains("reported completed / none") && compared.contains("reported completed  "), "{compared}");
     press(&mut app, "Esc g Home");
     let large = shown(&app, (80, 24));

@@ -11,7 +11,7 @@ use retryscope::tui::view::SIZE_MIN;
 use crate::paint::{self, opened, paint, press, text};
 
 /// The keys that open each screen from a run.
-const SCREENS: [&str; 45] = [
+const SCREENS: [&str; 47] = [
     "3 4 C",
     "s g",
     "l n",
@@ -56,6 +56,8 @@ const SCREENS: [&str; 45] = [
     "i ?",
     "j",
     "j Enter",
+    "j 6 Enter",
+    "j 6 Enter Enter",
     "y",
 ];
 

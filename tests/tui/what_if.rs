@@ -40,7 +40,7 @@ fn the_original_and_the_changed_run_share_the_clock() {
     assert_eq!(secs(&app), 2);
     assert!(
         text(&paint(&app, (100, 24)))
-            .contains("Identical until 00:02: the changed run has its request arrive, this run does not.")
+            .contains("Identical until 00:02. Then only in the changed run: Request 1 reaches the service")
     );
     // The clock stops at the events of both runs: a response at 4 s and a timeout at 30 s.
     press(&mut app, "]");

@@ -28,7 +28,11 @@ fn the_late_charge_is_explained_by_an_early_lookup() {
     let flat = screen(&app).split_whitespace().collect::<Vec<_>>().join(" ");
     assert!(flat.contains("the lookup ran 57 s before the commit"), "{flat}");
     assert!(
-        flat.contains("smallest safe change that prevents the duplicate: Client key: one key per intent, derived"),
+        flat.contains("smallest change that prevents the duplicate: Client key: one key per intent, derived"),
+        "{flat}"
+    );
+    assert!(
+        flat.contains("wrongly report \"failed\". Not tested: more faults, crashes") && !flat.contains("safe"),
         "{flat}"
     );
     // The fix stays for every charge, and closing the screen cancels the search.

@@ -1,4 +1,4 @@
 //! Former names of public items.
 
 #[deprecated(note = "use `Grade`")]
-pub use super::judge::Grade as Judged;
+pub type Judged = super::Grade;

@@ -40,7 +40,8 @@ impl Grade {
 }
 
 impl Challenge {
-    fn bounds(&self) -> Bounds {
+    /// The bounds of the search that grades a policy or a claim.
+    pub fn search_bounds(&self) -> Bounds {
         let others = u32::try_from(self.scenario.others.len()).unwrap_or(0);
         Bounds { calls: CALLS + others, faults: self.faults.get(), ..Bounds::default() }
     }
@@ -132,7 +133,7 @@ impl Challenge {
             (_, None) => {
                 let plans = thousands(swept.plans);
                 let feedback =
-                    format!("None of the {plans} fault plans breaks it ({}).", self.bounds().brief(scenario));
+                    format!("None of the {plans} fault plans breaks it ({}).", self.search_bounds().brief(scenario));
                 let score = Some(Score { escalations: 0, cost: 0 });
                 Grade { score, at_par: true, told: feedback, counterexample: None }
             }
@@ -141,12 +142,12 @@ impl Challenge {
 
     /// The best score among the standard policy variants. `None` if none of them is correct.
     pub fn par(&self) -> Option<Score> {
-        let right = all_right(&self.scenario, &self.bounds(), self.forbidden(), &NEVER);
+        let right = all_right(&self.scenario, &self.search_bounds(), self.forbidden(), &NEVER);
         right.iter().map(|policy| Score::of(&policy.swept)).min()
     }
 
     fn swept(&self, scenario: &Scenario) -> SweepResult {
-        sweep(scenario, &self.bounds(), self.forbidden(), &NEVER)
+        sweep(scenario, &self.search_bounds(), self.forbidden(), &NEVER)
     }
 }
 
@@ -156,9 +157,9 @@ impl Score {
     }
 }
 
-/// The evidence that a run leaves: its ledger entries and reports.
+/// The ledger entries and reports of a run.
 pub fn facts(trace: &Trace) -> Vec<Text> {
-    let charges = trace.ledger().iter().map(|charge| format!("{} at {}", charge.id, charge.at));
+    let charges = trace.ledger().iter().map(|charge| format!("{} at {}", trace.effect_id(charge.id), charge.at));
     let end = Snapshot::at(trace, trace.end());
     let several = trace.agents().len() > 1;
     let reports = trace.agents().map(|agent| {

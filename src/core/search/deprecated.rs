@@ -12,10 +12,10 @@ use crate::model::strategy::{KeyPolicy, Verify};
 use crate::model::{Contract, Scenario, SimDuration, Text};
 use crate::trace::{OutcomeKind, Verdict};
 
-#[deprecated = "use `FaultKind`"]
+/// The former name of `FaultKind`. A deprecated alias would break `use Mishap::*`.
 pub use super::bounds::FaultKind as Mishap;
 #[deprecated = "use `TimeRange`"]
-pub use super::instants::TimeRange as Stretch;
+pub type Stretch = instants::TimeRange;
 
 #[deprecated = "use `Parameter`"]
 pub type Dial = Parameter;
@@ -28,10 +28,29 @@ pub const MEETINGS_MAX: u32 = instants::CROSSINGS_MAX;
 
 #[deprecated = "use `search::fix`"]
 pub mod mend {
-    pub use crate::search::fix::{
-        Fix as Mend, NEVER, SweepResult as Swept, all_right, describe_escalations as looks, is_unsafe, is_wrong,
-        least_wrong, smallest_fix as mend, sweep,
-    };
+    use std::sync::atomic::AtomicBool;
+
+    use crate::model::Scenario;
+    use crate::search::Bounds;
+    use crate::search::fix::{self, Fix, SweepResult};
+    pub use crate::search::fix::{NEVER, all_right, is_unsafe, is_wrong, least_wrong, sweep};
+    use crate::trace::OutcomeKind;
+
+    pub type Mend = Fix;
+    pub type Swept = SweepResult;
+
+    pub fn looks(escalations: u64) -> String {
+        fix::describe_escalations(escalations)
+    }
+
+    pub fn mend(
+        scenario: &Scenario,
+        bounds: &Bounds,
+        is_wrong: fn(OutcomeKind) -> bool,
+        stop: &AtomicBool,
+    ) -> Option<Fix> {
+        fix::smallest_fix(scenario, bounds, is_wrong, stop)
+    }
 }
 
 #[deprecated = "use `search::risk`"]

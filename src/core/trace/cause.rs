@@ -73,7 +73,7 @@ pub fn why_again(trace: &Trace, world: &Snapshot<'_>) -> Option<String> {
         }
         Some(_) => new("with a new idempotency key"),
     };
-    Some(format!("Why {}: {why}.", charge.id))
+    Some(format!("Why {}: {why}.", trace.effect_id(charge.id)))
 }
 
 /// The charge that this one duplicates: the task's latest with the same key, or else its latest.
@@ -166,7 +166,8 @@ impl<'a> Chain<'a> {
             }
             None => "It was in the ledger before the run began.".to_owned(),
         };
-        self.link(charge.at, LinkKind::Charge, format!("{} {}", capital(&self.effect().noun), charge.id), sentence);
+        let title = format!("{} {}", capital(&self.effect().noun), self.trace.effect_id(charge.id));
+        self.link(charge.at, LinkKind::Charge, title, sentence);
     }
 
     fn why_new(&self, charge: &Charge) -> String {
@@ -183,7 +184,7 @@ impl<'a> Chain<'a> {
             agent if agent == self.agent => String::new(),
             agent => format!(", which {agent} requested,"),
         };
-        let id = before.id;
+        let id = self.trace.effect_id(before.id);
         let at = before.at;
         match charge.key {
             None => {

@@ -261,6 +261,7 @@ impl App {
             (None, Screen::Compare) => Context::Compare,
             (None, Screen::Evidence) => self.tab_context(),
             (None, Screen::Edit) if self.challenges().fault_picker().is_some() => Context::FaultPicker,
+            (None, Screen::Edit) if self.challenges().shows_fix_it() => Context::FixIt,
             (None, Screen::Edit) if self.edit().is_some_and(|edit| edit.typed.is_some()) => Context::Typing,
             (None, Screen::Edit) => Context::Edit,
             (None, Screen::Challenges) => Context::Challenges,

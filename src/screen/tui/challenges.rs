@@ -6,6 +6,7 @@ use crate::challenge::{Challenge, Grade, Kind};
 use crate::trace::{MessageId, Trace};
 #[expect(deprecated, reason = "released paths")]
 pub use crate::tui::deprecated::challenges::Open;
+use crate::tui::fix_it::Setting;
 use crate::tui::what_if::WhatIf;
 
 /// The solved challenges, each with whether the solution was optimal. Keys of user files start with `own: `.
@@ -34,6 +35,10 @@ pub struct Challenges {
     /// Whether progress is saved to disk.
     pub is_kept: bool,
     pub open: Option<OpenChallenge>,
+    /// The selected row of a fix-it challenge, as an index into [`Setting::ALL`].
+    pub(super) fix_it_row: usize,
+    /// Whether the field editor replaces the settings of a fix-it challenge.
+    shows_all_fields: bool,
 }
 
 impl Default for Challenges {
@@ -56,7 +61,16 @@ impl Challenges {
     pub fn new(own: Vec<Challenge>, progress: Progress) -> Self {
         let is_own = !own.is_empty();
         let all = if is_own { own } else { Challenge::built_in() };
-        let mut challenges = Self { all, is_own, choice: 0, progress, is_kept: true, open: None };
+        let mut challenges = Self {
+            all,
+            is_own,
+            choice: 0,
+            progress,
+            is_kept: true,
+            open: None,
+            fix_it_row: 0,
+            shows_all_fields: false,
+        };
         challenges.choice = challenges.next_unsolved(0).unwrap_or(0);
         challenges
     }
@@ -100,6 +114,29 @@ impl Challenges {
     /// The fault picker, if the open challenge is being played on the timeline.
     pub fn fault_picker(&self) -> Option<&WhatIf> {
         self.open.as_ref()?.placing.as_ref()
+    }
+
+    /// Opens the selected challenge, whose starting run is `trace`.
+    pub(super) fn start(&mut self, trace: &Trace) {
+        self.open = Some(OpenChallenge::default());
+        self.fix_it_row = 0;
+        self.shows_all_fields = false;
+        self.toggle_fault_picker(trace);
+    }
+
+    /// Whether a fix-it challenge is open and shows its short list of settings.
+    pub(super) fn shows_fix_it(&self) -> bool {
+        self.open.is_some() && self.chosen().kind == Kind::Mend && !self.shows_all_fields
+    }
+
+    pub(super) const fn fix_it_setting(&self) -> Setting {
+        Setting::ALL[self.fix_it_row]
+    }
+
+    /// Switches between the challenge's own view and the field editor.
+    pub(super) fn toggle_field_editor(&mut self, trace: &Trace) {
+        self.shows_all_fields = !self.shows_all_fields;
+        self.toggle_fault_picker(trace);
     }
 
     /// Switches between the timeline and the field editor.

@@ -6,6 +6,7 @@ use rayon::prelude::*;
 
 use super::choice::{StepDirection, wrapping_step};
 use super::grid::{Cell, Grid};
+use crate::model::strategy::Verify;
 use crate::trace::{Divergence, IdlePeriods, Trace, first_divergence};
 pub use crate::tui::deprecated::compare::By;
 
@@ -87,7 +88,10 @@ impl Compare {
             let strategy = &grid.strategies[cell.strategy];
             let fault = &grid.faults[cell.fault];
             let (name, note) = match by {
-                CompareBy::Strategies => (strategy.title(), strategy.brief()),
+                CompareBy::Strategies => {
+                    let lookup = if strategy.verify == Verify::None { "no lookup" } else { "with lookup" };
+                    (strategy.title(), format!("{}, {lookup}", strategy.key.words()))
+                }
                 CompareBy::Faults => (fault.name.to_string(), String::new()),
             };
             // Unquoted, "none" would negate the sentence.

@@ -15,6 +15,7 @@ mod edit;
 mod event_log;
 mod explore;
 pub(super) mod findings;
+mod fix_it;
 mod footer;
 mod help;
 mod in_flight;
@@ -90,6 +91,7 @@ fn draw_screen(frame: &mut Frame<'_>, area: Rect, app: &App) {
         Screen::WhatIf => what_if::draw(frame, area, app),
         Screen::Compare => compare::draw(frame, area, app),
         Screen::Evidence => explore::draw(frame, area, app),
+        Screen::Edit if app.challenges().shows_fix_it() => fix_it::draw(frame, area, app),
         Screen::Edit => edit::draw(frame, area, app),
         Screen::Challenges => challenges::draw(frame, area, app),
         Screen::Advice => advising::draw(frame, area, app),

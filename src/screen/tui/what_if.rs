@@ -85,8 +85,10 @@ impl WhatIf {
         let changed = self.chosen().and_then(|chosen| chosen.run.as_ref());
         let changed = changed.map(|run| Row::of("what if", "the changed run", run));
         let row = usize::from(changed.is_some());
-        self.runs =
-            Some(Runs::new([Row::of("original", "this run", present)].into_iter().chain(changed).collect(), row));
+        self.runs = Some(Runs::new(
+            [Row::of("original", "the original run", present)].into_iter().chain(changed).collect(),
+            row,
+        ));
     }
 
     /// Moves the selection. Returns whether the action was handled.

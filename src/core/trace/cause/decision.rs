@@ -87,7 +87,11 @@ impl<'a> Chain<'a> {
                 let (title, why) = match (made, self.pending_request(at)) {
                     (Some(made), _) => (
                         "Lookup missed it",
-                        format!("{} had existed since {}, but the lookup did not return it.", made.id, made.at),
+                        format!(
+                            "{} had existed since {}, but the lookup did not return it.",
+                            self.trace.effect_id(made.id),
+                            made.at
+                        ),
                     ),
                     (None, Some(message)) => ("Lookup too early", self.describe_early_lookup(message, at)),
                     (None, None) => ("Lookup", "No request was in flight either.".to_owned()),

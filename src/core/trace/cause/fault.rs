@@ -19,7 +19,9 @@ impl<'a> Chain<'a> {
             }
             (_, Some(answer)) if answer.arrives_at().is_none() => {
                 let charged = self.charge_of(request);
-                let charged = charged.map_or_else(String::new, |charge| format!(", though {} was made", charge.id));
+                let charged = charged.map_or_else(String::new, |charge| {
+                    format!(", though {} was made", self.trace.effect_id(charge.id))
+                });
                 format!(": {} was lost{charged}", label(answer))
             }
             (_, Some(answer)) => format!(": {} was still in flight", label(answer)),

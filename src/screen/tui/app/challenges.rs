@@ -1,9 +1,11 @@
 //! Actions in the list of challenges and in an open challenge.
 
-use super::{App, SaveRequest, Screen};
-use crate::tui::challenges::{Challenges, OpenChallenge};
+use super::{Analysis, App, SaveRequest, Screen};
+use crate::model::strategy::Verify;
+use crate::tui::challenges::Challenges;
 use crate::tui::choice::StepDirection;
 use crate::tui::edit::Edit;
+use crate::tui::fix_it::Setting;
 use crate::tui::keymap::{Action, Direction};
 
 impl App {
@@ -32,10 +34,11 @@ impl App {
             return false;
         }
         match action {
-            Action::Tab(StepDirection::Forward) => self.analysis.challenges.toggle_fault_picker(self.grid.open()),
+            Action::Tab(StepDirection::Forward) => self.analysis.challenges.toggle_field_editor(self.grid.open()),
             Action::Hint => self.analysis.challenges.next_hint(),
             Action::Check => self.judge_all(),
             Action::Close => self.toggle_challenges(),
+            _ if self.challenges().shows_fix_it() => return self.act_in_fix_it(action),
             _ => return self.act_on_timeline(action),
         }
         true
@@ -55,13 +58,37 @@ impl App {
             return action.move_selection(&mut challenges.choice, all);
         }
         let challenge = challenges.chosen().clone();
-        challenges.open = Some(OpenChallenge::default());
         self.open_from_here(&challenge.start());
         self.set_clock(self.trace().end());
         self.analysis.edit = Some(Edit::within(&challenge.start(), challenge.open_part()));
         self.screen = Screen::Edit;
-        self.analysis.challenges.toggle_fault_picker(self.grid.open());
+        self.analysis.challenges.start(self.grid.open());
         true
+    }
+
+    fn act_in_fix_it(&mut self, action: Action) -> bool {
+        match action {
+            Action::Open => self.judge_all(),
+            Action::Move(direction @ (Direction::Left | Direction::Right)) => self.change_setting(direction.way()),
+            _ => return action.move_selection(&mut self.analysis.challenges.fix_it_row, Setting::ALL.len()),
+        }
+        true
+    }
+
+    fn change_setting(&mut self, way: StepDirection) {
+        let Analysis { challenges, edit: Some(edit), .. } = &mut self.analysis else { return };
+        let start = &challenges.chosen().scenario.strategy;
+        let Some(changed) = challenges.fix_it_setting().step(start, edit.scenario(), way) else { return };
+        match changed.check() {
+            Ok(()) => {
+                edit.replace(changed);
+                self.show_edited();
+            }
+            Err(_) if changed.strategy.verify == Verify::ByKey => {
+                edit.refused = Some("A lookup by key needs a key, and a service that supports it.".to_owned());
+            }
+            Err(errors) => edit.refused = Some(errors.without_lines().to_string()),
+        }
     }
 
     /// Selects a message on the timeline and injects a fault into it.

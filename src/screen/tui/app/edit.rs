@@ -31,7 +31,8 @@ impl App {
 
     /// The editor, if it has the keyboard focus.
     fn open_editor(&mut self) -> Option<&mut Edit> {
-        if self.screen == Screen::Edit && !self.is_covered() { self.analysis.edit.as_mut() } else { None }
+        let has_fields = matches!(self.context(), Context::Edit | Context::Typing);
+        if has_fields && !self.is_covered() { self.analysis.edit.as_mut() } else { None }
     }
 
     /// Handles a key as text input. Returns whether it was consumed.

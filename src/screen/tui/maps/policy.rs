@@ -1,5 +1,9 @@
 //! The policies tab: a grid of key and lookup settings, with one page per contract.
 
+pub(in crate::tui) mod failure;
+
+use failure::Failure;
+
 use super::work::{AnyTask, Publisher, Task};
 use crate::model::strategy::{KeyPolicy, Verify};
 use crate::model::{Contract, Scenario, Strategy, Text};
@@ -9,6 +13,7 @@ use crate::search::{Bounds, Forbid};
 use crate::tui::choice::{StepDirection, wrapping_step};
 use crate::tui::grid::named_contracts;
 use crate::tui::keymap::Direction;
+use crate::tui::wording;
 
 /// The findings computed so far, in row-major order (key, then lookup). `None` marks an invalid combination.
 pub type Page = Vec<Option<Findings>>;
@@ -93,8 +98,14 @@ impl Policies {
     /// The scenario that Enter opens: the counterexample if there is one, otherwise `of` with the selected policy.
     pub fn selected_scenario(&self, of: &Scenario) -> Option<Scenario> {
         let scenario = at(of, self.cursor, self.contracts.get(self.page)?);
-        let smallest = &self.found()?.as_ref()?.smallest;
-        Some(smallest.as_ref().map(|smallest| smallest.scenario(&scenario)).unwrap_or(scenario))
+        let findings = self.found()?.as_ref()?;
+        Some(Failure::find(&scenario, findings).map_or(scenario, |failure| failure.scenario))
+    }
+
+    /// A run in which the policy of a cell on the current page fails.
+    pub(in crate::tui) fn failure(&self, of: &Scenario, cell: usize) -> Option<Failure> {
+        let findings = self.shown().get(cell)?.as_ref()?;
+        Failure::find(&at(of, cell, self.contracts.get(self.page)?), findings)
     }
 
     /// The page and cell index of the current run's policy.
@@ -142,7 +153,7 @@ fn at(of: &Scenario, n: usize, contract: &Contract) -> Scenario {
     let (key, verify) = key_and_verify(n);
     let mut scenario = Scenario { contract: contract.clone(), expect: None, about: None, ..of.clone() };
     if (of.strategy.key, of.strategy.verify) != (key, verify) {
-        let name = Text::new(&format!("{}, {}", key.words(), verify.words()));
+        let name = Text::new(&format!("{}, {}", wording::key(key), wording::lookup(verify)));
         scenario.strategy = Strategy { name, key, verify, ..scenario.strategy };
     }
     scenario

@@ -20,7 +20,7 @@ const FAULTS_MAX: u32 = 5;
 
 /// The selectable sets of forbidden outcomes, with their labels.
 pub const FORBIDDEN: [(&str, &[Forbid]); 5] = [
-    ("a duplicate, or a false success", &Forbid::USUAL),
+    ("a duplicate or a false \"completed\"", &Forbid::USUAL),
     ("a duplicate", &[Forbid::Duplicate]),
     ("a missing charge", &[Forbid::Missing]),
     (
@@ -32,7 +32,7 @@ pub const FORBIDDEN: [(&str, &[Forbid]); 5] = [
         ],
     ),
     (
-        "anything but right",
+        "anything but exactly once",
         &[
             Forbid::Kind(OutcomeKind::HonestUnknown),
             Forbid::Kind(OutcomeKind::HonestFailure),

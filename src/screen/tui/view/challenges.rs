@@ -74,31 +74,44 @@ pub(super) fn given(challenge: &Challenge) -> Option<String> {
 }
 
 /// Whether the player has solved the challenge. The run's own verdict would read backwards: here a duplicate can be a win.
-pub(super) fn status(appearance: Appearance, open: &OpenChallenge, trace: &Trace, columns: usize) -> Line<'static> {
+pub(super) fn status(
+    appearance: Appearance,
+    challenge: &Challenge,
+    open: &OpenChallenge,
+    trace: &Trace,
+    columns: usize,
+) -> Line<'static> {
     let words = LineBuilder::new(appearance);
     let words = if open.judged.as_ref().is_some_and(|grade| grade.score.is_some()) {
         words.glyph(StyleRole::Good, Glyph::Done).text(StyleRole::Good, " Solved!")
+    } else if open.judged.is_none() && challenge.kind == Kind::Mend {
+        words.text(StyleRole::Late, "Not submitted yet.")
     } else {
         words.text(StyleRole::Late, "Not solved yet.")
     };
     words.cut(StyleRole::Text, &format!(" This run: {}.", charged(trace)), columns).line()
 }
 
+/// The hint that the player has asked for, if any.
+pub(super) fn hint(challenge: &Challenge, open: &OpenChallenge) -> Option<(StyleRole, String)> {
+    let hint = challenge.hints.get(open.hints.checked_sub(1)?)?;
+    Some((StyleRole::Honest, format!("Hint {} of {}: {hint}", open.hints, challenge.hints.len())))
+}
+
 /// The feedback on a solution, the current hint, or the instructions.
 pub(super) fn task(challenge: &Challenge, open: &OpenChallenge) -> (StyleRole, String) {
-    let hint = open.hints.checked_sub(1).and_then(|n| challenge.hints.get(n));
-    match (&open.judged, hint) {
+    match (&open.judged, hint(challenge, open)) {
         (Some(grade), _) if grade.score.is_some() => {
             // A `read` challenge shows its target in place of the status line.
             let status = if challenge.kind == Kind::Read { "Solved! " } else { "" };
             (StyleRole::Good, format!("{status}{} Press Esc for the next challenge.", grade.told))
         }
         (Some(grade), _) => (StyleRole::Late, grade.told.clone()),
-        (None, Some(hint)) => (StyleRole::Honest, format!("Hint {} of {}: {hint}", open.hints, challenge.hints.len())),
+        (None, Some(hint)) => hint,
         (None, None) => {
             let submit = match challenge.kind {
                 Kind::Break => " Press = if you think it is impossible.",
-                Kind::Mend => " Press = to check your fix.",
+                Kind::Mend => " Press = to submit your fix.",
                 Kind::Read => "",
             };
             let hint = if challenge.hints.is_empty() { "" } else { " ! shows a hint." };

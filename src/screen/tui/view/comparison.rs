@@ -7,7 +7,7 @@ use super::lines::{LineBuilder, columns_in, join_values, paragraph, wrapped};
 use super::outcome::{outcome_style, reported};
 use super::{Scene, caption};
 use crate::model::{Participants, Scenario};
-use crate::trace::{Divergence, Report, Tally, Trace, Verdict, story};
+use crate::trace::{Divergence, Event, Report, Tally, Trace, Verdict, story};
 use crate::tui::theme::{Appearance, Glyph, StyleRole};
 
 /// A run's counts, beliefs and reports, as far as they fit. Several values read `1 / 0 charges`.
@@ -33,7 +33,7 @@ pub(super) fn state(scene: &Scene<'_>, columns: usize) -> LineBuilder {
         scene.trace.agents().map(|agent| world.report_of(agent).map(|(_, report)| report)).collect();
     let placeholder = if scene.misses_report() { "report unknown" } else { "no report yet" };
     let build = |with_verdict: bool, labels: bool, columns| {
-        let label = if all.len() == 1 { "belief " } else { "beliefs " };
+        let label = if all.len() == 1 { "agent: " } else { "agents: " };
         let held = || counted(scene.counted(), wrong.filter(|wrong| with_verdict && *wrong == Verdict::Duplicate));
         let held = if knows_ledger { held() } else { "ledger unknown".to_owned() };
         let pieces = [
@@ -130,11 +130,9 @@ pub(super) fn draw_caption(
     let appearance = scene.appearance;
     let columns = columns_in(area);
     let rows = usize::from(area.height);
-    let (identical, difference) = describe_divergence(runs, parts, scene);
-    let mut lines = wrapped(appearance, StyleRole::Divergence, &format!("{identical}{difference}."), columns);
-    if lines.len() > rows {
-        lines = wrapped(appearance, StyleRole::Divergence, &format!("{identical}."), columns);
-    }
+    let wordings = describe_divergence(runs, parts, scene);
+    let mut wordings = wordings.iter().map(|text| wrapped(appearance, StyleRole::Divergence, text, columns));
+    let mut lines = wordings.find(|lines| lines.len() <= rows).unwrap_or_default();
     let caption::Caption { role, event, consequence } = caption::of(scene);
     let happened = wrapped(appearance, role, &format!("{name}: {event} {consequence}"), columns);
     if lines.len() + happened.len() <= rows {
@@ -143,29 +141,22 @@ pub(super) fn draw_caption(
     paragraph(frame, area, &lines);
 }
 
-/// When the runs diverge, and how. A divergence in the hidden future is not mentioned.
-fn describe_divergence(
-    runs: &[(&str, &Trace)],
-    parts: Option<(usize, Divergence)>,
-    scene: &Scene<'_>,
-) -> (String, String) {
+/// When and how the runs diverge, from the longest wording to the shortest. A hidden future is not mentioned.
+fn describe_divergence(runs: &[(&str, &Trace)], parts: Option<(usize, Divergence)>, scene: &Scene<'_>) -> Vec<String> {
     let is_shown = |divergence: &Divergence| scene.future || divergence.at <= scene.world.at;
     let Some((index, divergence)) = parts.filter(|(_, divergence)| is_shown(divergence)) else {
-        let identical = if scene.future { "Identical to the end" } else { "Identical so far" };
-        return (identical.to_owned(), String::new());
+        return vec![if scene.future { "Identical to the end." } else { "Identical so far." }.to_owned()];
     };
-    let difference = runs.first().zip(runs.get(index)).map(|((first_name, first), (name, other))| {
-        let describe = |name: &str, trace: &Trace, event: Option<_>| match event {
-            Some(event) if trace.agents().len() > 1 => {
-                format!("{name} {} ({})", story::in_short(trace, &event), event.agent)
-            }
-            Some(event) => format!("{name} {}", story::in_short(trace, &event)),
-            None => format!("{name} does not"),
-        };
-        let one = describe(first_name, first, divergence.one);
-        let two = describe(name, other, divergence.other);
-        // The run that "does not" must come second.
-        if divergence.one.is_some() { format!(": {one}, {two}") } else { format!(": {two}, {one}") }
-    });
-    (format!("Identical until {}", divergence.at), difference.unwrap_or_default())
+    let describe = |run: Option<&(&str, &Trace)>, event: Option<Event>| {
+        let (name, trace) = run?;
+        Some(format!("in {name}: {}", story::sentence(trace, &event?)))
+    };
+    let identical = format!("Identical until {}.", divergence.at);
+    match (describe(runs.first(), divergence.one), describe(runs.get(index), divergence.other)) {
+        (Some(first), Some(other)) => {
+            vec![format!("{identical} Then {first} But {other}"), format!("{identical} Then {other}"), identical]
+        }
+        (Some(only), None) | (None, Some(only)) => vec![format!("{identical} Then only {only}"), identical],
+        (None, None) => vec![identical],
+    }
 }

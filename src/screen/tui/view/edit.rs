@@ -6,7 +6,7 @@ use ratatui::text::Line;
 
 use super::lines::{LineBuilder, columns_in, cut, extent, lower, paragraph, styled, tail, wrap, wrap_to_rows};
 use super::outcome::{charged, outcome_label};
-use super::preview::{self, StatusBand};
+use super::preview;
 use super::{Scene, chrome, list, run, what_if};
 use crate::challenge::{Challenge, facts};
 use crate::model::number::counted;
@@ -72,8 +72,12 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
     }
     draw_panel(frame, panel, app, edit, open);
     let marked = picker.and_then(|picker| picker.in_flight()).map(|message| message.id);
-    let band = if open.is_some() { StatusBand::Hidden } else { StatusBand::Shown };
-    preview::draw_current(frame, timeline, &Scene { marked, ..Scene::of(app, app.trace()) }, band);
+    let scene = Scene { marked, ..Scene::of(app, app.trace()) };
+    if open.is_some() {
+        preview::draw_timeline(frame, timeline, &scene);
+    } else {
+        preview::draw_current(frame, timeline, &scene);
+    }
 }
 
 fn field(appearance: Appearance, edit: &Edit, row: &Row, chosen: bool, columns: usize) -> LineBuilder {
@@ -121,7 +125,7 @@ fn draw_panel(frame: &mut Frame<'_>, area: Rect, app: &App, edit: &Edit, open: O
         (None, None) => (StyleRole::Dim, edit.row().help.clone()),
         (None, Some((challenge, open))) => {
             let task = super::challenges::task(challenge, open);
-            lines = vec![super::challenges::status(appearance, open, app.trace(), columns)];
+            lines = vec![super::challenges::status(appearance, challenge, open, app.trace(), columns)];
             if let Some(given) = super::challenges::given(challenge) {
                 let facts: Vec<String> = facts(app.trace()).iter().map(ToString::to_string).collect();
                 let yours = format!("Yours:  {}.", facts.join(", "));

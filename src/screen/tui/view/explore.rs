@@ -1,12 +1,12 @@
-//! The evidence screen: four tabs about the open run's strategy, contract and network.
+//! The Explore screen: four tabs about many variations of the open run.
 //!
 //! ```text
-//! │ evidence: verify then retry under keyed                          all searched │ bar
+//! │ Explore  verify then retry  service: keyed                               done │ bar
 //! │ 1 Search   2 Map   3 Policies   4 Odds                                        │ tabs
 //! │                                                                               │ tab
 //! ├─ Enter opens this run ────────────────────────────────────────────────────────┤
 //! │                                                                               │ preview
-//! │ Tab tab   ] calls   + faults   f forbid   Enter open   Esc back   …         │ footer
+//! │ ↓ setting  → value  Enter open  1-4 tab  Esc back  ? help  q quit             │ footer
 //! ```
 
 mod chance;
@@ -28,18 +28,18 @@ const RUN_MIN: u16 = 3;
 
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
     let appearance = app.appearance();
-    let evidence = &app.evidence;
+    let state = &app.evidence;
     let scenario = app.trace().scenario();
-    let (what, contract) = match evidence.tab {
-        Tab::Policies => ("all policies".to_owned(), evidence.policy.contracts.get(evidence.policy.page)),
-        Tab::Odds => ("all strategies".to_owned(), evidence.chance.under()),
+    let (what, contract) = match state.tab {
+        Tab::Policies => ("keys and lookups".to_owned(), state.policy.contracts.get(state.policy.page)),
+        Tab::Odds => ("all strategies".to_owned(), state.chance.under()),
         Tab::Search | Tab::Map => (scenario.strategy.title(), None),
     };
-    let title = format!("evidence: {what} under {}", contract.unwrap_or(&scenario.contract).name);
-    let body = chrome::page(frame, area, app, &title, &evidence.task().says());
+    let title = format!("Explore  {what}  service: {}", contract.unwrap_or(&scenario.contract).name);
+    let body = chrome::page(frame, area, app, &title, &state.task().says());
     let [tabs, tab] = Layout::vertical([Constraint::Length(1), Constraint::Fill(1)]).areas(body);
-    draw_tabs(frame, tabs, appearance, evidence.tab);
-    let rest = match evidence.tab {
+    draw_tabs(frame, tabs, appearance, state.tab);
+    let rest = match state.tab {
         Tab::Search => search::draw(frame, tab, app),
         Tab::Map => return heat::draw(frame, tab, app),
         Tab::Policies => policy::draw(frame, tab, app),

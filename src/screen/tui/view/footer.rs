@@ -130,6 +130,7 @@ fn rank(app: &App, context: Context, binding: &Binding) -> Rank {
         | (Action::Move(_) | Action::Open, FixIt | FaultPicker)
         | (Action::Check, Edit) => Rank::Core,
         (Action::Menu, Run | Recorded | Lesson | Question) => Rank::Menu,
+        (Action::Menu, _) => Rank::Screen,
         (Action::Lock, _) => Rank::Extra,
         _ if binding.contexts == [Anywhere] || (binding.contexts[0] == Clock && !matches!(context, Run | Live)) => {
             Rank::Extra

@@ -21,36 +21,34 @@ const SIDE_BY_SIDE: u16 = 110;
 /// With this many rows left for them, they are stacked at any width.
 const STACKED_ROWS: u16 = 30;
 
-/// Whether the full preview shows the status band.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum StatusBand {
-    Shown,
-    /// For a challenge, in which a red duplicate can be a win.
-    Hidden,
-}
-
 /// Draws a finished run.
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, trace: &Trace) {
+    let scene = Scene::whole(appearance, trace);
+    if is_large(area) {
+        draw_full(frame, area, &scene);
+    } else {
+        draw_finished(frame, area, &scene);
+    }
+}
+
+/// Draws a finished run's timeline and events, as far as they fit.
+fn draw_finished(frame: &mut Frame<'_>, area: Rect, scene: &Scene<'_>) {
     if area.height < EVENTS_MIN || area.width < COLUMNS_MIN {
         return;
     }
-    let scene = Scene::whole(appearance, trace);
-    if is_large(area) {
-        return draw_full(frame, area, &scene, StatusBand::Shown);
-    }
-    let events = events(&scene, area);
+    let events = events(scene, area);
     let timeline_rows = match area.height {
         rows if rows < TIMELINE_MIN => 0,
         rows if rows < timeline::ROWS_MAX => rows,
         rows => rows.saturating_sub(extent(events.len() + 1)).clamp(TIMELINE_MIN, timeline::ROWS_MAX),
     };
     if timeline_rows > 0 {
-        timeline::draw(frame, Rect { height: timeline_rows, ..area }, &scene);
+        timeline::draw(frame, Rect { height: timeline_rows, ..area }, scene);
     }
     paragraph(frame, lower(area, usize::from(timeline_rows + timeline_rows.min(1))), &events);
 }
 
-/// Draws text, and a finished run below it.
+/// Draws text, and a finished run's timeline and events below it.
 pub(super) fn below(
     frame: &mut Frame<'_>,
     area: Rect,
@@ -60,15 +58,21 @@ pub(super) fn below(
 ) {
     let rest = paragraph(frame, area, text);
     if let Some(trace) = trace {
-        draw(frame, lower(rest, 1), appearance, trace);
+        draw_finished(frame, lower(rest, 1), &Scene::whole(appearance, trace));
     }
 }
 
 /// Draws a run at the current time. The timeline comes first and takes all the rows that it can use.
-pub(super) fn draw_current(frame: &mut Frame<'_>, area: Rect, scene: &Scene<'_>, band: StatusBand) {
+pub(super) fn draw_current(frame: &mut Frame<'_>, area: Rect, scene: &Scene<'_>) {
     if is_large(area) {
-        return draw_full(frame, area, scene, band);
+        draw_full(frame, area, scene);
+    } else {
+        draw_timeline(frame, area, scene);
     }
+}
+
+/// Draws only the timeline and, in the rows that it cannot use, the events.
+pub(super) fn draw_timeline(frame: &mut Frame<'_>, area: Rect, scene: &Scene<'_>) {
     let height = area.height.min(timeline::ROWS_MAX - 1 + extent(scene.trace.agents().len()));
     timeline::draw(frame, Rect { height, ..area }, scene);
     let rest = lower(area, usize::from(height + 1));
@@ -82,15 +86,11 @@ pub(super) const fn is_large(area: Rect) -> bool {
 }
 
 /// The timeline, the three panes, the status band, the events and the code. Spare rows go between them.
-fn draw_full(frame: &mut Frame<'_>, area: Rect, scene: &Scene<'_>, band: StatusBand) {
+fn draw_full(frame: &mut Frame<'_>, area: Rect, scene: &Scene<'_>) {
     let is_tall = area.height >= 44;
     let timeline_rows = if is_tall { 13 } else { 10 };
     let pane_rows = if is_tall { 11 } else { 8 };
-    let status_rows = match band {
-        StatusBand::Hidden => 0,
-        StatusBand::Shown if is_tall => 3,
-        StatusBand::Shown => 1,
-    };
+    let status_rows = if is_tall { 3 } else { 1 };
     let room = area.height - timeline_rows - pane_rows - status_rows;
 
     // The code of a real client is unknown.

@@ -19,7 +19,7 @@ const DIVERGENCE_COLUMNS: usize = 10;
 
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
     let Some(what_if) = &app.analysis.what_if else { return };
-    let title = format!("what if?  {}", run::name(app.appearance(), app.trace()));
+    let title = format!("What if  {}", run::name(app.appearance(), app.trace()));
     let body = chrome::page(frame, area, app, &title, &chrome::clock(app));
     // A single message needs no tabs, as the heading names it.
     let several = u16::from(what_if.messages.len() > 1);
@@ -63,7 +63,7 @@ fn draw_list(frame: &mut Frame<'_>, area: Rect, app: &App, what_if: &WhatIf) {
     let widths = (columns, if with_verdict { loud } else { short_width });
     let ledger = LineBuilder::new(appearance).text(StyleRole::Dim, "ledger");
     let dim = |text: &str| (StyleRole::Dim, text.to_owned());
-    let head = row(widths, heading, ledger, &dim("report"), dim("differs at"));
+    let head = row(widths, heading, ledger, &dim("agent reports"), dim("differs at"));
     let rows = paragraph(frame, area, &[head.line()]);
     let row = |n: usize, _| alternative(appearance, widths, with_verdict, &all[n]);
     list::draw(frame, rows, appearance, (what_if.alternative, all.len()), row);
@@ -102,7 +102,7 @@ fn row(
 fn alternative(appearance: Appearance, widths: (usize, usize), with_verdict: bool, one: &Alternative) -> LineBuilder {
     let head = LineBuilder::new(appearance).cut(StyleRole::Text, &one.words, DELIVERY_COLUMNS - 1);
     let parts = match one.diverges_at {
-        _ if one.is_present() => (StyleRole::Dim, "original".to_owned()),
+        _ if one.is_present() => (StyleRole::Dim, "this run".to_owned()),
         Some(at) => (StyleRole::Divergence, at.to_string()),
         None => (StyleRole::Dim, "never".to_owned()),
     };

@@ -5,15 +5,18 @@ use ratatui::layout::{Constraint, Layout, Rect};
 use ratatui::text::Line;
 
 use super::lines::{self, LineBuilder, columns_in, cut, extent, paragraph, styled, tabs, write_all};
-use super::preview::{self, StatusBand};
+use super::preview;
 use super::{Scene, chrome, list, run, write};
+use crate::advise::{self, prevent::Prevention};
+use crate::model::number::{counted, thousands};
 use crate::model::text::width;
-use crate::trace::Link;
 use crate::trace::cause::LinkKind;
 use crate::trace::world::Charge;
+use crate::trace::{Link, Trace};
 use crate::tui::app::App;
 use crate::tui::theme::{Appearance, Glyph, StyleRole};
 use crate::tui::why::Why;
+use crate::tui::wording;
 
 /// The width of the longest title of a cause.
 const TITLES: usize = 17;
@@ -41,7 +44,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
     } else {
         words_max
     };
-    let title = format!("why?  {}", run::name(appearance, app.trace()));
+    let title = format!("Why  {}", run::name(appearance, app.trace()));
     let body = chrome::page(frame, area, app, &title, &chrome::clock(app));
     let heights = [Constraint::Length(words), Constraint::Length(1), Constraint::Fill(1)];
     let [panel, rule, timeline] = Layout::vertical(heights).areas(body);
@@ -63,25 +66,26 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
     } else if is_wide {
         let [left, right] = chrome::side_by_side(frame, panel, appearance, shares);
         titles.push((right.x - area.x, ""));
-        draw_chain(frame, left, appearance, why, true);
+        draw_chain(frame, left, app, why, true);
         paragraph(frame, right, &advice(appearance, why, columns_in(right), right.height.into()));
     } else {
-        let lines = advice(appearance, why, columns_in(panel), if area.height < 20 { 3 } else { 4 });
+        let lines = advice(appearance, why, columns_in(panel), if area.height < 20 { 3 } else { 5 });
         let heights = [Constraint::Fill(1), Constraint::Length(extent(lines.len()))];
         let [chain, advice_area] = Layout::vertical(heights).areas(panel);
-        draw_chain(frame, chain, appearance, why, false);
+        draw_chain(frame, chain, app, why, false);
         paragraph(frame, advice_area, &lines);
     }
     chrome::rule(frame, rule, appearance, &titles, Glyph::TeeUp);
-    preview::draw_current(frame, timeline, &Scene::of(app, app.trace()), StatusBand::Shown);
+    preview::draw_current(frame, timeline, &Scene::of(app, app.trace()));
 }
 
 /// Draws the causes, with each sentence `beside` its title or below it.
-fn draw_chain(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, why: &Why, beside: bool) {
+fn draw_chain(frame: &mut Frame<'_>, area: Rect, app: &App, why: &Why, beside: bool) {
+    let appearance = app.appearance();
     let [tabs, body] = Layout::vertical([Constraint::Length(1), Constraint::Fill(1)]).areas(area);
     let columns = usize::from(area.width);
     let rows = usize::from(body.height);
-    let charges = charges(appearance, why, columns);
+    let charges = charges(appearance, app.trace(), why, columns);
     write(frame, tabs, &charges);
     // Expand all causes if they fit, or else only the selected one.
     let mut blocks = links(appearance, why, columns, beside, |_| true);
@@ -105,7 +109,7 @@ fn draw_chain(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, why: &W
 }
 
 /// A tab for each charge.
-fn charges(appearance: Appearance, why: &Why, columns: usize) -> Line<'static> {
+fn charges(appearance: Appearance, trace: &Trace, why: &Why, columns: usize) -> Line<'static> {
     let name = |(n, one): (usize, &Charge)| {
         // `nth` counts per task, and is 0 for a pre-existing charge.
         let role = match one.nth {
@@ -114,7 +118,7 @@ fn charges(appearance: Appearance, why: &Why, columns: usize) -> Line<'static> {
             1 => StyleRole::Good,
             _ => StyleRole::Bad,
         };
-        (role, format!(" {} at {} ", one.id, one.at))
+        (role, format!(" {} at {} ", trace.effect_id(one.id), one.at))
     };
     tabs(appearance, why.charge, columns, why.charges.iter().enumerate().map(name))
 }
@@ -173,7 +177,7 @@ fn advice(appearance: Appearance, why: &Why, columns: usize, rows: usize) -> Vec
     };
     let found = match &task.latest {
         Some(Some(found)) => found,
-        Some(None) => return wrap(StyleRole::Bad, &format!("No safe change was found that prevents the {wrong}.")),
+        Some(None) => return wrap(StyleRole::Bad, &format!("No change was found that prevents the {wrong}.")),
         // Reserve the rows, so that the layout does not jump when the search ends.
         None => {
             let mut looking: Vec<_> =
@@ -183,17 +187,35 @@ fn advice(appearance: Appearance, why: &Why, columns: usize, rows: usize) -> Vec
         }
     };
     let lead = if found.is_safe() {
-        format!("The smallest safe change that prevents the {wrong}:")
+        format!("The smallest change that prevents the {wrong}:")
     } else {
         format!("A change that prevents the {wrong} in this run:")
     };
     let mut lines: Vec<_> = wrap(StyleRole::Title, &lead);
     let changes = lines::wrap_to_rows(appearance, &found.changes.join("; "), columns - 2, rows - lines.len());
     lines.extend(styled(appearance, StyleRole::Good, changes.into_iter().map(|line| format!("  {line}")).collect()));
-    let summary = found.summary();
-    let summary = lines::sentences(&summary, |part| lines.len() + lines::wrap(part, columns).len() <= rows);
+    // A result is never shown without its limits, so it is all or nothing.
+    let mut summaries = summaries(found).into_iter();
+    let summary = summaries.find(|text| lines.len() + lines::wrap(text, columns).len() <= rows).unwrap_or_default();
     if !summary.is_empty() {
-        lines.extend(lines::wrapped(appearance, StyleRole::Text, summary, columns));
+        lines.extend(lines::wrapped(appearance, StyleRole::Text, &summary, columns));
     }
     lines
+}
+
+/// What the change achieves, from the longest wording to the shortest.
+fn summaries(found: &Prevention) -> Vec<String> {
+    let summary = found.summary();
+    let this_run = summary.split_inclusive(". ").next().unwrap_or_default().trim_end().to_owned();
+    if !found.is_safe() {
+        return vec![summary, this_run];
+    }
+    let scenario = found.run.scenario();
+    let plans = counted(found.swept.plans, "fault combination");
+    let result = match found.swept.false_failures {
+        0 => format!("No duplicate or false report in {plans}."),
+        count => format!("No duplicate in {plans}, but {} wrongly report \"failed\".", thousands(count)),
+    };
+    let result = format!("{result} {}", wording::not_tested(&advise::bounds(scenario), scenario));
+    vec![format!("{this_run} {result}"), result, this_run]
 }

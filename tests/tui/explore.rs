@@ -6,7 +6,7 @@ use insta::assert_snapshot;
 use ratatui::buffer::Buffer;
 use ratatui::layout::Size;
 use retryscope::model::by_name::Preset;
-use retryscope::model::strategy::Attempts;
+use retryscope::model::strategy::{Attempts, OnExhausted};
 use retryscope::model::{Contract, Fault, Scenario, SimDuration, Strategy, Text, Time};
 use retryscope::search::explore::Exploration;
 use retryscope::search::map::{Axis, Map, PARAMETERS};
@@ -68,51 +68,74 @@ fn in_ascii() {
     assert_snapshot!("map-80x24-ascii", text(&at(&mut app, (80, 24))));
 }
 
-#[test]
-fn a_passing_search_states_its_bounds() {
-    let mut app = app("pinned-intent-key", "none", Appearance::default());
-    press(&mut app, "e");
-    let certificate =
-        |app: &mut App| ["None of", "Searched: at most", "Every fault"].map(|part| rows_with(app, part)).join("\n");
-    assert_snapshot!(certificate(&mut app), @r"
-    ✓ None of 9,393 fault plans ends in a duplicate, or a false success.
-    Searched: at most 4 calls and 3 faults; fault kinds: request-lost,
-    Every fault plan within these bounds was run, except 396 redundant plans. More
-    ");
-    assert!(!screen(&app).contains("Enter open"), "there is no run to open");
-    press(&mut app, "← ← ↓ →");
-    assert_snapshot!(certificate(&mut app), @r"
-    ✓ None of 26 fault plans ends in a duplicate, or a false success.
-    Searched: at most 5 calls and 1 fault; fault kinds: request-lost,
-    Every fault plan within these bounds was run. More calls, more faults or other
-    ");
-    // Something else is forbidden: an honest unknown becomes the counterexample.
-    press(&mut app, "↑ → → ↓ ↓ ←");
-    assert_snapshot!(rows_with(&mut app, "fault plans end"), @"✗ 4,424 of 9,393 fault plans end in anything but right.");
-    assert_snapshot!(rows_with(&mut app, " enough: "), @r"3 faults are enough: call 1: the request is lost; call 2: the request is lost;");
+/// The screen's text as one line.
+fn flat(app: &mut App, size: (u16, u16)) -> String {
+    text(&at(app, size)).split_whitespace().collect::<Vec<_>>().join(" ")
 }
 
 #[test]
-fn the_odds_tab_shows_key_and_lookup_settings_at_every_width() {
-    let mut app = opened();
-    press(&mut app, "e 4");
-    for columns in 60..=130 {
-        let screen = text(&at(&mut app, (columns, 24)));
-        for strategy in app.evidence.chance.rows().iter().take(4).map(|row| &row.strategy) {
-            let row = screen.lines().find(|row| row.contains(&strategy.title())).expect("a row for each");
-            let policy = format!("{:<9}{} ", strategy.key.word(), strategy.verify.word());
-            assert!(row.contains(&policy), "{columns}: {row}");
+fn a_passing_search_says_what_it_left_out() {
+    let mut app = app("pinned-intent-key", "none", Appearance::default());
+    paint::press(&mut app, "e ← ← ↓ →");
+    for size in SIZES {
+        let shown = flat(&mut app, size);
+        for expected in [
+            "✓ None of 26 fault combinations ends in a duplicate or a false \"completed\".",
+            "Not tested: more faults, crashes, reworded retries, outages, delays over 1 h.",
+            "Tried: up to 1 fault in 5 calls",
+        ] {
+            assert!(shown.contains(expected), "{expected}\n{shown}");
         }
     }
+    assert!(!screen(&app).contains("Enter open"), "there is no run to open");
 }
 
 #[test]
-fn a_short_screen_shows_the_search_bounds_in_full() {
-    let mut app = opened();
+fn a_search_without_duplicates_is_no_pass_if_reports_are_false() {
+    let mut scenario = scenario("pinned-intent-key", "none");
+    scenario.strategy.max_attempts = Attempts::new(1);
+    scenario.strategy.on_exhausted = OnExhausted::Failed;
+    let mut app = open(&scenario, Appearance::default());
     press(&mut app, "e");
-    let words = |text: &str| text.split_whitespace().collect::<Vec<_>>().join(" ");
-    let bounds = format!("Searched: {}.", app.evidence.search.bounds.describe(app.trace().scenario()));
-    assert!(words(&text(&at(&mut app, (60, 18)))).contains(&bounds));
+    let shown = flat(&mut app, (60, 18));
+    assert!(shown.contains(": done, but reported failed.") && !shown.contains("✓ None"), "{shown}");
+    // Looking for false reports makes one of them the example.
+    press(&mut app, "↓ ↓ ← ← Enter");
+    assert_eq!(app.trace().worst(), OutcomeKind::FalseFailure);
+}
+
+/// The Policies tab, without waiting for the other contracts' pages.
+fn policies(strategy: &str) -> App {
+    let mut app = app(strategy, "late-commit", Appearance::default());
+    paint::press(&mut app, "e 3");
+    while app.evidence.policy.shown().len() < POLICIES {
+        std::thread::sleep(Duration::from_millis(10));
+        app.advance(Duration::ZERO);
+    }
+    app
+}
+
+#[test]
+fn a_policy_does_not_pass_if_a_crash_duplicates_or_it_misreports() {
+    for (strategy, keys, sentence, outcome) in [
+        ("pinned-intent-key", "↑", "the agent crashes and starts over", OutcomeKind::QuietDuplicate),
+        (
+            "naive-retry",
+            "↓ ↓ ↓ ↓",
+            "every response is lost. Result: done, but reported failed",
+            OutcomeKind::FalseFailure,
+        ),
+        ("pinned-intent-key", "", "No duplicate or false report in", OutcomeKind::Right),
+    ] {
+        let mut app = policies(strategy);
+        paint::press(&mut app, keys);
+        for size in SIZES {
+            let shown = text(&paint(&app, size)).split_whitespace().collect::<Vec<_>>().join(" ");
+            assert!(shown.contains(sentence) && shown.contains("Not tested:") && !shown.contains("safe"), "{shown}");
+        }
+        paint::press(&mut app, "Enter");
+        assert_eq!(app.trace().worst(), outcome, "{sentence}");
+    }
 }
 
 #[test]
@@ -290,22 +313,8 @@ fn policy_results_do_not_depend_on_page_order() {
     paint::press(&mut other, "e 3 p p P p p");
     other.finish_tasks();
     assert_eq!(app.evidence.policy.pages(), other.evidence.policy.pages());
-    let footer = |app: &mut App| {
-        let screen = at(app, (80, 24));
-        (15..18).map(|y| row(&screen, y).trim().to_owned()).collect::<Vec<_>>().join("\n")
-    };
-    assert_snapshot!(footer(&mut app), @r"
-    no key, look-alike: quiet duplicate if call 1: the request arrives twice, 0 s
-    apart.
-    Under 14 contracts: unsafe in 11, never works in 3.
-    ");
     press(&mut app, "↓ ↓ ↓ ↓");
-    assert_snapshot!(footer(&mut app), @r"
-    key per intent, look-alike: no duplicate and no false success in 562 plans.
-    Under 14 contracts: safe in 12, unsafe in 2.
-    Bounds: at most 3 calls and 2 faults; fault kinds: request-lost, request-late,
-    ");
-    // A safe policy opens as a run under the open run's own fault, an unsafe one as its counterexample.
+    // A passing policy opens as a run under the open run's own fault, a failing one as its counterexample.
     press(&mut app, "Enter");
     assert_eq!(app.trace().scenario().fault.name.as_str(), "late-commit");
     assert_eq!(app.trace().worst(), OutcomeKind::Right);
@@ -404,7 +413,7 @@ fn the_odds_of_another_strategy_open_its_run() {
     app.key(key("e"));
     // The title changes before the new odds are computed.
     app.key(key("p"));
-    assert!(screen(&app).contains("all strategies under stripe-v1"));
+    assert!(screen(&app).contains("all strategies  service: stripe-v1"));
 }
 
 #[test]
@@ -433,7 +442,7 @@ fn gap(screen: &Buffer) -> usize {
 #[test]
 fn a_large_screen_is_used() {
     let mut empty = Vec::new();
-    for keys in ["Home", "s", "o", "w", "x", "x Enter", "c", "i", "j", "j Enter", "y", "d", "e", "e 3", "e 4"] {
+    for keys in ["Home", "s", "w", "x", "x Enter", "c", "i", "y", "d", "e", "e 3", "e 4"] {
         let mut app = opened();
         press(&mut app, "] ]");
         press(&mut app, keys);

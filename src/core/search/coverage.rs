@@ -1,0 +1,39 @@
+//! What a search did and did not try, in plain terms.
+
+use super::{Bounds, FaultKind};
+use crate::model::Scenario;
+use crate::model::number::counted;
+use crate::model::strategy::Verify;
+
+impl Bounds {
+    /// The faults that the search injects, as a phrase.
+    pub fn tested(&self) -> String {
+        let kinds = if self.kinds == FaultKind::USUAL && self.outages.is_empty() {
+            "lost, late or repeated requests, lost responses, errors after a commit".to_owned()
+        } else {
+            self.names().join(", ")
+        };
+        format!("up to {} in {} ({kinds})", counted(self.faults, "fault"), counted(self.calls, "call"))
+    }
+
+    /// The main hazards that the search leaves out for this scenario, as a comma-separated list. A policy that passes
+    /// the search can still fail under any of them.
+    pub fn untested(&self, scenario: &Scenario) -> String {
+        let strategy = &scenario.strategy;
+        let mut hazards = vec!["more faults".to_owned()];
+        // The search never injects an agent crash. It only replays the scenario's own.
+        let has_crash = strategy.crash.is_some() || self.kinds.contains(&FaultKind::Crash);
+        hazards.push(if has_crash { "other crashes" } else { "crashes" }.to_owned());
+        if strategy.drift.is_none() {
+            hazards.push("reworded retries".to_owned());
+        }
+        if strategy.verify != Verify::None && !self.kinds.iter().any(|kind| kind.is_of_lookup()) {
+            hazards.push("failed lookups".to_owned());
+        }
+        if self.outages.is_empty() {
+            hazards.push("outages".to_owned());
+        }
+        hazards.push(format!("delays over {}", scenario.horizon.human()));
+        hazards.join(", ")
+    }
+}

@@ -1,0 +1,124 @@
+//! A fix-it challenge: the task, four settings with their values, the resulting code, and how to submit.
+//!
+//! ```text
+//! ─ fix it: Fix naive retry ──────────────────────────────────────────────
+//!  Change the strategy so that no single fault causes a second charge …     task
+//! ▸Idempotency key  [no key] new each attempt  intent key                   settings
+//!  Lookup           [no lookup] by arguments  by key
+//!  Not submitted yet. Press Enter to test it against every fault.           status
+//! ╭ Code ────────────────────────────────────────────────────────────────╮
+//! ─ Timeline ─────────────────────────────────────────────────────────────  if there is room
+//! ```
+
+use ratatui::Frame;
+use ratatui::layout::{Constraint, Layout, Rect};
+use ratatui::text::Line;
+
+use super::lines::{LineBuilder, columns_in, extent, lower, paragraph, styled, wrap_to_rows, write_all};
+use super::{Scene, challenges, chrome, code, preview};
+use crate::challenge::Challenge;
+use crate::tui::app::App;
+use crate::tui::challenges::OpenChallenge;
+use crate::tui::fix_it::Setting;
+use crate::tui::theme::{Glyph, StyleRole};
+use crate::tui::wording;
+
+const VALUE_COLUMN: usize = 17;
+/// The width from which the code is beside the settings.
+const WIDE: u16 = 116;
+const CODE_COLUMNS: u16 = 50;
+/// The fewest rows of a timeline and its heading.
+const TIMELINE_MIN: u16 = 7;
+
+pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
+    let Some((challenge, open)) = app.challenges().opened() else { return };
+    let title = format!("{}: {}", challenge.kind.word(), challenge.name);
+    let body = chrome::page(frame, area, app, &title, &chrome::clock(app));
+    let scene = Scene::of(app, app.trace());
+    let code_rows = code::rows(&scene);
+    let rest = if body.width >= WIDE {
+        let [form, code] = Layout::horizontal([Constraint::Fill(1), Constraint::Length(CODE_COLUMNS)]).areas(body);
+        let form_rows = draw_form(frame, form, app, challenge, open).y - body.y;
+        let height = form_rows.max(code_rows).min(body.height);
+        code::draw(frame, Rect { height, ..code }, &scene, None);
+        lower(body, height.into())
+    } else {
+        let rest = draw_form(frame, body, app, challenge, open);
+        let height = code_rows.min(rest.height);
+        code::draw(frame, Rect { height, ..rest }, &scene, None);
+        lower(rest, height.into())
+    };
+    if rest.height >= TIMELINE_MIN {
+        let heading = format!("Timeline: {}", wording::faults(&app.trace().scenario().fault.plan));
+        chrome::rule(frame, Rect { height: 1, ..rest }, app.appearance(), &[(0, &heading)], Glyph::TeeUp);
+        preview::draw_timeline(frame, lower(rest, 1), &scene);
+    }
+}
+
+/// Draws the task, the settings and the status. Each has a fixed height, so that the code stays in place. Returns the
+/// remaining area.
+fn draw_form(frame: &mut Frame<'_>, area: Rect, app: &App, challenge: &Challenge, open: &OpenChallenge) -> Rect {
+    let appearance = app.appearance();
+    let columns = columns_in(area);
+    let is_low = area.height < 20;
+    let gap = usize::from(!is_low);
+    let text = |role, text: &str, rows| styled(appearance, role, wrap_to_rows(appearance, text, columns, rows));
+
+    let task: Vec<_> = text(StyleRole::Title, &challenge.ask, if is_low { 2 } else { 4 }).collect();
+    let rest = lower(paragraph(frame, area, &task), gap);
+    write_all(frame, rest, Setting::ALL.map(|setting| row(app, challenge, setting, usize::from(area.width))));
+    let mut rest = lower(rest, Setting::ALL.len());
+    if !is_low {
+        let scenario = app.trace().scenario();
+        let explanation = app.challenges().fix_it_setting().value_in(&scenario.strategy).explanation();
+        let explanation = scenario.task.effect().reword(explanation);
+        paragraph(frame, rest, &text(StyleRole::Dim, &explanation, 2).collect::<Vec<_>>());
+        rest = lower(rest, 2);
+    }
+    let status_rows = 3 + usize::from(area.height >= 30) * 2 + gap - usize::from(area.height < 16);
+    let (role, status) = status(app, challenge, open);
+    let status_area = Rect { height: extent(status_rows).min(rest.height), ..rest };
+    paragraph(frame, status_area, &text(role, &status, status_rows).collect::<Vec<_>>());
+    lower(rest, status_rows)
+}
+
+/// A setting with all its values, or with only the current one if they do not fit.
+fn row(app: &App, challenge: &Challenge, setting: Setting, columns: usize) -> Line<'static> {
+    let appearance = app.appearance();
+    let strategy = &app.trace().scenario().strategy;
+    let is_selected = setting == app.challenges().fix_it_setting();
+    let current = setting.value_in(strategy);
+    let values = setting.values(&challenge.scenario.strategy, strategy);
+    let fits = VALUE_COLUMN + values.iter().map(|value| value.label().len() + 2).sum::<usize>() <= columns;
+    let mut line =
+        LineBuilder::list_row(appearance, is_selected).text(StyleRole::Text, setting.name()).pad_to(VALUE_COLUMN);
+    for (index, value) in values.iter().enumerate() {
+        if *value == current {
+            let role = if is_selected { StyleRole::Cursor } else { StyleRole::Key };
+            let position = if fits { String::new() } else { format!(" {} of {}", index + 1, values.len()) };
+            line = line.text(role, format!("[{}]", value.label())).text(StyleRole::Dim, position);
+        } else if fits {
+            line = line.text(StyleRole::Text, format!(" {} ", value.label()));
+        }
+    }
+    line.line()
+}
+
+fn status(app: &App, challenge: &Challenge, open: &OpenChallenge) -> (StyleRole, String) {
+    if let Some(problem) = app.edit().and_then(|edit| edit.refused.clone()) {
+        return (StyleRole::Bad, problem);
+    }
+    let Some(grade) = &open.judged else {
+        let submit =
+            || (StyleRole::Late, "Not submitted yet. Press Enter to test this code against faults.".to_owned());
+        return challenges::hint(challenge, open).unwrap_or_else(submit);
+    };
+    if grade.score.is_some() {
+        let done = app.appearance().glyph(Glyph::Done);
+        let not_tested = wording::not_tested(&challenge.search_bounds(), app.trace().scenario());
+        return (StyleRole::Good, format!("{done} Solved! {} {not_tested}", grade.told));
+    }
+    let Some(plan) = &grade.counterexample else { return (StyleRole::Bad, format!("Not solved. {}", grade.told)) };
+    let outcome = wording::outcome(app.trace().worst());
+    (StyleRole::Bad, format!("Not solved. Example: {}. Result: {outcome}.", wording::faults(plan)))
+}

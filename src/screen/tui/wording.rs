@@ -1,0 +1,53 @@
+//! Plain terms for outcomes, settings and fault plans, shared by the expert screens.
+
+use crate::model::strategy::{KeyPolicy, Verify};
+use crate::model::{FaultPlan, Scenario};
+use crate::search::Bounds;
+use crate::trace::OutcomeKind;
+
+/// What happened to the task, and what the agent reported.
+pub(super) const fn outcome(kind: OutcomeKind) -> &'static str {
+    match kind {
+        OutcomeKind::Right => "done exactly once",
+        OutcomeKind::HonestUnknown => "escalated to a person",
+        OutcomeKind::HonestFailure => "not done, reported failed",
+        OutcomeKind::FalseFailure => "done, but reported failed",
+        OutcomeKind::LoudDuplicate => "duplicate, reported a problem",
+        OutcomeKind::FalseSuccess => "not done, reported completed",
+        OutcomeKind::QuietDuplicate => "duplicate, reported completed",
+    }
+}
+
+pub(super) const fn key(policy: KeyPolicy) -> &'static str {
+    match policy {
+        KeyPolicy::None => "no key",
+        KeyPolicy::PerAttempt => "new each attempt",
+        KeyPolicy::AfterFirst => "only on retries",
+        KeyPolicy::PerRun => "new each run",
+        KeyPolicy::PerIntent => "intent key",
+    }
+}
+
+pub(super) const fn lookup(verify: Verify) -> &'static str {
+    match verify {
+        Verify::None => "no lookup",
+        Verify::LookAlike => "by arguments",
+        Verify::LookAlikeSince => "args, recent",
+        Verify::ByKey => "by key",
+    }
+}
+
+/// A fault plan as a clause, such as `on call 1, the response is lost`.
+pub(super) fn faults(plan: &FaultPlan) -> String {
+    let description = plan.describe().replace(", 0 s apart", " at once");
+    let clauses = description.split("; ").map(|entry| match entry.split_once(": ") {
+        Some((message, fault)) => format!("on {message}, {fault}"),
+        None => entry.to_owned(),
+    });
+    clauses.collect::<Vec<_>>().join("; ")
+}
+
+/// The sentence that must accompany every claim that a search found nothing.
+pub(super) fn not_tested(bounds: &Bounds, scenario: &Scenario) -> String {
+    format!("Not tested: {}.", bounds.untested(scenario))
+}
