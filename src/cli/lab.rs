@@ -98,7 +98,8 @@ fn run_once(options: &LabOptions, lab: &Lab, setup: Setup) -> Result<u8, Failure
 
     print(&if is_json { summary.json() } else { summary.text(expected.as_ref()) })?;
     lab.engine.error().map_or(Ok(()), Err)?;
-    let has_failed = (has_client || lab.engine.options().strict) && summary.failure(expected.as_ref()).is_some();
+    let has_failed =
+        (has_client || lab.engine.options().demands_verdict()) && summary.failure(expected.as_ref()).is_some();
     Ok(signals.status().unwrap_or(u8::from(has_failed)))
 }
 
@@ -106,11 +107,17 @@ fn run_table(options: &LabOptions, lab: &Lab, setup: &Setup, faults: &[Fault]) -
     let signals = &Signals::capture();
     let within = options.session.within.or(Some(CLIENT_TIMEOUT));
     let mut countdown = Countdown::default();
-    let mut runs = Vec::new();
-    for (fault, number) in faults.iter().zip(1..) {
+    let mut runs: Vec<RunSummary> = Vec::new();
+    // The other runs are compared with the fault-free one, so it goes first.
+    let fault_free = faults.iter().position(|fault| fault.plan.is_empty());
+    let others = faults.iter().filter(|fault| !fault.plan.is_empty());
+    for (fault, number) in fault_free.map(|index| &faults[index]).into_iter().chain(others).zip(1..) {
         _ = writeln!(stderr(), "{number} of {}: {}", faults.len(), fault.name);
         let scenario = Scenario { fault: scale::fault(fault.clone(), setup.time_scale), ..setup.scenario.clone() };
         lab.engine.reset(Some(Setup { scenario, ..setup.clone() }));
+        if let (Some(_), Some(first)) = (fault_free, runs.first()) {
+            lab.engine.compare_with(first);
+        }
         let mut session = Session::start(lab, SessionOptions { within, ..options.session.clone() }, Output::Passed)?;
         let on_poll = || {
             countdown.update(&lab.engine);
@@ -121,6 +128,10 @@ fn run_table(options: &LabOptions, lab: &Lab, setup: &Setup, faults: &[Fault]) -
             return Ok(status);
         }
         runs.push(RunSummary::new(&lab.engine, result));
+    }
+    // The table keeps the user's order.
+    if let Some(index) = fault_free {
+        runs[..=index].rotate_left(1);
     }
     let render = match options.format.unwrap_or(LabFormat::Text) {
         LabFormat::Text => table::text,

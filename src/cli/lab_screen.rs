@@ -102,6 +102,6 @@ pub(super) fn open(
     if let Some(error) = session.trouble.take().or_else(|| summary.result.trouble.clone()) {
         return Err(Failure::from(error));
     }
-    let is_judged = (session.runs_client() && was_over) || lab.engine.options().strict;
+    let is_judged = (session.runs_client() && was_over) || lab.engine.options().demands_verdict();
     Ok(u8::from(is_judged && summary.failure(expected).is_some()))
 }

@@ -6,24 +6,29 @@
 //!
 //! - [`fields`] and [`payload`] read names and bodies.
 //! - [`Identity`] and [`Response`] reduce one request and one response to fingerprints.
+//!   Word lists and similarity may raise a doubt, but never remove one.
 //! - [`estimate`] bounds the effects of one task from its responses.
 //! - [`Ledger`] follows a whole run: it groups calls into tasks, attributes counted effects, and gives an [`Assessment`].
 //! - `history` groups the calls of a finished log, which may hold a day of unrelated traffic, into tasks.
 
 pub(crate) mod arguments;
 mod assessment;
+mod caller;
 pub(crate) mod classifier;
 pub mod fields;
 pub(crate) mod history;
 mod identity;
 mod ledger;
+mod outline;
 pub mod payload;
 mod response;
 mod tasks;
 pub(crate) mod words;
 
+pub(crate) use assessment::Expectation;
 pub use assessment::{Assessment, Doubt, Remark, Source};
-pub use identity::{Identity, caller};
+pub use caller::caller;
+pub use identity::Identity;
 pub use ledger::{Counting, DeliveryId, Effect, Ledger};
 pub use payload::Fingerprint;
 pub use response::{EffectRange, Outcome, Response, estimate, has_error, object_id};

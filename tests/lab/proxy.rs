@@ -3,8 +3,11 @@
 mod cli;
 mod counting;
 mod differential;
+mod expectation;
 mod faults;
+mod groupings;
 mod identity;
+mod mcp;
 mod server;
 mod shop;
 mod suites;
@@ -74,11 +77,23 @@ fn open_proxy(url: &str, count: Option<Count>, setup: Setup, options: Options) -
 
 /// Ends the run, and checks that its record gives the same verdict.
 fn finish(lab: &Lab) -> RunSummary {
+    let (summary, recorded) = finish_and_read_record(lab);
+    assert_eq!(recorded, summary.result.verdict, "{}", story_of(lab));
+    summary
+}
+
+/// Ends a run with an expected total, which can outweigh the events. The record must still not turn it into a pass.
+fn finish_expecting(lab: &Lab) -> RunSummary {
+    let (summary, recorded) = finish_and_read_record(lab);
+    assert!(recorded != Some(Verdict::ExactlyOnce) || recorded == summary.result.verdict, "{}", story_of(lab));
+    summary
+}
+
+fn finish_and_read_record(lab: &Lab) -> (RunSummary, Option<Verdict>) {
     let result = Session::start(lab, SessionOptions::default(), Output::Kept).expect("no client").end();
     let text = lab.engine.inspect(|live, _| record::to_text(live.trace()));
     let saved = record_from("-".as_ref(), text.as_bytes()).expect("a readable record");
-    assert_eq!(saved.unknown_verdict_reason().is_none().then(|| saved.tally().verdict()), result.verdict, "{text}");
-    RunSummary::new(&lab.engine, result)
+    (RunSummary::new(&lab.engine, result), saved.unknown_verdict_reason().is_none().then(|| saved.tally().verdict()))
 }
 
 fn has_remark(summary: &RunSummary, remark: Remark) -> bool {

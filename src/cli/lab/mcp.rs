@@ -101,14 +101,18 @@ pub(super) fn serve_stdio(options: &LabOptions, setup: Setup) -> Result<u8, Fail
     let report = if options.is_proxy() {
         let evidence = summary.evidence_text().map(|evidence| format!("Evidence: {evidence}.\n"));
         let failure = summary.strict_failure(expected.as_ref()).map(|failure| format!("Failed {failure}.\n"));
-        evidence.into_iter().chain(failure).chain([executions(&lab.engine)]).collect()
+        evidence
+            .into_iter()
+            .chain(failure)
+            .chain([executions(&lab.engine), summary.advice_text(expected.as_ref())])
+            .collect()
     } else {
         summary.text(expected.as_ref())
     };
     _ = write!(stderr(), "{report}");
 
-    // A desktop client takes a non-zero status for a crash, so the verdict sets it only under --strict.
-    let has_failed = lab.engine.options().strict && summary.failure(expected.as_ref()).is_some();
+    // A desktop client takes a non-zero status for a crash, so the verdict sets it only on request.
+    let has_failed = lab.engine.options().demands_verdict() && summary.failure(expected.as_ref()).is_some();
     summary.result.trouble.map_or(Ok(()), Err)?;
     Ok(signals.status().unwrap_or(u8::from(has_failed)))
 }

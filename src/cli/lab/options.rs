@@ -1,6 +1,7 @@
 //! The options of `lab`, and their conversion into the lab's configuration.
 
 use std::net::IpAddr;
+use std::num::NonZeroU32;
 use std::ops::RangeInclusive;
 use std::path::PathBuf;
 use std::time::Duration;
@@ -18,7 +19,7 @@ use crate::lab::upstream::{self, Address, Count, Header, Pattern, Upstream, addr
 use crate::lab::{faults, scale};
 use crate::model::json::quote;
 use crate::model::{Contract, Fault, Scenario, SimDuration, Strategy, Text};
-use crate::sim::live::FaultSchedule;
+use crate::sim::live::{CALLS_MAX, FaultSchedule};
 
 const FAULTS: &str = "Faults";
 const PROXY: &str = "Reverse proxy";
@@ -89,6 +90,12 @@ pub struct LabOptions {
     #[arg(long, value_name = "FILE", requires = "upstream", help_heading = PROXY)]
     ca_cert: Option<PathBuf>,
 
+    /// Number of effects that the client intends
+    ///
+    /// The most reliable verdict: with the mock or a count, nothing is inferred about tasks. Counts rows, so a bulk request
+    /// for three rows is 3. The verdict then also sets the exit status without a client command, and with --mcp-stdio.
+    #[arg(long, value_name = "N", value_parser = parse_effects, help_heading = VERDICT)]
+    expect: Option<NonZeroU32>,
     /// Header or field that identifies a task
     ///
     /// Its value must be the same in every attempt at a task, and differ between tasks: webhook-id, order, metadata.order.
@@ -130,7 +137,7 @@ pub struct LabOptions {
     pub(super) mcp_stdio: bool,
     /// Watch the latest --mcp-stdio lab
     #[arg(long, help_heading = MCP, conflicts_with_all = [
-        "mcp_stdio", "upstream", "patterns", "ca_cert", "counter", "settle", "key", "strict", "bind", "fault", "contract",
+        "mcp_stdio", "upstream", "patterns", "ca_cert", "counter", "settle", "expect", "key", "strict", "bind", "fault", "contract",
         "scenario", "faults", "every", "probability", "seed", "within", "until_report", "out", "client",
     ])]
     pub(super) watch: bool,
@@ -161,6 +168,11 @@ pub enum LabFormat {
 
 fn fault_parser() -> impl TypedValueParser<Value = Fault> {
     PossibleValuesParser::new(faults::names()).map(|name| faults::named(&name).expect("clap has checked the name"))
+}
+
+fn parse_effects(text: &str) -> Result<NonZeroU32, String> {
+    let effects = text.parse().ok().filter(|effects: &NonZeroU32| effects.get() as usize <= CALLS_MAX);
+    effects.ok_or_else(|| format!("allowed: a whole number from 1 to {CALLS_MAX}"))
 }
 
 fn number_in(range: RangeInclusive<f64>) -> impl Fn(&str) -> Result<f64, String> + Clone {
@@ -242,6 +254,7 @@ impl LabOptions {
 
     pub(super) fn engine_options(&self) -> Options {
         let mut options = Options::default();
+        options.expect = self.expect;
         options.key.clone_from(&self.key);
         options.count_command.clone_from(&self.count_command);
         options.pointer = self.pointer.clone().unwrap_or_default();

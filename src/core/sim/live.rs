@@ -162,6 +162,10 @@ pub struct Live {
     heuristics: deprecated::Heuristics,
     /// The task of each call, if the caller assigns tasks.
     assigned_tasks: Vec<Option<usize>>,
+    /// The number of tasks, if it is known.
+    tasks_max: Option<usize>,
+    /// Whether the next charge is a task of its own, whichever call causes it.
+    is_next_charge_separate: bool,
     /// The calls that a fault has touched.
     faulted_calls: BTreeSet<u32>,
     closed_intents: BTreeMap<String, intents::ClosedIntent>,
@@ -198,6 +202,8 @@ impl Live {
             upstream_charges: BTreeMap::new(),
             heuristics: deprecated::Heuristics::default(),
             assigned_tasks: Vec::new(),
+            tasks_max: None,
+            is_next_charge_separate: false,
             faulted_calls: BTreeSet::new(),
             closed_intents: BTreeMap::new(),
             tasks: BTreeMap::new(),
@@ -331,9 +337,8 @@ impl Live {
         self.journal.call = call;
         self.journal.lost = false;
         self.journal.lost_answer = None;
-        let task = self.charged_task(call);
+        let task = self.task_of_next_charge(call);
         let made = self.charges().len();
-        let task = task.unwrap_or_else(|| TaskId(u32::try_from(self.charged_each().len()).unwrap_or(u32::MAX)));
         self.journal.task = task;
         let faults = self.faults.plan();
         let seed = self.scenario.seed;
@@ -353,6 +358,19 @@ impl Live {
         open.lost = self.journal.lost_answer.or(open.lost);
         if self.journal.lost && !self.is_in_flight(call) {
             self.outgoing.push_back(Outgoing::Lost { call });
+        }
+    }
+
+    fn task_of_next_charge(&self, call: u32) -> TaskId {
+        if let Some(task) = self.charged_task(call)
+            && !self.is_next_charge_separate
+        {
+            return task;
+        }
+        let tasks = self.charged_each().len();
+        match self.charges().last() {
+            Some(latest) if self.tasks_max.is_some_and(|max| tasks >= max) => latest.task,
+            _ => TaskId(u32::try_from(tasks).unwrap_or(u32::MAX)),
         }
     }
 

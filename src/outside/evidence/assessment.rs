@@ -27,10 +27,10 @@ pub enum Doubt {
         MCP, --count-tool.")]
     Uncounted,
     #[strum(to_string = "A request failed for the client and a different one followed, which may be a retry or a new \
-        task. Pass --key with a field that stays the same across retries, such as an order number.")]
+        task. Pass --expect with the number of effects that the client intends.")]
     PossibleRetry,
     #[strum(to_string = "A repeated request changed its payload and had no effect of its own, so a different \
-        order may have been dropped. Pass --key with a field that identifies the order.")]
+        order may have been dropped. Pass --expect with the number of effects that the client intends.")]
     ChangedPayload,
     #[strum(to_string = "The service accepted a request, but its effect has not been counted. Pass --settle with the \
         longest time that its worker needs.")]
@@ -43,9 +43,26 @@ pub enum Doubt {
     #[strum(to_string = "The service replayed a response from before this run, so nothing was tested. Include \
         RETRYSCOPE_RUN in the client's idempotency keys.")]
     StaleKey,
-    #[strum(to_string = "A counted effect may belong to either of two tasks. Narrow --match to the requests that \
-        write, or run one task at a time.")]
+    #[strum(to_string = "A counted effect may belong to either of two tasks. Pass --expect with the number of \
+        effects that the client intends, or run one task at a time.")]
     Attribution,
+    #[strum(
+        to_string = "A request resembles one that had succeeded, so it may be a repeat or a new task. Pass --expect \
+        with the number of effects that the client intends."
+    )]
+    PossibleRepeat,
+    #[strum(to_string = "One request had several effects, as a bulk request does. Pass --expect with the number of \
+        effects that the client intends.")]
+    SeveralEffects,
+    #[strum(to_string = "A write that never changed the count may have been lost or repeated. Pass a --count that \
+        covers it, or exclude it with --match.")]
+    UncountedWrite,
+    #[strum(to_string = "The lab refused a write itself, so a task may be missing. Correct that request, or pass \
+        --expect with the number of effects that the other requests should have.")]
+    Refused,
+    #[strum(to_string = "The number of effects differs from the fault-free run's. Pass --expect with the number that \
+        the client intends.")]
+    CountDiffers,
 }
 
 /// An assumption or explanation that leaves the verdict known.
@@ -59,10 +76,36 @@ pub enum Remark {
     #[strum(to_string = "A task received the response to another task and never took effect.")]
     ForeignReplay,
     #[strum(to_string = "A request that followed a success was treated as a repeat of the same task. If it is a \
-        separate task, pass --key with a field that tells them apart.")]
+        separate task, pass --expect with the number of effects that the client intends.")]
     RepeatAfterSuccess,
-    #[strum(to_string = "Routes that never changed the count were treated as reads. --match excludes them.")]
+    #[strum(to_string = "Routes that never changed the count were not judged. Count their effects too, or exclude \
+        them with --match.")]
     ReadOnlyRoute,
+    #[strum(
+        to_string = "Tasks overlapped, so only their total was checked. A duplicate of one would hide the loss of \
+        another."
+    )]
+    OnlyTotalChecked,
+    #[strum(to_string = "The total is as expected, but one task never took effect, so another took effect twice.")]
+    OffsettingEffects,
+}
+
+/// How many effects a run should have, if that is known without reading its requests.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Expectation {
+    /// The user's statement.
+    Stated(usize),
+    /// The count of a fault-free run that passed.
+    FaultFree(usize),
+    /// The count of a fault-free run that did not pass. Another count is no pass, but the same one proves nothing.
+    SameAs(usize),
+}
+
+impl Expectation {
+    pub(crate) const fn effects(self) -> usize {
+        let (Self::Stated(effects) | Self::FaultFree(effects) | Self::SameAs(effects)) = self;
+        effects
+    }
 }
 
 /// The evidence about a whole run.
@@ -77,6 +120,10 @@ pub struct Assessment {
     pub missing: usize,
     /// The index of the first call of each task that no fault touched.
     pub untested: Vec<usize>,
+    /// Whether a fault touched any task that took effect.
+    pub(crate) has_tested_effect: bool,
+    /// The index of the first call of each task whose route never changed the count.
+    pub(crate) uncounted: Vec<usize>,
     pub identity: Source,
     pub effects: Source,
     pub doubts: BTreeSet<Doubt>,

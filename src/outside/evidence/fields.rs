@@ -21,6 +21,11 @@ pub fn is_free_text(name: &str) -> bool {
     role(name) == Role::FreeText
 }
 
+/// Whether a field holds a single-use card token, which changes in a retry and between payers.
+pub(super) fn is_card_token(name: &str) -> bool {
+    normalized(name) == "cardtoken"
+}
+
 /// The part that a field plays in a payload's identity.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Role {

@@ -1,10 +1,8 @@
 //! The parts of a request that decide which task it belongs to.
 
-use base64::Engine as _;
-use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-use serde_json::{Map, Value};
+use serde_json::Value;
 
-use super::fields;
+use super::outline::Outline;
 use super::payload::{self, Fingerprint, Fingerprints};
 
 /// A request's caller, route, idempotency key and payload, as fingerprints.
@@ -17,6 +15,9 @@ pub struct Identity {
     pub(super) key: Option<Fingerprint>,
     pub(super) name: Option<TaskName>,
     pub(super) payload: Fingerprints,
+    pub(super) outline: Outline,
+    /// Whether the user has said that its route writes.
+    pub(super) is_declared_write: bool,
 }
 
 /// A value that all attempts at a task share, and no other task has.
@@ -31,6 +32,11 @@ pub(super) enum TaskName {
 impl Identity {
     /// `route` is a method and path, or a tool name. An idempotency key in the payload is found automatically.
     pub fn new(route: &str, payload: &Value) -> Self {
+        Self::sent_at(route, payload, None)
+    }
+
+    /// Like [`Identity::new`]. The time of sending shows which values are the client's clock readings.
+    pub(crate) fn sent_at(route: &str, payload: &Value, unix_s: Option<u64>) -> Self {
         Self {
             caller: None,
             route: Fingerprint::of(route),
@@ -38,10 +44,17 @@ impl Identity {
             key: payload::find_key(payload).map(Fingerprint::of),
             name: None,
             payload: payload::fingerprints(payload),
+            outline: Outline::of(route, payload, unix_s),
+            is_declared_write: false,
         }
     }
 
-    /// Sets who is calling; see [`caller`].
+    /// Sets whether `--match` names the request as a write.
+    pub(crate) const fn with_declared_write(self, is_declared_write: bool) -> Self {
+        Self { is_declared_write, ..self }
+    }
+
+    /// Sets who is calling; see [`caller`](super::caller()).
     pub const fn with_caller(self, caller: Option<Fingerprint>) -> Self {
         Self { caller, ..self }
     }
@@ -74,6 +87,13 @@ impl Identity {
         }
     }
 
+    /// What stays the same if a job runs this step again.
+    pub(super) fn step(&self) -> Fingerprint {
+        // The job may have logged in again, so the user's name for the task outweighs the credentials.
+        let caller = if self.is_named_by_user() { None } else { self.caller };
+        Fingerprint::of((caller, self.name, self.outline.content))
+    }
+
     /// Route and payload without volatile fields or free text.
     pub(super) fn essence(&self) -> Fingerprint {
         Fingerprint::of((self.route, self.payload.essential))
@@ -89,42 +109,4 @@ fn operation(route: &str, payload: &Value) -> Fingerprint {
     let rpc_method = payload.get("jsonrpc").and(payload.get("method"));
     let is_query = payload["query"].as_str().is_some_and(|query| query.contains('{') && !query.contains("mutation"));
     Fingerprint::of((method_or_tool, fixed, rpc_method, is_query))
-}
-
-/// Who is calling, from credential and tenant headers or else from session cookies. `None` if anonymous.
-pub fn caller<'a>(headers: impl IntoIterator<Item = (&'a str, &'a str)>) -> Option<Fingerprint> {
-    let mut parts = Vec::new();
-    for (name, value) in headers {
-        if name.eq_ignore_ascii_case("cookie") {
-            let cookies = value.split(';').filter_map(|cookie| cookie.trim().split_once('='));
-            parts.extend(cookies.filter(|(name, _)| is_session_cookie(name)).map(|(_, value)| principal(value)));
-        } else if fields::identifies_caller(name) {
-            parts.push(principal(value));
-        }
-    }
-    parts.sort_unstable();
-    (!parts.is_empty()).then(|| Fingerprint::of(parts))
-}
-
-fn is_session_cookie(name: &str) -> bool {
-    let name = name.to_ascii_lowercase();
-    let is_csrf = name.contains("srf");
-    !is_csrf && ["sess", "sid", "uid", "auth", "token", "user", "jwt", "login"].iter().any(|part| name.contains(part))
-}
-
-/// The part of a credential that survives signing a request again or refreshing a token.
-fn principal(credential: &str) -> Fingerprint {
-    // AWS Signature Version 4: `Credential=ACCESS_KEY/DATE/...`.
-    if let Some((_, scope)) = credential.split_once("Credential=") {
-        return Fingerprint::of(scope.split('/').next());
-    }
-    jwt_claims(credential).map_or_else(|| Fingerprint::of(credential), Fingerprint::of)
-}
-
-/// A JSON Web Token's claims, without those that change when it is reissued (RFC 7519, section 4.1).
-fn jwt_claims(token: &str) -> Option<Map<String, Value>> {
-    let json = URL_SAFE_NO_PAD.decode(token.split('.').nth(1)?).ok()?;
-    let mut claims: Map<String, Value> = serde_json::from_slice(&json).ok()?;
-    claims.retain(|name, _| !["iat", "exp", "nbf", "jti"].contains(&name.as_str()));
-    Some(claims)
 }

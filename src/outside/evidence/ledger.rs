@@ -4,12 +4,17 @@
 //! copy of one, reaching the service.
 
 mod attribution;
+mod coverage;
+mod expectation;
+mod groupings;
 mod judgement;
+mod links;
+mod responses;
 
 use std::collections::{BTreeSet, HashMap, HashSet};
 
 use self::attribution::Attribution;
-use super::assessment::{Doubt, Remark};
+use super::assessment::{Doubt, Expectation, Remark};
 use super::identity::Identity;
 use super::payload::Fingerprint;
 use super::response::{Outcome, Response};
@@ -37,6 +42,8 @@ pub struct Effect {
     pub delivery: DeliveryId,
     /// Whether it happened unseen, before this delivery's replay revealed it.
     pub is_earlier: bool,
+    /// Whether it is a further item of a bulk request, and so no duplicate of its task's other effects.
+    pub(crate) is_item: bool,
 }
 
 #[derive(Debug)]
@@ -46,7 +53,9 @@ struct Delivery {
     /// Ambiguous until the response arrives.
     response: Response,
     relation: Relation,
-    has_effect: bool,
+    effects: u32,
+    /// The first delivery since the service was last idle and counted.
+    batch: DeliveryId,
     /// Whether another task's delivery ran between the same two idle counts.
     overlaps: bool,
 }
@@ -65,8 +74,15 @@ enum Relation {
 
 /// The service's side of one task.
 #[derive(Debug, Default)]
+#[expect(clippy::struct_excessive_bools, reason = "independent facts, not states")]
 struct Account {
     effects: u32,
+    /// The first delivery with an effect.
+    first_effect: Option<DeliveryId>,
+    /// Whether it took effect again, other than for a further item of a bulk request.
+    is_duplicated: bool,
+    /// Whether one of its calls or keys took effect twice.
+    has_repeated_origin: bool,
     deliveries: Vec<DeliveryId>,
     /// The first delivery that succeeded or was accepted.
     first_success: Option<DeliveryId>,
@@ -78,12 +94,14 @@ struct Account {
 
 /// The tasks and effects of one run. Time and memory are proportional to the number of calls.
 #[derive(Debug, Default)]
+#[expect(clippy::struct_excessive_bools, reason = "independent facts, not states")]
 pub struct Ledger {
     counting: Counting,
     tasks: Tasks,
     accounts: Vec<Account>,
     deliveries: Vec<Delivery>,
     in_flight: usize,
+    total_effects: usize,
     attribution: Attribution,
     /// The objects that responses have named, per task.
     objects: HashSet<(usize, Fingerprint)>,
@@ -95,7 +113,16 @@ pub struct Ledger {
     writers: HashSet<Fingerprint>,
     /// The key and essence of each task that took effect in an earlier run against the same service.
     earlier: HashSet<Fingerprint>,
-    interim_calls: HashSet<usize>,
+    /// The calls with an effect.
+    effective_calls: HashSet<usize>,
+    /// For each delivered call, whether any delivery got further than a rejection or a request for input.
+    reached_handler: HashMap<usize, bool>,
+    expectation: Option<Expectation>,
+    /// Whether the lab refused a write that no later call can make up for.
+    has_dropped_write: bool,
+    /// Whether the lab refused an invalid write, and no call has followed.
+    has_invalid_write: bool,
+    has_client_failed: bool,
     is_settled: bool,
     new_effects: Vec<Effect>,
     doubts: BTreeSet<Doubt>,
@@ -118,6 +145,16 @@ impl Ledger {
         Self { earlier: self.earlier, ..Self::new(self.counting) }
     }
 
+    /// Sets how many effects the run should have. Call it before the first call.
+    pub(crate) const fn expect(&mut self, expectation: Option<Expectation>) {
+        self.expectation = expectation;
+        self.tasks.may_be_identical = matches!(expectation, Some(Expectation::Stated(2..)));
+    }
+
+    pub(crate) const fn expectation(&self) -> Option<Expectation> {
+        self.expectation
+    }
+
     /// Whether any call had the field that the user named.
     pub fn has_named_task(&self) -> bool {
         self.tasks.all.iter().any(|task| task.identity.is_named_by_user())
@@ -125,6 +162,7 @@ impl Ledger {
 
     /// Adds the next call and returns the index of its task.
     pub fn add_call(&mut self, identity: &Identity) -> usize {
+        self.has_invalid_write = false;
         let task = self.tasks.add_call(identity);
         self.accounts.resize_with(self.tasks.all.len(), Account::default);
         task
@@ -135,10 +173,30 @@ impl Ledger {
         self.tasks.end_call(call, succeeded);
     }
 
+    /// Records that the client received a rejection.
+    pub(crate) fn reject_call(&mut self, call: usize) {
+        self.tasks.reject_call(call);
+    }
+
+    /// Records a write that the lab could not take, whatever its content.
+    pub(crate) const fn record_dropped_write(&mut self) {
+        self.has_dropped_write = true;
+    }
+
+    /// Records a write that the mock found invalid. The next call may be its correction.
+    pub(crate) const fn record_invalid_write(&mut self) {
+        self.has_invalid_write = true;
+    }
+
+    /// Records that the client reported something other than success.
+    pub(crate) const fn mark_client_failed(&mut self) {
+        self.has_client_failed = true;
+    }
+
     /// Records that a fault touched a call.
     pub fn mark_tested(&mut self, call: usize) {
-        // A fault in a round that only asks for input has not tested the write.
-        if !self.interim_calls.contains(&call) {
+        // A fault in a round that only asks for input or credentials has not tested the write.
+        if self.reached_handler.get(&call) != Some(&false) {
             self.tasks.all[self.tasks.calls[call].task].is_tested = true;
         }
     }
@@ -150,7 +208,7 @@ impl Ledger {
 
     /// Records an effect that is known to belong to a call.
     pub fn record_effect(&mut self, call: usize) {
-        self.accounts[self.tasks.calls[call].task].effects += 1;
+        self.add_effect(call, true);
     }
 
     /// Records that a call is about to be sent to the service.
@@ -163,7 +221,8 @@ impl Ledger {
             task,
             response,
             relation: Relation::Unknown,
-            has_effect: false,
+            effects: 0,
+            batch: self.attribution.batch_start,
             overlaps: false,
         });
         self.accounts[task].deliveries.push(id);
@@ -177,9 +236,8 @@ impl Ledger {
         self.in_flight -= 1;
         self.deliveries[id].response = response;
         self.deliveries[id].relation = self.relate(id);
-        if response.outcome == Outcome::Interim {
-            self.interim_calls.insert(self.deliveries[id].call);
-        }
+        let has_reached_handler = !matches!(response.outcome, Outcome::Interim | Outcome::Rejected);
+        *self.reached_handler.entry(self.deliveries[id].call).or_default() |= has_reached_handler;
         match self.counting {
             Counting::Total => self.attribute_after(id, total),
             Counting::Responses => self.infer_effect(id),
@@ -192,6 +250,24 @@ impl Ledger {
         std::mem::take(&mut self.new_effects)
     }
 
+    /// Records the response that a client fetched for a call after its stream had broken.
+    pub(crate) fn resume_call(&mut self, call: usize, response: Response) -> Vec<Effect> {
+        if response.outcome.looks_successful() {
+            self.tasks.acknowledge(call);
+        }
+        let deliveries = &self.accounts[self.tasks.calls[call].task].deliveries;
+        let original = deliveries.iter().copied().find(|id| self.deliveries[*id].call == call);
+        if let Some(id) = original.filter(|id| self.deliveries[*id].response.is_timeout()) {
+            self.deliveries[id].response = response;
+            self.deliveries[id].relation = self.relate(id);
+            if self.counting == Counting::Responses {
+                self.infer_effect(id);
+            }
+            self.infer_earlier_effect(id);
+        }
+        std::mem::take(&mut self.new_effects)
+    }
+
     /// Whether the service is handling no delivery.
     pub const fn is_idle(&self) -> bool {
         self.in_flight == 0
@@ -201,91 +277,80 @@ impl Ledger {
     pub fn is_replay(&self, id: DeliveryId) -> bool {
         let delivery = &self.deliveries[id];
         let is_shown_by_count = self.counting == Counting::Total && delivery.relation == Relation::Repeat;
-        delivery.response.outcome == Outcome::Replay || (is_shown_by_count && !delivery.has_effect)
-    }
-
-    fn relate(&mut self, id: DeliveryId) -> Relation {
-        let Delivery { task, response, .. } = self.deliveries[id];
-        if !matches!(response.outcome, Outcome::Success | Outcome::Replay | Outcome::Accepted) {
-            return Relation::Unknown;
-        }
-        let scope = if self.tasks.shares_key(task) { None } else { Some(self.operation(task)) };
-        let recipient = response.identified_body().map(|body| *self.recipients.entry(body).or_insert(task));
-        let is_foreign =
-            recipient.is_some_and(|other| other != task && scope.is_none_or(|own| own == self.operation(other)));
-        let is_unseen = response.object().is_some_and(|object| self.objects.insert((task, object)));
-        let first_id = *self.accounts[task].first_success.get_or_insert(id);
-        let first = &self.deliveries[first_id].response;
-        if is_foreign {
-            Relation::Foreign
-        } else if response.outcome == Outcome::Replay {
-            Relation::Repeat
-        } else if first_id == id {
-            Relation::Unknown
-        } else if is_unseen && response.is_distinct_from(first) {
-            Relation::NewObject
-        } else if response.same_object(first).is_some() {
-            Relation::Repeat
-        } else {
-            Relation::Unknown
-        }
-    }
-
-    /// Without a count, a success is an effect if it is the first of its task or describes a new object.
-    fn infer_effect(&mut self, id: DeliveryId) {
-        let Delivery { call, task, response, relation, .. } = self.deliveries[id];
-        if response.outcome != Outcome::Success {
-            return;
-        }
-        if self.accounts[task].effects == 0 {
-            let may_be_foreign = self.tasks.shares_key(task) && response.identified_body().is_none();
-            if may_be_foreign || (relation == Relation::Foreign && !response.is_execution) {
-                self.doubts.insert(Doubt::Uncounted);
-            }
-            if relation != Relation::Foreign || !self.tasks.shares_key(task) {
-                self.commit(id, false);
-            }
-            return;
-        }
-        // Few services mark their replays, and some build the response anew, so a known key proves nothing either way.
-        let has_known_key = self.tasks.calls[call].key.is_some_and(|key| self.effective_keys.contains(&(task, key)));
-        if !has_known_key && (relation == Relation::NewObject || response.is_execution) {
-            self.commit(id, false);
-        }
-    }
-
-    /// A replay under a key that has no effect yet reveals one that nobody saw.
-    fn infer_earlier_effect(&mut self, id: DeliveryId) {
-        let Delivery { call, task, response, relation, .. } = self.deliveries[id];
-        if response.outcome != Outcome::Replay || relation == Relation::Foreign || self.tasks.shares_key(task) {
-            return;
-        }
-        let account = &self.accounts[task];
-        let is_first = account.deliveries[0] == id;
-        let reveals_effect = if self.counting == Counting::Total {
-            account.effects == 0 && self.earlier.contains(&across_runs(&self.tasks.all[task].identity))
-        } else if let Some(first) = account.first_success.filter(|first| *first != id && account.effects > 0) {
-            let is_new_key = self.tasks.calls[call].key.is_some_and(|key| !self.effective_keys.contains(&(task, key)));
-            is_new_key && response.same_object(&self.deliveries[first].response) == Some(false)
-        } else {
-            // With another delivery in flight, the original response may still arrive.
-            account.effects == 0 && response.status != Some(202) && (self.is_idle() || account.deliveries.len() == 1)
-        };
-        if reveals_effect {
-            self.commit(id, true);
-            if is_first {
-                self.remarks.insert(Remark::EarlierEffect);
-            }
-        }
+        delivery.response.outcome == Outcome::Replay || (is_shown_by_count && delivery.effects == 0)
     }
 
     fn commit(&mut self, id: DeliveryId, is_earlier: bool) {
         let Delivery { call, task, .. } = self.deliveries[id];
-        self.deliveries[id].has_effect = true;
-        self.accounts[task].effects += 1;
-        self.effective_keys.extend(self.tasks.calls[call].key.map(|key| (task, key)));
+        let is_item = self.may_be_item(id);
+        if is_item {
+            self.doubts.insert(Doubt::SeveralEffects);
+        }
+        self.deliveries[id].effects += 1;
+        self.accounts[task].first_effect.get_or_insert(id);
+        self.add_effect(call, !is_item);
         self.writers.insert(self.operation(task));
-        self.new_effects.push(Effect { delivery: id, is_earlier });
+        self.new_effects.push(Effect { delivery: id, is_earlier, is_item });
+    }
+
+    fn add_effect(&mut self, call: usize, may_be_duplicate: bool) {
+        let task = self.tasks.calls[call].task;
+        let is_new_call = self.effective_calls.insert(call);
+        let is_new_key = self.tasks.calls[call].key.is_none_or(|key| self.effective_keys.insert((task, key)));
+        let account = &mut self.accounts[task];
+        if may_be_duplicate && account.effects > 0 {
+            account.is_duplicated = true;
+            account.has_repeated_origin |= !is_new_call || !is_new_key;
+        }
+        account.effects += 1;
+        self.total_effects += 1;
+    }
+
+    /// Whether a task's further effect may be another item of a bulk request rather than a duplicate.
+    fn may_be_item(&self, id: DeliveryId) -> bool {
+        let delivery = &self.deliveries[id];
+        let account = &self.accounts[delivery.task];
+        let Some(first) = account.first_effect.map(|first| &self.deliveries[first]) else { return false };
+        let has_items_left = (account.effects as usize) < self.items(delivery.task);
+        let may_be_bulk = self.items(delivery.task) > 1 || self.doubts.contains(&Doubt::SeveralEffects);
+        let is_expected = matches!(self.expectation, Some(Expectation::Stated(total)) if self.total_effects < total);
+        let continues_list = if delivery.relation == Relation::NewObject {
+            false
+        } else if account.is_guessed && may_be_bulk {
+            // The effect may be an item of another task.
+            true
+        } else if first.batch == delivery.batch {
+            // The count cannot tell simultaneous deliveries apart.
+            let has_same_object = delivery.response.same_object(&first.response) == Some(true);
+            has_items_left || is_expected || has_same_object || self.doubts.contains(&Doubt::SeveralEffects)
+        } else {
+            // A delivery that failed may have written only some items.
+            has_items_left && first.response.outcome != Outcome::Success
+        };
+        self.counting == Counting::Total && (delivery.effects > 0 || continues_list)
+    }
+
+    fn deliveries_of(&self, task: usize) -> impl Iterator<Item = &Delivery> {
+        self.accounts[task].deliveries.iter().map(|id| &self.deliveries[*id])
+    }
+
+    const fn has_refused_write(&self) -> bool {
+        self.has_dropped_write || self.has_invalid_write
+    }
+
+    /// Whether the same request took effect in an earlier run against the same service.
+    fn took_effect_earlier(&self, task: usize) -> bool {
+        self.earlier.contains(&across_runs(&self.tasks.all[task].identity))
+    }
+
+    /// The length of the longest list in a task's payload.
+    fn items(&self, task: usize) -> usize {
+        self.tasks.all[task].identity.outline.items
+    }
+
+    /// Whether a task's operation has had an effect.
+    fn is_writer(&self, task: usize) -> bool {
+        self.writers.contains(&self.operation(task))
     }
 
     fn operation(&self, task: usize) -> Fingerprint {

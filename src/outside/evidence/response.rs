@@ -4,8 +4,9 @@ use std::collections::HashSet;
 
 use serde_json::Value;
 
-use super::fields;
+use super::classifier::{self, Failure};
 use super::payload::{self, Fingerprint};
+use super::{fields, outline};
 use crate::model::json::plain;
 use crate::trace::Verdict;
 
@@ -22,13 +23,19 @@ pub enum Outcome {
     Interim,
     /// Definitely had no effect.
     Rejected,
-    /// May or may not have had an effect: 5xx, an error in the body, or no response.
+    /// May or may not have had an effect: any failure that is not known to be a rejection.
     Ambiguous,
     /// The client may take it for a success, but it proves none: an undecodable body, 301 or 302.
     Unreadable,
 }
 
 impl Outcome {
+    /// What a failure says about the effect of its own request.
+    pub(crate) const fn of(failure: Failure) -> Self {
+        // The request that is in progress has a response of its own.
+        if failure.is_ambiguous() && !matches!(failure, Failure::InProgress) { Self::Ambiguous } else { Self::Rejected }
+    }
+
     /// Whether a client that receives it has no reason to retry.
     pub const fn looks_successful(self) -> bool {
         matches!(self, Self::Success | Self::Replay | Self::Accepted | Self::Unreadable)
@@ -56,6 +63,8 @@ struct Body {
     numbers: Fingerprint,
     /// All other words.
     wording: Fingerprint,
+    /// The names of its fields.
+    shape: Option<Fingerprint>,
 }
 
 impl Response {
@@ -86,17 +95,18 @@ impl Response {
                 _ => is_replay |= fields::marks_replay(name, value),
             }
         }
+        let failure = classifier::http(status, body.unwrap_or_default());
         let body = body.and_then(|body| read_body(body, is_json));
         // After 303 the client only fetches the result (RFC 9110, section 15.4.4); 301 and 302 may lead to a login page.
-        response.outcome = match (status, &body) {
-            (0..=199 | 500.., _) => Outcome::Ambiguous,
-            (301 | 302, _) | (200..=299, None) => Outcome::Unreadable,
-            (200..=299, Some(body)) if is_invalid_rpc(body) => Outcome::Rejected,
-            (200..=299, Some(body)) if has_error(body) => Outcome::Ambiguous,
-            (200..=299 | 303, _) if is_replay => Outcome::Replay,
-            (202, _) => Outcome::Accepted,
-            (200..=299 | 303, _) => Outcome::Success,
-            _ => Outcome::Rejected,
+        response.outcome = match (failure, status, &body) {
+            (Some(failure), ..) => Outcome::of(failure),
+            (None, 301 | 302, _) | (None, 200..=299, None) => Outcome::Unreadable,
+            (None, 200..=299, Some(body)) if has_error(body) => {
+                Outcome::of(classifier::rpc_error(&body["error"], None))
+            }
+            _ if is_replay => Outcome::Replay,
+            (None, 202, _) => Outcome::Accepted,
+            _ => Outcome::Success,
         };
         body.map_or(response, |body| response.with_body(&body))
     }
@@ -108,7 +118,8 @@ impl Response {
 
     /// Whether the bodies are equal apart from volatile fields and timestamps.
     pub fn same_body(&self, other: &Self) -> bool {
-        self.body == other.body
+        let content = |response: &Self| response.body.map(|body| (body.numbers, body.wording));
+        content(self) == content(other)
     }
 
     /// Whether this describes another object than `other`: by its id, or like "order 2" after "order 1".
@@ -120,6 +131,18 @@ impl Response {
     /// The best available name of the object, for finding it among many responses.
     pub(super) fn object(&self) -> Option<Fingerprint> {
         self.id.or(self.location).or(self.body.map(|body| body.numbers))
+    }
+
+    /// The names of the body's fields.
+    pub(super) fn shape(&self) -> Option<Fingerprint> {
+        self.body?.shape
+    }
+
+    /// Whether the service or a gateway stopped waiting for the handler, or never responded.
+    pub(super) fn is_timeout(&self) -> bool {
+        let by_status = self.status.and_then(|status| classifier::http(status, b""));
+        *self == Self::new(Outcome::Ambiguous)
+            || matches!(by_status, Some(Failure::TimedOut | Failure::ServerError(504)))
     }
 
     /// Id and body together, if there is an id.
@@ -142,9 +165,9 @@ fn read_body(body: &[u8], is_json: bool) -> Option<Value> {
 
 impl Body {
     fn of(value: &Value) -> Self {
-        let mut body = Self { numbers: Fingerprint::of(()), wording: Fingerprint::of(()) };
+        let mut body = Self { numbers: Fingerprint::of(()), wording: Fingerprint::of(()), shape: None };
         body.add(value);
-        body
+        Self { shape: outline::shape(value), ..body }
     }
 
     fn add(&mut self, value: &Value) {
@@ -204,11 +227,6 @@ pub fn has_error(body: &Value) -> bool {
         }),
         _ => false,
     }
-}
-
-/// Invalid request, unknown method or invalid parameters (JSON-RPC 2.0, section 5.1): the method did not run.
-fn is_invalid_rpc(body: &Value) -> bool {
-    matches!(body["error"]["code"].as_i64(), Some(-32_602..=-32_600))
 }
 
 /// Bounds on the number of effects of one task.

@@ -7,7 +7,8 @@
 //! 3. route and payload are exactly the same, whatever the key; or
 //! 4. only free text differs under the same key, and the client has had no success yet.
 //!
-//! Anything else starts a new task. The assessment decides whether that task may have been a retry after all.
+//! Anything else starts a new task. This is the likeliest grouping. Each call records how firm its [`Bond`] is, so that the
+//! assessment can also judge a finer and a coarser one.
 
 use std::collections::HashMap;
 
@@ -21,16 +22,62 @@ pub(super) struct Task {
     pub first_call: usize,
     /// The number of successes that the client has received.
     successes: u32,
+    /// How its latest call failed, if one has.
+    failure: Option<Failure>,
     /// Whether a fault touched any of its calls.
     pub is_tested: bool,
     /// Whether the client sent it again after a success, with no key or name to show that it is a repeat.
     pub is_repeated_after_success: bool,
+    /// Whether it began while another task was waiting for a retry.
+    pub follows_failure: bool,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Failure {
+    /// The client knows that the call had no effect.
+    Rejected,
+    Ambiguous,
 }
 
 impl Task {
     pub(super) const fn is_acknowledged(&self) -> bool {
         self.successes > 0
     }
+
+    const fn awaits_retry(&self) -> bool {
+        self.failure.is_some() && !self.is_acknowledged()
+    }
+
+    fn bond_of(&self, call: &Identity) -> Bond {
+        let first = &self.identity;
+        let has_same_key = call.key.is_some() && call.key == first.key;
+        let has_new_key = call.key.is_some() && first.key.is_some() && !has_same_key;
+        let is_identical = call.route == first.route && call.payload.exact == first.payload.exact;
+        if call.is_named_by_user() {
+            return if has_new_key && call.essence() != first.essence() { Bond::Guess } else { Bond::Firm };
+        }
+        // A new key is the right response to a rejection.
+        let explains_new_key = call.name.is_some() || (self.failure == Some(Failure::Rejected) && self.awaits_retry());
+        match (is_identical, has_same_key) {
+            (true, _) if has_new_key && !explains_new_key => Bond::Payload,
+            (true, _) => Bond::Firm,
+            (false, true) => Bond::Key,
+            (false, false) => Bond::Guess,
+        }
+    }
+}
+
+/// What ties a call to the first call of its task.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Bond {
+    /// The user's name for the task, or an identical request.
+    Firm,
+    /// The same idempotency key, with a changed payload.
+    Key,
+    /// The same payload under a new idempotency key.
+    Payload,
+    /// A name that both key and payload contradict, or only the mock's customer.
+    Guess,
 }
 
 #[derive(Debug)]
@@ -38,11 +85,12 @@ impl Task {
 pub(super) struct Call {
     pub task: usize,
     pub key: Option<Fingerprint>,
+    pub bond: Bond,
     /// Whether it carries the idempotency key of its task's first call.
     pub has_same_key: bool,
     /// Whether its essential arguments differ from the first call's.
     is_changed: bool,
-    follows_success: bool,
+    pub follows_success: bool,
     has_ended: bool,
 }
 
@@ -52,6 +100,11 @@ pub(super) struct Tasks {
     pub calls: Vec<Call>,
     /// Whether any call had neither a name nor a key, or joined a task by rule 3 or 4.
     pub is_inferred: bool,
+    /// Whether the user has said that there are several tasks. They may then be identical, or for one customer, so only a
+    /// key, the user's name or a failure joins calls.
+    pub may_be_identical: bool,
+    /// The number of tasks that are waiting for a retry.
+    awaiting_retry: usize,
     index: HashMap<Fingerprint, usize>,
     /// The first task that used each key, and whether another has used it since.
     keys: HashMap<Fingerprint, KeyUse>,
@@ -72,8 +125,10 @@ impl Tasks {
                 identity: *identity,
                 first_call: self.calls.len(),
                 successes: 0,
+                failure: None,
                 is_tested: false,
                 is_repeated_after_success: false,
+                follows_failure: self.awaiting_retry > 0,
             });
         }
         let task = &mut self.all[index];
@@ -92,6 +147,7 @@ impl Tasks {
         self.calls.push(Call {
             task: index,
             key,
+            bond: task.bond_of(identity),
             has_same_key,
             is_changed,
             follows_success: task.is_acknowledged(),
@@ -102,27 +158,50 @@ impl Tasks {
 
     fn find_or_reserve(&mut self, identity: &Identity) -> usize {
         let next = self.all.len();
-        let Identity { caller, route, operation, key, name, payload } = identity;
-        if name.is_some() {
+        let Identity { caller, route, operation, key, name, payload, .. } = identity;
+        if identity.is_named_by_user() || (name.is_some() && !self.may_be_identical) {
             return *self.index.entry(Fingerprint::of(("name", caller, operation, name))).or_insert(next);
         }
         let by_request = key.map(|key| Fingerprint::of(("request", caller, route, key, payload.stable)));
         let by_payload = Some(Fingerprint::of(("payload", caller, route, payload.exact)));
         let by_key = key.map(|key| Fingerprint::of(("key", caller, key, identity.essence())));
         let find = |entry: Option<Fingerprint>| self.index.get(&entry?).copied();
+        let is_repeat = |index: &usize| !self.may_be_identical || self.all[*index].awaits_retry();
         let is_being_retried = |index: &usize| !self.all[*index].is_acknowledged();
-        let found = find(by_request).or_else(|| find(by_payload)).or_else(|| find(by_key).filter(is_being_retried));
-        let index = found.unwrap_or(next);
+        let index = find(by_request)
+            .or_else(|| find(by_payload).filter(is_repeat))
+            .or_else(|| find(by_key).filter(is_being_retried))
+            .unwrap_or(next);
         self.index.extend([by_request, by_payload, by_key].into_iter().flatten().map(|entry| (entry, index)));
         index
     }
 
     /// Records how a call ended for its client. Only the first ending counts.
     pub(super) fn end_call(&mut self, call: usize, succeeded: bool) {
+        self.end(call, (!succeeded).then_some(Failure::Ambiguous));
+    }
+
+    /// Records that the client received a rejection.
+    pub(super) fn reject_call(&mut self, call: usize) {
+        self.end(call, Some(Failure::Rejected));
+    }
+
+    /// Records that the client received a call's success after all.
+    pub(super) fn acknowledge(&mut self, call: usize) {
+        if !self.all[self.calls[call].task].is_acknowledged() {
+            self.calls[call].has_ended = false;
+            self.end(call, None);
+        }
+    }
+
+    fn end(&mut self, call: usize, failure: Option<Failure>) {
         let Some(call) = self.calls.get_mut(call).filter(|call| !call.has_ended) else { return };
         call.has_ended = true;
         let task = &mut self.all[call.task];
-        task.successes += u32::from(succeeded);
+        self.awaiting_retry -= usize::from(task.awaits_retry());
+        task.successes += u32::from(failure.is_none());
+        task.failure = failure.or(task.failure);
+        self.awaiting_retry += usize::from(task.awaits_retry());
     }
 
     /// Whether a call that joined a task may be a different order.

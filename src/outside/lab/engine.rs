@@ -22,6 +22,7 @@ use self::state::{State, Waiter};
 use self::suite::Suite;
 pub(crate) use self::upstream::LAND_TIMEOUT;
 pub use self::upstream::{CountRequest, Dispatch};
+pub(super) use self::verdict::Judgement;
 use super::config::options::Options;
 use super::config::scale;
 pub use super::config::setup::{LossMode, Setup};
@@ -89,8 +90,8 @@ impl Engine {
 
     pub fn with_options(setup: Setup, options: Options) -> Self {
         Self(Arc::new(Shared {
+            state: Mutex::new(State::new(setup, options.expect)),
             options,
-            state: Mutex::new(State::new(setup)),
             suite: Mutex::default(),
             rescheduled: Notify::new(),
         }))

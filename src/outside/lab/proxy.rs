@@ -31,6 +31,7 @@ use super::error_format::ErrorFormat;
 use crate::count::Counter;
 use crate::http::client::{Client, ClientError};
 use crate::http::{ApiError, BODY_TIMEOUT, Reply, closing, encoding, into_reply, read_body};
+use crate::mcp::http::SESSION_HEADER;
 
 /// The total size of buffered requests.
 const BUFFER_KB: usize = 64 * 1024;
@@ -77,8 +78,14 @@ impl Proxy {
             let message = "CONNECT is not supported; use the lab's URL as the service's base URL";
             return Ok(into_reply(format.error(&ApiError::other(StatusCode::NOT_IMPLEMENTED, message))));
         }
+        if let Some(reply) = self.mcp.refuse_ended_session(&head) {
+            return Ok(reply);
+        }
         if self.patterns_for(&head).next().is_none() || headers::is_websocket(&head.headers) {
-            return Ok(mcp::http::watch_stream(&self.mcp, &head, self.forwarder.pass(&head, body).await?));
+            if self.is_overlooked_write(&head) {
+                self.forwarder.engine.record_unmatched_write();
+            }
+            return Ok(self.mcp.watch(&head, self.forwarder.pass(&head, body).await?));
         }
         let request = match self.buffer(head, body).await {
             Ok(request) => request,
@@ -95,8 +102,17 @@ impl Proxy {
         if !is_matched {
             return self.forwarder.pass(&request.head, Full::new(request.body)).await;
         }
+        let declares_write = |pattern: &Pattern| !pattern.is_catch_all() && pattern.matches_body(&decoded);
+        let is_declared_write = self.patterns_for(&request.head).any(declares_write);
         drop(decoded);
-        self.http.intercept(request).await
+        self.http.intercept(request, is_declared_write).await
+    }
+
+    /// Whether an unmatched request probably writes, and the user has not chosen to exclude it.
+    fn is_overlooked_write(&self, head: &Parts) -> bool {
+        matches!(head.method, Method::PUT | Method::PATCH | Method::DELETE)
+            && !head.headers.contains_key(SESSION_HEADER)
+            && self.patterns.iter().all(Pattern::is_catch_all)
     }
 
     fn patterns_for(&self, head: &Parts) -> impl Iterator<Item = &Pattern> {

@@ -1,5 +1,6 @@
 //! A run's result, its text and its record.
 
+mod advice;
 pub mod event_log;
 pub mod result;
 pub mod save;

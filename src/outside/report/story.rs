@@ -9,7 +9,7 @@ use crate::model::task::Name;
 use crate::model::text::capital;
 use crate::sim::details;
 use crate::trace::judgement::AgentResult;
-use crate::trace::story::{sentence, who};
+use crate::trace::story::{Actor, sentence, who};
 use crate::trace::world::Charge;
 use crate::trace::{Event, OutcomeKind, Trace, Verdict};
 
@@ -39,7 +39,12 @@ fn events(out: &mut impl Write, run: &Trace) -> fmt::Result {
 
 /// One event: its time, actor and narration.
 pub fn line(trace: &Trace, event: &Event) -> String {
-    format!("{} {}: {}", event.at, who(trace, event).word(), sentence(trace, event))
+    let actor = match who(trace, event) {
+        Actor::Wire => "network",
+        Actor::World => "run",
+        other => other.word(),
+    };
+    format!("{} {actor}: {}", event.at, sentence(trace, event))
 }
 
 fn ending(out: &mut impl Write, run: &Trace) -> fmt::Result {

@@ -3,6 +3,7 @@
 //! `RETRYSCOPE_CASES=2000 cargo test --test lab mcp::differential -- --nocapture` runs a larger sample.
 
 use std::collections::BTreeMap;
+use std::num::NonZeroU32;
 use std::time::Duration;
 
 use retryscope::lab::engine::{LossMode, Setup};
@@ -40,6 +41,7 @@ enum KeyUse {
 }
 
 #[derive(Debug)]
+#[expect(clippy::struct_excessive_bools, reason = "independent choices")]
 struct Case {
     server: Behaviour,
     fault: &'static str,
@@ -52,6 +54,7 @@ struct Case {
     /// An argument that changes with each attempt.
     changing: Option<&'static str>,
     has_count: bool,
+    states_effects: bool,
     names_task: bool,
     http_errors: bool,
 }
@@ -103,12 +106,16 @@ impl Case {
             has_count: random.pick(&[false, true]),
             names_task: random.pick(&[false, true]),
             http_errors: random.pick(&[false, true]),
+            states_effects: random.pick(&[false, true]),
         }
     }
 
     fn options(&self) -> Options {
         let mut options = Options::default();
         options.key = self.names_task.then(|| "reference".to_owned());
+        if self.states_effects {
+            options.expect = NonZeroU32::new(self.tasks.len().try_into().unwrap());
+        }
         options.mcp.count_tool = self.has_count.then(|| "count".parse().unwrap());
         options.mcp.http_errors = self.http_errors;
         options.settle = self.has_count.then_some(Duration::ZERO);
@@ -155,9 +162,10 @@ impl Case {
         let is_correct = matches!(self.server.deduplication, Deduplication::Marked | Deduplication::Silent)
             && self.server.style != ResultStyle::TaskHandle
             && self.key_use == KeyUse::PerTask;
+        let is_stated = self.states_effects && self.server.style != ResultStyle::TaskHandle;
         let problem = match result.verdict {
             Some(_) if result.verdict != truth => "wrong verdict",
-            None if is_correct && self.has_count && self.names_task => "needless unknown",
+            None if self.has_count && (is_stated || (is_correct && self.names_task)) => "needless unknown",
             _ if self.has_count && result.charges != orders.len() => "wrong count",
             verdict => return Ok(verdict),
         };

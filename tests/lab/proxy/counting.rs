@@ -43,7 +43,7 @@ fn late_effects_are_counted_and_count_errors_are_reported() {
     thread::scope(|scope| {
         for (count, path, status, then, final_count, verdict) in [
             (None, "/fails-after", 500, 0, 0, None),
-            (Some("/data"), "/fails-after", 500, 1, 2, Some(Verdict::Duplicate)),
+            (Some("/data"), "/fails-after", 500, 1, 2, None),
             (Some("/total"), "/later", 202, 0, 1, Some(Verdict::ExactlyOnce)),
             (Some("/total"), "/length", 200, 0, 1, Some(Verdict::ExactlyOnce)),
         ] {
@@ -188,10 +188,10 @@ fn an_effect_with_two_possible_causes_is_unknown() {
         for (requests, late, verdict) in [
             (["/length", "/orders"], 0, Some(Verdict::ExactlyOnce)),
             (["/length", "/twice"], 0, None),
-            (["/twice", "/length"], 0, Some(Verdict::Duplicate)),
+            (["/twice", "/length"], 0, None),
             (["/length", "/orders"], 1, None),
             // Another client may have written, which a warning says.
-            (["/orders", "/length"], 1, Some(Verdict::Duplicate)),
+            (["/orders", "/length"], 1, None),
             (["/length", "/later"], 2, None),
         ] {
             scope.spawn(move || {

@@ -6,7 +6,9 @@ mod case;
 mod client;
 mod service;
 
-use self::case::{Case, Defect, Worker};
+use std::num::NonZeroU32;
+
+use self::case::{Case, Change, Defect, Habit, Intent, KeyPolicy, Worker};
 use self::service::Service;
 use super::*;
 
@@ -23,17 +25,34 @@ struct Comparison {
 impl Comparison {
     fn run(seed: u64) -> Self {
         let case = Case::generate(seed);
+        let fault_free = (case.intent == Intent::FaultFreeRun).then(|| Self::of(Case { fault: "none", ..case }, None));
+        match fault_free {
+            // The table fails with this run, so it is the one to check.
+            Some(first) if first.summary.result.verdict != Some(Verdict::ExactlyOnce) => {
+                Self { case: Case { intent: Intent::Inferred, ..first.case }, ..first }
+            }
+            _ => Self::of(case, fault_free.map(|first| first.summary).as_ref()),
+        }
+    }
+
+    fn of(case: Case, fault_free: Option<&RunSummary>) -> Self {
         let service = Arc::new(Service::new(case));
         let handler = Arc::clone(&service);
         let server = serve(move |request, stream| handler.handle(request, stream));
         let mut options = Options::default();
         options.key = case.key_option.map(str::to_owned);
+        if case.intent == Intent::Stated {
+            options.expect = u32::try_from(case.tasks * case.rows).ok().and_then(NonZeroU32::new);
+        }
         // The generated workers run on counts rather than on a clock, so there is nothing to wait for.
         options.settle = Some(Duration::ZERO);
         let count = case.count.map(|request| Count::new(request, "").expect("a count"));
         let lab = open_proxy(&server.url(), count, Setup { when: case.schedule, ..setup(case.fault) }, options);
+        if let Some(fault_free) = fault_free {
+            lab.engine.compare_with(fault_free);
+        }
         client::run(&case, &lab, &service);
-        let summary = finish(&lab);
+        let summary = if case.intent == Intent::Inferred { finish(&lab) } else { finish_expecting(&lab) };
         Self { case, effects: service.final_effects(), summary }
     }
 
@@ -43,16 +62,25 @@ impl Comparison {
 
     fn violation(&self) -> Option<&'static str> {
         let Self { case, effects, summary: RunSummary { result, doubts, .. } } = self;
-        let is_correct = case.defect == Defect::None && case.worker == Worker::Synchronous;
-        let is_observed = case.count.is_some() && case.key_option.is_some();
+        let is_synchronous = case.count.is_some() && case.worker == Worker::Synchronous;
+        let is_named = case.key_option.is_some()
+            && case.defect == Defect::None
+            && case.rows == 1
+            && matches!(case.habit, Habit::None | Habit::Searches)
+            && !matches!(case.change, Change::SessionCookie | Change::Route)
+            && !(case.key_policy == KeyPolicy::PerAttempt
+                && matches!(case.change, Change::Clock | Change::Field("wording")));
+        let is_decidable = is_synchronous && (case.intent == Intent::Stated || is_named || case.is_ordinary());
         match result.verdict {
             _ if result.trouble.is_some() => Some("error"),
             Some(Verdict::ExactlyOnce) if self.truth() != Verdict::ExactlyOnce => Some("false pass"),
             Some(Verdict::Duplicate) if self.truth() != Verdict::Duplicate => Some("false duplicate"),
             Some(Verdict::Missing) if !effects.contains(&0) => Some("false missing"),
-            None if is_correct && is_observed => Some("needless unknown"),
+            None if is_decidable => Some("needless unknown"),
             None if doubts.is_empty() => Some("unknown without a remedy"),
-            _ if case.count.is_some() && result.charges > effects.iter().sum::<u32>() as usize => Some("overcount"),
+            _ if case.count.is_some() && result.charges > effects.iter().sum::<u32>() as usize * case.rows => {
+                Some("overcount")
+            }
             _ => None,
         }
     }
@@ -73,17 +101,27 @@ fn verdicts_agree_with_the_services_own_count() {
     let mut violations = BTreeMap::<_, u32>::new();
     for comparison in &comparisons {
         let Comparison { case, effects, summary } = comparison;
-        *matrix.entry((comparison.truth(), summary.result.verdict)).or_default() += 1;
+        *matrix
+            .entry((case.intent == Intent::Stated && case.count.is_some(), comparison.truth(), summary.result.verdict))
+            .or_default() += 1;
         if let Some(violation) = comparison.violation() {
             *violations.entry(violation).or_default() += 1;
             println!("{violation}: effects {effects:?}, {case:?}\n  {}", summary.result.line());
         }
     }
-    for ((truth, verdict), count) in &matrix {
-        println!("service {:<12} lab {:<12} {count:>5}", truth.name(), verdict.map_or("unknown", Verdict::name));
+    for ((has_both, truth, verdict), count) in &matrix {
+        let options = if *has_both { "--count and --expect" } else { "other options" };
+        println!(
+            "{options:<20}  service {:<12} lab {:<12} {count:>5}",
+            truth.name(),
+            verdict.map_or("unknown", Verdict::name)
+        );
     }
     assert!(violations.is_empty(), "violations: {violations:?}");
     for verdict in [Verdict::ExactlyOnce, Verdict::Missing, Verdict::Duplicate] {
-        assert!(cases < QUICK_CASES || matrix.contains_key(&(verdict, Some(verdict))), "no case was {verdict:?}");
+        assert!(
+            cases < QUICK_CASES || matrix.contains_key(&(false, verdict, Some(verdict))),
+            "no case was {verdict:?}"
+        );
     }
 }

@@ -185,7 +185,7 @@ fn a_changed_request_after_a_failure_may_be_a_retry() {
         ("lost-ack", None, &[1, 2][..], None),
         ("error-after", None, &[1, 2], None),
         ("none", None, &[1, 2], Some(Verdict::ExactlyOnce)),
-        ("error-before", None, &[1, 2], Some(Verdict::ExactlyOnce)),
+        ("error-before", None, &[1, 2], None),
         ("lost-ack", None, &[1, 1, 2], Some(Verdict::ExactlyOnce)),
         ("lost-ack", Some("idempotency-key"), &[1, 2], Some(Verdict::ExactlyOnce)),
     ] {
@@ -193,15 +193,13 @@ fn a_changed_request_after_a_failure_may_be_a_retry() {
             let shop = Shop::open();
             let lab = keyed_by(key, shop.address, "* /*", count.clone(), setup(fault));
             for n in requests {
-                let key = format!("idempotency-key: {n}\r\n");
-                let body = json!({ "at": n }).to_string();
+                let headers = format!("idempotency-key: {n}\r\n");
+                let body = json!({ "note": format!("text {n}"), "n": key.map(|_| n) }).to_string();
                 let path = if count.is_some() { format!("/orders/{n}") } else { "/orders".to_owned() };
                 let method = if count.is_some() { "PUT" } else { "POST" };
-                _ = exchange(&lab, &request(method, &path, &key, &body));
+                _ = exchange(&lab, &request(method, &path, &headers, &body));
             }
             let result = finish(&lab).result;
-            // `PUT /orders/1` never took effect, and `PUT /orders/2` may be another order.
-            let verdict = if fault == "error-before" && count.is_some() { None } else { verdict };
             assert_eq!(result.verdict, verdict, "{fault}, {key:?}, {requests:?}: {}", result.line());
         }
     }

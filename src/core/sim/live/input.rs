@@ -19,6 +19,11 @@ impl Live {
         self.assigned_tasks.push(Some(task));
     }
 
+    /// Sets the number of tasks. Once that many have a charge, a further task's charge repeats the latest one.
+    pub const fn limit_tasks(&mut self, tasks: Option<usize>) {
+        self.tasks_max = tasks;
+    }
+
     /// Sends a request and returns its call number, from 1. With `wants_progress`, the client gets a progress notification
     /// when the request arrives.
     pub fn request(

@@ -52,6 +52,13 @@ impl Live {
         self.upstream_charges.extend(self.journal.charges.last().map(|entry| ((entry.task, entry.key), entry.charge)));
     }
 
+    /// Records a further effect of a bulk request, as a task of its own.
+    pub fn commit_upstream_item(&mut self, request: MessageId, call: u32) {
+        self.is_next_charge_separate = true;
+        self.commit_upstream(request, call, false);
+        self.is_next_charge_separate = false;
+    }
+
     /// Records the upstream's response. Returns whether the client gets it instead of an injected error or crash.
     pub fn respond_upstream(&mut self, request: MessageId, outcome: UpstreamOutcome) -> bool {
         let Some(call) = self.upstream.as_mut().and_then(|in_flight| in_flight.remove(&request.number())) else {

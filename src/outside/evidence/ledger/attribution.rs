@@ -7,7 +7,7 @@
 use std::collections::{HashMap, HashSet, VecDeque};
 
 use super::{Delivery, DeliveryId, Effect, Ledger, Relation};
-use crate::evidence::{Doubt, Fingerprint, Outcome, Remark, Response};
+use crate::evidence::{Doubt, Expectation, Fingerprint, Outcome, Remark};
 
 /// The most effects taken from one count. A total that jumps further is no row count.
 const GROWTH_MAX: u64 = 10_000;
@@ -18,7 +18,7 @@ pub(super) struct Attribution {
     /// Counted effects that no delivery has yet.
     unassigned: u64,
     /// The first delivery since the service was last idle and counted.
-    batch_start: DeliveryId,
+    pub batch_start: DeliveryId,
     /// Whether that batch has deliveries of several tasks.
     is_mixed: bool,
     /// Whether the service has been seen to write after responding.
@@ -75,13 +75,12 @@ impl Ledger {
 
     /// Whether a delivery was accepted and has not taken effect.
     pub fn has_queued_work(&self) -> bool {
-        self.deliveries.iter().any(|delivery| !delivery.has_effect && delivery.response.outcome == Outcome::Accepted)
+        self.deliveries.iter().any(|delivery| delivery.effects == 0 && delivery.response.outcome == Outcome::Accepted)
     }
 
-    /// Whether a delivery got no response and has not taken effect, so that its handler may still be running.
+    /// Whether a delivery got no response, or a timeout, and has not taken effect, so that its handler may still be running.
     pub fn has_unanswered_work(&self) -> bool {
-        let unanswered = Response::new(Outcome::Ambiguous);
-        self.deliveries.iter().any(|delivery| !delivery.has_effect && delivery.response == unanswered)
+        self.deliveries.iter().any(|delivery| delivery.effects == 0 && delivery.response.is_timeout())
     }
 
     pub(super) fn join_batch(&mut self, id: DeliveryId) {
@@ -95,7 +94,8 @@ impl Ledger {
             self.update_total(total);
         }
         let is_first_success = response.outcome == Outcome::Success && self.claim(id) == Claim::Promised;
-        if is_first_success && self.attribution.unassigned > 0 && !self.may_be_bystander(task) {
+        let is_cause = (is_first_success && !self.may_be_bystander(task)) || self.is_lone_repeat(id);
+        if is_cause && self.attribution.unassigned > 0 {
             self.assign(id);
         } else {
             self.enqueue(id);
@@ -109,10 +109,24 @@ impl Ledger {
         }
     }
 
+    /// Whether a successful repeat ran alone, with no sign that it was deduplicated. Under a stated total, an effect that
+    /// it coincides with must not be credited to an earlier task, or the duplicate would hide that task's loss.
+    fn is_lone_repeat(&self, id: DeliveryId) -> bool {
+        let Delivery { call, response, relation, .. } = self.deliveries[id];
+        let Attribution { is_mixed, is_asynchronous, .. } = self.attribution;
+        let looks_new =
+            relation == Relation::NewObject || (relation == Relation::Unknown && !self.tasks.calls[call].has_same_key);
+        let is_alone = !is_mixed && !is_asynchronous;
+        matches!(self.expectation, Some(Expectation::Stated(_)))
+            && is_alone
+            && looks_new
+            && response.outcome == Outcome::Success
+    }
+
     /// Whether a task may have only overlapped with the one that wrote.
     fn may_be_bystander(&self, task: usize) -> bool {
         let Attribution { is_mixed, is_asynchronous, .. } = self.attribution;
-        (is_mixed || is_asynchronous) && !self.writers.contains(&self.operation(task))
+        (is_mixed || is_asynchronous) && !self.is_writer(task)
     }
 
     fn update_total(&mut self, total: u64) {
@@ -133,7 +147,7 @@ impl Ledger {
                 self.remarks.insert(Remark::UnexplainedEffect);
             }
             // Some request had several effects.
-            let last_effective = || self.deliveries.iter().rposition(|delivery| delivery.has_effect);
+            let last_effective = || self.deliveries.iter().rposition(|delivery| delivery.effects > 0);
             self.assign(candidate.or_else(last_effective).unwrap_or(self.deliveries.len() - 1));
         }
         for delivery in &mut self.deliveries[self.attribution.batch_start..] {
@@ -166,7 +180,7 @@ impl Ledger {
         let delivery = &self.deliveries[id];
         let outcome = delivery.response.outcome;
         let is_current = id >= self.attribution.batch_start;
-        if delivery.has_effect {
+        if delivery.effects > 0 {
             return Claim::None;
         }
         let is_misdirected = delivery.relation == Relation::Foreign && self.tasks.shares_key(delivery.task);
@@ -183,7 +197,7 @@ impl Ledger {
         match outcome {
             Outcome::Ambiguous => Claim::Possible,
             Outcome::Accepted => Claim::Promised,
-            _ if is_current || self.writers.contains(&self.operation(delivery.task)) => Claim::Promised,
+            _ if is_current || self.is_writer(delivery.task) => Claim::Promised,
             _ => Claim::Unproven,
         }
     }
@@ -218,6 +232,6 @@ impl Ledger {
 impl Delivery {
     /// Whether it has no known effect, and its response does not rule one out.
     pub(super) fn may_hide_effect(&self) -> bool {
-        !self.has_effect && !matches!(self.response.outcome, Outcome::Replay | Outcome::Rejected | Outcome::Interim)
+        self.effects == 0 && !matches!(self.response.outcome, Outcome::Replay | Outcome::Rejected | Outcome::Interim)
     }
 }

@@ -1,5 +1,6 @@
 //! Options that stay the same for all runs of a lab.
 
+use std::num::NonZeroU32;
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -8,6 +9,8 @@ use std::time::Duration;
 pub struct Options {
     /// The header or body field that identifies a task (`--key`).
     pub key: Option<String>,
+    /// The number of effects that the client intends in each run (`--expect`).
+    pub expect: Option<NonZeroU32>,
     /// A shell command that prints the number of effects (`--count-command`).
     pub count_command: Option<String>,
     /// The JSON pointer to the list or number in that command's output (`--pointer`).
@@ -22,4 +25,11 @@ pub struct Options {
     pub real_time: bool,
     /// `--errors http` and `--count-tool`.
     pub mcp: super::mcp::Settings,
+}
+
+impl Options {
+    /// Whether the user has asked for a verdict, so that it sets the exit status even without a client command.
+    pub const fn demands_verdict(&self) -> bool {
+        self.strict || self.expect.is_some()
+    }
 }

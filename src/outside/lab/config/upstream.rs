@@ -71,6 +71,11 @@ impl Pattern {
         fits(&self.path, path) && self.method.as_ref().is_none_or(|own| own == method)
     }
 
+    /// Whether it selects every request of its method, and so says nothing about any route.
+    pub(crate) fn is_catch_all(&self) -> bool {
+        self.path == "/*" && self.body.bytes().all(|byte| byte == b'*')
+    }
+
     pub fn matches_body(&self, body: &[u8]) -> bool {
         fits(&self.body, &String::from_utf8_lossy(body))
     }

@@ -1,5 +1,7 @@
 //! A write request in the form that the engine takes, whichever protocol carried it.
 
+use std::time::SystemTime;
+
 use hyper::body::Bytes;
 use hyper::header::{CONTENT_TYPE, HeaderMap};
 use hyper::http::request::Parts;
@@ -45,7 +47,8 @@ impl Call {
             header(&|name| name.eq_ignore_ascii_case(wanted))
                 .or_else(|| [&payload, &query].into_iter().find_map(|fields| payload::find_field(fields, wanted)))
         });
-        let identity = Identity::new(&without_attempt_parameters(route), &payload)
+        let now_unix_s = SystemTime::UNIX_EPOCH.elapsed().ok().map(|since| since.as_secs());
+        let identity = Identity::sent_at(&without_attempt_parameters(route), &payload, now_unix_s)
             .with_caller(evidence::caller(header_pairs(headers)))
             .with_key(key.as_deref())
             .with_name(name.as_deref());

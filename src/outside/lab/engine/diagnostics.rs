@@ -1,9 +1,12 @@
 //! Warnings and errors that belong to a run rather than to one response.
 
+use hyper::StatusCode;
 use serde::Serialize;
 
 use super::Engine;
 use super::state::State;
+use crate::evidence::Ledger;
+use crate::http::ApiError;
 use crate::model::Text;
 use crate::model::number::counted;
 use crate::model::text::{capital, fit};
@@ -13,6 +16,8 @@ pub(super) struct Diagnostics {
     invalid: InvalidRequests,
     /// The number of requests that did not match `--match`.
     unmatched: u32,
+    /// How many of those had a method that writes, although the user has not passed `--match`.
+    unmatched_writes: u32,
     error: Option<String>,
     /// Cleared once the upstream responds again.
     connection_error: Option<String>,
@@ -81,8 +86,34 @@ impl Engine {
         [error, count_error, connection_error].into_iter().find_map(Clone::clone)
     }
 
+    /// Lists a request that the lab could not read. In front of a real service, the run can then pass only by `--expect`.
     pub(crate) fn note_refused(&self, why: &str) {
-        self.lock().current.diagnostics.invalid.add(1, why);
+        let mut state = self.lock();
+        state.current.diagnostics.invalid.add(1, why);
+        if state.upstream.is_some() {
+            state.ledger().map(Ledger::record_dropped_write);
+        }
+    }
+
+    /// Lists a request for a charge that the mock refused. If it was invalid, the next call may be its correction.
+    pub(crate) fn refuse_write(&self, error: &ApiError) {
+        self.note_refused(&error.message);
+        let is_over_limit = error.status == StatusCode::PAYLOAD_TOO_LARGE;
+        self.lock().ledger().map(if is_over_limit {
+            Ledger::record_dropped_write
+        } else {
+            Ledger::record_invalid_write
+        });
+    }
+
+    /// Records that the client uses MCP, which changes the advice for a failed run.
+    pub(crate) fn record_tool_call(&self) {
+        self.lock().current.has_tool_call = true;
+    }
+
+    pub(crate) fn record_unmatched_write(&self) {
+        let writes = &mut self.lock().current.diagnostics.unmatched_writes;
+        *writes = writes.saturating_add(1);
     }
 
     /// The requests that the lab could not read.
@@ -120,6 +151,12 @@ impl State {
         if let Some(error) = self.current.diagnostics.count_error.take() {
             self.record_fatal_error(error);
         }
+    }
+
+    pub(super) fn unmatched_writes_warning(&self) -> Option<String> {
+        let writes = self.current.diagnostics.unmatched_writes;
+        let requests = (writes > 0).then(|| counted(writes, "request"))?;
+        Some(format!("{requests} with PUT, PATCH or DELETE passed through untested. Select writes with --match."))
     }
 
     pub(super) fn unmatched_warning(&self) -> Option<String> {

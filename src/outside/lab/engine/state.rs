@@ -1,6 +1,7 @@
 //! The engine's mutable state, and the delivery of responses to waiting clients.
 
 use std::collections::BTreeMap;
+use std::num::NonZeroU32;
 use std::sync::Arc;
 use std::time::{Instant, SystemTime};
 
@@ -11,7 +12,7 @@ use super::diagnostics::Diagnostics;
 use super::upstream::UpstreamLink;
 use super::verdict::Evidence;
 use super::{CallHooks, ChargeResponse, Dispatch, EVENTS_KEPT, LookupResponse, LossMode, Setup, Ticket};
-use crate::evidence::Counting;
+use crate::evidence::{Counting, Expectation, Ledger};
 use crate::lab::config::faults::with_overlapping_copies;
 use crate::model::{AgentId, Time};
 use crate::sim::live::{Full, Live, Outgoing};
@@ -33,6 +34,8 @@ pub(super) struct State {
     pub upstream: Option<UpstreamLink>,
     /// Whether the user has asked the program to exit.
     pub is_interrupted: bool,
+    /// `--expect`, with which every run starts.
+    stated_effects: Option<NonZeroU32>,
 }
 
 /// The state that a reset discards.
@@ -51,6 +54,8 @@ pub(super) struct RunState {
     /// The arrival time of the delayed request that the end of the run is waiting for.
     pub awaited_arrival: Option<Time>,
     pub diagnostics: Diagnostics,
+    /// Whether the client has called an MCP tool.
+    pub has_tool_call: bool,
 }
 
 /// A client that waits for a response.
@@ -60,8 +65,8 @@ pub(super) struct Waiter {
 }
 
 impl State {
-    pub(super) fn new(setup: Setup) -> Self {
-        Self {
+    pub(super) fn new(setup: Setup, stated_effects: Option<NonZeroU32>) -> Self {
+        let mut state = Self {
             live: Live::new(with_overlapping_copies(&setup.scenario), setup.when, EVENTS_KEPT),
             setup: Arc::new(setup),
             evidence: Some(Evidence::default()),
@@ -72,7 +77,10 @@ impl State {
             requests: 0,
             upstream: None,
             is_interrupted: false,
-        }
+            stated_effects,
+        };
+        state.expect_stated(None);
+        state
     }
 
     pub(super) fn reset(&mut self, setup: Option<Setup>) {
@@ -89,6 +97,28 @@ impl State {
             Some(_) if self.evidence.is_some() => live.with_upstream(),
             Some(link) => super::deprecated::with_heuristics(live, link.counting == Counting::Total),
         };
+        self.expect_stated(None);
+    }
+
+    /// Expects `effects`, or else the number from the command line.
+    pub(super) fn expect_stated(&mut self, effects: Option<NonZeroU32>) {
+        self.expect(effects.or(self.stated_effects).map(|effects| Expectation::Stated(effects.get() as usize)));
+    }
+
+    pub(super) fn expect(&mut self, expectation: Option<Expectation>) {
+        if let Some(ledger) = self.ledger() {
+            ledger.expect(expectation);
+        }
+        // The trace shows a surplus as a duplicate, if it is certain.
+        let is_counted = self.upstream.as_ref().is_none_or(|link| link.counting == Counting::Total);
+        self.live.limit_tasks(match expectation {
+            Some(Expectation::Stated(tasks) | Expectation::FaultFree(tasks)) if is_counted => Some(tasks),
+            _ => None,
+        });
+    }
+
+    pub(super) fn ledger(&mut self) -> Option<&mut Ledger> {
+        self.evidence.as_mut().map(|evidence| &mut evidence.ledger)
     }
 
     pub(super) fn now(&self) -> Time {
@@ -106,7 +136,11 @@ impl State {
 
     pub(super) fn add_call(&mut self, call: Call, mut waiter: Waiter) -> Result<Ticket, Full> {
         let key = call.key.as_deref();
-        if self.current.is_closed || !self.live.accepts(key) {
+        if self.current.is_closed {
+            return Err(Full);
+        }
+        if !self.live.accepts(key) {
+            self.ledger().map(Ledger::record_dropped_write);
             return Err(Full);
         }
         self.start_clock();
@@ -174,6 +208,9 @@ impl State {
     }
 
     fn respond(&mut self, call: u32, answer: Response) {
+        if let (Response::Refused(_), Some(ledger)) = (answer, self.ledger()) {
+            ledger.reject_call(call as usize - 1);
+        }
         // A response after the client has finished acknowledges nothing, even if the connection is still open.
         self.end_call(call, matches!(answer, Response::Success { .. }) && !self.current.is_closed);
         let Some(waiter) = self.current.calls.remove(&call) else { return };

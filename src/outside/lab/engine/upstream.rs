@@ -5,9 +5,9 @@ use std::time::Duration;
 
 use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
 
-use super::Engine;
 use super::state::State;
 use super::verdict::Evidence;
+use super::{Engine, Ticket};
 use crate::evidence::{Counting, DeliveryId, Effect, Ledger, Outcome, Response};
 use crate::sim::live::UpstreamOutcome;
 use crate::trace::{MessageId, Refusal};
@@ -16,7 +16,7 @@ use crate::trace::{MessageId, Refusal};
 pub(crate) const LAND_TIMEOUT: Duration = Duration::from_secs(30);
 /// Without `--settle`, how long the count must stay unchanged if a request may still take effect.
 const DEFAULT_QUIET: Duration = Duration::from_secs(2);
-/// The same if the service may still be working on a request that it never answered.
+/// The same if the service may still be working on a request that timed out or got no response.
 pub(super) const LONG_QUIET: Duration = Duration::from_secs(10);
 
 /// One delivery of a call to the upstream.
@@ -94,6 +94,14 @@ impl Engine {
         });
     }
 
+    /// Records the response that a client fetched for a call after its stream had broken.
+    pub(crate) fn record_resumed(&self, Ticket { run, call }: Ticket, response: Response) {
+        self.update_run(run, |state| {
+            let effects = state.ledger().map(|ledger| ledger.resume_call(call as usize - 1, response));
+            state.commit(&effects.unwrap_or_default());
+        });
+    }
+
     pub(crate) fn record_count(&self, run: u32, total: u64) {
         self.update_run(run, |state| {
             let effects = state.ledger().map(|ledger| ledger.record_count(total));
@@ -118,14 +126,14 @@ impl Engine {
 }
 
 impl State {
-    fn ledger(&mut self) -> Option<&mut Ledger> {
-        self.evidence.as_mut().map(|evidence| &mut evidence.ledger)
-    }
-
     fn commit(&mut self, effects: &[Effect]) {
         for effect in effects {
             let Dispatch { call, request, .. } = self.current.deliveries[effect.delivery];
-            self.live.commit_upstream(request, call, effect.is_earlier);
+            if effect.is_item {
+                self.live.commit_upstream_item(request, call);
+            } else {
+                self.live.commit_upstream(request, call, effect.is_earlier);
+            }
         }
     }
 }

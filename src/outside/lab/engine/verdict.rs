@@ -1,8 +1,10 @@
 //! Judges a run, and writes the judgement into its trace so that a record gives the same verdict.
 
+use std::num::NonZeroU32;
+
 use super::state::State;
 use super::{Engine, Setup};
-use crate::evidence::{Assessment, Ledger};
+use crate::evidence::{Assessment, Expectation, Ledger};
 use crate::lab::config::options::Options;
 use crate::model::contract::Retention;
 use crate::model::fault::ServiceOutcome;
@@ -10,10 +12,13 @@ use crate::model::number::counted;
 use crate::model::text::fit;
 use crate::model::{Text, Time};
 use crate::sim::live::Live;
-use crate::trace::Verdict;
+use crate::trace::{Report, Verdict};
 
-/// How many untested tasks a warning names.
-const UNTESTED_SHOWN: usize = 5;
+/// How many tasks a warning names.
+const TASKS_SHOWN: usize = 5;
+
+const DUPLICATE_NOT_SHOWN: &str = "The events do not show which task took effect twice.";
+const REPEAT_EXPECTED: &str = "The events mark an identical request as a duplicate, but --expect allows for it.";
 
 #[derive(Default)]
 pub(super) struct Evidence {
@@ -31,13 +36,35 @@ pub(crate) struct Judgement {
     pub warnings: Vec<String>,
     /// A description of each task that no fault touched. Empty if no fault was configured.
     pub untested: Vec<String>,
+    /// A description of each task whose route never changed the count.
+    pub uncounted: Vec<String>,
+    pub expectation: Option<Expectation>,
+    pub is_mcp: bool,
 }
 
 impl Engine {
     /// Judges the run so far.
     pub(crate) fn judgement(&self) -> Option<Judgement> {
-        let State { evidence, live, setup, .. } = &mut *self.lock();
-        evidence.as_mut().map(|evidence| evidence.judge(live, setup, self.options()))
+        let mut state = self.lock();
+        let unmatched = state.unmatched_writes_warning();
+        let State { evidence, live, setup, current, .. } = &mut *state;
+        let mut judgement = evidence.as_mut()?.judge(live, setup, self.options());
+        judgement.warnings.extend(unmatched);
+        judgement.is_mcp = current.has_tool_call;
+        Some(judgement)
+    }
+
+    /// States how many effects the client intends in the current run, before its first request. `None` and a reset
+    /// restore `--expect`.
+    pub fn expect(&self, effects: Option<NonZeroU32>) {
+        self.lock().expect_stated(effects);
+    }
+
+    /// Sets the current run's expectation, unless the user has stated one.
+    pub(in crate::lab) fn expect_by_default(&self, expectation: Expectation) {
+        if self.options().expect.is_none() {
+            self.lock().expect(Some(expectation));
+        }
     }
 }
 
@@ -50,6 +77,9 @@ impl State {
             self.live.warn(&warning);
             self.live.mark_unknown();
         }
+        if let Some(warning) = self.unmatched_writes_warning() {
+            self.live.warn(&warning);
+        }
         let Some(evidence) = &mut self.evidence else { return self.live.finish(horizon) };
         self.live.finish_with(horizon, |live| {
             let judgement = evidence.judge(live, &self.setup, options);
@@ -58,8 +88,15 @@ impl State {
             }
             let Assessment { verdict, doubts, missing, .. } = &judgement.assessment;
             live.mark_missing(*missing);
-            // A full trace may lack the duplicate, and must not read as a pass.
-            let hides_duplicate = live.dropped_events() > 0 && *verdict == Some(Verdict::Duplicate);
+            let is_duplicate = *verdict == Some(Verdict::Duplicate);
+            let shows_duplicate = live.charged_each().iter().any(|charges| *charges > 1);
+            if is_duplicate && !shows_duplicate {
+                live.warn(DUPLICATE_NOT_SHOWN);
+            } else if shows_duplicate && *verdict == Some(Verdict::ExactlyOnce) {
+                live.warn(REPEAT_EXPECTED);
+            }
+            // A trace that lacks the duplicate must not read as a pass.
+            let hides_duplicate = is_duplicate && (!shows_duplicate || live.dropped_events() > 0);
             if !doubts.is_empty() || hides_duplicate {
                 live.mark_unknown();
             }
@@ -86,12 +123,18 @@ impl Evidence {
         for call in live.faulted_calls() {
             self.ledger.mark_tested(call as usize - 1);
         }
+        if live.report_so_far().is_some_and(|(_, report)| report != Report::Completed) {
+            self.ledger.mark_client_failed();
+        }
         let assessment = self.ledger.assess();
+        let expectation = self.ledger.expectation();
         let has_fault = !setup.scenario.fault.plan.is_empty() || live.faulted_calls().next().is_some();
         let untested = if has_fault { assessment.untested.as_slice() } else { &[] };
-        let untested: Vec<String> = untested.iter().map(|index| describe_call(live, index + 1)).collect();
+        let untested = describe_calls(live, untested);
+        let uncounted = describe_calls(live, &assessment.uncounted);
 
         let mut warnings: Vec<String> = assessment.doubts.iter().map(ToString::to_string).collect();
+        warnings.extend(list(&uncounted).map(|requests| format!("Not counted: {requests}.")));
         warnings.extend(assessment.remarks.iter().map(ToString::to_string));
         if let Some(key) = &options.key
             && live.calls() > 0
@@ -102,7 +145,7 @@ impl Evidence {
         warnings.extend(untested_warning(&untested));
         warnings.extend(time_scale_warning(live, setup));
         warnings.extend(imitation_warning(live));
-        Judgement { assessment, warnings, untested }
+        Judgement { assessment, warnings, untested, uncounted, expectation, is_mcp: false }
     }
 }
 
@@ -110,16 +153,25 @@ fn is_mock(live: &Live) -> bool {
     live.trace().knows_contract()
 }
 
-fn describe_call(live: &Live, call: usize) -> String {
-    let arguments = live.trace().scenario().task.effect().shown(live.call_args(call)).join(" ");
-    format!("request {call} ({})", fit(&Text::new(&arguments), 60, "..."))
+/// Describes calls by their number and arguments. `indices` count from 0.
+fn describe_calls(live: &Live, indices: &[usize]) -> Vec<String> {
+    let describe = |call: usize| {
+        let arguments = live.trace().scenario().task.effect().shown(live.call_args(call)).join(" ");
+        format!("request {call} ({})", fit(&Text::new(&arguments), 60, "..."))
+    };
+    indices.iter().map(|index| describe(index + 1)).collect()
+}
+
+/// The first few descriptions, if there are any.
+fn list(descriptions: &[String]) -> Option<String> {
+    let shown = descriptions.chunks(TASKS_SHOWN).next()?.join(", ");
+    Some(if descriptions.len() > TASKS_SHOWN { shown + " and more (--format json lists all)" } else { shown })
 }
 
 fn untested_warning(untested: &[String]) -> Option<String> {
-    let shown = untested.chunks(UNTESTED_SHOWN).next()?.join(", ");
-    let rest = if untested.len() > UNTESTED_SHOWN { " and more (--format json lists all)" } else { "" };
+    let shown = list(untested)?;
     let tasks = counted(untested.len(), "task");
-    Some(format!("No fault touched {tasks}: {shown}{rest}. Use --every, --match or a scenario to reach each task."))
+    Some(format!("No fault touched {tasks}: {shown}. Use --every, --match or a scenario to reach each task."))
 }
 
 /// Keys expire in real time, so a shortened delay can hide an expired key.

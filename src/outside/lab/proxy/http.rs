@@ -29,9 +29,14 @@ pub(super) struct HttpProxy {
 
 impl HttpProxy {
     /// Submits a request to the engine, which decides when it is delivered and what the client receives.
-    pub(super) async fn intercept(self: &Arc<Self>, request: HeldRequest) -> io::Result<Reply> {
+    pub(super) async fn intercept(
+        self: &Arc<Self>,
+        request: HeldRequest,
+        is_declared_write: bool,
+    ) -> io::Result<Reply> {
         let format = ErrorFormat::of(request.head.uri.path());
-        let call = Call::http(&request.head, &request.body, self.forwarder.engine.options().key.as_deref());
+        let mut call = Call::http(&request.head, &request.body, self.forwarder.engine.options().key.as_deref());
+        call.identity = call.identity.with_declared_write(is_declared_write);
         let request = Arc::new(request);
         let (replies, mut received) = unbounded_channel();
         let connection = ClientConnection::default();

@@ -5,6 +5,7 @@
 pub(super) mod http;
 mod http_count;
 mod legacy;
+mod resume;
 pub(in crate::lab) mod stdio;
 mod summary;
 
@@ -21,6 +22,7 @@ use tokio::runtime::Handle;
 use tokio::sync::{RwLock, mpsc, watch};
 use tokio::time::{sleep, timeout};
 
+use self::resume::Resumption;
 pub use self::summary::executions;
 use super::meter::Meter;
 use crate::evidence::{self, Fingerprint, Outcome, payload};
@@ -50,6 +52,7 @@ struct Interceptor {
     read_only_tools: Mutex<HashSet<Fingerprint>>,
     /// The calls that a client is waiting for, by scope and request id.
     calls: Mutex<HashMap<Fingerprint, Weak<TrackedCall>>>,
+    resumption: Resumption,
 }
 
 #[derive(Debug, Default)]
@@ -87,7 +90,13 @@ impl<R> Exchange<R> {
 
 impl Interceptor {
     fn new(engine: Engine, meter: Arc<Meter>) -> Self {
-        Self { engine, meter, read_only_tools: Mutex::default(), calls: Mutex::default() }
+        Self {
+            engine,
+            meter,
+            read_only_tools: Mutex::default(),
+            calls: Mutex::default(),
+            resumption: Resumption::default(),
+        }
     }
 
     /// Whether the server annotates a tool as read-only, or it is the `--count-tool`.
@@ -135,7 +144,9 @@ impl Interceptor {
         R: Send + 'static,
         F: Future<Output = Exchange<R>> + Send + 'static,
     {
+        self.engine.record_tool_call();
         let tracked = self.track(scope, request.id());
+        self.resumption.remember(scope, request.id(), Arc::clone(&tracked.ticket));
         let (responses, mut received) = mpsc::unbounded_channel();
         let hooks = self.hooks(Arc::clone(&tracked), request.id().clone(), exchange, responses);
         let key_name = self.engine.options().key.as_deref();

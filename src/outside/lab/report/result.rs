@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use serde::Serialize;
 
-use crate::evidence::Source;
+use crate::evidence::{Expectation, Source};
 pub use crate::lab::deprecated::result::*;
 use crate::lab::engine::{Engine, InvalidRequests};
 use crate::model::Text;
@@ -14,8 +14,8 @@ use crate::trace::{OutcomeKind, Verdict};
 
 pub(super) const NOT_KNOWN: &str = "not known";
 const TASKS_BY_CUSTOMER: &str = "Charges for different customers are different tasks.";
-const TASKS_BY_PAYLOAD: &str = "Requests with different callers or payloads were treated as different tasks. If retries \
-    change the payload, pass --key with a field that stays the same.";
+const TASKS_BY_PAYLOAD: &str = "Requests with different callers or payloads were treated as different tasks. To check \
+    that, pass --expect with the number of effects that the client intends.";
 
 #[derive(Clone, Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
@@ -112,16 +112,16 @@ impl LabResult {
             if let Some(judgement) = &judgement {
                 let assessment = &judgement.assessment;
                 verdict = assessment.verdict;
-                if assessment.effective + assessment.missing > 1 {
-                    tasks = assessment.effective + assessment.missing;
-                }
+                let known_tasks = assessment.effective + assessment.missing;
+                tasks = if known_tasks > 1 { known_tasks } else { tasks.min(1) };
                 for warning in judgement.warnings.iter().map(|warning| Text::new(warning)) {
                     if !notes.contains(&warning) {
                         notes.push(warning);
                     }
                 }
                 let groups_by_customer = live.trace().knows_contract() && engine.options().key.is_none();
-                if tasks > 1 && (groups_by_customer || assessment.identity == Source::Inferred) {
+                let is_inferred = matches!(judgement.expectation, None | Some(Expectation::SameAs(_)));
+                if tasks > 1 && is_inferred && (groups_by_customer || assessment.identity == Source::Inferred) {
                     notes.push(Text::new(if groups_by_customer { TASKS_BY_CUSTOMER } else { TASKS_BY_PAYLOAD }));
                 }
             }

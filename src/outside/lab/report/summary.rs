@@ -2,13 +2,14 @@
 
 use serde::Serialize;
 
+use super::advice::{Advice, Problem};
 use super::result::LabResult;
 use super::suite::SuiteResult;
-use crate::evidence::{Doubt, Source};
-use crate::lab::engine::Engine;
+use crate::evidence::{Doubt, Expectation, Source};
+use crate::lab::engine::{Engine, Judgement};
 use crate::model::number::counted;
 use crate::model::scenario::Expect;
-use crate::trace::OutcomeKind;
+use crate::trace::{OutcomeKind, Verdict};
 
 #[derive(Clone, Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
@@ -21,6 +22,11 @@ pub struct RunSummary {
     pub doubts: Vec<Doubt>,
     /// A description of each task that no fault touched.
     pub untested_tasks: Vec<String>,
+    /// A description of each task whose route never changed the count.
+    uncounted_tasks: Vec<String>,
+    pub(super) expected: Option<ExpectedEffects>,
+    /// `None` unless the run fails.
+    pub(super) advice: Option<Advice>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(in crate::lab) suite: Option<SuiteResult>,
     #[serde(skip)]
@@ -35,7 +41,43 @@ pub struct Sources {
     pub effects: Source,
 }
 
+/// How many effects the run should have had, if that was not inferred from its requests.
+#[derive(Clone, Copy, Debug, Serialize)]
+pub(super) struct ExpectedEffects {
+    effects: usize,
+    source: ExpectationSource,
+}
+
+#[derive(Clone, Copy, Debug, Serialize)]
+#[serde(rename_all = "kebab-case")]
+enum ExpectationSource {
+    Stated,
+    FaultFreeRun,
+}
+
+impl ExpectedEffects {
+    const fn of(expectation: Expectation) -> Option<Self> {
+        match expectation {
+            Expectation::Stated(effects) => Some(Self { effects, source: ExpectationSource::Stated }),
+            Expectation::FaultFree(effects) => Some(Self { effects, source: ExpectationSource::FaultFreeRun }),
+            Expectation::SameAs(_) => None,
+        }
+    }
+}
+
 impl Engine {
+    /// Expects the current run to have as many effects as the same client had without a fault. Call it before the first
+    /// request. `--expect` takes precedence.
+    pub fn compare_with(&self, fault_free: &RunSummary) {
+        // A test suite resets the lab, so its last count says nothing about the next test.
+        if fault_free.suite.is_some() {
+            return;
+        }
+        let LabResult { charges, verdict, cut_off, .. } = fault_free.result;
+        let has_passed = verdict == Some(Verdict::ExactlyOnce) && !cut_off;
+        self.expect_by_default(if has_passed { Expectation::FaultFree(charges) } else { Expectation::SameAs(charges) });
+    }
+
     /// Waits until everything in flight has landed, and returns the result so far. The run continues.
     pub fn settle(&self) -> RunSummary {
         let elapsed = self.land();
@@ -45,7 +87,17 @@ impl Engine {
 
 impl From<LabResult> for RunSummary {
     fn from(result: LabResult) -> Self {
-        Self { result, evidence: None, doubts: Vec::new(), untested_tasks: Vec::new(), suite: None, is_strict: false }
+        Self {
+            result,
+            evidence: None,
+            doubts: Vec::new(),
+            untested_tasks: Vec::new(),
+            uncounted_tasks: Vec::new(),
+            expected: None,
+            advice: None,
+            suite: None,
+            is_strict: false,
+        }
     }
 }
 
@@ -53,11 +105,17 @@ impl RunSummary {
     /// Adds the evidence of the engine's current run to its result.
     pub fn new(engine: &Engine, result: LabResult) -> Self {
         let mut summary = Self { is_strict: engine.options().strict, ..result.into() };
-        if let Some(judgement) = engine.judgement() {
-            let assessment = judgement.assessment;
+        if let Some(Judgement { assessment, untested, uncounted, expectation, is_mcp, .. }) = engine.judgement() {
             summary.evidence = Some(Sources { tasks: assessment.identity, effects: assessment.effects });
-            summary.doubts = assessment.doubts.into_iter().collect();
-            summary.untested_tasks = judgement.untested;
+            summary.doubts = assessment.doubts.iter().copied().collect();
+            summary.untested_tasks = untested;
+            summary.uncounted_tasks = uncounted;
+            summary.expected = expectation.and_then(ExpectedEffects::of);
+            // An error in the lab or the upstream has its own message.
+            if summary.failure(None).is_some() && summary.result.trouble.is_none() {
+                let problem = engine.inspect(|live, _| Problem::of(&summary, &assessment, live));
+                summary.advice = problem.map(|problem| problem.advice(is_mcp));
+            }
         }
         summary.suite = SuiteResult::of(engine, &summary);
         summary
@@ -87,16 +145,32 @@ impl RunSummary {
     /// The sources in words, if there was any request.
     pub fn evidence_text(&self) -> Option<String> {
         let Sources { tasks, effects } = self.evidence?;
-        let tasks = if tasks == Source::Observed { "identified by key" } else { "inferred from requests" };
+        let tasks = match self.expected {
+            Some(ExpectedEffects { effects, source: ExpectationSource::Stated }) => format!("--expect {effects}"),
+            Some(ExpectedEffects { effects, source: ExpectationSource::FaultFreeRun }) => {
+                format!("{} in the fault-free run", counted(effects, "effect"))
+            }
+            None if tasks == Source::Observed => "tasks identified by key".to_owned(),
+            None => "tasks inferred from requests".to_owned(),
+        };
         let effects = if effects == Source::Observed { "counted" } else { "inferred from responses" };
-        (self.result.attempts > 0).then(|| format!("tasks {tasks}, effects {effects}"))
+        (self.result.attempts > 0).then(|| format!("{tasks}, effects {effects}"))
     }
 
-    /// The evidence, any failure under `--strict`, and the result as the last line.
+    /// The evidence, any failure under `--strict`, the result, and the advice for a failed run.
     pub fn text(&self, expected: Option<&Expect>) -> String {
         let evidence = self.evidence_text().map(|evidence| format!("Evidence: {evidence}.\n"));
         let failure = self.strict_failure(expected).map(|failure| format!("Failed {failure}.\n"));
-        self.suite.iter().map(SuiteResult::line).chain(evidence).chain(failure).chain([self.result.line()]).collect()
+        let result = [self.result.line(), self.advice_text(expected)];
+        self.suite.iter().map(SuiteResult::line).chain(evidence).chain(failure).chain(result).collect()
+    }
+
+    /// The lines "Usual cause" and "Fix" if the run fails, and otherwise nothing.
+    pub fn advice_text(&self, expected: Option<&Expect>) -> String {
+        match &self.advice {
+            Some(advice) if self.failure(expected).is_some() => advice.text(),
+            _ => String::new(),
+        }
     }
 
     /// One line of JSON: `{"result": ...}`.

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
+use super::advice::Advice;
 use super::result::{LabResult, NOT_KNOWN, seconds};
 use super::summary::RunSummary;
 use crate::lab::engine::InvalidRequests;
@@ -39,6 +40,9 @@ pub fn text(client: &str, runs: &[RunSummary]) -> String {
     let at_least = if runs.iter().any(|run| run.result.verdict.is_none()) { "at least " } else { "" };
     _ = writeln!(out, "Duplicates: {at_least}{} of {} runs", duplicates(runs), runs.len());
     _ = writeln!(out, "Duplicates that the client reported as completed: {at_least}{}", quiet_duplicates(runs));
+    for (advice, faults) in advice(runs) {
+        _ = write!(out, "\nFailed under {}\n{}", faults.join(", "), advice.text());
+    }
     out
 }
 
@@ -62,6 +66,9 @@ pub fn markdown(client: &str, runs: &[RunSummary]) -> String {
             key_use.label(),
             seconds(*wall_ms)
         );
+    }
+    for (advice, faults) in advice(runs) {
+        _ = write!(out, "\nFailed under {}:\n\n{}", cell(&faults.join(", ")), advice.markdown());
     }
     out
 }
@@ -104,9 +111,24 @@ fn warnings(runs: &[RunSummary]) -> Vec<String> {
     invalid.into_iter().chain(others).collect()
 }
 
+/// Each distinct piece of advice once, with the faults under which the run failed that way.
+fn advice(runs: &[RunSummary]) -> Vec<(&Advice, Vec<&str>)> {
+    let mut groups: Vec<(&Advice, Vec<&str>)> = Vec::new();
+    for run in runs.iter().filter(|run| run.failure(None).is_some()) {
+        let Some(advice) = &run.advice else { continue };
+        match groups.iter_mut().find(|(other, _)| *other == advice) {
+            Some((_, faults)) => faults.push(&run.result.fault),
+            None => groups.push((advice, vec![&run.result.fault])),
+        }
+    }
+    groups
+}
+
+/// The fault-free run itself is judged by inference, so a comparison with it takes precedence.
 fn weakest_evidence(runs: &[RunSummary]) -> Option<String> {
     let with_requests = runs.iter().filter(|run| run.result.attempts > 0);
-    let weakest = with_requests.max_by_key(|run| run.evidence.map(|sources| sources.tasks))?;
+    let weakest =
+        with_requests.max_by_key(|run| (run.expected.is_some(), run.evidence.map(|sources| sources.tasks)))?;
     Some(format!("Evidence: {}\n", weakest.evidence_text()?))
 }
 

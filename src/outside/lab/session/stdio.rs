@@ -42,7 +42,7 @@ impl StdioLab {
     pub fn open_with(setup: Setup, server: Option<ServerProcess>, options: Options) -> io::Result<Self> {
         let engine = Engine::with_options(setup, options);
         let opened = Socket::open();
-        let unwatched = opened.as_ref().err().cloned();
+        let unwatched = opened.as_ref().err().map(ToString::to_string);
         let (socket, listener) = opened.ok().unzip();
         let (server_running, server_exit) = channel();
         let bytes_max = if server.is_some() { MESSAGE_BYTES_MAX } else { BODY_BYTES_MAX };

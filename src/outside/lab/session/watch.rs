@@ -3,7 +3,7 @@
 //! The lab streams the run's record, interleaved with its time as `{"now":1250}`. A new header line starts a new run. A
 //! watcher may send `{"arm":"lost-ack"}` and `{"fresh":true}`.
 
-use std::fmt::Write as _;
+use std::fmt::{self, Write as _};
 use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
@@ -29,19 +29,48 @@ const WATCHERS_MAX: usize = 8;
 const COMMAND_BYTES_MAX: u64 = 1024 * 1024;
 const EXTENSION: &str = "sock";
 
+/// Why a lab cannot be watched.
+#[derive(Debug)]
+pub(crate) enum WatchError {
+    /// There is no private folder for sockets.
+    NoFolder(io::Error),
+    Listen(PathBuf, io::Error),
+    /// The folder or a socket in it cannot be opened.
+    Open(PathBuf, io::Error),
+    NoLab,
+    /// The stream ended before the record's header, for this reason.
+    Ended(String),
+    NoResponse,
+}
+
+impl fmt::Display for WatchError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let shown = |path: &Path| Text::new(&path.to_string_lossy());
+        match self {
+            Self::NoFolder(error) => error.fmt(f),
+            Self::Listen(path, error) => write!(f, "{}: cannot open a socket ({})", shown(path), cause(error)),
+            Self::Open(path, error) => write!(f, "{}: {}", shown(path), cause(error)),
+            Self::NoLab => f.write_str("no lab of this user can be watched; start one with retryscope lab --mcp-stdio"),
+            Self::Ended(reason) => f.write_str(reason),
+            Self::NoResponse => f.write_str("the lab did not respond"),
+        }
+    }
+}
+
+impl std::error::Error for WatchError {}
+
 /// The socket file, which is removed on drop.
 #[derive(Debug)]
 pub(crate) struct Socket(PathBuf);
 
 impl Socket {
     /// Opens a socket named after this process. Pass the listener to [`serve`].
-    pub(crate) fn open() -> Result<(Self, Listener), String> {
-        let folder = files::runtime_dir().map_err(|error| error.to_string())?;
+    pub(crate) fn open() -> Result<(Self, Listener), WatchError> {
+        let folder = files::runtime_dir().map_err(WatchError::NoFolder)?;
         let path = folder.join(format!("lab-{}.{EXTENSION}", std::process::id()));
-        let problem = |error: io::Error| format!("{}: cannot open a socket ({})", shown(&path), cause(&error));
         // A file of this name can only be left over from a killed process.
         _ = fs::remove_file(&path);
-        let listener = Listener::bind(&path).map_err(problem)?;
+        let listener = Listener::bind(&path).map_err(|error| WatchError::Listen(path.clone(), error))?;
         Ok((Self(path), listener))
     }
 }
@@ -52,14 +81,10 @@ impl Drop for Socket {
     }
 }
 
-pub(super) fn shown(path: &Path) -> Text {
-    Text::new(&path.to_string_lossy())
-}
-
 /// The sockets of this user's labs, newest first.
-pub(crate) fn sockets() -> Result<Vec<PathBuf>, String> {
-    let folder = files::runtime_dir().map_err(|error| error.to_string())?;
-    let listed = fs::read_dir(&folder).map_err(|error| format!("{}: {}", shown(&folder), cause(&error)))?;
+pub(crate) fn sockets() -> Result<Vec<PathBuf>, WatchError> {
+    let folder = files::runtime_dir().map_err(WatchError::NoFolder)?;
+    let listed = fs::read_dir(&folder).map_err(|error| WatchError::Open(folder.clone(), error))?;
     let mut all: Vec<_> = listed
         .filter_map(|entry| {
             let path = entry.ok()?.path();

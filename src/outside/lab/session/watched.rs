@@ -7,9 +7,8 @@ use std::time::{Duration, Instant};
 use retryscope_platform::ipc::{self, ClientStream};
 use serde_json::{Value, json};
 
-use super::watch;
+use super::watch::{self, WatchError};
 use crate::lab::engine::sync_trace;
-use crate::model::text::cause;
 use crate::model::{Fault, Time};
 use crate::trace::Trace;
 use crate::trace::feed::Feed;
@@ -32,6 +31,10 @@ pub struct RemoteLab {
 impl RemoteLab {
     /// Connects to the most recently started lab and returns its current run.
     pub fn join() -> Result<(Self, Trace), String> {
+        Self::connect().map_err(|error| error.to_string())
+    }
+
+    fn connect() -> Result<(Self, Trace), WatchError> {
         for path in watch::sockets()? {
             match ipc::connect(&path).and_then(|lab| lab.set_nonblocking(true).map(|()| lab)) {
                 Ok(lab) => return Self::handshake(lab),
@@ -39,14 +42,14 @@ impl RemoteLab {
                 Err(error) if matches!(error.kind(), ErrorKind::ConnectionRefused | ErrorKind::NotFound) => {
                     _ = std::fs::remove_file(&path);
                 }
-                Err(error) => return Err(format!("{}: {}", watch::shown(&path), cause(&error))),
+                Err(error) => return Err(WatchError::Open(path, error)),
             }
         }
-        Err("no lab of this user can be watched; start one with retryscope lab --mcp-stdio".to_owned())
+        Err(WatchError::NoLab)
     }
 
     /// Waits for the record's header.
-    fn handshake(lab: ClientStream) -> Result<(Self, Trace), String> {
+    fn handshake(lab: ClientStream) -> Result<(Self, Trace), WatchError> {
         let lab = BufReader::new(lab);
         let reader = Reader::default();
         let began = Instant::now();
@@ -57,11 +60,11 @@ impl RemoteLab {
                 return Ok((watched, trace));
             }
             if let Some(problem) = watched.ended {
-                return Err(problem);
+                return Err(WatchError::Ended(problem));
             }
             thread::sleep(watch::SEND_INTERVAL);
         }
-        Err("the lab did not respond".to_owned())
+        Err(WatchError::NoResponse)
     }
 
     /// The reason why the stream ended, if it has.

@@ -13,8 +13,8 @@ pub(super) enum Defect {
     GlobalKeys,
     /// Responds 200 with an error body, and writes nothing.
     ErrorUnder200,
-    /// Fails its first request after writing, without storing the key.
-    FailsAfterWrite,
+    /// Fails its first request with this status after writing, without storing the key.
+    FailsAfterWrite(u16),
     /// Releases the key if the client disconnects.
     ForgetsOnDisconnect,
     /// Reports success for the last task without writing. Only a count can reveal this.
@@ -65,6 +65,52 @@ pub(super) enum Receipt {
     Nothing,
 }
 
+/// Where the lab learns how many effects there should be.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Intent {
+    Inferred,
+    FaultFreeRun,
+    Stated,
+}
+
+/// All that tells one task from another.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Difference {
+    OrderNumber,
+    FreeText,
+    /// The user's number completes this header.
+    User(&'static str),
+    /// The user's name in the path.
+    Path,
+    /// The client wants the same thing several times.
+    Nothing,
+}
+
+/// What changes with each attempt.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Change {
+    Nothing,
+    Field(&'static str),
+    /// The present time, in a field whose name does not say so.
+    Clock,
+    Signature,
+    SessionCookie,
+    /// Retries go to another endpoint.
+    Route,
+}
+
+/// What else the client does.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Habit {
+    None,
+    /// Ends with a POST that writes nothing.
+    Searches,
+    /// Sends its last task again after a success.
+    Reruns,
+    /// Its last task exceeds the lab's limits.
+    SendsOversized,
+}
+
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Case {
     pub seed: u64,
@@ -72,9 +118,12 @@ pub(super) struct Case {
     pub schedule: FaultSchedule,
     pub count: Option<&'static str>,
     pub key_option: Option<&'static str>,
+    pub intent: Intent,
 
     pub defect: Defect,
     pub worker: Worker,
+    /// Whether the service also deduplicates by order number.
+    pub has_unique_orders: bool,
     pub receipt: Receipt,
     pub replay_header: &'static str,
     pub response_coding: &'static str,
@@ -85,10 +134,11 @@ pub(super) struct Case {
     pub key_placement: KeyPlacement,
     pub tasks: usize,
     pub attempts: u32,
-    /// If set, each task is another user's, with the same payload. The user's number completes this header.
-    pub user_header: Option<&'static str>,
-    /// A field that changes with each attempt.
-    pub changing_field: Option<&'static str>,
+    /// The number of rows that one request writes.
+    pub rows: usize,
+    pub difference: Difference,
+    pub change: Change,
+    pub habit: Habit,
     /// The first order number, which also appears in responses. It may need 64 bits.
     pub base_number: u64,
     pub is_concurrent: bool,
@@ -107,12 +157,13 @@ impl Random {
     }
 }
 
-const DEFECTS: [Defect; 6] = [
+const DEFECTS: [Defect; 7] = [
     Defect::IgnoresKeys,
     Defect::NoLock,
     Defect::GlobalKeys,
     Defect::ErrorUnder200,
-    Defect::FailsAfterWrite,
+    Defect::FailsAfterWrite(500),
+    Defect::FailsAfterWrite(408),
     Defect::ForgetsOnDisconnect,
 ];
 const FAULTS: [&str; 11] = [
@@ -143,13 +194,21 @@ impl Case {
         // In these the client abandons the run's first request, which must be the only one in flight.
         let is_scripted = fault == "late-commit" || defect == Defect::ForgetsOnDisconnect;
         let schedule = random.pick(&[FaultSchedule::AsPlanned, FaultSchedule::AsPlanned, FaultSchedule::Every(2)]);
-        Self {
+        let case = Self {
             seed,
             fault,
             schedule: if is_scripted { FaultSchedule::AsPlanned } else { schedule },
             count,
             key_option: random.pick(&[None, Some("order")]),
+            intent: random.pick(&[
+                Intent::Inferred,
+                Intent::Inferred,
+                Intent::FaultFreeRun,
+                Intent::Stated,
+                Intent::Stated,
+            ]),
             defect,
+            has_unique_orders: defect == Defect::None && random.pick(&[true, false, false, false]),
             worker: if is_background { background } else { Worker::Synchronous },
             receipt: random.pick(&[Receipt::Id, Receipt::IdAndLocation, Receipt::Nothing]),
             replay_header: random.pick(&["", "idempotent-replayed: true\r\n", "Idempotent-Replayed: True\r\n"]),
@@ -179,10 +238,85 @@ impl Case {
             ]),
             tasks: random.pick(&[1, 2, 3]),
             attempts: random.pick(&[1, 3, 3, 3]),
-            user_header: random.pick(&[None, None, None, Some("Authorization: Bearer u"), Some("Cookie: sessionid=u")]),
-            changing_field: random.pick(&[None, None, Some("timestamp"), Some("note"), Some("wording")]),
+            rows: random.pick(&[1, 1, 1, 1, 3]),
+            difference: random.pick(&[
+                Difference::OrderNumber,
+                Difference::OrderNumber,
+                Difference::FreeText,
+                Difference::User("Authorization: Bearer u"),
+                Difference::User("Cookie: sessionid=u"),
+                Difference::Path,
+                Difference::Nothing,
+            ]),
+            change: random.pick(&[
+                Change::Nothing,
+                Change::Nothing,
+                Change::Nothing,
+                Change::Field("timestamp"),
+                Change::Field("note"),
+                Change::Field("wording"),
+                Change::Clock,
+                Change::Signature,
+                Change::SessionCookie,
+                Change::Route,
+            ]),
+            habit: random.pick(&[
+                Habit::None,
+                Habit::None,
+                Habit::None,
+                Habit::Searches,
+                Habit::Reruns,
+                Habit::SendsOversized,
+            ]),
             base_number: random.pick(&[1, 1_735_126_000_123_456_789]),
             is_concurrent: !is_scripted && random.pick(&[true, false, false]),
+        };
+        case.without_blind_spots()
+    }
+
+    /// Removes the combinations that no observer of requests and a total can judge. `docs/lab.md` lists them.
+    fn without_blind_spots(mut self) -> Self {
+        let is_stated = self.intent == Intent::Stated;
+        let is_counted = self.count.is_some();
+        // Nothing but the user's number tells identical tasks, or a constant key's reworded ones, from repeats.
+        let looks_repeated = self.difference == Difference::Nothing
+            || (self.difference == Difference::FreeText && self.key_policy == KeyPolicy::Constant);
+        let has_useless_key = self.key_policy == KeyPolicy::Constant;
+        if self.key_option.is_some() || (looks_repeated && (!is_stated || has_useless_key)) {
+            self.difference = Difference::OrderNumber;
         }
+        // Nor does anything else tell a changed repeat after a success from a new task.
+        let looks_new = matches!(self.change, Change::Field("note" | "wording") | Change::SessionCookie);
+        if self.habit == Habit::Reruns && looks_new && !is_stated && self.key_option.is_none() {
+            self.change = Change::Clock;
+        }
+        // A total hides a duplicate that makes up for a loss, unless the requests come one at a time and show both.
+        let may_offset = self.defect == Defect::DropsWrite || self.habit == Habit::Reruns;
+        if may_offset && self.intent != Intent::Inferred {
+            self.is_concurrent = false;
+            self.worker = Worker::Synchronous;
+            if self.difference == Difference::Nothing {
+                self.difference = Difference::OrderNumber;
+            }
+        }
+        self.has_unique_orders &= self.difference == Difference::OrderNumber;
+        // Responses do not show how many rows a request wrote, and a form does not show its list.
+        if !is_counted || (!is_stated && matches!(self.protocol, Protocol::Form | Protocol::Multipart)) {
+            self.rows = 1;
+        }
+        self
+    }
+
+    /// Whether client and service are both correct and ordinary, so that a count alone must give a pass.
+    pub(super) fn is_ordinary(&self) -> bool {
+        let has_correct_service = self.defect == Defect::None && self.worker == Worker::Synchronous;
+        let has_correct_client = self.key_policy == KeyPolicy::PerTask && self.attempts > 1 && !self.is_concurrent;
+        let has_plain_retries =
+            matches!(self.change, Change::Nothing | Change::Field("timestamp" | "note") | Change::Signature);
+        has_correct_service
+            && has_correct_client
+            && has_plain_retries
+            && self.rows == 1
+            && self.habit != Habit::SendsOversized
     }
 }

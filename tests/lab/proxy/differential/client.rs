@@ -1,25 +1,49 @@
 //! The generated client.
 
 use std::fmt::Write as _;
+use std::time::SystemTime;
 
-use super::case::{KeyPlacement, KeyPolicy, Protocol};
+use super::case::{Change, Difference, Habit, KeyPlacement, KeyPolicy, Protocol};
 use super::*;
+
+const USERS: [&str; 3] = ["ann", "bob", "cat"];
+/// The attempt number of a step that runs again.
+const RERUN: u32 = 9;
 
 pub(super) fn run(case: &Case, lab: &Lab, service: &Service) {
     thread::scope(|scope| {
         for task in 0..case.tasks {
-            let thread =
-                scope.spawn(move || (0..case.attempts).any(|number| attempt(case, lab, service, task, number)));
+            let thread = scope.spawn(move || {
+                let has_succeeded = (0..case.attempts).any(|number| attempt(case, lab, service, task, number));
+                if has_succeeded && case.habit == Habit::Reruns && task + 1 == case.tasks {
+                    attempt(case, lab, service, task, RERUN);
+                }
+            });
             if !case.is_concurrent {
                 thread.join().expect("no panic");
             }
         }
     });
+    if case.habit == Habit::Searches {
+        _ = (0..2).any(|_| {
+            exchange(lab, &request("POST", "/search", "", r#"{"text":"book"}"#)).is_ok_and(|it| it.status == 200)
+        });
+    }
+}
+
+const fn is_oversized(case: &Case, task: usize) -> bool {
+    matches!(case.habit, Habit::SendsOversized) && task > 0 && task + 1 == case.tasks
 }
 
 /// Returns whether the client is satisfied.
 fn attempt(case: &Case, lab: &Lab, service: &Service, task: usize, number: u32) -> bool {
     let bytes = encode_request(case, task, number);
+    if is_oversized(case, task) {
+        let refused = lab.engine.refused().requests;
+        _ = exchange(lab, &bytes);
+        until(lab, |lab| lab.engine.refused().requests > refused);
+        return false;
+    }
     let is_first = task == 0 && number == 0;
     if !is_first || (case.fault != "late-commit" && case.defect != Defect::ForgetsOnDisconnect) {
         return exchange(lab, &bytes).is_ok_and(|response| (200..300).contains(&response.status));
@@ -35,12 +59,35 @@ fn attempt(case: &Case, lab: &Lab, service: &Service, task: usize, number: u32) 
 }
 
 fn encode_request(case: &Case, task: usize, attempt: u32) -> Vec<u8> {
-    // Users order the same thing. With --key, each order has its own number, as that option requires.
-    let has_same_payload = case.user_header.is_some() && case.key_option.is_none();
-    let order = case.base_number + if has_same_payload { 0 } else { task as u64 };
+    let order = case.base_number + if case.difference == Difference::OrderNumber { task as u64 } else { 0 };
     let mut fields = json!({ "order": order, "item": "book" });
-    if let Some(name) = case.changing_field {
-        fields[name] = format!("try{attempt}").into();
+    if case.rows > 1 {
+        fields["lines"] = (0..case.rows).collect();
+    }
+    let mut headers = String::new();
+    let mut path = "/orders".to_owned();
+    match case.difference {
+        Difference::OrderNumber | Difference::Nothing => {}
+        Difference::FreeText => fields["description"] = USERS[task].into(),
+        Difference::User(header) => _ = write!(headers, "{header}{task}\r\n"),
+        Difference::Path => path = format!("/users/{}/orders", USERS[task]),
+    }
+    let has_credentials = !headers.is_empty();
+    match case.change {
+        Change::Field(name) => fields[name] = format!("try{attempt}").into(),
+        Change::Clock => {
+            let now_ms = SystemTime::UNIX_EPOCH.elapsed().expect("after 1970").as_secs() * 1_000;
+            fields["when"] = (now_ms + u64::from(attempt)).into();
+        }
+        Change::Signature if !has_credentials => {
+            _ = write!(headers, "authorization: Hawk id=\"shop\", nonce=\"{task}{attempt}\", mac=\"{attempt}\"\r\n");
+        }
+        Change::SessionCookie if !has_credentials => _ = write!(headers, "cookie: session={task}{attempt}\r\n"),
+        Change::Route if (1..RERUN).contains(&attempt) => path.insert_str(0, "/fallback"),
+        _ => {}
+    }
+    if is_oversized(case, task) {
+        _ = write!(headers, "x-padding: {}\r\n", "x".repeat(70_000));
     }
     let key = match case.key_policy {
         KeyPolicy::None => None,
@@ -49,16 +96,12 @@ fn encode_request(case: &Case, task: usize, attempt: u32) -> Vec<u8> {
         KeyPolicy::Constant => Some("k".to_owned()),
     };
     // The service reads the true task and key from this header, which means nothing to the lab.
-    let mut headers = format!("x-truth: {task} {}\r\n", key.as_deref().unwrap_or_default());
-    let mut path = "/orders".to_owned();
+    _ = write!(headers, "x-truth: {task} {}\r\n", key.as_deref().unwrap_or_default());
     match (key, case.key_placement) {
         (None, _) => {}
         (Some(key), KeyPlacement::Header(name)) => _ = write!(headers, "{name}: {key}\r\n"),
         (Some(key), KeyPlacement::Body(name)) => fields[name] = key.into(),
         (Some(key), KeyPlacement::Query) => _ = write!(path, "?idempotency_key={key}"),
-    }
-    if let Some(header) = case.user_header {
-        _ = write!(headers, "{header}{task}\r\n");
     }
     let (content_type, body) = encode_body(case.protocol, &fields, attempt);
     let body = server::encode(case.request_coding, body.as_bytes());

@@ -2,7 +2,7 @@
 
 use std::sync::MutexGuard;
 
-use super::case::{Protocol, Receipt};
+use super::case::{Difference, Protocol, Receipt};
 use super::*;
 
 pub(super) struct Service {
@@ -55,7 +55,10 @@ impl Service {
 
     pub(super) fn handle(&self, request: &Request, stream: &mut TcpStream) {
         if request.is_get() {
-            return self.send(stream, 200, "", &self.count().into());
+            return self.send(stream, 200, "", &(self.count() * self.case.rows).into());
+        }
+        if request.line == "POST /search" {
+            return self.send(stream, 200, "", &json!({ "hits": 0 }));
         }
         let mut truth = request.headers["x-truth"].split(' ');
         let task = truth.next().and_then(|task| task.parse().ok()).expect("a task");
@@ -85,8 +88,10 @@ impl Service {
 
     fn write(&self, task: usize, key: Option<&str>, stream: &mut TcpStream) -> Option<Reply> {
         let defect = self.case.defect;
-        let user = if self.case.user_header.is_some() && defect != Defect::GlobalKeys { task } else { 0 };
-        let key = key.map(|key| format!("{user} {key}"));
+        let has_users = matches!(self.case.difference, Difference::User(_) | Difference::Path);
+        let user = if has_users && defect != Defect::GlobalKeys { task } else { 0 };
+        let key =
+            if self.case.has_unique_orders { Some(task.to_string()) } else { key.map(|key| format!("{user} {key}")) };
         let mut state = self.state();
         if let Some(stored) = key.as_ref().and_then(|key| state.keys.get(key)).copied() {
             if stored.task != task && defect != Defect::GlobalKeys {
@@ -106,7 +111,7 @@ impl Service {
         }
         match defect {
             Defect::IgnoresKeys => return Some(Reply::Created(id)),
-            Defect::FailsAfterWrite if id == 1 => return Some(Reply::Error(500)),
+            Defect::FailsAfterWrite(status) if id == 1 => return Some(Reply::Error(status)),
             Defect::ForgetsOnDisconnect if id == 1 => {
                 drop(state);
                 assert_eq!(stream.read(&mut [0]).ok(), Some(0), "the disconnect must reach the service");

@@ -13,13 +13,14 @@ use tokio::sync::mpsc::WeakSender;
 use tokio::sync::watch;
 
 pub(in crate::lab::proxy) use super::http_count::HttpCounter;
-use super::legacy::LegacyStreams;
-pub(in crate::lab::proxy) use super::legacy::watch_stream;
+use super::legacy::{LegacyStreams, watch_stream};
+use super::resume::watch_resumed;
 use super::{Exchange, Interception, Interceptor};
 use crate::evidence::{self, Fingerprint};
 use crate::http::client::{self, ClientError, header_pairs};
 use crate::http::sse::{self, EventReader, EventSender};
 use crate::http::{self, ApiError, Reply, forget_body, into_reply, reset};
+use crate::lab::engine::LossMode;
 use crate::lab::error_format::mcp::as_http_error;
 use crate::lab::proxy::disconnect::{ClientConnection, Disconnect};
 use crate::lab::proxy::forward::{Forwarder, HeldRequest, failure_evidence, failure_reply};
@@ -28,6 +29,8 @@ use crate::mcp::MESSAGE_BYTES_MAX;
 use crate::mcp::http::{SESSION_HEADER, VERSION_HEADER, find_response, is_plain_stream};
 use crate::mcp::message::Message;
 use crate::mcp::outcome::classify;
+
+const NO_SESSION: &str = "The call had no MCP session, so --lost session only reset its connection.";
 
 /// The proxy for MCP over HTTP.
 #[derive(Debug)]
@@ -46,6 +49,16 @@ impl McpProxy {
     ) -> Self {
         let interceptor = Interceptor::new(forwarder.engine.clone(), meter);
         Self { forwarder, interceptor, legacy: LegacyStreams::default(), counter }
+    }
+
+    /// Follows a passed-through response, in case it carries the results of tool calls.
+    pub(in crate::lab::proxy) fn watch(self: &Arc<Self>, request: &Parts, reply: Reply) -> Reply {
+        watch_stream(self, request, watch_resumed(self, request, reply))
+    }
+
+    /// The response to a request in a session that `--lost session` has ended.
+    pub(in crate::lab::proxy) fn refuse_ended_session(&self, request: &Parts) -> Option<Reply> {
+        self.interceptor.resumption.refuse_ended_session(request)
     }
 
     /// Parses a decompressed request body, if the request is MCP.
@@ -101,6 +114,9 @@ pub(in crate::lab::proxy) async fn handle(
     }
     interceptor.observe(scope(&request.head), &message).await;
     let reply = proxy.forwarder.pass(&request.head, Full::new(request.body)).await?;
+    if message.json["method"] == "initialize" {
+        interceptor.resumption.note_initialized(&reply);
+    }
     Ok(if message.json["method"] == "tools/list" { learn_tools(Arc::clone(proxy), reply) } else { reply })
 }
 
@@ -177,6 +193,11 @@ impl HeldCall {
         let head = &self.request.head;
         let result = self.proxy.interceptor.intercept(scope(head), &self.message, &head.headers, exchange).await;
         connection.complete();
+        let Interceptor { engine, resumption, .. } = &self.proxy.interceptor;
+        let ends_session = matches!(result, Interception::Lost) && engine.setup().lost == LossMode::Session;
+        if ends_session && !resumption.end_session(head) {
+            engine.warn(NO_SESSION);
+        }
         result
     }
 

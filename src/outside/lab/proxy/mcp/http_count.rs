@@ -60,7 +60,10 @@ impl HttpCounter {
     }
 
     pub(in crate::lab::proxy) fn counter(self: Arc<Self>) -> Counter {
-        Counter::custom(move || Arc::clone(&self).count())
+        Counter::custom(move || {
+            let counter = Arc::clone(&self);
+            async move { counter.count().await.map_err(|error| counter.tool.error(&error)) }
+        })
     }
 
     /// Takes a tool call as the template for counting, if it is the first of its run.
@@ -78,14 +81,12 @@ impl HttpCounter {
         *target = Some(Target { forwarder: forwarder.clone(), run, head: without_call_headers(head), transport });
     }
 
-    async fn count(self: Arc<Self>) -> Result<u64, String> {
-        let target = self.target.lock().clone();
-        let target = target.ok_or_else(|| self.tool.error("a request is not an MCP tool call; narrow --match"))?;
+    async fn count(&self) -> Result<u64, BoxError> {
+        let target = self.target.lock().clone().ok_or("a request is not an MCP tool call; narrow --match")?;
         let forwarder = target.forwarder;
         let mut client = CountClient { forwarder: &forwarder, head: target.head, legacy_stream: None };
-        let response =
-            client.call(&self.tool, target.transport).await.map_err(|error| self.tool.error(&error.to_string()))?;
-        self.tool.read(&response, &forwarder.engine.options().pointer).map_err(|error| self.tool.error(&error))
+        let response = client.call(&self.tool, target.transport).await?;
+        Ok(self.tool.read(&response, &forwarder.engine.options().pointer)?)
     }
 }
 

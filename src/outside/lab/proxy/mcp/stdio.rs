@@ -16,6 +16,7 @@ use tokio::time::sleep;
 use super::{Exchange, Interception, Interceptor, POLL_INTERVAL, no_response};
 use crate::count::{CountTool, Counter};
 use crate::evidence::{Fingerprint, object_id};
+use crate::http::BoxError;
 use crate::lab::engine::Engine;
 use crate::lab::proxy::meter::Meter;
 use crate::mcp::META_VERSION;
@@ -162,12 +163,12 @@ impl StdioProxy {
         Exchange { evidence, response: Some(response.with_id(request.id())) }
     }
 
-    async fn count(&self, tool: &CountTool) -> Result<u64, String> {
+    async fn count(&self, tool: &CountTool) -> Result<u64, BoxError> {
         let pending = self.pending.register(fresh_id());
         let request = tool.request(&pending.id, self.stateless_version.lock().as_ref());
         self.send_to_server(request.to_string()).await;
-        let response = pending.response.await.map_err(|_| tool.error(&no_response().message))?;
-        tool.read(&response, &self.interceptor.engine.options().pointer).map_err(|error| tool.error(&error))
+        let response = pending.response.await.map_err(|_| no_response().message)?;
+        Ok(tool.read(&response, &self.interceptor.engine.options().pointer)?)
     }
 
     async fn relay_server(self: Arc<Self>, mut lines: Receiver<Line>) {
@@ -226,6 +227,12 @@ fn counter(engine: &Engine, proxy: Weak<StdioProxy>) -> Option<Counter> {
     Some(Counter::custom(move || {
         let proxy = proxy.upgrade();
         let tool = tool.clone();
-        async move { proxy.ok_or_else(|| tool.error("the lab has stopped"))?.count(&tool).await }
+        async move {
+            proxy
+                .ok_or_else(|| tool.error("the lab has stopped"))?
+                .count(&tool)
+                .await
+                .map_err(|error| tool.error(&error))
+        }
     }))
 }

@@ -1,0 +1,103 @@
+//! Who sent a request, judged by its credentials.
+
+use base64::Engine as _;
+use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use serde_json::{Map, Value};
+
+use super::payload::Fingerprint;
+use super::{fields, words};
+
+/// The parameters that prove one request in Digest (RFC 7616) and Hawk, beside nonces, timestamps and signatures.
+const PROOF_PARAMETERS: &str = "response cnonce nc mac hash sig";
+/// The length of a 128-bit digest in Base64.
+const DIGEST_CHARS_MIN: usize = 22;
+
+/// Who is calling, from credential and tenant headers or else from session cookies. `None` if anonymous.
+pub fn caller<'a>(headers: impl IntoIterator<Item = (&'a str, &'a str)>) -> Option<Fingerprint> {
+    let mut parts = Vec::new();
+    for (name, value) in headers {
+        if name.eq_ignore_ascii_case("cookie") {
+            let cookies = value.split(';').filter_map(|cookie| cookie.trim().split_once('='));
+            parts.extend(cookies.filter(|(name, _)| is_session_cookie(name)).map(|(_, value)| principal(value)));
+        } else if fields::identifies_caller(name) {
+            parts.push(principal(value));
+        }
+    }
+    parts.sort_unstable();
+    (!parts.is_empty()).then(|| Fingerprint::of(parts))
+}
+
+fn is_session_cookie(name: &str) -> bool {
+    let name = name.to_ascii_lowercase();
+    let is_csrf = name.contains("srf");
+    !is_csrf && ["sess", "sid", "uid", "auth", "token", "user", "jwt", "login"].iter().any(|part| name.contains(part))
+}
+
+/// The part of a credential that survives signing a request again or refreshing a token.
+fn principal(credential: &str) -> Fingerprint {
+    // AWS Signature Version 4: `Credential=ACCESS_KEY/DATE/...`.
+    if let Some((_, scope)) = credential.split_once("Credential=") {
+        return Fingerprint::of(scope.split('/').next());
+    }
+    jwt_claims(credential).map(Fingerprint::of).or_else(|| signer(credential)).unwrap_or(Fingerprint::of(credential))
+}
+
+/// A JSON Web Token's claims, without those that change when it is reissued (RFC 7519, section 4.1).
+fn jwt_claims(token: &str) -> Option<Map<String, Value>> {
+    let json = URL_SAFE_NO_PAD.decode(token.split('.').nth(1)?).ok()?;
+    let mut claims: Map<String, Value> = serde_json::from_slice(&json).ok()?;
+    claims.retain(|name, _| !["iat", "exp", "nbf", "jti"].contains(&name.as_str()));
+    Some(claims)
+}
+
+/// A signed credential without its signature. `None` if the credential is a plain token.
+fn signer(credential: &str) -> Option<Fingerprint> {
+    let (scheme, rest) = credential.trim().split_once(' ')?;
+    if scheme.eq_ignore_ascii_case("bearer") || scheme.eq_ignore_ascii_case("basic") {
+        return None;
+    }
+    // `SCHEME name=value, ...` (RFC 9110, section 11.4). A token may end in Base64 padding.
+    if rest.trim_end_matches('=').contains('=') {
+        let names_proof = |parameter: &str| is_proof(parameter.split('=').next().unwrap_or_default());
+        let mut kept: Vec<&str> = rest.split([',', ';']).map(str::trim).filter(|part| !names_proof(part)).collect();
+        kept.sort_unstable();
+        return Some(Fingerprint::of((scheme, kept)));
+    }
+    // `SCHEME id:signature`, possibly with a nonce and a time.
+    if let Some((id, proof)) = rest.split_once(':') {
+        return proof.split(':').any(|part| part.len() >= DIGEST_CHARS_MIN).then(|| Fingerprint::of((scheme, id)));
+    }
+    (is_proof(scheme) || scheme.to_ascii_lowercase().starts_with("hmac")).then(|| Fingerprint::of(scheme))
+}
+
+fn is_proof(name: &str) -> bool {
+    words::split(name).iter().any(|word| fields::is_volatile(word) || words::lists(PROOF_PARAMETERS, word))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_new_signature_is_the_same_caller_and_a_new_signer_is_not() {
+        // `@` is the signer and `#` the signature.
+        let of = |form: &str, signer, signature: &str| {
+            caller([("authorization", form.replace('@', signer).replace('#', &signature.repeat(32)).as_str())])
+        };
+        for form in [
+            r##"OAuth oauth_consumer_key="shop", oauth_token="@", oauth_nonce="#", oauth_signature="#""##,
+            r##"Hawk id="@", ts="#", nonce="#", mac="#""##,
+            r##"Digest username="@", nc=#, cnonce="#", response="#""##,
+            r##"Signature keyId="@",algorithm="hmac-sha256",signature="#=""##,
+            "SharedKey @:#=",
+            "hmac @:#:#:1700000000",
+        ] {
+            assert_eq!(of(form, "ann", "a"), of(form, "ann", "b"), "{form}");
+            assert_ne!(of(form, "ann", "a"), of(form, "bob", "a"), "{form}");
+        }
+        assert_eq!(of("HMAC-SHA256 #", "", "a"), of("HMAC-SHA256 #", "", "b"));
+        for token in ["Bearer #", "Bearer app:#", "Basic #==", "Token #", "Token token=#", "#"] {
+            assert_ne!(of(token, "", "a"), of(token, "", "b"), "{token}");
+        }
+    }
+}

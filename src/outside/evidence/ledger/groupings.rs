@@ -1,0 +1,103 @@
+//! Judges the finest and the coarsest plausible grouping of calls. A run passes only if both agree with the likeliest one.
+
+use std::collections::HashMap;
+
+use super::judgement::Judge;
+use super::links::Link;
+use crate::evidence::tasks::{Bond, Call};
+use crate::evidence::{Doubt, Fingerprint, Outcome};
+
+impl Judge<'_> {
+    /// Why a task with one effect may be two tasks, one of them lost.
+    pub(super) fn doubt_if_finer(&self) -> Option<Doubt> {
+        let tasks = &self.ledger.tasks;
+        let single = || tasks.calls.iter().filter(|call| self.ledger.accounts[call.task].effects == 1);
+        if single().any(|call| tasks.may_be_other_order(call)) {
+            return Some(Doubt::ChangedPayload);
+        }
+        let mut tasks_per_key: HashMap<Fingerprint, usize> = HashMap::new();
+        for task in (0..tasks.all.len()).filter(|task| tasks.shares_key(*task)) {
+            if let Some(link) = Link::CallerAndKey.of(&tasks.all[task].identity) {
+                *tasks_per_key.entry(link).or_default() += 1;
+            }
+        }
+        let may_be_separate = |call: &&Call| match call.bond {
+            Bond::Firm => false,
+            // A key that the client also gives to other tasks identifies none.
+            Bond::Key => {
+                let link = Link::CallerAndKey.of(&tasks.all[call.task].identity);
+                link.and_then(|link| tasks_per_key.get(&link)).is_some_and(|tasks| *tasks > 1)
+            }
+            Bond::Payload => call.follows_success || !self.first_call_was_served(call.task),
+            Bond::Guess => true,
+        };
+        let call = single().find(may_be_separate)?;
+        Some(if call.follows_success { Doubt::PossibleRepeat } else { Doubt::PossibleRetry })
+    }
+
+    /// Whether the service handled a task's first call, so that a later one can only have been deduplicated against it.
+    fn first_call_was_served(&self, task: usize) -> bool {
+        let first_call = self.ledger.tasks.all[task].first_call;
+        let mut deliveries = self.deliveries(task).filter(|delivery| delivery.call == first_call);
+        deliveries.any(|delivery| delivery.effects > 0 || delivery.response.outcome.looks_successful())
+    }
+
+    /// Why two tasks with an effect each may be one task, duplicated.
+    pub(super) fn doubt_if_coarser(&self) -> Option<Doubt> {
+        self.effective_tasks().nth(1)?;
+        if self.effective_tasks().any(|task| self.may_share_effect_with_retry(task)) {
+            return Some(Doubt::PossibleRetry);
+        }
+        self.has_rerun().then_some(Doubt::PossibleRepeat)
+    }
+
+    fn effective_tasks(&self) -> impl Iterator<Item = usize> {
+        (0..self.ledger.accounts.len()).filter(|task| self.ledger.accounts[*task].effects > 0)
+    }
+
+    /// Whether two tasks with an effect differ only as two runs of one step would.
+    pub(super) fn has_rerun(&self) -> bool {
+        self.effective_steps.len() < self.effective_tasks().count()
+    }
+
+    /// Why a task that received another's response may be the same task.
+    pub(super) fn doubt_about_replay(&self, index: usize) -> Option<Doubt> {
+        let task = &self.ledger.tasks.all[index];
+        let may_be_retry = if task.identity.name.is_some() {
+            self.links.has_unseen_effect(index, Link::Name)
+        } else {
+            task.follows_failure
+                || self.links.has_unseen_effect(index, Link::Any)
+                || (!task.is_acknowledged() && self.links.may_have_been_retried(index))
+        };
+        if may_be_retry {
+            return Some(Doubt::PossibleRetry);
+        }
+        self.effective_steps.contains(&task.identity.step()).then_some(Doubt::PossibleRepeat)
+    }
+
+    /// Whether the client never learned of a task's effect, and may have had it again as another task.
+    fn may_share_effect_with_retry(&self, index: usize) -> bool {
+        let task = &self.ledger.tasks.all[index];
+        if task.is_acknowledged() {
+            false
+        } else if self.is_settled_by_count(index) {
+            self.links.has_successor(index, Link::Payload) || self.links.has_successor(index, Link::CallerAndKey)
+        } else {
+            // It may itself be a changed attempt at an earlier task.
+            self.links.may_have_been_retried(index) || (task.follows_failure && task.identity.name.is_none())
+        }
+    }
+
+    /// Whether a 2xx response that only looked like an error was a success: the count rose by one, the client did not
+    /// fail, and no response to that operation looked any better.
+    fn is_settled_by_count(&self, task: usize) -> bool {
+        let mut deliveries = self.deliveries(task);
+        let (Some(only), None) = (deliveries.next(), deliveries.next()) else { return false };
+        let is_doubtful =
+            only.response.outcome == Outcome::Ambiguous && matches!(only.response.status, Some(200..=299));
+        let is_usual = only.response.status == Some(201) || !self.successful.contains(&self.ledger.operation(task));
+        let has_reached_client = !self.ledger.tasks.all[task].is_tested && !self.ledger.has_client_failed;
+        is_doubtful && is_usual && has_reached_client && only.effects == 1 && !only.overlaps
+    }
+}

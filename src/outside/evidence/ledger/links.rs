@@ -1,0 +1,123 @@
+//! Finds tasks that may be attempts at one another, in constant time per question.
+
+use std::collections::{HashMap, HashSet};
+
+use super::Ledger;
+use crate::evidence::{Fingerprint, Identity};
+
+/// Something that two tasks have in common.
+#[derive(Clone, Copy, Hash)]
+pub(super) enum Link {
+    /// Nothing at all.
+    Any,
+    /// Neither has a name.
+    Unnamed,
+    /// The same name, from any caller and on any route.
+    Name,
+    /// A similar payload on the same route, from any caller.
+    Payload,
+    /// The same request apart from its credentials, key and volatile fields.
+    Request,
+    /// A similar payload from the same caller.
+    CallerAndPayload,
+    /// The same key and a similar payload, as after refreshing a token.
+    Key,
+    /// The same caller, operation and key, with any payload.
+    CallerAndKey,
+}
+
+impl Link {
+    const ALL: [Self; 8] = [
+        Self::Any,
+        Self::Unnamed,
+        Self::Name,
+        Self::Payload,
+        Self::Request,
+        Self::CallerAndPayload,
+        Self::Key,
+        Self::CallerAndKey,
+    ];
+
+    pub(super) fn of(self, identity: &Identity) -> Option<Fingerprint> {
+        let shared = match self {
+            Self::Any | Self::Unnamed => Fingerprint::of(()),
+            Self::Name => Fingerprint::of(identity.name?),
+            Self::Payload => identity.essence(),
+            Self::Request => Fingerprint::of((identity.route, identity.payload.stable)),
+            Self::CallerAndPayload => Fingerprint::of((identity.caller, identity.essence())),
+            Self::Key => Fingerprint::of((identity.deduplication_key()?, identity.name, identity.essence())),
+            Self::CallerAndKey => Fingerprint::of((identity.caller, identity.operation, identity.name, identity.key?)),
+        };
+        Some(Fingerprint::of((self, shared)))
+    }
+
+    fn all_of(identity: &Identity) -> impl Iterator<Item = Fingerprint> {
+        Self::ALL.into_iter().filter_map(|link| link.of(identity))
+    }
+}
+
+/// The links of the tasks that their client never saw succeed.
+pub(super) struct Links<'a> {
+    ledger: &'a Ledger,
+    /// The last task with an effect for each link.
+    last_effective: HashMap<Fingerprint, usize>,
+    /// The links of such tasks that took effect.
+    effective: HashSet<Fingerprint>,
+    /// The links of such tasks that a fault touched.
+    faulted: HashSet<Fingerprint>,
+}
+
+impl<'a> Links<'a> {
+    pub(super) fn new(ledger: &'a Ledger) -> Self {
+        let mut links =
+            Self { ledger, last_effective: HashMap::new(), effective: HashSet::new(), faulted: HashSet::new() };
+        for (index, (task, account)) in ledger.tasks.all.iter().zip(&ledger.accounts).enumerate() {
+            if account.effects > 0 && !links.last_effective.is_empty() {
+                let unnamed = Link::Unnamed.of(&task.identity);
+                let applies = |link: &Fingerprint| task.identity.name.is_none() || Some(*link) != unnamed;
+                for link in Link::all_of(&task.identity).filter(applies) {
+                    links.last_effective.entry(link).and_modify(|last| *last = index);
+                }
+            }
+            if task.is_acknowledged() {
+                continue;
+            }
+            for link in Link::all_of(&task.identity) {
+                links.last_effective.entry(link).or_insert(0);
+                links.faulted.extend(task.is_tested.then_some(link));
+                links.effective.extend((account.effects > 0).then_some(link));
+            }
+        }
+        links
+    }
+
+    fn link_of(&self, task: usize, link: Link) -> Option<Fingerprint> {
+        link.of(&self.ledger.tasks.all[task].identity)
+    }
+
+    /// Whether a later task that is linked to this failed one took effect.
+    pub(super) fn has_successor(&self, task: usize, link: Link) -> bool {
+        self.link_of(task, link).and_then(|link| self.last_effective.get(&link)).is_some_and(|last| *last > task)
+    }
+
+    /// Whether a linked task took effect without its client learning of it.
+    pub(super) fn has_unseen_effect(&self, task: usize, link: Link) -> bool {
+        self.link_of(task, link).is_some_and(|link| self.effective.contains(&link))
+    }
+
+    /// Whether a linked task failed under a fault.
+    pub(super) fn has_faulted_attempt(&self, task: usize, link: Link) -> bool {
+        self.link_of(task, link).is_some_and(|link| self.faulted.contains(&link))
+    }
+
+    /// Whether a later task with an effect may be this failed one's retry.
+    ///
+    /// A retry can change anything: its payload, its credentials, even its route. Only names tell it from a new task, and
+    /// not if the name is all that changed, because it may then be generated for each attempt.
+    pub(super) fn may_have_been_retried(&self, task: usize) -> bool {
+        if self.ledger.tasks.all[task].identity.name.is_none() {
+            return self.has_successor(task, Link::Any);
+        }
+        [Link::Unnamed, Link::Name, Link::CallerAndPayload].into_iter().any(|link| self.has_successor(task, link))
+    }
+}

@@ -1,0 +1,131 @@
+//! The coarse features of a request. They can make two requests look related, which only ever raises a doubt.
+
+use std::hash::{DefaultHasher, Hash, Hasher};
+
+use chrono::NaiveDateTime;
+use serde_json::Value;
+
+use super::fields::{self, Role};
+use super::payload::Fingerprint;
+
+/// How far a client's clock reading may be from ours, in seconds.
+const CLOCK_SKEW_S: u64 = 120;
+/// Time zones are multiples of this many seconds from UTC.
+const ZONE_STEP_S: u64 = 15 * 60;
+const ZONE_OFFSET_MAX_S: u64 = 14 * 3_600;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct Outline {
+    /// Route and payload without volatile fields and clock readings: what stays if a job runs a step again.
+    pub content: Fingerprint,
+    /// The names of the payload's fields.
+    pub shape: Option<Fingerprint>,
+    /// The method and the last segment of the path.
+    pub resource: Fingerprint,
+    /// The length of the payload's longest list. A bulk request may have that many effects.
+    pub items: usize,
+}
+
+impl Outline {
+    /// With `now_unix_s`, a value near that time counts as a clock reading, whatever its field is called.
+    pub(super) fn of(route: &str, payload: &Value, now_unix_s: Option<u64>) -> Self {
+        let (path, query) = route.split_once('?').unwrap_or((route, ""));
+        let mut reader = Reader { hasher: DefaultHasher::new(), items: 0, now_unix_s };
+        path.hash(&mut reader.hasher);
+        for (name, value) in form_urlencoded::parse(query.as_bytes()) {
+            reader.add_field(&name, &value.into());
+        }
+        reader.add(payload);
+        Self {
+            content: Fingerprint::of(reader.hasher.finish()),
+            shape: shape(payload),
+            resource: Fingerprint::of((path.split(' ').next(), path.rsplit('/').next())),
+            items: reader.items,
+        }
+    }
+}
+
+/// The names of an object's fields, if it has any.
+pub(super) fn shape(value: &Value) -> Option<Fingerprint> {
+    let object = value.as_object().filter(|object| !object.is_empty())?;
+    Some(Fingerprint::of(object.keys().collect::<Vec<_>>()))
+}
+
+struct Reader {
+    hasher: DefaultHasher,
+    items: usize,
+    now_unix_s: Option<u64>,
+}
+
+impl Reader {
+    fn add_field(&mut self, name: &str, value: &Value) {
+        // A step that runs again reuses its card token. Another token is another payer.
+        let is_ignored = matches!(fields::role(name), Role::Key | Role::Volatile) && !fields::is_card_token(name);
+        if !is_ignored {
+            name.hash(&mut self.hasher);
+            self.add(value);
+        }
+    }
+
+    fn add(&mut self, value: &Value) {
+        match value {
+            Value::Object(object) => object.iter().for_each(|(name, field)| self.add_field(name, field)),
+            Value::Array(items) => {
+                self.items = self.items.max(items.len());
+                items.iter().for_each(|item| self.add(item));
+            }
+            scalar if self.now_unix_s.is_some_and(|now| is_clock_reading(scalar, now)) => {}
+            scalar => scalar.hash(&mut self.hasher),
+        }
+    }
+}
+
+/// Whether a value is the present time: as Unix time in any unit down to nanoseconds, or in ISO 8601.
+fn is_clock_reading(value: &Value, now_unix_s: u64) -> bool {
+    match value {
+        Value::Number(number) => is_unix_time(&number.to_string(), now_unix_s),
+        Value::String(text) => is_unix_time(text, now_unix_s) || is_local_time(text, now_unix_s),
+        _ => false,
+    }
+}
+
+fn is_unix_time(text: &str, now_unix_s: u64) -> bool {
+    let whole = text.split('.').next().and_then(|digits| digits.parse::<u64>().ok());
+    let is_now = |whole: u64, per_second: u64| (whole / per_second).abs_diff(now_unix_s) <= CLOCK_SKEW_S;
+    whole.is_some_and(|whole| [1, 1_000, 1_000_000, 1_000_000_000].into_iter().any(|unit| is_now(whole, unit)))
+}
+
+/// Many clients omit the offset, so any time zone will do.
+fn is_local_time(text: &str, now_unix_s: u64) -> bool {
+    let parse = |format| NaiveDateTime::parse_and_remainder(text, format).ok();
+    let Some((time, _)) = parse("%Y-%m-%dT%H:%M:%S").or_else(|| parse("%Y-%m-%d %H:%M:%S")) else { return false };
+    let Ok(unix_s) = u64::try_from(time.and_utc().timestamp()) else { return false };
+    let distance = unix_s.abs_diff(now_unix_s) + CLOCK_SKEW_S;
+    distance <= ZONE_OFFSET_MAX_S + 2 * CLOCK_SKEW_S && distance % ZONE_STEP_S <= 2 * CLOCK_SKEW_S
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn only_the_present_time_is_a_clock_reading() {
+        // 2026-03-01T12:07:00Z
+        let now = 1_772_366_820;
+        for (value, expected) in [
+            (json!(1_772_366_821.25), true),
+            (json!(1_772_366_819_123_u64), true),
+            (json!("1772366820123456789"), true),
+            (json!("2026-03-01T12:07:01.5Z"), true),
+            (json!("2026-03-01 17:36:59"), true),
+            (json!("2026-03-01T13:00:00Z"), false),
+            (json!("2026-03-02T12:07:00Z"), false),
+            (json!(1_772_000_000), false),
+            (json!("order-1772366820"), false),
+        ] {
+            assert_eq!(is_clock_reading(&value, now), expected, "{value}");
+        }
+    }
+}

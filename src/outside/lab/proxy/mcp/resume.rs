@@ -1,0 +1,97 @@
+//! Follows calls beyond their own stream: results that a client fetches with `Last-Event-ID`, and ended sessions.
+
+use std::collections::{HashMap, HashSet};
+use std::sync::{Arc, OnceLock};
+
+use http_body_util::BodyExt as _;
+use hyper::http::request::Parts;
+use hyper::{Method, StatusCode};
+use parking_lot::Mutex;
+use serde_json::Value;
+
+use super::http::{McpProxy, scope};
+use crate::evidence::Fingerprint;
+use crate::http::sse::{Event, Parser};
+use crate::http::{self, Reply, into_reply};
+use crate::lab::engine::Ticket;
+use crate::mcp::MESSAGE_BYTES_MAX;
+use crate::mcp::http::{SESSION_HEADER, is_plain_stream};
+use crate::mcp::message::Message;
+use crate::mcp::rpc::{self, ErrorCode};
+
+/// How many calls and sessions are remembered. A call that is forgotten counts as failed.
+const REMEMBERED_MAX: usize = 10_000;
+
+#[derive(Debug, Default)]
+pub(super) struct Resumption {
+    /// The latest calls, by scope and request id.
+    calls: Mutex<HashMap<Fingerprint, Arc<OnceLock<Ticket>>>>,
+    ended_sessions: Mutex<HashSet<Fingerprint>>,
+}
+
+impl Resumption {
+    pub(super) fn remember(&self, scope: Fingerprint, id: &Value, ticket: Arc<OnceLock<Ticket>>) {
+        let mut calls = self.calls.lock();
+        if calls.len() >= REMEMBERED_MAX {
+            calls.clear();
+        }
+        calls.insert(Fingerprint::of((scope, id)), ticket);
+    }
+
+    fn take(&self, scope: Fingerprint, id: &Value) -> Option<Ticket> {
+        self.calls.lock().remove(&Fingerprint::of((scope, id)))?.get().copied()
+    }
+
+    /// Ends a request's session for its client. Returns false if it has none.
+    pub(super) fn end_session(&self, request: &Parts) -> bool {
+        let Some(session) = request.headers.get(SESSION_HEADER) else { return false };
+        let mut ended = self.ended_sessions.lock();
+        if ended.len() >= REMEMBERED_MAX {
+            ended.clear();
+        }
+        ended.insert(Fingerprint::of(session));
+        true
+    }
+
+    /// The 404 that tells a client to initialize again, if the lab has ended its session.
+    pub(super) fn refuse_ended_session(&self, request: &Parts) -> Option<Reply> {
+        let session = Fingerprint::of(request.headers.get(SESSION_HEADER)?);
+        self.ended_sessions.lock().contains(&session).then(|| {
+            let error = rpc::error(ErrorCode::SessionNotFound, &Value::Null, "the session has ended; initialize again");
+            into_reply(http::json(StatusCode::NOT_FOUND, &error))
+        })
+    }
+
+    /// Forgets an ended session whose id the server has issued again.
+    pub(super) fn note_initialized(&self, reply: &Reply) {
+        if let Some(session) = reply.headers().get(SESSION_HEADER) {
+            self.ended_sessions.lock().remove(&Fingerprint::of(session));
+        }
+    }
+}
+
+/// Reads the results in a resumed stream as it passes through.
+pub(super) fn watch_resumed(proxy: &Arc<McpProxy>, request: &Parts, reply: Reply) -> Reply {
+    if request.method != Method::GET || !request.headers.contains_key("last-event-id") || !is_plain_stream(&reply) {
+        return reply;
+    }
+    let proxy = Arc::clone(proxy);
+    let scope = scope(request);
+    let mut parser = Parser::default();
+    let mut unparsed_bytes = 0;
+    reply.map(|body| {
+        let body = body.map_frame(move |frame| {
+            let Some(data) = frame.data_ref().filter(|_| unparsed_bytes <= MESSAGE_BYTES_MAX) else { return frame };
+            let events = parser.feed(data);
+            unparsed_bytes = if events.is_empty() { unparsed_bytes + data.len() } else { 0 };
+            let messages = events.into_iter().filter(Event::is_message).map(|event| Message::parse(event.data));
+            for result in messages.filter(Message::is_response) {
+                if let Some(ticket) = proxy.interceptor.resumption.take(scope, result.id()) {
+                    proxy.forwarder.engine.record_resumed(ticket, result.evidence());
+                }
+            }
+            frame
+        });
+        body.boxed_unsync()
+    })
+}

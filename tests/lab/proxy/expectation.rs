@@ -1,0 +1,133 @@
+//! Verdicts against `--expect` and the fault-free run, and the advice for a failed run.
+
+use std::num::NonZeroU32;
+
+use super::groupings::{Counted, append};
+use super::*;
+
+const PASS: Option<Verdict> = Some(Verdict::ExactlyOnce);
+const DUPLICATE: Option<Verdict> = Some(Verdict::Duplicate);
+const MISSING: Option<Verdict> = Some(Verdict::Missing);
+
+fn expecting(effects: u32) -> Options {
+    let mut options = Options::default();
+    options.expect = NonZeroU32::new(effects);
+    options
+}
+
+/// Each letter is one request for that item. The record must agree with the verdict.
+#[test]
+fn a_stated_number_decides_in_front_of_a_service_and_in_the_mock() {
+    for (fault, items, effects, verdict) in [
+        ("none", "aa", 2, PASS),
+        ("none", "ab", 2, PASS),
+        ("none", "aa", 1, DUPLICATE),
+        ("none", "abc", 2, DUPLICATE),
+        ("none", "a", 2, MISSING),
+        ("lost-ack", "ab", 1, DUPLICATE),
+        ("lost-ack", "ab", 2, PASS),
+        ("lost-ack", "aab", 2, DUPLICATE),
+        ("lost-request", "ab", 1, PASS),
+        ("lost-request", "ab", 2, MISSING),
+        ("redelivery", "a", 2, DUPLICATE),
+    ] {
+        let service = Counted::open(fault, expecting(effects), append);
+        let mock = Lab::open_with((Ipv4Addr::LOCALHOST, 0).into(), setup(fault), None, expecting(effects));
+        for (lab, path) in [(&service.lab, "/orders"), (&mock.expect("a free port"), "/charges")] {
+            for item in items.bytes() {
+                let body = json!({ "customer": "acme", "amountCents": item }).to_string();
+                _ = exchange(lab, &request("POST", path, "", &body));
+            }
+            assert_eq!(finish(lab).result.verdict, verdict, "{path} {fault} {items} {effects}");
+        }
+    }
+}
+
+#[test]
+fn a_bulk_request_needs_a_stated_number() {
+    for (effects, requests, verdict) in
+        [(0, 1, None), (3, 1, PASS), (4, 1, MISSING), (0, 2, DUPLICATE), (3, 2, DUPLICATE)]
+    {
+        let service = Counted::open("none", expecting(effects), |_, rows| {
+            rows.extend(vec![String::new(); 3]);
+            (201, json!({ "stored": 3 }))
+        });
+        for _ in 0..requests {
+            service.post("/bulk", "", &json!([1, 2, 3]));
+        }
+        assert_eq!(finish(&service.lab).result.verdict, verdict, "{effects} {requests}");
+    }
+}
+
+#[test]
+fn a_duplicate_does_not_make_up_for_a_lost_task() {
+    for retry in ["book", "a book, please"] {
+        let service = Counted::open("lost-ack", expecting(2), |request, rows| {
+            if rows.len() < 2 { append(request, rows) } else { (500, json!({})) }
+        });
+        for item in ["book", retry, "lamp"] {
+            service.post("/orders", "", &json!({ "item": item }));
+        }
+        assert_eq!(service.rows.lock().expect("no panic").len(), 2);
+        assert_eq!(finish_expecting(&service.lab).result.verdict, if retry == "book" { DUPLICATE } else { MISSING });
+    }
+}
+
+#[test]
+fn a_reset_restores_the_number_from_the_command_line() {
+    let service = Counted::open("none", expecting(1), append);
+    for (effects, verdict) in [(NonZeroU32::new(2), PASS), (None, DUPLICATE)] {
+        service.lab.engine.reset(None);
+        if effects.is_some() {
+            service.lab.engine.expect(effects);
+        }
+        for order in [1, 2] {
+            service.post("/orders", "", &json!({ "order": order }));
+        }
+        assert_eq!(service.lab.engine.settle().result.verdict, verdict);
+    }
+}
+
+#[test]
+fn a_count_that_differs_from_the_fault_free_runs_is_no_pass() {
+    for (fault_free, fault, items, verdict) in [
+        ("a", "lost-ack", "ab", DUPLICATE),
+        ("a", "lost-request", "ab", PASS),
+        ("ab", "lost-ack", "a", MISSING),
+        // A fault-free run that fails vouches for nothing.
+        ("aa", "lost-ack", "aa", DUPLICATE),
+        ("aa", "lost-ack", "a", None),
+    ] {
+        let run = |fault, items: &str, first: Option<&RunSummary>| {
+            let service = Counted::open(fault, Options::default(), append);
+            first.inspect(|first| service.lab.engine.compare_with(first));
+            items.chars().for_each(|item| service.post("/orders", "", &json!({ "item": item })));
+            finish(&service.lab)
+        };
+        let first = run("none", fault_free, None);
+        assert_eq!(run(fault, items, Some(&first)).result.verdict, verdict, "{fault_free} {fault} {items}");
+    }
+}
+
+#[test]
+fn a_failed_run_ends_with_the_cause_that_its_evidence_shows() {
+    for (fault, keys, cause) in [
+        ("lost-ack", &["", ""][..], "has no idempotency key"),
+        ("lost-ack", &["a", "b"], "Each attempt gets a new idempotency key"),
+        ("lost-ack", &["a", "a"], "The key was the same"),
+        ("concurrent", &["a"], "stores the key only after the handler"),
+        ("lost-request", &["a"], "does not retry this failure"),
+    ] {
+        let service = Counted::open(fault, Options::default(), append);
+        for key in keys {
+            service.post("/orders", &format!("idempotency-key: {key}\r\n"), &json!({ "order": 1 }));
+        }
+        let text = finish(&service.lab).text(None);
+        let (_, advice) = text.split_once("\nUsual cause: ").expect("a cause");
+        assert!(advice.contains(cause) && advice.contains("\nFix:  "), "{text}");
+        assert!(advice.ends_with("docs/fix.md.\n") && !advice.contains("guard"), "{text}");
+    }
+    let service = Counted::open("none", Options::default(), append);
+    service.post("/orders", "", &json!({ "order": 1 }));
+    assert!(!finish(&service.lab).text(None).contains("Usual cause"));
+}

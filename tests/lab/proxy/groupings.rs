@@ -1,0 +1,200 @@
+//! A guess about tasks or routes never gives a pass.
+
+use std::time::SystemTime;
+
+use super::*;
+
+const PASS: Option<Verdict> = Some(Verdict::ExactlyOnce);
+
+/// A lab in front of a service that counts `rows`, and gives each write to `handle`.
+pub(super) struct Counted {
+    pub lab: Lab,
+    pub rows: Arc<Mutex<Vec<String>>>,
+    _server: server::Server,
+}
+
+impl Counted {
+    pub(super) fn open(
+        fault: &str,
+        mut options: Options,
+        handle: impl Fn(&Request, &mut Vec<String>) -> (u16, Value) + Send + Sync + 'static,
+    ) -> Self {
+        let rows = Arc::<Mutex<Vec<String>>>::default();
+        let stored = Arc::clone(&rows);
+        let server = serve(move |request, stream| {
+            let mut rows = stored.lock().expect("no panic");
+            let (status, body) = if request.is_get() { (200, rows.len().into()) } else { handle(request, &mut rows) };
+            respond(stream, status, "", body.to_string());
+        });
+        options.settle = options.settle.or(Some(Duration::ZERO));
+        let lab = open_proxy(&server.url(), Count::new("GET /count", "").ok(), setup(fault), options);
+        Self { lab, rows, _server: server }
+    }
+
+    pub(super) fn post(&self, path: &str, headers: &str, body: &Value) {
+        _ = exchange(&self.lab, &request("POST", path, headers, &body.to_string()));
+    }
+}
+
+/// Writes a row for every request.
+pub(super) fn append(request: &Request, rows: &mut Vec<String>) -> (u16, Value) {
+    rows.push(String::from_utf8_lossy(&request.body).into_owned());
+    (201, json!({ "id": rows.len() }))
+}
+
+fn keyed(name: Option<&str>) -> Options {
+    let mut options = Options::default();
+    options.key = name.map(str::to_owned);
+    options
+}
+
+#[test]
+fn a_lost_task_is_not_taken_for_the_first_attempt_at_the_next() {
+    for field in ["description", "note", "at", "nonce", "title"] {
+        for (keys, option) in [([""; 2], None), (["a", "b"], None), (["a", "b"], Some("project"))] {
+            // A name vouches for a retry that changes only its key and its remarks.
+            if option.is_some() && field != "title" {
+                continue;
+            }
+            let service = Counted::open("lost-request", keyed(option), append);
+            for (key, text) in keys.into_iter().zip(["roof", "fence"]) {
+                let headers = format!("idempotency-key: {key}\r\n");
+                service.post("/tickets", &headers, &json!({ "project": "house", field: text }));
+            }
+            assert_eq!(finish(&service.lab).doubts, [Doubt::PossibleRetry], "{field} {keys:?} {option:?}");
+        }
+    }
+}
+
+#[test]
+fn an_identical_request_under_a_new_key_is_a_retry_only_after_a_rejection() {
+    for (fault, verdict) in [("lost-request", None), ("error-before", None), ("rate-limited", PASS)] {
+        let service = Counted::open(fault, Options::default(), append);
+        for key in ["a", "b"] {
+            service.post("/orders", &format!("idempotency-key: {key}\r\n"), &json!({ "item": "coffee" }));
+        }
+        assert_eq!(finish(&service.lab).result.verdict, verdict, "{fault}");
+    }
+}
+
+#[test]
+fn a_retry_may_change_its_credentials_and_route_with_or_without_the_key_option() {
+    for option in [None, Some("order")] {
+        for (path, headers) in [("/orders", "cookie: session=2\r\n"), ("/fallback", "cookie: session=1\r\n")] {
+            let service = Counted::open("lost-ack", keyed(option), append);
+            service.post("/orders", "cookie: session=1\r\n", &json!({ "order": "A-1", "text": "first" }));
+            service.post(path, headers, &json!({ "order": "A-1", "text": "second" }));
+            assert_eq!(finish(&service.lab).doubts, [Doubt::PossibleRetry], "{option:?} {path}");
+        }
+    }
+}
+
+#[test]
+fn a_repeat_after_a_success_is_doubted_if_only_the_clock_changed() {
+    let now = SystemTime::UNIX_EPOCH.elapsed().expect("after 1970").as_secs();
+    for (field, values, verdict) in [
+        ("timestamp", [1, 2], None),
+        ("issued", [now, now + 1], None),
+        ("due", [now + 86_400, now + 2 * 86_400], PASS),
+        ("invoice", [1, 2], PASS),
+    ] {
+        for is_in_query in [false, true] {
+            let service = Counted::open("none", Options::default(), append);
+            for value in values {
+                if is_in_query {
+                    service.post(&format!("/payments?{field}={value}"), "", &json!({ "cents": 49 }));
+                } else {
+                    service.post("/payments", "", &json!({ "cents": 49, field: value }));
+                }
+            }
+            assert_eq!(finish(&service.lab).result.verdict, verdict, "{field} {is_in_query}");
+        }
+    }
+}
+
+#[test]
+fn a_swallowed_write_is_no_read() {
+    let service = Counted::open("none", Options::default(), |request, rows| {
+        if rows.is_empty() { append(request, rows) } else { (200, json!({ "known": true })) }
+    });
+    for user in ["alice", "bob"] {
+        service.post(&format!("/users/{user}/items"), "", &json!({ "sku": "lamp" }));
+    }
+    assert_eq!(finish(&service.lab).doubts, [Doubt::UncountedWrite]);
+}
+
+#[test]
+fn an_uncounted_route_is_listed_and_judged_by_its_responses() {
+    for (path, fault, verdict) in [("/login", "lost-ack", PASS), ("/users", "none", PASS), ("/users", "lost-ack", None)]
+    {
+        let users = Mutex::new(0..);
+        let service = Counted::open(fault, Options::default(), move |request, rows| match request.line.as_str() {
+            "POST /login" => (200, json!({ "token": users.lock().expect("no panic").next() })),
+            "POST /users" => (201, json!({ "id": users.lock().expect("no panic").next(), "name": "ann" })),
+            _ => append(request, rows),
+        });
+        for _ in 0..if fault == "none" { 1 } else { 2 } {
+            service.post(path, "", &json!({ "name": "ann" }));
+        }
+        service.post("/orders", "", &json!({ "order": 1 }));
+        let summary = finish(&service.lab);
+        assert_eq!(summary.result.verdict, verdict, "{path} {fault}");
+        assert!(summary.result.line().contains(" Not counted: request 1 ("), "{}", summary.result.line());
+    }
+}
+
+#[test]
+fn writes_that_the_lab_refuses_or_passes_through_are_accounted_for() {
+    let service = Counted::open("none", Options::default(), |request, rows| {
+        if request.line.starts_with("POST") { append(request, rows) } else { (200, json!({})) }
+    });
+    service.post("/documents", "", &json!("small"));
+    exchange(&service.lab, &request("PUT", "/tags/1", "", "")).expect("a response");
+    let result = service.lab.engine.settle().result;
+    assert_eq!(result.verdict, PASS);
+    assert!(result.line().contains("1 request with PUT, PATCH or DELETE passed through untested"), "{}", result.line());
+    service.post("/documents", "", &json!("x".repeat(1_100_000)));
+    assert_eq!(finish(&service.lab).doubts, [Doubt::Refused]);
+}
+
+#[test]
+fn a_timeout_status_may_be_followed_by_its_effect() {
+    for status in [408, 499, 504] {
+        let has_timed_out = Mutex::new(false);
+        let server = serve(move |_, stream| {
+            let is_first = !std::mem::replace(&mut *has_timed_out.lock().expect("no panic"), true);
+            respond(stream, if is_first { status } else { 201 }, "", "{}");
+        });
+        let lab = open_proxy(&server.url(), None, setup("none"), Options::default());
+        for _ in 0..2 {
+            order(&lab, None).expect("a response");
+        }
+        assert_eq!(finish(&lab).doubts, [Doubt::Uncounted], "{status}");
+    }
+}
+
+#[test]
+fn a_count_settles_a_response_that_only_looks_like_an_error() {
+    for (is_always_so, verdict) in [(true, PASS), (false, None)] {
+        let service = Counted::open("none", Options::default(), move |request, rows| {
+            append(request, rows);
+            (200, if is_always_so || rows.len() == 1 { json!({ "errors": ["deprecated"] }) } else { json!({}) })
+        });
+        for order in [1, 2] {
+            service.post("/orders", "", &json!({ "order": order }));
+        }
+        assert_eq!(finish(&service.lab).result.verdict, verdict);
+    }
+}
+
+#[test]
+fn a_fault_on_a_challenge_tests_nothing() {
+    let service = Counted::open("lost-ack", Options::default(), |request, rows| {
+        if request.headers.contains_key("authorization") { append(request, rows) } else { (401, json!({})) }
+    });
+    for headers in ["", "", "authorization: Bearer a\r\n"] {
+        service.post("/orders", headers, &json!({ "order": 1 }));
+    }
+    let summary = finish(&service.lab);
+    assert_eq!((summary.result.verdict, summary.untested_tasks.len()), (PASS, 1));
+}

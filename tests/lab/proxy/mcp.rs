@@ -1,0 +1,68 @@
+//! MCP exchanges that span several requests, and errors whose timing matters.
+
+use super::*;
+
+const SESSION: &str = "mcp-session-id: s1\r\ncontent-type: application/json\r\n";
+
+fn call(lab: &Lab, id: u32, order: &str) -> std::io::Result<Answer> {
+    let params = json!({ "name": "create_order", "arguments": { "order": order } });
+    let message = json!({ "jsonrpc": "2.0", "id": id, "method": "tools/call", "params": params });
+    exchange(lab, &request("POST", "/mcp", SESSION, &message.to_string()))
+}
+
+fn resume(lab: &Lab, id: u32) -> Answer {
+    exchange(lab, &request("GET", "/mcp", &format!("{SESSION}last-event-id: {id}\r\n"), "")).expect("a response")
+}
+
+fn id_of(request: &Request) -> Value {
+    serde_json::from_slice::<Value>(&request.body).expect("JSON")["id"].take()
+}
+
+/// Closes each call's stream after one event, and gives the result to a client that resumes.
+fn polling_server() -> server::Server {
+    serve(|request, stream| {
+        let event = match request.headers.get("last-event-id").and_then(|id| id.parse::<u32>().ok()) {
+            Some(id) => {
+                let result = json!({ "content": [], "structuredContent": { "id": id } });
+                format!("data: {}\n\n", json!({ "jsonrpc": "2.0", "id": id, "result": result }))
+            }
+            None => format!("id: {}\ndata: \n\n", id_of(request)),
+        };
+        respond(stream, 200, "content-type: text/event-stream\r\n", event);
+    })
+}
+
+#[test]
+fn a_result_that_the_client_fetches_later_is_evidence() {
+    for (resumes, verdict) in [(true, Some(Verdict::ExactlyOnce)), (false, None)] {
+        let server = polling_server();
+        let lab = open_proxy(&server.url(), None, setup("none"), Options::default());
+        for (id, order) in [(1, "A"), (2, "B")] {
+            call(&lab, id, order).expect("a response");
+            assert!(!resumes || resume(&lab, id).text.contains("result"));
+        }
+        assert_eq!(finish(&lab).result.verdict, verdict);
+    }
+}
+
+#[test]
+fn a_lost_session_is_gone_for_its_client() {
+    for (lost, status) in [(LossMode::Session, 404), (LossMode::Reset, 200)] {
+        let server = polling_server();
+        let lab = open_proxy(&server.url(), None, Setup { lost, ..setup("lost-ack") }, Options::default());
+        _ = call(&lab, 1, "A");
+        assert_eq!(resume(&lab, 1).status, status);
+    }
+}
+
+#[test]
+fn the_fix_for_a_duplicate_tool_call_names_the_guard() {
+    let server = polling_server();
+    let lab = open_proxy(&server.url(), None, setup("none"), Options::default());
+    for id in [1, 2] {
+        call(&lab, id, "A").expect("a response");
+        resume(&lab, id);
+    }
+    let text = finish(&lab).text(None);
+    assert!(text.contains("(duplicate)") && text.ends_with("docs/guard.md.\n"), "{text}");
+}
