@@ -50,6 +50,7 @@ Examples:
 pub(super) const LESSON: &str = "\
 Examples:
   retryscope lesson new > mine.json
+  retryscope lesson new --full --scenario email.json > mine.json
   retryscope lesson check mine.json
 
 Exit status: 0 if the lesson is valid, 1 if it has errors, 2 if the file cannot be read.";

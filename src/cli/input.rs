@@ -13,7 +13,7 @@ use strum::IntoStaticStr;
 
 use super::output::Failure;
 use crate::challenge::Challenge;
-use crate::lesson::{self, Lesson};
+use crate::lesson::Talk;
 use crate::model::json::{self, BYTES_MAX};
 use crate::model::text::reason;
 use crate::model::{Scenario, Text};
@@ -203,8 +203,8 @@ pub fn in_a(wanted: Kind, file: &Path, errors: json::Errors) -> String {
     format!("{}: found {found}, allowed: {wanted} ({hint})", shown(file))
 }
 
-fn lesson(file: &Path) -> Result<Lesson, String> {
-    lesson::from_str(&text(file)?).map_err(|errors| in_a(Kind::Lesson, file, errors))
+fn talk(file: &Path) -> Result<Talk, String> {
+    Talk::from_json(&text(file)?).map_err(|errors| in_a(Kind::Lesson, file, errors))
 }
 
 pub fn challenge(file: &Path) -> Result<Challenge, String> {
@@ -225,13 +225,16 @@ pub fn text(file: &Path) -> Result<String, String> {
 
 /// Loads a lesson file or the built-in lesson. `short` skips the optional chapters.
 pub fn lesson_state(file: Option<&Path>, short: bool) -> Result<LessonState, Failure> {
-    let lesson = file.map_or_else(|| Ok(Lesson::built_in()), lesson)?;
-    let lesson = if short { lesson.short() } else { lesson };
-    if lesson.beats.is_empty() {
+    let Some(file) = file else {
+        return Ok(if short { LessonState::built_in_short() } else { LessonState::built_in() });
+    };
+    let talk = talk(file)?;
+    let talk = if short { talk.short() } else { talk };
+    if talk.lesson.beats.is_empty() {
         let problem = "--short leaves nothing to show, because every chapter is marked extra";
         return Err(problem.to_owned().into());
     }
-    Ok(if file.is_some() { LessonState::new(lesson) } else { LessonState::with_advanced_chapters(lesson) })
+    Ok(LessonState::of_talk(talk))
 }
 
 /// Prefixes a message with the file name, if there is one.

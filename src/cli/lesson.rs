@@ -8,6 +8,7 @@ use super::examples;
 use super::input::{self, Kind};
 use super::output::{Failure, print, warn, with_lf};
 use crate::lesson;
+use crate::model::Task;
 
 #[derive(Debug, Subcommand)]
 pub(super) enum LessonSubcommand {
@@ -18,14 +19,35 @@ pub(super) enum LessonSubcommand {
         #[arg(value_name = "FILE")]
         file: PathBuf,
     },
-    /// Print a small lesson to start from
-    New,
+    /// Print a lesson to start from
+    New {
+        /// Print the whole built-in lesson instead of a small example
+        #[arg(long)]
+        full: bool,
+        /// With --full: use this scenario's task in every run, sentence and question
+        #[arg(long, value_name = "FILE", requires = "full")]
+        scenario: Option<PathBuf>,
+    },
 }
 
 pub(super) fn run(command: &LessonSubcommand) -> Result<u8, Failure> {
     match command {
         LessonSubcommand::Check { file } => check(file),
-        LessonSubcommand::New => print(&with_lf(lesson::starter())).map(|()| 0),
+        LessonSubcommand::New { full: false, .. } => print(&with_lf(lesson::starter())).map(|()| 0),
+        LessonSubcommand::New { full: true, scenario } => print(&with_lf(&full_text(scenario.as_deref())?)).map(|()| 0),
+    }
+}
+
+/// The built-in lesson, about the task of a scenario file if there is one.
+fn full_text(scenario: Option<&Path>) -> Result<String, String> {
+    let Some(file) = scenario else { return Ok(lesson::full_text(&Task::default())) };
+    let text = lesson::full_text(&input::scenario(file)?.task);
+    match lesson::from_str(&text) {
+        Ok(_) => Ok(text),
+        Err(errors) => {
+            let problem = errors.into_iter().next().map(|error| error.message).unwrap_or_default();
+            Err(format!("{}: the task does not fit in a lesson ({problem}); shorten its arguments", input::shown(file)))
+        }
     }
 }
 

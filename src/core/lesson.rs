@@ -5,14 +5,18 @@
 //!
 //! `docs/talks.md` has an example, and every field.
 //!
-//! [`from_str`] validates a file and resolves it to a list of [`ResolvedBeat`]s. [`warnings`] gives style advice,
-//! such as text that exceeds the [`limits`]; a warning never stops a lesson from opening.
+//! [`Talk::from_json`] validates a file and resolves it to a [`Lesson`], which lists the [`ResolvedBeat`]s, and the
+//! [`Staging`] of each page. [`warnings`] gives style advice, such as text that exceeds the [`limits`]; a warning never
+//! stops a lesson from opening. [`full_text`] writes the built-in lesson about any task.
 
 mod check;
 mod form;
 pub mod limits;
 mod moment;
+mod staging;
 mod style;
+mod talk;
+mod template;
 
 use serde::de::IgnoredAny;
 use serde::{Deserialize, Deserializer};
@@ -22,6 +26,9 @@ pub use crate::model::json::Error as Finding;
 use crate::model::{Scenario, Text, Time};
 
 pub use check::{from_str, warnings};
+pub use staging::{BeatStaging, Chat, Code, Listing, Roles, Slide, Staging};
+pub use talk::Talk;
+pub use template::full_text;
 
 #[derive(Clone, Debug, PartialEq, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -92,10 +99,12 @@ pub enum Pane {
     /// The Agent pane.
     Agent,
     /// The In flight pane.
+    #[serde(rename = "in-flight", alias = "wire")]
     Wire,
     /// The Ledger pane.
     Ledger,
     /// The timeline.
+    #[serde(rename = "timeline", alias = "ladder")]
     Ladder,
 }
 
@@ -132,14 +141,17 @@ pub struct ResolvedQuestion {
 }
 
 impl Lesson {
-    /// The lesson that comes with the program: "A timeout is not a failure".
+    /// The main chapters of [`Talk::built_in`]: "A timeout is not a failure".
     pub fn built_in() -> Self {
-        from_str(include_str!("assets/lesson.json")).expect("the built-in lesson passes its check")
+        let [main, _] = Talk::built_in().split();
+        main
     }
 
     /// The optional chapters that the last page of the built-in lesson links to.
     pub fn advanced() -> Self {
-        from_str(include_str!("assets/lesson-advanced.json")).expect("the advanced chapters pass their check")
+        let [_, advanced] = Talk::built_in().split();
+        let about = "Key expiry, crashes, races and hidden SDK retries can all defeat an idempotency key.";
+        Self { title: Text::new("When a key is not enough"), about: Text::new(about), ..advanced }
     }
 
     /// The lesson without its extra chapters. Empty if all chapters are extra.

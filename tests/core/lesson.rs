@@ -2,11 +2,14 @@
 
 use std::collections::BTreeSet;
 
-use retryscope::lesson::{Lesson, MarkedRun, ResolvedBeat, ResolvedQuestion, View, paragraph};
-use retryscope::model::{Fault, Scenario, Strategy, Time};
+use retryscope::lesson::{
+    Lesson, MarkedRun, ResolvedBeat, ResolvedQuestion, Talk, View, from_str, full_text, paragraph, warnings,
+};
+use retryscope::model::{Fault, Scenario, Strategy, Task, Time};
 use retryscope::sim::simulate;
 use retryscope::trace::story::sentence;
 use retryscope::trace::{Belief, Report, Snapshot, Tally, Trace, Verdict};
+use serde_json::json;
 
 fn beats() -> Vec<(ResolvedBeat, Trace)> {
     [Lesson::built_in().beats, Lesson::advanced().beats]
@@ -60,13 +63,13 @@ fn the_lesson_names_its_terms_and_ends_on_the_summary() {
 #[test]
 fn the_shipped_lessons_have_no_style_warnings() {
     for text in [
-        include_str!("../../src/core/assets/lesson.json"),
-        include_str!("../../src/core/assets/lesson-advanced.json"),
+        &full_text(&Task::default()),
+        &full_text(&Scenario::from_json(include_str!("../../assets/scenario-email.json")).unwrap().task),
         include_str!("../../assets/quiz-a.json"),
         include_str!("../../assets/quiz-b.json"),
         retryscope::lesson::starter(),
     ] {
-        assert_eq!(retryscope::lesson::warnings(text), []);
+        assert_eq!(warnings(text), []);
     }
 }
 
@@ -82,7 +85,8 @@ fn no_beat_gives_away_a_later_question() {
 #[test]
 fn numbers_in_the_text_match_the_run() {
     let mut quotes = 0;
-    for (beat, trace) in beats() {
+    let staging = Talk::built_in().staging;
+    for ((beat, trace), _) in beats().into_iter().zip(staging).filter(|(_, staging)| staging.page.slide.is_none()) {
         let mut check = |trace: &Trace, at: Time, text: &str| {
             let narrative = narrative(trace, at);
             let next = words(text).skip(1).chain([""]);
@@ -124,6 +128,7 @@ fn narrative(trace: &Trace, at: Time) -> String {
         .into_iter()
         .chain(events)
         .chain([format!("{duplicates} of {runs} runs")])
+        .chain(trace.scenario().task.args.map().iter().map(|(name, value)| format!("{name}={value}")))
         .collect::<Vec<_>>()
         .join(" ")
 }
@@ -136,11 +141,12 @@ fn duplicates() -> impl Iterator<Item = Trace> {
 #[test]
 fn the_right_answers_agree_with_the_simulator() {
     type Truth = fn(&Snapshot, &Snapshot, &Tally) -> bool;
-    let truths: [(&str, Truth); 7] = [
+    let truths: [(&str, Truth); 8] = [
         ("Nothing either way", |asked, _, _| asked.ledger.len() == 1 && asked.belief() == Belief::Unknown),
         ("It creates a second charge", |asked, shown, _| asked.ledger.len() == 1 && shown.ledger.len() == 2),
         ("Create a second charge", |asked, shown, _| asked.ledger.len() == 1 && shown.ledger.len() == 2),
-        ("Replay ch_1 and charge nothing", |asked, _, end| asked.wire.len() == 1 && end.charges == 1),
+        ("Replay ch_1 and create nothing", |asked, _, end| asked.wire.len() == 1 && end.charges == 1),
+        ("Create a second charge", |asked, shown, _| asked.ledger.len() == 1 && shown.ledger.len() == 2),
         ("unknown: someone has to check", |_, _, end| matches!(end.report(), Some((_, Report::UnknownEscalate)))),
         ("Create a second charge", |asked, shown, _| asked.ledger.len() == 1 && shown.ledger.len() == 2),
         ("One, from request 2", |asked, _, end| asked.ledger.is_empty() && end.charges == 1),
@@ -186,6 +192,40 @@ fn the_summary_marks_the_runs_with_the_pinned_key() {
     };
     let counts: Vec<Vec<u32>> = marked.iter().map(|(beat, _)| charges(beat)).collect();
     assert_eq!(counts, [[1; 4]; 2]);
+}
+
+#[test]
+fn the_measurement_on_the_text_page_is_the_one_in_the_manual() {
+    let manual = include_str!("../../docs/clients.md");
+    let lesson = full_text(&Task::default());
+    for fact in ["granite-4.0-350m", "50 times", "29 keys", "48 times", "SmolLM3-3B", "twice"] {
+        assert!(manual.contains(fact) && lesson.contains(fact), "{fact}");
+    }
+}
+
+/// The number of effects in each beat's run.
+fn effects(lesson: &Lesson) -> Vec<u32> {
+    lesson.beats.iter().map(|beat| simulate(&beat.scenario).unwrap().tally().charges).collect()
+}
+
+#[test]
+fn the_story_is_true_of_any_task() {
+    let expected = effects(&Talk::built_in().lesson);
+    let effect = |word: &str| json!({ "noun": word, "plural": word, "verb": word, "done": word });
+    for task in [
+        json!({ "id": "a", "tool": "ping", "args": {} }),
+        json!({ "id": "b", "tool": "refund", "args": { "customer": "Big Corp", "amountCents": 1 }, "effect": effect("refund") }),
+        json!({ "id": "c", "tool": "pay", "args": { "customer": "", "amountCents": 5, "description": 7 } }),
+        json!({ "id": "{{id 1}}", "tool": "\"`\\", "args": { "{{task}}": "a \"{{noun}}\"\n\u{1b}" }, "effect": effect("{{x}}\"") }),
+        json!({ "id": "x".repeat(200), "tool": "y".repeat(200), "args": { "z".repeat(300): "漢 ".repeat(5_000) } }),
+        json!({ "id": "d", "tool": "post", "args": { "to": ["a", { "b": null }], "ratio": 0.1 } }),
+    ] {
+        let task: Task = serde_json::from_value(task).unwrap();
+        let lesson = from_str(&full_text(&task)).unwrap_or_else(|errors| panic!("{task:?}: {errors}"));
+        assert_eq!(effects(&lesson), expected, "{task:?}");
+        assert_eq!(lesson.beats[0].scenario.task, task);
+        assert!(lesson.beats.iter().all(|beat| beat.scenario.task.tool == task.tool));
+    }
 }
 
 #[test]

@@ -1,6 +1,6 @@
 //! Errors and style warnings in lesson files.
 
-use retryscope::lesson::{Finding, from_str, warnings};
+use retryscope::lesson::{Finding, Pane, Talk, from_str, warnings};
 use serde_json::{Value, json};
 
 /// All errors in a lesson file.
@@ -147,7 +147,7 @@ fn invalid_values_are_reported_with_their_path() {
 #[test]
 fn parse_errors_are_reported_with_their_path() {
     for (pointer, value, finding) in [
-        ("/tilte", json!("x"), "tilte: unknown field (did you mean \"title\"?); allowed: title, about, chapters"),
+        ("/tilte", json!("x"), "tilte: unknown field (did you mean \"title\"?); allowed: title, about, chapters, task"),
         ("/about", Value::Null, "about: missing field"),
         ("/chapters/0/beats/0/say", Value::Null, "chapters[0].beats[0].say: missing field"),
         ("/chapters/0/beats/0/say", json!("One."), "chapters[0].beats[0].say: found \"One.\", allowed: an array"),
@@ -166,7 +166,7 @@ fn parse_errors_are_reported_with_their_path() {
             "/chapters/0/beats/0/screen",
             json!("summery"),
             "chapters[0].beats[0].screen: found \"summery\" (did you mean \"summary\"?), allowed: run, summary, \
-             compare-strategies or compare-faults",
+             compare-strategies, compare-faults, text, code or diagram",
         ),
     ] {
         assert_eq!(found(&with(&[(pointer, value)])), [finding]);
@@ -177,6 +177,56 @@ fn parse_errors_are_reported_with_their_path() {
     assert!(typo[0].starts_with(
         "chapters[0].beats[0].at.event: found \"comitted\" (did you mean \"committed\"?), allowed: attempt-started, "
     ));
+}
+
+#[test]
+fn slides_and_staging_are_checked() {
+    let code = |code: Value| json!({ "screen": "code", "code": code });
+    let question = &lesson()["chapters"][0]["beats"][1]["question"];
+    for (beat, finding) in [
+        (json!({ "screen": "text" }), ": found an empty text page, allowed: at least one of title, say and link"),
+        (json!({ "screen": "text", "link": " " }), ".link: found no words, allowed: text"),
+        (json!({ "screen": "text", "say": vec!["One."; 21] }), ".say: found 21 paragraphs, allowed: at most 20"),
+        (
+            json!({ "screen": "text", "title": "T", "question": question }),
+            ".question: found question on the screen text",
+        ),
+        (json!({ "say": ["One."], "title": "T" }), ".title: found title on the screen run, allowed: if screen is text"),
+        (
+            json!({ "screen": "summary", "say": ["One."], "focus": ["agent"] }),
+            ".focus: found focus on the screen summary",
+        ),
+        (json!({ "say": ["One."], "focus": ["leger"] }), ".focus[0]: found \"leger\" (did you mean \"ledger\"?)"),
+        (json!({ "say": ["One."], "chat": { "user": "Hi", "agent": "Done" } }), ".chat.records: missing field"),
+        (json!({ "screen": "diagram" }), ".roles: missing field"),
+        (json!({ "screen": "code" }), ".code: missing field"),
+        (code(json!("server")), ".code: found \"server\""),
+        (code(json!({ "lines": ["", " "] })), ".code.lines: found no code, allowed: at least one line"),
+        (code(json!({ "lines": ["a\n".repeat(201)] })), ".code.lines: found 201 lines, allowed: at most 200"),
+        (code(json!({ "lines": ["a"], "highlight": [2] })), ".code.highlight[0]: found 2, allowed: a line from 1 to 1"),
+    ] {
+        let found = found(&with(&[("/chapters/0/beats/1", beat)]));
+        assert!(matches!(&found[..], [one] if one.starts_with(&format!("chapters[0].beats[1]{finding}"))), "{found:?}");
+    }
+    let found = found(&with(&[("/chapters/0/advanced", json!(true))]));
+    assert!(found[0].starts_with("chapters[0].advanced: found an advanced chapter here"), "{found:?}");
+}
+
+#[test]
+fn the_lessons_task_applies_to_runs_that_name_none() {
+    let task = json!({ "id": "t", "tool": "send", "args": {} });
+    let own = json!({ "strategy": "naive-retry", "fault": "none", "task": retryscope::model::Task::default() });
+    let file = with(&[("/task", task), ("/chapters/0/beats/1/question/reveal/run", own)]);
+    let beats = from_str(&file.to_string()).unwrap().beats;
+    assert!(beats.iter().all(|beat| &*beat.scenario.task.tool == "send"));
+    assert_eq!(&*beats[1].question.as_ref().unwrap().reveal_run.as_ref().unwrap().task.tool, "create_charge");
+}
+
+#[test]
+fn panes_have_their_names_on_screen_and_their_older_names() {
+    let file = with(&[("/chapters/0/beats/0/focus", json!(["in-flight", "wire", "timeline", "ladder"]))]);
+    let talk = Talk::from_json(&file.to_string()).unwrap();
+    assert_eq!(talk.staging[0].page.focus, [Pane::Wire, Pane::Wire, Pane::Ladder, Pane::Ladder]);
 }
 
 #[test]

@@ -1,7 +1,9 @@
 //! The lesson in the TUI: navigation, questions, scoring and presenting.
 
+mod own_talk;
 mod pages;
 mod playback;
+mod story;
 
 use std::time::Duration;
 
@@ -114,7 +116,7 @@ fn an_unavailable_key_explains_itself_and_is_not_in_the_footer() {
         forward(&mut app);
     }
     assert!(!screen(&app).contains("→ next"), "{}", screen(&app));
-    press(&mut app, "] ] ] ] ] ] ] ]");
+    press(&mut app, "] ] ] ] ] ] ] ] ]");
     assert!(screen(&app).contains("This is the last chapter."), "{}", screen(&app));
 }
 
@@ -148,8 +150,9 @@ fn skipped_questions_are_mentioned_only_if_any_were_answered() {
     let mut app = first_question();
     press(&mut app, "] ]");
     let score = app.lesson_state().score();
-    assert_eq!((score.answered, score.skipped, score.all), (0, 2, 7));
-    for (keys, message) in [("Home Home", None), ("Home Home ] ] ] → 3", Some("You got 1 of 5 right, 4 skipped."))] {
+    assert_eq!((score.answered, score.skipped, score.all), (0, 2, 8));
+    for (keys, message) in [("Home Home", None), ("Home Home ] ] ] ] → 3", Some("You got 1 of 6 right, 5 skipped."))]
+    {
         press(&mut app, keys);
         while !app.lesson_state().is_at_end() {
             forward(&mut app);
@@ -235,7 +238,7 @@ fn only_questions_with_two_rounds_are_compared() {
     }
     for size in [(60, 18), (80, 24)] {
         let shown = text(&paint(&app, size));
-        for notes in ["The room got 16 % right, 3 skipped.", "50 % right before, 50 % after"] {
+        for notes in ["The room got 16 % right, 4 skipped.", "50 % right before, 50 % after"] {
             assert!(shown.contains(notes), "{shown}");
         }
     }
@@ -304,7 +307,7 @@ fn the_last_page_shows_the_score_and_the_links() {
     // The links and the score fit even the smallest screen.
     let low = text(&paint(&app, (60, 18)));
     let height = text(&paint(&app, (200, 60)));
-    for link in ["Advanced: ", "Challenges: ", "your own code", "You got 5 of 5 right."] {
+    for link in ["Advanced: ", "Challenges: ", "your own code", "docs/fix.md", "You got 6 of 6 right."] {
         assert!(shown.contains(link) && low.contains(link) && height.contains(link), "{link}: {low}\n{height}");
     }
 }
@@ -376,8 +379,8 @@ fn a_locked_lesson_ignores_all_but_the_presentation_keys() {
     forward(&mut app);
     assert_eq!((page(&app), app.lesson_state().score().answered), (before + 1, 1));
     press(&mut app, "] 4 f");
-    assert_eq!(app.lesson().expect("the lesson").beat().chapter, 4);
-    press(&mut app, "[ [ [ [");
+    assert_eq!(app.lesson().expect("the lesson").beat().chapter, 5);
+    press(&mut app, "[ [ [ [ [");
     assert_eq!(page(&app), 1);
     assert!(!screen(&app).contains("Esc"), "the title page offers no disabled key: {}", screen(&app));
     press(&mut app, "Ctrl-L");
@@ -415,7 +418,7 @@ fn a_second_terminal_shows_the_notes_and_the_next_page() {
 
     let mut presenter = Presenter::register(position).expect("nobody else presents");
     let mut app = lesson();
-    press(&mut app, "] ] ] → v + +");
+    press(&mut app, "] ] ] ] → v + +");
     app.advance(Duration::from_secs(754));
     presenter.publish(app.presenter_notes()).expect("the folder is ours");
     notes_view.advance(Duration::ZERO);

@@ -21,7 +21,7 @@ fn lesson() -> App {
 fn pane_rows(app: &App, size: (u16, u16)) -> [u16; 4] {
     let shown = text(&paint(app, size)).replace("╭ ▸ ", "╭ ");
 
-    ["╭ Agent", "╭ In flight", "╭ Ledger", "╭ Timeline"].map(|title| find(&shown, title).y)
+    ["╭ Agent", "╭ In flight", "╭ Ledger", "Reported: "].map(|title| find(&shown, title).y)
 }
 
 #[test]
@@ -30,7 +30,7 @@ fn the_panes_are_in_the_same_rows_on_every_page_and_in_every_run() {
     let check = |app: &App| assert_eq!(SIZES.map(|size| pane_rows(app, size)), expected, "{}", screen(app));
     let mut app = lesson();
     while !app.lesson_state().is_at_end() {
-        if app.screen == Screen::Run {
+        if app.screen == Screen::Run && app.slide().is_none() {
             check(&app);
         }
         press(&mut app, "→");
@@ -47,7 +47,7 @@ fn block_letters_appear_only_on_request_and_keep_the_panes() {
     for size in SIZES {
         let mut app = lesson();
         assert!(!text(&paint(&app, size)).contains(['█', '▀', '▄']));
-        press(&mut app, "g");
+        press(&mut app, "] ] ] g");
         let shown = text(&paint(&app, size));
         for part in ["█", "Agent", "In flight", "╭ Ledger", "Timeline", "Clock", "Reported: completed"] {
             assert!(shown.contains(part), "{part}\n{shown}");
@@ -150,7 +150,7 @@ fn the_ledger_shows_each_decision_and_the_stored_keys() {
 fn the_highlighted_line_follows_the_clock() {
     let mut app = opened();
     for expected in ["create_charge", "sleep", "lookup", "lookup", "create_charge", "create_charge", "if success"] {
-        let code = pane(&paint(&app, (120, 40)), "Code");
+        let code = pane(&paint(&app, (120, 40)), "Harness code");
         assert!(code.iter().any(|line| line.starts_with('▸') && line.contains(expected)), "{expected}: {code:#?}");
         press(&mut app, "]");
     }

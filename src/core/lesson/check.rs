@@ -1,33 +1,44 @@
 //! Validates a lesson and resolves the run and clock position of each beat, in one pass.
 
-use super::form::{Beat, Future, Question};
+mod question;
+mod staging;
+
+use serde_json::Value;
+
+use super::form::{Beat, ChapterOutline, Future, Outline, ScreenName};
 use super::limits::{self, Limit};
 use super::moment::Moment;
-use super::{Chapter, Choice, Finding, Lesson, MarkedRun, ResolvedBeat, ResolvedQuestion, paragraph, style};
-use crate::model::number::counted;
-use crate::model::{Fault, Scenario, Strategy, Text, Time, json};
+use super::{BeatStaging, Chapter, Finding, Lesson, MarkedRun, ResolvedBeat, Talk, paragraph, style};
+use crate::model::{Fault, Scenario, Strategy, Task, Text, Time, json};
 use crate::sim::simulate;
 use crate::trace::Trace;
 
 const CHAPTERS_MAX: usize = 100;
 /// The maximum number of beats across all chapters.
 const BEATS_MAX: usize = 500;
-const OPTIONS: std::ops::RangeInclusive<usize> = 2..=4;
 const SENTENCES_MAX: usize = 2;
 
-/// Parses and validates a lesson.
+/// Parses and validates a lesson. [`Talk::from_json`] also returns how its pages are presented.
 ///
 /// # Errors
 ///
 /// Returns all errors in file order. If the JSON or the chapter structure is invalid, the beats are not checked.
 pub fn from_str(text: &str) -> Result<Lesson, json::Errors> {
+    talk(text).map(|talk| talk.lesson)
+}
+
+pub(super) fn talk(text: &str) -> Result<Talk, json::Errors> {
     let document = json::Document::parse(text)?;
-    let lesson: Lesson = document.read()?;
-    let Resolver { beats, errors, .. } = resolve(&lesson, &document);
+    let outline: Outline = document.read()?;
+    let Resolver { beats, staging, errors, .. } = resolve(&outline, &document);
     if !errors.is_empty() {
         return Err(document.placed(errors.into()));
     }
-    Ok(Lesson { beats, ..lesson })
+    let Outline { title, about, chapters, .. } = outline;
+    let main_chapters = chapters.iter().filter(|chapter| !chapter.advanced).count();
+    let chapter = |ChapterOutline { title, extra, beats, .. }| Chapter { title, extra, beats };
+    let chapters = chapters.into_iter().map(chapter).collect();
+    Ok(Talk { lesson: Lesson { title, about, chapters, beats }, staging, main_chapters })
 }
 
 /// Style advice for a lesson file, in file order. Empty if the file cannot be parsed; [`from_str`] reports that.
@@ -40,8 +51,8 @@ pub fn warnings(text: &str) -> Vec<Finding> {
 }
 
 /// Resolves every beat. The list of beats is complete only if there are no errors.
-fn resolve(lesson: &Lesson, document: &json::Document<'_>) -> Resolver {
-    let mut resolver = Resolver::default();
+fn resolve(lesson: &Outline, document: &json::Document<'_>) -> Resolver {
+    let mut resolver = Resolver { task: lesson.task.clone(), ..Resolver::default() };
     let beats = lesson.chapters.iter().map(|chapter| chapter.beats).sum();
     for (what, found, most) in [("chapters", lesson.chapters.len(), CHAPTERS_MAX), ("beats", beats, BEATS_MAX)] {
         if found > most {
@@ -56,14 +67,15 @@ fn resolve(lesson: &Lesson, document: &json::Document<'_>) -> Resolver {
     if lesson.chapters.is_empty() {
         resolver.error("chapters", "found no chapters, allowed: at least one");
     }
-    for (chapter, Chapter { title, beats, .. }) in lesson.chapters.iter().enumerate() {
+    resolver.check_advanced_chapters(&lesson.chapters);
+    for (chapter, ChapterOutline { title, beats, .. }) in lesson.chapters.iter().enumerate() {
         resolver.check_text(format!("chapters[{chapter}].title"), title, limits::CHAPTER);
         if *beats == 0 {
             resolver.error(format!("chapters[{chapter}].beats"), "found no beats, allowed: at least one");
         }
         for n in 0..*beats {
             let path = format!("chapters[{chapter}].beats[{n}]");
-            match document.read_at(&path) {
+            match read_beat(document, &path, &lesson.task) {
                 Ok(beat) => resolver.beat(&path, chapter, title, beat),
                 // Later beats that inherit this run cannot be resolved either.
                 Err(errors) => {
@@ -76,12 +88,29 @@ fn resolve(lesson: &Lesson, document: &json::Document<'_>) -> Resolver {
     resolver
 }
 
+/// Reads a beat, and gives `task` to its runs that name none.
+fn read_beat(document: &json::Document<'_>, path: &str, task: &Task) -> Result<Beat, json::Errors> {
+    let mut beat: Beat = document.read_at(path)?;
+    let reveal_run = beat.question.as_mut().and_then(|question| question.reveal.run.as_mut());
+    for (field, run) in [("run", beat.run.as_mut()), ("question.reveal.run", reveal_run)] {
+        if let Some(run) = run
+            && document.read_at::<Value>(&format!("{path}.{field}.task"))?.is_null()
+        {
+            run.task = task.clone();
+        }
+    }
+    Ok(beat)
+}
+
 #[derive(Default)]
 struct Resolver {
+    /// The lesson's task.
+    task: Task,
     /// Each distinct scenario so far, with its trace unless it has too many events.
     runs: Vec<(Scenario, Option<Trace>)>,
     current: InheritedRun,
     beats: Vec<ResolvedBeat>,
+    staging: Vec<BeatStaging>,
     errors: Vec<Finding>,
     warnings: Vec<Finding>,
 }
@@ -111,6 +140,15 @@ impl Resolver {
         }
     }
 
+    fn check_advanced_chapters(&mut self, chapters: &[ChapterOutline]) {
+        let Some(first) = chapters.iter().position(|chapter| chapter.advanced) else { return };
+        if first == 0 || chapters[first..].iter().any(|chapter| !chapter.advanced) {
+            let message =
+                "found an advanced chapter here, allowed: after all other chapters, of which there is at least one";
+            self.error(format!("chapters[{first}].advanced"), message);
+        }
+    }
+
     fn check_narration(&mut self, path: &str, sentences: &[Text]) {
         let path = format!("{path}.say");
         match sentences.len() {
@@ -127,7 +165,13 @@ impl Resolver {
     }
 
     fn beat(&mut self, path: &str, chapter: usize, title: &Text, beat: Beat) {
-        self.check_narration(path, &beat.say);
+        let staging = self.staging(path, &beat);
+        match &beat.say {
+            _ if beat.screen == ScreenName::Text => {}
+            Some(say) => self.check_narration(path, say),
+            None if beat.screen.is_slide() => {}
+            None => self.error(format!("{path}.say"), "missing field"),
+        }
         if let Some(note) = &beat.note {
             self.check_text(format!("{path}.note"), note, limits::NOTE);
         }
@@ -139,21 +183,22 @@ impl Resolver {
             }
         }
         self.check_marks(path, &beat.mark);
-        let Some(run) = self.current_run(path, beat.run) else { return };
+        let Some(run) = self.current_run(path, beat.run, beat.screen) else { return };
         let at = self.instant(format!("{path}.at"), beat.at, run);
         let question = beat.question.map(|question| self.reveal(path, question, run, at));
         let Some(at) = at else { return };
         if question == Some(None) {
             return;
         }
+        self.staging.push(staging);
         self.beats.push(ResolvedBeat {
             chapter,
             title: title.clone(),
             scenario: self.runs[run].0.clone(),
-            screen: beat.screen,
+            screen: beat.screen.view(),
             at,
             hidden: beat.future == Future::Hidden,
-            say: beat.say,
+            say: beat.say.unwrap_or_default(),
             note: beat.note,
             question: question.flatten(),
             mark: beat.mark,
@@ -189,13 +234,19 @@ impl Resolver {
     }
 
     /// The index of the beat's own or inherited run, if that is valid.
-    fn current_run(&mut self, path: &str, own: Option<Scenario>) -> Option<usize> {
+    fn current_run(&mut self, path: &str, own: Option<Scenario>, screen: ScreenName) -> Option<usize> {
         if let Some(scenario) = own {
             self.current = InheritedRun::Run(self.run_index(path, &scenario));
         }
         match self.current {
             InheritedRun::Run(run) => Some(run),
             InheritedRun::Unreadable => None,
+            // A lesson may open with slides. Leaving one of them shows a healthy run.
+            InheritedRun::Unnamed if screen.is_slide() => {
+                let [strategy, ..] = Strategy::presets();
+                let [fault, ..] = Fault::presets();
+                Some(self.run_index(path, &Scenario { task: self.task.clone(), ..Scenario::new(strategy, fault) }))
+            }
             InheritedRun::Unnamed => {
                 self.error(path, "found no run, allowed: a run in the first beat; later beats inherit it");
                 // Report this once, not for every later beat.
@@ -209,58 +260,4 @@ impl Resolver {
         let trace = self.runs[run].1.as_ref()?;
         when.instant(trace).map_err(|message| self.error(path, message)).ok()
     }
-
-    /// The checks that do not need the question's run.
-    fn check_question(&mut self, path: &str, question: &Question) {
-        self.check_text(format!("{path}.ask"), &question.ask, limits::ASK);
-        self.check_narration(&format!("{path}.reveal"), &question.reveal.say);
-        let options = &question.options;
-        let at = format!("{path}.options");
-        if !OPTIONS.contains(&options.len()) {
-            self.error(at.clone(), format!("found {}, allowed: 2 to 4 options", counted(options.len(), "option")));
-        }
-        match options.iter().filter(|option| option.right).count() {
-            1 => {}
-            0 => self.error(at.clone(), "found no right answer, allowed: one option with \"right\": true"),
-            n => self.error(at.clone(), format!("found {n} right answers, allowed: one")),
-        }
-        for (n, option) in options.iter().enumerate().take(*OPTIONS.end()) {
-            self.check_text(format!("{at}[{n}].text"), &option.text, limits::OPTION);
-            self.check_text(format!("{at}[{n}].why"), &option.why, limits::WHY);
-            if let Some(first) = options[..n].iter().position(|other| same_text(other, option)) {
-                let message = format!("found a duplicate of option {}, allowed: distinct options", first + 1);
-                self.error(format!("{at}[{n}].text"), message);
-            }
-        }
-    }
-
-    fn reveal(
-        &mut self,
-        path: &str,
-        question: Question,
-        run: usize,
-        asked_at: Option<Time>,
-    ) -> Option<ResolvedQuestion> {
-        let path = format!("{path}.question.reveal");
-        let own = question.reveal.run.as_ref().map(|scenario| self.run_index(&path, scenario));
-        let path = format!("{path}.at");
-        let reveal_at = self.instant(path.clone(), question.reveal.at, own.unwrap_or(run))?;
-        // A reveal with its own run restarts the clock.
-        if let Some(asked_at) = asked_at.filter(|asked_at| own.is_none() && reveal_at < *asked_at) {
-            self.error(path, format!("found {reveal_at}, allowed: not before the question, which is at {asked_at}"));
-        }
-        Some(ResolvedQuestion {
-            right: question.options.iter().position(|option| option.right)?,
-            ask: question.ask,
-            options: question.options,
-            reveal_run: question.reveal.run,
-            reveal_at,
-            reveal_say: question.reveal.say,
-        })
-    }
-}
-
-fn same_text(one: &Choice, other: &Choice) -> bool {
-    let words = |choice: &Choice| choice.text.split_whitespace().collect::<Vec<_>>().join(" ").to_lowercase();
-    words(one) == words(other)
 }

@@ -1,11 +1,36 @@
-//! The file format of a beat.
+//! The file format of a lesson.
 
 use serde::Deserialize;
+use strum::Display;
 
 use super::moment::Moment;
-use super::{Choice, MarkedRun, View};
+use super::{Chat, Choice, Code, MarkedRun, Pane, Roles, View, count};
 use crate::model::by_name::present;
-use crate::model::{Scenario, Text};
+use crate::model::{Scenario, Task, Text};
+
+/// A lesson without its beats, which are read one by one so that all errors are reported at once.
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct Outline {
+    pub(super) title: Text,
+    pub(super) about: Text,
+    pub(super) chapters: Vec<ChapterOutline>,
+    /// The task of every run that names none.
+    #[serde(default)]
+    pub(super) task: Task,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct ChapterOutline {
+    pub(super) title: Text,
+    #[serde(default)]
+    pub(super) extra: bool,
+    #[serde(default)]
+    pub(super) advanced: bool,
+    #[serde(deserialize_with = "count")]
+    pub(super) beats: usize,
+}
 
 /// One step of a lesson: a view of a run and its narration.
 #[derive(Deserialize)]
@@ -15,18 +40,62 @@ pub(super) struct Beat {
     #[serde(default, deserialize_with = "present")]
     pub(super) run: Option<Scenario>,
     #[serde(default)]
-    pub(super) screen: View,
+    pub(super) screen: ScreenName,
     #[serde(default)]
     pub(super) at: Moment,
     #[serde(default)]
     pub(super) future: Future,
-    pub(super) say: Vec<Text>,
+    /// Only a slide may omit it.
+    #[serde(default, deserialize_with = "present")]
+    pub(super) say: Option<Vec<Text>>,
     #[serde(default, deserialize_with = "present")]
     pub(super) note: Option<Text>,
     #[serde(default, deserialize_with = "present")]
     pub(super) question: Option<Question>,
     #[serde(default)]
     pub(super) mark: Vec<MarkedRun>,
+    #[serde(default)]
+    pub(super) focus: Vec<Pane>,
+    #[serde(default, deserialize_with = "present")]
+    pub(super) code: Option<Code>,
+    #[serde(default, deserialize_with = "present")]
+    pub(super) chat: Option<Chat>,
+    #[serde(default, deserialize_with = "present")]
+    pub(super) title: Option<Text>,
+    #[serde(default, deserialize_with = "present")]
+    pub(super) link: Option<Text>,
+    #[serde(default, deserialize_with = "present")]
+    pub(super) roles: Option<Roles>,
+}
+
+#[derive(Clone, Copy, Default, PartialEq, Eq, Deserialize, Display)]
+#[serde(rename_all = "kebab-case")]
+#[strum(serialize_all = "kebab-case")]
+pub(super) enum ScreenName {
+    #[default]
+    Run,
+    Summary,
+    CompareStrategies,
+    CompareFaults,
+    Text,
+    Code,
+    Diagram,
+}
+
+impl ScreenName {
+    pub(super) const fn is_slide(self) -> bool {
+        matches!(self, Self::Text | Self::Code | Self::Diagram)
+    }
+
+    /// The view of the beat's run. A slide covers the run screen, which appears when the lesson is left.
+    pub(super) const fn view(self) -> View {
+        match self {
+            Self::Run | Self::Text | Self::Code | Self::Diagram => View::Run,
+            Self::Summary => View::Summary,
+            Self::CompareStrategies => View::CompareStrategies,
+            Self::CompareFaults => View::CompareFaults,
+        }
+    }
 }
 
 #[derive(Clone, Copy, Default, PartialEq, Eq, Deserialize)]
@@ -58,6 +127,10 @@ pub(super) struct Reveal {
     pub(super) at: Moment,
     /// The narration of the answer page.
     pub(super) say: Vec<Text>,
+    #[serde(default)]
+    pub(super) focus: Vec<Pane>,
+    #[serde(default, deserialize_with = "present")]
+    pub(super) code: Option<Code>,
 }
 
 const fn at_the_end() -> Moment {

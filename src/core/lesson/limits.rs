@@ -21,6 +21,16 @@ pub const ASK: Limit = Limit { rows: 2, columns: 56 };
 pub const OPTION: Limit = Limit { rows: 1, columns: 50 };
 /// Why an option is right or tempting.
 pub const WHY: Limit = Limit { rows: 2, columns: 56 };
+/// The title, paragraphs and link of a text page, together.
+pub(super) const TEXT_PAGE: Limit = Limit { rows: 14, columns: 56 };
+/// One message of a chat.
+pub(super) const CHAT: Limit = Limit { rows: 2, columns: 50 };
+/// What one party in the diagram provides.
+pub(super) const ROLE: Limit = Limit { rows: 2, columns: 48 };
+/// Code beside a run: its rows at 80×24, and its columns at 120×40.
+pub(super) const CODE_PANE: Limit = Limit { rows: 8, columns: 48 };
+/// Code on a page of its own, at 80×24.
+pub(super) const CODE_PAGE: Limit = Limit { rows: 18, columns: 76 };
 
 /// The hard limit for any text. It bounds the cost of wrapping text on every frame.
 const CHARACTERS_MAX: usize = 2_000;
@@ -38,6 +48,11 @@ impl Limit {
     /// Describes the problem if `text` is blank or does not fit.
     pub fn refuses(self, text: &str) -> Option<String> {
         text_error(text).or_else(|| self.overflow(text))
+    }
+
+    /// The rows that `text` needs, if a word that is too wide continues on the next one.
+    pub(super) fn rows_of(self, text: &str) -> usize {
+        wrap(text, self.columns).iter().map(|line| width(line).div_ceil(self.columns)).sum()
     }
 
     /// The warning for text that does not fit.

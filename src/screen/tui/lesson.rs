@@ -3,11 +3,12 @@
 //! This module has no timers. Turning back always undoes turning forward.
 
 mod poll;
+mod staging;
 
 use std::ops::Range;
 
-use crate::lesson::{Lesson, ResolvedBeat, ResolvedQuestion};
-use crate::model::Text;
+use crate::lesson::{BeatStaging, Lesson, ResolvedBeat, ResolvedQuestion, Staging, Talk};
+use crate::model::{Task, Text};
 
 pub use poll::{Poll, Score};
 
@@ -15,6 +16,11 @@ pub use poll::{Poll, Score};
 #[expect(clippy::struct_excessive_bools, reason = "the flags are independent")]
 pub struct LessonState {
     pub lesson: Lesson,
+    /// The presentation of each beat.
+    staging: Vec<BeatStaging>,
+    /// The presentation of a page that has none of its own.
+    plain_staging: Staging,
+    source: Source,
     pages: Vec<Page>,
     /// The index of the current page.
     open: usize,
@@ -28,6 +34,14 @@ pub struct LessonState {
     /// Whether all keys except the presentation keys are disabled.
     pub locked: bool,
     pub begun: bool,
+}
+
+/// Where a lesson came from. Only the built-in one can be retold about another task.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Source {
+    File,
+    BuiltIn,
+    BuiltInShort,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -58,7 +72,34 @@ pub struct Link {
 
 impl LessonState {
     pub fn built_in() -> Self {
-        Self::with_advanced_chapters(Lesson::built_in())
+        Self { source: Source::BuiltIn, ..Self::of_talk(Talk::built_in()) }
+    }
+
+    /// The built-in lesson without its extra chapters.
+    pub fn built_in_short() -> Self {
+        Self { source: Source::BuiltInShort, ..Self::of_talk(Talk::built_in().short()) }
+    }
+
+    /// Retells the built-in lesson about `task`. Any other lesson stays as it is, and so does the built-in one if the
+    /// task is too large for a lesson.
+    pub(super) fn adopt_task(&mut self, task: &Task) {
+        if self.source == Source::File || *task == Task::default() {
+            return;
+        }
+        let Ok(talk) = Talk::about(task) else { return };
+        let Talk { lesson, staging, .. } = if self.source == Source::BuiltInShort { talk.short() } else { talk };
+        // The pages and questions are the same for every task.
+        self.lesson = lesson;
+        self.staging = staging;
+    }
+
+    /// Opens a lesson file at its first page.
+    pub fn of_talk(talk: Talk) -> Self {
+        let Talk { lesson, staging, main_chapters, .. } = talk;
+        let mut state = Self { staging, ..Self::new(lesson) };
+        let is_advanced = |page: &Page| state.lesson.beats[page.beat].chapter >= main_chapters;
+        state.advanced_from = state.pages.iter().position(is_advanced).filter(|first| *first > 0);
+        state
     }
 
     /// Opens a lesson whose last page links to the built-in advanced chapters.
@@ -74,7 +115,7 @@ impl LessonState {
         state
     }
 
-    /// Opens a lesson at its first page.
+    /// Opens a lesson at its first page, with nothing emphasised.
     pub fn new(lesson: Lesson) -> Self {
         let pages = lesson.beats.iter().enumerate().flat_map(|(n, beat)| {
             let kinds: &[PageKind] =
@@ -91,6 +132,9 @@ impl LessonState {
             pages,
             polls,
             lesson,
+            staging: Vec::new(),
+            plain_staging: Staging::default(),
+            source: Source::File,
             open: 0,
             advanced_from: None,
             room: false,
@@ -127,14 +171,18 @@ impl LessonState {
         asked.filter_map(|(beat, poll)| Some((beat, beat.question.as_ref()?, poll)))
     }
 
-    /// The page number and chapter title, such as `3/22 Stepping the clock`.
+    /// The page number and chapter title, such as `4/27 Stepping the clock`.
     pub fn title(&self) -> String {
         let (page, pages) = self.progress();
-        if self.page().kind == PageKind::Results {
-            return format!("{page}/{pages} Results");
+        let chapter = &self.lesson.chapters[self.beat().chapter].title;
+        // A quiz numbers its questions, and names their topics only with the answers.
+        match self.page().kind {
+            PageKind::Results => "Results".to_owned(),
+            _ if self.is_quiz() => format!("Question {page}/{}", pages - 1),
+            _ if self.pages[0].kind == PageKind::Results => format!("Answer {}/{} {chapter}", page - 1, pages - 1),
+            _ if self.is_advanced() => format!("Advanced {page}/{pages} {chapter}"),
+            _ => format!("{page}/{pages} {chapter}"),
         }
-        let part = if self.is_advanced() { "Advanced " } else { "" };
-        format!("{part}{page}/{pages} {}", self.lesson.chapters[self.beat().chapter].title)
     }
 
     pub const fn is_first_page(&self) -> bool {
@@ -158,17 +206,20 @@ impl LessonState {
             return links;
         }
         if self.advanced_from.is_some() && !self.is_advanced() {
-            links.push(Link { key: "]", label: "Advanced: key expiry, crashes, races, SDK retries" });
+            links.push(Link { key: "]", label: self.advanced_label() });
         }
         links.extend([
             Link { key: "j", label: "Challenges: break a strategy, then fix it" },
             Link { key: "y", label: "Check your own code (also: retryscope lab, probe)" },
         ]);
-        // A score takes this row instead. The footer also offers the key.
-        if self.polls.iter().all(Poll::is_unanswered) {
-            links.push(Link { key: "s", label: "Open any of the 16 runs" });
-        }
         links
+    }
+
+    const fn advanced_label(&self) -> &'static str {
+        match self.source {
+            Source::BuiltIn | Source::BuiltInShort => "Advanced: key expiry, crashes, races, SDK retries",
+            Source::File => "Advanced: more chapters",
+        }
     }
 
     pub fn page(&self) -> Page {
@@ -180,14 +231,14 @@ impl LessonState {
     }
 
     pub fn narration(&self) -> &[Text] {
-        self.words_of(self.page())
+        self.narration_of(self.page())
     }
 
     pub fn next_narration(&self) -> &[Text] {
-        if self.is_at_end() { &[] } else { self.words_of(self.pages[self.open + 1]) }
+        if self.is_at_end() { &[] } else { self.narration_of(self.pages[self.open + 1]) }
     }
 
-    fn words_of(&self, page: Page) -> &[Text] {
+    fn narration_of(&self, page: Page) -> &[Text] {
         let beat = &self.lesson.beats[page.beat];
         match (&beat.question, page.kind) {
             (Some(question), PageKind::Answer) => &question.reveal_say,

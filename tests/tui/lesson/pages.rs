@@ -7,11 +7,11 @@ use retryscope::tui::lesson::{LessonState, PageKind};
 use retryscope::tui::theme::Appearance;
 
 use super::{forward, lesson, page, words};
-use crate::paint::{SIZE, paint, pane, press, screen, text};
+use crate::paint::{SIZE, paint, press, screen, text};
 use crate::sizes::APPEARANCES;
 
 /// Visits every page, including the advanced chapters.
-fn each_page(mut app: App, mut visit: impl FnMut(&mut App)) {
+pub(super) fn each_page(mut app: App, mut visit: impl FnMut(&mut App)) {
     loop {
         visit(&mut app);
         if !app.lesson_state().is_at_end() {
@@ -62,8 +62,9 @@ fn the_panes_stay_in_place_whatever_is_answered() {
     for size in [SIZE, (120, 40), (200, 55)] {
         let positions = |app: &App| {
             let shown = text(&paint(app, size));
-            ["Agent ", "In flight ", "Ledger ", "Timeline"]
-                .map(|title| shown.lines().position(|row| row.contains('╭') && row.contains(title)).expect(title))
+            let border = |title| shown.lines().position(|row| row.contains('╭') && row.contains(title));
+            let status = shown.lines().position(|row| row.contains("Reported: "));
+            [border("Agent "), border("In flight "), border("Ledger "), status].map(|row| row.expect(&shown))
         };
         let expected = positions(&lesson());
         for answer in ["1", "2", "3"] {
@@ -71,7 +72,7 @@ fn the_panes_stay_in_place_whatever_is_answered() {
                 if app.lesson_state().page().kind == PageKind::Question {
                     press(app, answer);
                 }
-                if app.screen == Screen::Run {
+                if app.screen == Screen::Run && app.slide().is_none() {
                     assert_eq!(positions(app), expected, "{}", text(&paint(app, size)));
                 }
             });
@@ -89,30 +90,34 @@ fn the_large_view_appears_only_on_request_and_keeps_the_panes() {
             for size in [(60, 18), SIZE, (200, 55)] {
                 let shown = text(&paint(app, size));
                 assert!(app.is_large_on(size.into()));
-                assert!(app.screen != Screen::Run || shown.contains("In flight"), "{shown}");
+                assert!(app.screen != Screen::Run || app.slide().is_some() || shown.contains("In flight"), "{shown}");
             }
         });
     }
 }
 
 #[test]
-fn the_code_is_complete_and_shows_changes_only_for_a_new_strategy() {
+fn a_lesson_without_staging_shows_changes_only_for_a_new_strategy() {
     let mut introduced = Vec::new();
-    each_page(lesson(), |app| {
-        if app.screen != Screen::Run {
-            return;
-        }
-        let buffer = paint(app, (120, 40));
-        let code = pane(&buffer, "Code").join("\n");
-        assert!(!code.contains('…'), "{code}");
-        let strategy = &app.trace().scenario().strategy;
-        if !introduced.contains(strategy) {
-            introduced.push(strategy.clone());
-        }
-        let is_new = introduced.len() > 1 && introduced.last() == Some(strategy);
-        let shows_changes = text(&buffer).contains("Code: changes from");
-        assert!(is_new || !shows_changes, "{}", text(&buffer));
-    });
+    let mut diffs = 0;
+    each_page(
+        App::with_lesson(LessonState::new(Lesson::built_in()), Appearance::default()).expect("short runs"),
+        |app| {
+            if app.screen != Screen::Run {
+                return;
+            }
+            let buffer = paint(app, (120, 40));
+            let strategy = &app.trace().scenario().strategy;
+            if !introduced.contains(strategy) {
+                introduced.push(strategy.clone());
+            }
+            let is_new = introduced.len() > 1 && introduced.last() == Some(strategy);
+            let shows_changes = text(&buffer).contains("code: changes from");
+            assert!(is_new || !shows_changes, "{}", text(&buffer));
+            diffs += usize::from(shows_changes);
+        },
+    );
+    assert!(diffs > 3);
 }
 
 #[test]
@@ -134,7 +139,9 @@ fn every_page_can_show_its_note() {
 #[test]
 fn the_agent_pane_does_not_answer_an_open_question() {
     let states_belief = |app: &App| ["Believes:", "Outcome:"].iter().any(|label| screen(app).contains(label));
-    assert!(states_belief(&lesson()));
+    let mut app = lesson();
+    press(&mut app, "] ] ]");
+    assert!(states_belief(&app));
     each_page(lesson(), |app| {
         assert!(app.lesson_state().page().kind != PageKind::Question || !states_belief(app), "{}", screen(app));
     });

@@ -18,7 +18,7 @@ fn page_turns_animate_briefly_and_answers_pause_at_each_event() {
     assert_eq!(app.wake(), None);
     while !app.lesson_state().is_at_end() {
         press(&mut app, "PgDn");
-        assert_eq!(app.is_animating(), app.screen == Screen::Run, "page {}", page(&app));
+        assert_eq!(app.is_animating(), app.screen == Screen::Run && app.slide().is_none(), "page {}", page(&app));
         let is_answer = app.is_playing_answer();
         let start = app.at();
         let mut elapsed = Duration::ZERO;
@@ -36,7 +36,7 @@ fn page_turns_animate_briefly_and_answers_pause_at_each_event() {
 #[test]
 fn any_key_skips_an_animation_and_stays_on_the_page() {
     for key in ["→", "space", "z", "2", "f", "Esc", "?", ".", "t"] {
-        for (open, expected_page, ms) in [(lesson as fn() -> App, 2, 1_000), (first_question, 6, 35_000)] {
+        for (open, expected_page, ms) in [(lesson as fn() -> App, 2, 1_000), (first_question, 7, 35_000)] {
             let mut app = open();
             press(&mut app, "PgDn");
             assert!(app.is_animating());
@@ -70,16 +70,16 @@ fn a_strategy_and_fault_can_be_picked_from_the_title_page() {
 
 #[test]
 fn paging_stops_on_the_summary_which_links_to_the_advanced_chapters() {
-    for (main, pages) in [(Lesson::built_in(), 22), (Lesson::built_in().short(), 18)] {
-        let mut app =
-            App::with_lesson(LessonState::with_advanced_chapters(main), Appearance::default()).expect("short runs");
+    let unstaged = LessonState::with_advanced_chapters(Lesson::built_in());
+    for (state, pages) in [(LessonState::built_in(), 27), (LessonState::built_in_short(), 23), (unstaged, 27)] {
+        let mut app = App::with_lesson(state, Appearance::default()).expect("short runs");
         for _ in 0..30 {
             forward(&mut app);
         }
         assert_eq!((app.screen, app.lesson_state().progress()), (Screen::Summary, (pages, pages)));
         let link = app.lesson_state().links()[0];
         press(&mut app, link.key);
-        assert_eq!(app.lesson_state().title(), "Advanced 1/12 Key expiry");
+        assert_eq!(app.lesson_state().title(), "Advanced 1/16 Key retention");
         press(&mut app, "←");
         assert_eq!((app.screen, page(&app)), (Screen::Summary, pages));
     }

@@ -7,6 +7,7 @@ use std::time::Duration;
 use ratatui::layout::Size;
 
 use super::{App, Mode, Overlay, Screen, StatusMessage};
+use crate::lesson::Slide;
 use crate::model::Text;
 use crate::tui::choice::StepDirection;
 use crate::tui::keymap::Action;
@@ -22,6 +23,11 @@ impl App {
     /// The lesson, even if the user has left it.
     pub const fn lesson_state(&self) -> &LessonState {
         &self.lesson
+    }
+
+    /// The slide that covers the run screen, if the lesson is on one.
+    pub fn slide(&self) -> Option<&Slide> {
+        self.lesson()?.staging().slide.as_ref()
     }
 
     pub const fn is_kiosk(&self) -> bool {
@@ -61,17 +67,17 @@ impl App {
             None => None,
         };
         // While an answer plays, its narration is still to come.
-        let words = self.lesson.narration();
-        let after = self.lesson.next_narration();
-        let (say, next) = if self.is_playing_answer() { (&[][..], words) } else { (words, after) };
+        let words = self.lesson.page_text();
+        let (say, next) =
+            if self.is_playing_answer() { (Vec::new(), words) } else { (words, self.lesson.next_page_text()) };
         PresenterNotes {
             title: Text::new(&self.lesson.title()),
             talked_s: self.talked.as_secs(),
-            say: say.to_vec(),
+            say,
             now: now.map(Text::new),
             note: beat.note.clone(),
             answers: answers.collect(),
-            next: next.to_vec(),
+            next,
         }
     }
 
@@ -110,12 +116,18 @@ impl App {
         if self.mode != Mode::Free {
             self.future = self.shows_future();
             self.mode = Mode::Free;
+            self.run.shows_code = false;
         }
         self.close_analysis();
     }
 
     pub(super) fn resume(&mut self) {
         self.close_challenge();
+        if !self.lesson.begun && self.grid.seen.is_none() {
+            // The history starts with the user's own scenario, even if a case or a challenge is open now.
+            let own = self.history.first().map_or(&self.grid, |before| &before.grid);
+            self.lesson.adopt_task(&own.base.task);
+        }
         if let Some(index) = self.history.iter().position(|before| before.over_page) {
             self.history.truncate(index);
         } else if self.mode == Mode::Free && self.history.is_empty() {
@@ -199,7 +211,7 @@ impl App {
 
     fn reading_time(&self) -> Duration {
         let beat = self.lesson.beat();
-        let words = self.lesson.narration().iter().map(|text| text.split_whitespace().count()).sum::<usize>();
+        let words = self.lesson.page_text().iter().map(|text| text.split_whitespace().count()).sum::<usize>();
         let question = beat.question.as_ref().map_or(0, |question| 8 + 6 * question.options.len());
         Duration::from_millis(2_500 + 350 * (words + question) as u64)
     }

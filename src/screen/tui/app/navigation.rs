@@ -1,5 +1,6 @@
 //! Opening and closing screens and runs, and the history that Esc unwinds.
 
+use super::run::CodeSubject;
 use super::{App, HistoryEntry, Mode, Overlay, RunState, Screen, StatusMessage};
 use crate::model::{Scenario, Time};
 use crate::sim::TooManyEvents;
@@ -91,7 +92,8 @@ impl App {
             return;
         }
         if cell.strategy != self.grid.chosen.strategy {
-            self.run.previous_strategy = Some(self.grid.strategies[self.grid.chosen.strategy].clone());
+            let previous = Some(self.grid.strategies[self.grid.chosen.strategy].clone());
+            self.run.code = CodeSubject::Harness { previous };
         }
         self.at = self.grid.choose(cell, self.at);
     }

@@ -1,8 +1,10 @@
 //! Actions on the run screen: selectors, mouse clicks, the Code pane, and moving to and from the summary.
 
 use super::{App, Screen};
-use crate::model::{Strategy, Time};
+use crate::model::{Contract, Strategy, Time};
+use crate::trace::Snapshot;
 use crate::tui::choice::{StepDirection, wrapping_step};
+use crate::tui::code::CodeView;
 use crate::tui::grid::Cell;
 use crate::tui::keymap::{Action, Context};
 
@@ -18,9 +20,21 @@ pub(in crate::tui) enum Click {
 pub(super) struct RunState {
     /// Whether the code replaces the timeline, in a terminal too small for both.
     pub(super) shows_code: bool,
-    /// The strategy before the last switch.
-    pub(super) previous_strategy: Option<Strategy>,
+    pub(super) code: CodeSubject,
     pub(super) is_from_summary: bool,
+}
+
+/// Whose code is shown outside the lesson: the side that the user switched last, compared with its previous version.
+#[derive(Debug)]
+pub(super) enum CodeSubject {
+    Harness { previous: Option<Strategy> },
+    Service { previous: Option<Contract> },
+}
+
+impl Default for CodeSubject {
+    fn default() -> Self {
+        Self::Harness { previous: None }
+    }
 }
 
 impl App {
@@ -96,24 +110,32 @@ impl App {
 
     /// Whether the current screen can show the strategy's code.
     pub(in crate::tui) fn has_code(&self) -> bool {
-        self.screen == Screen::Run && !self.is_observed() && !matches!(self.context(), Context::Details | Context::Menu)
+        let is_covered = self.slide().is_some() || matches!(self.context(), Context::Details | Context::Menu);
+        self.screen == Screen::Run && !self.is_observed() && !is_covered
     }
 
     pub(in crate::tui) fn shows_code(&self) -> bool {
         self.run.shows_code && self.has_code()
     }
 
-    /// The strategy that the code is compared with. In the lesson, a strategy is compared with its predecessor only
-    /// while it is new.
-    pub(in crate::tui) fn previous_strategy(&self) -> Option<&Strategy> {
-        let Some(lesson) = self.lesson() else { return self.run.previous_strategy.as_ref() };
-        if lesson.is_quiz() {
-            return None;
+    /// Gives the code's place back to the timeline, until the page turns.
+    pub const fn hide_code(&mut self) {
+        self.run.shows_code = false;
+    }
+
+    /// The code that goes with the current page or run, at the current time. `None` if there is none to show.
+    pub fn code(&self) -> Option<CodeView> {
+        self.code_in(&Snapshot::at(self.trace(), self.at))
+    }
+
+    pub(in crate::tui) fn code_in(&self, world: &Snapshot<'_>) -> Option<CodeView> {
+        match self.lesson() {
+            Some(lesson) => lesson.code(self.trace(), world),
+            None if self.is_observed() => None,
+            None => Some(match &self.run.code {
+                CodeSubject::Harness { previous } => CodeView::harness(self.trace(), world, previous.as_ref()),
+                CodeSubject::Service { previous } => CodeView::service(self.trace(), world, previous.as_ref()),
+            }),
         }
-        let current = &self.trace().scenario().strategy;
-        let mut earlier = lesson.lesson.beats[..=lesson.page().beat].iter().rev().map(|beat| &beat.scenario.strategy);
-        let previous = earlier.find(|strategy| *strategy != current)?;
-        let is_new = earlier.all(|strategy| strategy != current);
-        is_new.then_some(previous)
     }
 }

@@ -1,5 +1,6 @@
 //! Actions on the summary, and switching the contract.
 
+use super::run::CodeSubject;
 use super::{App, Screen, StatusMessage};
 use crate::model::Contract;
 use crate::tui::choice::{StepDirection, wrapping_step};
@@ -39,10 +40,12 @@ impl App {
 
     /// Switches every run to another contract, keeping the clock.
     pub(super) fn show_under(&mut self, contract: Contract) {
+        let previous = Some(self.grid.base.contract.clone());
         if let Err(error) = self.replace_run(self.grid.with(contract, self.grid.sets.clone())) {
             self.told = Some(StatusMessage::Problem(format!("This contract cannot be shown: {error}.")));
             return;
         }
+        self.run.code = CodeSubject::Service { previous };
         self.player.pause();
         let number = self.grid.contract_index() + 1;
         let count = self.grid.contracts().len();

@@ -129,7 +129,8 @@ impl RunLayout {
         heights.spare -= 2 * gap;
         let padding = heights.spare / 2;
         heights.spare -= padding;
-        let needed = extent(demand.text_rows) + if has_code { SELECTOR_ROWS + 2 } else { 0 };
+        let selector_rows = if demand.has_selectors { SELECTOR_ROWS } else { 0 };
+        let needed = extent(demand.text_rows) + if has_code { selector_rows + 2 } else { 0 };
         heights.top += heights.reclaim(needed.saturating_sub(heights.top));
         let note_rows = heights.reclaim(extent(demand.note_rows));
 
@@ -147,7 +148,10 @@ impl RunLayout {
 
         let has_selectors = demand.has_selectors && (has_code || needed + SELECTOR_ROWS <= top.height);
         let selectors = Rect { height: if has_selectors { SELECTOR_ROWS } else { 0 }, ..top };
-        let below = lower(top, usize::from(selectors.height + u16::from(has_code && needed < top.height) * gap));
+        let below = lower(
+            top,
+            usize::from(selectors.height + u16::from(has_code && has_selectors && needed < top.height) * gap),
+        );
         let [text_pane, events, code] = if has_code { top_panes(below) } else { [Rect::ZERO; 3] };
         let text = if has_code { text_pane.inner(Margin::new(2, 1)) } else { below.inner(Margin::new(1, 0)) };
         Self { selectors, text, text_pane, events, code, panes: three_panes(panes), status, timeline, notes }
@@ -167,7 +171,12 @@ pub(super) const fn has_code(screen: Rect, app: &App) -> bool {
 
 /// The screen without the side margins of a very wide terminal.
 pub(super) const fn content(screen: Rect) -> Rect {
-    screen.inner(Margin::new(screen.width.saturating_sub(WIDTH_MAX) / 2, 0))
+    centered_columns(screen, WIDTH_MAX)
+}
+
+/// The middle of an area, at least `columns` wide if the area is.
+pub(super) const fn centered_columns(area: Rect, columns: u16) -> Rect {
+    area.inner(Margin::new(area.width.saturating_sub(columns) / 2, 0))
 }
 
 const fn fits(screen: Rect, size: Size) -> bool {

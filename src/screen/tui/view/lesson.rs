@@ -12,13 +12,19 @@ use super::lines::{self, LineBuilder, columns_in, cut, extent, lower, paragraph,
 use super::text_block::{Priority, TextBlock, prose};
 use super::{Scene, caption};
 use crate::model::text::width;
-use crate::tui::app::{App, Medium};
+use crate::tui::app::{App, Medium, Screen};
 use crate::tui::keymap::{self, Action, Context};
 use crate::tui::lesson::{Link, PageKind};
 use crate::tui::theme::StyleRole;
 
 /// The most rows of a note on the audience's screen. The presenter's terminal shows all of it.
 pub(super) const NOTE_ROWS: usize = 4;
+
+/// What to do after the talk: a goal, its command and its page of the manual.
+const NEXT_STEPS: [[&str; 3]; 2] = [
+    ["Fix your agent:", "retryscope starter", "docs/fix.md"],
+    ["Guard MCP tools:", "retryscope guard", "docs/guard.md"],
+];
 
 /// Adds the text of the current page of the run screen.
 pub(super) fn page(text: &mut TextBlock, app: &App, scene: &Scene<'_>, columns: usize) {
@@ -72,7 +78,10 @@ fn button(app: &App, key: &str, key_columns: usize, label: &str, columns: usize)
 /// Adds the page's sentences, each on its own line if there is room.
 pub(super) fn narration(text: &mut TextBlock, app: &App, role: StyleRole, columns: usize) {
     let sentences: Vec<&str> = app.lesson_state().narration().iter().map(|sentence| &**sentence).collect();
-    let separate = sentences.iter().flat_map(|sentence| prose(app.appearance(), role, sentence, columns)).collect();
+    let separate: Vec<_> = sentences.iter().map(|sentence| prose(app.appearance(), role, sentence, columns)).collect();
+    // Sentences that wrap are easier to tell apart with a blank line. A question needs that row.
+    let is_spaced = app.lesson_state().page().kind == PageKind::Text && separate.iter().any(|lines| lines.len() > 1);
+    let separate = if is_spaced { separate.join(&Line::default()) } else { separate.concat() };
     text.add_expandable(Priority::Required, prose(app.appearance(), role, &sentences.join(" "), columns), separate);
 }
 
@@ -84,11 +93,21 @@ pub(super) fn ending(text: &mut TextBlock, app: &App, columns: usize) {
     }
     text.add(Priority::Required, score(app.appearance(), &lesson.score(), columns));
     text.add_space();
+    if app.screen == Screen::Summary && !lesson.is_quiz() {
+        text.add(Priority::Required, NEXT_STEPS.map(|step| next_step(app, step, columns)));
+    }
     for Link { key, label, .. } in lesson.links() {
         if let Some(binding) = keymap::named(Context::Lesson, key) {
             text.add_button(button(app, key, width(key), label, columns), binding.action);
         }
     }
+}
+
+/// `Fix your agent:  retryscope starter  docs/fix.md`.
+fn next_step(app: &App, [goal, command, page]: [&'static str; 3], columns: usize) -> Line<'static> {
+    let appearance = app.appearance();
+    let goal = LineBuilder::new(appearance).text(StyleRole::Title, format!(" {goal:<17}"));
+    goal.styled_text(format!("{command:<20}"), appearance.code()).cut(StyleRole::Text, page, columns).line()
 }
 
 /// Draws the narration at the top of an area and returns the rest.

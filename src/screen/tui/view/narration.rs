@@ -62,7 +62,7 @@ fn line(app: &App, role: StyleRole, text: &str, columns: usize) -> Line<'static>
 }
 
 /// A status message, which replaces the caption.
-fn notice(app: &App, columns: usize, rows: usize) -> Option<Vec<Line<'static>>> {
+pub(super) fn notice(app: &App, columns: usize, rows: usize) -> Option<Vec<Line<'static>>> {
     let (role, text) = match &app.told {
         Some(StatusMessage::Problem(problem)) => (StyleRole::Bad, problem.as_str()),
         Some(StatusMessage::News(news)) => (StyleRole::Title, news.as_str()),

@@ -4,6 +4,7 @@ use ratatui::Frame;
 use ratatui::layout::{Margin, Rect};
 use ratatui::text::Line;
 
+use super::emphasis::Emphasis;
 use super::lines::{LineBuilder, beside, columns_in, extent, lower, paragraph};
 use super::pane::Border;
 use super::{Scene, code, layout, panes, status, timeline};
@@ -111,7 +112,7 @@ fn draw_full(frame: &mut Frame<'_>, area: Rect, scene: &Scene<'_>) {
     let timeline = take(timeline_rows, gap);
     Border::new(scene.appearance, "Timeline").draw(frame, timeline);
     timeline::draw(frame, lower(timeline, 1), scene);
-    panes::draw(frame, layout::three_panes(take(pane_rows, 0)), scene, None);
+    panes::draw(frame, layout::three_panes(take(pane_rows, 0)), scene, &Emphasis::default());
     let status = take(status_rows, gap);
     if !status.is_empty() {
         status::draw(frame, status, scene);

@@ -3,7 +3,7 @@
 //! ```text
 //! ─ verify then retry × late-commit ──────────────── 00:37  ▮▮ paused ─
 //!  Strategy  1 naive retry [2 verify then retry] …                        selectors
-//!  Fault  f  none  lost-ack [late-commit] redelivery
+//!  Fault  f  none  lost-ack [late-commit] redelivery                      (not in the lesson)
 //!  The service charges acme $49.00.                ╭ Code ────────────╮   text; code from 120x40
 //! ╭ Agent ──────────────╮╭ In flight ──────────╮╭ Ledger ─────────────╮   panes
 //!        Reported: nothing yet               Ledger: 1 charge             status
@@ -13,17 +13,23 @@
 
 use ratatui::Frame;
 use ratatui::layout::{Position, Rect};
+use ratatui::style::Style;
 use ratatui::text::Line;
 
+use super::code::CodePane;
+use super::emphasis::Emphasis;
 use super::layout::{self, Demand, RunLayout};
-use super::lines::{columns_in, lower, paragraph, write_all};
+use super::lines::{centered, columns_in, cut, lower, paragraph, write_all};
 use super::pane::{self, Border};
 use super::text_block::TextBlock;
-use super::{Scene, calls, chrome, code, event_log, lesson, narration, panes, selectors, status, timeline};
-use crate::lesson::Pane;
+use super::{
+    Scene, calls, chat, chrome, code, event_log, lesson, narration, panes, selectors, slide, status, timeline,
+};
+use crate::lesson::{Chat, Pane};
+use crate::model::Contract;
+use crate::model::by_name::Preset as _;
 use crate::trace::Trace;
 use crate::tui::app::{App, Click, Medium};
-use crate::tui::lesson::{LessonState, PageKind};
 use crate::tui::theme::symbols::UP;
 use crate::tui::theme::{Appearance, Glyph, StyleRole};
 
@@ -45,11 +51,7 @@ struct Composition {
 fn compose(area: Rect, app: &App, scene: &Scene<'_>) -> Composition {
     let mut text = narration::text(app, scene, layout::text_columns(area, app), area.height);
     let notes: Vec<_> = lesson::notes(app, columns_in(layout::content(area)), lesson::NOTE_ROWS).collect();
-    let page_allows = |lesson: &LessonState| {
-        let has_own_choices = lesson.page().kind != PageKind::Text || lesson.is_title_page();
-        !lesson.is_quiz() && (!has_own_choices || layout::has_code(area, app))
-    };
-    let has_selectors = app.medium == Medium::Terminal && !app.is_observed() && app.lesson().is_none_or(page_allows);
+    let has_selectors = app.medium == Medium::Terminal && !app.is_observed() && app.lesson().is_none();
     let demand = Demand { text_rows: text.required_rows(), note_rows: notes.len(), has_selectors };
     let layout = RunLayout::new(area, app, demand);
     text.fit(layout.text.height);
@@ -57,28 +59,70 @@ fn compose(area: Rect, app: &App, scene: &Scene<'_>) -> Composition {
 }
 
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
+    if let Some(slide) = app.slide() {
+        return slide::draw(frame, area, app, slide);
+    }
     let scene = Scene::of(app, app.trace());
+    let emphasis = Emphasis::of(app);
     let Composition { layout, text, notes } = compose(area, app, &scene);
     selectors::draw(frame, layout.selectors, app);
+    Border::new(app.appearance(), narration::heading(app)).draw(frame, layout.text_pane);
     write_all(frame, layout.text, text.lines());
-    if !layout.code.is_empty() {
-        Border::new(app.appearance(), narration::heading(app)).draw(frame, layout.text_pane);
-        event_log::draw(frame, layout.events, &scene);
-        code::draw(frame, layout.code, &scene, app.previous_strategy());
+    match chat_of(app) {
+        Some(chat) => draw_outcome(frame, &layout, &scene, &emphasis, chat),
+        None => draw_explanation(frame, &layout, app, &scene, &emphasis),
     }
-    panes::draw(frame, layout.panes, &scene, highlighted_pane(app));
     if layout.panes[0].height < panes::CLOSED_MIN {
         // The status band doubles as the bottom border of the panes.
         pane::edge(frame, layout.status, app.appearance(), UP, app.appearance().style(StyleRole::Dim));
     }
     status::draw(frame, layout.status, &scene);
-    if layout.code.is_empty() && app.shows_code() {
-        code::draw(frame, layout.timeline, &scene, app.previous_strategy());
-    } else {
-        draw_timeline(frame, layout.timeline, app, &scene);
-    }
     paragraph(frame, layout.notes, &notes);
-    chrome::page(frame, area, app, &title(app, area.width), &chrome::clock(app));
+    chrome::page(frame, area, app, &title(app, area.width), &status(app, area.width));
+}
+
+/// The page's chat. Stepping the clock reveals the run behind it.
+fn chat_of(app: &App) -> Option<&Chat> {
+    if app.is_stepped() { None } else { app.lesson()?.staging().chat.as_ref() }
+}
+
+/// The panes, the timeline and the code. In a small terminal, the code takes the timeline's place.
+fn draw_explanation(frame: &mut Frame<'_>, layout: &RunLayout, app: &App, scene: &Scene<'_>, emphasis: &Emphasis) {
+    panes::draw(frame, layout.panes, scene, emphasis);
+    if layout.code.is_empty() && app.shows_code() && !app.is_playing_answer() {
+        return draw_code(frame, layout.timeline, app, scene, emphasis);
+    }
+    draw_timeline(frame, layout.timeline, app, scene, emphasis);
+    emphasis.dim_pane(frame, layout.timeline, Pane::Ladder);
+    if !layout.code.is_empty() {
+        event_log::draw(frame, layout.events, scene);
+        emphasis.dim(frame, layout.events);
+        draw_code(frame, layout.code, app, scene, emphasis);
+        if !emphasis.is_on_exhibit {
+            emphasis.dim(frame, layout.code);
+        }
+    }
+}
+
+/// The chat and how the run turned out, with nothing that explains it.
+fn draw_outcome(frame: &mut Frame<'_>, layout: &RunLayout, scene: &Scene<'_>, emphasis: &Emphasis, chat: &Chat) {
+    panes::draw_outcome(frame, layout.panes, scene, emphasis);
+    if layout.code.is_empty() {
+        return chat::draw(frame, layout.timeline, scene, chat);
+    }
+    let area = if layout.events.is_empty() { layout.code } else { layout.events.union(layout.code) };
+    chat::draw(frame, area, scene, chat);
+    let inner = Border::new(scene.appearance, "Timeline").draw(frame, layout.timeline);
+    centered(frame, lower(inner, usize::from(inner.height / 2)), "What happened in between?", Style::new());
+    emphasis.dim(frame, layout.timeline);
+}
+
+fn draw_code(frame: &mut Frame<'_>, area: Rect, app: &App, scene: &Scene<'_>, emphasis: &Emphasis) {
+    let appearance = scene.appearance;
+    match app.code_in(&scene.world) {
+        Some(code) => CodePane { appearance, code: &code, is_highlighted: emphasis.is_on_exhibit }.draw(frame, area),
+        None => code::draw_hidden(frame, area, appearance),
+    }
 }
 
 pub(super) fn click_at(area: Rect, app: &App, position: Position) -> Option<Click> {
@@ -89,12 +133,7 @@ pub(super) fn click_at(area: Rect, app: &App, position: Position) -> Option<Clic
     selectors::cell_at(layout.selectors, app, position).map(Click::Run)
 }
 
-/// The pane that the lesson points to.
-fn highlighted_pane(app: &App) -> Option<Pane> {
-    if app.is_playing_answer() { None } else { app.lesson()?.pane() }
-}
-
-fn draw_timeline(frame: &mut Frame<'_>, mut area: Rect, app: &App, scene: &Scene<'_>) {
+fn draw_timeline(frame: &mut Frame<'_>, mut area: Rect, app: &App, scene: &Scene<'_>, emphasis: &Emphasis) {
     if app.lesson().is_none() {
         let timeline_min =
             area.height.saturating_sub(CALLS_MIN).clamp(BORDERED_TIMELINE_MIN, BORDERED_TIMELINE_MIN + 2);
@@ -108,7 +147,7 @@ fn draw_timeline(frame: &mut Frame<'_>, mut area: Rect, app: &App, scene: &Scene
         Some(lesson) if !lesson.is_quiz() => format!("Timeline: {}", name(app.appearance(), scene.trace)),
         _ => "Timeline".to_owned(),
     };
-    let is_highlighted = highlighted_pane(app) == Some(Pane::Ladder);
+    let is_highlighted = emphasis.is_on(Pane::Ladder);
     Border { is_highlighted, ..Border::new(app.appearance(), &title) }.draw(frame, area);
     // The scale is drawn on the bottom border.
     timeline::draw(frame, lower(area, 1), scene);
@@ -125,6 +164,22 @@ pub(super) fn title(app: &App, columns: u16) -> String {
         "" => format!("retryscope  {run}"),
         name => format!("{name}  {run}"),
     }
+}
+
+/// The right side of the title bar: the contract, unless it is the default or unknown, and the clock.
+pub(super) fn status(app: &App, columns: u16) -> String {
+    let clock = chrome::clock(app);
+    contract_label(app, columns).map_or_else(|| clock.clone(), |contract| format!("{contract}  {clock}"))
+}
+
+/// `contract: stripe-v1`, unless the contract is the default or unknown.
+pub(super) fn contract_label(app: &App, columns: u16) -> Option<String> {
+    let contract = &app.trace().scenario().contract;
+    if !app.trace().knows_contract() || Contract::known().first() == Some(contract) {
+        return None;
+    }
+    let label = if columns < NARROW { "" } else { "contract: " };
+    Some(format!("{label}{}", cut(app.appearance(), &contract.name, usize::from(columns / 4))))
 }
 
 /// The strategy (or the source of a recorded run) and the fault.

@@ -98,7 +98,8 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
     let title =
         if app.lesson().is_some() { run::title(app, area.width) } else { format!("Summary of {}", grid.title()) };
     let status = if app.is_kiosk() { chrome::clock(app) } else { table.visible_range(grid) };
-    chrome::page(frame, area, app, &title, &status);
+    let parts: Vec<String> = run::contract_label(app, area.width).into_iter().chain([status]).collect();
+    chrome::page(frame, area, app, &title, parts.join("  ").trim_end());
 }
 
 pub(super) fn click_at(area: Rect, app: &App, position: Position) -> Option<Click> {

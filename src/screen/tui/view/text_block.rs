@@ -1,8 +1,8 @@
 //! Text made of sections, of which the optional ones are dropped if rows are short.
 
-use ratatui::text::Line;
+use ratatui::text::{Line, Span};
 
-use super::lines::{LineBuilder, extent, wrap};
+use super::lines::{extent, styled, wrap};
 use crate::tui::keymap::Action;
 use crate::tui::theme::{Appearance, StyleRole};
 
@@ -100,16 +100,24 @@ impl TextBlock {
 
 /// Wraps text and highlights the parts between backticks as code. Unpaired backticks stay as they are.
 pub(super) fn prose(appearance: Appearance, role: StyleRole, text: &str, columns: usize) -> Vec<Line<'static>> {
-    let is_paired = text.matches('`').count().is_multiple_of(2);
-    let mut is_code = false;
+    if !text.contains('`') || !text.matches('`').count().is_multiple_of(2) {
+        return styled(appearance, role, wrap(text, columns)).collect();
+    }
+    // Backticks take no room, so wrap without them. Wrapping only changes white space, which keeps this in step.
+    let parts = text.split('`').zip([false, true].into_iter().cycle());
+    let mut is_code =
+        parts.flat_map(|(part, is_code)| part.chars().filter(|c| !c.is_whitespace()).map(move |_| is_code));
     let highlight = |line: String| {
-        let mut words = LineBuilder::new(appearance);
-        for (index, part) in line.split(|c| is_paired && c == '`').enumerate() {
-            is_code ^= index > 0;
-            words =
-                words.styled_text(part.to_owned(), if is_code { appearance.code() } else { appearance.style(role) });
+        let mut runs: Vec<(bool, String)> = Vec::new();
+        for character in line.chars() {
+            let kind = if character.is_whitespace() { None } else { is_code.next() };
+            match runs.last_mut() {
+                Some((last, run)) if kind.is_none_or(|kind| kind == *last) => run.push(character),
+                _ => runs.push((kind == Some(true), character.into())),
+            }
         }
-        words.line()
+        let style = |is_code| if is_code { appearance.code() } else { appearance.style(role) };
+        runs.into_iter().map(|(is_code, run)| Span::styled(run, style(is_code))).collect()
     };
-    wrap(text, columns).into_iter().map(highlight).collect()
+    wrap(&text.replace('`', ""), columns).into_iter().map(highlight).collect()
 }

@@ -2,8 +2,9 @@
 
 use std::time::Duration;
 
-use crate::lesson::View;
+use crate::lesson::{Code, View};
 use crate::model::{Scenario, TICK, Time};
+use crate::tui::app::run::CodeSubject;
 use crate::tui::app::{App, SaveRequest, Screen, StatusMessage};
 use crate::tui::choice::StepDirection;
 use crate::tui::clock;
@@ -62,6 +63,9 @@ impl App {
 
     /// Steps the clock by one tick, but not past an open question, which would give the answer away.
     pub(super) fn tick_in_lesson(&mut self, way: StepDirection) {
+        if self.slide().is_some() {
+            return;
+        }
         let target = match way {
             StepDirection::Forward => clock::next_stop(&self.visible_runs(), self.at),
             StepDirection::Back => clock::stop_before(&self.visible_runs(), self.at),
@@ -83,6 +87,7 @@ impl App {
         match self.lesson.page().kind {
             PageKind::Answer => self.animate_from(start, &ANSWER),
             PageKind::Results if self.lesson.is_quiz() => self.save = Some(SaveRequest::Quiz),
+            _ if self.slide().is_some() => {}
             _ if self.screen == Screen::Run && !self.lesson.is_quiz() => self.animate_from(start, &PAGE_TURN),
             _ => {}
         }
@@ -122,6 +127,12 @@ impl App {
         // Reopening also resets the summary to the four strategies and four faults that the narration refers to.
         self.open_anew(&self.page_scenario().clone());
         self.step(self.page_time());
+        let code = self.lesson.staging().code.as_ref();
+        self.run.shows_code = code.is_some();
+        if code == Some(&Code::Service) {
+            // Exploring this page's run continues with the same code.
+            self.run.code = CodeSubject::Service { previous: None };
+        }
         match self.lesson.beat().screen {
             View::Run => self.screen = Screen::Run,
             View::Summary => self.screen = Screen::Summary,

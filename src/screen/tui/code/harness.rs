@@ -1,6 +1,7 @@
 //! A strategy as pseudocode, generated from its data, and the line that is executing at a given time.
 
-use crate::model::strategy::{KeyPolicy, OnExhausted, Reaction, SuccessCache, Verify};
+use super::Statement;
+use crate::model::strategy::{KeyPolicy, OnExhausted, Reaction, SuccessCache, Survival, Verify};
 use crate::model::{AgentId, SimDuration, Strategy, Task};
 use crate::trace::world::{Activity, AttemptEnd, LookupEnd};
 use crate::trace::{ActionSubject, EventKind, Refusal, Response, Snapshot, Trace};
@@ -24,40 +25,11 @@ pub(super) enum Step {
     Exhausted,
 }
 
-/// How a line compares with the previously shown strategy.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Change {
-    Same,
-    Added,
-    Removed,
-}
-
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct CodeLine {
-    pub(super) step: Step,
-    pub(super) text: String,
-    pub(super) change: Change,
-}
-
-/// The listing of `strategy`, as a diff against `previous` if there is one. A modified line appears once, as added.
-pub(super) fn diff(strategy: &Strategy, previous: Option<&Strategy>, task: &Task) -> Vec<CodeLine> {
-    let mut lines = listing(strategy, task);
-    let Some(previous) = previous else { return lines };
-    let mut old = listing(previous, task);
-    for line in lines.iter_mut().filter(|line| !old.contains(line)) {
-        line.change = Change::Added;
-    }
-    old.retain(|old| lines.iter().all(|line| line.step != old.step));
-    lines.extend(old.into_iter().map(|line| CodeLine { change: Change::Removed, ..line }));
-    lines.sort_by_key(|line| line.step);
-    lines
-}
-
-fn listing(strategy: &Strategy, task: &Task) -> Vec<CodeLine> {
+pub(super) fn listing(strategy: &Strategy, task: &Task) -> Vec<Statement<Step>> {
     let mut lines = Vec::new();
     let mut add = |step, text: &str| {
         let indent = if Step::Loop < step && step < Step::Exhausted { "  " } else { "" };
-        lines.push(CodeLine { step, text: format!("{indent}{text}"), change: Change::Same });
+        lines.push(Statement { step, text: format!("{indent}{text}"), flaw: flaw(strategy, step) });
     };
     if let Some(transport) = &strategy.transport {
         add(Step::Transport, &format!("sdk.max_retries = {}", transport.retries));
@@ -102,6 +74,11 @@ fn listing(strategy: &Strategy, task: &Task) -> Vec<CodeLine> {
     add(Step::Exhausted, statement(exhausted));
     lines.sort_by_key(|line| line.step);
     lines
+}
+
+fn flaw(strategy: &Strategy, step: Step) -> Option<&'static str> {
+    let loses_key = strategy.crash.as_ref().is_some_and(|crash| crash.key == Survival::Lost);
+    (step == Step::KeyBeforeLoop && strategy.key == KeyPolicy::PerRun && loses_key).then_some("lost in a crash")
 }
 
 fn call(strategy: &Strategy, task: &Task) -> String {

@@ -1,0 +1,65 @@
+//! Validates a question and resolves its answer page.
+
+use super::Resolver;
+use crate::lesson::form::Question;
+use crate::lesson::{Choice, ResolvedQuestion, limits};
+use crate::model::Time;
+use crate::model::number::counted;
+
+const OPTIONS: std::ops::RangeInclusive<usize> = 2..=4;
+
+impl Resolver {
+    /// The checks that do not need the question's run.
+    pub(super) fn check_question(&mut self, path: &str, question: &Question) {
+        self.check_text(format!("{path}.ask"), &question.ask, limits::ASK);
+        self.check_narration(&format!("{path}.reveal"), &question.reveal.say);
+        let options = &question.options;
+        let at = format!("{path}.options");
+        if !OPTIONS.contains(&options.len()) {
+            self.error(at.clone(), format!("found {}, allowed: 2 to 4 options", counted(options.len(), "option")));
+        }
+        match options.iter().filter(|option| option.right).count() {
+            1 => {}
+            0 => self.error(at.clone(), "found no right answer, allowed: one option with \"right\": true"),
+            n => self.error(at.clone(), format!("found {n} right answers, allowed: one")),
+        }
+        for (n, option) in options.iter().enumerate().take(*OPTIONS.end()) {
+            self.check_text(format!("{at}[{n}].text"), &option.text, limits::OPTION);
+            self.check_text(format!("{at}[{n}].why"), &option.why, limits::WHY);
+            if let Some(first) = options[..n].iter().position(|other| same_text(other, option)) {
+                let message = format!("found a duplicate of option {}, allowed: distinct options", first + 1);
+                self.error(format!("{at}[{n}].text"), message);
+            }
+        }
+    }
+
+    pub(super) fn reveal(
+        &mut self,
+        path: &str,
+        question: Question,
+        run: usize,
+        asked_at: Option<Time>,
+    ) -> Option<ResolvedQuestion> {
+        let path = format!("{path}.question.reveal");
+        let own = question.reveal.run.as_ref().map(|scenario| self.run_index(&path, scenario));
+        let path = format!("{path}.at");
+        let reveal_at = self.instant(path.clone(), question.reveal.at, own.unwrap_or(run))?;
+        // A reveal with its own run restarts the clock.
+        if let Some(asked_at) = asked_at.filter(|asked_at| own.is_none() && reveal_at < *asked_at) {
+            self.error(path, format!("found {reveal_at}, allowed: not before the question, which is at {asked_at}"));
+        }
+        Some(ResolvedQuestion {
+            right: question.options.iter().position(|option| option.right)?,
+            ask: question.ask,
+            options: question.options,
+            reveal_run: question.reveal.run,
+            reveal_at,
+            reveal_say: question.reveal.say,
+        })
+    }
+}
+
+fn same_text(one: &Choice, other: &Choice) -> bool {
+    let words = |choice: &Choice| choice.text.split_whitespace().collect::<Vec<_>>().join(" ").to_lowercase();
+    words(one) == words(other)
+}

@@ -1,0 +1,148 @@
+//! Validates the fields of a beat that say how it is presented.
+
+use super::Resolver;
+use crate::lesson::form::{Beat, ScreenName};
+use crate::lesson::{BeatStaging, Code, Finding, Listing, Slide, Staging, limits};
+use crate::model::Text;
+use crate::model::text::width;
+
+const CODE_LINES_MAX: usize = 200;
+const TEXT_PARAGRAPHS_MAX: usize = 20;
+
+impl Resolver {
+    pub(super) fn staging(&mut self, path: &str, beat: &Beat) -> BeatStaging {
+        self.check_fields_of_screen(path, beat);
+        let limit = if beat.screen == ScreenName::Code { limits::CODE_PAGE } else { limits::CODE_PANE };
+        self.check_code(path, beat.code.as_ref(), limit);
+        if let Some(chat) = &beat.chat {
+            self.check_text(format!("{path}.chat.user"), &chat.user, limits::CHAT);
+            self.check_text(format!("{path}.chat.agent"), &chat.agent, limits::CHAT);
+            self.check_text(format!("{path}.chat.records"), &chat.records, limits::CHAPTER);
+            if beat.code.is_some() {
+                self.error(format!("{path}.code"), "found both code and chat, allowed: one of them on a page");
+            }
+        }
+        let page = Staging {
+            focus: beat.focus.clone(),
+            code: beat.code.clone(),
+            chat: beat.chat.clone(),
+            slide: self.slide(path, beat),
+        };
+        let answer = beat.question.as_ref().map_or_else(Staging::default, |question| {
+            let reveal = &question.reveal;
+            self.check_code(&format!("{path}.question.reveal"), reveal.code.as_ref(), limits::CODE_PANE);
+            Staging { focus: reveal.focus.clone(), code: reveal.code.clone(), ..Staging::default() }
+        });
+        BeatStaging { page, answer }
+    }
+
+    /// Rejects the fields that the beat's screen would ignore.
+    fn check_fields_of_screen(&mut self, path: &str, beat: &Beat) {
+        let is_on = |screen| beat.screen == screen;
+        let is_run = is_on(ScreenName::Run);
+        for (field, is_misplaced, screens) in [
+            ("focus", !beat.focus.is_empty() && !is_run, "run"),
+            ("chat", beat.chat.is_some() && !is_run, "run"),
+            ("question", beat.question.is_some() && beat.screen.is_slide(), "run"),
+            ("code", beat.code.is_some() && !is_run && !is_on(ScreenName::Code), "run or code"),
+            ("title", beat.title.is_some() && !is_on(ScreenName::Text), "text"),
+            ("link", beat.link.is_some() && !is_on(ScreenName::Text), "text"),
+            ("roles", beat.roles.is_some() && !is_on(ScreenName::Diagram), "diagram"),
+        ] {
+            if is_misplaced {
+                let message = format!("found {field} on the screen {}, allowed: if screen is {screens}", beat.screen);
+                self.error(format!("{path}.{field}"), message);
+            }
+        }
+    }
+
+    fn slide(&mut self, path: &str, beat: &Beat) -> Option<Slide> {
+        match beat.screen {
+            ScreenName::Text => {
+                self.check_text_page(path, beat);
+                Some(Slide::Text { title: beat.title.clone(), link: beat.link.clone() })
+            }
+            ScreenName::Code => {
+                if beat.code.is_none() {
+                    self.error(format!("{path}.code"), "missing field; a code page needs it");
+                }
+                Some(Slide::Code)
+            }
+            ScreenName::Diagram => {
+                let Some(roles) = &beat.roles else {
+                    self.error(format!("{path}.roles"), "missing field; a diagram needs it");
+                    return None;
+                };
+                for (name, text) in roles.each() {
+                    self.check_text(format!("{path}.roles.{}", name.to_lowercase()), text, limits::ROLE);
+                }
+                Some(Slide::Diagram(roles.clone()))
+            }
+            ScreenName::Run | ScreenName::Summary | ScreenName::CompareStrategies | ScreenName::CompareFaults => None,
+        }
+    }
+
+    fn check_text_page(&mut self, path: &str, beat: &Beat) {
+        let paragraphs = beat.say.as_deref().unwrap_or_default();
+        if beat.title.is_none() && beat.link.is_none() && paragraphs.is_empty() {
+            self.error(path, "found an empty text page, allowed: at least one of title, say and link");
+        }
+        if paragraphs.len() > TEXT_PARAGRAPHS_MAX {
+            let message = format!("found {} paragraphs, allowed: at most {TEXT_PARAGRAPHS_MAX}", paragraphs.len());
+            return self.error(format!("{path}.say"), message);
+        }
+        for (field, text) in [("title", &beat.title), ("link", &beat.link)] {
+            if let Some(text) = text {
+                self.check_length(format!("{path}.{field}"), text);
+            }
+        }
+        for (n, text) in paragraphs.iter().enumerate() {
+            self.check_length(format!("{path}.say[{n}]"), text);
+        }
+        let texts = beat.title.iter().chain(paragraphs).chain(&beat.link);
+        let limit = limits::TEXT_PAGE;
+        let rows: usize = texts.map(|text| limit.rows_of(text)).sum();
+        if rows > limit.rows {
+            let message = format!("{rows} lines of {} columns, but only {} fit", limit.columns, limit.rows);
+            self.warnings.push(Finding::at_path(path, format!("{message}; it may be truncated")));
+        }
+    }
+
+    fn check_length(&mut self, path: String, text: &Text) {
+        if let Some(message) = limits::text_error(text) {
+            self.error(path, message);
+        }
+    }
+
+    fn check_code(&mut self, path: &str, code: Option<&Code>, limit: limits::Limit) {
+        let Some(Code::Own(Listing { title, language, lines, highlight })) = code else { return };
+        let path = format!("{path}.code");
+        for (field, text) in [("title", title), ("language", language)] {
+            if let Some(text) = text {
+                self.check_text(format!("{path}.{field}"), text, limits::TITLE);
+            }
+        }
+        let count = lines.len();
+        if lines.iter().all(|line| line.is_empty()) {
+            return self.error(format!("{path}.lines"), "found no code, allowed: at least one line");
+        }
+        if count > CODE_LINES_MAX {
+            let message = format!("found {count} lines, allowed: at most {CODE_LINES_MAX}");
+            return self.error(format!("{path}.lines"), message);
+        }
+        for line in lines.iter().filter(|line| !line.is_empty()) {
+            self.check_length(format!("{path}.lines"), line);
+        }
+        for (n, line) in highlight.iter().enumerate().filter(|(_, line)| !(1..=count).contains(&usize::from(**line))) {
+            self.error(format!("{path}.highlight[{n}]"), format!("found {line}, allowed: a line from 1 to {count}"));
+        }
+        let columns = lines.iter().map(|line| width(line)).max().unwrap_or(0);
+        if count > limit.rows || columns > limit.columns {
+            let message = format!(
+                "{count} lines of up to {columns} columns, but only {} of {} fit; it may be truncated",
+                limit.rows, limit.columns
+            );
+            self.warnings.push(Finding::at_path(format!("{path}.lines"), message));
+        }
+    }
+}

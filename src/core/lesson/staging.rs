@@ -1,0 +1,142 @@
+//! How a page is presented: the panes that it emphasises, the code that it shows, or a slide instead of a run.
+
+use serde::{Deserialize, Deserializer};
+
+use super::Pane;
+use crate::model::by_name::present;
+use crate::model::{Text, json};
+
+/// The presentation of one page. The default is the run screen with nothing emphasised.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Staging {
+    /// The panes under discussion. The others are dimmed.
+    pub focus: Vec<Pane>,
+    /// The code under discussion, which is shown at every terminal size.
+    pub code: Option<Code>,
+    /// A conversation that is shown instead of the explanation of the run.
+    pub chat: Option<Chat>,
+    /// A slide that replaces the run screen.
+    pub slide: Option<Slide>,
+}
+
+/// The presentation of a beat's pages.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct BeatStaging {
+    /// Its only page, or its question.
+    pub page: Staging,
+    /// The answer to its question.
+    pub answer: Staging,
+}
+
+/// A page without a run.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Slide {
+    /// A title, the beat's sentences and a link. At least one of them is present.
+    Text {
+        /// The heading.
+        title: Option<Text>,
+        /// A URL or a path, which is shown in full.
+        link: Option<Text>,
+    },
+    /// The page's [`Staging::code`], on the whole screen.
+    Code,
+    /// The five parties to an operation, and what each provides.
+    Diagram(Roles),
+}
+
+/// The code that a page talks about.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Code {
+    /// The retry loop, generated from the run's strategy.
+    Harness,
+    /// The request handler, generated from the run's contract.
+    Service,
+    /// Code from the lesson file.
+    Own(Listing),
+}
+
+/// A speaker's own code, in any language.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+#[serde(deny_unknown_fields)]
+#[non_exhaustive]
+pub struct Listing {
+    /// A caption, such as a file name.
+    #[serde(default, deserialize_with = "present")]
+    pub title: Option<Text>,
+    /// The language's name, which is shown with the title.
+    #[serde(default, deserialize_with = "present")]
+    pub language: Option<Text>,
+    /// The lines, with tabs expanded.
+    #[serde(deserialize_with = "code_lines")]
+    pub lines: Vec<Text>,
+    /// The numbers of the lines to highlight, from 1.
+    #[serde(default)]
+    pub highlight: Vec<u16>,
+}
+
+/// A run as its user experienced it.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+#[serde(deny_unknown_fields)]
+#[non_exhaustive]
+pub struct Chat {
+    /// The user's request.
+    pub user: Text,
+    /// The agent's reply.
+    pub agent: Text,
+    /// The title above the ledger's entries, such as `Card statement`.
+    pub records: Text,
+}
+
+/// What each party provides.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Roles {
+    model: Text,
+    harness: Text,
+    service: Text,
+    ledger: Text,
+    person: Text,
+}
+
+impl Roles {
+    /// Each party's name and description: model, harness, service, ledger and person.
+    pub const fn each(&self) -> [(&'static str, &Text); 5] {
+        [
+            ("Model", &self.model),
+            ("Harness", &self.harness),
+            ("Service", &self.service),
+            ("Ledger", &self.ledger),
+            ("Person", &self.person),
+        ]
+    }
+}
+
+impl From<Listing> for Code {
+    fn from(listing: Listing) -> Self {
+        Self::Own(listing)
+    }
+}
+
+impl<'de> Deserialize<'de> for Code {
+    /// `harness`, `service` or a [`Listing`].
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        const OTHERWISE: &str = r#"your own code, such as {"lines": ["retry(call)"]}"#;
+        let word = |word: &str| match word {
+            "harness" => Some(Self::Harness),
+            "service" => Some(Self::Service),
+            _ => None,
+        };
+        json::preset_or::<D, Self, Listing>(deserializer, &["harness", "service"], OTHERWISE, word)
+    }
+}
+
+/// Reads code as people paste it: with tabs, and with several lines in one string.
+fn code_lines<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<Text>, D::Error> {
+    let strings = Vec::<String>::deserialize(deserializer)?;
+    let lines = strings.iter().flat_map(|string| string.strip_suffix('\n').unwrap_or(string).split('\n'));
+    Ok(lines.map(|line| Text::new(&line.trim_end().replace('\t', "    "))).collect())
+}

@@ -1,0 +1,145 @@
+//! The code on screen: the harness's retry loop, the service's handler, or a speaker's own listing.
+//!
+//! Generated code is a list of statements, each with its step in the algorithm. The step matches a statement with its
+//! counterpart in another version, and with the line that is executing.
+
+mod harness;
+mod service;
+
+use crate::lesson::Listing;
+use crate::model::{Contract, Strategy};
+use crate::trace::{Snapshot, Trace};
+
+/// A listing at one instant of a run.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct CodeView {
+    pub title: String,
+    /// The version that a diff starts from, or the language. May be empty.
+    pub subtitle: String,
+    pub lines: Vec<CodeLine>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct CodeLine {
+    pub text: String,
+    pub change: Change,
+    /// Whether this line is executing, or was the last to execute.
+    pub is_current: bool,
+    /// Whether the speaker highlighted this line.
+    pub is_marked: bool,
+    /// Why this line can duplicate or lose an effect.
+    pub flaw: Option<&'static str>,
+}
+
+/// How a line compares with the previous version.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Change {
+    Same,
+    Added,
+    Removed,
+}
+
+/// A line of generated code. A listing has at most one per step.
+#[derive(Debug, PartialEq, Eq)]
+struct Statement<Step> {
+    step: Step,
+    text: String,
+    flaw: Option<&'static str>,
+}
+
+impl CodeView {
+    /// The retry loop of the run's strategy, as a diff if there is a `previous` one.
+    pub(super) fn harness(trace: &Trace, world: &Snapshot<'_>, previous: Option<&Strategy>) -> Self {
+        let scenario = trace.scenario();
+        let listing = |strategy| harness::listing(strategy, &scenario.task);
+        let lines = diff(listing(&scenario.strategy), previous.map(listing), harness::current_step(trace, world));
+        Self::generated("Harness code", lines, previous.map(Strategy::title))
+    }
+
+    /// The request handler of the run's contract, as a diff if there is a `previous` one.
+    pub(super) fn service(trace: &Trace, world: &Snapshot<'_>, previous: Option<&Contract>) -> Self {
+        let listing = service::listing(&trace.scenario().contract);
+        let lines = diff(listing, previous.map(service::listing), service::current_step(trace, world.at));
+        Self::generated("Service code", lines, previous.map(|contract| contract.name.to_string()))
+    }
+
+    pub(super) fn own(listing: &Listing) -> Self {
+        let lines = listing.lines.iter().zip(1..).map(|(text, number)| CodeLine {
+            text: text.to_string(),
+            change: Change::Same,
+            is_current: false,
+            is_marked: listing.highlight.contains(&number),
+            flaw: None,
+        });
+        Self {
+            title: listing.title.as_deref().unwrap_or("Code").to_owned(),
+            subtitle: listing.language.as_deref().unwrap_or_default().to_owned(),
+            lines: lines.collect(),
+        }
+    }
+
+    fn generated(title: &str, lines: Vec<CodeLine>, previous_name: Option<String>) -> Self {
+        let has_changes = lines.iter().any(|line| line.change != Change::Same);
+        let subtitle = match previous_name {
+            Some(name) if has_changes => format!("changes from {name}"),
+            _ => String::new(),
+        };
+        Self { title: title.to_owned(), subtitle, lines }
+    }
+}
+
+/// The lines of `new`, merged with those that only `old` has. A modified line appears twice: removed, then added.
+fn diff<Step: Copy + Ord>(
+    new: Vec<Statement<Step>>,
+    old: Option<Vec<Statement<Step>>>,
+    current: Option<Step>,
+) -> Vec<CodeLine> {
+    let is_diff = old.is_some();
+    let mut removed = old.unwrap_or_default();
+    let mut statements = Vec::new();
+    for statement in new {
+        let counterpart = removed.iter().position(|old| old.step == statement.step && old.text == statement.text);
+        let change = if is_diff && counterpart.is_none() { Change::Added } else { Change::Same };
+        if let Some(index) = counterpart {
+            removed.remove(index);
+        }
+        statements.push((statement, change));
+    }
+    statements.extend(removed.into_iter().map(|statement| (statement, Change::Removed)));
+    statements.sort_by_key(|(statement, change)| (statement.step, *change != Change::Removed));
+    let line = |(Statement { step, text, flaw }, change)| {
+        let exists = change != Change::Removed;
+        let flaw = if exists { flaw } else { None };
+        CodeLine { text, change, is_current: exists && current == Some(step), is_marked: false, flaw }
+    };
+    statements.into_iter().map(line).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::model::Task;
+    use crate::model::by_name::Preset as _;
+
+    /// Checks that the diff without its added lines is the old listing, and without its removed lines the new one.
+    fn assert_diffs_are_complete<T, Step: Copy + Ord>(versions: &[T], listing: impl Fn(&T) -> Vec<Statement<Step>>) {
+        for (old, new) in versions.iter().flat_map(|old| versions.iter().map(move |new| (old, new))) {
+            let lines = diff(listing(new), Some(listing(old)), None);
+            for (version, other) in [(old, Change::Added), (new, Change::Removed)] {
+                let shown: Vec<&str> =
+                    lines.iter().filter(|line| line.change != other).map(|line| &*line.text).collect();
+                let expected: Vec<String> = listing(version).into_iter().map(|statement| statement.text).collect();
+                assert_eq!(shown, expected);
+            }
+        }
+    }
+
+    #[test]
+    fn a_diff_contains_both_versions() {
+        assert_diffs_are_complete(&Strategy::all(), |strategy| harness::listing(strategy, &Task::default()));
+        assert_diffs_are_complete(&Contract::all(), service::listing);
+    }
+}

@@ -1,0 +1,181 @@
+//! A contract as the pseudocode of a request handler, and the line that the latest request has reached.
+
+use super::Statement;
+use crate::model::contract::{InProgress, KeyRecording, Keys, Mismatch, Repeat, StoredOutcomes, UnfinishedKey};
+use crate::model::{Contract, SimDuration, Time};
+use crate::trace::event::{agent_event, any_event, attempt_event, wire_event};
+use crate::trace::{EventKind, Refusal, Trace};
+
+/// How many of the service's latest actions are read, which keeps the cost of a frame independent of the run's length.
+const HISTORY: usize = 16;
+
+/// The role of a line, in the order of the listing.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Step {
+    Validate,
+    FindKey,
+    Mismatch,
+    InProgress,
+    Replay,
+    SaveFirst,
+    Transaction,
+    Effect,
+    Save,
+    Respond,
+}
+
+pub(super) fn listing(contract: &Contract) -> Vec<Statement<Step>> {
+    let mut lines = Vec::new();
+    match contract.keys {
+        Keys::Required => lines.push(line(Step::Validate, "if not key: return 400")),
+        Keys::Refused => lines.push(line(Step::Validate, "if key: return 400")),
+        Keys::Stored | Keys::Ignored => {}
+    }
+    if contract.stores_keys() {
+        lines.extend(key_checks(contract));
+        lines.extend(effect_and_key(contract));
+    } else {
+        let flaw = (contract.keys == Keys::Ignored).then_some("ignores the key");
+        lines.push(Statement { flaw, ..line(Step::Effect, &effect(contract)) });
+    }
+    lines.push(line(Step::Respond, "return response"));
+    lines
+}
+
+fn line(step: Step, text: &str) -> Statement<Step> {
+    Statement { step, text: text.to_owned(), flaw: None }
+}
+
+fn faulty(step: Step, text: &str, flaw: &'static str) -> Statement<Step> {
+    Statement { flaw: Some(flaw), ..line(step, text) }
+}
+
+/// An optional argument, such as `, ttl=24h`.
+fn duration_argument(name: &str, limit: Option<SimDuration>) -> String {
+    limit.map_or_else(String::new, |limit| format!(", {name}={}", limit.human().replace(' ', "")))
+}
+
+/// The lines that recognise a repeat.
+fn key_checks(contract: &Contract) -> Vec<Statement<Step>> {
+    let ttl = duration_argument("ttl", contract.retention.limit());
+    let lock = duration_argument("lock", contract.lock.limit());
+    let mut lines = vec![if contract.locks_keys() {
+        line(Step::FindKey, &format!("seen = keys.claim(key{ttl}{lock})  # atomic"))
+    } else {
+        faulty(Step::FindKey, &format!("seen = keys.get(key{ttl})"), "only checks")
+    }];
+    if contract.mismatch == Mismatch::Refuse {
+        lines.push(line(Step::Mismatch, "if seen with other args: return 422"));
+    }
+    match contract.in_progress {
+        InProgress::Conflict => lines.push(line(Step::InProgress, "if seen.running: return 409")),
+        InProgress::Wait => lines.push(line(Step::InProgress, "if seen.running: seen.wait()")),
+        InProgress::BothRun => {}
+    }
+    lines.push(match contract.repeat {
+        Repeat::Replay => line(Step::Replay, "if seen.done: return seen.response  # replay"),
+        Repeat::Conflict => line(Step::Replay, "if seen.done: return 409"),
+    });
+    lines
+}
+
+fn effect(contract: &Contract) -> String {
+    let duration =
+        if contract.processing.is_zero() { String::new() } else { format!("  # {}", contract.processing.human()) };
+    format!("response = ledger.add(args){duration}")
+}
+
+/// The lines that commit the effect and save the key. Their order matters if the service crashes.
+fn effect_and_key(contract: &Contract) -> Vec<Statement<Step>> {
+    let effect = effect(contract);
+    let save = match contract.stores {
+        StoredOutcomes::Successes => "keys.save(key, response)",
+        StoredOutcomes::Everything => "keys.save(key, response or error)",
+    };
+    match contract.recorded {
+        KeyRecording::WithEffect => vec![
+            line(Step::Transaction, "in one transaction:"),
+            line(Step::Effect, &format!("  {effect}")),
+            line(Step::Save, &format!("  {save}")),
+        ],
+        KeyRecording::After => vec![line(Step::Effect, &effect), faulty(Step::Save, save, "a second commit")],
+        KeyRecording::Before => {
+            let early = match contract.unfinished {
+                UnfinishedKey::InProgress => "keys.save(key, running)",
+                UnfinishedKey::Success => "keys.save(key, done)",
+            };
+            vec![faulty(Step::SaveFirst, early, "its own commit"), line(Step::Effect, &effect), line(Step::Save, save)]
+        }
+    }
+}
+
+/// The line that decided the latest request, or that it is stopped at. `None` if it did not reach the handler.
+pub(super) fn current_step(trace: &Trace, now: Time) -> Option<Step> {
+    let actions = trace.service_actions(now).iter().rev().take(HISTORY);
+    let is_about_lookup = |event: &EventKind| matches!(event, any_event!(Read | ReadFailed));
+    let latest = actions.filter_map(|action| Some(action.event(trace)?.what)).find(|event| !is_about_lookup(event))?;
+    match latest {
+        EventKind::Refused { refusal: Refusal::KeyMissing | Refusal::KeyNotTaken, .. } => Some(Step::Validate),
+        EventKind::Refused { refusal: Refusal::KeyReused, .. } => Some(Step::Mismatch),
+        EventKind::Refused { refusal: Refusal::InProgress, .. } | EventKind::Held { .. } => Some(Step::InProgress),
+        EventKind::Refused { refusal: Refusal::AlreadyUsed, .. }
+        | EventKind::Replayed { .. }
+        | EventKind::Failed { replayed: true, .. } => Some(Step::Replay),
+        EventKind::ServiceCrashed { .. } => {
+            let contract = &trace.scenario().contract;
+            let is_after_effect = contract.stores_keys() && contract.recorded == KeyRecording::After;
+            Some(if is_after_effect { Step::Save } else { Step::Effect })
+        }
+        any_event!(Began | Committed | Failed) => Some(Step::Effect),
+        any_event!(Refused | Unheard | Read | ReadFailed | Stood | Ended)
+        | attempt_event!()
+        | agent_event!()
+        | wire_event!() => None,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::model::by_name::Preset as _;
+    use crate::model::{Fault, Scenario, Strategy, json};
+    use crate::sim::simulate;
+
+    #[test]
+    fn the_highlighted_line_does_what_the_simulator_did() {
+        let custom = [
+            r#"{"inProgress": "both-run", "processing": "40s"}"#,
+            r#"{"inProgress": "wait", "processing": "40s", "lock": "35s"}"#,
+            r#"{"processing": "40s"}"#,
+            r#"{"recorded": "after"}"#,
+            r#"{"recorded": "before"}"#,
+            r#"{"recorded": "before", "unfinished": "success"}"#,
+            r#"{"keys": "refused"}"#,
+        ];
+        let mut checked = 0;
+        for contract in Contract::all().into_iter().chain(custom.map(|text| json::from_str(text).unwrap())) {
+            let lines = listing(&contract);
+            assert!(lines.is_sorted_by(|a, b| a.step < b.step), "{lines:?}");
+            let runs = Fault::all().into_iter().flat_map(|fault| Strategy::presets().map(|own| (own, fault.clone())));
+            for (strategy, fault) in runs {
+                let trace =
+                    simulate(&Scenario { contract: contract.clone(), ..Scenario::new(strategy, fault) }).unwrap();
+                let actions = trace.service_actions(trace.end());
+                for action in actions.chunk_by(|a, b| a.at == b.at).filter_map(<[_]>::last) {
+                    let expected = match action.event(&trace).unwrap().what {
+                        any_event!(Committed | Began) => "ledger.add",
+                        EventKind::Replayed { .. } => "return seen.response",
+                        EventKind::Held { .. } => "wait()",
+                        EventKind::Refused { refusal: Refusal::InProgress | Refusal::AlreadyUsed, .. } => "return 409",
+                        EventKind::Refused { refusal: Refusal::KeyMissing | Refusal::KeyNotTaken, .. } => "return 400",
+                        _ => continue,
+                    };
+                    let line = lines.iter().find(|line| Some(line.step) == current_step(&trace, action.at)).unwrap();
+                    assert!(line.text.contains(expected), "{line:?} under {contract:?}");
+                    checked += 1;
+                }
+            }
+        }
+        assert!(checked > 1_000, "{checked}");
+    }
+}

@@ -1,0 +1,96 @@
+//! The presentation of the current page: its staging, its words and its code.
+
+use super::{LessonState, Page, PageKind};
+use crate::lesson::{Code, Slide, Staging};
+use crate::model::{Contract, Strategy, Text};
+use crate::trace::{Snapshot, Trace};
+use crate::tui::code::CodeView;
+
+impl LessonState {
+    /// How the current page is presented.
+    pub fn staging(&self) -> &Staging {
+        self.staging_of(self.page())
+    }
+
+    fn staging_of(&self, page: Page) -> &Staging {
+        match (self.staging.get(page.beat), page.kind) {
+            (Some(staging), PageKind::Text | PageKind::Question) => &staging.page,
+            (Some(staging), PageKind::Answer) => &staging.answer,
+            (None, _) | (_, PageKind::Results) => &self.plain_staging,
+        }
+    }
+
+    /// All the words of the current page, except for its question and its code.
+    pub fn page_text(&self) -> Vec<Text> {
+        self.text_of(self.page())
+    }
+
+    /// The words of the next page. Empty on a last page.
+    pub(in crate::tui) fn next_page_text(&self) -> Vec<Text> {
+        if self.is_at_end() { Vec::new() } else { self.text_of(self.pages[self.open + 1]) }
+    }
+
+    fn text_of(&self, page: Page) -> Vec<Text> {
+        let staging = self.staging_of(page);
+        let mut texts = self.narration_of(page).to_vec();
+        match (&staging.slide, &staging.code) {
+            (Some(Slide::Text { title, link }), _) => {
+                texts.splice(..0, title.clone());
+                texts.extend(link.clone());
+            }
+            (Some(Slide::Diagram(roles)), _) => {
+                texts.extend(roles.each().map(|(name, provides)| Text::new(&format!("{name}: {provides}."))));
+            }
+            (Some(Slide::Code), Some(Code::Own(listing))) if texts.is_empty() => {
+                texts.push(listing.title.clone().unwrap_or_else(|| Text::new("A page of code.")));
+            }
+            (Some(_), _) if texts.is_empty() => texts.push(Text::new("A page of code.")),
+            _ => {}
+        }
+        if let Some(chat) = &staging.chat {
+            let messages = [("User", &chat.user), ("Agent", &chat.agent)];
+            texts.extend(messages.map(|(name, message)| Text::new(&format!("{name}: {message}"))));
+        }
+        texts
+    }
+
+    /// The page's code. A question only shows code that it asks for, because any other could give the answer away.
+    pub(in crate::tui) fn code(&self, trace: &Trace, world: &Snapshot<'_>) -> Option<CodeView> {
+        let scenario = trace.scenario();
+        let staging = self.staging();
+        Some(match &staging.code {
+            Some(Code::Own(listing)) => CodeView::own(listing),
+            Some(Code::Service) => CodeView::service(trace, world, self.previous_contract(&scenario.contract)),
+            Some(_) => CodeView::harness(trace, world, self.previous_strategy(&scenario.strategy)),
+            None if matches!(self.page().kind, PageKind::Question | PageKind::Results) => return None,
+            None if staging.slide.is_some() => return None,
+            None if self.shows_changes_of(&scenario.strategy) => {
+                CodeView::harness(trace, world, self.previous_strategy(&scenario.strategy))
+            }
+            None => CodeView::harness(trace, world, None),
+        })
+    }
+
+    /// The strategies of the beats so far, latest first.
+    fn earlier_strategies(&self) -> impl Iterator<Item = &Strategy> {
+        self.lesson.beats[..=self.page().beat].iter().rev().map(|beat| &beat.scenario.strategy)
+    }
+
+    fn previous_strategy(&self, current: &Strategy) -> Option<&Strategy> {
+        self.earlier_strategies().find(|strategy| *strategy != current)
+    }
+
+    /// A lesson that never talks about code shows each strategy as a diff while it is new.
+    fn shows_changes_of(&self, current: &Strategy) -> bool {
+        let talks_about_code = self.staging.iter().any(|beat| beat.page.code.is_some());
+        let mut before = self.earlier_strategies().skip_while(|strategy| *strategy == current);
+        !talks_about_code && before.all(|strategy| strategy != current)
+    }
+
+    /// The chapter's previous contract: the faulty service, if this page shows the fixed one.
+    fn previous_contract(&self, current: &Contract) -> Option<&Contract> {
+        let earlier = self.lesson.beats[..=self.page().beat].iter().rev();
+        let chapter = earlier.take_while(|beat| beat.chapter == self.beat().chapter);
+        chapter.map(|beat| &beat.scenario.contract).find(|contract| *contract != current)
+    }
+}
