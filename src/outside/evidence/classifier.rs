@@ -15,7 +15,7 @@ pub(crate) mod text;
 
 use serde_json::Value;
 
-pub(crate) use mcp::{rpc_error, tool_result};
+pub(crate) use mcp::{INVALID_PARAMS, rpc_error, tool_result};
 pub(crate) use text::error_text;
 
 use super::payload;
@@ -71,7 +71,7 @@ pub(crate) fn http(status: u16, body: &[u8]) -> Option<Failure> {
 fn bad_request(body: &[u8]) -> Failure {
     let body = payload::parse(body).unwrap_or(Value::Null);
     let error = &body["error"];
-    if error["code"] == mcp::INVALID_PARAMS { rpc_error(error, None) } else { Failure::Rejected }
+    if error["code"] == INVALID_PARAMS { rpc_error(error, None) } else { Failure::Rejected }
 }
 
 #[cfg(test)]

@@ -5,8 +5,12 @@ use hyper::header::HeaderMap;
 use serde_json::{Value, json};
 
 use super::message::Message;
+use crate::evidence::classifier::{self, Failure};
 use crate::evidence::{self, Outcome};
 use crate::http::client::header_pairs;
+
+/// The server asks the user to visit a URL, and the client to call again afterwards (MCP 2025-11-25).
+const URL_ELICITATION_REQUIRED: i64 = -32_042;
 
 impl Message {
     /// Classifies the response to a tool call.
@@ -21,7 +25,10 @@ impl Message {
         let outcome = match result["resultType"].as_str().unwrap_or("complete") {
             _ if !self.json["error"].is_null() => error_outcome(&self.json["error"]),
             "input_required" => Outcome::Interim,
-            "complete" if result["isError"] == true || evidence::has_error(&output) => Outcome::Ambiguous,
+            "complete" if result["isError"] == true => {
+                classifier::tool_result(result, None).map_or(Outcome::Ambiguous, outcome_of)
+            }
+            "complete" if evidence::has_error(&output) => Outcome::Ambiguous,
             "complete" if result["_meta"]["idempotentReplayed"] == true => Outcome::Replay,
             "complete" if result.is_object() => Outcome::Success,
             _ => Outcome::Unreadable,
@@ -31,17 +38,28 @@ impl Message {
 }
 
 fn error_outcome(error: &Value) -> Outcome {
-    match error["code"].as_i64() {
-        // An invalid request (JSON-RPC 2.0, section 5.1), or invalid headers, capabilities or version (MCP 2026-07-28).
-        Some(-32_700 | -32_602..=-32_600 | -32_022..=-32_020) => Outcome::Rejected,
-        _ => Outcome::Ambiguous,
+    if error["code"] == URL_ELICITATION_REQUIRED {
+        Outcome::Interim
+    } else {
+        outcome_of(classifier::rpc_error(error, None))
     }
+}
+
+const fn outcome_of(failure: Failure) -> Outcome {
+    if failure.is_ambiguous() { Outcome::Ambiguous } else { Outcome::Rejected }
 }
 
 /// A 2xx status is no evidence by itself: only the JSON-RPC response says whether the tool ran.
 pub(crate) fn classify(status: StatusCode, headers: &HeaderMap, message: Option<&Message>) -> evidence::Response {
     let by_status = evidence::Response::http(status.as_u16(), header_pairs(headers), Some(b"{}"));
+    let has_invalid_params = message.is_some_and(|message| message.json["error"]["code"] == classifier::INVALID_PARAMS);
     match message.map(Message::evidence) {
+        // MCP 2026-07-28 sends "invalid params" under status 400, even if the tool has run.
+        Some(evidence) if status == StatusCode::BAD_REQUEST && has_invalid_params => {
+            let mut response = by_status;
+            response.outcome = evidence.outcome;
+            response
+        }
         _ if !status.is_success() => by_status,
         Some(mut evidence) => {
             if evidence.outcome == Outcome::Success && by_status.outcome == Outcome::Replay {
@@ -71,7 +89,9 @@ mod tests {
             (r#"{"result":{"task":{"taskId":"t"}}}"#, Outcome::Accepted),
             (r#"{"result":{"resultType":"future"}}"#, Outcome::Unreadable),
             (r#"{"result":{"text":"\ud800"}}"#, Outcome::Unreadable),
-            (r#"{"error":{"code":-32602}}"#, Outcome::Rejected),
+            (r#"{"error":{"code":-32602}}"#, Outcome::Ambiguous),
+            (r#"{"error":{"code":-32602,"message":"Unknown tool: pay"}}"#, Outcome::Rejected),
+            (r#"{"error":{"code":-32042}}"#, Outcome::Interim),
             (r#"{"error":{"code":-32022}}"#, Outcome::Rejected),
             (r#"{"error":{"code":-32603}}"#, Outcome::Ambiguous),
         ] {

@@ -7,7 +7,7 @@ use serde_json::Value;
 
 use super::{Failure, text};
 
-pub(super) const INVALID_PARAMS: i64 = -32_602;
+pub(crate) const INVALID_PARAMS: i64 = -32_602;
 
 /// Classifies the `error` member of a response. `tool` is the name of the called tool, if it is known.
 pub(crate) fn rpc_error(error: &Value, tool: Option<&str>) -> Failure {

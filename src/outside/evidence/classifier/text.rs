@@ -26,7 +26,12 @@ const SERVER_ERRORS: [(&str, u16); 4] = [
     ("server error|internal error|internalerror|internalservererror|unknown error|unexpected error|went wrong", 500),
 ];
 const REJECTED: &str = "invalid|validation|not found|denied|forbidden|unauthori|not allowed|rejected|declined|\
-    required|missing|already|must be|insufficient|rate limit|too many requests|doesn't want to proceed";
+    required|missing|already|insufficient|rate limit|too many requests|usage:";
+/// The present tense states a condition that is not met. "Could not" and "failed to" report an attempt instead.
+const UNMET_CONDITION: &str = "must |is not|are not|does not|cannot be|not enough|not available|out of stock|exceeds";
+/// Signs that the code failed on a response, or crashed. "Invalid JSON in the response" follows the effect.
+const LATE_FAILURE: &str = "respon|reply|service|server|json|decod|parse|serializ|keyerror|typeerror|attributeerror|\
+    indexerror|referenceerror|undefined|not defined|not a function|partial|unknown whether|not known|not confirmed";
 /// Words that mean a lost response in a transport error, but also occur in ordinary rejections.
 const ABANDONED: &str = "timeout|abort|deadline|cancel|interrupted";
 const DISCONNECTED: &str = "reset|closed|hang up|disconnect|broke";
@@ -43,7 +48,7 @@ pub(crate) fn error_text(message: &str) -> Failure {
     }
     let text = normalized(message);
     find_named(&text).unwrap_or_else(|| {
-        if mentions(&text, REJECTED) {
+        if (mentions(&text, REJECTED) || mentions(&text, UNMET_CONDITION)) && !mentions(&text, LATE_FAILURE) {
             Failure::LooksRejected
         } else if mentions(&text, DISCONNECTED) {
             Failure::Disconnected
@@ -140,6 +145,9 @@ mod tests {
             ("HTTP/1.1 502 Bad Gateway", Failure::ServerError(502)),
             ("MCP error -32602: Output validation error: Required", Failure::Unrecognised),
             ("the total is 512, but an amount is required", Failure::LooksRejected),
+            ("the card is not active", Failure::LooksRejected),
+            ("could not send the receipt", Failure::Unrecognised),
+            ("invalid JSON in the response", Failure::Unrecognised),
             ("connect ECONNREFUSED 127.0.0.1:80", Failure::NotSent),
             ("Request failed with status code 422", Failure::Rejected),
             ("Input validation error: 'timeout of' is not a number", Failure::Rejected),
