@@ -34,7 +34,7 @@ Formats:
 Exit status:
   0  The files were read
   1  With --check: a duplicate or possible duplicate was found
-  2  A file could not be read
+  2  A file could not be read; with --check, also a line or a tool call
 
 Examples:
   retryscope import ~/.claude/projects
@@ -53,6 +53,9 @@ pub(super) struct ImportArgs {
     /// Show and save the run of finding N [default: 1]
     #[arg(long, value_name = "N")]
     pub(super) finding: Option<NonZeroUsize>,
+    /// Show a run and its inferred policy even if nothing is found
+    #[arg(long)]
+    pub(super) show_run: bool,
     /// Print in this format instead of opening the TUI
     #[arg(long, value_name = "FORMAT")]
     pub(super) format: Option<Format>,
@@ -100,14 +103,16 @@ pub(super) fn run(args: &ImportArgs) -> Result<u8, Failure> {
     }
     let explanation = analysis.run(index).map(Explanation::new);
     save(args, explanation.as_ref())?;
+    let has_findings = !analysis.findings.is_empty();
     // With many files, one run would bury the overview.
-    let shows_run = analysis.summary.files == 1 || args.finding.is_some() || args.scenario_out.is_some();
-    let shown = if shows_run && !args.check { explanation.as_ref() } else { None };
+    let is_wanted =
+        (has_findings && analysis.summary.files == 1) || args.finding.is_some() || args.scenario_out.is_some();
+    let shown = if args.show_run || (is_wanted && !args.check) { explanation.as_ref() } else { None };
     let policy = shown.map(|shown| shown.policy(args.scenario_out.as_deref())).unwrap_or_default();
     let mut status = 0;
     match args.format {
         Some(Format::Json) => print(&json(&analysis, &errors, explanation.as_ref()))?,
-        None if on_a_terminal() && !args.check && explanation.is_some() => {
+        None if on_a_terminal() && !args.check && explanation.is_some() && (has_findings || args.show_run) => {
             status = screen::show(&analysis, args.finding.map(|_| index), errors.len(), &args.display)?;
             print(format!("{analysis}\n{policy}").trim_end_matches('\n'))?;
             print("\n")?;
@@ -119,6 +124,9 @@ pub(super) fn run(args: &ImportArgs) -> Result<u8, Failure> {
     }
     if !errors.is_empty() {
         status = Failure::from(problems()).tell();
+    } else if args.check && analysis.summary.is_incomplete() && !analysis.has_duplicates() {
+        let problem = "the check is incomplete, because the skipped lines or tool calls could hide a duplicate";
+        status = Failure::from(problem.to_owned()).tell();
     }
     Ok(if args.check && analysis.has_duplicates() { 1 } else { status })
 }
@@ -141,12 +149,12 @@ fn nothing_to_judge(args: &ImportArgs, summary: &Summary) -> Option<String> {
     }
 }
 
-fn save(args: &ImportArgs, explanation: Option<&Explanation>) -> Result<(), String> {
+fn save(args: &ImportArgs, explanation: Option<&Explanation>) -> Result<(), Failure> {
     // Both files are created before either is written.
     let record_file = args.out.as_deref().map(Out::create).transpose()?;
     let scenario_file = args.scenario_out.as_deref().map(Out::create).transpose()?;
-    let run =
-        || explanation.map(|explanation| &explanation.run).ok_or("there is no run to save, because no call may write");
+    let no_run = || Failure::from("there is no run to save, because no call may write".to_owned());
+    let run = || explanation.map(|explanation| &explanation.run).ok_or_else(no_run);
     if let Some(file) = record_file {
         file.write(&record::to_text(&run()?.trace))?;
     }

@@ -25,6 +25,7 @@ mod overview;
 pub mod pattern;
 mod prepare;
 mod propose;
+mod query;
 mod raw;
 mod readers;
 mod run;

@@ -42,6 +42,7 @@ fn a_directory_is_listed_worst_first() {
        Call 2    succeeded (201)
        Checked   no read in between
        Reported  not in the log
+       Fix       Send the same idempotency key with every attempt (docs/fix.md). For MCP tools, use retryscope guard (docs/guard.md).
 
     2. possible duplicate: calls, 2 attempts, no key
        Where     a.jsonl:1
@@ -51,6 +52,7 @@ fn a_directory_is_listed_worst_first() {
        Checked   no read in between
        Reported  not in the log
        Next      Check the service for a second effect, or import its spans too.
+       Fix       Send the same idempotency key with every attempt (docs/fix.md). For MCP tools, use retryscope guard (docs/guard.md).
     ");
 }
 

@@ -189,7 +189,7 @@ fn a_consumer_in_a_linked_trace_works_for_the_request() {
         &[success("a1", 0).running(&[])],
         &[&[producer][..], &consumer("b1", 500), &consumer("c1", 1_500)].concat(),
     );
-    assert_contains(&text(log), &["1 duplicate in 1 task.", "ch_1 at 00:00.601", "ch_2 at 00:01.601"]);
+    assert_contains(&text(log), &["1 duplicate in 1 task.", "ef_1 at 00:00.601", "ef_2 at 00:01.601"]);
 }
 
 #[test]

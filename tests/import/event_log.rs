@@ -43,7 +43,7 @@ fn a_client_may_get_a_gateways_response_instead_of_the_services() {
     assert_contains(&text(calls(&["0 sent, 30 answered, 20 replied 500"])), &["server error"]);
     assert_contains(
         &text(calls(&["0 sent, 10 received, 20 replied 200, 30 answered, 900 effect"])),
-        &["ch_1 at 00:00.900"],
+        &["ef_1 at 00:00.900"],
     );
 }
 

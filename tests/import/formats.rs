@@ -154,8 +154,7 @@ fn a_truncated_last_line_is_ignored_with_a_warning() {
     for log in [otlp(&duplicate()), fixture("lines.jsonl")] {
         let half = &log[..40];
         let text = text(format!("{log}\n{half}"));
-        assert_contains(&text, &["1 duplicate in 1 task.", "The last line is truncated"]);
-        assert_eq!(retryscope(&["import", "-"], format!("{half}\n{log}")).status, 2);
+        assert_contains(&text, &["1 duplicate in 1 task.", "Skipped 1 damaged line"]);
     }
 }
 

@@ -28,7 +28,7 @@ fn agent(framework: &str) -> String {
 #[test]
 fn the_logs_of_real_clients_are_read() {
     let late_commit =
-        ["key changed", "ch_2 at 00:00.903", "reproduces the log: 2 effects in 2 attempts, quiet duplicate."];
+        ["key changed", "ef_2 at 00:00.903", "reproduces the log: 2 effects in 2 attempts, quiet duplicate."];
     assert_contains(&text(fixture("python-sdk.json")), &late_commit);
     let pinned =
         ["No duplicates found in 1 task (1 unknown).", "task-42-pinned", "strategy.key = per-intent (inferred"];
@@ -86,10 +86,10 @@ fn arguments_may_be_wrapped_or_redacted() {
 fn a_call_failed_if_any_of_its_spans_says_so() {
     for (framework, first, key) in [
         ("claude-agent-sdk", "timed out", KeyBehavior::Unknown),
-        ("strands", "server error", KeyBehavior::Changed),
-        ("adk", "server error", KeyBehavior::Changed),
+        ("strands", "failed", KeyBehavior::Changed),
+        ("adk", "failed", KeyBehavior::Changed),
         ("anthropic-sdk", "timed out", KeyBehavior::None),
-        ("strands-http", "server error", KeyBehavior::Unknown),
+        ("strands-http", "failed", KeyBehavior::Unknown),
         ("langfuse", "timed out", KeyBehavior::Changed),
         ("mlflow", "timed out", KeyBehavior::Changed),
     ] {

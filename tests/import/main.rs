@@ -1,6 +1,7 @@
 //! `retryscope import`: its readers, its verdicts and its command line.
 
 mod command;
+mod coverage;
 mod deprecated;
 mod effects;
 mod event_log;
@@ -12,6 +13,7 @@ mod identity;
 mod policy;
 mod properties;
 mod round_trip;
+mod shell;
 mod transcript_formats;
 mod transcripts;
 

@@ -18,7 +18,7 @@ fn the_simulation_follows_the_log_as_far_as_that_goes() {
         assert_eq!(divergence(&run.trace, &simulate(&run.proposal.scenario).unwrap()), None, "{name}");
     }
     assert_contains(&text(fixture("otlp.json")), &["strategy.key = per-attempt (observed"]);
-    assert_contains(&text(fixture("jaeger.json")), &["ch_2 at 01:30.020", "strategy.timeout = 30 s (observed"]);
+    assert_contains(&text(fixture("jaeger.json")), &["ef_2 at 01:30.020", "strategy.timeout = 30 s (observed"]);
     assert_contains(&text(fixture("lines.jsonl")), &["ch_2 at 00:31.025", "strategy.backoff = 1 s"]);
 }
 

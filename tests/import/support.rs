@@ -70,9 +70,9 @@ pub(crate) fn stdout(args: &[&str], input: impl AsRef<[u8]>) -> String {
     output.stdout
 }
 
-/// What `retryscope import` prints for a log.
+/// What `retryscope import` prints for a log, with its run.
 pub(crate) fn text(log: impl AsRef<[u8]>) -> String {
-    stdout(&["import", "-"], log)
+    stdout(&["import", "-", "--show-run"], log)
 }
 
 pub(crate) fn import_json(log: impl AsRef<[u8]>) -> Value {

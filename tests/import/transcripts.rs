@@ -38,6 +38,13 @@ fn only_an_ambiguous_ending_makes_a_retry_suspicious() {
         ("Error: read ECONNRESET", 1),
         ("HTTP 503 Service Unavailable", 1),
         (r#"{"error":{"code":500,"message":"oops"}}"#, 1),
+        ("Error: EOF", 1),
+        ("httpx.ReadError", 1),
+        ("MCP error -32603: oops", 1),
+        ("Error: could not send the receipt", 1),
+        ("Error: invalid JSON in the response", 1),
+        ("MCP error -32602: Output validation error: id is required", 1),
+        ("MCP error -32602: Input validation error: Invalid arguments for tool place_order: item", 0),
         ("Error: payment amount does not add up", 0),
         ("Error: 429 Too Many Requests", 0),
         ("Error: connection refused", 0),
@@ -50,6 +57,21 @@ fn only_an_ambiguous_ending_makes_a_retry_suspicious() {
     assert_eq!(findings(&chat(&[order(TIMEOUT), order("Error: 429 Too Many Requests"), order("done")])), 1);
     // The session was cut off before the first result.
     assert_eq!(findings(&chat(&[order("")[..1].to_vec(), order("done")])), 1);
+}
+
+#[test]
+fn a_success_may_quote_an_error() {
+    for result in [
+        "Stored the page. It explains what to do about 502 Bad Gateway.",
+        "Created ticket: Login timed out",
+        "Ticket \"Connection reset by peer\" is open",
+        r#"{"ok":true,"message":"Internal server error runbook"}"#,
+    ] {
+        assert_eq!(analyze(&chat(&[order(result)])).summary.ambiguous_writes, 0, "{result}");
+    }
+    for result in ["Sent, but the request timed out", "Sending...\nConnection reset by peer"] {
+        assert_eq!(analyze(&chat(&[order(result)])).summary.ambiguous_writes, 1, "{result}");
+    }
 }
 
 #[test]
@@ -80,11 +102,8 @@ fn reads_tests_and_local_edits_are_normal_work() {
         ("run_sql", json!({"query": "SELECT 1"})),
     ] {
         let output = retryscope(&["import", "-", "--check"], retried(tool, &input));
-        assert_eq!(
-            (output.status, output.stdout.as_str()),
-            (0, "No duplicates: none of 2 tool calls may write.\n"),
-            "{tool}"
-        );
+        assert_eq!(output.status, 0, "{tool}");
+        assert!(output.stdout.contains("Read 2 tool calls: 0 may write"), "{tool}");
     }
 }
 
@@ -92,6 +111,9 @@ fn reads_tests_and_local_edits_are_normal_work() {
 fn general_tools_write_if_their_input_says_so() {
     for (tool, input) in [
         ("frobnicate", json!({})),
+        ("transfer_balance", json!({})),
+        ("withdraw_balance", json!({})),
+        ("post_status", json!({})),
         ("mcp__wiki__edit", json!({"page": 1})),
         ("Bash", json!({"command": "gh issue create --title Bug"})),
         ("fetch", json!({"method": "POST", "url": "https://shop.test"})),

@@ -1,6 +1,6 @@
 //! Finds the files to import and reads them, with a progress bar. A bad file does not stop the others.
 
-use std::collections::HashSet;
+use std::collections::HashMap;
 use std::io::{self, BufReader, Cursor, Read};
 use std::path::{Path, PathBuf};
 use std::{fmt, fs};
@@ -45,7 +45,8 @@ pub(super) fn analyze(paths: &[PathBuf], options: Options) -> (Analysis, Vec<Fil
     for path in paths {
         listing.add_argument(path);
     }
-    let Listing { files, mut errors, skipped, .. } = listing;
+    let Listing { files, mut errors, skipped, results, .. } = listing;
+    let mut other_files: Vec<&Path> = results.iter().map(PathBuf::as_path).collect();
     let size_limit = if options.selection.trace.is_some() { u64::MAX } else { FILE_BYTES_MAX };
     let mut analysis = progress::shown("import", |progress| {
         let mut meter = Meter { progress, done: 0, total: files.iter().map(|file| file.bytes).sum() };
@@ -55,9 +56,13 @@ pub(super) fn analyze(paths: &[PathBuf], options: Options) -> (Analysis, Vec<Fil
             let result = if file.bytes > size_limit {
                 Err(FileError::new(&file.path, ImportError::FileTooLarge))
             } else {
-                read(&file.path, &mut importer, &mut meter)
+                read(file, &mut importer, &mut meter)
             };
-            errors.extend(result.err());
+            match result {
+                Ok(true) => {}
+                Ok(false) => other_files.push(file.path.as_path()),
+                Err(error) => errors.push(error),
+            }
             meter.done = done_after;
         }
         importer.finish()
@@ -68,13 +73,32 @@ pub(super) fn analyze(paths: &[PathBuf], options: Options) -> (Analysis, Vec<Fil
             .warnings
             .push(Text::new(&format!("Skipped {files} without the extension .json, .jsonl, .ndjson or .har.")));
     }
+    analysis.warnings.extend(not_logs_warning(&other_files));
+    analysis.summary.skipped_files = skipped + other_files.len();
+    if analysis.summary.files == 0 && errors.is_empty() {
+        errors.extend(paths.iter().map(|path| FileError::new(path, "the directory has no log")));
+    }
     (analysis, errors)
 }
 
-fn read(path: &Path, importer: &mut Importer, meter: &mut Meter<'_>) -> Result<(), FileError> {
+fn not_logs_warning(paths: &[&Path]) -> Option<Text> {
+    const NAMED_MAX: usize = 3;
+    let names = paths.iter().take(NAMED_MAX).filter_map(|path| path.file_name()).map(|name| name.to_string_lossy());
+    let names = names.collect::<Vec<_>>().join(", ");
+    let more = if paths.len() > NAMED_MAX { ", ..." } else { "" };
+    (!paths.is_empty())
+        .then(|| Text::new(&format!("Skipped {} without a log: {names}{more}", counted(paths.len(), "file"))))
+}
+
+/// Returns false for a file in a directory that is empty or not a log.
+fn read(listed: &ListedFile, importer: &mut Importer, meter: &mut Meter<'_>) -> Result<bool, FileError> {
+    let path = listed.path.as_path();
     let failed = |error: ImportError| FileError::new(path, error);
     let (file, _) = input::opened(path).map_err(|error| failed(error.into()))?;
-    let mut text = import::decode(MeteredReader { reader: file, meter }).map_err(failed)?;
+    let mut text = match import::decode(MeteredReader { reader: file, meter }) {
+        Err(ImportError::Unsupported { .. }) if !listed.is_named => return Ok(false),
+        result => result.map_err(failed)?,
+    };
     let mut head = Vec::new();
     text.by_ref().take(HEAD_BYTES).read_to_end(&mut head).map_err(|error| failed(error.into()))?;
     // An event may have a field named `run` too.
@@ -84,9 +108,11 @@ fn read(path: &Path, importer: &mut Importer, meter: &mut Meter<'_>) -> Result<(
     if is_record {
         let record = input::record_from(path, BufReader::new(text)).map_err(|problem| FileError::new(path, problem))?;
         importer.add_record(&name, record);
-        Ok(())
+        Ok(true)
+    } else if listed.is_named {
+        importer.read(&name, text).map(|()| true).map_err(failed)
     } else {
-        importer.read(&name, text).map_err(failed)
+        importer.read_if_log(&name, text).map_err(failed)
     }
 }
 
@@ -99,36 +125,44 @@ struct ListedFile {
     path: PathBuf,
     /// 0 if unknown.
     bytes: u64,
+    /// Whether it is on the command line, and not only in a directory.
+    is_named: bool,
 }
 
 #[derive(Default)]
 struct Listing {
     files: Vec<ListedFile>,
-    /// A file that is named twice is read once.
-    canonical_paths: HashSet<PathBuf>,
-    named_count: usize,
+    /// The index in `files` of each canonical path. A file that is found twice is read once.
+    positions: HashMap<PathBuf, usize>,
+    found_count: usize,
     errors: Vec<FileError>,
+    /// How many files have another extension.
     skipped: usize,
+    results: Vec<PathBuf>,
 }
 
 impl Listing {
     fn add_argument(&mut self, path: &Path) {
         if path.as_os_str() == "-" || !path.is_dir() {
-            return self.add_file(path);
+            self.add_file(path).is_named = true;
+            return;
         }
-        let found_before = self.named_count + self.errors.len();
+        let found_before = self.found_count + self.errors.len();
         self.add_directory(path);
-        if self.named_count + self.errors.len() == found_before {
+        if self.found_count + self.errors.len() == found_before {
             self.errors.push(FileError::new(path, "the directory has no .json, .jsonl, .ndjson or .har file"));
         }
     }
 
-    fn add_file(&mut self, path: &Path) {
-        self.named_count += 1;
-        if self.canonical_paths.insert(fs::canonicalize(path).unwrap_or_else(|_| path.to_owned())) {
+    fn add_file(&mut self, path: &Path) -> &mut ListedFile {
+        self.found_count += 1;
+        let canonical = fs::canonicalize(path).unwrap_or_else(|_| path.to_owned());
+        let position = *self.positions.entry(canonical).or_insert(self.files.len());
+        if position == self.files.len() {
             let bytes = fs::metadata(path).map_or(0, |metadata| metadata.len());
-            self.files.push(ListedFile { path: path.to_owned(), bytes });
+            self.files.push(ListedFile { path: path.to_owned(), bytes, is_named: false });
         }
+        &mut self.files[position]
     }
 
     /// Adds files in order of their names. Links to directories are not followed, so there are no cycles.
@@ -144,9 +178,13 @@ impl Listing {
             if is_metadata(&name) {
                 continue;
             }
+            // Claude Code saves long results there. They may look like anything, even like a log.
+            let is_result = directory.ends_with("tool-results");
             let is_log = name.split('.').skip(1).any(|extension| EXTENSIONS.contains(&extension));
             if entry.file_type().is_ok_and(|kind| kind.is_dir()) {
                 self.add_directory(&path);
+            } else if is_result {
+                self.results.push(path);
             } else if is_log && (path.is_file() || !path.exists()) {
                 self.add_file(&path);
             } else {

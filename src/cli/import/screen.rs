@@ -22,9 +22,7 @@ pub(super) fn show(
     };
     let summary = &analysis.summary;
     if analysis.findings.is_empty() {
-        // One run of many would say nothing that the summary does not.
-        let is_single = summary.files == 1;
-        return if is_single { open(0, appearance(options)).map_or(Ok(0), run) } else { Ok(0) };
+        return open(0, appearance(options)).map_or(Ok(0), run);
     }
     let unreadable = format!("{} unreadable", counted(unreadable_files, "file"));
     let title = if unreadable_files > 0 { format!("{unreadable}; {summary}") } else { summary.to_string() };

@@ -12,6 +12,8 @@ use crate::model::json::plain;
 const STORED_BYTES_MAX: usize = 16 * 1024;
 const SHORTENED_FIELDS_MAX: usize = 50;
 const SHORTENED_CHARS_MAX: usize = 200;
+/// From how many different words a text counts as long.
+const LONG_TEXT_WORDS: usize = 25;
 
 /// Words in the names of attributes that describe one attempt, its result or its environment.
 const PER_ATTEMPT: &str = "attempt attempts try tries retry retries resend seq sequence request req call invocation \
@@ -66,6 +68,8 @@ pub(crate) struct Label {
 #[derive(Debug)]
 pub(crate) struct Arguments {
     json: Box<str>,
+    /// What is compared, if that is not the whole payload.
+    identity: Option<Box<str>>,
     /// `None` if the arguments are only span attributes.
     pub payload: Option<Fingerprints>,
     pub labels: Box<[Label]>,
@@ -75,7 +79,12 @@ impl Arguments {
     /// A request body or a tool's input.
     pub(crate) fn from_payload(fields: Map<String, Value>) -> Self {
         let value = Value::Object(fields);
-        Self { payload: Some(payload::fingerprints(&value)), json: stored(&value), labels: Box::default() }
+        Self {
+            payload: Some(payload::fingerprints(&value)),
+            json: stored(&value),
+            identity: None,
+            labels: Box::default(),
+        }
     }
 
     /// The application's own attributes on a span.
@@ -84,26 +93,30 @@ impl Arguments {
             let kind = LabelKind::of(name)?;
             Some(Label { kind, name: Fingerprint::of(name), value: Fingerprint::of(plain(value)) })
         });
-        Self { labels: labels.collect(), json: stored(&Value::Object(attributes)), payload: None }
+        Self { labels: labels.collect(), json: stored(&Value::Object(attributes)), identity: None, payload: None }
     }
 
     /// Compares by `identity` instead of the whole payload.
     pub(crate) fn identified_by(self, identity: &Value) -> Self {
-        Self { payload: Some(payload::fingerprints(identity)), ..self }
+        Self { payload: Some(payload::fingerprints(identity)), identity: Some(stored(identity)), ..self }
     }
 
     pub(crate) fn to_map(&self) -> Map<String, Value> {
         serde_json::from_str(&self.json).unwrap_or_default()
     }
 
-    pub(crate) const fn stored_bytes(&self) -> usize {
-        self.json.len()
+    pub(crate) fn stored_bytes(&self) -> usize {
+        self.json.len() + self.identity.as_deref().map_or(0, str::len)
+    }
+
+    fn compared(&self) -> Map<String, Value> {
+        serde_json::from_str(self.identity.as_ref().unwrap_or(&self.json)).unwrap_or_default()
     }
 
     /// Whether `other` may be the same request in other words, as when a model writes a retry from memory.
     pub(crate) fn may_be_reworded_as(&self, other: &Self) -> bool {
         let mut comparison = Comparison::default();
-        comparison.add_objects(&self.to_map(), &other.to_map());
+        comparison.add_objects(&self.compared(), &other.compared());
         // Nothing changed if the difference lies in a part that was not stored.
         comparison.has_change && comparison.has_match && !comparison.has_conflict
     }
@@ -144,6 +157,7 @@ impl Comparison {
                 Some(other) if may_change_in_retry(name, value, other) => {
                     self.has_change |= value != other;
                 }
+                Some(other) if name == "title" && is_other_title(value, other) => self.has_conflict = true,
                 Some(other) => self.add(value, other),
                 None => self.has_change = true,
             }
@@ -169,12 +183,21 @@ impl Comparison {
         let has_own_number = |own: &BTreeSet<String>, other| {
             own.difference(other).any(|word: &String| word.contains(|letter: char| letter.is_ascii_digit()))
         };
-        let replaces_number = has_own_number(&first, &second) && has_own_number(&second, &first);
+        let is_alike = 2 * first.intersection(&second).count() >= first.len().max(second.len());
+        // A long text that was written anew has other numbers, too.
+        let is_rewritten = !is_alike && first.len().min(second.len()) >= LONG_TEXT_WORDS;
+        let replaces_number = !is_rewritten && has_own_number(&first, &second) && has_own_number(&second, &first);
         if first != second && (!is_prose || replaces_number) {
             self.has_conflict = true;
         }
-        self.has_match |= 2 * first.intersection(&second).count() >= first.len().max(second.len());
+        self.has_match |= is_alike;
     }
+}
+
+/// A title names its object, so a retry keeps at least a third of its words.
+fn is_other_title(first: &Value, second: &Value) -> bool {
+    let [first, second] = [first, second].map(|title| vocabulary(&plain(title)));
+    3 * first.intersection(&second).count() < first.len().min(second.len())
 }
 
 /// Whether a field describes the attempt rather than the task, as `retry_count` does.

@@ -15,21 +15,24 @@ pub(super) enum Access {
     Create,
 }
 
-const READ_VERBS: &str = "get list read search find fetch query grep glob ls cat view lookup look check describe show \
-    retrieve count inspect browse think calculate compute validate verify preview test tests lint wait sleep poll ping \
-    watch screenshot snapshot navigate summarize translate analyze ask diff stat health head pytest compile download scan \
-    explore locate estimate";
-/// Words that make a name a read if nothing else in it is a verb, as in `order_status`.
+/// Verbs that read wherever they stand. A noun after one is its object, as in `get_order`.
+const READ_VERBS: &str = "get list read search find fetch query grep glob ls cat view lookup look describe show retrieve \
+    count inspect browse think calculate compute tests lint sleep screenshot navigate summarize translate analyze pytest \
+    compile download explore locate";
+/// Those that are never the object of a write, so that `refund_lookup` reads.
+const TRAILING_READ_VERBS: &str = "get read search fetch lookup describe retrieve";
+/// Words that read only at the start of a name: `check_stock` does, but `cash_check` does not.
+const LEADING_READ_VERBS: &str = "check validate verify preview test wait poll ping watch snapshot ask diff stat health \
+    head scan estimate";
+/// Nouns that read only on their own or after a read verb: `withdraw_balance` writes.
 const READ_NOUNS: &str = "status details info history weather balance calculator diagnostics build";
 const CREATE_VERBS: &str = "create add insert append send submit subscribe make publish enqueue pay buy reserve notify \
     register provision";
-/// Verbs that also count at the end of a name, as in `mailing_list_add`.
-const TRAILING_VERBS: &str = "create add insert append send submit subscribe";
-/// Verbs that are also nouns. They count only if the name has no other verb.
+/// Verbs that are also nouns.
 const CREATE_NOUNS: &str = "book charge order post refund transfer ship purchase email schedule comment reply deposit \
     place issue invite";
-const WRITE_VERBS: &str = "update set delete remove cancel modify edit write put patch apply upsert save upload \
-    deploy merge exchange return";
+const WRITE_VERBS: &str = "delete remove cancel modify write put apply upsert save";
+const WRITE_NOUNS: &str = "update set edit patch upload deploy merge exchange return";
 const UNDO_VERBS: &str = "cancel delete remove void revoke undo refund rollback";
 
 /// The part of a tool's name after an MCP prefix such as `mcp__shop__`.
@@ -38,27 +41,41 @@ pub(super) fn base_name(tool: &str) -> &str {
 }
 
 impl Access {
-    /// Classifies a tool, RPC method or script by the first verb in its name. `None` if it has none.
+    /// Classifies a tool, RPC method or script by its name. `None` if the name does not say.
+    ///
+    /// A name with both a read word and a write word may write, unless the write word is the object of a read verb.
     pub(super) fn of_name(name: &str) -> Option<Self> {
         let words = words::split(name);
-        // In `get_or_create` and `search_and_book`, the most harmful part counts.
-        words.split(|word| word == "or" || word == "and").filter_map(Self::of_words).max()
+        let parts = || words.split(|word| words::lists("or and then", word)).map(Self::of_words);
+        // In `get_or_create` the most harmful part counts, and in `find_and_ban` the unknown one.
+        parts().max().flatten().filter(|access| *access != Self::Read || parts().all(|part| part.is_some()))
     }
 
     fn of_words(words: &[String]) -> Option<Self> {
-        let verbs = [(READ_VERBS, Self::Read), (CREATE_VERBS, Self::Create), (WRITE_VERBS, Self::MayWrite)];
-        let verb = |word: &String| verbs.iter().find(|(list, _)| words::lists(list, word)).map(|(_, access)| *access);
-        let has_any = |list| words.iter().any(|word| words::lists(list, word));
+        let position = |list| words.iter().position(|word| words::lists(list, word));
+        let (first, last) = words.first().zip(words.last())?;
         if words.windows(2).any(|pair| pair[0] == "check" && (pair[1] == "in" || pair[1] == "out")) {
             return Some(Self::MayWrite);
         }
-        let is_test = words.first().is_some_and(|first| first == "test");
-        if !is_test && words.last().is_some_and(|last| words::lists(TRAILING_VERBS, last)) {
-            return Some(Self::Create);
+        let read_verb = position(READ_VERBS);
+        let leads_with_read = words::lists(LEADING_READ_VERBS, first);
+        let write_noun = position(CREATE_NOUNS).into_iter().chain(position(WRITE_NOUNS)).min();
+        let is_object = |noun: usize| {
+            read_verb.is_some_and(|verb| verb < noun)
+                || (leads_with_read && words::lists(READ_NOUNS, last))
+                || (words::lists(TRAILING_READ_VERBS, last) && position(WRITE_NOUNS).is_none())
+        };
+        let is_mixed = read_verb.is_some() || position(LEADING_READ_VERBS).or(position(READ_NOUNS)).is_some();
+        if position(CREATE_VERBS).is_some() {
+            Some(if read_verb == Some(0) && !words::lists(CREATE_VERBS, last) { Self::MayWrite } else { Self::Create })
+        } else if position(WRITE_VERBS).is_some() {
+            Some(Self::MayWrite)
+        } else if write_noun.is_some_and(|noun| !is_object(noun)) {
+            Some(if is_mixed || position(WRITE_NOUNS).is_some() { Self::MayWrite } else { Self::Create })
+        } else {
+            let has_only_read_nouns = words.iter().all(|word| words::lists(READ_NOUNS, word));
+            (read_verb.is_some() || leads_with_read || has_only_read_nouns).then_some(Self::Read)
         }
-        let by_noun =
-            || if has_any(READ_NOUNS) { Some(Self::Read) } else { has_any(CREATE_NOUNS).then_some(Self::Create) };
-        words.iter().find_map(verb).or_else(by_noun)
     }
 
     pub(super) fn of_method(method: &str) -> Self {
@@ -93,6 +110,32 @@ impl Access {
     }
 }
 
+/// Classifies a word that is certainly the verb, as in a subcommand.
+pub(super) fn of_verb(word: &str) -> Option<Access> {
+    if words::lists(READ_VERBS, word) || words::lists(LEADING_READ_VERBS, word) {
+        Some(Access::Read)
+    } else if words::lists(CREATE_VERBS, word) {
+        Some(Access::Create)
+    } else {
+        words::lists(WRITE_VERBS, word).then_some(Access::MayWrite)
+    }
+}
+
+/// Whether a name starts with a word that may write.
+pub(super) fn starts_with_write(words: &[String]) -> bool {
+    let lists = [CREATE_VERBS, CREATE_NOUNS, WRITE_VERBS, WRITE_NOUNS];
+    words.first().is_some_and(|first| lists.iter().any(|list| words::lists(list, first)))
+}
+
+/// Classifies a script or a project's task. `None` unless it is named like one that creates something.
+pub(super) fn of_script(name: &str) -> Option<Access> {
+    let stem = name.rsplit_once('.').filter(|(_, extension)| extension.len() <= 4).map_or(name, |(stem, _)| stem);
+    let words = words::split(stem);
+    let is_test = [words.first()?, words.last()?].iter().any(|word| words::lists("test tests spec", word));
+    let creates = words.iter().any(|word| words::lists(CREATE_VERBS, word) || words::lists(CREATE_NOUNS, word));
+    Access::of_name(stem).filter(|access| *access >= Access::MayWrite && creates && !is_test)
+}
+
 /// Whether a tool may undo an earlier call, so that repeating that call is a new task.
 pub(super) fn undoes(tool: &str) -> bool {
     words::split(base_name(tool)).iter().any(|word| words::lists(UNDO_VERBS, word))
@@ -103,10 +146,20 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_first_verb_in_a_name_decides() {
+    fn a_name_reads_only_if_its_verb_does() {
         for (name, expected) in [
             ("get_order", Some(Access::Read)),
-            ("orderStatus", Some(Access::Read)),
+            ("slack_list_orders", Some(Access::Read)),
+            ("get_merge_request", Some(Access::Read)),
+            ("check_refund_status", Some(Access::Read)),
+            ("refund_balance", Some(Access::MayWrite)),
+            ("deposit_check", Some(Access::MayWrite)),
+            ("book_test_drive", Some(Access::MayWrite)),
+            ("verify_transfer", Some(Access::MayWrite)),
+            ("search_delete", Some(Access::MayWrite)),
+            ("withdraw_balance", None),
+            ("cash_check", None),
+            ("find_and_ban", None),
             ("refund_lookup", Some(Access::Read)),
             ("run_tests", Some(Access::Read)),
             ("update_status", Some(Access::MayWrite)),

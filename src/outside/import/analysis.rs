@@ -6,7 +6,7 @@ use serde::Serialize;
 
 use super::finding::{Finding, FindingKind};
 use super::propose::{self, Proposal};
-use super::task::Task;
+use super::task::{Call, Outcome, Task};
 use super::{prepare, run};
 use crate::model::Text;
 use crate::trace::Trace;
@@ -38,6 +38,34 @@ pub struct Summary {
     pub exactly_once: usize,
     /// Tasks whose effects the log does not show, and that give no reason to suspect a duplicate.
     pub unknown: usize,
+    /// The calls that may write.
+    pub writes: usize,
+    /// The writes that failed or got no result, and may have taken effect.
+    pub ambiguous_writes: usize,
+    /// The ambiguous writes that were followed by another attempt.
+    pub repeated_writes: usize,
+    /// Tool calls in a shape that is not read.
+    pub unread_tool_calls: usize,
+    /// Lines that are not JSON.
+    pub damaged_lines: usize,
+    /// Files in a directory that are empty or not logs.
+    pub skipped_files: usize,
+}
+
+impl Summary {
+    /// Whether a part of a log that may hold a call was skipped.
+    pub const fn is_incomplete(&self) -> bool {
+        self.unread_tool_calls + self.damaged_lines > 0
+    }
+
+    fn add_calls(&mut self, calls: &[Call]) {
+        for (index, call) in calls.iter().enumerate().filter(|(_, call)| !call.is_counted_elsewhere) {
+            let is_ambiguous = call.outcome().map_or(call.has_client, Outcome::is_ambiguous);
+            self.writes += 1;
+            self.ambiguous_writes += usize::from(is_ambiguous);
+            self.repeated_writes += usize::from(is_ambiguous && index + 1 < calls.len());
+        }
+    }
 }
 
 /// The verdicts on all tasks in a set of logs.
@@ -105,6 +133,7 @@ impl AnalysisBuilder {
         let kind = FindingKind::of(&task);
         let summary = &mut self.summary;
         summary.tasks += 1;
+        summary.add_calls(&task.calls);
         *match kind {
             Some(FindingKind::Duplicate) => &mut summary.duplicates,
             Some(FindingKind::PossibleDuplicate) => &mut summary.possible_duplicates,

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, HashSet};
 use std::sync::Arc;
 
 use super::access::Access;
+use super::failure;
 use super::task::{Call, Delivery, Evidence, Key, Task, WriteKind, is_success};
 use crate::evidence::{self, Outcome, Source};
 use crate::model::number::counted;
@@ -176,11 +177,11 @@ fn count_from_service(task: &mut Task, is_observed: bool, coverage: Coverage) {
     let mut presumed_replays = 0_usize;
     let mut undelivered = 0;
     for call in &mut task.calls {
-        let heard = call.late_response.or(call.end).and_then(|end| end.outcome.status());
+        let received = call.late_response.or(call.end).and_then(|end| end.outcome.status());
         let is_only_delivery = call.deliveries.len() == 1;
         for delivery in call.deliveries.iter_mut().filter(|delivery| !has_effects(delivery)) {
             delivery.is_replay |= delivery.is_replayed_downstream;
-            let status = delivery.status.or(if is_only_delivery { heard } else { None });
+            let status = delivery.status.or(if is_only_delivery { received } else { None });
             let is_known_repeat = effective.contains(&call.key) || (effective.has_effect && is_idempotent);
             // A message may be redelivered on purpose, and a service that only reads may have found the first result.
             let may_deduplicate = effective.has_effect && (delivery.has_reads || delivery.consumer.is_some());
@@ -199,7 +200,7 @@ fn count_from_service(task: &mut Task, is_observed: bool, coverage: Coverage) {
                 }
                 // The redirect may lead to the result, or to a login page.
                 Some((false, 301 | 302)) if is_only_delivery && !is_observed => delivery.uncertain_effects = 1,
-                Some((false, ..500)) => {}
+                Some((false, status)) if (301..=302).contains(&status) || failure::is_rejection(status) => {}
                 Some((false, _)) | None => delivery.uncertain_effects = usize::from(!is_observed),
             }
         }

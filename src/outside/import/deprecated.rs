@@ -7,18 +7,21 @@ mod types;
 use std::io::{self, BufRead, Read};
 
 pub use self::types::{Call, Effects, End, Form, Look, Served, Task};
-#[deprecated(note = "renamed to `Selection`")]
-pub use super::options::Selection as Asked;
-use super::{Analysis, ImportError, Importer, Options, Proposal};
+use super::{Analysis, ImportError, Importer, Options, Proposal, Selection};
 use crate::model::json::Error;
 use crate::model::{Scenario, Text};
 use crate::trace::Trace;
 pub use conventions::Kept;
 
+/// The earlier name of [`Selection`].
+#[deprecated(note = "renamed to `Selection`")]
+pub type Asked = Selection;
+
 /// The earlier home of [`Asked`] and [`Kept`].
 #[deprecated(note = "use `import::Selection` and `import::Importer`")]
 pub mod conventions {
-    pub use crate::import::options::Selection as Asked;
+    /// The earlier name of [`Selection`](crate::import::Selection).
+    pub type Asked = crate::import::Selection;
 
     /// A file that [`read`](super::read) has read.
     #[derive(Debug, Default)]
@@ -44,11 +47,11 @@ fn first_task(analysis: &Analysis) -> Result<Task, String> {
     Ok(task)
 }
 
-/// Reads a file to its end. `told` receives the number of bytes read so far.
+/// Reads a file to its end. `progress` receives the number of bytes read so far.
 #[deprecated(note = "use `Importer::read`")]
-pub fn read(from: impl BufRead, asked: &Asked, told: &dyn Fn(u64)) -> Result<Kept, Error> {
+pub fn read(from: impl BufRead, asked: &Asked, progress: &dyn Fn(u64)) -> Result<Kept, Error> {
     let mut importer = importer(asked);
-    importer.read("the file", Progress { reader: from, bytes: 0, report: told }).map_err(|error| match error {
+    importer.read("the file", Progress { reader: from, bytes: 0, report: progress }).map_err(|error| match error {
         ImportError::Invalid(error) => error,
         other => Error::at_path("", other.to_string()),
     })?;

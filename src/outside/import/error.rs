@@ -3,7 +3,7 @@
 use std::{fmt, io};
 
 use crate::model::json;
-use crate::model::number::thousands;
+use crate::model::number::{counted, thousands};
 use crate::model::text::reason;
 
 /// The most spans, events and tool calls that one import keeps.
@@ -49,6 +49,8 @@ pub enum ImportError {
     FileTooLarge,
     /// The files have more than [`RECORDS_MAX`] records, or too much text.
     TooManyRecords,
+    /// A transcript has this many tool calls, all in a shape that is not read.
+    UnreadToolCalls(usize),
 }
 
 impl fmt::Display for ImportError {
@@ -59,6 +61,12 @@ impl fmt::Display for ImportError {
             Self::Invalid(error) => error.fmt(f),
             Self::Unsupported { found, advice } => write!(f, "found {found}; {advice}"),
             Self::Empty => f.write_str("found no spans, requests, events or messages"),
+            Self::UnreadToolCalls(count) => write!(
+                f,
+                "found {} in a message format that is not read, such as Cursor's, Bedrock's or the AI SDK's; convert \
+                 the log to OpenAI or Anthropic messages, or export OpenTelemetry spans",
+                counted(*count, "tool call")
+            ),
             Self::FileTooLarge => write!(f, "the file is larger than {} GiB; {REMEDY}", FILE_BYTES_MAX >> 30),
             Self::TooManyRecords => write!(
                 f,

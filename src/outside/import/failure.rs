@@ -1,174 +1,187 @@
-//! Reads from an error message or a tool's result how a call ended. Few logs have a field for a timeout.
+//! Reads from an error message or a tool's result how a call ended. [`classifier`] decides what an error proves.
+//!
+//! A log differs from live traffic in one respect. Models often repeat a call that a tool has declined in words, so such an
+//! error counts as a rejection here, although it is no proof.
+
+pub(super) mod command;
 
 use serde_json::Value;
 
 use super::task::Outcome;
+use crate::evidence::classifier::{self, Failure, text};
 use crate::evidence::{self, words};
 use crate::model::json::plain;
 
-/// How much of each end of a long message is read, in bytes.
-const MESSAGE_END_BYTES: usize = 1_000;
 /// The members of a JSON result that may describe a failure in words.
 const MESSAGE_FIELDS: [&str; 8] = ["message", "detail", "reason", "status", "result", "output", "stdout", "stderr"];
-
-// Phrases are separated by `|`, and matched in lower case with `_` read as a space.
-const CONNECT_TIMEOUT: &str = "connecttimeout|connect timeout|err connection timed out|connect etimedout";
-const RESET: &str = "connection reset|connectionreset|econnreset|reset by peer|socket hang up|broken pipe|brokenpipe|\
-    epipe|connection closed|closed connection|connection was closed|side closed|socket closed|connection broken|\
-    connection lost|lost connection|connection aborted|connection dropped|server disconnected|client disconnected|\
-    remotedisconnected|unexpected eof|empty reply|empty response|transport closed|stream closed";
-const TIMED_OUT: &str = "timed out|timed-out|timedout|timeouterror|timeout error|timeoutexception|readtimeout|\
-    read timeout|request timeout|timeout of|timeout after|timeout exceeded|deadline exceeded|did not respond|\
-    no response|no reply|took too long";
-const NOT_SENT: &str = "connection refused|connectionrefused|econnrefused|enotfound|eai again|name not resolved|\
-    could not resolve|name resolution|name or service not known|no such host|unknownhost|internet disconnected|\
-    unreachable|failed to connect|connection attempts failed|err blocked|err cert|certificate verify|\
-    unknown host|ns error offline|proxy connection failed|err ssl|handshake fail";
-const SERVER_ERRORS: [(&str, u16); 4] = [
-    ("gateway timeout|gateway time-out", 504),
-    ("bad gateway", 502),
-    ("service unavailable|temporarily unavailable|overloaded", 503),
-    ("server error|internal error|internalerror|internalservererror|unknown error|unexpected error|went wrong", 500),
+/// Words with which a tool confirms its work.
+const CONFIRMATIONS: &str = "success successfully created saved sent posted added updated published done ok";
+/// How harnesses report a call that they did not run.
+const NOT_RUN: [&str; 8] = [
+    "<tool_use_error>",
+    "The user doesn't want to",
+    "Permission to use",
+    "PreToolUse:",
+    "requires approval",
+    "requested permissions",
+    "User did not allow",
+    "rejected by user",
 ];
-const REJECTED: &str = "invalid|validation|not found|denied|forbidden|unauthori|not allowed|rejected|declined|\
-    required|missing|already|must be|insufficient|rate limit|too many requests|doesn't want to proceed";
-/// Words that mean a lost response in a transport error, but also occur in ordinary rejections.
-const ABANDONED: &str = "abort|deadline|cancel";
-const DISCONNECTED: &str = "reset|closed|hang up|disconnect|broke";
-const NO_RESPONSE: &str = "connect|network|fetch failed|error running tool";
+/// How much of a line is examined, in characters.
+const LINE_CHARS_MAX: usize = 300;
 
-fn normalized(text: &str) -> String {
-    let head = prefix(text, MESSAGE_END_BYTES);
-    let tail_start = prefix(text, text.len().saturating_sub(MESSAGE_END_BYTES)).len().max(head.len());
-    format!("{head}{}", &text[tail_start..]).to_lowercase().replace(['_', '\u{a0}'], " ")
-}
-
-fn prefix(text: &str, bytes: usize) -> &str {
-    let end = (0..=bytes.min(text.len())).rev().find(|end| text.is_char_boundary(*end));
-    &text[..end.unwrap_or_default()]
-}
-
-fn mentions(text: &str, phrases: &str) -> bool {
-    phrases.split('|').any(|phrase| text.contains(phrase))
-}
-
-/// The failure that a normalised message names beyond doubt.
-fn named_failure(text: &str) -> Option<Outcome> {
-    let status = error_status(text);
-    match status {
-        Some(408 | 499) => return Some(Outcome::TimedOut),
-        Some(status @ 500..) => return Some(Outcome::Status(status)),
-        _ => {}
+/// `message` is searched for the HTTP status of a rejection.
+fn to_outcome(failure: Failure, message: &str) -> Outcome {
+    match failure {
+        Failure::Rejected | Failure::InProgress => text::error_status(message)
+            .filter(|status| is_rejection(*status))
+            .map_or(Outcome::REJECTED, Outcome::Status),
+        Failure::LooksRejected => Outcome::REJECTED,
+        Failure::NotSent => Outcome::NotSent,
+        Failure::TimedOut => Outcome::TimedOut,
+        Failure::Disconnected => Outcome::Reset,
+        Failure::ServerError(status) => Outcome::Status(status),
+        Failure::Unrecognised => Outcome::SERVER_ERROR,
     }
-    let phrases = [
-        (CONNECT_TIMEOUT, Outcome::NotSent),
-        (TIMED_OUT, Outcome::TimedOut),
-        (RESET, Outcome::Reset),
-        (NOT_SENT, Outcome::NotSent),
-    ];
-    let server_errors = SERVER_ERRORS.map(|(phrases, status)| (phrases, Outcome::Status(status)));
-    let named = phrases.into_iter().chain(server_errors).find(|(phrases, _)| mentions(text, phrases));
-    named.map(|(_, outcome)| outcome).or(status.map(Outcome::Status))
 }
 
-/// An HTTP error status in a message, as in `status code 503` or `502 Bad Gateway`.
-fn error_status(text: &str) -> Option<u16> {
-    const BEFORE: &str = "http https status statuscode code error httperror apierror returned responded";
-    const AFTER: &str = "server client internal bad service gateway error";
-    let text = text.replace("http/1.1", "http").replace("http/2", "http");
-    let tokens: Vec<&str> =
-        text.split(|letter: char| !letter.is_alphanumeric()).filter(|word| !word.is_empty()).collect();
-    (0..tokens.len()).find_map(|index| {
-        let status = tokens[index].parse().ok().filter(|status| (400..=599).contains(status))?;
-        let has_cue = tokens.len() == 1
-            || index.checked_sub(1).is_some_and(|before| words::lists(BEFORE, tokens[before]))
-            || tokens.get(index + 1).is_some_and(|after| words::lists(AFTER, after));
-        has_cue.then_some(status)
-    })
+/// Whether a request with this status added no effect. If it found another in progress, that one has its own record.
+pub(super) fn is_rejection(status: u16) -> bool {
+    matches!(classifier::http(status, b""), Some(Failure::Rejected | Failure::InProgress))
+}
+
+fn named_failure(message: &str) -> Option<Outcome> {
+    text::named_failure(message).map(|failure| to_outcome(failure, message))
 }
 
 /// The outcome of a request that has an error instead of a status. `None` if the message does not say.
 pub(super) fn of_transport_error(message: &str) -> Option<Outcome> {
-    let text = normalized(message);
-    named_failure(&text).or_else(|| hinted_failure(&text))
-}
-
-fn hinted_failure(text: &str) -> Option<Outcome> {
-    if mentions(text, DISCONNECTED) {
-        Some(Outcome::Reset)
-    } else {
-        (text.contains("timeout") || mentions(text, ABANDONED)).then_some(Outcome::TimedOut)
+    match classifier::error_text(message) {
+        Failure::LooksRejected | Failure::Unrecognised => None,
+        failure => Some(to_outcome(failure, message)),
     }
 }
 
 /// The outcome of a failed span that is not an HTTP request. `None` if the message does not say.
 pub(super) fn of_span_error(message: &str) -> Option<Outcome> {
-    let text = normalized(message);
-    let rejection = || mentions(&text, REJECTED).then_some(Outcome::REJECTED);
+    let failure = classifier::error_text(message);
     // Any other sentence was written by whoever handled the call, so a response arrived.
-    let is_sentence = text.split_whitespace().nth(1).is_some() && !mentions(&text, NO_RESPONSE);
-    named_failure(&text)
-        .or_else(rejection)
-        .or_else(|| hinted_failure(&text))
-        .or_else(|| is_sentence.then_some(Outcome::SERVER_ERROR))
+    let has_response = || {
+        let lower = message.to_lowercase();
+        let is_from_client =
+            ["connect", "network", "fetch failed", "error running tool"].iter().any(|part| lower.contains(part));
+        lower.split([' ', '_']).nth(1).is_some() && !is_from_client
+    };
+    (failure != Failure::Unrecognised || has_response()).then(|| to_outcome(failure, message))
 }
 
 /// The outcome of a tool call, from its result and from whether the log flags that as an error.
-///
-/// An error that names no timeout, broken connection or server error is a rejection.
 pub(super) fn of_tool_result(result: &str, is_flagged: bool) -> Outcome {
     let body = evidence::payload::parse(result.as_bytes()).filter(|body| body.is_object() || body.is_array());
     if let Some(status) = body.as_ref().and_then(status_field) {
         return Outcome::Status(status);
     }
-    let text = normalized(result);
     match body {
         Some(body) if !is_flagged && !reports_error(&body) => failure_in_fields(&body).unwrap_or(Outcome::SUCCESS),
-        None if !is_flagged && !starts_as_error(&text) => named_failure(&text).unwrap_or(Outcome::SUCCESS),
-        _ => named_failure(&text).unwrap_or_else(|| of_unnamed_tool_error(&text)),
+        Some(body) => of_error(&error_message(&body)),
+        None if is_flagged => of_error(result),
+        None => unflagged_failure(result).unwrap_or(Outcome::SUCCESS),
     }
 }
 
-/// A failure that a JSON result only mentions. A result with an id describes what the call made.
-fn failure_in_fields(body: &Value) -> Option<Outcome> {
-    if evidence::object_id(body).is_some() {
+/// The outcome of a tool call that is known to have failed.
+fn of_error(message: &str) -> Outcome {
+    let is_named = text::named_failure(message).is_some();
+    match classifier::error_text(message) {
+        failure if is_named => to_outcome(failure, message),
+        _ if was_not_run(message) => Outcome::REJECTED,
+        // A word such as "closed" or "cancelled" says too little to name the failure.
+        Failure::Disconnected | Failure::TimedOut if !message.to_lowercase().contains("timeout") => {
+            Outcome::SERVER_ERROR
+        }
+        failure => to_outcome(failure, message),
+    }
+}
+
+fn was_not_run(message: &str) -> bool {
+    let opening = first_line(message);
+    // Claude Code also wraps an exception from a running tool in `<tool_use_error>`.
+    NOT_RUN.iter().any(|phrase| opening.contains(phrase)) && !opening.contains("Error calling tool")
+}
+
+fn first_line(text: &str) -> &str {
+    let line = text.trim_start().lines().next().unwrap_or_default();
+    line.char_indices().nth(LINE_CHARS_MAX).map_or(line, |(end, _)| &line[..end])
+}
+
+/// The failure that a text reports in its first sentence or its last line. Error words elsewhere are only quoted.
+fn unflagged_failure(result: &str) -> Option<Outcome> {
+    let opening = first_line(result);
+    if opening.starts_with("<!") || opening.starts_with("<html") {
+        // A proxy's error page.
+        return named_failure(result);
+    }
+    let sentence = opening.split(". ").next().unwrap_or_default();
+    if is_confirmation(sentence) && !words::split(opening).iter().any(|word| word == "but") {
         return None;
     }
-    MESSAGE_FIELDS
-        .iter()
-        .filter_map(|name| body[name].as_str())
-        .map(normalized)
-        .find_map(|text| named_failure(&text).or_else(|| starts_as_error(&text).then(|| of_unnamed_tool_error(&text))))
+    if starts_as_error(sentence) {
+        return Some(of_error(result));
+    }
+    let unquoted = sentence.split(['"', '`']).step_by(2).collect::<Vec<_>>().join(" ");
+    let last_line = first_line(result.trim_end().lines().next_back().unwrap_or_default());
+    named_failure(&unquoted).or_else(|| {
+        let is_short = last_line.split_whitespace().nth(8).is_none() && !last_line.contains('"');
+        let is_report = !is_confirmation(last_line) && (is_short || starts_as_error(last_line));
+        is_report.then(|| named_failure(last_line)).flatten()
+    })
 }
 
-fn of_unnamed_tool_error(text: &str) -> Outcome {
-    if mentions(text, REJECTED) {
-        Outcome::REJECTED
-    } else if mentions(text, "timeout|interrupted|aborted") {
-        Outcome::TimedOut
-    } else if mentions(text, "connect|network error|fetch failed|upstream") {
-        Outcome::Reset
-    } else if 2 * text.chars().filter(char::is_ascii_alphabetic).count()
-        <= text.chars().filter(|letter| letter.is_alphabetic()).count()
-    {
-        // The message is empty or in another script, so nothing says that the call was rejected.
-        Outcome::SERVER_ERROR
-    } else {
-        Outcome::REJECTED
-    }
+/// The first words of a text, up to a colon.
+fn opening_words(text: &str) -> impl Iterator<Item = String> {
+    let opening = text.split(':').next().unwrap_or_default();
+    opening.split(|letter: char| !letter.is_alphabetic()).filter(|word| !word.is_empty()).take(3).map(str::to_lowercase)
+}
+
+fn is_error_word(word: &str) -> bool {
+    word.ends_with("error") || word.ends_with("exception") || words::lists("traceback failed timeout fatal", word)
+}
+
+fn is_confirmation(text: &str) -> bool {
+    let mut before_error = opening_words(text).take_while(|word| !is_error_word(word) && word != "not");
+    before_error.any(|word| words::lists(CONFIRMATIONS, &word))
 }
 
 fn starts_as_error(text: &str) -> bool {
-    let opening = text.split([':', '\n']).next().unwrap_or_default();
-    let is_keyword = |word: &str| {
-        word.ends_with("error") || word.ends_with("exception") || words::lists("traceback failed timeout fatal", word)
-    };
-    opening.split(|letter: char| !letter.is_alphabetic()).filter(|word| !word.is_empty()).take(3).any(is_keyword)
+    opening_words(text).any(|word| is_error_word(&word))
+}
+
+/// A failure that a JSON result only mentions. A result with an id or a success flag describes what the call made.
+fn failure_in_fields(body: &Value) -> Option<Outcome> {
+    if evidence::object_id(body).is_some() || body["ok"] == true || body["success"] == true {
+        return None;
+    }
+    MESSAGE_FIELDS.iter().filter_map(|name| body[name].as_str()).find_map(unflagged_failure)
 }
 
 fn reports_error(body: &Value) -> bool {
     let is_flagged = ["isError", "is_error", "timed_out", "timedOut"].iter().any(|name| body[name] == true);
     is_flagged || evidence::has_error(body) || ["timeout", "timed_out"].iter().any(|status| body["status"] == *status)
+}
+
+/// The strings and set flags in a JSON error. Other names, such as `"timed_out": false`, say nothing about it.
+fn error_message(body: &Value) -> String {
+    match body {
+        Value::Object(members) => {
+            let parts = members.iter().map(|(name, value)| match value {
+                Value::Bool(true) => name.clone(),
+                _ => error_message(value),
+            });
+            parts.collect::<Vec<_>>().join(" ")
+        }
+        Value::Array(items) => items.iter().map(error_message).collect::<Vec<_>>().join(" "),
+        other => other.as_str().unwrap_or_default().to_owned(),
+    }
 }
 
 /// An HTTP error status in a JSON result.
@@ -187,8 +200,19 @@ pub(super) fn of_grpc_status(code: &str) -> Outcome {
         "6" | "ALREADY_EXISTS" | "10" | "ABORTED" => Outcome::Status(409),
         "8" | "RESOURCE_EXHAUSTED" => Outcome::Status(429),
         "14" | "UNAVAILABLE" => Outcome::Status(503),
-        "2" | "UNKNOWN" | "13" | "INTERNAL" | "15" | "DATA_LOSS" => Outcome::SERVER_ERROR,
-        _ => Outcome::REJECTED,
+        "3"
+        | "INVALID_ARGUMENT"
+        | "7"
+        | "PERMISSION_DENIED"
+        | "9"
+        | "FAILED_PRECONDITION"
+        | "11"
+        | "OUT_OF_RANGE"
+        | "12"
+        | "UNIMPLEMENTED"
+        | "16"
+        | "UNAUTHENTICATED" => Outcome::REJECTED,
+        _ => Outcome::SERVER_ERROR,
     }
 }
 
@@ -209,8 +233,8 @@ mod tests {
             (r#"{"status":503}"#, Outcome::Status(503)),
             ("Request failed with status code 422", Outcome::Status(422)),
             ("Error: invalid timeout value", Outcome::REJECTED),
-            ("Error: the total is 512, but 500 was paid", Outcome::REJECTED),
-            ("Error: the flight is cancelled", Outcome::REJECTED),
+            ("Error: the total is 512, but 500 was paid", Outcome::SERVER_ERROR),
+            ("Error: the flight is cancelled", Outcome::SERVER_ERROR),
             (r#"{"id":7,"title":"Login timed out","timeout":30,"error":null}"#, Outcome::SUCCESS),
             ("Charged 500 dollars", Outcome::SUCCESS),
             (r#"{"timed_out":false,"timeout":30}"#, Outcome::SUCCESS),
@@ -218,7 +242,7 @@ mod tests {
             (r#"{"result":"timeout"}"#, Outcome::TimedOut),
             ("Error 408: Request Timeout", Outcome::TimedOut),
             ("The operation took too long", Outcome::TimedOut),
-            ("Error: upstream connect error", Outcome::Reset),
+            ("Error: upstream connect error", Outcome::SERVER_ERROR),
             ("Error: \u{8bf7}\u{6c42}\u{8d85}\u{65f6}\u{4e86}\u{554a}", Outcome::SERVER_ERROR),
         ] {
             assert_eq!(of_tool_result(result, false), expected, "{result}");

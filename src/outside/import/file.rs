@@ -2,14 +2,17 @@
 
 use std::collections::BTreeSet;
 use std::io::Read;
+use std::ops::Range;
 
 use serde_json::{Map, Value};
 
 use super::error::{ImportError, Usage};
 use super::format::Format;
 use super::input::decode::decode;
+use super::input::kind::RecordKind;
 use super::input::time::LATEST_NS;
-use super::input::walk::{Leftovers, Place, RecordKind, Sink, walk};
+use super::input::unsupported;
+use super::input::walk::{Leftovers, Place, Sink, walk};
 use super::options::Options;
 use super::readers::events::EventLog;
 use super::readers::{har, jaeger, otlp, zipkin};
@@ -27,8 +30,22 @@ pub(super) struct FileContents {
     pub span_formats: BTreeSet<Format>,
     pub events: EventLog,
     pub transcripts: Transcripts,
-    /// Whether the last line was cut off, and is ignored.
-    pub is_truncated: bool,
+    /// The numbers of the lines that are not JSON, and were skipped.
+    pub damaged_lines: Vec<Range<usize>>,
+}
+
+/// Why a file was not read.
+#[derive(Debug)]
+pub(super) struct ReadError {
+    pub error: ImportError,
+    /// False if the file is empty, or nothing in it suggests a log.
+    pub is_log: bool,
+}
+
+impl FileContents {
+    fn has_records(&self) -> bool {
+        self.span_count > 0 || self.events.len() > 0 || self.transcripts.is_recognised
+    }
 }
 
 /// Reads the file with index `file`. `usage` is only updated if that succeeds.
@@ -37,7 +54,7 @@ pub(super) fn read(
     file: usize,
     options: &Options,
     usage: &mut Usage,
-) -> Result<FileContents, ImportError> {
+) -> Result<FileContents, ReadError> {
     let mut sink = FileSink {
         contents: FileContents::default(),
         file,
@@ -45,24 +62,21 @@ pub(super) fn read(
         strings: Interner::default(),
         usage: *usage,
         has_typed_object: false,
+        expects_records: false,
     };
-    let Leftovers { unrecognised, hint } = walk(decode(reader)?, &mut sink)?;
-    let contents = sink.contents;
-    if contents.span_count == 0 && contents.events.len() == 0 && !contents.transcripts.is_recognised {
-        let unknown = sink.has_typed_object.then_some(ImportError::Unsupported {
-            found: "JSON objects with a `type` in no known format",
-            advice: "docs/import.md lists the formats, and an event log to convert others to",
-        });
-        return Err(hint.or(unrecognised).or(unknown).unwrap_or(ImportError::Empty));
-    }
-    // Transcripts have many lines that are not messages. Anywhere else, a skipped line could hide an effect.
-    if let Some(error) = unrecognised
-        && !contents.transcripts.is_recognised
-    {
-        return Err(error);
+    let result = decode(reader).and_then(|text| walk(text, &mut sink)).and_then(|leftovers| sink.check(leftovers));
+    if let Err(error) = result {
+        let is_log = match error {
+            ImportError::Empty => false,
+            ImportError::Invalid(_) | ImportError::Unsupported { .. } => {
+                sink.expects_records || sink.contents.has_records()
+            }
+            _ => true,
+        };
+        return Err(ReadError { error, is_log });
     }
     *usage = sink.usage;
-    Ok(contents)
+    Ok(sink.contents)
 }
 
 struct FileSink<'a> {
@@ -72,9 +86,33 @@ struct FileSink<'a> {
     strings: Interner,
     usage: Usage,
     has_typed_object: bool,
+    /// Whether the file has the outline of a log, even if no record was read.
+    expects_records: bool,
 }
 
 impl FileSink<'_> {
+    /// Refuses a file whose calls were not read.
+    fn check(&mut self, Leftovers { unrecognised, hint }: Leftovers) -> Result<(), ImportError> {
+        let transcripts = &self.contents.transcripts;
+        let unread_calls = transcripts.unread_calls();
+        if unread_calls > 0 && !transcripts.has_calls() {
+            return Err(ImportError::UnreadToolCalls(unread_calls));
+        }
+        if !self.contents.has_records() {
+            self.expects_records |= hint.as_ref().is_some_and(unsupported::names_log);
+            let unknown = self.has_typed_object.then_some(ImportError::Unsupported {
+                found: "JSON objects with a `type` in no known format",
+                advice: "docs/import.md lists the formats, and an event log to convert others to",
+            });
+            return Err(hint.or(unrecognised).or(unknown).unwrap_or(ImportError::Empty));
+        }
+        // Transcripts have many lines that are not messages. Anywhere else, a skipped line could hide an effect.
+        match unrecognised {
+            Some(error) if !transcripts.is_recognised => Err(error),
+            _ => Ok(()),
+        }
+    }
+
     fn add_span(&mut self, record: &SpanRecord, format: Format, line: usize) -> Result<(), ImportError> {
         if record.start.max(record.end.unwrap_or_default()) > LATEST_NS {
             return Err(Error::at_path("", "found a time after the year 2261").into());
@@ -105,6 +143,11 @@ impl FileSink<'_> {
 impl Sink for FileSink<'_> {
     fn record(&mut self, kind: RecordKind, record: Map<String, Value>, place: Place<'_>) -> Result<(), ImportError> {
         let line = place.line;
+        self.expects_records |= match kind {
+            RecordKind::Event => record.contains_key("call"),
+            RecordKind::Message | RecordKind::Run => false,
+            RecordKind::Span | RecordKind::ZipkinSpan | RecordKind::HarEntry => true,
+        };
         match kind {
             RecordKind::Span if record.contains_key("spanID") => {
                 self.add_span(&jaeger::span(record)?, Format::Jaeger, line)
@@ -119,7 +162,7 @@ impl Sink for FileSink<'_> {
                 self.usage.add(Usage { records: 1, text_bytes })
             }
             RecordKind::Message => {
-                let usage = self.contents.transcripts.add_message(record, place, self.options)?;
+                let usage = self.contents.transcripts.add_message(record, place, self.options);
                 self.has_typed_object = true;
                 self.usage.add(usage)
             }
@@ -158,8 +201,15 @@ impl Sink for FileSink<'_> {
         Ok(())
     }
 
-    fn truncate(&mut self, first_span: usize) {
+    fn skip_damaged(&mut self, lines: Range<usize>, first_span: usize) {
         self.contents.spans.truncate(first_span);
-        self.contents.is_truncated = true;
+        match self.contents.damaged_lines.last_mut() {
+            Some(previous) if previous.end >= lines.start => previous.end = lines.end,
+            _ => self.contents.damaged_lines.push(lines),
+        }
+    }
+
+    fn expect_records(&mut self) {
+        self.expects_records = true;
     }
 }

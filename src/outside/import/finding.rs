@@ -193,7 +193,8 @@ impl FindingCall {
             Some(Outcome::Status(status)) => {
                 let word = match call.client_view().outcome {
                     evidence::Outcome::Rejected => "rejected",
-                    evidence::Outcome::Ambiguous => "server error",
+                    evidence::Outcome::Ambiguous if has_status && status >= 500 => "server error",
+                    evidence::Outcome::Ambiguous => "failed",
                     _ => "succeeded",
                 };
                 if has_status { format!("{word} ({status})") } else { word.to_owned() }

@@ -2,17 +2,20 @@
 
 use std::collections::HashSet;
 use std::io::Read;
+use std::ops::Range;
 use std::sync::Arc;
 
 use super::analysis::{Analysis, AnalysisBuilder, SourceFile};
 use super::error::{ImportError, Usage};
-use super::file::{self, FileContents};
+use super::file::{self, FileContents, ReadError};
 use super::format::Format;
 use super::options::Options;
 use super::readers::record;
 use super::spans::{self, span::Span};
 use super::task::Task;
+use super::transcript::Owners;
 use crate::model::Text;
+use crate::model::number::counted;
 use crate::trace::Trace;
 
 /// Collects logs for one [`Analysis`].
@@ -54,6 +57,19 @@ impl Importer {
     ///
     /// After an error, the importer is as it was before.
     pub fn read(&mut self, name: &str, reader: impl Read) -> Result<(), ImportError> {
+        self.read_file(name, reader).map_err(|failure| failure.error)
+    }
+
+    /// Like [`Self::read`], for a file that may be something else. Returns false if it is empty or not a log.
+    pub fn read_if_log(&mut self, name: &str, reader: impl Read) -> Result<bool, ImportError> {
+        match self.read_file(name, reader) {
+            Ok(()) => Ok(true),
+            Err(ReadError { is_log: false, .. }) => Ok(false),
+            Err(ReadError { error, .. }) => Err(error),
+        }
+    }
+
+    fn read_file(&mut self, name: &str, reader: impl Read) -> Result<(), ReadError> {
         let contents = file::read(reader, self.files.len(), &self.options, &mut self.usage)?;
         self.files.push(SourceFile { name: Text::new(name), record: None });
         self.contents.push(contents);
@@ -71,19 +87,26 @@ impl Importer {
         let Self { options, files, contents, .. } = self;
         let mut builder = AnalysisBuilder::default();
         let mut recordings: Vec<Recording> = Vec::new();
+        // With `--trace`, the conversation that has the original may not be selected.
+        let compared = if options.selection.trace.is_some() { &[] } else { contents.as_slice() };
+        let owners = Owners::new(compared.iter().map(|contents| &contents.transcripts));
         for (index, (source, contents)) in files.iter().zip(contents).enumerate() {
             let mut warnings = Vec::new();
             let mut emit = |task| builder.add(Task { file: index, ..task });
             source.record.iter().flat_map(|trace| record::tasks(trace, &options)).for_each(&mut emit);
             warnings.extend(contents.events.analyze(&options, &mut emit));
             let is_transcript = contents.transcripts.is_recognised;
-            let tool_calls = contents.transcripts.analyze(&options, &mut emit);
+            let unread_calls = contents.transcripts.unread_calls();
+            let tool_calls = contents.transcripts.analyze(index, &owners, &options, &mut emit);
             if is_transcript && tool_calls == 0 && files.len() == 1 && contents.span_count == 0 {
                 warnings.push("The transcript has no tool calls.".to_owned());
             }
-            if contents.is_truncated {
-                warnings.push("The last line is truncated and was ignored.".to_owned());
+            if unread_calls > 0 {
+                warnings.push(format!("Skipped {} in a shape that is not read.", counted(unread_calls, "tool call")));
             }
+            warnings.extend(damage_warning(&contents.damaged_lines));
+            builder.summary.unread_tool_calls += unread_calls;
+            builder.summary.damaged_lines += contents.damaged_lines.iter().map(Range::len).sum::<usize>();
             builder.summary.transcripts += usize::from(is_transcript);
             builder.summary.tool_calls += tool_calls;
             builder.summary.spans += contents.span_count;
@@ -107,6 +130,15 @@ impl Importer {
         let contents = self.contents.first()?;
         contents.span_formats.first().copied().or((contents.events.len() > 0).then_some(Format::EventLog))
     }
+}
+
+fn damage_warning(lines: &[Range<usize>]) -> Option<String> {
+    const LISTED_MAX: usize = 5;
+    let count: usize = lines.iter().map(Range::len).sum();
+    let listed: Vec<String> = lines.iter().cloned().flatten().take(LISTED_MAX).map(|line| line.to_string()).collect();
+    let more = if count > LISTED_MAX { ", ..." } else { "" };
+    let label = if count == 1 { "line" } else { "lines" };
+    (count > 0).then(|| format!("Skipped {} ({label} {}{more}).", counted(count, "damaged line"), listed.join(", ")))
 }
 
 /// A trace may be spread over files, so files are analysed together. A trace has only one root, though: two files

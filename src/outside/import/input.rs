@@ -3,6 +3,7 @@
 pub(super) mod decode;
 mod flat_span;
 pub(super) mod item;
+pub(super) mod kind;
 mod stream;
 pub(super) mod time;
 pub(super) mod unsupported;

@@ -3,7 +3,7 @@
 use std::fmt::{self, Display};
 
 use super::analysis::{Analysis, Summary};
-use super::finding::{ChangedArgument, Finding, FindingCall, FindingKind};
+use super::finding::{ChangedArgument, Finding, FindingCall, FindingKind, KeyBehavior};
 use crate::model::Text;
 use crate::model::number::{counted, thousands};
 use crate::model::text::fit;
@@ -13,6 +13,7 @@ const DETAILED_MAX: usize = 10;
 /// How many of a finding's calls are printed.
 const CALLS_MAX: usize = 6;
 const ARGUMENT_COLUMNS: usize = 160;
+const GUARD: &str = "For MCP tools, use retryscope guard (docs/guard.md).";
 
 /// One labelled line of a finding's description. Safe to print.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -60,6 +61,11 @@ impl Finding {
         if let Some(remedy) = &self.remedy {
             add("Next", remedy.to_string());
         }
+        match (self.kind, self.key) {
+            (FindingKind::Missing, _) => {}
+            (_, KeyBehavior::Same) => add("Fix", format!("Make the service honour the key (docs/fix.md). {GUARD}")),
+            _ => add("Fix", format!("Send the same idempotency key with every attempt (docs/fix.md). {GUARD}")),
+        }
         details
     }
 }
@@ -97,7 +103,7 @@ impl Display for ChangedArgument {
 impl Display for Summary {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         if self.tasks == 0 {
-            return write!(f, "No duplicates: none of {} may write", counted(self.tool_calls, "tool call"));
+            return f.write_str("No duplicates found");
         }
         let problems =
             [(self.duplicates, FindingKind::Duplicate), (self.possible_duplicates, FindingKind::PossibleDuplicate)];
@@ -117,10 +123,37 @@ impl Display for Summary {
     }
 }
 
+impl Summary {
+    /// `Read 40 tool calls: 6 may write, 2 of those ended ambiguously, and 1 of those was repeated`.
+    fn coverage(&self) -> String {
+        let number = |count: usize| thousands(count as u64);
+        let (read, writes) = match (self.tool_calls, self.spans) {
+            (calls, 0) => {
+                let noun = if self.transcripts > 0 && calls >= self.writes { "tool call" } else { "call" };
+                (counted(calls.max(self.writes), noun), number(self.writes))
+            }
+            (0, spans) => (counted(spans, "span"), counted(self.writes, "call")),
+            (calls, spans) => (
+                format!("{} and {}", counted(calls, "tool call"), counted(spans, "span")),
+                counted(self.writes, "call"),
+            ),
+        };
+        format!(
+            "Read {read}: {writes} may write, {} of those ended ambiguously, and {} of those {} repeated",
+            number(self.ambiguous_writes),
+            number(self.repeated_writes),
+            if self.repeated_writes == 1 { "was" } else { "were" }
+        )
+    }
+}
+
 /// The summary, the warnings and the numbered findings.
 impl Display for Analysis {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         writeln!(f, "{}.", self.summary)?;
+        if self.findings.is_empty() {
+            writeln!(f, "{}.", self.summary.coverage())?;
+        }
         for warning in &self.warnings {
             writeln!(f, "Warning: {warning}")?;
         }

@@ -5,8 +5,10 @@ use std::sync::Arc;
 use serde_json::{Map, Value};
 
 use super::access::{self, Access};
+use super::failure::command::Step;
 use super::options::Options;
-use super::shell;
+use super::query;
+use super::shell::{self, Source};
 use super::spans::sql::{self, Statement};
 use super::task::{Key, WriteKind};
 use crate::evidence::arguments::Arguments;
@@ -14,10 +16,20 @@ use crate::evidence::{self, Fingerprint, fields, payload, words};
 
 /// The built-in tools of coding agents that only change the workspace or the agent's own state.
 const LOCAL_TOOLS: &str = "write edit multiedit notebookedit todowrite task agent skill bashoutput killshell killbash \
-    taskoutput exitplanmode applypatch updateplan writestdin writefile editfile createfile createdirectory replace \
-    strreplace strreplaceeditor strreplacebasededittool writetodos savememory reportintent";
-const SHELL_TOOLS: &str = "bash shell sh terminal powershell localshell shellcommand runshellcommand execcommand \
-    commandexecution executecommand executebash runcommand runterminalcmd runinterminal containerexec exec";
+    taskoutput taskstop taskcreate taskupdate enterplanmode exitplanmode applypatch applydiff updateplan writestdin \
+    writefile editfile createfile createdirectory replace strreplace strreplaceeditor strreplacebasededittool writetodos \
+    savememory reportintent attemptcompletion";
+/// Words in the names of tools that run a command or code.
+const RUNNER_WORDS: &str = "bash shell sh terminal powershell cmd command exec execute execution run eval evaluate repl \
+    python ipython js interpreter sandbox ssh process";
+/// Those that name a shell beyond doubt.
+const SHELL_WORDS: &str = "bash shell sh terminal powershell cmd exec";
+/// The arguments in which such tools take their source.
+const COMMAND_FIELDS: [&str; 4] = ["command", "cmd", "commands", "input"];
+const CODE_FIELDS: [&str; 4] = ["code", "script", "expression", "function"];
+/// The words of a tool that edits local files, such as `write_to_file`.
+const FILE_TOOL_WORDS: &str = "write edit replace create insert append patch delete move search to in and into new text \
+    string content multi file files directory";
 const HTTP_WORDS: &str = "http fetch request api curl";
 
 /// A payload, split into its idempotency key and the rest.
@@ -59,52 +71,107 @@ fn remove_field(fields: &mut Map<String, Value>, name: &str) {
     fields.values_mut().filter_map(Value::as_object_mut).for_each(|inner| remove_field(inner, name));
 }
 
-/// One use of a tool.
+/// One use of a tool, or one write in the source that it runs.
 #[derive(Debug)]
 pub(super) struct ToolUse {
     /// The tool's name. For a shell, also the program: `Bash: curl`.
     pub operation: String,
     pub access: Access,
     pub payload: Payload,
+    /// `None` unless the tool runs a command or code.
+    pub step: Option<Step>,
 }
 
 impl ToolUse {
+    /// The first of [`Self::all`].
     pub(super) fn new(tool: &str, input: Map<String, Value>, options: &Options) -> Self {
-        let base_name = access::base_name(tool);
-        let letters = words::split(base_name).concat();
-        let command = if words::lists(SHELL_TOOLS, &letters) { shell::command_line(&input) } else { None };
-        let names: Vec<&str> = [tool, base_name].into_iter().chain(command.as_deref()).collect();
-        let declared = options.declares_write(&names).map(|writes| if writes { Access::Create } else { Access::Read });
-        if let Some(command) = &command {
-            return Self::of_shell(tool, input, command, declared, options);
-        }
-        let guess = || {
-            // An MCP server's `edit` or `write` may well be remote.
-            let is_local = words::lists(LOCAL_TOOLS, &letters) && (base_name == tool || letters.contains("file"));
-            if is_local { Some(Access::Idempotent) } else { by_input(base_name, &input).or(Access::of_name(base_name)) }
-        };
-        let access = declared.or_else(guess).unwrap_or(Access::MayWrite);
-        Self { operation: tool.to_owned(), access, payload: Payload::new(input, options) }
+        Self::all(tool, input, options).swap_remove(0)
     }
 
-    fn of_shell(
-        tool: &str,
-        input: Map<String, Value>,
-        line: &str,
-        declared: Option<Access>,
-        options: &Options,
-    ) -> Self {
-        let write = shell::find_write(line);
-        let access = declared.or(write.as_ref().map(|write| write.access)).unwrap_or(Access::Read);
-        let write = write.unwrap_or_else(|| shell::Write::whole(line));
-        let arguments = Arguments::from_payload(input).identified_by(&write.words.into());
-        let key = if options.selection.key.is_some() { None } else { write.key };
-        let key = key.map_or(Key::Absent, |key| {
-            // Each expansion of `$(uuidgen)` differs, and the value of `$KEY` is not in the log.
-            if key.contains(['$', '`']) { Key::Unknown } else { Key::new(&key) }
-        });
-        let payload = Payload { key, arguments: Some(Arc::new(arguments)), task_name: None };
-        Self { operation: format!("{tool}: {}", write.program), access, payload }
+    /// One use for each write in a command line, or else a single one.
+    pub(super) fn all(tool: &str, input: Map<String, Value>, options: &Options) -> Vec<Self> {
+        let base_name = access::base_name(tool);
+        let source = source(base_name, &input);
+        let names: Vec<&str> = [tool, base_name].into_iter().chain(source.as_ref().map(Source::text)).collect();
+        let declared = options.declares_write(&names).map(|writes| if writes { Access::Create } else { Access::Read });
+        let Some(source) = &source else {
+            let access = declared.unwrap_or_else(|| guess(tool, &input));
+            return vec![Self {
+                operation: tool.to_owned(),
+                access,
+                payload: Payload::new(input, options),
+                step: None,
+            }];
+        };
+        let mut writes = if declared == Some(Access::Read) { Vec::new() } else { source.writes() };
+        if writes.is_empty() {
+            writes.push(shell::Write { access: Access::Read, ..source.as_one_write() });
+        }
+        let of_write = |write: shell::Write| {
+            let arguments = Arguments::from_payload(input.clone()).identified_by(&write.identity);
+            let key = if options.selection.key.is_some() { None } else { write.key };
+            let key = key.map_or(Key::Absent, |key| {
+                // Each expansion of `$(uuidgen)` differs, and the value of `$KEY` is not in the log.
+                if key.contains(['$', '`']) { Key::Unknown } else { Key::new(&key) }
+            });
+            Self {
+                operation: format!("{tool}: {}", write.program),
+                access: declared.unwrap_or(write.access),
+                payload: Payload { key, arguments: Some(Arc::new(arguments)), task_name: None },
+                step: Some(Step { is_curl: write.program == "curl", is_last: write.is_last }),
+            }
+        };
+        writes.into_iter().map(of_write).collect()
+    }
+}
+
+/// The command or code that a tool runs. `None` for any other tool.
+fn source(tool: &str, input: &Map<String, Value>) -> Option<Source> {
+    let name = words::split(tool);
+    let has_word = |list| name.iter().any(|word| words::lists(list, word));
+    // `save_command` and `create_run` store their argument.
+    if !has_word(RUNNER_WORDS) || Access::of_name(tool) >= Some(Access::MayWrite) {
+        return None;
+    }
+    let is_shell = has_word(SHELL_WORDS);
+    let text = |field: &str| input.get(field)?.as_str();
+    // The `code` of `execute_trade` is a ticker symbol.
+    if let Some(code) = CODE_FIELDS.into_iter().find_map(text).filter(|code| code.contains([' ', '(', '\n'])) {
+        let language = text("language").or(text("lang")).map(str::to_lowercase);
+        let is_shell = language.map_or(is_shell && !has_word("exec"), |language| language.contains("sh"));
+        return Some(if is_shell { Source::Shell(code.to_owned()) } else { Source::Code(code.to_owned()) });
+    }
+    let field = COMMAND_FIELDS.into_iter().find(|field| input.contains_key(*field))?;
+    match (field, &input[field]) {
+        // In Codex's code mode, `exec` takes JavaScript.
+        ("input", Value::String(code)) if code.contains("tools.") || has_word("python ipython js repl") => {
+            Some(Source::Code(code.clone()))
+        }
+        ("input", _) if !is_shell => None,
+        ("commands", Value::Array(lines)) => {
+            Some(Source::Shell(lines.iter().filter_map(Value::as_str).collect::<Vec<_>>().join("\n")))
+        }
+        (_, command) => Source::shell(command),
+    }
+}
+
+fn guess(tool: &str, input: &Map<String, Value>) -> Access {
+    let base_name = access::base_name(tool);
+    let name = words::split(base_name);
+    let letters = name.concat();
+    let is_built_in = base_name == tool;
+    let edits_file = || {
+        let has_path = input.keys().any(|field| field.to_lowercase().contains("path") || field.ends_with("file"));
+        is_built_in && has_path && name.iter().all(|word| words::lists(FILE_TOOL_WORDS, word))
+    };
+    // An MCP server's `edit` or `write` may well be remote, and `task_create` is not Claude Code's `TaskCreate`.
+    let is_listed = words::lists(LOCAL_TOOLS, &letters)
+        && (is_built_in || letters.contains("file"))
+        && !base_name.starts_with("task_");
+    if is_listed || edits_file() {
+        Access::Idempotent
+    } else {
+        by_input(base_name, input).or(Access::of_name(base_name)).unwrap_or(Access::MayWrite)
     }
 }
 
@@ -115,7 +182,8 @@ fn by_input(tool: &str, input: &Map<String, Value>) -> Option<Access> {
     if let Some(method) = text("method")
         && (input.contains_key("url") || has_word(HTTP_WORDS))
     {
-        return Some(Access::of_method(method));
+        let body = ["body", "json", "data"].iter().find_map(|name| input.get(*name)).cloned().unwrap_or_default();
+        return Some(query::of_request(method, text("url").unwrap_or_default(), &named_arguments(body).into()));
     }
     let query = text("sql").or(text("query")).or(text("statement"))?;
     if has_word("graphql") || query.trim_start().starts_with("mutation") {

@@ -3,18 +3,24 @@
 mod codex;
 pub(super) mod content;
 mod conversation;
+mod copies;
 mod copilot;
 mod messages;
 mod responses;
 mod runs;
+pub(super) mod unread;
 
 use std::collections::{HashMap, HashSet};
 
 use serde_json::{Map, Value};
 
 use self::conversation::Conversation;
+use self::copies::ConversationId;
+pub(super) use self::copies::Owners;
 use self::runs::Runs;
-use super::error::{ImportError, Usage};
+use self::unread::UnreadCalls;
+use super::error::Usage;
+use super::failure::command::Output;
 use super::format::Format;
 use super::input::time;
 use super::input::walk::Place;
@@ -46,8 +52,28 @@ struct ToolResult {
     id: String,
     text: String,
     is_error: bool,
+    exit_code: Option<i64>,
+    /// Whether it has no id, and answers the call just before it.
+    is_for_latest_call: bool,
     /// How long the tool ran, in nanoseconds.
     duration: Option<u64>,
+}
+
+impl ToolCall {
+    /// What identifies the call in a copy of its session. `None` if another call could look the same.
+    fn identity(&self, stamp: Stamp) -> Option<Fingerprint> {
+        /// Vendors' random ids are longer, and counters such as `call_1` shorter.
+        const RANDOM_ID_BYTES_MIN: usize = 20;
+        let is_random = self.id.len() >= RANDOM_ID_BYTES_MIN && stamp.is_in_session;
+        let line = if is_random { None } else { Some(stamp.uuid?) };
+        Some(Fingerprint::of((line, &self.id, &self.name, &self.input)))
+    }
+}
+
+impl ToolResult {
+    fn output(&self) -> Output<'_> {
+        Output { text: &self.text, is_error: self.is_error, exit_code: self.exit_code }
+    }
 }
 
 impl Entry {
@@ -74,10 +100,14 @@ struct Parsed {
 }
 
 /// Where and when an entry was logged.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, Default)]
 struct Stamp {
     line: usize,
     time: Option<u64>,
+    /// The line's own id, with its time.
+    uuid: Option<Fingerprint>,
+    /// Whether the log names a session. A benchmark's trajectories do not, and they reuse call ids.
+    is_in_session: bool,
 }
 
 /// The conversations in one file.
@@ -87,53 +117,88 @@ pub(super) struct Transcripts {
     positions: HashMap<Fingerprint, usize>,
     /// Claude Code repeats earlier lines when it resumes a session.
     seen_lines: HashSet<Fingerprint>,
+    /// The conversation of each line that has a `uuid`.
+    line_positions: HashMap<Fingerprint, usize>,
     /// The session of a log that names it only on its first line.
     session: Option<String>,
     runs: Runs,
+    unread: UnreadCalls,
     pub is_recognised: bool,
 }
 
 impl Transcripts {
     /// Reads a message or log line. Returns how much of it is kept.
-    pub(super) fn add_message(
-        &mut self,
-        record: Map<String, Value>,
-        place: Place<'_>,
-        options: &Options,
-    ) -> Result<Usage, ImportError> {
-        let record = Value::Object(record);
+    pub(super) fn add_message(&mut self, record: Map<String, Value>, place: Place<'_>, options: &Options) -> Usage {
+        let record = messages::unwrap_progress(Value::Object(record));
         let parsed = codex::parse(&record).or_else(|| copilot::parse(&record)).or_else(|| responses::parse(&record));
-        let Some(Parsed { format, entries }) = parsed.map(Ok).or_else(|| messages::parse(&record)).transpose()? else {
-            return Ok(Usage::default());
-        };
+        let parsed = parsed.or_else(|| messages::parse(&record));
+        self.unread.add(&record, parsed.as_ref().map_or(&[], |parsed| &parsed.entries));
+        let Some(Parsed { format, entries }) = parsed else { return Usage::default() };
         self.is_recognised = true;
         if let Some(session) = codex::session(&record).or_else(|| copilot::session(&record)) {
             self.session = Some(session.to_owned());
         }
-        if record["uuid"]
-            .as_str()
-            .is_some_and(|uuid| !self.seen_lines.insert(Fingerprint::of((uuid, &record["message"]))))
-        {
-            return Ok(Usage::default());
+        let uuid = record["uuid"].as_str();
+        if uuid.is_some_and(|uuid| !self.seen_lines.insert(Fingerprint::of((uuid, &record["message"])))) {
+            return Usage::default();
         }
-        let session = record["sessionId"].as_str().or(record["session_id"].as_str()).or(self.session.as_deref());
-        // A subagent has a conversation of its own.
-        let agent = (&record["agentId"], &record["parent_tool_use_id"], record["isSidechain"] == true);
-        let position = *self
-            .positions
-            .entry(Fingerprint::of((place.container, session, agent)))
-            .or_insert(self.conversations.len());
-        if position == self.conversations.len() {
-            self.conversations.push(Conversation::new(session.unwrap_or(place.container_path), place.container));
-        }
-        let stamp = Stamp { line: place.line, time: time::any_timestamp(&record["timestamp"]) };
+        let position = self.position(&record, place);
+        self.line_positions.extend(uuid.map(|uuid| (Fingerprint::of(uuid), position)));
+        let time = time::any_timestamp(&record["timestamp"]);
+        let stamp = Stamp {
+            line: place.line,
+            time,
+            uuid: uuid.map(|uuid| Fingerprint::of((uuid, time))),
+            is_in_session: self.session(&record).is_some(),
+        };
         let calls = entries.iter().filter(|entry| matches!(entry, Entry::Call(_))).count();
         let conversation = &mut self.conversations[position];
         let bytes_before = conversation.stored_bytes;
         for entry in entries {
             conversation.add(entry, stamp, format, options);
         }
-        Ok(Usage { records: calls, text_bytes: conversation.stored_bytes - bytes_before })
+        Usage { records: calls, text_bytes: conversation.stored_bytes - bytes_before }
+    }
+
+    fn session<'a>(&'a self, record: &'a Value) -> Option<&'a str> {
+        record["sessionId"].as_str().or(record["session_id"].as_str()).or(self.session.as_deref())
+    }
+
+    /// The index of a record's conversation, which is added if it is new.
+    fn position(&mut self, record: &Value, place: Place<'_>) -> usize {
+        let session = self.session(record);
+        let is_sidechain = record["isSidechain"] == true;
+        // A subagent has a conversation of its own.
+        let key = Fingerprint::of((
+            place.container,
+            session,
+            &record["agentId"],
+            &record["parent_tool_use_id"],
+            is_sidechain,
+        ));
+        if let Some(position) = self.positions.get(&key) {
+            return *position;
+        }
+        // A resumed session gets a new id, but its first line continues the old one.
+        let parent = record["parentUuid"].as_str().filter(|_| !is_sidechain);
+        let resumed = parent.and_then(|parent| self.line_positions.get(&Fingerprint::of(parent)).copied());
+        let position = resumed.unwrap_or(self.conversations.len());
+        if resumed.is_none() {
+            let conversation = Conversation::new(session.unwrap_or(place.container_path), place.container);
+            self.conversations.push(conversation);
+        }
+        self.positions.insert(key, position);
+        position
+    }
+
+    pub(super) fn has_calls(&self) -> bool {
+        self.conversations.iter().any(|conversation| !conversation.identities.is_empty())
+    }
+
+    /// How many tool calls have a shape that no reader understands.
+    pub(super) fn unread_calls(&self) -> usize {
+        // A tracing tool's copies of the messages do not matter.
+        if self.runs.has_tools() { 0 } else { self.unread.count() }
     }
 
     pub(super) fn add_run(&mut self, record: Map<String, Value>, line: usize, options: &Options) {
@@ -148,12 +213,15 @@ impl Transcripts {
         }
     }
 
-    /// Passes each task to `emit`. Returns the number of tool calls.
-    pub(super) fn analyze(self, options: &Options, emit: &mut dyn FnMut(Task)) -> usize {
+    /// Passes each task of the file with index `file` to `emit`. Returns the number of tool calls.
+    pub(super) fn analyze(self, file: usize, owners: &Owners, options: &Options, emit: &mut dyn FnMut(Task)) -> usize {
         // A tracing tool also records the messages, which repeat its tool runs.
-        let from_runs = self.runs.into_conversations(options);
-        let conversations = if from_runs.is_empty() { self.conversations } else { from_runs };
-        let selected = conversations.into_iter().filter(|conversation| options.selects_trace(&conversation.id));
-        selected.map(|conversation| conversation.analyze(emit)).sum()
+        let conversations =
+            if self.runs.has_tools() { self.runs.into_conversations(options) } else { self.conversations };
+        let numbered = conversations.into_iter().enumerate();
+        let selected = numbered.filter(|(_, conversation)| options.selects_trace(&conversation.id));
+        selected
+            .map(|(position, conversation)| conversation.analyze(ConversationId { file, position }, owners, emit))
+            .sum()
     }
 }

@@ -59,11 +59,26 @@ impl History<'_> {
             }
         }
         for route in routes.values() {
+            let outages = self.outages(route);
             for (position, index) in route.iter().enumerate() {
+                if is_anonymous(&self.calls[*index]) && is_near(&outages, self.calls[*index].sent_at) {
+                    continue;
+                }
                 let following = &route[position + 1..];
                 self.link_to_following(*index, &following[..following.len().min(PENDING_MAX)]);
             }
         }
+    }
+
+    /// The times at which anonymous calls in different traces failed together, in order.
+    ///
+    /// Several callers use the route then, so the call after a failure is most likely somebody else's.
+    fn outages(&self, route: &[usize]) -> Vec<u64> {
+        let calls = route.iter().map(|index| &self.calls[*index]);
+        let failed: Vec<_> = calls.filter(|call| !call.succeeded && is_anonymous(call)).collect();
+        let overlapping =
+            failed.windows(2).filter(|pair| pair[0].scope != pair[1].scope && pair[1].sent_at < pair[0].ended_at);
+        overlapping.map(|pair| pair[1].sent_at).collect()
     }
 
     /// Links a call to its retry, if that is among the next calls on its route.
@@ -128,6 +143,18 @@ impl History<'_> {
         let pins_keys = self.repeats_key[earlier] || self.repeats_key[later];
         Some(if pins_keys && conflict(first.key, second.key) { Link::Possible } else { link })
     }
+}
+
+/// Whether the log has nothing on a call but its route and how it ended for the client.
+fn is_anonymous(call: &LoggedCall<'_>) -> bool {
+    let has_content =
+        call.arguments.is_some_and(|arguments| arguments.payload.is_some() || !arguments.labels.is_empty());
+    call.server.is_none() && call.key.is_none() && !has_content
+}
+
+fn is_near(sorted_times: &[u64], time: u64) -> bool {
+    let first = sorted_times.partition_point(|other| other.saturating_add(ORDER_WINDOW_NS) < time);
+    sorted_times.get(first).is_some_and(|other| other.abs_diff(time) <= ORDER_WINDOW_NS)
 }
 
 fn has_other_payload(first: &LoggedCall<'_>, second: &LoggedCall<'_>) -> bool {

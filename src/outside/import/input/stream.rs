@@ -1,5 +1,7 @@
 //! A pull parser for JSON of any length. The caller steps through containers, and `serde_json` parses whole values.
 
+mod lines;
+
 use std::fmt;
 use std::io::Read;
 
@@ -26,6 +28,8 @@ pub(super) struct Position {
 pub(super) enum StreamError {
     /// The input ends inside a value.
     Truncated,
+    /// The input is not JSON.
+    Syntax(json::Error),
     Other(ImportError),
 }
 
@@ -209,12 +213,18 @@ impl<R: Read> JsonStream<R> {
         let column =
             if error.line() > 1 { error.column() } else { self.position.column + error.column().saturating_sub(1) };
         let position = Position { line: self.position.line + error.line().saturating_sub(1), column };
-        error_at(position, format!("invalid JSON: {problem}"))
+        syntax_error_at(position, problem)
     }
 
-    fn invalid(&self, problem: &str) -> StreamError {
-        error_at(self.position, format!("invalid JSON: {problem}"))
+    pub(super) fn invalid(&self, problem: &str) -> StreamError {
+        syntax_error_at(self.position, problem)
     }
+}
+
+fn syntax_error_at(position: Position, problem: &str) -> StreamError {
+    let mut error = json::Error::at_path("", format!("invalid JSON: {problem}"));
+    error.at = Some((position.line, position.column));
+    StreamError::Syntax(error)
 }
 
 pub(super) fn error_at(position: Position, message: impl Into<String>) -> StreamError {

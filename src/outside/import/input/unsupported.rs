@@ -2,6 +2,8 @@
 
 use crate::import::ImportError;
 
+const SCENARIO: &str = "a scenario or the result of a run";
+const OTHER_SIGNALS: &str = "OTLP metrics or logs but no spans";
 const EXTRACT: &str = "extract it and import the files or their directory";
 const TO_OTLP: &str = "export the spans as OTLP JSON, for example with the OpenTelemetry Collector's file exporter";
 const TO_EVENTS: &str = "export it as JSON, or convert it to an event log (see docs/import.md)";
@@ -55,17 +57,22 @@ pub(super) fn by_keys(keys: &[String]) -> Option<ImportError> {
     } else if has(&["mapping", "current_node"]) {
         ("a ChatGPT data export", "convert it to an array of OpenAI chat messages")
     } else if has(&["strategy"]) && has(&["fault"]) {
-        ("a scenario or the result of a run", "a scenario opens with `retryscope FILE`")
+        (SCENARIO, "a scenario opens with `retryscope FILE`")
     } else {
         return None;
     };
     Some(ImportError::Unsupported { found, advice })
 }
 
+/// Whether an error from this module names a format that may hold calls.
+pub(in crate::import) fn names_log(error: &ImportError) -> bool {
+    !matches!(error, ImportError::Unsupported { found: SCENARIO | OTHER_SIGNALS, .. })
+}
+
 /// The error for a collector file that has metrics or logs but no traces.
 pub(super) const fn only_other_signals() -> ImportError {
     ImportError::Unsupported {
-        found: "OTLP metrics or logs but no spans",
+        found: OTHER_SIGNALS,
         advice: "add the file exporter to the collector's traces pipeline",
     }
 }

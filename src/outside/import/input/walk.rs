@@ -1,44 +1,26 @@
 //! Finds the records in a file: spans, HAR entries, events, messages and tool runs.
 //!
-//! An object is recognised by its keys, in any order. Objects that only hold records are streamed, never held.
+//! Objects that only hold records are streamed, never held.
 
 use std::fmt::Write as _;
 use std::io::Read;
+use std::ops::Range;
 
 use serde_json::{Map, Value};
 
+use super::kind::{Expected, RecordKind, record_kind};
 use super::stream::{JsonStream, Position, StreamError, error_at};
 use super::unsupported;
-use crate::evidence::words;
 use crate::import::ImportError;
 use crate::model::json;
 use crate::model::text::{Text, fit};
 
 /// How deeply containers may be nested.
 const DEPTH_MAX: usize = 32;
-/// The members that hold OTLP resources and scopes.
-const GROUP_KEYS: &str = "resourceSpans resource_spans batches scopeSpans scope_spans instrumentationLibrarySpans \
-    instrumentation_library_spans";
-/// The members under which other formats keep their records.
-const CONTAINER_KEYS: &str = "data result results log trace traces observations runs post patch messages traj \
-    trajectory trajectories simulations input output items history contents conversation conversations request body";
 /// The members of a container that describe its records.
 const METADATA: [&str; 5] = ["resource", "processes", "sessionId", "session_id", "conversation_id"];
 const OTHER_SIGNALS: [&str; 6] =
     ["resourceMetrics", "resourceLogs", "resourceProfiles", "resource_metrics", "resource_logs", "resource_profiles"];
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(in crate::import) enum RecordKind {
-    /// An OTLP or Jaeger span.
-    Span,
-    ZipkinSpan,
-    HarEntry,
-    Event,
-    /// A message or any other line of a transcript.
-    Message,
-    /// A Langfuse observation or a `LangSmith` run.
-    Run,
-}
 
 /// Where a record is.
 #[derive(Clone, Copy, Debug)]
@@ -61,8 +43,11 @@ pub(in crate::import) trait Sink {
     /// Takes the metadata of a container that has ended. Its spans start at `first_span`.
     fn end_container(&mut self, id: usize, first_span: usize, metadata: Map<String, Value>) -> Result<(), ImportError>;
 
-    /// Drops the spans of a truncated last line, whose service names may be missing.
-    fn truncate(&mut self, first_span: usize);
+    /// Takes the numbers of lines that are not JSON. Their spans, from `first_span` on, may lack their service names.
+    fn skip_damaged(&mut self, lines: Range<usize>, first_span: usize);
+
+    /// Notes that the file is meant to be a log, even if no record follows.
+    fn expect_records(&mut self);
 }
 
 /// What a walk found besides records.
@@ -72,56 +57,6 @@ pub(in crate::import) struct Leftovers {
     pub unrecognised: Option<ImportError>,
     /// The error to report if the file has nothing else.
     pub hint: Option<ImportError>,
-}
-
-/// What a member or element is expected to hold.
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Expected {
-    /// A top-level value, which should be a record or hold records.
-    Document,
-    /// Anything. Values that hold no records are skipped.
-    Anything,
-    /// OTLP resources and scopes.
-    Groups,
-    Records(RecordKind),
-}
-
-impl Expected {
-    fn under(key: &str) -> Option<Self> {
-        match key {
-            "spans" => Some(Self::Records(RecordKind::Span)),
-            "entries" => Some(Self::Records(RecordKind::HarEntry)),
-            _ if words::lists(GROUP_KEYS, key) => Some(Self::Groups),
-            _ => words::lists(CONTAINER_KEYS, key).then_some(Self::Anything),
-        }
-    }
-}
-
-/// The kind of an object that is a record. `None` for a container.
-fn record_kind(keys: &[String], expected: Expected) -> Option<RecordKind> {
-    let has = |wanted: &str| keys.iter().any(|key| key == wanted);
-    let has_any = |wanted: &[&str]| wanted.iter().any(|wanted| has(wanted));
-    // A patch that completes an earlier run has no `run_type`.
-    let is_langsmith_run = has("run_type") || (has("dotted_order") && has("id"));
-    let is_otlp_span = has_any(&["spanId", "span_id"]) && has_any(&["startTimeUnixNano", "start_time_unix_nano"]);
-    // A top-level `event` that lacks its other fields is still an event, so that its error is reported.
-    let is_event =
-        has("event") && (has_any(&["at", "call"]) || (expected == Expected::Document && !has_any(&["type", "role"])));
-    let holds_records =
-        has_any(&["messages", "traj", "trajectory", "history", "conversation", "observations", "spans"]);
-    if is_event {
-        Some(RecordKind::Event)
-    } else if is_langsmith_run || (has("type") && has_any(&["startTime", "start_time"])) {
-        Some(RecordKind::Run)
-    } else if is_otlp_span || (has("spanID") && has("startTime")) {
-        Some(RecordKind::Span)
-    } else if has("traceId") && has("id") && has_any(&["timestamp", "localEndpoint", "tags"]) {
-        (!has_any(&["binaryAnnotations", "attributes", "observations"])).then_some(RecordKind::ZipkinSpan)
-    } else if has_any(&["role", "type"]) && !holds_records {
-        Some(RecordKind::Message)
-    } else {
-        None
-    }
 }
 
 /// Reads a file of one or more JSON values and passes its records to `sink`.
@@ -138,6 +73,7 @@ pub(in crate::import) fn walk(reader: impl Read, sink: &mut impl Sink) -> Result
     };
     match walker.documents() {
         Ok(()) => Ok(walker.leftovers),
+        Err(StreamError::Other(error)) => Err(error),
         Err(error) => Err(walker.locate(error)),
     }
 }
@@ -163,25 +99,62 @@ struct Walker<'a, R, S> {
 impl<R: Read, S: Sink> Walker<'_, R, S> {
     fn documents(&mut self) -> Result<(), StreamError> {
         let mut is_first = true;
-        while self.stream.peek()?.is_some() {
+        // Whether the value before took one line, as in JSON Lines.
+        let mut has_lines = false;
+        while let Some(first_byte) = self.stream.peek()? {
             let first_span = self.sink.span_count();
-            match self.value(Expected::Document) {
-                // A process that writes JSON Lines may be stopped in the middle of a line.
-                Err(StreamError::Truncated) if !is_first => {
-                    self.sink.truncate(first_span);
-                    break;
+            let first_line = self.stream.position().line;
+            let result = if has_lines && (!b"{[".contains(&first_byte) || self.stream.is_cut_before_value()) {
+                Err(self.stream.invalid("expected a record"))
+            } else {
+                self.value(Expected::Document)
+            };
+            match result {
+                Ok(()) => has_lines = self.stream.position().line == first_line,
+                // A process that writes JSON Lines may be stopped in the middle of a line, and be started again.
+                Err(error @ (StreamError::Truncated | StreamError::Syntax(_))) => {
+                    let is_truncated = matches!(error, StreamError::Truncated);
+                    if is_truncated {
+                        self.sink.expect_records();
+                    }
+                    let error = self.locate(error);
+                    if !self.skip_damaged(first_line, first_span, has_lines || (is_truncated && !is_first))? {
+                        return Err(error.into());
+                    }
+                    has_lines = true;
                 }
-                result => result?,
+                Err(error) => return Err(self.locate(error).into()),
             }
             is_first = false;
         }
         Ok(())
     }
 
+    /// Moves to the line after a damaged value. Returns false if the file does not turn out to be JSON Lines.
+    fn skip_damaged(&mut self, first_line: usize, first_span: usize, has_lines: bool) -> Result<bool, StreamError> {
+        let stopped = self.stream.position();
+        let is_at_next_line = stopped.line > first_line && stopped.column == 1;
+        if !is_at_next_line {
+            self.stream.skip_line()?;
+        }
+        let end_line = stopped.line + usize::from(!is_at_next_line);
+        if !(has_lines || (end_line == first_line + 1 && self.stream.is_at_object_line()?)) {
+            return Ok(false);
+        }
+        self.sink.skip_damaged(first_line..end_line, first_span);
+        self.path.clear();
+        self.depth = 0;
+        self.container = Container::default();
+        Ok(true)
+    }
+
     fn value(&mut self, expected: Expected) -> Result<(), StreamError> {
         let first_byte = self.stream.peek_required()?;
         if self.depth > DEPTH_MAX {
             return Err(error_at(self.stream.position(), format!("found more than {DEPTH_MAX} levels of nesting")));
+        }
+        if matches!(expected, Expected::Groups | Expected::Records(_)) {
+            self.sink.expect_records();
         }
         self.depth += 1;
         match (first_byte, expected) {
@@ -310,7 +283,7 @@ impl<R: Read, S: Sink> Walker<'_, R, S> {
     fn locate(&self, error: StreamError) -> ImportError {
         let mut error = match error {
             StreamError::Truncated => json::Error::at_path("", "the file is truncated: it ends inside a JSON value"),
-            StreamError::Other(ImportError::Invalid(error)) => error,
+            StreamError::Syntax(error) | StreamError::Other(ImportError::Invalid(error)) => error,
             StreamError::Other(other) => return other,
         };
         let joint = if self.path.is_empty() || error.path.is_empty() { "" } else { "." };

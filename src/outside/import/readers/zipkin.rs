@@ -4,14 +4,15 @@ use serde_json::{Map, Value};
 
 use super::jaeger::microseconds;
 use super::otlp::hex_id;
-use crate::import::input::item::{Item, missing};
+use crate::import::input::item::Item;
 use crate::import::spans::record::{Kind, SpanId, SpanRecord};
 use crate::model::json::Error;
 
 pub(in crate::import) fn span(members: Map<String, Value>) -> Result<SpanRecord, Error> {
     let mut span = Item(members);
     let id = SpanId { trace: hex_id(span.text("traceId")?), span: hex_id(span.required_text("id", "16 hex digits")?) };
-    let start = microseconds(&mut span, "timestamp")?.ok_or_else(|| missing("timestamp", "microseconds since 1970"))?;
+    // The timestamp is optional. `SpanTree` places a span that has none.
+    let start = microseconds(&mut span, "timestamp")?.unwrap_or_default();
     let mut record = SpanRecord {
         parent: SpanId { trace: id.trace.clone(), span: hex_id(span.text("parentId")?) },
         id,

@@ -36,6 +36,11 @@ const ARGUMENT_ENDINGS: [&str; 6] = ["arguments", "args", "input.value", "input"
 const RESULT_ENDINGS: [&str; 5] = ["result", "tool_response", "output.value", "output", "outputs"];
 const CONVERSATION_IDS: [&str; 3] = ["gen_ai.conversation.id", "langfuse.session.id", "conversation.id"];
 
+/// Whether a host, path or URL belongs to a model API.
+pub(in crate::import) fn is_model_url(address: &str) -> bool {
+    MODEL_URLS.iter().any(|part| address.contains(part))
+}
+
 impl SpanRecord {
     fn is_step(&self, steps: &str) -> bool {
         STEP_KINDS.iter().filter_map(|name| self.string(&[name])).any(|kind| {
@@ -51,7 +56,7 @@ impl SpanRecord {
 
     pub(super) fn calls_model(&self) -> bool {
         let mut addresses = self.host().into_iter().chain(self.path());
-        self.is_step(MODEL_STEPS) || addresses.any(|address| MODEL_URLS.iter().any(|part| address.contains(part)))
+        self.is_step(MODEL_STEPS) || addresses.any(is_model_url)
     }
 
     /// Without an attribute, the name is the last word of the span's name: `tools/call create_charge`.

@@ -10,6 +10,8 @@ use crate::evidence::Fingerprint;
 
 /// How many of a service's latest tool runs are checked for being in progress.
 const RECENT_TOOLS_MAX: usize = 10;
+use crate::import::format::Format;
+use crate::import::input::time::LATEST_NS;
 
 /// Spans in order of their start, without duplicates or cycles. A span is named by its index.
 pub(super) struct SpanTree {
@@ -37,6 +39,7 @@ impl Nearest<'_> {
 
 impl SpanTree {
     pub(super) fn new(mut spans: Vec<Span>) -> Self {
+        place_untimed(&mut spans);
         // Sorting the keys alone moves each large span only once.
         spans.sort_by_cached_key(|span| (span.start, span.end, span.id, span.kind));
         // An exporter that retries a batch writes its spans twice.
@@ -57,6 +60,25 @@ impl SpanTree {
             spans[index] = if is_wanted(index) { Some(index) } else { self.parent(index).and_then(|up| spans[up]) };
         }
         Nearest { tree: self, spans }
+    }
+}
+
+/// A Zipkin span without a timestamp starts with its parent, or else with its trace.
+fn place_untimed(spans: &mut [Span]) {
+    let is_untimed = |span: &Span| span.start == 0 && span.format == Format::Zipkin;
+    if !spans.iter().any(is_untimed) {
+        return;
+    }
+    let mut starts = HashMap::new();
+    for span in spans.iter().filter(|span| !is_untimed(span)) {
+        starts.insert(span.id, span.start);
+        let trace_start = starts.entry(Fingerprint::of(&span.trace)).or_insert(span.start);
+        *trace_start = span.start.min(*trace_start);
+    }
+    for span in spans.iter_mut().filter(|span| is_untimed(span)) {
+        let mut anchors = span.parent.into_iter().chain([Fingerprint::of(&span.trace)]);
+        span.start = anchors.find_map(|anchor| starts.get(&anchor).copied()).unwrap_or_default();
+        span.end = span.end.map(|duration| span.start.saturating_add(duration).min(LATEST_NS));
     }
 }
 

@@ -7,6 +7,7 @@ use serde_json::{Map, Value};
 use crate::evidence::arguments::Arguments;
 use crate::evidence::history::{Link, LoggedCall, Origin};
 use crate::evidence::{self, Fingerprint, Source};
+use crate::import::failure;
 
 #[derive(Clone, Debug, Default)]
 pub(in crate::import) struct Call {
@@ -28,6 +29,8 @@ pub(in crate::import) struct Call {
     pub result: Option<Box<str>>,
     /// The line of its record, or 0.
     pub line: usize,
+    /// Whether the summary counts its record elsewhere: in another file, or for another write in the same command line.
+    pub is_counted_elsewhere: bool,
     /// Why it belongs to the task. `None` for the first call.
     pub link: Option<Link>,
     /// Calls with the same part certainly belong together. A task has several parts if a link is uncertain.
@@ -62,6 +65,15 @@ impl Outcome {
 
     pub(in crate::import) fn is_success(self) -> bool {
         self.status().is_some_and(is_success)
+    }
+
+    /// Whether the call failed, but may have had an effect.
+    pub(in crate::import) fn is_ambiguous(self) -> bool {
+        match self {
+            Self::Status(status) => !(200..=303).contains(&status) && !failure::is_rejection(status),
+            Self::TimedOut | Self::Reset => true,
+            Self::NotSent => false,
+        }
     }
 }
 
@@ -185,7 +197,7 @@ impl Call {
         let outcome = match self.outcome() {
             Some(Outcome::Status(status)) if is_success(status) => evidence::Outcome::Success,
             Some(Outcome::Status(301 | 302)) => evidence::Outcome::Unreadable,
-            Some(Outcome::Status(300..=499) | Outcome::NotSent) => evidence::Outcome::Rejected,
+            Some(outcome) if !outcome.is_ambiguous() => evidence::Outcome::Rejected,
             _ => evidence::Outcome::Ambiguous,
         };
         self.response.as_deref().copied().unwrap_or(evidence::Response::new(outcome))

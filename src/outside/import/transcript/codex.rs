@@ -10,10 +10,13 @@ pub(super) fn parse(line: &Value) -> Option<Parsed> {
     let payload = &line["payload"];
     let entries = match line["type"].as_str()? {
         "response_item" => {
-            let parsed = responses::parse(payload).or_else(|| messages::parse(payload)?.ok());
+            let parsed = responses::parse(payload).or_else(|| messages::parse(payload));
             parsed.map(|parsed| parsed.entries).unwrap_or_default()
         }
         "event_msg" if payload["type"] == "mcp_tool_call_end" => mcp_call_end(payload),
+        "event_msg" if payload["type"] == "view_image_tool_call" => {
+            vec![repeated_call(&payload["call_id"], "view_image".to_owned(), Value::Null)]
+        }
         "item.started" | "item.completed" => stream_item(&line["item"], line["type"] == "item.completed"),
         "turn.started" => vec![Entry::User],
         "session_meta" | "event_msg" | "turn_context" | "thread.started" => Vec::new(),

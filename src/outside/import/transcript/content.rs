@@ -61,7 +61,9 @@ impl ToolResult {
             output = inner;
         }
         result.text = result_text(output);
-        let exit_code = exit_code.or_else(|| exit_code_in(&result.text));
+        let in_field = || ["exit_code", "exitCode", "returncode"].iter().find_map(|name| output[name].as_i64());
+        let exit_code = exit_code.or_else(in_field).or_else(|| exit_code_in(&result.text));
+        result.exit_code = exit_code;
         result.is_error |= exit_code.is_some_and(|code| code != 0);
         if exit_code == Some(TIMED_OUT) && !result.text.contains("timed out") {
             result.text.insert_str(0, "timed out: ");
@@ -83,9 +85,10 @@ fn unwrapped(output: &Value) -> Option<&Value> {
 
 /// The exit code that a shell tool prints on a line of its own.
 fn exit_code_in(text: &str) -> Option<i64> {
-    const PREFIXES: [&str; 4] = ["Exit code: ", "Exit code ", "Exit Code: ", "Process exited with code "];
-    let lines = text.lines().take(4).chain(text.lines().rev().take(4));
+    const PREFIXES: [&str; 5] =
+        ["Exit code: ", "Exit code ", "Exit Code: ", "Process exited with code ", "<exit_code>"];
+    let lines = text.lines().filter(|line| !line.is_empty()).take(6).chain(text.lines().rev().take(4));
     lines
         .filter_map(|line| PREFIXES.iter().find_map(|prefix| line.strip_prefix(prefix)))
-        .find_map(|code| code.trim().parse().ok())
+        .find_map(|code| code.trim().trim_end_matches("</exit_code>").parse().ok())
 }

@@ -1,23 +1,25 @@
-//! Pairs the tool calls of one conversation with their results, and groups those that may write into tasks.
+//! Pairs the tool calls of one conversation with their results.
+
+mod tasks;
 
 use std::collections::HashMap;
+use std::ops::Range;
 use std::sync::Arc;
 
-use serde_json::Value;
+use serde_json::{Map, Value};
 
 use super::{Entry, Stamp, ToolCall, ToolResult};
 use crate::evidence::Fingerprint;
-use crate::evidence::history::{self, LoggedCall};
 use crate::import::access::{self, Access};
-use crate::import::count::{self, Coverage};
-use crate::import::failure;
+use crate::import::failure::{self, command::Step};
 use crate::import::format::Format;
 use crate::import::options::Options;
-use crate::import::task::{Call, End, Found, Lookup, Outcome, Task, excerpt, split_into_tasks};
+use crate::import::task::{Call, End, Found, Lookup, Outcome, excerpt};
 use crate::import::tool::{ToolUse, identified_result, named_arguments};
+use crate::model::json::plain;
 
-/// How many reads between the calls of a task are kept.
-const LOOKUPS_MAX: usize = 100;
+/// The arguments with which an agent polls a running command.
+const HANDLE_FIELDS: [&str; 5] = ["session_id", "cell_id", "bash_id", "shell_id", "task_id"];
 
 #[derive(Debug)]
 pub(super) struct Conversation {
@@ -31,11 +33,15 @@ pub(super) struct Conversation {
     turn: usize,
     /// How many calls that undo something have succeeded.
     undo_count: usize,
-    call_count: usize,
+    /// For each tool call, what identifies it in a copy of the conversation.
+    pub identities: Vec<Option<Fingerprint>>,
     writes: Vec<Write>,
     reads: Vec<Read>,
     /// The calls of each id that wait for a result. Ids may be reused, and the latest call gets the result.
     open: HashMap<String, Vec<Pending>>,
+    latest_id: String,
+    /// The writes of each command that was left running, by its handle.
+    running: HashMap<String, Range<usize>>,
     /// The agent's last message in each turn, if no write followed it.
     last_messages: HashMap<usize, Box<str>>,
 }
@@ -43,8 +49,11 @@ pub(super) struct Conversation {
 #[derive(Debug)]
 struct Write {
     call: Call,
+    /// The index of its tool call. A command line may have several writes.
+    number: usize,
     operation: Arc<str>,
     access: Access,
+    command: Option<Step>,
     task_name: Option<Fingerprint>,
     format: Format,
     turn: usize,
@@ -60,9 +69,11 @@ struct Read {
     started_at: Option<u64>,
 }
 
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Debug)]
 enum Pending {
-    Write(usize),
+    Writes(Range<usize>),
+    /// Asks for the result of these writes.
+    Poll(Range<usize>),
     Read(usize),
     Ignored,
 }
@@ -76,10 +87,12 @@ impl Conversation {
             step: 0,
             turn: 0,
             undo_count: 0,
-            call_count: 0,
+            identities: Vec::new(),
             writes: Vec::new(),
             reads: Vec::new(),
             open: HashMap::new(),
+            latest_id: String::new(),
+            running: HashMap::new(),
             last_messages: HashMap::new(),
         }
     }
@@ -93,6 +106,7 @@ impl Conversation {
             Entry::Call(call) if call.may_be_logged && self.open.contains_key(&call.id) => {}
             Entry::Call(call) => {
                 let id = call.id.clone();
+                self.latest_id.clone_from(&id);
                 let pending = self.add_call(call, stamp, format.unwrap_or(Format::OpenAiChat), options);
                 self.open.entry(id).or_default().push(pending);
             }
@@ -101,25 +115,36 @@ impl Conversation {
     }
 
     fn add_call(&mut self, call: ToolCall, stamp: Stamp, format: Format, options: &Options) -> Pending {
-        self.call_count += 1;
+        self.identities.push(call.identity(stamp));
         let input = named_arguments(call.input);
+        if let Some(writes) = self.polled_writes(&input) {
+            return Pending::Poll(writes);
+        }
         let patterns = &options.selection.calls;
         let is_matched = !patterns.is_empty() && {
             let arguments = Value::Object(input.clone());
             let names = [call.name.as_str(), access::base_name(&call.name)];
             patterns.iter().any(|pattern| names.iter().any(|name| pattern.matches_tool(name, &arguments)))
         };
-        let tool = ToolUse::new(&call.name, input, options);
-        if tool.access == Access::Read && !is_matched {
-            let lookup =
-                Lookup { at: self.step, operation: tool.operation.into(), by_key: false, found: Found::Unknown };
+        let uses = ToolUse::all(&call.name, input, options);
+        if uses[0].access == Access::Read && !is_matched {
+            let operation = uses[0].operation.as_str().into();
+            let lookup = Lookup { at: self.step, operation, by_key: false, found: Found::Unknown };
             self.reads.push(Read { lookup, started_at: stamp.time });
             return Pending::Read(self.reads.len() - 1);
         }
-        if !is_matched && (tool.access == Access::Idempotent || !patterns.is_empty()) {
+        if !is_matched && (uses[0].access == Access::Idempotent || !patterns.is_empty()) {
             return Pending::Ignored;
         }
         self.last_messages.remove(&self.turn);
+        let first = self.writes.len();
+        for tool in uses {
+            self.add_write(tool, stamp, format);
+        }
+        Pending::Writes(first..self.writes.len())
+    }
+
+    fn add_write(&mut self, tool: ToolUse, stamp: Stamp, format: Format) {
         self.stored_bytes += tool.payload.arguments.as_ref().map_or(0, |arguments| arguments.stored_bytes());
         self.writes.push(Write {
             call: Call {
@@ -130,8 +155,10 @@ impl Conversation {
                 line: stamp.line,
                 ..Call::default()
             },
+            number: self.identities.len() - 1,
             operation: tool.operation.into(),
             access: tool.access.max(Access::MayWrite),
+            command: tool.step,
             task_name: tool.payload.task_name,
             format,
             turn: self.turn,
@@ -139,87 +166,63 @@ impl Conversation {
             started_at: stamp.time,
             ended_at: None,
         });
-        Pending::Write(self.writes.len() - 1)
+    }
+
+    /// The writes of the running command that a tool's input names.
+    fn polled_writes(&self, input: &Map<String, Value>) -> Option<Range<usize>> {
+        if self.running.is_empty() || input.contains_key("command") || input.contains_key("cmd") {
+            return None;
+        }
+        HANDLE_FIELDS.iter().find_map(|name| self.running.get(&plain(input.get(*name)?))).cloned()
     }
 
     fn add_result(&mut self, result: &ToolResult, stamp: Stamp) {
-        let outcome = || failure::of_tool_result(&result.text, result.is_error);
-        match self.open.get_mut(&result.id).and_then(Vec::pop) {
-            Some(Pending::Write(index)) => {
-                let write = &mut self.writes[index];
-                let outcome = outcome();
-                write.call.end = Some(End { at: self.step, outcome });
-                write.call.result = excerpt(&result.text);
-                if outcome.is_success() {
-                    write.call.response = identified_result(&result.text);
-                    self.undo_count += usize::from(access::undoes(&write.operation));
+        let id = if result.is_for_latest_call { &self.latest_id } else { &result.id };
+        match self.open.get_mut(id).and_then(Vec::pop) {
+            Some(Pending::Writes(writes)) => {
+                if let Some(handle) = result.output().running_handle() {
+                    self.running.insert(handle.to_owned(), writes.clone());
                 }
-                write.ended_at = stamp.time;
-                // A log that stamps a call and its result together does so when the result is in.
-                if let Some(duration) = result.duration
-                    && write.started_at == stamp.time
-                {
-                    write.started_at = stamp.time.and_then(|end| end.checked_sub(duration));
-                }
+                self.end_writes(writes, result, stamp);
+            }
+            // An agent that has already repeated the command learns its result too late.
+            Some(Pending::Poll(writes)) if result.exit_code.is_some() && !self.is_followed_by_same(writes.start) => {
+                self.end_writes(writes, result, stamp);
             }
             Some(Pending::Read(index)) if result.is_error => {
-                let has_timed_out = outcome() == Outcome::TimedOut;
+                let has_timed_out = failure::of_tool_result(&result.text, true) == Outcome::TimedOut;
                 self.reads[index].lookup.found = if has_timed_out { Found::Lost } else { Found::Failed };
             }
-            Some(Pending::Read(_) | Pending::Ignored) | None => {}
+            _ => {}
         }
     }
 
-    /// Passes each task to `emit`. Returns the number of tool calls.
-    pub(super) fn analyze(mut self, emit: &mut dyn FnMut(Task)) -> usize {
-        let writes = std::mem::take(&mut self.writes);
-        let logged = writes.iter().map(|write| LoggedCall {
-            name: write.task_name,
-            // Agents repeat other tools on purpose, and the user may ask for the same thing again.
-            turn: (write.access == Access::Create).then(|| Fingerprint::of((write.turn, write.undo_count))),
-            ..write.call.logged(Fingerprint::of(&write.operation))
-        });
-        let memberships = history::group(&logged.collect::<Vec<_>>());
-        for writes in split_into_tasks(writes, &memberships, |write| &mut write.call) {
-            emit(self.task(writes));
-        }
-        self.call_count
+    fn is_followed_by_same(&self, index: usize) -> bool {
+        let write = &self.writes[index];
+        self.writes[index..].iter().any(|later| later.number != write.number && later.operation == write.operation)
     }
 
-    fn task(&self, mut writes: Vec<Write>) -> Task {
-        let first = &writes[0];
-        let last = &writes[writes.len() - 1];
-        let mut task = Task {
-            trace: (!self.id.is_empty()).then(|| Arc::clone(&self.id)),
-            access: first.access,
-            last_message: self.last_messages.get(&last.turn).cloned(),
-            is_tool: true,
-            ..Task::new(first.format, Arc::clone(&first.operation), Vec::new())
-        };
-        let start =
-            self.reads.partition_point(|read| read.lookup.at < first.call.ended_at().unwrap_or(first.call.sent_at));
-        let between =
-            self.reads[start..].iter().take(LOOKUPS_MAX).take_while(|read| read.lookup.at < last.call.sent_at);
-        let reads: Vec<&Read> = between.collect();
-
-        task.is_timed = has_timestamps(&writes) && reads.iter().all(|read| read.started_at.is_some());
-        let time = |timestamp: Option<u64>, step: u64| if task.is_timed { timestamp.unwrap_or(step) } else { step };
-        let lookups =
-            reads.iter().map(|read| Lookup { at: time(read.started_at, read.lookup.at), ..read.lookup.clone() });
-        task.lookups = lookups.collect();
-        for write in &mut writes {
-            write.call.sent_at = time(write.started_at, write.call.sent_at);
-            write.call.end = write.call.end.map(|end| End { at: time(write.ended_at, end.at), ..end });
+    fn end_writes(&mut self, writes: Range<usize>, result: &ToolResult, stamp: Stamp) {
+        // The output of several commands does not say which of them made an object.
+        let is_single = writes.len() == 1;
+        for write in &mut self.writes[writes] {
+            let outcome = match write.command {
+                Some(step) => step.outcome(result.output()),
+                None => failure::of_tool_result(&result.text, result.is_error),
+            };
+            write.call.end = Some(End { at: self.step, outcome });
+            write.call.result = excerpt(&result.text);
+            if outcome.is_success() {
+                write.call.response = if is_single { identified_result(&result.text) } else { None };
+                self.undo_count += usize::from(access::undoes(&write.operation));
+            }
+            write.ended_at = stamp.time;
+            // A log that stamps a call and its result together does so when the result is in.
+            if let Some(duration) = result.duration
+                && write.started_at == stamp.time
+            {
+                write.started_at = stamp.time.and_then(|end| end.checked_sub(duration));
+            }
         }
-        task.calls = writes.into_iter().map(|write| write.call).collect();
-        count::count_effects(&mut task, Coverage::default());
-        task
     }
-}
-
-/// Whether the timestamps give each call a duration and keep the calls in order.
-fn has_timestamps(writes: &[Write]) -> bool {
-    let has_duration =
-        |write: &Write| write.started_at.is_some() && (write.call.end.is_none() || write.ended_at > write.started_at);
-    writes.iter().all(has_duration) && writes.is_sorted_by_key(|write| write.started_at)
 }

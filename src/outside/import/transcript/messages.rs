@@ -3,35 +3,52 @@
 use serde_json::Value;
 
 use super::content::{self, message_text};
-use super::{Entry, Parsed, ToolCall};
-use crate::import::error::ImportError;
+use super::{Entry, Parsed, ToolCall, ToolResult};
 use crate::import::format::Format;
 use crate::import::input::item::keyword;
 
 /// Lines that only Claude Code writes, and that hold no message.
 const CLAUDE_CODE_TYPES: [&str; 3] = ["summary", "file-history-snapshot", "queue-operation"];
 
+/// Messages of Gemini CLI itself.
+const GEMINI_NOTICES: [&str; 3] = ["info", "warning", "error"];
+
+/// Claude Code may log a subagent's lines inside `progress` lines. Returns the inner line, or else the record itself.
+pub(super) fn unwrap_progress(mut record: Value) -> Value {
+    if record["type"] != "progress" || !record["data"]["message"]["message"].is_object() {
+        return record;
+    }
+    let mut line = record["data"]["message"].take();
+    let agent = record["data"].get("agentId").unwrap_or(&record["parentToolUseID"]);
+    line["agentId"] = agent.clone();
+    line["sessionId"] = record["sessionId"].clone();
+    line["isSidechain"] = true.into();
+    line
+}
+
 /// `None` if the record is not a message.
-pub(super) fn parse(record: &Value) -> Option<Result<Parsed, ImportError>> {
+pub(super) fn parse(record: &Value) -> Option<Parsed> {
     let kind = record["type"].as_str().unwrap_or_default();
     if record["message"]["role"].is_string() {
         // Reminders and command output are sent in the user's name.
         let is_from_user = |entry: &Entry| !matches!(entry, Entry::User) || record["isMeta"] != true;
-        return Some(message(&record["message"])?.map(|mut parsed| {
-            parsed.entries.retain(is_from_user);
-            Parsed { format: Some(Format::ClaudeCode), ..parsed }
-        }));
+        let mut parsed = message(&record["message"])?;
+        parsed.entries.retain(is_from_user);
+        return Some(Parsed { format: Some(Format::ClaudeCode), ..parsed });
     }
     let is_bookkeeping = CLAUDE_CODE_TYPES.contains(&kind) || record["parentUuid"].is_string();
     if is_bookkeeping {
-        return Some(Ok(Parsed { format: Some(Format::ClaudeCode), entries: Vec::new() }));
+        return Some(Parsed { format: Some(Format::ClaudeCode), entries: Vec::new() });
+    }
+    if GEMINI_NOTICES.contains(&kind) && ["id", "timestamp", "content"].iter().all(|name| record[name].is_string()) {
+        return Some(Parsed { format: Some(Format::Gemini), entries: Vec::new() });
     }
     // LangChain wraps a message in `data` or `kwargs`.
     let wrapped = [&record["data"], &record["kwargs"]].into_iter().find(|inner| inner["type"].is_string());
     message(wrapped.unwrap_or(record))
 }
 
-fn message(message: &Value) -> Option<Result<Parsed, ImportError>> {
+fn message(message: &Value) -> Option<Parsed> {
     let role = keyword(message["role"].as_str().or(message["type"].as_str())?).to_lowercase();
     let content = message.get("content").or(message.get("parts")).unwrap_or(&Value::Null);
     let mut parsed = Parsed { format: None, entries: Vec::new() };
@@ -42,21 +59,19 @@ fn message(message: &Value) -> Option<Result<Parsed, ImportError>> {
     let is_user = match role.as_str() {
         "user" | "human" => true,
         "assistant" | "ai" | "model" | "gemini" | "tool" | "function" => false,
-        "system" | "developer" => return Some(Ok(parsed)),
+        "system" | "developer" => return Some(parsed),
         // Frameworks with several agents use their names as roles.
         _ if message.get("role").is_some() => false,
         _ => return None,
     };
     for block in content.as_array().into_iter().flatten() {
-        if let Err(error) = add_block(block, &mut parsed) {
-            return Some(Err(error));
-        }
+        add_block(block, &mut parsed);
     }
     let text = message_text(content);
     if is_user {
         // Anthropic and Gemini send tool results in the user's name.
         if parsed.entries.is_empty() {
-            parsed.entries.push(Entry::User);
+            parsed.entries.push(result_in_text(&text).unwrap_or(Entry::User));
         }
     } else if role == "tool" || role == "function" {
         if parsed.entries.is_empty() {
@@ -71,7 +86,14 @@ fn message(message: &Value) -> Option<Result<Parsed, ImportError>> {
         add_openai_calls(message, &mut parsed);
         add_gemini_cli_calls(message, &mut parsed);
     }
-    Some(Ok(parsed))
+    Some(parsed)
+}
+
+/// Some agents return a result as the user's text: `[tool_name for 'a.txt'] Result: ...`.
+fn result_in_text(text: &str) -> Option<Entry> {
+    let (_, rest) = text.strip_prefix('[')?.split_once("] Result:")?;
+    let output = rest.split("<environment_details>").next().unwrap_or(rest).trim();
+    Some(Entry::Result(ToolResult { is_for_latest_call: true, ..ToolResult::new(&Value::Null, &output.into()) }))
 }
 
 fn add_openai_calls(message: &Value, parsed: &mut Parsed) {
@@ -116,7 +138,7 @@ fn gemini_result(id: &Value, response: &Value, has_failed: bool) -> Entry {
 }
 
 /// Reads a content block that is a tool call or a result.
-fn add_block(block: &Value, parsed: &mut Parsed) -> Result<(), ImportError> {
+fn add_block(block: &Value, parsed: &mut Parsed) {
     let kind = block["type"].as_str().unwrap_or_default();
     let either = |first: &str, second: &str| block.get(first).or(block.get(second));
     let id_or_name = |part: &Value| part.get("id").unwrap_or(&part["name"]).clone();
@@ -128,16 +150,9 @@ fn add_block(block: &Value, parsed: &mut Parsed) -> Result<(), ImportError> {
         (Format::Gemini, Entry::call(&id_or_name(call), &call["name"], &call["args"]))
     } else if let Some(result) = either("functionResponse", "function_response") {
         (Format::Gemini, gemini_result(&id_or_name(result), &result["response"], false))
-    } else if kind.starts_with("tool") || either("toolUse", "toolResult").is_some() {
-        // Skipping these would report a transcript without tool calls.
-        return Err(ImportError::Unsupported {
-            found: "tool calls in another message format, such as Bedrock's or the AI SDK's",
-            advice: "convert them to OpenAI or Anthropic messages, or export OpenTelemetry spans",
-        });
     } else {
-        return Ok(());
+        return;
     };
     parsed.format = Some(format);
     parsed.entries.push(entry);
-    Ok(())
 }

@@ -11,7 +11,16 @@ pub(super) fn parse(item: &Value) -> Option<Parsed> {
         "function_call" => vec![Entry::call(id, &item["name"], &item["arguments"])],
         "custom_tool_call" => vec![Entry::call(id, &item["name"], &item["input"])],
         "local_shell_call" => vec![Entry::call(id, &"local_shell".into(), &item["action"])],
-        "function_call_output" | "custom_tool_call_output" | "local_shell_call_output" => {
+        "shell_call" => vec![Entry::call(id, &"shell".into(), &item["action"])],
+        // The API runs these itself, and reports only their status.
+        kind @ ("web_search_call" | "file_search_call" | "tool_search_call" | "image_generation_call") => {
+            let name = kind.trim_end_matches("_call").into();
+            vec![
+                Entry::call(id, &name, &item["action"]),
+                Entry::result(id, &item["status"], item["status"] == "failed"),
+            ]
+        }
+        "function_call_output" | "shell_call_output" | "custom_tool_call_output" | "local_shell_call_output" => {
             vec![Entry::result(id, &item["output"], false)]
         }
         // The API runs a remote MCP tool itself, so the item has both the call and its result.

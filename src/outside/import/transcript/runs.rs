@@ -7,11 +7,13 @@ use serde_json::{Map, Value};
 use super::content::{self, message_text};
 use super::conversation::Conversation;
 use super::{Entry, Stamp};
-use crate::import::access::Access;
+use crate::evidence::words;
+use crate::import::access::{self, Access};
 use crate::import::format::Format;
 use crate::import::input::item::keyword;
 use crate::import::input::time;
 use crate::import::options::Options;
+use crate::import::tool::named_arguments;
 
 const LANGFUSE_TYPES: [&str; 10] =
     ["TOOL", "SPAN", "GENERATION", "EVENT", "AGENT", "CHAIN", "RETRIEVER", "EVALUATOR", "EMBEDDING", "GUARDRAIL"];
@@ -68,9 +70,7 @@ impl Runs {
             "tool" | "TOOL" => RunKind::Tool,
             "llm" | "GENERATION" => RunKind::Model,
             _ if record["name"].as_str().is_some_and(is_matched) => RunKind::Tool,
-            "SPAN" if record["name"].as_str().and_then(Access::of_name) >= Some(Access::MayWrite) => {
-                RunKind::UnmarkedTool
-            }
+            "SPAN" if is_unmarked_tool(&record) => RunKind::UnmarkedTool,
             _ => RunKind::Other,
         });
         let position = match record["id"].as_str() {
@@ -103,13 +103,13 @@ impl Runs {
         Some(format)
     }
 
-    /// Empty if no run is a tool's.
+    pub(super) fn has_tools(&self) -> bool {
+        self.runs.iter().any(|run| matches!(run.kind, Some(RunKind::Tool | RunKind::UnmarkedTool)))
+    }
+
     pub(super) fn into_conversations(mut self, options: &Options) -> Vec<Conversation> {
-        let has = |runs: &[Run], kind| runs.iter().any(|run| run.kind == Some(kind));
-        if has(&self.runs, RunKind::Tool) {
+        if self.runs.iter().any(|run| run.kind == Some(RunKind::Tool)) {
             self.runs.retain(|run| run.kind != Some(RunKind::UnmarkedTool));
-        } else if !has(&self.runs, RunKind::UnmarkedTool) {
-            return Vec::new();
         }
         let mut traces: BTreeMap<String, Vec<Step>> = BTreeMap::new();
         for (number, run) in self.runs.into_iter().enumerate() {
@@ -129,6 +129,21 @@ impl Runs {
     }
 }
 
+/// Whether a general span looks like a tool that writes. A framework's own spans, such as `ChannelWrite<...>` or
+/// `agent.update-13`, have no arguments or get the whole conversation, and are not named like a function.
+fn is_unmarked_tool(span: &Value) -> bool {
+    let full_name = span["name"].as_str().unwrap_or_default();
+    let name = full_name.rsplit(['.', ':']).next().unwrap_or_default();
+    if full_name.contains(['<', '>']) || Access::of_name(name) < Some(Access::MayWrite) {
+        return false;
+    }
+    let mut words = words::split(name);
+    words.retain(|word| word.starts_with(char::is_alphabetic));
+    let arguments = named_arguments(span["input"].clone());
+    !arguments.contains_key("messages")
+        && (!arguments.is_empty() || (words.len() > 1 && access::starts_with_write(&words)))
+}
+
 struct Step {
     /// Its time, and then its run's start.
     order: [Option<u64>; 2],
@@ -144,7 +159,7 @@ impl Run {
         let end = time::any_timestamp(&fields["end"]);
         let step = |time: Option<u64>, entry| Step {
             order: [time.max(start), start],
-            stamp: Stamp { line: self.line, time },
+            stamp: Stamp { line: self.line, time, ..Stamp::default() },
             format: self.format,
             entry,
         };

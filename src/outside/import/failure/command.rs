@@ -1,0 +1,143 @@
+//! Reads from a shell tool's result how a write in its command line ended.
+
+use super::{first_line, named_failure, of_error, of_tool_result, was_not_run};
+use crate::import::task::Outcome;
+
+/// The exit code of `timeout(1)`, which Codex uses too.
+const TIMED_OUT: i64 = 124;
+/// How harnesses say that a command is still running, up to the handle with which the agent can poll it.
+const RUNNING: [&str; 5] = [
+    "Process running with session ID ",
+    "Script running with cell ID ",
+    "moved to the background (ID: ",
+    "running in background with ID: ",
+    "backgrounded by user with ID: ",
+];
+/// Errors with which a program stops before it does anything.
+const START_FAILURES: [&str; 10] = [
+    "command not found",
+    "ModuleNotFoundError",
+    "ERR_MODULE_NOT_FOUND",
+    "Cannot find module",
+    "can't open file",
+    "Missing script",
+    "IndentationError",
+    "SyntaxError: invalid syntax",
+    "unknown flag",
+    "unrecognized arguments",
+];
+
+/// A write within a command line.
+#[derive(Clone, Copy, Debug)]
+pub(in crate::import) struct Step {
+    pub is_curl: bool,
+    /// Whether nothing that can fail runs after it. Otherwise an error may be a later command's.
+    pub is_last: bool,
+}
+
+/// What a shell tool returned.
+#[derive(Clone, Copy, Debug)]
+pub(in crate::import) struct Output<'a> {
+    pub text: &'a str,
+    pub is_error: bool,
+    pub exit_code: Option<i64>,
+}
+
+impl<'a> Output<'a> {
+    /// The harness's own lines, and what the command printed.
+    fn parts(self) -> (&'a str, &'a str) {
+        let labelled = self.text.split_once("\nOutput:").or_else(|| self.text.split_once("\nStdout:"));
+        labelled.or_else(|| self.text.strip_prefix("Output:").map(|output| ("", output))).unwrap_or(("", self.text))
+    }
+
+    /// The handle of a command that has not finished.
+    pub(in crate::import) fn running_handle(self) -> Option<&'a str> {
+        let header = self.parts().0;
+        let notice = if header.is_empty() { first_line(self.text) } else { header };
+        let (_, rest) = RUNNING.iter().find_map(|marker| notice.split_once(marker))?;
+        rest.split(|letter: char| !letter.is_alphanumeric() && letter != '_' && letter != '-').next()
+    }
+
+    fn was_killed(self) -> bool {
+        let names_signal = |line: &str| {
+            let number = line.strip_prefix("Signal: ");
+            number.is_some_and(|number| number != "(none)") || matches!(line.trim(), "Killed" | "Terminated")
+        };
+        // A shell reports signal N as 128 + N, and Python as -N. `ssh` exits with 255 for any failure.
+        self.exit_code.is_some_and(|code| code < 0 || (129..255).contains(&code))
+            || self.text.lines().rev().take(4).any(names_signal)
+    }
+}
+
+impl Step {
+    pub(in crate::import) fn outcome(self, output: Output<'_>) -> Outcome {
+        let (header, printed) = output.parts();
+        // Gemini CLI starts with the command, which may contain any words.
+        let is_cut_short =
+            !header.starts_with("Command:") && named_failure(first_line(header)) == Some(Outcome::TimedOut);
+        if is_cut_short || output.exit_code == Some(TIMED_OUT) || output.running_handle().is_some() {
+            return Outcome::TimedOut;
+        }
+        if output.was_killed() {
+            return named_failure(printed).filter(|outcome| outcome.is_ambiguous()).unwrap_or(Outcome::SERVER_ERROR);
+        }
+        if self.is_curl
+            && let Some(outcome) = self.curl_failure(output)
+        {
+            return outcome;
+        }
+        if !output.is_error {
+            let outcome = of_tool_result(printed.trim(), false);
+            // Without an exit code, or with that of a later `tail`, a crash is only seen in the text.
+            return if outcome.is_success() || printed.trim_start().starts_with('{') {
+                outcome
+            } else {
+                self.failure(output)
+            };
+        }
+        self.failure(output)
+    }
+
+    fn failure(self, output: Output<'_>) -> Outcome {
+        let printed = output.parts().1;
+        if output.exit_code.is_none() && was_not_run(printed) {
+            return of_error(printed);
+        }
+        let named = named_failure(printed);
+        if let Some(outcome) = named.filter(|outcome| outcome.is_ambiguous()) {
+            return outcome;
+        }
+        // Any other error may be a later command's: a missing `jq` after the pipe does not stop `curl`.
+        if !self.is_last {
+            return Outcome::SERVER_ERROR;
+        }
+        let is_program_missing = matches!(output.exit_code, Some(126 | 127)) || printed.contains("command not found");
+        let did_not_start = is_program_missing || START_FAILURES.iter().any(|error| printed.contains(error));
+        let has_crashed = printed.contains("Traceback (most recent") || printed.contains("\n    at ");
+        match named {
+            _ if did_not_start => Outcome::NotSent,
+            Some(rejection) => rejection,
+            None if has_crashed => Outcome::SERVER_ERROR,
+            None => of_error(printed),
+        }
+    }
+
+    /// With `-s`, curl reports a failure only by its exit code, or by the status that `-w` prints.
+    fn curl_failure(self, output: Output<'_>) -> Option<Outcome> {
+        let printed = output.parts().1;
+        let in_message = printed.split_once("curl: (").and_then(|(_, rest)| rest.split(')').next()?.parse().ok());
+        match in_message.or(output.exit_code.filter(|_| self.is_last)) {
+            Some(28) => named_failure(printed).or(Some(Outcome::TimedOut)),
+            // A bad option or URL, no address, no connection, an unreadable file, or a failed TLS handshake.
+            Some(2 | 3 | 5..=7 | 26 | 35 | 60) => {
+                named_failure(printed).filter(|outcome| outcome.is_ambiguous()).or(Some(Outcome::NotSent))
+            }
+            Some(22) => named_failure(printed),
+            Some(18 | 52 | 55 | 56 | 92) => Some(Outcome::Reset),
+            _ => match printed.split_whitespace().next_back()?.rsplit([':', '=', '}']).next()? {
+                "000" => Some(Outcome::SERVER_ERROR),
+                word => word.parse().ok().filter(|status| (400..=599).contains(status)).map(Outcome::Status),
+            },
+        }
+    }
+}

@@ -1,0 +1,64 @@
+//! Turns a command's arguments into named fields, so that two commands can be compared like two tool calls.
+
+use serde_json::{Map, Value};
+
+use crate::evidence::{fields, words};
+
+/// Options that change how long a command waits, or how it prints its result. Each takes a value.
+const ATTEMPT_OPTIONS: &str = "--max-time --connect-timeout --timeout --request-timeout --retry --retry-delay \
+    --cli-read-timeout --cli-connect-timeout --output --jq";
+const VERBOSITY_OPTIONS: &str = "-v -vv -q --silent --quiet --verbose --debug";
+
+/// What a command was asked to do.
+#[derive(Debug, Default)]
+pub(super) struct Identity {
+    pub fields: Map<String, Value>,
+    pub key: Option<String>,
+}
+
+impl Identity {
+    /// An option is assumed to take the next word as its value, unless that is an option too.
+    pub(super) fn of_arguments(arguments: &[String]) -> Self {
+        let is_option = |word: &&String| word.starts_with('-') && !word.starts_with("- ");
+        let mut identity = Self::default();
+        let mut arguments = arguments.iter().filter(|word| !words::lists(VERBOSITY_OPTIONS, word)).peekable();
+        while let Some(word) = arguments.next() {
+            if !is_option(&word) {
+                identity.add_pair("operand", word);
+                continue;
+            }
+            let (name, value) = word.split_once('=').unwrap_or_else(|| {
+                (word, arguments.next_if(|next| !is_option(next)).map(String::as_str).unwrap_or_default())
+            });
+            if !words::lists(ATTEMPT_OPTIONS, name) {
+                identity.add_pair(name.trim_start_matches('-'), value);
+            }
+        }
+        identity
+    }
+
+    /// Adds a value, unless it is an idempotency key in the form `name=key` or `name: key`.
+    fn add_pair(&mut self, name: &str, value: &str) {
+        match value.split_once([':', '=']).filter(|(inner, _)| fields::is_key(inner)) {
+            Some((inner, key)) => self.add(inner, key.trim().into()),
+            None => self.add(name, structured(value)),
+        }
+    }
+
+    /// A name that is used again gets a number.
+    pub(super) fn add(&mut self, name: &str, value: Value) {
+        if fields::is_key(name) {
+            self.key = Some(crate::model::json::plain(&value));
+        } else if self.fields.contains_key(name) {
+            self.fields.insert(format!("{name} {}", self.fields.len()), value);
+        } else {
+            self.fields.insert(name.to_owned(), value);
+        }
+    }
+}
+
+/// JSON objects and arrays are parsed, so that their spacing and order do not matter.
+pub(super) fn structured(text: &str) -> Value {
+    let parsed = text.trim_start().starts_with(['{', '[']).then(|| serde_json::from_str(text).ok());
+    parsed.flatten().unwrap_or_else(|| text.into())
+}

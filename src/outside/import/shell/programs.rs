@@ -1,0 +1,199 @@
+//! What a program does, judged by its name, its subcommand or its statement.
+
+use super::arguments::Identity;
+use super::http;
+use super::syntax::Command;
+use super::wrappers::skip_options;
+use crate::evidence::words;
+use crate::import::access::{self, Access};
+use crate::import::spans::sql::{self, Statement};
+
+const INTERPRETERS: &str = "python py node deno bun tsx ts-node ruby php perl bash sh zsh pwsh go mongosh mongo";
+/// Programs that run a named script or task of a project.
+const TASK_RUNNERS: &str = "npm pnpm yarn make just task rake rails";
+/// The options of those and of interpreters that take a value.
+const RUNNER_OPTIONS: &str = "-r -C -F -W -X --filter --prefix --cwd --dir --workspace --require --import --loader";
+const SCRIPT_EXTENSIONS: &str = "sh bash py js mjs cjs ts mts rb php pl ps1";
+const DATABASE_CLIENTS: &str = "psql mysql mariadb sqlite sqlcmd duckdb clickhouse-client cqlsh bq";
+/// Programs whose only job is to send a message.
+const SENDERS: &str =
+    "mail mailx sendmail msmtp mutt swaks mosquitto_pub kafka-console-producer kafka-console-producer.sh";
+/// Subcommands that reach outside the machine, whatever the program.
+const OUTWARD_VERBS: &str = "send post submit notify enqueue pay charge refund transfer invite";
+/// Programs whose first operand is any word.
+const TEXT_TOOLS: &str = "grep egrep rg ag ack git find fd ls man pytest jest vitest cargo";
+/// Clients of a service, and how many words their subcommands have at most.
+const SERVICE_CLIENTS: [(&str, usize); 3] =
+    [("kubectl oc heroku", 1), ("gh glab aws stripe jira", 2), ("gcloud az doctl twilio", 4)];
+/// The options that such clients take before a subcommand. Each has a value.
+const CONTEXT_OPTIONS: &str = "-n -R --namespace --context --kubeconfig --profile --region --project --repo \
+    --endpoint-url --output --api-key";
+/// Subcommands that only read, only change the local machine, or set a state that a repeat leaves as it is.
+const REPEATABLE: &str = "status checks logs tail top events explain version help whoami info listen forward proxy exec \
+    attach auth login logout config configure completion extension alias components checkout clone cp sync delete remove \
+    rm set unset update edit close reopen ready lock unlock merge apply patch label annotate scale rollout cancel stop \
+    enable disable";
+const REHEARSAL_OPTIONS: [&str; 3] = ["--help", "--dry-run", "--dryrun"];
+
+/// A write that a command makes.
+#[derive(Debug)]
+pub(super) struct Action {
+    pub program: String,
+    /// The operation within the program, if it has several.
+    pub subcommand: String,
+    pub access: Access,
+    pub identity: Identity,
+}
+
+impl Action {
+    pub(super) fn new(program: &str, access: Access, identity: Identity) -> Self {
+        Self { program: program.to_owned(), subcommand: String::new(), access, identity }
+    }
+}
+
+/// A program's name without its directory and `.exe`.
+pub(super) fn name(path: &str) -> &str {
+    let name = path.rsplit(['/', '\\']).next().unwrap_or(path);
+    name.strip_suffix(".exe").unwrap_or(name)
+}
+
+/// `python` for `python3.12`, and `tsx` for `tsx@latest`.
+fn unversioned(program: &str) -> &str {
+    let program = program.split('@').next().unwrap_or(program);
+    program.trim_end_matches(|letter: char| letter.is_ascii_digit() || letter == '.')
+}
+
+pub(super) fn is_runner(program: &str) -> bool {
+    words::lists(INTERPRETERS, unversioned(program)) || words::lists(TASK_RUNNERS, program) || program == "cargo"
+}
+
+/// The code that an interpreter gets as an argument or on its standard input.
+pub(super) fn inline_code(command: &Command) -> Option<&str> {
+    let (program, arguments) = command.words.split_first()?;
+    if !words::lists(INTERPRETERS, unversioned(name(program))) {
+        return None;
+    }
+    match arguments.iter().position(|word| words::lists("-c -e -p --eval eval", word)) {
+        Some(position) if !arguments[..position].iter().any(|word| is_script(word)) => {
+            arguments.get(position + 1).map(String::as_str)
+        }
+        _ if arguments.first().is_none_or(|first| first.starts_with('-') && first != "-m") => command.input.as_deref(),
+        _ => None,
+    }
+}
+
+/// `None` unless the command is recognised as one that may write.
+pub(super) fn action(command: &Command) -> Option<Action> {
+    let (path, arguments) = command.words.split_first()?;
+    let is_rehearsal =
+        |word: &String| REHEARSAL_OPTIONS.contains(&word.trim_end_matches("=client").trim_end_matches("=true"));
+    if arguments.iter().any(is_rehearsal) {
+        return None;
+    }
+    let program = name(path);
+    let input = command.input.as_deref();
+    let service = SERVICE_CLIENTS.iter().find(|(clients, _)| words::lists(clients, program));
+    let mut action = if let Some(request) = http::Request::parse(program, arguments, input) {
+        return request.into_action(program);
+    } else if words::lists(DATABASE_CLIENTS, unversioned(program)) || program == "redis-cli" {
+        return statement(program, arguments, input);
+    } else if words::lists(SENDERS, program) {
+        Action::new(program, Access::Create, Identity::of_arguments(arguments))
+    } else if let Some((_, depth)) = service {
+        subcommand(program, arguments, *depth)?
+    } else if is_runner(program) {
+        runner(arguments)?
+    } else if program == "grpcurl" {
+        let method = arguments.last()?.rsplit(['/', '.']).next()?;
+        let access = Access::of_name(method).filter(|access| *access >= Access::MayWrite)?;
+        Action::new(program, access, Identity::of_arguments(arguments))
+    } else if is_script(path) || (path.contains('/') && !program.contains('.')) {
+        script(path, arguments)?
+    } else {
+        other_program(program, arguments)?
+    };
+    if let Some(input) = input {
+        action.identity.add("input", input.into());
+    }
+    Some(action)
+}
+
+fn is_script(path: &str) -> bool {
+    path.rsplit_once('.').is_some_and(|(_, extension)| words::lists(SCRIPT_EXTENSIONS, extension))
+}
+
+fn script(path: &str, arguments: &[String]) -> Option<Action> {
+    let is_outward =
+        || arguments.first().is_some_and(|word| words::lists(OUTWARD_VERBS, word.trim_start_matches("--")));
+    let access =
+        access::of_script(name(path)).or_else(|| (path.contains('.') && is_outward()).then_some(Access::MayWrite))?;
+    Some(Action::new(name(path), access, Identity::of_arguments(arguments)))
+}
+
+/// An unknown program writes if it is called like a service's client: `chat send --to ann`, `tracker issue create --title a`.
+fn other_program(program: &str, arguments: &[String]) -> Option<Action> {
+    let (path, options) = arguments.split_at(arguments.iter().position(|word| word.starts_with("--"))?);
+    let is_write = match path {
+        [verb] => words::lists(OUTWARD_VERBS, verb),
+        [_, verb] => words::lists(OUTWARD_VERBS, verb) || verb == "create",
+        _ => false,
+    };
+    (is_write && !words::lists(TEXT_TOOLS, program)).then(|| Action {
+        subcommand: path.join(" "),
+        ..Action::new(program, Access::MayWrite, Identity::of_arguments(options))
+    })
+}
+
+fn runner(arguments: &[String]) -> Option<Action> {
+    let takes_value = |option: &str| words::lists(RUNNER_OPTIONS, option);
+    let (first, rest) = skip_options(arguments, takes_value).split_first()?;
+    // These lead to the script: `npm run NAME`, `yarn tsx FILE`, `python manage.py NAME`.
+    if words::lists("run run-script task runner tsx ts-node node manage.py artisan", name(first)) {
+        let (next, rest) = skip_options(rest, takes_value).split_first()?;
+        return script(next, rest);
+    }
+    // `yarn add` and `npm create` only change the workspace, and a registry refuses a version that it has.
+    if words::lists("add create make publish", first) { None } else { script(first, rest) }
+}
+
+/// Any subcommand of a service's client may write, unless it is known to be safe to repeat.
+fn subcommand(program: &str, arguments: &[String], depth: usize) -> Option<Action> {
+    let rest = skip_options(arguments, |option| words::lists(CONTEXT_OPTIONS, option));
+    let is_plain = |word: &&String| {
+        word.starts_with(char::is_alphabetic)
+            && word.chars().all(|letter| letter.is_alphanumeric() || "-_:".contains(letter))
+    };
+    let (path, own_arguments) = rest.split_at(rest.iter().take(depth).take_while(is_plain).count());
+    let verbs = || path.iter().flat_map(|word| words::split(word));
+    // The first verb decides, as in `get-send-quota` and `label create`.
+    let access = match verbs().find_map(|word| access::of_verb(&word)) {
+        Some(Access::Read) => return None,
+        Some(Access::Create) => Access::Create,
+        _ if path.last()?.split(['-', '_', ':']).any(|word| words::lists(REPEATABLE, word)) => return None,
+        _ if words::lists("auth config configure extension alias components help", &path[0]) => return None,
+        _ => Access::of_name(path.last()?).filter(|access| *access == Access::Create).unwrap_or(Access::MayWrite),
+    };
+    let context = &arguments[..arguments.len() - rest.len()];
+    let identity = Identity::of_arguments(&[own_arguments, context].concat());
+    Some(Action { subcommand: path.join(" "), ..Action::new(program, access, identity) })
+}
+
+/// The statement may be any argument, or the standard input.
+fn statement(program: &str, arguments: &[String], input: Option<&str>) -> Option<Action> {
+    let writes = |text: &&str| matches!(sql::classify(text), Some(Statement::Write(_)));
+    let position = arguments.iter().position(|word| writes(&option_value(word)));
+    let text = match position {
+        Some(position) if program == "redis-cli" => arguments[position..].join(" "),
+        Some(position) => option_value(&arguments[position]).to_owned(),
+        None => input.filter(writes)?.to_owned(),
+    };
+    let mut identity = Identity::default();
+    // Without its spaces, a changed statement does not pass for reworded prose.
+    identity.add("statement", text.split_whitespace().collect::<String>().trim_end_matches(';').into());
+    Some(Action::new(program, Access::MayWrite, identity))
+}
+
+/// The value in `--command=VALUE`, or else the whole word.
+fn option_value(word: &str) -> &str {
+    word.strip_prefix("--").and_then(|option| option.split_once('=')).map_or(word, |(_, value)| value)
+}

@@ -1,0 +1,125 @@
+//! Programs that run another command: `sudo`, `ssh`, `docker exec`, `npx`, `bash -c`.
+
+use super::programs;
+use super::syntax::{Command, assignment};
+use crate::evidence::words;
+
+const SHELLS: &str = "sh bash zsh dash ksh ash fish su pwsh powershell cmd";
+const CONTAINER_CLIENTS: &str = "docker podman nerdctl docker-compose podman-compose";
+/// The options of `docker exec` and `docker run` that take no value.
+const CONTAINER_FLAGS: &str = "-i -t -T -d -it -ti -itd -dit -P -q --rm --init --tty --interactive --detach --privileged \
+    --no-deps --no-TTY --build --read-only --service-ports --quiet";
+
+/// A program whose own options and operands are followed by a command.
+struct Wrapper {
+    programs: &'static str,
+    /// One of these must follow the program, if there are any.
+    subcommands: &'static str,
+    /// The options that take the next word as their value.
+    value_options: &'static str,
+    /// How many operands come before the command.
+    operands: usize,
+}
+
+const fn prefix(programs: &'static str, value_options: &'static str) -> Wrapper {
+    Wrapper { programs, subcommands: "", value_options, operands: 0 }
+}
+
+const WRAPPERS: [Wrapper; 8] = [
+    prefix("time nohup exec command setsid stdbuf caffeinate cross-env wsl", ""),
+    prefix("sudo doas env", "-u -g -h -C -D --user"),
+    prefix("nice xargs watch", "-n -I -P -L -d -a"),
+    prefix("npx bunx pnpx uvx dotenv", "-p -e --package --from --with"),
+    prefix("sshpass", "-p -f"),
+    Wrapper { operands: 1, ..prefix("timeout gtimeout flock", "-s -k -w --signal --kill-after") },
+    Wrapper {
+        subcommands: "run exec",
+        ..prefix(
+            "uv poetry pipenv pipx pdm hatch rye conda bundle heroku railway",
+            "-n -p -a --name --python --with --project --directory --env-file --extra --group --app",
+        )
+    },
+    Wrapper { subcommands: "exec dlx x", ..prefix("npm pnpm yarn bun", "-p -w --package") },
+];
+const SSH_VALUE_OPTIONS: &str = "-b -c -D -E -e -F -i -J -L -l -m -O -o -p -R -S -W";
+
+/// What a wrapper runs.
+pub(super) enum Inner {
+    Command(Vec<String>),
+    Line(String),
+    /// The script on its standard input.
+    Input,
+}
+
+/// The host or container that a wrapper names, if any, and what it runs. `None` if the command is not a wrapper.
+pub(super) fn unwrap(command: &Command) -> Option<(String, Inner)> {
+    let (program, arguments) = command.words.split_first()?;
+    let program = programs::name(program);
+    let local = |inner| Some((String::new(), inner));
+    if program == "eval" {
+        return local(Inner::Line(arguments.join(" ")));
+    }
+    if words::lists(SHELLS, program) {
+        return local(shell_script(arguments)?);
+    }
+    if program == "ssh" {
+        let (host, rest) = skip_options(arguments, |option| words::lists(SSH_VALUE_OPTIONS, option)).split_first()?;
+        // The remote shell parses the joined words again.
+        let line = skip_options(rest, |option| words::lists(SSH_VALUE_OPTIONS, option)).join(" ");
+        return Some((host.clone(), if line.is_empty() { Inner::Input } else { Inner::Line(line) }));
+    }
+    let after_run = arguments.iter().position(|word| word == "exec" || word == "run").map(|at| &arguments[at + 1..]);
+    if words::lists(CONTAINER_CLIENTS, program) {
+        let takes_value = |option: &str| !option.contains('=') && !words::lists(CONTAINER_FLAGS, option);
+        let (container, rest) = skip_options(after_run?, takes_value).split_first()?;
+        return Some((container.clone(), Inner::Command(rest.to_vec())));
+    }
+    if let Some(rest) = WRAPPERS.iter().find_map(|wrapper| wrapper.command(program, arguments)) {
+        return local(Inner::Command(rest.to_vec()));
+    }
+    // `kubectl exec POD -- COMMAND`, `doppler run -- COMMAND` and many more. A task runner passes arguments that way.
+    let after_run = after_run.filter(|_| !programs::is_runner(program))?;
+    let separator = after_run.iter().position(|word| word == "--")?;
+    local(Inner::Command(after_run[separator + 1..].to_vec()))
+}
+
+impl Wrapper {
+    fn command<'a>(&self, program: &str, mut arguments: &'a [String]) -> Option<&'a [String]> {
+        if !words::lists(self.programs, program) {
+            return None;
+        }
+        if !self.subcommands.is_empty() {
+            let position = arguments.iter().take(3).position(|word| words::lists(self.subcommands, word))?;
+            arguments = &arguments[position + 1..];
+        }
+        // `command -v curl` only finds the program.
+        if program == "command" && arguments.first().is_some_and(|word| word == "-v") {
+            return None;
+        }
+        let rest = skip_options(arguments, |option| words::lists(self.value_options, option)).get(self.operands..)?;
+        Some(&rest[rest.iter().take_while(|word| assignment(word).is_some()).count()..])
+    }
+}
+
+/// `None` if the shell runs a file.
+fn shell_script(arguments: &[String]) -> Option<Inner> {
+    let runs_next = |option: &String| {
+        let is_cluster = option.starts_with('-') && !option.starts_with("--") && option.ends_with('c');
+        is_cluster || option.eq_ignore_ascii_case("-command") || option.eq_ignore_ascii_case("/c")
+    };
+    match arguments.iter().position(runs_next) {
+        Some(position) => Some(Inner::Line(arguments[position + 1..].join(" "))),
+        None => arguments.iter().all(|word| word.starts_with('-')).then_some(Inner::Input),
+    }
+}
+
+/// The words from the first operand on.
+pub(super) fn skip_options(mut words: &[String], takes_value: impl Fn(&str) -> bool) -> &[String] {
+    while let Some((option, rest)) = words.split_first().filter(|(word, _)| word.starts_with('-')) {
+        if option == "--" {
+            return rest;
+        }
+        words = if takes_value(option) { rest.get(1..).unwrap_or_default() } else { rest };
+    }
+    words
+}

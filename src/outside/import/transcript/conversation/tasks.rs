@@ -1,0 +1,90 @@
+//! Groups the writes of a finished conversation into tasks.
+
+use std::collections::HashSet;
+use std::sync::Arc;
+
+use super::{Conversation, Read, Write};
+use crate::evidence::Fingerprint;
+use crate::evidence::history::{self, LoggedCall};
+use crate::import::access::Access;
+use crate::import::count::{self, Coverage};
+use crate::import::finding::FindingKind;
+use crate::import::task::{End, Lookup, Task, split_into_tasks};
+use crate::import::transcript::copies::{ConversationId, Owners};
+
+/// How many reads between the calls of a task are kept.
+const LOOKUPS_MAX: usize = 100;
+
+impl Conversation {
+    /// Passes each task to `emit`, unless it is a copy of another conversation's. Returns the number of its own tool calls.
+    pub(in crate::import::transcript) fn analyze(
+        mut self,
+        id: ConversationId,
+        owners: &Owners,
+        emit: &mut dyn FnMut(Task),
+    ) -> usize {
+        let writes = std::mem::take(&mut self.writes);
+        let logged = writes.iter().map(|write| LoggedCall {
+            name: write.task_name,
+            // Agents repeat other tools on purpose, and the user may ask for the same thing again.
+            turn: (write.access == Access::Create).then(|| Fingerprint::of((write.turn, write.undo_count))),
+            ..write.call.logged(Fingerprint::of(&write.operation))
+        });
+        let memberships = history::group(&logged.collect::<Vec<_>>());
+        let owner = |write: &Write| owners.other(self.identities[write.number], id);
+        let mut counted = HashSet::new();
+        let mut emitted = HashSet::new();
+        for mut writes in split_into_tasks(writes, &memberships, |write| &mut write.call) {
+            if owner(&writes[0]).is_some() && writes.iter().all(|write| owner(write) == owner(&writes[0])) {
+                continue;
+            }
+            for write in &mut writes {
+                write.call.is_counted_elsewhere = owner(write).is_some() || !counted.insert(write.number);
+            }
+            let numbers: Vec<usize> = writes.iter().map(|write| write.number).collect();
+            let task = self.task(writes);
+            // A line with several writes that is repeated as a whole is one incident.
+            if emitted.insert((numbers, FindingKind::of(&task).is_some())) {
+                emit(task);
+            }
+        }
+        self.identities.iter().filter(|identity| owners.other(**identity, id).is_none()).count()
+    }
+
+    fn task(&self, mut writes: Vec<Write>) -> Task {
+        let first = &writes[0];
+        let last = &writes[writes.len() - 1];
+        let mut task = Task {
+            trace: (!self.id.is_empty()).then(|| Arc::clone(&self.id)),
+            access: first.access,
+            last_message: self.last_messages.get(&last.turn).cloned(),
+            is_tool: true,
+            ..Task::new(first.format, Arc::clone(&first.operation), Vec::new())
+        };
+        let start =
+            self.reads.partition_point(|read| read.lookup.at < first.call.ended_at().unwrap_or(first.call.sent_at));
+        let between =
+            self.reads[start..].iter().take(LOOKUPS_MAX).take_while(|read| read.lookup.at < last.call.sent_at);
+        let reads: Vec<&Read> = between.collect();
+
+        task.is_timed = has_timestamps(&writes) && reads.iter().all(|read| read.started_at.is_some());
+        let time = |timestamp: Option<u64>, step: u64| if task.is_timed { timestamp.unwrap_or(step) } else { step };
+        let lookups =
+            reads.iter().map(|read| Lookup { at: time(read.started_at, read.lookup.at), ..read.lookup.clone() });
+        task.lookups = lookups.collect();
+        for write in &mut writes {
+            write.call.sent_at = time(write.started_at, write.call.sent_at);
+            write.call.end = write.call.end.map(|end| End { at: time(write.ended_at, end.at), ..end });
+        }
+        task.calls = writes.into_iter().map(|write| write.call).collect();
+        count::count_effects(&mut task, Coverage::default());
+        task
+    }
+}
+
+/// Whether the timestamps give each call a duration and keep the calls in order.
+fn has_timestamps(writes: &[Write]) -> bool {
+    let has_duration =
+        |write: &Write| write.started_at.is_some() && (write.call.end.is_none() || write.ended_at > write.started_at);
+    writes.iter().all(has_duration) && writes.is_sorted_by_key(|write| write.started_at)
+}
