@@ -5,7 +5,7 @@ use hyper::header::HeaderMap;
 use serde_json::{Value, json};
 
 use super::message::Message;
-use crate::evidence::classifier::{self, Failure};
+use crate::evidence::classifier;
 use crate::evidence::{self, Outcome};
 use crate::http::client::header_pairs;
 
@@ -26,7 +26,7 @@ impl Message {
             _ if !self.json["error"].is_null() => error_outcome(&self.json["error"]),
             "input_required" => Outcome::Interim,
             "complete" if result["isError"] == true => {
-                classifier::tool_result(result, None).map_or(Outcome::Ambiguous, outcome_of)
+                classifier::tool_result(result, None).map_or(Outcome::Ambiguous, Outcome::of)
             }
             "complete" if evidence::has_error(&output) => Outcome::Ambiguous,
             "complete" if result["_meta"]["idempotentReplayed"] == true => Outcome::Replay,
@@ -41,12 +41,8 @@ fn error_outcome(error: &Value) -> Outcome {
     if error["code"] == URL_ELICITATION_REQUIRED {
         Outcome::Interim
     } else {
-        outcome_of(classifier::rpc_error(error, None))
+        Outcome::of(classifier::rpc_error(error, None))
     }
-}
-
-const fn outcome_of(failure: Failure) -> Outcome {
-    if failure.is_ambiguous() { Outcome::Ambiguous } else { Outcome::Rejected }
 }
 
 /// A 2xx status is no evidence by itself: only the JSON-RPC response says whether the tool ran.
