@@ -8,6 +8,7 @@ mod deprecated;
 mod examples;
 mod explore;
 pub mod export;
+mod guard;
 mod help;
 pub mod import;
 pub mod input;

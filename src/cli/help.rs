@@ -21,7 +21,7 @@ const SHORT_HELP_MAX: usize = 32;
 const GROUPS: [(&str, &[&str]); 6] = [
     ("Learn", &["summary", "run", "cases", "challenge", "quiz", "notes"]),
     ("Test", &["explore", "lab", "probe", "check"]),
-    ("Fix", &["starter"]),
+    ("Fix", &["guard", "starter"]),
     ("Analyse", &["import", "advise", "odds", "study", "key"]),
     ("Author", &["scenario", "lesson", "export", "fields", "schema"]),
     ("Set up", &["completions", "man"]),

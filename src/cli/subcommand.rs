@@ -7,8 +7,8 @@ use clap::Subcommand;
 use super::output::{Failure, print, with_lf};
 use super::values::{CiFormat, Format, LookOptions, SetOptions, SummaryFormat, Which, named};
 use super::{
-    advise, challenge, commands, examples, explore, export, import, lab, lesson, odds, pages, probe, quiz, screen,
-    starter,
+    advise, challenge, commands, examples, explore, export, guard, import, lab, lesson, odds, pages, probe, quiz,
+    screen, starter,
 };
 use crate::model::task::Name;
 use crate::model::{Contract, Scenario};
@@ -119,6 +119,8 @@ pub(super) enum Command {
     /// Find duplicates in agent transcripts, traces and logs
     #[command(after_help = import::EXAMPLES)]
     Import(Box<import::ImportArgs>),
+    /// Stop an MCP agent's retries from repeating a write
+    Guard(Box<guard::GuardArgs>),
     /// Write an agent and a service to fix, with solutions
     #[command(after_help = starter::EXAMPLES)]
     Starter(starter::StarterArgs),
@@ -177,6 +179,7 @@ impl Command {
             Self::Lab(args) => lab::open(&args),
             Self::Probe(args) => probe::run(&args),
             Self::Import(args) => import::run(&args),
+            Self::Guard(args) => guard::run(&args),
             Self::Starter(args) => starter::run(&args),
             Self::Study { format } => printed(commands::study(format)),
             Self::Export(args) => args.write().map(|()| 0),

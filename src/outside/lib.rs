@@ -7,9 +7,11 @@
 //! - [`report`]: formats results as text, JSON, Markdown and `JUnit`.
 //! - [`lab`]: a mock API and a reverse proxy that inject faults into a real client's requests.
 //! - [`probe`]: tests how a real service handles idempotency keys.
+//! - [`guard`]: an MCP proxy that keeps an agent's retries from repeating a write.
 
 mod count;
 pub mod evidence;
+pub mod guard;
 mod http;
 pub mod import;
 pub mod lab;

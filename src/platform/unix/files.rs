@@ -3,14 +3,14 @@
 use std::env;
 use std::fs::{self, DirBuilder, File};
 use std::io;
-use std::os::unix::fs::{DirBuilderExt as _, MetadataExt as _, OpenOptionsExt as _};
+use std::os::unix::fs::{DirBuilderExt as _, MetadataExt as _, OpenOptionsExt as _, PermissionsExt as _};
 use std::path::{Path, PathBuf};
 
 use retryscope_core::model::Text;
 use retryscope_core::model::text::cause;
 use rustix::process::getuid;
 
-/// The directory for saved progress, following the XDG Base Directory Specification. `None` without a home directory.
+/// The directory for saved progress and the guard's journal, following the XDG Base Directory Specification. `None` without a home directory.
 pub fn state_dir() -> Option<PathBuf> {
     let base = absolute_path("XDG_STATE_HOME").or_else(|| Some(absolute_path("HOME")?.join(".local/state")))?;
     Some(base.join("retryscope"))
@@ -43,6 +43,18 @@ pub fn ensure_private_dir(dir: &Path) -> io::Result<()> {
 /// Creates a new file that only this user can read.
 pub fn create_private(path: &Path) -> io::Result<File> {
     File::options().create_new(true).write(true).mode(0o600).open(path)
+}
+
+/// Creates `dir` and any missing parents, so that only this user can open them. Existing ones are left as they are.
+pub fn create_private_dirs(dir: &Path) -> io::Result<()> {
+    DirBuilder::new().recursive(true).mode(0o700).create(dir)
+}
+
+/// Takes away any access that other users have to a file.
+pub fn restrict_to_owner(path: &Path) -> io::Result<()> {
+    let mode = fs::metadata(path)?.mode();
+    let restricted = mode & !0o077;
+    if mode == restricted { Ok(()) } else { fs::set_permissions(path, fs::Permissions::from_mode(restricted)) }
 }
 
 /// Takes an exclusive advisory lock on `dir` until the returned file is dropped.

@@ -28,6 +28,16 @@ pub fn create_private(path: &Path) -> io::Result<File> {
     File::create_new(path)
 }
 
+/// Creates `dir` and any missing parents, with the access list of the nearest existing one.
+pub fn create_private_dirs(dir: &Path) -> io::Result<()> {
+    fs::create_dir_all(dir)
+}
+
+/// Only checks that the file exists. It keeps the access list of its directory.
+pub fn restrict_to_owner(path: &Path) -> io::Result<()> {
+    fs::metadata(path).map(drop)
+}
+
 /// Takes an exclusive lock for `dir` until the returned file is dropped. Windows can only lock files, so this uses one
 /// beside the directory.
 pub fn lock_dir(dir: &Path) -> io::Result<File> {

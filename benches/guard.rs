@@ -1,0 +1,163 @@
+//! What the guard adds to a call, compared in one run with a direct connection and with bare `SQLite` commits.
+//!
+//! Targets: a write adds at most 1.5 times two durable commits, a read adds at most 0.2 ms, and memory is flat over
+//! 100,000 calls. `cargo test --bench guard` runs a small version.
+
+use std::io::{self, BufRead as _, BufReader, Write as _};
+use std::path::{Path, PathBuf};
+use std::process::{self, Child, ChildStdout, Command, Stdio};
+use std::time::{Duration, Instant};
+use std::{env, fs};
+
+use rusqlite::Connection;
+use serde_json::{Value, json};
+
+/// How many calls are in flight in the memory run.
+const BATCH: usize = 20;
+
+fn main() {
+    let has = |flag: &str| env::args().any(|argument| argument == flag);
+    if has("--serve") {
+        return serve();
+    }
+    let (rounds, calls) = if has("--bench") { (2_000, 100_000) } else { (50, 1_000) };
+    let disk = Scratch::new(Path::new(env!("CARGO_TARGET_TMPDIR")));
+    latency(&disk.0, rounds);
+    // Flushing to a disk 100,000 times can take minutes, and does not change the memory use.
+    let shared_memory = Path::new("/dev/shm");
+    let fast = if shared_memory.is_dir() { Scratch::new(shared_memory) } else { disk };
+    memory(&fast.0, calls);
+}
+
+fn latency(directory: &Path, rounds: usize) {
+    let mut direct = Client::start(server());
+    let mut guarded = Client::start(guard(&directory.join("latency.db")));
+    let bare = Connection::open(directory.join("bare.db")).expect("a database");
+    let setup =
+        "PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL; PRAGMA fullfsync = ON; CREATE TABLE calls (text)";
+    bare.execute_batch(setup).expect("a table");
+    let mut insert = bare.prepare("INSERT INTO calls VALUES ('a call')").expect("a statement");
+
+    let mut samples = [const { Vec::new() }; 5];
+    for _ in 0..rounds {
+        let times = [
+            time(|| direct.call("read", 1)),
+            time(|| guarded.call("read", 1)),
+            time(|| direct.call("write", 1)),
+            // The guard records the delivery after it has replied. The read waits for that, so it is counted here.
+            time(|| {
+                guarded.call("write", 1);
+                guarded.call("read", 1);
+            }),
+            time(|| (0..2).for_each(|_| _ = insert.execute([]).expect("a commit"))),
+        ];
+        for (sample, time) in samples.iter_mut().zip(times) {
+            sample.push(time);
+        }
+    }
+    let [direct_read, read, direct_write, write_and_read, commits] = samples.map(median_ms);
+    let added = write_and_read - read - direct_write;
+    println!("medians of {rounds} interleaved rounds");
+    println!("a read adds   {:.3} ms", read - direct_read);
+    println!("a write adds  {added:.3} ms: {:.2} times two durable commits ({commits:.3} ms)", added / commits);
+}
+
+fn memory(directory: &Path, calls: usize) {
+    let mut client = Client::start(guard(&directory.join("memory.db")));
+    for tenth in 1..=10 {
+        (0..calls / 10 / BATCH).for_each(|_| client.call("write", BATCH));
+        if [1, 5, 10].contains(&tenth) {
+            let status = fs::read_to_string(format!("/proc/{}/status", client.process.id())).unwrap_or_default();
+            let resident = status.lines().find_map(|line| line.strip_prefix("VmRSS:"));
+            println!("memory after {:>6} writes: {}", calls / 10 * tenth, resident.map_or("needs Linux", str::trim));
+        }
+    }
+}
+
+fn time(work: impl FnOnce()) -> Duration {
+    let started = Instant::now();
+    work();
+    started.elapsed()
+}
+
+fn median_ms(mut times: Vec<Duration>) -> f64 {
+    times.sort();
+    times[times.len() / 2].as_secs_f64() * 1_000.0
+}
+
+fn server() -> Command {
+    let mut command = Command::new(env::current_exe().expect("this program's path"));
+    command.arg("--serve");
+    command
+}
+
+fn guard(journal: &Path) -> Command {
+    let mut command = Command::new(env!("CARGO_BIN_EXE_retryscope"));
+    command.args(["guard", "--journal"]).arg(journal).arg("--").arg(server().get_program()).args(server().get_args());
+    command
+}
+
+/// An MCP server that responds at once.
+fn serve() {
+    let tools = json!({ "tools": [{ "name": "read", "annotations": { "readOnlyHint": true } }, { "name": "write" }] });
+    let done = json!({ "content": [{ "type": "text", "text": "done" }] });
+    for line in io::stdin().lines().map_while(Result::ok) {
+        let request: Value = serde_json::from_str(&line).expect("a request");
+        let result = if request["method"] == "tools/list" { &tools } else { &done };
+        let response = format!("{}\n", json!({ "jsonrpc": "2.0", "id": request["id"], "result": result }));
+        io::stdout().write_all(response.as_bytes()).expect("a client");
+    }
+}
+
+struct Client {
+    process: Child,
+    output: BufReader<ChildStdout>,
+    last_id: u64,
+}
+
+impl Client {
+    fn start(mut command: Command) -> Self {
+        let mut process = command.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().expect("a process");
+        let output = BufReader::new(process.stdout.take().expect("a pipe"));
+        Self { process, output, last_id: 0 }
+    }
+
+    /// Makes `count` different calls, and waits for their results.
+    fn call(&mut self, tool: &str, count: usize) {
+        for _ in 0..count {
+            self.last_id += 1;
+            let params = json!({ "name": tool, "arguments": { "order": self.last_id, "item": "book" } });
+            let request = json!({ "jsonrpc": "2.0", "id": self.last_id, "method": "tools/call", "params": params });
+            let input = self.process.stdin.as_mut().expect("a pipe");
+            input.write_all(format!("{request}\n").as_bytes()).expect("a server");
+        }
+        for _ in 0..count {
+            let mut line = String::new();
+            self.output.read_line(&mut line).expect("a response");
+            assert!(line.contains(r#""done""#) && !line.contains("idempotentReplayed"), "{line}");
+        }
+    }
+}
+
+impl Drop for Client {
+    fn drop(&mut self) {
+        // Waiting closes its input first.
+        _ = self.process.wait();
+    }
+}
+
+struct Scratch(PathBuf);
+
+impl Scratch {
+    fn new(parent: &Path) -> Self {
+        let directory = parent.join(format!("retryscope-guard-bench-{}", process::id()));
+        fs::create_dir_all(&directory).expect("a directory");
+        Self(directory)
+    }
+}
+
+impl Drop for Scratch {
+    fn drop(&mut self) {
+        _ = fs::remove_dir_all(&self.0);
+    }
+}

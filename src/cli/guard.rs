@@ -1,0 +1,140 @@
+//! The `guard` command, with `guard list` and `guard resolve`.
+
+use std::fmt::Write as _;
+use std::path::{Path, PathBuf};
+
+use clap::{Args, Subcommand};
+use retryscope_outside::guard::{self, Options, Resolution, UnresolvedCall};
+use serde::Serialize;
+
+use super::input;
+use super::output::{Failure, print, warn};
+use super::values::Format;
+use crate::model::Text;
+use crate::model::text::fit;
+use crate::report::json;
+
+const EXAMPLES: &str = r#"Examples:
+  retryscope guard -- npx their-server
+  retryscope guard --identity create_issue=repo,title -- npx their-server
+  retryscope guard list
+  retryscope guard resolve 7 --not-applied
+
+In an MCP client's configuration:
+  { "command": "retryscope", "args": ["guard", "--", "npx", "their-server"] }
+
+The guard holds back cancellations of writes, so Stop in the client does not stop a write. The simulator's guard strategy is a different thing.
+
+Exit status: 0 when the client leaves, the server's if that exits first, 2 for invalid input, 128+n after signal n."#;
+
+/// The width at which `list` cuts arguments and responses. Its JSON has them in full.
+const VALUE_COLUMNS_MAX: usize = 300;
+
+#[derive(Debug, Args)]
+#[command(after_help = EXAMPLES, subcommand_negates_reqs = true, disable_help_subcommand = true)]
+#[command(subcommand_value_name = "SUBCOMMAND", subcommand_help_heading = "Subcommands")]
+pub(super) struct GuardArgs {
+    /// Journal file [default: in the state directory]
+    ///
+    /// The default is retryscope/guard.db below `$XDG_STATE_HOME`, or else below ~/.local/state (%LOCALAPPDATA% on
+    /// Windows).
+    #[arg(long, value_name = "FILE", global = true)]
+    journal: Option<PathBuf>,
+    #[command(flatten)]
+    options: Options,
+    #[command(subcommand)]
+    review: Option<Review>,
+}
+
+#[derive(Debug, Subcommand)]
+enum Review {
+    /// List the calls whose outcome is not known
+    List {
+        /// Output format
+        #[arg(long, value_name = "FORMAT", default_value = "text")]
+        format: Format,
+    },
+    /// Record whether a call took effect
+    Resolve {
+        /// The call's ID, from `guard list`
+        #[arg(value_name = "ID")]
+        id: i64,
+        #[command(flatten)]
+        finding: Finding,
+    },
+}
+
+#[derive(Debug, Args)]
+#[group(required = true, multiple = false)]
+struct Finding {
+    /// It took effect: never send it again as a retry
+    #[arg(long)]
+    applied: bool,
+    /// It had no effect and will have none: allow a retry
+    #[arg(long)]
+    not_applied: bool,
+}
+
+pub(super) fn run(args: &GuardArgs) -> Result<u8, Failure> {
+    let journal = guard::journal_path(args.journal.as_deref()).map_err(|error| error.to_string())?;
+    let text = match &args.review {
+        Some(Review::List { format }) => list(&journal, *format),
+        Some(Review::Resolve { id, finding }) => resolve(&journal, *id, finding),
+        None => {
+            let signal = retryscope_platform::signals::record_termination();
+            return Ok(guard::serve(&args.options, &journal, &signal).map_err(|error| error.to_string())?);
+        }
+    };
+    print(&text.map_err(|error| error.to_string())?).map(|()| 0)
+}
+
+fn list(journal: &Path, format: Format) -> Result<String, guard::Error> {
+    #[derive(Serialize)]
+    struct List {
+        calls: Vec<UnresolvedCall>,
+    }
+
+    let calls = guard::unresolved(journal)?;
+    if !journal.exists() {
+        warn(&format!("{}: there is no journal yet; if the guard uses another, pass --journal", input::shown(journal)));
+    }
+    if format == Format::Json {
+        return Ok(json::pretty(&List { calls }));
+    }
+    if calls.is_empty() {
+        return Ok("No unresolved calls.\n".to_owned());
+    }
+    let mut text: String = calls.iter().map(describe).collect();
+    text.push_str(
+        "Check whether each call took effect, then run: retryscope guard resolve ID --applied|--not-applied\n",
+    );
+    Ok(text)
+}
+
+fn describe(call: &UnresolvedCall) -> String {
+    let safe = |text: &str| fit(&Text::new(text), VALUE_COLUMNS_MAX, "...");
+    let mut text =
+        format!("{}  {}  {} ({})  {}\n", call.id, call.state, safe(&call.tool), safe(&call.server), call.sent_at);
+    let details = [
+        ("arguments", Some(call.arguments.get())),
+        ("key", call.key.as_ref().map(|key| key.get())),
+        ("response", call.response.as_deref()),
+    ];
+    for (name, value) in details {
+        if let Some(value) = value {
+            _ = writeln!(text, "    {name}: {}", safe(value));
+        }
+    }
+    text + "\n"
+}
+
+fn resolve(journal: &Path, id: i64, finding: &Finding) -> Result<String, guard::Error> {
+    let resolution = if finding.applied { Resolution::Applied } else { Resolution::NotApplied };
+    let is_running = guard::resolve(journal, id, resolution)?;
+    if is_running && finding.not_applied {
+        warn(&format!("the server has not responded to call {id}, so it may still take effect"));
+    }
+    let consequence =
+        if finding.applied { "applied. A retry will not be sent" } else { "not applied. A retry will be sent" };
+    Ok(format!("Call {id} is resolved as {consequence}.\n"))
+}

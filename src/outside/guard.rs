@@ -1,0 +1,32 @@
+//! An MCP proxy that never silently repeats a write whose outcome the client may not know. See `docs/guard.md`.
+//!
+//! From the bottom up:
+//!
+//! - `record`: a journalled call and its state changes. Pure.
+//! - `decision`: what to do with a new call, given the earlier ones. Pure.
+//! - `store`, `journal`: transactions on records, and their implementation in `SQLite`.
+//! - `coordinator`: commits each decision, and tracks the requests that wait. It has no clock and no I/O of its own.
+//! - `tools`, `request`, `outcome`, `reply`: translate between MCP messages and the types above.
+//! - `proxy`: the pipes and the event loop.
+//! - `review`: lets a person list and resolve calls.
+
+mod coordinator;
+mod decision;
+mod error;
+mod journal;
+mod options;
+mod outcome;
+mod proxy;
+mod record;
+mod reply;
+mod request;
+mod review;
+mod store;
+mod tools;
+
+pub use error::Error;
+pub use journal::journal_path;
+pub use options::Options;
+pub use proxy::serve;
+pub use record::Resolution;
+pub use review::{UnresolvedCall, resolve, unresolved};

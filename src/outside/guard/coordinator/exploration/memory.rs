@@ -1,0 +1,58 @@
+//! A journal in memory, which can be cloned and compared. It stores no arguments.
+
+use std::collections::BTreeMap;
+
+use crate::guard::decision::Call;
+use crate::guard::record::{CallId, ProcessId, Record};
+use crate::guard::store::{Durability, Payload, Result, Store, Table, Target};
+
+#[derive(Clone, Default, Hash)]
+pub(super) struct Memory {
+    pub(super) calls: BTreeMap<CallId, (Record, Payload)>,
+    pub(super) alive: [ProcessId; 2],
+}
+
+impl Store for Memory {
+    fn transaction<T>(&mut self, _: Durability, work: impl FnOnce(&mut dyn Table) -> Result<T>) -> Result<T> {
+        work(self)
+    }
+}
+
+impl Table for Memory {
+    fn related(&self, _: &Call) -> Result<Vec<Record>> {
+        Ok(self.calls.values().map(|(record, _)| record.clone()).collect())
+    }
+
+    fn find(&self, target: &Target) -> Result<Option<Record>> {
+        let Target::Call(id) = target else { return Ok(None) };
+        Ok(self.calls.get(id).map(|(record, _)| record.clone()))
+    }
+
+    fn payload(&self, id: CallId) -> Result<Payload> {
+        Ok(self.calls[&id].1.clone())
+    }
+
+    fn insert(&mut self, record: &Record, _: &str) -> Result<CallId> {
+        let id = self.calls.keys().last().map_or(1, |last| last + 1);
+        self.calls.insert(id, (Record { id, ..record.clone() }, Payload::default()));
+        Ok(id)
+    }
+
+    fn save(&mut self, record: &Record) -> Result<()> {
+        self.calls.get_mut(&record.id).unwrap().0 = record.clone();
+        Ok(())
+    }
+
+    fn set_arguments(&mut self, _: CallId, _: &str) -> Result<()> {
+        Ok(())
+    }
+
+    fn set_response(&mut self, id: CallId, response: Option<&str>) -> Result<()> {
+        self.calls.get_mut(&id).unwrap().1.response = response.map(str::to_owned);
+        Ok(())
+    }
+
+    fn is_alive(&self, process: ProcessId) -> bool {
+        self.alive.contains(&process)
+    }
+}

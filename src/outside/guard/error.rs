@@ -1,0 +1,109 @@
+//! The errors of the guard's commands and of its journal.
+
+use std::path::{Path, PathBuf};
+use std::{fmt, io};
+
+use rusqlite::ErrorCode;
+
+use crate::model::Text;
+use crate::model::text::{cause, reason};
+use crate::process::StartError;
+
+/// The reason that a guard command failed.
+#[derive(Debug)]
+pub struct Error(pub(super) ErrorKind);
+
+#[derive(Debug)]
+pub(super) enum ErrorKind {
+    NoStateDirectory,
+    RepeatedIdentity(String),
+    Server(StartError),
+    Journal(PathBuf, JournalError),
+    NoSuchCall(PathBuf, i64),
+    /// The server responded, so there is nothing for a person to decide.
+    HadNoEffect(i64),
+}
+
+impl From<ErrorKind> for Error {
+    fn from(kind: ErrorKind) -> Self {
+        Self(kind)
+    }
+}
+
+impl fmt::Display for Error {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match &self.0 {
+            ErrorKind::NoStateDirectory => f.write_str("there is no home directory for the journal; pass --journal"),
+            ErrorKind::RepeatedIdentity(tool) => {
+                write!(f, "--identity names {} twice; list its arguments once, separated by commas", Text::new(tool))
+            }
+            ErrorKind::Server(error) => error.fmt(f),
+            ErrorKind::Journal(path, error) => write!(f, "{}: {error}", shown(path)),
+            ErrorKind::NoSuchCall(path, id) => {
+                write!(f, "{}: there is no call {id}; see `retryscope guard list`", shown(path))
+            }
+            ErrorKind::HadNoEffect(id) => write!(f, "call {id} needs no resolution: the server did not run it"),
+        }
+    }
+}
+
+impl std::error::Error for Error {}
+
+pub(super) fn shown(path: &Path) -> Text {
+    Text::new(&path.to_string_lossy())
+}
+
+#[derive(Debug)]
+pub(super) enum JournalError {
+    Locked,
+    Full,
+    Corrupt,
+    /// The file belongs to something else.
+    Foreign,
+    Newer(i64),
+    File(io::Error),
+    Database(rusqlite::Error),
+}
+
+impl fmt::Display for JournalError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Locked => f.write_str("the journal is locked by another program; close it and try again"),
+            Self::Full => f.write_str("the journal cannot grow because the disk is full; free some space"),
+            Self::Corrupt => f.write_str(
+                "the journal is corrupt; check any recent writes by hand, move the file away and restart the guard",
+            ),
+            Self::Foreign => {
+                f.write_str("the file is corrupt or is not a guard journal; move it away, or pass another --journal")
+            }
+            Self::Newer(version) => {
+                write!(f, "the journal has format version {version}, which needs a newer retryscope; upgrade")
+            }
+            Self::File(error) => write!(f, "the journal cannot be opened: {}", reason(error, "file", "write it")),
+            Self::Database(error) => write!(
+                f,
+                "the journal cannot be used: {}; check its permissions and whether the disk is full",
+                Text::new(&cause(error))
+            ),
+        }
+    }
+}
+
+impl From<io::Error> for JournalError {
+    fn from(error: io::Error) -> Self {
+        if error.kind() == io::ErrorKind::StorageFull { Self::Full } else { Self::File(error) }
+    }
+}
+
+impl From<rusqlite::Error> for JournalError {
+    fn from(error: rusqlite::Error) -> Self {
+        match error.sqlite_error_code() {
+            Some(ErrorCode::DatabaseBusy | ErrorCode::DatabaseLocked) => Self::Locked,
+            Some(ErrorCode::DiskFull) => Self::Full,
+            Some(ErrorCode::NotADatabase) => Self::Foreign,
+            // Without a code, a stored value or a row is not what the format says.
+            Some(ErrorCode::DatabaseCorrupt) | None => Self::Corrupt,
+            Some(_) => Self::Database(error),
+        }
+    }
+}

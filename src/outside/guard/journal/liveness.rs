@@ -1,0 +1,67 @@
+//! Tells which guards are alive. Each holds a lock on a file of its own, which the OS releases however it exits.
+//!
+//! A lease would not do: if it expired during a slow write, the write would look abandoned.
+
+use std::fs::{self, File, TryLockError};
+use std::io;
+use std::path::{Path, PathBuf};
+
+use retryscope_platform::files;
+
+use crate::guard::record::ProcessId;
+
+#[derive(Debug)]
+pub(super) struct Liveness {
+    directory: PathBuf,
+    own: Option<(ProcessId, File)>,
+}
+
+impl Liveness {
+    /// `journal` must be canonical, so that all processes use the same directory.
+    pub(super) fn new(journal: &Path) -> Self {
+        let mut directory = journal.as_os_str().to_owned();
+        directory.push("-locks");
+        Self { directory: directory.into(), own: None }
+    }
+
+    /// Takes this process's lock, and removes the files of dead processes.
+    ///
+    /// Call it within a transaction, so that no other process is between creating its file and locking it.
+    pub(super) fn announce(&mut self, process: ProcessId) -> io::Result<()> {
+        if self.own.is_some() {
+            return Ok(());
+        }
+        files::create_private_dirs(&self.directory)?;
+        for entry in fs::read_dir(&self.directory)?.flatten() {
+            let is_lock_file = entry.file_name().to_str().is_some_and(|name| name.parse::<ProcessId>().is_ok());
+            if is_lock_file && !is_locked(&entry.path()) {
+                _ = fs::remove_file(entry.path());
+            }
+        }
+        let file = files::create_private(&self.path(process))?;
+        file.lock()?;
+        self.own = Some((process, file));
+        Ok(())
+    }
+
+    pub(super) fn is_alive(&self, process: ProcessId) -> bool {
+        self.own.as_ref().is_some_and(|(own, _)| *own == process) || is_locked(&self.path(process))
+    }
+
+    fn path(&self, process: ProcessId) -> PathBuf {
+        self.directory.join(process.to_string())
+    }
+}
+
+/// A failure counts as unlocked. That makes the process's calls unknown, which is the cautious state.
+fn is_locked(path: &Path) -> bool {
+    File::open(path).is_ok_and(|file| matches!(file.try_lock_shared(), Err(TryLockError::WouldBlock)))
+}
+
+impl Drop for Liveness {
+    fn drop(&mut self) {
+        if let Some((process, _)) = self.own.take() {
+            _ = fs::remove_file(self.path(process));
+        }
+    }
+}

@@ -1,0 +1,166 @@
+//! The queries on the `calls` table.
+
+use rusqlite::types::{FromSqlError, ToSql};
+use rusqlite::{Connection, OptionalExtension as _, Params, Row, params};
+
+use super::Server;
+use super::liveness::Liveness;
+use crate::guard::decision::Call;
+use crate::guard::record::{CallId, ProcessId, Record, State, Timestamp, now};
+use crate::guard::store::{Payload, Result, Table, Target};
+
+/// The columns of a [`Record`] after its id, in the order of [`read`] and [`Calls::write`].
+const COLUMNS: &str = "tool, operation, identity, key, state, is_strict, started_at, task, blame, sender, send, \
+    is_resent, overdue_at, waiter, attempt, deadline, was_abandoned, seen_at, warned_at, waiter_warned_at";
+/// One placeholder for each of those, and for `relevant_until` and `expires_at`.
+const VALUES: &str = "?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?";
+
+/// The table, within a transaction.
+pub(in crate::guard) struct Calls<'a> {
+    pub(super) connection: &'a Connection,
+    pub(super) server: &'a Server,
+    pub(super) liveness: &'a Liveness,
+}
+
+impl Calls<'_> {
+    /// The records of every server that never expire, oldest first.
+    pub(in crate::guard) fn unresolved(&self) -> Result<Vec<Record>> {
+        self.select("expires_at IS NULL ORDER BY id", [])
+    }
+
+    pub(in crate::guard) fn server_name(&self, id: CallId) -> Result<String> {
+        Ok(self.connection.query_row("SELECT server_name FROM calls WHERE id = ?", [id], |row| row.get(0))?)
+    }
+
+    pub(super) fn delete_expired(&self, now: Timestamp) -> Result<()> {
+        self.execute("DELETE FROM calls WHERE expires_at <= ?", [now])
+    }
+
+    /// Deletes the calls of `process` that had one request and expire by `limit`.
+    pub(super) fn delete_unshared(&self, process: ProcessId, limit: Timestamp) -> Result<()> {
+        self.execute("DELETE FROM calls WHERE expires_at <= ? AND waiter = ? AND attempt = 1", [limit, process])
+    }
+
+    fn execute(&self, statement: &str, parameters: impl Params) -> Result<()> {
+        self.connection.execute(statement, parameters)?;
+        Ok(())
+    }
+
+    fn select(&self, condition: &str, parameters: impl Params) -> Result<Vec<Record>> {
+        let mut statement = self.connection.prepare(&format!("SELECT id, {COLUMNS} FROM calls WHERE {condition}"))?;
+        Ok(statement.query_map(parameters, read)?.collect::<rusqlite::Result<_>>()?)
+    }
+
+    /// Runs a statement whose parameters are [`VALUES`] and then `more`.
+    fn write(&self, statement: &str, record: &Record, more: &[&dyn ToSql]) -> Result<()> {
+        let state: &str = record.state.into();
+        let blame = serde_json::json!(record.blame).to_string();
+        let relevant_until = if record.state == State::Rejected { 0 } else { record.seen_at.unwrap_or(i64::MAX) };
+        let expires_at = record.retention().map(|retention| now() + retention);
+        let values = params![
+            record.tool,
+            record.operation,
+            record.identity,
+            record.key,
+            state,
+            record.is_strict,
+            record.started_at,
+            record.task,
+            blame,
+            record.sender,
+            record.send,
+            record.is_resent,
+            record.overdue_at,
+            record.waiter,
+            record.attempt,
+            record.deadline,
+            record.was_abandoned,
+            record.seen_at,
+            record.warned_at,
+            record.waiter_warned_at,
+            relevant_until,
+            expires_at,
+        ];
+        self.execute(statement, [values, more].concat().as_slice())
+    }
+}
+
+fn read(row: &Row<'_>) -> rusqlite::Result<Record> {
+    Ok(Record {
+        id: row.get(0)?,
+        tool: row.get(1)?,
+        operation: row.get(2)?,
+        identity: row.get(3)?,
+        key: row.get(4)?,
+        state: row.get::<_, String>(5)?.parse().map_err(|_| FromSqlError::InvalidType)?,
+        is_strict: row.get(6)?,
+        started_at: row.get(7)?,
+        task: row.get(8)?,
+        blame: serde_json::from_str(&row.get::<_, String>(9)?).map_err(|_| FromSqlError::InvalidType)?,
+        sender: row.get(10)?,
+        send: row.get(11)?,
+        is_resent: row.get(12)?,
+        overdue_at: row.get(13)?,
+        waiter: row.get(14)?,
+        attempt: row.get(15)?,
+        deadline: row.get(16)?,
+        was_abandoned: row.get(17)?,
+        seen_at: row.get(18)?,
+        warned_at: row.get(19)?,
+        waiter_warned_at: row.get(20)?,
+    })
+}
+
+impl Table for Calls<'_> {
+    fn related(&self, call: &Call) -> Result<Vec<Record>> {
+        let server = &self.server.digest;
+        let condition = "server = ? AND tool = ? AND relevant_until > ?";
+        let mut records = self.select(condition, params![server, call.tool, call.arrived_at])?;
+        if let Some(identity) = &call.identity {
+            records.extend(self.select("server = ? AND tool = ? AND identity = ?", [server, &call.tool, identity])?);
+        }
+        records.sort_by_key(|record| record.id);
+        records.dedup_by_key(|record| record.id);
+        Ok(records)
+    }
+
+    fn find(&self, target: &Target) -> Result<Option<Record>> {
+        let mut records = match target {
+            Target::Call(id) => self.select("id = ?", [id])?,
+            Target::Task(task) => self.select("server = ? AND task = ? ORDER BY id", [&self.server.digest, task])?,
+        };
+        Ok(records.pop())
+    }
+
+    fn payload(&self, id: CallId) -> Result<Payload> {
+        let read = |row: &Row<'_>| Ok(Payload { arguments: row.get(0)?, response: row.get(1)? });
+        let query = "SELECT arguments, response FROM calls WHERE id = ?";
+        Ok(self.connection.query_row(query, [id], read).optional()?.unwrap_or_default())
+    }
+
+    fn insert(&mut self, record: &Record, arguments: &str) -> Result<CallId> {
+        let statement = format!(
+            "INSERT INTO calls ({COLUMNS}, relevant_until, expires_at, server, server_name, arguments) \
+            VALUES ({VALUES}, ?, ?, ?)"
+        );
+        self.write(&statement, record, params![self.server.digest, self.server.name, arguments])?;
+        Ok(self.connection.last_insert_rowid())
+    }
+
+    fn save(&mut self, record: &Record) -> Result<()> {
+        let statement = format!("UPDATE calls SET ({COLUMNS}, relevant_until, expires_at) = ({VALUES}) WHERE id = ?");
+        self.write(&statement, record, params![record.id])
+    }
+
+    fn set_arguments(&mut self, id: CallId, arguments: &str) -> Result<()> {
+        self.execute("UPDATE calls SET arguments = ? WHERE id = ?", params![arguments, id])
+    }
+
+    fn set_response(&mut self, id: CallId, response: Option<&str>) -> Result<()> {
+        self.execute("UPDATE calls SET response = ? WHERE id = ?", params![response, id])
+    }
+
+    fn is_alive(&self, process: ProcessId) -> bool {
+        self.liveness.is_alive(process)
+    }
+}

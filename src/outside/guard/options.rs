@@ -1,0 +1,98 @@
+//! The options of a running guard.
+
+use std::ffi::OsString;
+
+use clap::Args;
+use clap::builder::NonEmptyStringValueParser;
+
+use super::coordinator::Settings;
+use super::decision::Policy;
+use super::error::{Error, ErrorKind};
+use super::record::ProcessId;
+use crate::model::SimDuration;
+
+/// The server to start, and how to guard its tools.
+#[derive(Clone, Debug, Args)]
+#[group(id = "guard-options")]
+pub struct Options {
+    /// Time after which the client stops waiting
+    ///
+    /// A result that arrives later counts as not seen. Set it just below the client's own timeout, if that is under
+    /// 60 s and the client does not cancel calls.
+    #[arg(long, value_name = "TIME", default_value = "59s", value_parser = timeout)]
+    client_timeout: SimDuration,
+    /// Resend a retry under the first call's key
+    ///
+    /// Only for tools with an idempotency key argument. Retries then complete without a person, but a server that
+    /// ignores keys repeats the write.
+    #[arg(long)]
+    trust_keys: bool,
+    /// Name of the idempotency key argument
+    ///
+    /// Names such as `idempotencyKey`, `idempotency_key` and `clientToken` are found without it.
+    #[arg(long, value_name = "NAME", value_parser = NonEmptyStringValueParser::new())]
+    pub(super) key: Option<String>,
+    /// Arguments that identify an operation of TOOL
+    ///
+    /// Calls with equal values run at most once in 7 days, and calls with other values are always forwarded. May be
+    /// repeated for other tools.
+    #[arg(long = "identity", value_name = "TOOL=ARG,...", value_parser = identity)]
+    identities: Vec<Identity>,
+    /// Do not guard tools that match, such as 'get_*'
+    ///
+    /// For read tools without `readOnlyHint`. May be repeated.
+    #[arg(long = "read-tool", value_name = "PATTERN", value_parser = NonEmptyStringValueParser::new())]
+    pub(super) read_tools: Vec<String>,
+    /// Withhold calls until a person resolves the doubt
+    ///
+    /// Also treats every error as an unknown outcome.
+    #[arg(long)]
+    pub(super) strict: bool,
+    /// MCP server to start, with its arguments
+    #[arg(value_name = "COMMAND", last = true, required = true)]
+    pub(super) command: Vec<OsString>,
+}
+
+#[derive(Clone, Debug)]
+struct Identity {
+    tool: String,
+    arguments: Vec<String>,
+}
+
+impl Options {
+    pub(super) fn check(&self) -> Result<(), Error> {
+        for (index, identity) in self.identities.iter().enumerate() {
+            if self.identities[..index].iter().any(|earlier| earlier.tool == identity.tool) {
+                return Err(ErrorKind::RepeatedIdentity(identity.tool.clone()).into());
+            }
+        }
+        Ok(())
+    }
+
+    /// The sorted names of the arguments that identify an operation of `tool`.
+    pub(super) fn identity(&self, tool: &str) -> Option<&[String]> {
+        self.identities.iter().find(|identity| identity.tool == tool).map(|identity| identity.arguments.as_slice())
+    }
+
+    pub(super) const fn settings(&self, process: ProcessId) -> Settings {
+        let policy = Policy { trust_keys: self.trust_keys, is_strict: self.strict };
+        Settings { process, policy, client_timeout: self.client_timeout.as_ms().cast_signed() * 1_000 }
+    }
+}
+
+fn timeout(text: &str) -> Result<SimDuration, String> {
+    let timeout: SimDuration = text.parse()?;
+    if timeout.is_zero() { Err("expected at least 1ms".to_owned()) } else { Ok(timeout) }
+}
+
+fn identity(text: &str) -> Result<Identity, &'static str> {
+    const FORM: &str = "expected a tool and its arguments, such as create_issue=repo,title";
+    let (tool, arguments) = text.split_once('=').ok_or(FORM)?;
+    let mut arguments: Vec<String> = arguments.split(',').map(|name| name.trim().to_owned()).collect();
+    if tool.trim().is_empty() || arguments.iter().any(String::is_empty) {
+        return Err(FORM);
+    }
+    arguments.sort();
+    arguments.dedup();
+    Ok(Identity { tool: tool.trim().to_owned(), arguments })
+}

@@ -1,0 +1,176 @@
+//! Reads what a response proves about a guarded call.
+
+use std::collections::BTreeMap;
+
+use serde_json::Value;
+
+use super::record::{Blame, Outcome};
+use crate::evidence::classifier::{self, Failure};
+use crate::evidence::{self, words};
+use crate::mcp::message::Message;
+use crate::mcp::rpc::ErrorCode;
+use crate::model::json::plain;
+
+/// The server needs the user to open a URL first (revision 2025-11-25).
+const URL_ELICITATION_REQUIRED: i64 = -32_042;
+/// How much of an error is searched for the names of arguments.
+const ERROR_CHARS_MAX: usize = 2_000;
+
+// Phrases are separated by `|`, and matched against lower-case words.
+const ABOUT_ALL_ARGUMENTS: &str = "validation error|validation failed|invalid argument|invalid arguments|\
+    invalid parameter|invalid parameters|invalid params|invalid input";
+const BEFORE_NAME: &str = "invalid|missing|unknown|unexpected|unsupported|malformed";
+const FILLER: &str = "required argument parameter param field property value for the";
+const AFTER_NAME: &str = "must|cannot be|should be|required|invalid|is required|is invalid|is missing|is not|is too|\
+    field required|input should|expected";
+/// A complaint about these comes after the tool has run.
+const AFTERMATH: &str = "output response result upstream";
+
+/// The call that a response belongs to.
+#[derive(Debug, Default)]
+pub(super) struct Context {
+    /// Empty if it is not known.
+    pub(super) tool: String,
+    /// The digest of each argument that was sent.
+    pub(super) fields: BTreeMap<String, String>,
+    /// The arguments in the tool's schema.
+    pub(super) declared: Vec<String>,
+}
+
+/// `context` is only needed for an error.
+pub(super) fn classify(response: &Message, context: impl FnOnce() -> Context, is_strict: bool) -> Outcome {
+    let error = &response.json["error"];
+    let result = &response.json["result"];
+    if let Some(task) = task_id(result) {
+        return Outcome::Task(task);
+    }
+    match response.evidence().outcome {
+        _ if error["code"] == URL_ELICITATION_REQUIRED => return Outcome::NeedsInput,
+        evidence::Outcome::Success | evidence::Outcome::Replay | evidence::Outcome::Accepted => {
+            return Outcome::Success;
+        }
+        evidence::Outcome::Interim => return Outcome::NeedsInput,
+        _ => {}
+    }
+    let context = context();
+    let tool = (!context.tool.is_empty()).then_some(context.tool.as_str());
+    let failure =
+        if error.is_null() { classifier::tool_result(result, tool) } else { Some(classifier::rpc_error(error, tool)) };
+    match failure.unwrap_or(Failure::Unrecognised) {
+        _ if is_strict => Outcome::Ambiguous(Blame::new()),
+        failure if !failure.is_ambiguous() => Outcome::Rejected,
+        Failure::LooksRejected | Failure::Unrecognised => {
+            let is_invalid_params = error["code"] == ErrorCode::InvalidParams as i64;
+            Outcome::Ambiguous(blame(&summary(response), is_invalid_params, &context))
+        }
+        _ => Outcome::Ambiguous(Blame::new()),
+    }
+}
+
+/// A task handle is the result itself in the 2026-07-28 extension, and is nested in 2025-11-25.
+pub(super) fn task_id(result: &Value) -> Option<String> {
+    let task = if result["resultType"] == "task" { result } else { &result["task"] };
+    task.get("taskId").map(plain)
+}
+
+/// The text of a result or an error, as a model would read it.
+pub(super) fn summary(response: &Message) -> String {
+    if let Some(message) = response.json["error"]["message"].as_str() {
+        return message.to_owned();
+    }
+    let blocks = response.json["result"]["content"].as_array().into_iter().flatten();
+    let texts: Vec<&str> = blocks.filter_map(|block| block["text"].as_str()).collect();
+    if texts.is_empty() { plain(&response.output()) } else { texts.join("\n") }
+}
+
+/// The arguments that an error describes as invalid.
+///
+/// The outcome stays unknown, because a tool may complain after it has had an effect. But a call that changes one of
+/// these arguments is a correction, and not a reworded retry.
+fn blame(error: &str, is_invalid_params: bool, context: &Context) -> Blame {
+    let words = words::split(&error.chars().take(ERROR_CHARS_MAX).collect::<String>());
+    let names = context.fields.keys().chain(&context.declared);
+    let entry = |name: &String| (name.clone(), context.fields.get(name).cloned());
+    let is_about = |name: &&String| complains_about(&words, &words::split(name));
+    let named: Blame = names.clone().filter(is_about).map(entry).collect();
+    let is_general = is_invalid_params || (0..words.len()).any(|at| starts_with(&words[at..], ABOUT_ALL_ARGUMENTS));
+    if words.iter().any(|word| words::lists(AFTERMATH, word)) {
+        Blame::new()
+    } else if named.is_empty() && is_general {
+        names.map(entry).collect()
+    } else {
+        named
+    }
+}
+
+/// Whether the words hold `invalid NAME`, `NAME must be` or the like.
+fn complains_about(words: &[String], name: &[String]) -> bool {
+    let mut positions = (0..words.len()).filter(|at| !name.is_empty() && words[*at..].starts_with(name));
+    positions.any(|at| {
+        let before = words[..at].iter().rposition(|word| !words::lists(FILLER, word));
+        before.is_some_and(|before| starts_with(&words[before..], BEFORE_NAME))
+            || starts_with(&words[at + name.len()..], AFTER_NAME)
+    })
+}
+
+fn starts_with(words: &[String], phrases: &str) -> bool {
+    phrases.split('|').any(|phrase| {
+        phrase.split(' ').enumerate().all(|(index, expected)| words.get(index).is_some_and(|word| word == expected))
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    fn classified(response: &Value, is_strict: bool) -> Outcome {
+        let fields = ["amountCents", "body"].map(|name| (name.to_owned(), "digest".to_owned())).into();
+        let context = Context { tool: "pay".into(), fields, declared: vec!["to".into()] };
+        classify(&Message::parse(response.to_string()), || context, is_strict)
+    }
+
+    fn tool_error(text: &str) -> Value {
+        json!({ "result": { "isError": true, "content": [{ "type": "text", "text": text }] } })
+    }
+
+    #[test]
+    fn only_a_complaint_about_an_argument_allows_a_correction() {
+        let all = ["amountCents", "body", "to"];
+        for (response, expected) in [
+            (tool_error("amount_cents must be positive"), &["amountCents"][..]),
+            (tool_error("Missing required argument 'to'"), &["to"]),
+            (tool_error("Validation failed: body is too long"), &["body"]),
+            (tool_error("Invalid arguments"), &all),
+            (json!({ "error": { "code": -32_602, "message": "no" } }), &all),
+            (json!({ "error": { "code": -32_602, "message": "Output validation error: body is required" } }), &[]),
+            (tool_error("Invalid response body"), &[]),
+            (tool_error("Sent the body, but failed to save: invalid session"), &[]),
+            (tool_error("502 Bad Gateway: invalid body"), &[]),
+            (tool_error("card declined"), &[]),
+        ] {
+            let Outcome::Ambiguous(blame) = classified(&response, false) else { panic!("{response}") };
+            assert_eq!(blame.keys().collect::<Vec<_>>(), expected, "{response}");
+        }
+    }
+
+    #[test]
+    fn strict_mode_doubts_every_error_but_no_interim_result() {
+        let unknown = || Outcome::Ambiguous(Blame::new());
+        let task = || Outcome::Task("t".into());
+        for (response, normal, strict) in [
+            (json!({ "result": { "content": [] } }), Outcome::Success, Outcome::Success),
+            (tool_error("Input validation error: 'to' is required"), Outcome::Rejected, unknown()),
+            (json!({ "result": { "structuredContent": { "error": "timeout" } } }), unknown(), unknown()),
+            (json!({ "result": { "resultType": "future" } }), unknown(), unknown()),
+            (json!({ "result": { "resultType": "input_required" } }), Outcome::NeedsInput, Outcome::NeedsInput),
+            (json!({ "error": { "code": -32_042 } }), Outcome::NeedsInput, Outcome::NeedsInput),
+            (json!({ "result": { "task": { "taskId": "t" } } }), task(), task()),
+            (json!({ "result": { "resultType": "task", "taskId": "t" } }), task(), task()),
+        ] {
+            assert_eq!(classified(&response, false), normal, "{response}");
+            assert_eq!(classified(&response, true), strict, "{response}");
+        }
+    }
+}

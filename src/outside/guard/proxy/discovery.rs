@@ -1,0 +1,111 @@
+//! Lists the server's tools if the client calls one without having listed it, as a client with a cached list does.
+
+use std::time::{Duration, Instant};
+
+use serde_json::{Map, Value, json};
+
+use super::{OPEN_CALLS_MAX, Proxy};
+use crate::guard::record::Timestamp;
+use crate::guard::tools::is_read_tool;
+use crate::mcp::message::Message;
+use crate::mcp::{META_CAPABILITIES, META_VERSION};
+
+/// After this time, calls go ahead, and unlisted tools are guarded.
+const LIST_TIMEOUT: Duration = Duration::from_secs(5);
+
+#[derive(Debug, Default)]
+pub(super) enum Discovery {
+    #[default]
+    NotStarted,
+    Listing {
+        started: Instant,
+        /// The parameters of each `tools/list` request, without the cursor.
+        params: Value,
+        /// The calls that wait for the list, with their arrival times.
+        held: Vec<(Message, Timestamp)>,
+    },
+    Done,
+}
+
+impl Discovery {
+    pub(super) const fn is_holding(&self) -> bool {
+        matches!(self, Self::Listing { .. })
+    }
+
+    /// Drops a held call. Returns whether there was one.
+    pub(super) fn cancel(&mut self, id: &Value) -> bool {
+        let Self::Listing { held, .. } = self else { return false };
+        held.extract_if(.., |(call, _)| call.id() == id).count() > 0
+    }
+}
+
+impl Proxy<'_> {
+    /// Returns the call unless it has to wait for the list.
+    pub(super) fn hold_until_listed(&mut self, call: Message, at: Timestamp) -> Option<Message> {
+        let name = call.tool().unwrap_or_default();
+        match &mut self.discovery {
+            Discovery::Listing { held, .. } if held.len() < OPEN_CALLS_MAX => held.push((call, at)),
+            Discovery::NotStarted if self.catalog.get(name).is_none() && !is_read_tool(name, self.options) => {
+                let params = list_params(&call);
+                self.request_list(&params);
+                self.discovery = Discovery::Listing { started: Instant::now(), params, held: vec![(call, at)] };
+            }
+            Discovery::Listing { .. } => {
+                self.end_discovery();
+                return Some(call);
+            }
+            Discovery::NotStarted | Discovery::Done => return Some(call),
+        }
+        None
+    }
+
+    /// Takes the response to the guard's own `tools/list`.
+    pub(super) fn continue_discovery(&mut self, response: &Message) {
+        let Discovery::Listing { params, .. } = &self.discovery else { return };
+        if let Some(cursor) = response.json["result"]["nextCursor"].as_str() {
+            let mut params = params.clone();
+            params["cursor"] = cursor.into();
+            self.request_list(&params);
+        } else {
+            self.end_discovery();
+        }
+    }
+
+    pub(super) fn expire_discovery(&mut self) {
+        if matches!(self.discovery, Discovery::Listing { started, .. } if started.elapsed() >= LIST_TIMEOUT) {
+            self.end_discovery();
+        }
+    }
+
+    /// The server has changed its tools, so one that was read-only may now write.
+    pub(super) fn forget_tools(&mut self) {
+        self.catalog.clear();
+        if !self.discovery.is_holding() {
+            self.discovery = Discovery::NotStarted;
+        }
+    }
+
+    fn request_list(&mut self, params: &Value) {
+        let request = json!({ "jsonrpc": "2.0", "id": self.new_id(), "method": "tools/list", "params": params });
+        self.transport.send_to_server(request.to_string());
+    }
+
+    fn end_discovery(&mut self) {
+        if let Discovery::Listing { held, .. } = std::mem::replace(&mut self.discovery, Discovery::Done) {
+            for (call, at) in held {
+                self.on_tool_call(call, at);
+            }
+            if !self.is_client_open {
+                self.disconnect();
+            }
+        }
+    }
+}
+
+/// Revision 2026-07-28 has no handshake, so every request repeats the client's details.
+fn list_params(call: &Message) -> Value {
+    let names = [META_VERSION, META_CAPABILITIES, "io.modelcontextprotocol/clientInfo"];
+    let field = |name: &str| Some((name.to_owned(), call.meta().get(name)?.clone()));
+    let meta: Map<String, Value> = names.into_iter().filter_map(field).collect();
+    if meta.is_empty() { json!({}) } else { json!({ "_meta": meta }) }
+}

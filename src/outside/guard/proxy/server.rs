@@ -1,0 +1,107 @@
+//! Handles the server's messages.
+
+use serde_json::Value;
+
+use super::{OpenSend, Proxy, warn};
+use crate::guard::outcome::{Context, classify};
+use crate::guard::record::{Blame, Outcome, now};
+use crate::mcp::message::Message;
+use crate::mcp::pipes::Line;
+
+impl Proxy<'_> {
+    pub(super) fn on_server_line(&mut self, line: Line) {
+        match line.map(Message::parse) {
+            Ok(message) if message.is_response() => self.on_response(message),
+            Ok(message) => self.on_other_message(message),
+            Err(error) => self.on_unreadable(&error),
+        }
+    }
+
+    fn on_response(&mut self, response: Message) {
+        for warning in self.catalog.learn(&response.json["result"], self.options) {
+            warn(&warning);
+        }
+        if let Some(send) = self.sends.remove(response.id()) {
+            self.finish(&send, Some(&response));
+            self.poll();
+        } else if self.is_own(response.id()) {
+            self.continue_discovery(&response);
+        } else if let Some(request) = self.task_requests.remove(response.id()) {
+            self.on_task_response(request, response);
+        } else {
+            self.send_to_client(response.text);
+        }
+    }
+
+    fn on_other_message(&mut self, message: Message) {
+        match message.json["method"].as_str() {
+            Some("notifications/tools/list_changed") => self.forget_tools(),
+            Some("notifications/progress") if self.redirect_progress(&message) => return,
+            Some("notifications/tasks") => return self.on_task_notification(message),
+            _ => {}
+        }
+        self.send_to_client(message.text);
+    }
+
+    /// Takes the error response that stands in for a message that is too long or not UTF-8.
+    fn on_unreadable(&mut self, error: &Value) {
+        let id = &error["id"];
+        warn(&format!("cannot read the server's output: {}", error["error"]["message"].as_str().unwrap_or_default()));
+        if let Some(send) = self.sends.remove(id) {
+            self.finish(&send, None);
+        } else if !id.is_null() && !self.is_own(id) {
+            self.task_requests.remove(id);
+            self.send_to_client(error.to_string());
+        }
+    }
+
+    fn finish(&mut self, send: &OpenSend, response: Option<&Message>) {
+        let request = &send.request;
+        let context = || Context {
+            tool: request.name().to_owned(),
+            fields: request.to_call(self.options, 0).fields,
+            declared: request.tool.arguments.clone(),
+        };
+        let outcome = match response {
+            Some(response) => classify(response, context, self.options.strict),
+            None => Outcome::Ambiguous(Blame::new()),
+        };
+        let text = response.map(|response| response.text.as_str());
+        let actions = self.coordinator.finish(&mut self.journal, send.ticket, outcome, text, now());
+        self.perform(actions);
+    }
+
+    /// Ends every send, because the server has gone.
+    pub(super) fn abandon_sends(&mut self) {
+        for send in std::mem::take(&mut self.sends).into_values() {
+            self.finish(&send, None);
+        }
+    }
+
+    /// Makes room for new calls.
+    pub(super) fn abandon_overdue_sends(&mut self) {
+        let now = now();
+        let overdue: Vec<_> = self.sends.extract_if(|_, send| now >= send.overdue_at).collect();
+        for (_, send) in overdue {
+            self.finish(&send, None);
+        }
+    }
+
+    /// Sends the progress of a guarded call to the requests that now wait for it. Returns whether it was such progress.
+    fn redirect_progress(&mut self, progress: &Message) -> bool {
+        let token = &progress.json["params"]["progressToken"];
+        let send = self.sends.values().find(|send| !token.is_null() && send.request.progress_token() == token);
+        let Some(send) = send else { return false };
+        let for_token = |other: &Value| {
+            let mut copy = progress.json.clone();
+            copy["params"]["progressToken"] = other.clone();
+            if other == token { progress.text.clone() } else { copy.to_string() }
+        };
+        let tokens = self.coordinator.waiting_for(send.ticket.call).map(|request| request.progress_token());
+        let lines: Vec<String> = tokens.filter(|token| !token.is_null()).map(for_token).collect();
+        for line in lines {
+            self.send_to_client(line);
+        }
+        true
+    }
+}

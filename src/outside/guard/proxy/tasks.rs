@@ -1,0 +1,86 @@
+//! Follows a call that returned a task handle, by reading the client's own polls. All these messages pass unchanged.
+//!
+//! In revision 2025-11-25, `tasks/result` returns the result. In the 2026-07-28 extension, `tasks/get` and
+//! `notifications/tasks` include it.
+
+use serde_json::Value;
+
+use super::{OPEN_CALLS_MAX, Proxy};
+use crate::guard::coordinator::TaskEnd;
+use crate::guard::outcome::{Context, classify};
+use crate::guard::record::{Blame, Outcome, Timestamp, now};
+use crate::guard::request::{member, with_member};
+use crate::mcp::message::Message;
+use crate::mcp::rpc::{self, ErrorCode};
+use crate::model::json::plain;
+
+#[derive(Debug)]
+pub(super) struct TaskRequest {
+    task: String,
+    /// Whether the response is that of the tool call itself.
+    wants_result: bool,
+    arrived_at: Timestamp,
+}
+
+impl Proxy<'_> {
+    pub(super) fn note_task_request(&mut self, request: &Message, arrived_at: Timestamp) {
+        let method = &request.json["method"];
+        if (method == "tasks/get" || method == "tasks/result")
+            && let Some(task) = request.json["params"].get("taskId").map(plain)
+            && self.task_requests.len() < OPEN_CALLS_MAX
+        {
+            let noted = TaskRequest { task, wants_result: method == "tasks/result", arrived_at };
+            self.task_requests.insert(request.id().clone(), noted);
+        }
+    }
+
+    pub(super) fn on_task_response(&mut self, request: TaskRequest, response: Message) {
+        let end = if request.wants_result {
+            Some(self.task_end(&response))
+        } else if let Some(status) = member(&response.text, "result") {
+            self.read_task_status(status)
+        } else {
+            // A failed poll says nothing about the task.
+            self.send_to_client(response.text);
+            return;
+        };
+        if let Some(end) = end {
+            let id = response.id().to_string();
+            let receipt = self.coordinator.finish_task(&mut self.journal, request.task, end, id, request.arrived_at);
+            self.deliver(response.text, receipt, true);
+        } else {
+            self.coordinator.poll_task(&mut self.journal, request.task, now());
+            self.send_to_client(response.text);
+        }
+    }
+
+    pub(super) fn on_task_notification(&mut self, notification: Message) {
+        let task = plain(&notification.json["params"]["taskId"]);
+        if let Some(end) = member(&notification.text, "params").and_then(|status| self.read_task_status(status)) {
+            let receipt = self.coordinator.finish_task(&mut self.journal, task, end, String::new(), now());
+            self.deliver(notification.text, receipt, true);
+        } else {
+            self.send_to_client(notification.text);
+        }
+    }
+
+    /// `None` while the task runs, or until its result is fetched.
+    fn read_task_status(&self, status: &str) -> Option<TaskEnd> {
+        for name in ["result", "error"] {
+            if let Some(value) = member(status, name).filter(|value| *value != "null") {
+                let response = with_member(r#"{"jsonrpc":"2.0","id":null}"#, name, value)?;
+                return Some(self.task_end(&Message::parse(response)));
+            }
+        }
+        // A task may have taken effect before it failed, or after it was cancelled.
+        let state = member(status, "status").filter(|state| [r#""failed""#, r#""cancelled""#].contains(state))?;
+        let response = rpc::error(ErrorCode::Internal, &Value::Null, &format!("the task has the status {state}"));
+        Some(TaskEnd { outcome: Outcome::Ambiguous(Blame::new()), response: response.to_string() })
+    }
+
+    /// A protocol error may be about the poll, as for an expired task, so it never proves that the call was rejected.
+    fn task_end(&self, response: &Message) -> TaskEnd {
+        let doubts_errors = self.options.strict || !response.json["error"].is_null();
+        TaskEnd { outcome: classify(response, Context::default, doubts_errors), response: response.text.clone() }
+    }
+}

@@ -1,0 +1,92 @@
+//! Lets a person list the calls that need a decision, and resolve them.
+
+use std::path::Path;
+
+use chrono::{DateTime, SecondsFormat};
+use serde::Serialize;
+use serde_json::value::RawValue;
+
+use super::error::{Error, ErrorKind, JournalError};
+use super::journal::{Calls, Journal};
+use super::outcome::summary;
+use super::record::{Change, Record, Resolution, State, now};
+use super::store::{self, Durability, Table as _, Target, Update};
+use crate::mcp::message::Message;
+
+/// A call whose outcome the client does not know.
+#[derive(Debug, Serialize)]
+#[serde(rename_all = "camelCase")]
+#[non_exhaustive]
+pub struct UnresolvedCall {
+    pub id: String,
+    /// `unknown`, `running`, or `unseen` for a success that blocks a strict guard.
+    pub state: &'static str,
+    /// An RFC 3339 time in UTC.
+    pub sent_at: String,
+    /// The server's program, and its script or package.
+    pub server: String,
+    pub tool: String,
+    pub arguments: Box<RawValue>,
+    /// The idempotency key that the server received.
+    pub key: Option<Box<RawValue>>,
+    /// The text of the server's response.
+    pub response: Option<String>,
+}
+
+/// The unresolved calls of all servers, oldest first. A journal that does not exist has none.
+pub fn unresolved(journal: &Path) -> Result<Vec<UnresolvedCall>, Error> {
+    let calls =
+        access(journal, |calls| calls.unresolved()?.into_iter().map(|record| describe(calls, record)).collect());
+    Ok(calls?.unwrap_or_default())
+}
+
+fn describe(calls: &Calls<'_>, record: Record) -> store::Result<UnresolvedCall> {
+    let json = |text: String| RawValue::from_string(text).map_err(|_| JournalError::Corrupt);
+    let payload = calls.payload(record.id)?;
+    let sent_at = DateTime::from_timestamp_micros(record.started_at).ok_or(JournalError::Corrupt)?;
+    Ok(UnresolvedCall {
+        id: record.id.to_string(),
+        state: match record.state_at(now(), |process| calls.is_alive(process)) {
+            State::Running | State::Task => "running",
+            State::Succeeded => "unseen",
+            _ => "unknown",
+        },
+        sent_at: sent_at.to_rfc3339_opts(SecondsFormat::Secs, true),
+        server: calls.server_name(record.id)?,
+        tool: record.tool,
+        arguments: json(payload.arguments)?,
+        key: record.key.map(json).transpose()?,
+        response: payload.response.map(|response| summary(&Message::parse(response))),
+    })
+}
+
+/// Records what a person found out about a call. Returns whether the call is still running.
+pub fn resolve(journal: &Path, id: i64, resolution: Resolution) -> Result<bool, Error> {
+    let had_no_effect = |state| matches!(state, State::Rejected | State::NeedsInput);
+    let state = access(journal, |calls| {
+        let Some(record) = calls.find(&Target::Call(id))? else { return Ok(None) };
+        let state = calls.observe(record, now()).state;
+        if !had_no_effect(state) {
+            calls.update(&Update::of_call(id, Change::Resolve(resolution)))?;
+        }
+        Ok(Some(state))
+    });
+    match state?.flatten() {
+        None => Err(ErrorKind::NoSuchCall(journal.to_owned(), id).into()),
+        Some(state) if had_no_effect(state) => Err(ErrorKind::HadNoEffect(id).into()),
+        Some(state) => Ok(matches!(state, State::Running | State::Task)),
+    }
+}
+
+/// `None` if the journal does not exist.
+fn access<T>(path: &Path, work: impl FnOnce(&mut Calls<'_>) -> store::Result<T>) -> Result<Option<T>, Error> {
+    let run = || {
+        if !path.try_exists()? {
+            return Ok(None);
+        }
+        let mut journal = Journal::for_review(path);
+        journal.purge()?;
+        journal.access(Durability::PowerLoss, work).map(Some)
+    };
+    run().map_err(|error| ErrorKind::Journal(path.to_owned(), error).into())
+}

@@ -1,0 +1,88 @@
+//! Transactions on the records of one server. The journal implements them, and so does the exploration in the tests.
+
+use super::decision::{Call, Earlier};
+use super::error::JournalError;
+use super::record::{CallId, Change, ProcessId, Record, State, Timestamp};
+
+pub(super) type Result<T> = std::result::Result<T, JournalError>;
+
+/// What a commit must survive.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(super) enum Durability {
+    PowerLoss,
+    /// Enough for a change whose loss would only make the guard more cautious. It saves a disk flush.
+    ProcessCrash,
+}
+
+pub(super) trait Store {
+    /// Runs `work` with exclusive access, and commits if it succeeds.
+    fn transaction<T>(&mut self, durability: Durability, work: impl FnOnce(&mut dyn Table) -> Result<T>) -> Result<T>;
+}
+
+/// The large fields of a record, as JSON text.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+pub(super) struct Payload {
+    pub(super) arguments: String,
+    /// The server's latest JSON-RPC response.
+    pub(super) response: Option<String>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(super) enum Target {
+    Call(CallId),
+    /// The latest call that returned this task id.
+    Task(String),
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(super) struct Update {
+    pub(super) target: Target,
+    pub(super) change: Change,
+    /// The response to store with [`Change::Finish`].
+    pub(super) response: Option<String>,
+}
+
+impl Update {
+    pub(super) const fn of_call(id: CallId, change: Change) -> Self {
+        Self { target: Target::Call(id), change, response: None }
+    }
+}
+
+pub(super) trait Table {
+    /// The records that can affect `call`, oldest first. It may include others of the same tool.
+    fn related(&self, call: &Call) -> Result<Vec<Record>>;
+    fn find(&self, target: &Target) -> Result<Option<Record>>;
+    fn payload(&self, id: CallId) -> Result<Payload>;
+    /// Returns the new id, which was never used before.
+    fn insert(&mut self, record: &Record, arguments: &str) -> Result<CallId>;
+    /// Saves a record, and restarts its retention.
+    fn save(&mut self, record: &Record) -> Result<()>;
+    fn set_arguments(&mut self, id: CallId, arguments: &str) -> Result<()>;
+    fn set_response(&mut self, id: CallId, response: Option<&str>) -> Result<()>;
+    fn is_alive(&self, process: ProcessId) -> bool;
+
+    fn observe(&self, mut record: Record, now: Timestamp) -> Earlier {
+        let is_alive = |process| self.is_alive(process);
+        // The sender's own client has lost its request, even if a request in another process still waits.
+        record.was_abandoned |= !is_alive(record.sender);
+        Earlier { state: record.state_at(now, is_alive), is_awaited: record.is_awaited(now, is_alive), record }
+    }
+
+    /// Does nothing if the record has expired.
+    fn update(&mut self, update: &Update) -> Result<()> {
+        let Some(mut record) = self.find(&update.target)? else { return Ok(()) };
+        let had_succeeded = record.has_succeeded();
+        if !record.apply(&update.change) {
+            return Ok(());
+        }
+        self.save(&record)?;
+        match update.change {
+            Change::Finish { .. } => self.set_response(record.id, update.response.as_deref()),
+            // An error or a task handle must not be replayed as the result.
+            Change::Resolve(_) if !had_succeeded || record.state == State::NotApplied => {
+                self.set_response(record.id, None)
+            }
+            _ => Ok(()),
+        }
+    }
+}

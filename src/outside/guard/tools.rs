@@ -1,0 +1,100 @@
+//! What the server's tool definitions say, and which tools are therefore guarded.
+
+use std::collections::HashMap;
+
+use serde_json::{Map, Value};
+
+use super::options::Options;
+use crate::evidence::fields::is_key;
+use crate::model::text::fits;
+
+const TOOLS_MAX: usize = 10_000;
+
+/// The default describes a tool that the server has not listed.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Tool {
+    is_read_only: bool,
+    is_idempotent: bool,
+    /// A client rejects a successful result of such a tool unless it has structured content.
+    pub(super) has_output_schema: bool,
+    pub(super) arguments: Vec<String>,
+    pub(super) key: Option<KeyArgument>,
+}
+
+#[derive(Clone, Debug)]
+pub(super) struct KeyArgument {
+    pub(super) name: String,
+    pub(super) is_integer: bool,
+    pub(super) length_max: Option<usize>,
+}
+
+impl Tool {
+    fn new(definition: &Value, options: &Options) -> Self {
+        let none = Map::new();
+        let properties = definition["inputSchema"]["properties"].as_object().unwrap_or(&none);
+        let chosen = options.key.as_ref().and_then(|name| properties.get_key_value(name));
+        let key = chosen.or_else(|| properties.iter().find(|(name, _)| is_key(name)));
+        Self {
+            is_read_only: definition["annotations"]["readOnlyHint"] == true,
+            is_idempotent: definition["annotations"]["idempotentHint"] == true,
+            has_output_schema: definition["outputSchema"].is_object(),
+            arguments: properties.keys().cloned().collect(),
+            key: key.map(|(name, schema)| KeyArgument::new(name, schema)),
+        }
+    }
+}
+
+impl KeyArgument {
+    fn new(name: &str, schema: &Value) -> Self {
+        // An optional argument is often written as a choice between its type and null.
+        let choices = schema["anyOf"].as_array().into_iter().flatten();
+        let schema = choices.into_iter().find(|choice| choice["type"] != "null").unwrap_or(schema);
+        Self {
+            name: name.to_owned(),
+            is_integer: schema["type"] == "integer" || schema["type"] == "number",
+            length_max: schema["maxLength"].as_u64().and_then(|length| length.try_into().ok()),
+        }
+    }
+}
+
+#[derive(Debug, Default)]
+pub(super) struct Catalog(HashMap<String, Tool>);
+
+impl Catalog {
+    /// Reads one page of a `tools/list` result. Returns a warning for each `--identity` argument that its tool lacks.
+    pub(super) fn learn(&mut self, result: &Value, options: &Options) -> Vec<String> {
+        let mut warnings = Vec::new();
+        for definition in result["tools"].as_array().into_iter().flatten() {
+            let Some(name) = definition["name"].as_str() else { continue };
+            let tool = Tool::new(definition, options);
+            if !self.0.contains_key(name) {
+                let named = options.identity(name).unwrap_or_default().iter();
+                let missing = named.filter(|argument| !tool.arguments.contains(argument));
+                warnings.extend(missing.map(|argument| format!("--identity: {name} has no argument {argument}")));
+                if self.0.len() >= TOOLS_MAX {
+                    continue;
+                }
+            }
+            self.0.insert(name.to_owned(), tool);
+        }
+        warnings
+    }
+
+    pub(super) fn clear(&mut self) {
+        self.0.clear();
+    }
+
+    pub(super) fn get(&self, name: &str) -> Option<&Tool> {
+        self.0.get(name)
+    }
+
+    /// An idempotent tool with a key argument is only idempotent if the key stays the same.
+    pub(super) fn is_guarded(&self, name: &str, options: &Options) -> bool {
+        let is_safe = |tool: &Tool| tool.is_read_only || (tool.is_idempotent && tool.key.is_none());
+        options.identity(name).is_some() || !(is_read_tool(name, options) || self.get(name).is_some_and(is_safe))
+    }
+}
+
+pub(super) fn is_read_tool(name: &str, options: &Options) -> bool {
+    options.read_tools.iter().any(|pattern| fits(pattern, name))
+}

@@ -1,0 +1,8 @@
+//! The real guard, between a client and a server that the tests play.
+#![cfg(unix)]
+
+mod harness;
+mod journal;
+mod kill;
+mod protocol;
+mod retries;
