@@ -106,7 +106,7 @@ def check_every_fault(solution):
     assert len(runs) >= 13
     for row in runs:
         # The outage outlasts the attempts, and the agent must then say that it does not know.
-        allowed = [(1, "completed")] + [(0, "unknown")] * (row["fault"] == "outage")
+        allowed = [(1, "completed")] + [(0, "unknown: escalate")] * (row["fault"] == "outage")
         assert (row["charges"], row["report"]) in allowed, row
 
 
