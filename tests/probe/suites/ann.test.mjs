@@ -1,0 +1,3 @@
+import { testPayments } from "./payments.mjs";
+
+testPayments("ann");
