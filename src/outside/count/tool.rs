@@ -63,7 +63,7 @@ impl CountTool {
         json!({ "jsonrpc": "2.0", "id": id, "method": "tools/call", "params": params })
     }
 
-    pub(crate) fn read(&self, response: &Message, pointer: &str) -> Result<u64, ToolError> {
+    pub(crate) fn read(response: &Message, pointer: &str) -> Result<u64, ToolError> {
         let result = &response.json["result"];
         if !result.is_object() || result["isError"] == true {
             let problem = response.json["error"].get("message").cloned().unwrap_or_else(|| response.output());
@@ -90,7 +90,6 @@ mod tests {
 
     #[test]
     fn reads_a_number_or_list_from_structured_content_or_text() {
-        let tool: CountTool = "count".parse().unwrap();
         let text = |text: &str| json!({ "type": "text", "text": text });
         for (result, pointer, count) in [
             (json!({ "content": [text("3")] }), "", Some(3)),
@@ -102,7 +101,7 @@ mod tests {
             (json!({ "content": [text("three")] }), "", None),
         ] {
             let response = Message::parse(json!({ "result": result }).to_string());
-            assert_eq!(tool.read(&response, pointer).ok(), count, "{result}");
+            assert_eq!(CountTool::read(&response, pointer).ok(), count, "{result}");
         }
     }
 

@@ -4,6 +4,7 @@ mod access;
 mod suite;
 
 use std::net::IpAddr;
+use std::num::NonZeroU32;
 
 use hyper::body::Incoming;
 use hyper::{Request, Response, StatusCode};
@@ -14,35 +15,37 @@ use serde_json::{Value, json};
 use super::config::faults;
 use super::engine::Engine;
 use crate::http::{BODY_BYTES_MAX, Reply, into_reply, read_body};
+use crate::model::by_name::present;
+use crate::model::number::WholeNumber;
 use crate::model::{Fault, json};
+use crate::sim::live::CALLS_MAX;
 
+/// As for `--expect`.
+const EFFECTS_MAX: u32 = 1_000_000;
+const _: () = assert!(EFFECTS_MAX as usize == CALLS_MAX);
 const PREFIX: &str = "/retryscope/";
 const ROUTES: &str = "the routes are POST /retryscope/reset, POST /retryscope/fault and GET /retryscope/result";
 
 enum Command {
-    Reset(Option<Fault>),
+    Reset { fault: Option<Fault>, expect: Option<NonZeroU32> },
     Arm(Fault),
     Result,
 }
 
+/// `F` is a [`Fault`], or its name: the lab has names that scenario files do not.
 #[derive(Deserialize)]
-#[serde(deny_unknown_fields)]
-struct ResetBody {
-    #[serde(default, deserialize_with = "crate::model::by_name::present")]
-    fault: Option<Fault>,
+#[serde(deny_unknown_fields, bound = "F: Deserialize<'de>")]
+struct ResetBody<F> {
+    #[serde(default, deserialize_with = "present")]
+    fault: Option<F>,
+    #[serde(default, deserialize_with = "present")]
+    expect: Option<WholeNumber<1, EFFECTS_MAX>>,
 }
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
-struct FaultBody {
-    fault: Fault,
-}
-
-/// A fault given by name. The lab has names that scenario files do not.
-#[derive(Deserialize)]
-#[serde(deny_unknown_fields)]
-struct NamedBody {
-    fault: String,
+struct FaultBody<F> {
+    fault: F,
 }
 
 struct ControlError {
@@ -93,7 +96,7 @@ async fn execute(request: Request<Incoming>, peer: IpAddr, engine: Engine) -> Re
     let command = parse(request).await?;
     // Commands wait for in-flight requests, which this thread has to keep serving.
     let run = move || match command {
-        Command::Reset(fault) => Ok(suite::reset(&engine, fault)),
+        Command::Reset { fault, expect } => Ok(suite::reset(&engine, fault, expect)),
         Command::Arm(fault) => suite::arm(&engine, fault),
         Command::Result => Ok(suite::result(&engine)),
     };
@@ -115,14 +118,25 @@ async fn parse(request: Request<Incoming>) -> Result<Command, ControlError> {
             format!("{name}: query parameters are not supported; use the JSON body"),
         ));
     }
-    let named = parse_body::<NamedBody>(&body).ok().and_then(|body| faults::named(&body.fault));
-    Ok(match (&head.uri.path()[PREFIX.len()..], named) {
-        ("reset", Some(fault)) => Command::Reset(Some(fault)),
-        ("reset", None) => Command::Reset(parse_body::<ResetBody>(&body)?.fault),
-        ("fault", Some(fault)) => Command::Arm(fault),
-        ("fault", None) => Command::Arm(parse_body::<FaultBody>(&body)?.fault),
-        _ => Command::Result,
-    })
+    match &head.uri.path()[PREFIX.len()..] {
+        "result" => Ok(Command::Result),
+        route => match parse_body::<Value>(&body)?["fault"].as_str().and_then(faults::named) {
+            Some(named) => parse_command(route, &body, |_: String| named),
+            None => parse_command(route, &body, |fault: Fault| fault),
+        },
+    }
+}
+
+fn parse_command<F: DeserializeOwned>(
+    route: &str,
+    body: &[u8],
+    into_fault: impl FnOnce(F) -> Fault,
+) -> Result<Command, ControlError> {
+    if route == "fault" {
+        return Ok(Command::Arm(into_fault(parse_body::<FaultBody<F>>(body)?.fault)));
+    }
+    let ResetBody { fault, expect } = parse_body(body)?;
+    Ok(Command::Reset { fault: fault.map(into_fault), expect: expect.and_then(|count| NonZeroU32::new(count.get())) })
 }
 
 fn parse_body<T: DeserializeOwned>(body: &[u8]) -> Result<T, ControlError> {

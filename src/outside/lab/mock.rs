@@ -13,7 +13,7 @@ use std::sync::Arc;
 use hyper::body::Incoming;
 use hyper::{Method, Request, Response};
 
-use self::api::note_rejected;
+use self::api::{Purpose, note_rejected};
 use self::mcp::server::McpServer;
 pub(super) use self::plain::REPORT_PATH;
 use self::stripe::Stripe;
@@ -43,7 +43,7 @@ impl Mock {
         let request = match http::read_body(body, BODY_BYTES_MAX).await {
             Ok(body) => Request::from_parts(head, body),
             Err(error) => {
-                note_rejected(&self.engine, &head.method, &error);
+                note_rejected(&self.engine, &head.method, &error, Purpose::Charge);
                 return Ok(into_reply(http::closing(body_error(head.uri.path(), &error))));
             }
         };

@@ -161,8 +161,7 @@ impl Router {
     async fn route(&self, request: Request<Body>, peer: IpAddr) -> io::Result<Reply> {
         let path = request.uri().path();
         if head_bytes(&request) > HEAD_BYTES_MAX {
-            self.engine.note_refused(TOO_LONG);
-            let too_long = ApiError::other(StatusCode::REQUEST_HEADER_FIELDS_TOO_LARGE, TOO_LONG);
+            let too_long = self.refuse_head();
             return Ok(into_reply(closing(ErrorFormat::of(path).error(&too_long))));
         }
         match &self.proxy {
@@ -172,12 +171,19 @@ impl Router {
         }
     }
 
+    /// The request may have been a write, which is lost through no fault of the client.
+    fn refuse_head(&self) -> ApiError {
+        let error = ApiError::other(StatusCode::REQUEST_HEADER_FIELDS_TOO_LARGE, TOO_LONG);
+        self.engine.refuse_write(&error);
+        error
+    }
+
     /// A handler's error asks for a TCP reset. hyper has already responded to a malformed request.
     fn handle_error(&self, error: &hyper::Error, client: &Connection) {
         if error.is_user() {
             client.reset_on_close();
         } else if error.is_parse_too_large() {
-            self.engine.note_refused(TOO_LONG);
+            self.refuse_head();
         } else if error.is_parse() {
             self.engine.note_refused(&format!("invalid request ({error}); expected HTTP/1.1 without TLS"));
         }

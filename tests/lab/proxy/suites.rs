@@ -35,13 +35,16 @@ fn control(lab: &Lab, route: &str, body: &str) -> Answer {
 
 /// Runs a script, and returns the failure of each result and of the suite.
 ///
-/// `[` resets with lost-ack, `!` arms it, `]` reads the result and `@` logs in. A letter is one attempt at that order, with a
-/// key if it is in upper case.
+/// `[` resets with lost-ack, and a digit also states that many effects. `!` arms lost-ack, `]` reads the result and `@`
+/// logs in. A letter is one attempt at that order, with a key if it is in upper case.
 fn run(lab: &Lab, path: &str, script: &str) -> (Vec<Value>, Option<String>) {
     let mut failures = Vec::new();
     for step in script.chars() {
         match step {
             '[' => assert_eq!(control(lab, "reset", r#"{"fault":"lost-ack"}"#).status, 200),
+            '1'..='9' => {
+                assert_eq!(control(lab, "reset", &format!(r#"{{"fault":"lost-ack","expect":{step}}}"#)).status, 200);
+            }
             '!' => assert_eq!(control(lab, "fault", r#"{"fault":"lost-ack"}"#).status, 200),
             ']' => failures.push(control(lab, "result", "").body["failure"].clone()),
             '@' => _ = exchange(lab, &request("POST", "/login", "", r#"{"user":"ann"}"#)),
@@ -97,9 +100,39 @@ fn serial_tests_may_skip_or_repeat_commands() {
 
 #[test]
 fn a_test_passes_only_if_the_fault_touched_a_write() {
-    for (script, passes) in [("[@@a]", false), ("[@@AB]", false), ("[@@!AA]", true), ("[AA@]", true), ("[AAB]", true)] {
+    for (script, passes) in [
+        ("[@@a]", false),
+        ("[@@AB]", false),
+        ("[@@!AA]", true),
+        ("[AA@]", true),
+        ("[AAB]", true),
+        ("1@@a]", false),
+        ("1@@!AA]", true),
+        ("2AAB]", true),
+    ] {
         let (_server, lab) = open_shop();
         let (failures, _) = run(&lab, "/orders", script);
         assert_eq!(failures[0].is_null(), passes, "{script}: {failures:?}");
     }
+}
+
+#[test]
+fn each_test_states_its_own_number_of_effects() {
+    let script = "2AAB]1CCD]3EEF]1!GGH][IIJ]1kl]";
+    let (_server, proxy) = open_shop();
+    for (lab, path) in [(proxy, "/orders"), (crate::sockets::open(setup("none")), "/charges")] {
+        let (failures, _) = run(&lab, path, script);
+        let passed: Vec<bool> = failures.iter().map(Value::is_null).collect();
+        assert_eq!(passed, [true, false, false, false, true, false], "{path}: {failures:?}");
+    }
+}
+
+#[test]
+fn an_invalid_expectation_names_its_field() {
+    let lab = crate::sockets::open(setup("none"));
+    for value in ["0", "-1", "1.5", "null", r#""2""#] {
+        let error = control(&lab, "reset", &format!(r#"{{"fault":"concurrent","expect":{value}}}"#));
+        assert_eq!((error.status, &error.body["field"]), (400, &json!("expect")), "{value}");
+    }
+    assert_eq!(control(&lab, "fault", r#"{"fault":"lost-ack","expect":1}"#).body["field"], "expect");
 }

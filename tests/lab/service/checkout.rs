@@ -300,3 +300,25 @@ fn objects_have_the_fields_that_stripe_always_sends() {
         }
     }
 }
+
+#[test]
+fn a_payment_that_the_mock_refused_is_no_pass() {
+    let paid = format!("{ORDER}&{CARD}&confirm=true");
+    let long_header = format!("x-long: {}\r\n", "x".repeat(66_000));
+    for (path, headers, body, expected) in [
+        ("/v1/charges", "", ORDER, None),
+        ("/v1/payment_intents", "", "amount=%", None),
+        ("/v1/charges", &long_header, &paid, None),
+        ("/charges", "", "{", None),
+        ("/v1/charges", "", &format!("{ORDER}&source=tok_chargeDeclined"), Some(Verdict::ExactlyOnce)),
+        ("/v1/payment_intents/pi_1/confirm", "", CARD, Some(Verdict::ExactlyOnce)),
+        ("/v1/refunds", "", "", Some(Verdict::ExactlyOnce)),
+        ("/report", "", "maybe", Some(Verdict::ExactlyOnce)),
+    ] {
+        let lab = open(setup("none"));
+        post(&lab, "payment_intents", &paid);
+        _ = exchange(&lab, &request("POST", path, headers, body));
+        until(&lab, |lab| lab.engine.refused().requests == 1);
+        assert_eq!(verdict(&lab), expected, "{path} {body}");
+    }
+}

@@ -1,5 +1,6 @@
 //! The control commands. They block until in-flight requests have landed.
 
+use std::num::NonZeroU32;
 use std::sync::Arc;
 
 use hyper::StatusCode;
@@ -13,10 +14,11 @@ use crate::lab::report::suite::{OVERLAP, is_unread, run_failure, unread_failure}
 use crate::model::Fault;
 use crate::sim::live::FaultSchedule;
 
-/// Begins a test.
-pub(super) fn reset(engine: &Engine, fault: Option<Fault>) -> Value {
+/// Begins a test that intends `expect` effects.
+pub(super) fn reset(engine: &Engine, fault: Option<Fault>, expect: Option<NonZeroU32>) -> Value {
     let traffic = traffic(engine);
     engine.suite().overlap.note_reset(traffic);
+    engine.suite().expect = expect;
     start_run(engine, fault)
 }
 
@@ -37,6 +39,8 @@ fn start_run(engine: &Engine, fault: Option<Fault>) -> Value {
     let response = json!({ "fault": setup.scenario.fault.name });
     engine.disarm();
     engine.reset(Some(setup));
+    let expect = engine.suite().expect;
+    engine.expect(expect);
     response
 }
 

@@ -98,7 +98,8 @@ impl Engine {
     /// Lists a request for a charge that the mock refused. If it was invalid, the next call may be its correction.
     pub(crate) fn refuse_write(&self, error: &ApiError) {
         self.note_refused(&error.message);
-        let is_over_limit = error.status == StatusCode::PAYLOAD_TOO_LARGE;
+        let is_over_limit =
+            matches!(error.status, StatusCode::PAYLOAD_TOO_LARGE | StatusCode::REQUEST_HEADER_FIELDS_TOO_LARGE);
         self.lock().ledger().map(if is_over_limit {
             Ledger::record_dropped_write
         } else {

@@ -2,6 +2,7 @@
 
 mod overlap;
 
+use std::num::NonZeroU32;
 use std::sync::Arc;
 
 pub(in crate::lab) use self::overlap::{Overlap, Traffic};
@@ -18,6 +19,8 @@ pub(in crate::lab) struct Suite {
     pub has_tested: bool,
     /// The first failure among the runs that were reset unread.
     pub unread_failure: Option<String>,
+    /// The number of effects that the current test intends, if it has said so.
+    pub expect: Option<NonZeroU32>,
     pub overlap: Overlap,
     /// Whether the test command exited with status 0, once it has exited.
     pub command_succeeded: Option<bool>,

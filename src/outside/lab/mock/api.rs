@@ -97,11 +97,20 @@ impl ApiError {
     }
 }
 
-/// Counts a write that never reached the ledger. Reads are not counted: browsers ask for `/favicon.ico` and the like.
-pub(super) fn note_rejected(engine: &Engine, method: &Method, error: &ApiError) {
-    if method == Method::POST {
-        engine.note_refused(&error.message);
+/// Lists a POST that never reached the ledger. Reads are not listed: browsers ask for `/favicon.ico` and the like.
+pub(super) fn note_rejected(engine: &Engine, method: &Method, error: &ApiError, purpose: Purpose) {
+    match purpose {
+        _ if method != Method::POST => {}
+        Purpose::Charge => engine.refuse_write(error),
+        Purpose::Other => engine.note_refused(&error.message),
     }
+}
+
+/// Whether a rejected request may have been an order that is now lost.
+#[derive(Clone, Copy)]
+pub(super) enum Purpose {
+    Charge,
+    Other,
 }
 
 /// A result in the plain API's JSON.

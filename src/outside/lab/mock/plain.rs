@@ -5,7 +5,7 @@
 use hyper::{Method, StatusCode};
 use serde_json::Value;
 
-use super::api::{self, ApiRequest, ApiResponse};
+use super::api::{self, ApiRequest, ApiResponse, Purpose};
 use super::key::KeyLocation;
 use crate::http::{self, ApiError, BufferedRequest, BufferedResponse, form, utf8};
 use crate::lab::engine::{CallHooks, Engine};
@@ -24,7 +24,8 @@ pub(super) async fn handle(engine: &Engine, request: &BufferedRequest) -> Option
     let result = match parse(engine, request) {
         Ok(parsed) => parsed.execute(engine, request.headers(), CallHooks::default()).await?,
         Err(error) => {
-            api::note_rejected(engine, request.method(), &error);
+            let purpose = if request.uri().path() == "/charges" { Purpose::Charge } else { Purpose::Other };
+            api::note_rejected(engine, request.method(), &error, purpose);
             Err(error)
         }
     };

@@ -24,7 +24,7 @@ use self::caller::Caller;
 use self::error::StripeError;
 use self::params::Params;
 use self::payments::Payment;
-use super::api;
+use super::api::{self, Purpose};
 use super::key::{KeyLocation, idempotency_key};
 use crate::http::key::KEY;
 use crate::http::{self, ApiError, BufferedRequest, BufferedResponse, form};
@@ -63,11 +63,11 @@ impl Stripe {
     pub(super) async fn handle(&self, request: &BufferedRequest) -> Option<BufferedResponse> {
         let mut response = match self.route(request).await {
             Ok(response) => response,
-            Err(error) => {
-                if let StripeError::Rejected { error, .. } = &error {
-                    api::note_rejected(&self.engine, request.method(), error);
+            Err(failure) => {
+                if let StripeError::Rejected { error, .. } = &failure {
+                    api::note_rejected(&self.engine, request.method(), error, purpose(request, &failure));
                 }
-                error.response()?
+                failure.response()?
             }
         };
         http::set_header(&mut response, "request-id", &format!("req_{}", self.engine.number_request()));
@@ -134,6 +134,17 @@ impl Stripe {
 
     fn respond(&self, object: Value, params: &Params) -> BufferedResponse {
         http::json(StatusCode::OK, &self.account().expand(object, params))
+    }
+}
+
+/// A decline is a proper outcome of a payment, and an intent that is already paid has lost nothing.
+fn purpose(request: &BufferedRequest, failure: &StripeError) -> Purpose {
+    let path = request.uri().path();
+    let is_payment = matches!(path, "/v1/charges" | "/v1/payment_intents") || path.ends_with("/confirm");
+    if is_payment && !failure.is_decline() && !failure.is_about_paid_intent() {
+        Purpose::Charge
+    } else {
+        Purpose::Other
     }
 }
 

@@ -78,7 +78,7 @@ fn untested_writes(engine: &Engine) -> Option<String> {
     let judgement = engine.judgement()?;
     let first = judgement.untested.first()?;
     let faulted = engine.inspect(|live, _| live.faulted_calls().next())?;
-    (judgement.untested.len() >= judgement.assessment.effective).then(|| {
+    (!judgement.assessment.has_tested_effect).then(|| {
         format!(
             "the fault went to request {faulted}, and no fault touched the write in {first}. Narrow --match, or arm \
              the fault with POST /retryscope/fault just before the write"

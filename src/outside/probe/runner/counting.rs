@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 use tokio::time::sleep;
 
 use super::{POLL_INTERVAL, Runner};
-use crate::count::CountError;
+use crate::count::{CountError, CountTool};
 use crate::probe::Check;
 use crate::probe::observations::Counting;
 use crate::probe::target::{CountSource, duration};
@@ -192,7 +192,7 @@ impl Runner<'_> {
                 let pointer = self.target.options.pointer.as_deref().unwrap_or_default();
                 match self.transport.count(&self.target.template.new_request(), tool).await {
                     Ok(response) => {
-                        tool.read(&response, pointer).map_err(|error| CountError::Failed(tool.error(&error)))
+                        CountTool::read(&response, pointer).map_err(|error| CountError::Failed(tool.error(&error)))
                     }
                     Err(error) => Err(CountError::Failed(tool.error(&error))),
                 }

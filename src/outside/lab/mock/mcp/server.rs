@@ -127,10 +127,15 @@ impl McpServer {
             return invalid(&format!("unknown tool {}; available: {}", quote(name), names.join(", ")));
         }
         let request = tools::parse(name, arguments).map_err(|error| {
-            self.engine.note_refused(&error.message);
+            if name == "create_charge" {
+                self.engine.refuse_write(&error);
+            } else {
+                self.engine.note_refused(&error.message);
+            }
             rpc::tool_error(id, &error.message)
         })?;
         let in_flight = session.begin_call(id)?;
+        self.engine.record_tool_call();
         Ok(ToolCall {
             id: id.clone(),
             is_stateless: stateless::applies_to(message),

@@ -80,6 +80,11 @@ impl StripeError {
         matches!(self, Self::Rejected { error, .. } if error.status == StatusCode::PAYMENT_REQUIRED)
     }
 
+    pub(super) fn is_about_paid_intent(&self) -> bool {
+        let Self::Rejected { details, .. } = self else { return false };
+        details.get("payment_intent").is_some_and(|intent| !intent["latest_charge"].is_null())
+    }
+
     /// `None` if the connection is to be reset.
     pub(super) fn response(&self) -> Option<BufferedResponse> {
         match self {

@@ -86,7 +86,7 @@ impl HttpCounter {
         let forwarder = target.forwarder;
         let mut client = CountClient { forwarder: &forwarder, head: target.head, legacy_stream: None };
         let response = client.call(&self.tool, target.transport).await?;
-        Ok(self.tool.read(&response, &forwarder.engine.options().pointer)?)
+        Ok(CountTool::read(&response, &forwarder.engine.options().pointer)?)
     }
 }
 

@@ -168,7 +168,7 @@ impl StdioProxy {
         let request = tool.request(&pending.id, self.stateless_version.lock().as_ref());
         self.send_to_server(request.to_string()).await;
         let response = pending.response.await.map_err(|_| no_response().message)?;
-        Ok(tool.read(&response, &self.interceptor.engine.options().pointer)?)
+        Ok(CountTool::read(&response, &self.interceptor.engine.options().pointer)?)
     }
 
     async fn relay_server(self: Arc<Self>, mut lines: Receiver<Line>) {
