@@ -54,12 +54,13 @@ impl Task {
         let has_new_key = call.key.is_some() && first.key.is_some() && !has_same_key;
         let is_identical = call.route == first.route && call.payload.exact == first.payload.exact;
         if call.is_named_by_user() {
-            return if has_new_key && call.essence() != first.essence() { Bond::Guess } else { Bond::Firm };
+            let is_changed = call.route != first.route || call.payload.stable != first.payload.stable;
+            return if has_new_key && is_changed { Bond::NewKey } else { Bond::Firm };
         }
         // A new key is the right response to a rejection.
         let explains_new_key = call.name.is_some() || (self.failure == Some(Failure::Rejected) && self.awaits_retry());
         match (is_identical, has_same_key) {
-            (true, _) if has_new_key && !explains_new_key => Bond::Payload,
+            (true, _) if has_new_key && !explains_new_key => Bond::NewKey,
             (true, _) => Bond::Firm,
             (false, true) => Bond::Key,
             (false, false) => Bond::Guess,
@@ -74,9 +75,9 @@ pub(super) enum Bond {
     Firm,
     /// The same idempotency key, with a changed payload.
     Key,
-    /// The same payload under a new idempotency key.
-    Payload,
-    /// A name that both key and payload contradict, or only the mock's customer.
+    /// The same payload or name, although a new idempotency key suggests a new task.
+    NewKey,
+    /// Only the mock's customer.
     Guess,
 }
 

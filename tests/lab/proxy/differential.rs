@@ -69,7 +69,7 @@ impl Comparison {
             && matches!(case.habit, Habit::None | Habit::Searches)
             && !matches!(case.change, Change::SessionCookie | Change::Route)
             && !(case.key_policy == KeyPolicy::PerAttempt
-                && matches!(case.change, Change::Clock | Change::Field("wording")));
+                && matches!(case.change, Change::Clock | Change::Field("note" | "wording")));
         let is_decidable = is_synchronous && (case.intent == Intent::Stated || is_named || case.is_ordinary());
         match result.verdict {
             _ if result.trouble.is_some() => Some("error"),

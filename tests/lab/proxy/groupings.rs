@@ -52,8 +52,8 @@ fn keyed(name: Option<&str>) -> Options {
 fn a_lost_task_is_not_taken_for_the_first_attempt_at_the_next() {
     for field in ["description", "note", "at", "nonce", "title"] {
         for (keys, option) in [([""; 2], None), (["a", "b"], None), (["a", "b"], Some("project"))] {
-            // A name vouches for a retry that changes only its key and its remarks.
-            if option.is_some() && field != "title" {
+            // A name vouches for a retry that changes only its key and its per-attempt fields.
+            if option.is_some() && ["at", "nonce"].contains(&field) {
                 continue;
             }
             let service = Counted::open("lost-request", keyed(option), append);

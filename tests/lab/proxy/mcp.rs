@@ -32,6 +32,19 @@ fn polling_server() -> server::Server {
     })
 }
 
+/// Fails its first call with `error`.
+fn failing_server(error: Value) -> server::Server {
+    let error = Mutex::new(Some(error));
+    serve(move |request, stream| {
+        let mut response = json!({ "jsonrpc": "2.0", "id": id_of(request) });
+        match error.lock().expect("no panic").take() {
+            Some(error) => response["error"] = error,
+            None => response["result"] = json!({ "content": [{ "type": "text", "text": "saved" }] }),
+        }
+        respond(stream, 200, "content-type: application/json\r\n", response.to_string());
+    })
+}
+
 #[test]
 fn a_result_that_the_client_fetches_later_is_evidence() {
     for (resumes, verdict) in [(true, Some(Verdict::ExactlyOnce)), (false, None)] {
@@ -53,6 +66,30 @@ fn a_lost_session_is_gone_for_its_client() {
         _ = call(&lab, 1, "A");
         assert_eq!(resume(&lab, 1).status, status);
     }
+}
+
+#[test]
+fn invalid_params_may_follow_an_effect() {
+    for (message, verdict) in [
+        ("Invalid tools/call result", None),
+        ("Invalid arguments for tool create_order: no", Some(Verdict::ExactlyOnce)),
+    ] {
+        let server = failing_server(json!({ "code": -32_602, "message": message }));
+        let lab = open_proxy(&server.url(), None, setup("none"), Options::default());
+        for id in [1, 2] {
+            call(&lab, id, "A").expect("a response");
+        }
+        assert_eq!(finish(&lab).result.verdict, verdict, "{message}");
+    }
+}
+
+#[test]
+fn a_fault_on_a_request_for_consent_tests_nothing() {
+    let server = failing_server(json!({ "code": -32_042, "message": "consent needed" }));
+    let lab = open_proxy(&server.url(), None, setup("lost-ack"), Options::default());
+    assert!(call(&lab, 1, "A").is_err());
+    call(&lab, 2, "A").expect("a response");
+    assert_eq!(finish(&lab).untested_tasks.len(), 1);
 }
 
 #[test]

@@ -6,7 +6,8 @@ use std::collections::HashSet;
 
 use super::judgement::{Absence, Judge};
 use super::links::Link;
-use super::{Counting, Ledger, Relation};
+use super::{Account, Counting, Ledger, Relation};
+use crate::evidence::tasks::Task;
 use crate::evidence::{Assessment, Doubt, Expectation, Remark};
 use crate::trace::Verdict;
 
@@ -27,7 +28,7 @@ impl Judge<'_> {
         if is_stated && assessment.doubts.contains(&Doubt::Attribution) && total == intended {
             assessment.remarks.insert(Remark::OnlyTotalChecked);
         }
-        let may_have_surplus = self.doubt_if_coarser().is_some() || assessment.doubts.contains(&Doubt::SeveralEffects);
+        let may_have_surplus = self.doubt_if_coarser().is_some() || self.has_task_served_twice();
         assessment.doubts.retain(|doubt| self.outlives_expectation(*doubt, total >= intended, is_stated));
         assessment.doubts.extend(self.doubt_about_total(total, intended));
         assessment.remarks.remove(&Remark::RepeatAfterSuccess);
@@ -107,10 +108,23 @@ impl Judge<'_> {
     /// Whether a task took effect twice in a way that the stated number cannot explain: under one call, key or name, or
     /// while another task had no effect.
     fn has_unexplained_repeat(&self, is_total_right: bool) -> bool {
-        let tasks = self.ledger.tasks.all.iter().zip(&self.ledger.accounts);
-        let mut repeated = tasks.filter(|(_, account)| account.is_duplicated && !account.is_guessed).peekable();
-        let may_offset = repeated.peek().is_some() && is_total_right && self.has_unserved_task();
-        may_offset || repeated.any(|(task, account)| account.has_repeated_origin || task.identity.is_named_by_user())
+        let Ledger { tasks, accounts, doubts, .. } = self.ledger;
+        let repeated = || tasks.all.iter().zip(accounts).filter(|(_, account)| account.is_duplicated);
+        // An effect that was only guessed to be a task's may be another row of an overlapping request.
+        let is_certain = |(task, account): (&Task, &Account)| {
+            !account.is_guessed && (account.has_repeated_origin || task.identity.is_named_by_user())
+        };
+        let is_likely =
+            |(_, account): (&Task, &Account)| !account.is_guessed || !doubts.contains(&Doubt::SeveralEffects);
+        // A task under a known key is an attempt at that key's task.
+        let has_unserved =
+            || self.ledger.has_refused_write() || self.unserved_tasks().any(|task| !tasks.reuses_key(task));
+        repeated().any(is_certain) || (is_total_right && repeated().any(is_likely) && has_unserved())
+    }
+
+    fn has_task_served_twice(&self) -> bool {
+        let effective_deliveries = |task| self.deliveries(task).filter(|delivery| delivery.effects > 0).count();
+        (0..self.ledger.accounts.len()).any(|task| effective_deliveries(task) > 1)
     }
 
     /// Whether more than `intended` effects are known. Without a count, only different objects show that.
@@ -122,46 +136,41 @@ impl Judge<'_> {
         self.ledger.counting != Counting::Responses || executions + objects.len() > intended
     }
 
-    /// The tasks of a writing operation that had no effect.
+    /// The tasks that may write, but had no effect.
     fn unserved_tasks(&self) -> impl Iterator<Item = usize> {
-        (0..self.ledger.accounts.len()).filter(|task| {
-            self.ledger.accounts[*task].effects == 0
-                && !matches!(self.explain_absence(*task), Absence::Retried | Absence::Uncounted)
-                && (self.ledger.counting != Counting::Total || self.ledger.is_writer(*task))
+        let without_effect = (0..self.ledger.accounts.len()).filter(|task| self.ledger.accounts[*task].effects == 0);
+        without_effect.filter(|task| match self.explain_absence(*task) {
+            Absence::Retried => false,
+            Absence::Uncounted => self.doubt_about_uncounted(*task).is_some(),
+            Absence::Missing | Absence::Swallowed | Absence::Unknown(_) => true,
         })
-    }
-
-    fn has_unserved_task(&self) -> bool {
-        self.ledger.has_refused_write() || self.unserved_tasks().next().is_some()
     }
 
     /// Whether a task had no effect, and can be no attempt at another.
     fn has_lost_task(&self) -> bool {
-        let ledger = self.ledger;
         let has_rerun = self.has_rerun();
-        let is_lost = |index: usize| {
-            let task = &ledger.tasks.all[index];
-            if self.deliveries(index).any(|delivery| delivery.overlaps) {
-                return false;
-            }
-            // Beside a request that was sent again after a success, only a similar one counts as this task's retry.
-            let has_retry = if has_rerun {
-                [Link::Payload, Link::CallerAndKey].into_iter().any(|link| self.links.has_successor(index, link))
-            } else {
-                self.links.may_have_been_retried(index)
-            };
-            if !task.is_acknowledged() && has_retry {
-                return false;
-            }
-            let follows_failure =
-                index.checked_sub(1).is_some_and(|before| !ledger.tasks.all[before].is_acknowledged());
-            let is_replayed = self.deliveries(index).any(|delivery| delivery.relation == Relation::Foreign);
-            let is_linked = [Link::Key, Link::CallerAndKey, Link::Name, Link::CallerAndPayload]
-                .into_iter()
-                .any(|link| self.links.has_unseen_effect(index, link));
-            let may_be_retry = task.identity.name.is_none() && (follows_failure || is_replayed);
-            !is_linked && !may_be_retry
+        let is_lost = |task: usize| {
+            let may_be_miscounted = self.deliveries(task).any(|delivery| delivery.overlaps);
+            // If two requests with an effect are nearly identical, the client does not reword its retries.
+            !may_be_miscounted && !self.has_similar_attempt(task) && (has_rerun || !self.may_be_reworded_attempt(task))
         };
-        ledger.has_refused_write() || self.unserved_tasks().any(is_lost)
+        self.ledger.has_refused_write() || self.unserved_tasks().any(is_lost)
+    }
+
+    fn has_similar_attempt(&self, index: usize) -> bool {
+        let task = &self.ledger.tasks.all[index];
+        let earlier = [Link::Key, Link::Name, Link::CallerAndPayload];
+        self.effective_steps.contains(&task.identity.step())
+            || (!task.is_acknowledged() && self.links.has_successor(index, Link::Payload))
+            || earlier.into_iter().any(|link| self.links.has_unseen_effect(index, link))
+    }
+
+    fn may_be_reworded_attempt(&self, index: usize) -> bool {
+        let tasks = &self.ledger.tasks.all;
+        let follows_failure = index.checked_sub(1).is_some_and(|before| !tasks[before].is_acknowledged());
+        let is_replayed = self.deliveries(index).any(|delivery| delivery.relation == Relation::Foreign);
+        (!tasks[index].is_acknowledged() && self.links.may_have_been_retried(index))
+            || self.links.has_unseen_effect(index, Link::CallerAndKey)
+            || (tasks[index].identity.name.is_none() && (follows_failure || is_replayed))
     }
 }

@@ -28,7 +28,7 @@ impl Judge<'_> {
                 let link = Link::CallerAndKey.of(&tasks.all[call.task].identity);
                 link.and_then(|link| tasks_per_key.get(&link)).is_some_and(|tasks| *tasks > 1)
             }
-            Bond::Payload => call.follows_success || !self.first_call_was_served(call.task),
+            Bond::NewKey => call.follows_success || !self.first_call_was_served(call.task),
             Bond::Guess => true,
         };
         let call = single().find(may_be_separate)?;
@@ -39,7 +39,8 @@ impl Judge<'_> {
     fn first_call_was_served(&self, task: usize) -> bool {
         let first_call = self.ledger.tasks.all[task].first_call;
         let mut deliveries = self.deliveries(task).filter(|delivery| delivery.call == first_call);
-        deliveries.any(|delivery| delivery.effects > 0 || delivery.response.outcome.looks_successful())
+        self.ledger.effective_calls.contains(&first_call)
+            || deliveries.any(|delivery| delivery.response.outcome.looks_successful())
     }
 
     /// Why two tasks with an effect each may be one task, duplicated.

@@ -28,6 +28,8 @@ pub(super) struct Judge<'a> {
     pub successful: HashSet<Fingerprint>,
     /// The steps of the tasks with an effect.
     pub effective_steps: HashSet<Fingerprint>,
+    /// Whether any success was not a replay, so that a replay may stem from this run.
+    has_original_response: bool,
 }
 
 impl Ledger {
@@ -81,6 +83,7 @@ impl<'a> Judge<'a> {
             coverage: Coverage::new(ledger),
             successful: successful.map(|(task, _)| task.identity.operation).collect(),
             effective_steps: effective.map(|(task, _)| task.identity.step()).collect(),
+            has_original_response: ledger.deliveries.iter().any(|it| it.response.outcome == Outcome::Success),
         }
     }
 
@@ -201,7 +204,7 @@ impl<'a> Judge<'a> {
             && self.successful.contains(&operation)
     }
 
-    fn doubt_about_uncounted(&self, task: usize) -> Option<Doubt> {
+    pub(super) fn doubt_about_uncounted(&self, task: usize) -> Option<Doubt> {
         // A key that an earlier task used may have got that task's response.
         let is_doubtful = self.ledger.tasks.reuses_key(task) || self.coverage.is_doubtful(self.ledger, task);
         is_doubtful.then_some(Doubt::UncountedWrite)
@@ -223,7 +226,7 @@ impl<'a> Judge<'a> {
             if shares_key { Absence::Swallowed } else { Absence::Missing }
         } else if (shares_key || is_foreign) && !self.ledger.writers.is_empty() {
             self.doubt_about_replay(task).map_or(Absence::Swallowed, Absence::Unknown)
-        } else if is_only_replayed {
+        } else if is_only_replayed && !(shares_key && self.has_original_response) {
             Absence::Unknown(Doubt::StaleKey)
         } else {
             Absence::Unknown(Doubt::CountIncomplete)
@@ -242,6 +245,8 @@ impl<'a> Judge<'a> {
             Absence::Uncounted
         } else if self.links.may_have_been_retried(task) {
             Absence::Unknown(Doubt::PossibleRetry)
+        } else if self.effective_steps.contains(&self.ledger.tasks.all[task].identity.step()) {
+            Absence::Unknown(Doubt::PossibleRepeat)
         } else {
             Absence::Missing
         }

@@ -65,13 +65,16 @@ impl Problem {
         let mut repeats = live.charges().iter().filter(|entry| live.charged_each()[entry.task.index()] > 1);
         let first = repeats.next();
         let second = repeats.find(|entry| Some(entry.task) == first.map(|first| first.task));
-        let faults = || live.trace().scenario().fault.plan.calls.iter();
+        let scenario = live.trace().scenario();
+        let faults = || scenario.fault.plan.calls.iter();
+        let are_copies = first.zip(second).is_some_and(|(first, second)| first.call == second.call);
+        let were_simultaneous = are_copies && live.longest_request_delay() <= scenario.network.latency;
         match first.zip(second).map(|(first, second)| (first.key, second.key)) {
             Some((None, _) | (_, None)) => Self::NoKey,
             Some((first, second)) if first != second => Self::NewKey,
             None if key_use == KeyUse::None => Self::NoKey,
             None if key_use != KeyUse::Same => Self::NewKey,
-            _ if live.trace().scenario().fault.name.as_str() == "concurrent" => Self::KeyNotLocked,
+            _ if were_simultaneous => Self::KeyNotLocked,
             _ if live.trace().knows_contract() && faults().any(|fault| fault.service != ServiceOutcome::Works) => {
                 Self::KeyReleased
             }
