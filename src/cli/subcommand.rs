@@ -114,7 +114,7 @@ pub(super) enum Command {
     /// Test a client: inject faults from a mock API or a proxy
     #[command(after_help = examples::LAB)]
     Lab(Box<lab::LabOptions>),
-    /// Test how your HTTP service handles idempotency keys
+    /// Test how your service or MCP tool handles idempotency keys
     Probe(Box<probe::ProbeArgs>),
     /// Find duplicates in agent transcripts, traces and logs
     #[command(after_help = import::EXAMPLES)]

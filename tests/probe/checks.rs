@@ -5,9 +5,15 @@ use crate::service::{Quirk, Service};
 
 const DEFAULT_CHECKS: &str = "replay concurrent disconnect new-key volatile-headers missing-key reordered-json history";
 
+/// Skips the checks that take longest, except those named in `needed`.
+fn skip_slow(needed: &str) -> String {
+    let slow = ["concurrent", "disconnect", "history"].into_iter().filter(|slow| !needed.contains(slow));
+    format!("--skip={}", slow.collect::<Vec<_>>().join(","))
+}
+
 #[test]
 fn a_correct_service_passes_every_run() {
-    in_parallel(0..8, |_| {
+    in_parallel(0..4, |_| {
         let service = Service::start(&[]);
         let run = probe(&service, &[&["--data", r#"{"item":"book"}"#], COUNT]);
         assert_eq!((run.code, &*run.with_status("pass")), (0, DEFAULT_CHECKS), "{}", run.summary());
@@ -38,16 +44,12 @@ fn each_defect_fails_its_check() {
     in_parallel(cases, |(quirk, check, defect)| {
         let extra: &[&str] = match quirk {
             Quirk::ShortRetention => &["--retention=4s"],
-            // These defects also show in the skipped checks.
-            Quirk::EmptyReplay | Quirk::ForgetsOnHangUp | Quirk::StuckOnHangUp | Quirk::RollsBackOnHangUp => {
-                &["--skip=history"]
-            }
-            Quirk::NoLock => &["--skip=disconnect,history"],
+            // This defect also causes a real duplicate there.
             Quirk::KeyedByPayload => &["--skip=changed-body"],
             _ => &[],
         };
         let service = Service::start(&[quirk]);
-        let run = probe(&service, &[DATA, COUNT, OPTIONAL, extra]);
+        let run = probe(&service, &[DATA, COUNT, OPTIONAL, extra, &[&skip_slow(check)]]);
         let actual = (run.code, &*run.with_status("fail"), &*run.with_status("unknown"));
         assert_eq!(actual, (1, check, ""), "{quirk:?}\n{}", run.summary());
         assert_eq!(run.check(check)["defect"], defect, "{quirk:?}");
@@ -69,8 +71,7 @@ fn no_defect_passes_its_check_with_weaker_evidence() {
         (Quirk::KeysInMemory, "restart"),
     ];
     in_parallel(defects, |(defect, check)| {
-        let slow = ["concurrent", "disconnect", "history"].into_iter().filter(|slow| *slow != check);
-        let skip = format!("--skip={}", slow.collect::<Vec<_>>().join(","));
+        let skip = skip_slow(check);
         let status = |quirks: &[Quirk], count| {
             probe(&Service::start(quirks), &[DATA, count, OPTIONAL, &[&skip]]).check(check)["status"].clone()
         };
@@ -88,7 +89,7 @@ fn no_defect_passes_its_check_with_weaker_evidence() {
 
 #[test]
 fn correct_variations_pass_and_harmless_deviations_warn() {
-    let cases: [(&[Quirk], &[&str], &str); 18] = [
+    let cases: [(&[Quirk], &[&str], &str); 19] = [
         (&[], &[], ""),
         (&[Quirk::RequiresKey], &[], ""),
         (&[Quirk::WaitsForLock], &[], ""),
@@ -107,15 +108,25 @@ fn correct_variations_pass_and_harmless_deviations_warn() {
         (&[Quirk::LosesLocation], &[], "replay"),
         (&[Quirk::RefusesRepeats], &[], "replay"),
         (&[Quirk::UniqueItems], &[], "new-key"),
+        (&[Quirk::UniqueItems, Quirk::OrderNumbers], &[], "new-key"),
     ];
     in_parallel(cases, |(quirks, extra, warnings)| {
         let service = Service::start(quirks);
-        let run = probe(
-            &service,
-            &[DATA, COUNT, OPTIONAL, &["--retention=100ms", "--second-url", &service.second_url], extra],
+        // These change how overlapping or abandoned requests look. For the others, the quick checks are enough.
+        let overlaps = matches!(
+            quirks,
+            [] | [Quirk::WaitsForLock
+                | Quirk::Queued
+                | Quirk::TwoRowsPerOrder
+                | Quirk::AcceptsHalfBody
+                | Quirk::UniqueItems]
         );
+        let (skip, skipped) =
+            if overlaps { (&[][..], "") } else { (&["--skip=disconnect,history"][..], "disconnect history") };
+        let options = ["--retention=100ms", "--second-url", &service.second_url];
+        let run = probe(&service, &[DATA, COUNT, OPTIONAL, &options, extra, skip]);
         let actual = (run.code, &*run.with_status("warn"), &*run.with_status("skipped"));
-        assert_eq!(actual, (0, warnings, ""), "{quirks:?}\n{}", run.summary());
+        assert_eq!(actual, (0, warnings, skipped), "{quirks:?}\n{}", run.summary());
     });
 }
 

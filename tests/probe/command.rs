@@ -148,7 +148,7 @@ fn explore_judges_a_policy_against_the_measured_contract() {
         let service = Service::start(&[quirk]);
         probe(
             &service,
-            &[DATA, COUNT, OPTIONAL, &["--retention=4s", "--skip=history", "--scenario-out=contract.json"]],
+            &[DATA, COUNT, OPTIONAL, &["--retention=4s", "--skip=history,disconnect", "--scenario-out=contract.json"]],
         );
         let scenario: Value = serde_json::from_slice(&fs::read(service.dir.join("contract.json")).unwrap()).unwrap();
         assert_eq!(scenario["contract"][field], value, "{scenario}");

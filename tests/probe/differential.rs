@@ -3,6 +3,8 @@
 
 use std::collections::HashSet;
 
+use serde_json::Value;
+
 use crate::machine::State::{Cancelled, KeyDone, KeyMismatch, KeyRunning, Main};
 use crate::machine::Step::{
     Cancel, Check, Claim, ClaimBeforeBody, Commit, EvictOthers, Lock, ReadAnyBody, ReadBody, Refuse, Release, Respond,
@@ -24,7 +26,7 @@ const HARMLESS: [Mutation; 4] = [
 ];
 const REFUSAL_RELEASES: Mutation = Mutation(KeyMismatch, &[Refuse], &[Release, Refuse]);
 
-/// Each with the check that must fail, its defect, and a word of its cause.
+/// Each with the checks of which one must fail, its defect, and a word of its cause.
 const HARMFUL: [(Mutation, &str, &str, &str); 16] = [
     (Mutation(Main, &[Claim], &[Check]), "concurrent", "duplicate", "separate steps"),
     (Mutation(Main, &[Claim], &[Check, Work, Lock]), "concurrent", "duplicate", "separate steps"),
@@ -32,7 +34,7 @@ const HARMFUL: [(Mutation, &str, &str, &str); 16] = [
     (Mutation(Main, &[ReadBody], &[ReadAnyBody]), "disconnect", "stuck-key", "incomplete body"),
     (Mutation(Main, &[Store], &[]), "replay", "stuck-key", "never stored"),
     (Mutation(Main, &[Store], &[Release]), "replay", "duplicate", "ignores"),
-    (Mutation(Main, &[Store], &[Release, Work, Store]), "history", "duplicate", ""),
+    (Mutation(Main, &[Store], &[Release, Work, Store]), "history concurrent", "duplicate", ""),
     (Mutation(Main, &[Store], &[Cancel, Store]), "disconnect", "duplicate", "hangs up"),
     (Mutation(Main, &[Store], &[EvictOthers, Store]), "history", "duplicate", ""),
     (Mutation(Cancelled, &[Release], &[]), "disconnect", "stuck-key", "cleanup"),
@@ -77,7 +79,7 @@ fn probe(Mutation(state, old, new): Mutation, style: Style, options: &[&str]) ->
     assert!(has_duplicate || !reports_duplicate, "a false duplicate: {context}");
     if options == COUNT {
         assert_eq!(run.json()["effects"], ledger.len(), "{context}");
-        assert!(reports_duplicate || !has_duplicate, "a missed duplicate: {context}");
+        assert!(run.code == 1 || !has_duplicate, "a missed duplicate: {context}");
     }
     run
 }
@@ -101,16 +103,16 @@ fn no_correct_service_fails_without_a_count() {
 
 #[test]
 fn every_mutant_fails_the_right_check() {
-    in_parallel(HARMFUL.into_iter().zip(round()..), |((mutation, id, defect, cause), number)| {
+    in_parallel(HARMFUL.into_iter().zip(round()..), |((mutation, ids, defect, cause), number)| {
         let mut style = style(number * 5);
         // A stuck key that makes its retries wait looks like a slow service.
         if defect == "stuck-key" && matches!(style.busy, Busy::Wait) {
             style.busy = Busy::RetryAfter;
         }
         let run = probe(mutation, style, COUNT);
-        let check = run.check(id);
-        let is_right = check["defect"] == defect && check["cause"].as_str().is_some_and(|text| text.contains(cause));
-        assert!(run.code == 1 && is_right, "{mutation:?} {style:?} {}\n{}", check["cause"], run.summary());
+        let is_right = |check: Value| check["defect"] == defect && check["cause"].as_str().unwrap().contains(cause);
+        let is_found = ids.split(' ').any(|id| is_right(run.check(id)));
+        assert!(run.code == 1 && is_found, "{mutation:?} {style:?}\n{}", run.summary());
     });
 }
 

@@ -14,7 +14,7 @@ use crate::model::json::plain;
 /// Bounds the memory that one response takes.
 const FIELDS_MAX: usize = 5_000;
 /// A clock may tick between two responses, so two prove nothing.
-const SAMPLES_MIN: usize = 3;
+pub(super) const SAMPLES_MIN: usize = 3;
 const ID: &str = "/id#0";
 
 /// A fingerprint of each word of a response, by JSON pointer and position in the value.

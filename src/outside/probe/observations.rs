@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use super::Check;
-use super::comparison::Comparison;
+use super::comparison::{Comparison, SAMPLES_MIN};
 use super::reply::Reply;
 use super::trial::{Exchange, Trial};
 
@@ -67,7 +67,11 @@ impl Observations {
 
     pub(super) fn comparison(&self) -> Comparison {
         let repeated: Vec<_> = self.of(Check::Replay).iter().flat_map(|trial| self.results(trial)).collect();
-        Comparison::learn(&self.samples(), &repeated)
+        // A service that refuses an equal payload leaves `new-key` one sample short.
+        let later = [Check::Concurrent, Check::VolatileHeaders, Check::ReorderedJson].map(|check| self.of(check));
+        let spares = later.into_iter().flatten().filter_map(|trial| self.results(trial).next());
+        let separate: Vec<_> = self.samples().into_iter().chain(spares).take(SAMPLES_MIN).collect();
+        Comparison::learn(&separate, &repeated)
     }
 
     /// The successes of a trial that report a finished operation.
@@ -77,9 +81,9 @@ impl Observations {
 
     /// Whether a retry got a final answer: the result, or the refusal that this service gives to every completed repeat.
     pub(super) fn is_answered(&self, retry: &Exchange) -> bool {
-        let replay = self.of(Check::Replay).first();
-        let (Some(reply), Some(replay)) = (retry.reply(), replay) else { return false };
-        let Some(original) = replay.first().success() else { return false };
+        let trial = self.of(Check::Replay).first();
+        let (Some(reply), Some(trial)) = (retry.reply(), trial) else { return false };
+        let Some(original) = trial.first().success() else { return false };
         if reply.is_success() {
             return !is_interim(reply, original);
         }
@@ -87,7 +91,7 @@ impl Observations {
         let is_usual = |usual: &Reply| {
             is_final_refusal(usual, original) && reply.resembles(usual) && reply.is_temporary() == usual.is_temporary()
         };
-        replay.last().reply().is_some_and(is_usual)
+        trial.last().reply().is_some_and(is_usual)
     }
 }
 

@@ -52,7 +52,7 @@ pub struct Options {
     pub tool: Option<String>,
     /// Count with a tool that returns a number or a list
     ///
-    /// JSON arguments may follow the name: 'list_orders {"all": true}'.
+    /// JSON arguments may follow the name: 'orders {"all": true}'.
     #[arg(long, value_name = "TOOL", requires = "tool", help_heading = MCP)]
     pub count_tool: Option<String>,
     /// Command that starts a stdio server, instead of URL

@@ -258,8 +258,13 @@ impl Builder<'_> {
         if reply.is_success() {
             let own = self.charges.get(&index).copied();
             let exchanges = &self.trial.exchanges;
-            let same_key = self.charges.iter().find(|(writer, _)| exchanges[**writer].key == exchanges[index].key);
-            let charge = own.or(same_key.or(self.charges.iter().next()).map(|(_, charge)| *charge));
+            // The likeliest original: the effect with the same response, or else the first one under this key.
+            let distance = |writer: &Exchange| {
+                let is_same = writer.success().is_some_and(|other| other.has_same_content(reply));
+                (writer.key != exchanges[index].key, !is_same)
+            };
+            let original = self.charges.iter().min_by_key(|(writer, _)| distance(&exchanges[**writer]));
+            let charge = own.or(original.map(|(_, charge)| *charge));
             let replayed = own.is_none() && charge.is_some();
             if replayed {
                 self.record(EventKind::Replayed { charge, request });

@@ -19,7 +19,16 @@ use crate::mcp::outcome;
 use crate::model::json::plain;
 
 /// How a service says that the first request has not finished. These only add a doubt to a refusal.
-const IN_PROGRESS: [&str; 6] = ["inprogress", "inflight", "outstanding", "beingprocessed", "processing", "locked"];
+const IN_PROGRESS: [&str; 8] = [
+    "in progress",
+    "inprogress",
+    "in flight",
+    "outstanding",
+    "locked",
+    "being processed",
+    "still processing",
+    "is processing",
+];
 
 #[derive(Clone, Debug)]
 pub(super) struct Reply {
@@ -74,7 +83,7 @@ impl Reply {
             is_tool_result,
             is_marked_replay: pairs().any(|(name, value)| fields::marks_replay(name, value))
                 || message.is_some_and(|message| message.json["result"]["_meta"]["idempotentReplayed"] == true),
-            mentions_progress: mentions_progress(content),
+            mentions_progress: !evidence.outcome.looks_successful() && mentions_progress(content),
             retry_after: retry_after(response.headers()),
             location: location.and_then(|location| location.split('?').next()).map(|location| redactor.text(location)),
             excerpt: redactor.body(body.as_deref().unwrap_or("(undecodable body)")),
@@ -147,8 +156,11 @@ fn tool_failure(message: &Message, tool: Option<&str>) -> Option<Failure> {
 /// A message such as "already processed or in progress" names both states, and so says nothing.
 fn mentions_progress(body: &str) -> bool {
     let body = body.to_lowercase();
-    let letters = body.replace([' ', '-', '_'], "");
-    IN_PROGRESS.iter().any(|phrase| letters.contains(phrase)) && !body.contains(" or ")
+    let words: Vec<_> = body.split(|letter: char| !letter.is_alphanumeric()).filter(|word| !word.is_empty()).collect();
+    let text = format!(" {} ", words.join(" "));
+    let mentions = |phrase: &&str| text.contains(&format!(" {phrase} "));
+    // As the last word, "processing" is a state and not a verb.
+    (IN_PROGRESS.iter().any(mentions) || words.last() == Some(&"processing")) && !mentions(&"or")
 }
 
 /// Seconds, or an HTTP date (RFC 9110, section 10.2.3), which is relative to the service's own clock if that is known.
@@ -168,6 +180,16 @@ fn retry_after(headers: &HeaderMap) -> Option<Duration> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn only_a_running_request_counts_as_in_progress() {
+        for body in [r#"{"code":"request_in_progress"}"#, "The key is locked", r#"{"status":"processing"}"#] {
+            assert!(mentions_progress(body), "{body}");
+        }
+        for body in ["duplicate blocked", "error processing a duplicate", "already processed or in progress"] {
+            assert!(!mentions_progress(body), "{body}");
+        }
+    }
 
     #[test]
     fn retry_after_is_seconds_or_a_date() {

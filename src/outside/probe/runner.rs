@@ -132,7 +132,9 @@ impl<'a> Runner<'a> {
             });
         }
         let start = Instant::now();
-        let limit = self.target.timeout();
+        // A service may handle the requests one after another.
+        let queue = u32::try_from(batch.len().saturating_sub(1)).unwrap_or(u32::MAX);
+        let limit = self.target.timeout() + self.observations.latency * queue;
         let mut tasks = JoinSet::new();
         for (Scheduled { role, request, delivery, delay }, outgoing) in batch.into_iter().zip(prepared) {
             tasks.spawn(async move {

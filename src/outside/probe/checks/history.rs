@@ -28,7 +28,11 @@ impl<'a> Runner<'a> {
     pub(super) async fn shrink_history(&mut self) {
         let check = Check::History;
         let Some(defect) = judge::check(check, &self.observations).defect else { return };
-        let deadline = Instant::now() + SHRINK_TIME + SHRINK_LATENCIES * self.observations.latency;
+        let budget = SHRINK_TIME + SHRINK_LATENCIES * self.observations.latency;
+        // If another check has shown this defect already, a short history adds less.
+        let mut others = self.observations.trials.keys().filter(|other| **other != check);
+        let is_known = others.any(|other| judge::check(*other, &self.observations).defect == Some(defect));
+        let deadline = Instant::now() + if is_known { budget / 2 } else { budget };
         let failed = &self.observations.of(check)[0];
         let mut last_run = failed.last().ended.saturating_sub(failed.first().sent);
         let mut steps = self.plan();
@@ -39,7 +43,7 @@ impl<'a> Runner<'a> {
         while let Some(candidate) = candidates.next() {
             let requests = candidate.len() + history::operations(&candidate).len() * RETRIES;
             let start = Instant::now();
-            if start + 2 * last_run > deadline || !self.can_afford(requests + 1) {
+            if start + last_run > deadline || !self.can_afford(requests + 1) {
                 return;
             }
             let longer = self.observations.trials.remove(&check).unwrap_or_default();

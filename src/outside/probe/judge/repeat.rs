@@ -14,7 +14,13 @@ impl Judge<'_> {
         self.completed_retry_is_answered("of a completed request")?;
         let retry = self.trial.last();
         if retry.is_refused() {
-            return Ok(warn(format!("1 effect, but the retry got {} instead of {}", retry.brief(), original.brief())));
+            let has_result = retry.reply().is_some_and(|reply| reply.has_same_content(original));
+            let doubt = if has_result { "" } else { "; if that is a lock that expires, raise --lock-wait" };
+            return Ok(warn(format!(
+                "1 effect, but the retry got {} instead of {}{doubt}",
+                retry.brief(),
+                original.brief()
+            )));
         }
         self.one_effect_is_proven()?;
         self.keeps_its_id()?;
