@@ -58,6 +58,7 @@ fn a_write_is_found_wherever_the_line_puts_it() {
         "aws --profile prod lambda invoke --function-name bill out.json",
         "aws sqs send-message --queue-url q",
         "gh run rerun 17",
+        "gcloud compute ssh vm --command './send.sh'",
         "tracker issue create --title a",
         "python cli.py send 17",
         "grpcurl -d '{}' shop:443 shop.Orders/PlaceOrder",

@@ -57,7 +57,10 @@ impl Access {
         if words.windows(2).any(|pair| pair[0] == "check" && (pair[1] == "in" || pair[1] == "out")) {
             return Some(Self::MayWrite);
         }
-        let read_verb = position(READ_VERBS);
+        // `tasks_list` reads, but in `share_list` the list is the object.
+        let ends_with_object =
+            matches!(words, [.., before, last] if words::lists("list view count", last) && !before.ends_with('s'));
+        let read_verb = position(READ_VERBS).filter(|verb| !ends_with_object || verb + 1 < words.len());
         let leads_with_read = words::lists(LEADING_READ_VERBS, first);
         let write_noun = position(CREATE_NOUNS).into_iter().chain(position(WRITE_NOUNS)).min();
         let is_object = |noun: usize| {
@@ -159,6 +162,8 @@ mod tests {
             ("search_delete", Some(Access::MayWrite)),
             ("withdraw_balance", None),
             ("cash_check", None),
+            ("share_list", None),
+            ("tasks_list", Some(Access::Read)),
             ("find_and_ban", None),
             ("refund_lookup", Some(Access::Read)),
             ("run_tests", Some(Access::Read)),

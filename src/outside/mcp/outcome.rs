@@ -5,7 +5,7 @@ use hyper::header::HeaderMap;
 use serde_json::{Value, json};
 
 use super::message::Message;
-use crate::evidence::classifier;
+use crate::evidence::classifier::{self, Failure};
 use crate::evidence::{self, Outcome};
 use crate::http::client::header_pairs;
 
@@ -26,7 +26,7 @@ impl Message {
             _ if !self.json["error"].is_null() => error_outcome(&self.json["error"]),
             "input_required" => Outcome::Interim,
             "complete" if result["isError"] == true => {
-                classifier::tool_result(result, None).map_or(Outcome::Ambiguous, Outcome::of)
+                classifier::tool_result(result, None).map_or(Outcome::Ambiguous, outcome_of)
             }
             "complete" if evidence::has_error(&output) => Outcome::Ambiguous,
             "complete" if result["_meta"]["idempotentReplayed"] == true => Outcome::Replay,
@@ -41,8 +41,13 @@ fn error_outcome(error: &Value) -> Outcome {
     if error["code"] == URL_ELICITATION_REQUIRED {
         Outcome::Interim
     } else {
-        Outcome::of(classifier::rpc_error(error, None))
+        outcome_of(classifier::rpc_error(error, None))
     }
+}
+
+/// Unlike [`Outcome::of`], this does not trust "in progress": the tool may have met that after an effect of its own.
+const fn outcome_of(failure: Failure) -> Outcome {
+    if failure.is_ambiguous() { Outcome::Ambiguous } else { Outcome::Rejected }
 }
 
 /// A 2xx status is no evidence by itself: only the JSON-RPC response says whether the tool ran.
@@ -87,6 +92,7 @@ mod tests {
             (r#"{"result":{"text":"\ud800"}}"#, Outcome::Unreadable),
             (r#"{"error":{"code":-32602}}"#, Outcome::Ambiguous),
             (r#"{"error":{"code":-32602,"message":"Unknown tool: pay"}}"#, Outcome::Rejected),
+            (r#"{"error":{"code":-32000,"message":"HTTP 409"}}"#, Outcome::Ambiguous),
             (r#"{"error":{"code":-32042}}"#, Outcome::Interim),
             (r#"{"error":{"code":-32022}}"#, Outcome::Rejected),
             (r#"{"error":{"code":-32603}}"#, Outcome::Ambiguous),

@@ -29,9 +29,10 @@ const REJECTED: &str = "invalid|validation|not found|denied|forbidden|unauthori|
     required|missing|already|insufficient|rate limit|too many requests|usage:";
 /// The present tense states a condition that is not met. "Could not" and "failed to" report an attempt instead.
 const UNMET_CONDITION: &str = "must |is not|are not|does not|cannot be|not enough|not available|out of stock|exceeds";
-/// Signs that the code failed on a response, or crashed. "Invalid JSON in the response" follows the effect.
+/// Signs that the code failed on a response or a connection, or crashed. "Invalid JSON in the response" follows the effect.
 const LATE_FAILURE: &str = "respon|reply|service|server|json|decod|parse|serializ|keyerror|typeerror|attributeerror|\
-    indexerror|referenceerror|undefined|not defined|not a function|partial|unknown whether|not known|not confirmed";
+    indexerror|referenceerror|undefined|not defined|not a function|partial|unknown whether|not known|not clear|\
+    not confirmed|invalid character|status code|chunk|stream|socket|connection|closed|deadline|abort";
 /// Words that mean a lost response in a transport error, but also occur in ordinary rejections.
 const ABANDONED: &str = "timeout|abort|deadline|cancel|interrupted";
 const DISCONNECTED: &str = "reset|closed|hang up|disconnect|broke";
@@ -148,6 +149,8 @@ mod tests {
             ("the card is not active", Failure::LooksRejected),
             ("could not send the receipt", Failure::Unrecognised),
             ("invalid JSON in the response", Failure::Unrecognised),
+            ("stream already closed", Failure::Disconnected),
+            ("invalid character '<' looking for beginning of value", Failure::Unrecognised),
             ("connect ECONNREFUSED 127.0.0.1:80", Failure::NotSent),
             ("Request failed with status code 422", Failure::Rejected),
             ("Input validation error: 'timeout of' is not a number", Failure::Rejected),

@@ -21,7 +21,7 @@ const SENDERS: &str =
 /// Subcommands that reach outside the machine, whatever the program.
 const OUTWARD_VERBS: &str = "send post submit notify enqueue pay charge refund transfer invite";
 /// Programs whose first operand is any word.
-const TEXT_TOOLS: &str = "grep egrep rg ag ack git find fd ls man pytest jest vitest cargo";
+const TEXT_TOOLS: &str = "grep egrep rg ag ack git find fd ls mkdir touch man pytest jest vitest cargo";
 /// Clients of a service, and how many words their subcommands have at most.
 const SERVICE_CLIENTS: [(&str, usize); 3] =
     [("kubectl oc heroku", 1), ("gh glab aws stripe jira", 2), ("gcloud az doctl twilio", 4)];

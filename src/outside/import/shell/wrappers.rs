@@ -68,6 +68,12 @@ pub(super) fn unwrap(command: &Command) -> Option<(String, Inner)> {
         let line = skip_options(rest, |option| words::lists(SSH_VALUE_OPTIONS, option)).join(" ");
         return Some((host.clone(), if line.is_empty() { Inner::Input } else { Inner::Line(line) }));
     }
+    // `gcloud compute ssh HOST --command LINE` and `fly ssh console -C LINE`.
+    if arguments.iter().take(3).any(|word| word == "ssh")
+        && let Some(option) = arguments.iter().position(|word| word == "--command" || word == "-C")
+    {
+        return Some((arguments[..option].join(" "), Inner::Line(arguments.get(option + 1)?.clone())));
+    }
     let after_run = arguments.iter().position(|word| word == "exec" || word == "run").map(|at| &arguments[at + 1..]);
     if words::lists(CONTAINER_CLIENTS, program) {
         let takes_value = |option: &str| !option.contains('=') && !words::lists(CONTAINER_FLAGS, option);
