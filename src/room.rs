@@ -1,8 +1,8 @@
 //! The room: a small web server on which an audience votes by phone.
 //!
-//! It serves the open question and, after the reveal, the device's own result. A device is identified by a random
-//! session cookie and has one vote per round, which it can change until the round closes. Storage is bounded, new
-//! voters are rate-limited per IP address, and forwarding headers are ignored.
+//! It serves the open question, the device's own result after the reveal, and the lesson's text and code pages. A device
+//! is identified by a random session cookie and has one vote per round, which it can change until the round closes.
+//! Storage is bounded, new voters are rate-limited per IP address, and forwarding headers are ignored.
 
 mod ballot;
 mod page;
@@ -27,7 +27,7 @@ use tokio::runtime::Builder;
 
 use crate::lab::api::{BufferedResponse, read_body, set_header};
 use crate::lab::server::{HEAD_TIMEOUT, accept, defer_eof, listen};
-use crate::tui::ballot::{self as tui, Question, Reveal};
+use crate::tui::ballot::{self as tui, Question, Reveal, Slide};
 
 pub use ballot::NEW_OF_ADDRESS;
 use ballot::{Ballot, Device, INVALID_VOTE, RATE_LIMITED, Rejection, UNKNOWN};
@@ -76,6 +76,10 @@ impl tui::Ballot for Room {
 
     fn reveal(&mut self, answer: Option<Reveal>) {
         self.ballot.lock().revealed = answer;
+    }
+
+    fn show(&mut self, slide: Option<Slide>) {
+        self.ballot.lock().slide = slide;
     }
 
     fn votes(&self, number: u32, options: usize) -> Vec<u16> {
@@ -166,8 +170,12 @@ fn question_response(ballot: &mut Ballot, device: Option<Device>, from: IpAddr) 
     crate::lab::api::json(StatusCode::OK, &asked.unwrap_or_else(|| result(ballot, device)))
 }
 
-/// The response while no question is open. After a reveal it includes the device's result.
+/// The response while no question is open. It includes the current slide or, after a reveal, the device's result.
 fn result(ballot: &Ballot, device: Device) -> Value {
+    if let Some(Slide { title, text, link, code, marked, .. }) = &ballot.slide {
+        let slide = json!({ "title": title, "text": text, "link": link, "code": code, "marked": marked });
+        return json!({ "question": null, "slide": slide });
+    }
     let Some(Reveal { rounds, ask, options, right, .. }) = &ballot.revealed else { return json!({ "question": null }) };
     let mine = rounds.iter().rev().find_map(|round| ballot.vote_of(*round, device));
     let why = options.get(mine.unwrap_or(*right)).map(|option| &option.why);

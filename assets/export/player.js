@@ -3,7 +3,8 @@
 
 /**
  * A tick of a run or a page of a lesson. See `Step` in src/export/page.rs.
- * @typedef {{frame: number, at: string, caption: string, event?: boolean, tone?: string, asks?: number, answers?: number, play?: Step[]}} Step
+ * @typedef {{frame: number, at: string, caption: string, event?: boolean, tone?: string, asks?: number, answers?: number, play?: Step[],
+ *   code?: {listing: number, current?: number, subject?: boolean}, slide?: {kind: "text" | "code", title?: string, link?: string}}} Step
  */
 
 (async () => {
@@ -26,7 +27,7 @@
   const names = new RegExp(`${RTL}(?:[^\\w$#]*${RTL})*`, "g");
   /** @type {(text: string) => string} */
   const isolateRtl = (text) => (isLesson ? text : text.replace(names, "\u2068$&\u2069"));
-  document.querySelectorAll("h1, h2, #story pre").forEach((narration) => { narration.textContent = isolateRtl(narration.textContent); });
+  document.querySelectorAll("h1, #story h2, #story pre").forEach((narration) => { narration.textContent = isolateRtl(narration.textContent); });
   document.body.classList.toggle("lesson", isLesson);
   const sideBySide = matchMedia("screen and (min-width: 1000px)");
   const reducedMotion = matchMedia("(prefers-reduced-motion: reduce)");
@@ -43,9 +44,19 @@
   const longest = data.strips.flatMap((strip) => strip.steps).reduce((most, step) => (step.caption.length > most.length ? step.caption : most), "");
   // The line height, relative to the font size.
   const LINE = 1.16;
+  // The share of a wide window that a lesson's screen and code may take, and the share of their height left to the code.
+  const STAGE_SHARE = 0.67;
+  const CODE_SHARE = 0.4;
+  // Whether a lesson has its wide layout.
+  let hasSidebar = false;
   let size = -1;
   let cell = 0;
   let irregular = new Map();
+  // The width of a glyph, relative to the font size.
+  let aspect = 0;
+  // The font size that the window allows, and the current one, which is larger on a page with nothing but the screen.
+  let usualPoints = 0;
+  let currentPoints = 0;
 
   /** @type {() => number} */
   function measure() {
@@ -71,36 +82,70 @@
   // Reserves the height of the longest caption, so that the layout does not jump.
   function reserveCaption() {
     byId("narration").style.minHeight = "";
+    if (hasSidebar) return;
     caption.textContent = longest;
     byId("narration").style.minHeight = byId("narration").offsetHeight + "px";
+  }
+
+  /** @type {(points: number) => void} */
+  function setFontSize(points) {
+    currentPoints = points;
+    // A fractional line height would leave gaps in vertical lines.
+    const line = Math.floor(points * LINE * devicePixelRatio) / devicePixelRatio;
+    screen.style.lineHeight = line + "px";
+    screen.style.fontSize = line / LINE + "px";
+    screen.replaceChildren();
+    cell = measure();
+    irregular = new Map();
+    screen.style.width = Math.ceil(cell * data.sizes[size][0]) + "px";
+  }
+
+  // In a wide window, gives a page without code or a question the whole width between its text and the controls.
+  /** @type {(step: Step) => void} */
+  function fitFigure(step) {
+    const isFigure = hasSidebar && !step.code && !step.slide && (step.asks ?? step.answers) === undefined;
+    const stage = byId("stage");
+    // A hidden screen cannot be measured.
+    document.body.classList.remove("text-page", "code-page");
+    document.body.classList.toggle("figure-page", isFigure);
+    stage.style.height = "";
+    let points = usualPoints;
+    if (isFigure) {
+      const [columns, rows] = data.sizes[size];
+      stage.style.height = "0";
+      const used = byId("controls").getBoundingClientRect().bottom + scrollY;
+      const tall = Math.max(innerHeight - used - 16, 280);
+      stage.style.height = tall + "px";
+      points = Math.min((stage.offsetWidth - 26) / columns / aspect, (tall - 22) / rows / LINE);
+    }
+    if (points !== currentPoints) setFontSize(points);
   }
 
   // Scales the screen to the window, or to the given paper width.
   /** @type {(paper?: number) => void} */
   function fit(paper) {
-    const hasSidebar = isLesson && sideBySide.matches;
-    const windowWidth = hasSidebar ? byId("controls").offsetWidth - 28 : document.documentElement.clientWidth - (phone.matches ? 0 : 50);
+    hasSidebar = isLesson && sideBySide.matches && !paper;
+    // Measure the usual layout. `show` restores these classes.
+    document.body.classList.remove("text-page", "code-page", "figure-page");
+    byId("stage").style.height = "";
+    const windowWidth = hasSidebar ? screen.closest("main").offsetWidth * STAGE_SHARE - 26 : document.documentElement.clientWidth - (phone.matches ? 0 : 50);
     const width = paper ?? windowWidth;
-    size = Math.max(data.sizes.findLastIndex(([columns]) => width >= columns * (paper ? 6 : 7)), 0);
+    size = Math.max(data.sizes.findLastIndex(([columns]) => width >= columns * (paper || hasSidebar ? 6 : 7)), 0);
     const [columns, rows] = data.sizes[size];
     screen.replaceChildren();
     screen.style.fontSize = "100px";
     screen.style.width = "max-content";
-    const wide = measure() / 100;
+    aspect = measure() / 100;
     reserveCaption();
     // Leave room below for the controls and a lesson's options.
-    const above = (phone.matches ? byId("narration").parentElement : screen).getBoundingClientRect().top + scrollY;
-    const tall = innerHeight - above - byId("controls").offsetHeight - (isLesson && !hasSidebar ? 260 : 40);
-    const most = width / columns / wide;
-    const points = Math.max(Math.min(most, tall / rows / LINE, 24), Math.min(most, 12));
-    // A fractional line height would leave gaps in vertical lines.
-    const line = Math.floor(points * LINE * devicePixelRatio) / devicePixelRatio;
-    screen.style.lineHeight = line + "px";
-    screen.style.fontSize = line / LINE + "px";
-    cell = measure();
-    irregular = new Map();
-    screen.style.width = Math.ceil(cell * columns) + "px";
+    const above = (phone.matches ? screen.closest("main") : screen).getBoundingClientRect().top + scrollY;
+    const stacked = innerHeight - above - byId("controls").offsetHeight - (isLesson ? 260 : 40);
+    const tall = hasSidebar ? byId("stage").offsetHeight * (1 - CODE_SHARE) - 22 : stacked;
+    const most = width / columns / aspect;
+    usualPoints = Math.max(Math.min(most, tall / rows / LINE, hasSidebar ? Infinity : 24), Math.min(most, 12));
+    setFontSize(usualPoints);
     document.documentElement.style.setProperty("--wide", Math.max(screen.offsetWidth, 760) + "px");
+    document.documentElement.style.setProperty("--stage", screen.offsetWidth + "px");
     reserveCaption();
   }
 
@@ -124,6 +169,56 @@
       return row;
     }));
     screen.dataset.frame = frame;
+  }
+
+  // ── Code and slides ──
+
+  const code = byId("code");
+  const codeLines = byId("code-lines");
+  const CODE_POINTS_MIN = 11;
+  const MARKERS = { added: "+ ", removed: "- " };
+  const TAGS = { added: "ins", removed: "del" };
+
+  /** @type {(step: Step, isCodePage: boolean) => void} */
+  function renderCode(step, isCodePage) {
+    code.hidden = !step.code;
+    if (!step.code) return;
+    const { title, subtitle, lines } = data.listings[step.code.listing];
+    const isDiff = lines.some((line) => line.change);
+    setText("code-title", title);
+    setText("code-subtitle", subtitle);
+    code.classList.toggle("subject", Boolean(step.code.subject));
+    codeLines.replaceChildren(...lines.map(({ text, change, marked, flaw }, n) => {
+      const row = make("div", isDiff ? MARKERS[change] ?? "  " : "");
+      const indent = text.match(/^ */)[0];
+      row.append(indent);
+      make(TAGS[change] ?? "span", text.slice(indent.length) || " ", row);
+      if (flaw) make("em", `\u2717 ${flaw}`, row);
+      row.className = [change, marked && "marked", flaw && "flawed", n === step.code.current && "current"].filter(Boolean).join(" ");
+      return row;
+    }));
+    fitCode(isCodePage ? 1.6 : 1.35);
+  }
+
+  // Shrinks the code until it needs no scrolling, starting at `factor` times the size of the screen's text.
+  /** @type {(factor: number) => void} */
+  function fitCode(factor) {
+    let points = Math.max(Math.floor(parseFloat(screen.style.fontSize) * factor), CODE_POINTS_MIN);
+    const overflows = () => codeLines.scrollHeight > codeLines.clientHeight || codeLines.scrollWidth > codeLines.clientWidth;
+    do code.style.fontSize = points + "px";
+    while (overflows() && --points >= CODE_POINTS_MIN);
+  }
+
+  /** @type {(slide: Step["slide"]) => void} */
+  function renderSlide(slide) {
+    byId("heading").hidden = !slide?.title;
+    setText("heading", slide?.title ?? "");
+    const link = slide?.link ?? "";
+    byId("link").hidden = !link;
+    if (byId("link").textContent === link) return;
+    // Any other scheme could run code or open a local file.
+    const isWebAddress = /^https?:\/\//i.test(link);
+    byId("link").replaceChildren(isWebAddress ? Object.assign(make("a", link), { href: link, rel: "noreferrer" }) : link);
   }
 
   // ── Current step ──
@@ -160,7 +255,6 @@
     // An answer stays hidden until its animation ends. Other pages show their text at once.
     const step = animation.length && page.answers !== undefined ? moment : page;
     if (step.answers !== undefined) revealed.add(step.answers);
-    render(moment.frame);
     slider.max = end;
     slider.value = position;
     slider.setAttribute("aria-valuetext", steps()[position].at);
@@ -178,6 +272,12 @@
     byId("play").setAttribute("aria-label", timer ? "Pause" : "Play");
     document.querySelectorAll("#runs button").forEach((b) => b.setAttribute("aria-current", String(Number(b.dataset.strip) === strip)));
     ask(step);
+    renderSlide(page.slide);
+    // The screen comes last, because it gets the room that the text leaves.
+    fitFigure(page);
+    for (const kind of ["text", "code"]) document.body.classList.toggle(`${kind}-page`, page.slide?.kind === kind);
+    render(moment.frame);
+    renderCode(moment, page.slide?.kind === "code");
   }
 
   // Marks the events on the slider.
@@ -198,6 +298,7 @@
     const own = picked.get(number);
     const focus = question.contains(document.activeElement) && document.activeElement.dataset.option;
     question.hidden = !asked;
+    document.body.classList.toggle("asking", Boolean(asked));
     question.replaceChildren();
     score();
     if (!asked) return setText("reply", "");
@@ -366,15 +467,22 @@
   slider.addEventListener("input", () => go(Number(slider.value)));
 
   let touch = null;
-  screen.addEventListener("touchstart", (start) => {
+  /** @param {TouchEvent} start */
+  const startSwipe = (start) => {
     touch = start.touches.length === 1 ? [start.touches[0].clientX, start.touches[0].clientY] : null;
-  }, { passive: true });
-  screen.addEventListener("touchend", (end) => {
+  };
+  /** @param {TouchEvent} end */
+  const endSwipe = (end) => {
     if (!touch) return;
     const [x, y] = [end.changedTouches[0].clientX - touch[0], end.changedTouches[0].clientY - touch[1]];
     touch = null;
     if (Math.abs(x) >= 40 && Math.abs(x) >= 2 * Math.abs(y)) event(x < 0 ? 1 : -1);
-  }, { passive: true });
+  };
+  // Some pages of a lesson have no screen. The code is left out, because it scrolls sideways.
+  for (const area of [screen, byId("narration")]) {
+    area.addEventListener("touchstart", startSwipe, { passive: true });
+    area.addEventListener("touchend", endSwipe, { passive: true });
+  }
 
   // ── Theme, printing, startup ──
 

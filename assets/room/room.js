@@ -2,7 +2,8 @@
 
 /**
  * @typedef {{ask: string, options: string[], right: number, mine: ?number, why: string}} Result
- * @typedef {{question: ?number, ask?: string, options?: string[], second?: boolean, mine?: ?number, result?: Result}} State
+ * @typedef {{title: ?string, text: string[], link: ?string, code: string[], marked: number[]}} Slide
+ * @typedef {{question: ?number, ask?: string, options?: string[], second?: boolean, mine?: ?number, result?: Result, slide?: Slide}} State
  */
 
 /** @type {(id: string) => HTMLElement} */
@@ -22,14 +23,16 @@ let generation = 0;
 
 /** @param {State} state */
 function render(state) {
-  const content = JSON.stringify([state.question, state.ask, state.options, state.result]);
+  const content = JSON.stringify([state.question, state.ask, state.options, state.result, state.slide]);
   if (content !== rendered) {
     rendered = content;
     generation += 1;
     myVote = undefined;
     byId("count").hidden = !state.second;
+    byId("slide").replaceChildren();
     if (state.result) renderResult(state.result);
     else renderQuestion(state);
+    if (state.slide) renderSlide(state.slide);
   }
   if (state.question !== null && state.mine !== myVote) select(state.mine);
 }
@@ -45,6 +48,26 @@ function renderQuestion({ question, ask, options = [] }) {
     return button;
   }));
   if (!ask) setStatus("Keep this page open.");
+}
+
+/** @param {Slide} slide A text or code page of the lesson. */
+function renderSlide({ title, text, link, code, marked }) {
+  /** @type {(tag: string, content: string, into?: Element) => HTMLElement} */
+  const add = (tag, content, into = byId("slide")) => into.appendChild(Object.assign(document.createElement(tag), { textContent: content }));
+  byId("ask").textContent = title ?? "On the screen";
+  for (const sentence of text) {
+    // `Backticks` mark code.
+    const parts = sentence.split("`");
+    const paragraph = add("p", "");
+    (parts.length % 2 ? parts : [sentence]).forEach((part, n) => add(n % 2 ? "code" : "span", part, paragraph));
+  }
+  if (code.length) {
+    const listing = Object.assign(add("pre", ""), { tabIndex: 0 });
+    code.forEach((line, n) => add("div", line || " ", listing).classList.toggle("marked", marked.includes(n)));
+  }
+  // Any other scheme could run code or open a local file. A new tab keeps this page open for the next question.
+  if (/^https?:\/\//i.test(link ?? "")) Object.assign(add("a", link, add("p", "")), { href: link, target: "_blank", rel: "noreferrer" });
+  else if (link) add("p", link);
 }
 
 /** @param {Result} result */

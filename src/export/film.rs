@@ -14,8 +14,12 @@ use crate::tui::theme::Theme;
 /// The themes of an exported page. The first is the default.
 pub const THEMES: [Theme; 2] = [Theme::Dark, Theme::Light];
 
-/// The rendered sizes: one for phones and one for wider screens.
-pub(super) const SIZES: [(u16, u16); 2] = [(60, 24), (100, 28)];
+/// The columns and rows at which frames are rendered: for phones, and for wider screens.
+pub(super) type Sizes = [(u16, u16); 2];
+
+pub(super) const RUN_SIZES: Sizes = [(60, 24), (100, 28)];
+/// A lesson's screen shares the window with its text and its code.
+pub(super) const LESSON_SIZES: Sizes = [(60, 23), (90, 23)];
 
 /// Renders the current screen once per theme.
 pub(super) fn in_themes(app: &mut App, themes: &[Theme], size: (u16, u16)) -> Vec<Picture> {
@@ -95,16 +99,21 @@ pub(super) fn row(pictures: &[Picture], y: u16, palette: &mut Vec<CellStyle>) ->
 }
 
 /// A sequence of frames, each rendered at every size.
-#[derive(Debug, Default)]
+#[derive(Debug)]
 pub(super) struct Film {
-    screens: Vec<[Vec<Vec<Segment>>; SIZES.len()]>,
+    pub(super) sizes: Sizes,
+    screens: Vec<[Vec<Vec<Segment>>; 2]>,
     pub(super) palette: Vec<CellStyle>,
 }
 
 impl Film {
+    pub(super) const fn new(sizes: Sizes) -> Self {
+        Self { sizes, screens: Vec::new(), palette: Vec::new() }
+    }
+
     /// Captures the current screen and returns its frame index. Reuses the previous frame if nothing changed.
     pub(super) fn take(&mut self, app: &mut App) -> usize {
-        let screen = SIZES.map(|size| {
+        let screen = self.sizes.map(|size| {
             let pictures = in_themes(app, &THEMES, size);
             // The HTML page has its own header and footer.
             (1..size.1 - 1).map(|y| row(&pictures, y, &mut self.palette)).collect()

@@ -1,9 +1,10 @@
 //! A self-contained HTML page: `--format html`.
 //!
 //! The TUI's views pre-render every frame at two sizes and in two themes. A small script (`assets/export/player.js`)
-//! steps through them and shows captions and questions as HTML. The Content Security Policy blocks the network and
-//! all other scripts, as a second defense after escaping.
+//! steps through them and shows captions, questions, code and slides as HTML. The Content Security Policy blocks the
+//! network and all other scripts, as a second defense after escaping.
 
+mod code;
 mod lesson;
 mod runs;
 
@@ -16,13 +17,15 @@ use serde::Serialize;
 use serde_json::Value;
 use sha2::{Digest, Sha256};
 
-use super::film::{Film, SIZES, THEMES};
+use super::film::{Film, Sizes, THEMES};
 use super::markup::{escape, fill};
+use crate::model::Text;
 use crate::tui::app::App;
 use crate::tui::picture::ResolvedStyle;
 use crate::tui::theme::StyleRole;
 use crate::tui::view::caption_text;
 
+use code::{Listing, StepCode};
 pub use lesson::lesson;
 pub use runs::{matrix, run};
 
@@ -33,12 +36,20 @@ const SCRIPT: &str = include_str!("../../assets/export/player.js");
 #[derive(Serialize)]
 struct Data {
     /// The columns and rows of each frame size, without the header and footer.
-    sizes: [(u16, u16); SIZES.len()],
+    sizes: Sizes,
     film: String,
     lesson: bool,
+    #[serde(flatten)]
+    content: Content,
+}
+
+#[derive(Serialize, Default)]
+struct Content {
     strips: Vec<Strip>,
     /// The questions of a lesson, with their options.
     questions: Vec<Value>,
+    /// The code that a lesson's steps refer to.
+    listings: Vec<Listing>,
     /// The runs of a matrix by fault and strategy, in the order of the strips.
     table: Option<Value>,
 }
@@ -70,6 +81,19 @@ struct Step {
     /// The animation that leads up to this page.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     play: Vec<Step>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    code: Option<StepCode>,
+    /// Replaces the frame.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    slide: Option<Slide>,
+}
+
+/// A page of a lesson that is shown as HTML alone.
+#[derive(Serialize)]
+#[serde(tag = "kind", rename_all = "lowercase")]
+enum Slide {
+    Text { title: Option<Text>, link: Option<Text> },
+    Code,
 }
 
 impl Step {
@@ -95,9 +119,9 @@ struct PageText<'a> {
     story: Vec<(String, String)>,
 }
 
-fn page(film: &Film, strips: Vec<Strip>, questions: Vec<Value>, table: Option<Value>, words: &PageText) -> String {
-    let sizes = SIZES.map(|(columns, rows)| (columns, rows - 2));
-    let data = Data { sizes, film: film.packed(), lesson: words.is_lesson, strips, questions, table };
+fn page(film: &Film, content: Content, words: &PageText) -> String {
+    let sizes = film.sizes.map(|(columns, rows)| (columns, rows - 2));
+    let data = Data { sizes, film: film.packed(), lesson: words.is_lesson, content };
     // Inside a script element, only `<` can end the data or start a comment.
     let data = serde_json::to_string(&data).expect("all names in an object are strings").replace('<', "\\u003c");
     // Browsers convert CRLF to LF before they check a hash, and a Windows checkout may embed CRLF.

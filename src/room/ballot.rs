@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 
 use hyper::StatusCode;
 
-use crate::tui::ballot::{Question, Reveal};
+use crate::tui::ballot::{Question, Reveal, Slide};
 
 /// The most devices that may vote.
 const DEVICES_MAX: usize = 2_000;
@@ -66,6 +66,7 @@ const IDLE_TIMEOUT: Duration = Duration::from_secs(60);
 pub(super) struct Ballot {
     pub(super) open_question: Option<Question>,
     pub(super) revealed: Option<Reveal>,
+    pub(super) slide: Option<Slide>,
     voters: HashMap<Device, Voter>,
     addresses: HashMap<IpAddr, TokenBucket>,
     /// The rate limit for first-time voters, by address.

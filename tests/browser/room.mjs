@@ -2,6 +2,7 @@
 import { spawn } from 'node:child_process';
 import { createServer } from 'node:net';
 import { TIMEOUT_MS, audit, check, phone, results, same } from './browser.mjs';
+import { CODE, LINK, NOT_A_WEB_LINK, TITLE, ownLesson } from './talk.mjs';
 
 const { PROGRAM } = process.env;
 const RIGHT = '\u001b[C';
@@ -56,14 +57,48 @@ const ask = (page) => page.textContent('#ask');
 const options = (page) => page.$$eval('#options button', (all) => all.map((one) => one.textContent));
 const pressed = (page) => page.$$eval('#options button', (all) => all.findIndex((one) => one.getAttribute('aria-pressed') === 'true'));
 
+/** Phones follow the text and code pages of a speaker's own lesson. */
+async function slides() {
+  const { address, press, end } = await lesson(`--lesson "${ownLesson()}"`);
+  const page = await phone(address);
+  const turnTo = async (heading) => {
+    press(RIGHT);
+    await page.waitForFunction((text) => document.getElementById('ask').textContent === text, heading);
+  };
+  try {
+    await turnTo(TITLE); // closes the join screen
+    same('a sentence stays text', await page.textContent('#slide'), 'Not <b>bold</b>, but code.');
+    await turnTo('Waiting for the next question');
+    same('a run is not sent', await page.textContent('#slide'), '');
+    await turnTo('retry.ts');
+    const lines = await page.$$eval('#slide pre div', (all) => all.map((line) => line.textContent.trimEnd()));
+    same('code stays text', JSON.stringify(lines), JSON.stringify(CODE));
+    same('the highlighted line', await page.textContent('#slide .marked'), CODE[2]);
+    check('the code fits a phone', await page.evaluate(() => document.documentElement.scrollWidth <= innerWidth));
+    await audit('code on a phone', page);
+    await turnTo('On the screen');
+    same('a path is shown', await page.textContent('#slide'), NOT_A_WEB_LINK);
+    same('a path is not a link', await page.locator('#slide a').count(), 0);
+    await turnTo('Thank you');
+    same('a web address is a link', await page.getAttribute('#slide a', 'href'), LINK);
+    await audit('a closing page on a phone', page);
+  } catch (error) {
+    results.fail('slides', error.stack ?? String(error));
+  } finally {
+    await page.context().close();
+    end();
+  }
+}
+
 export async function room() {
   await cleared();
+  await slides();
   const { address, press, end } = await lesson();
   const [one, other] = [await phone(address, { theme: 'dark' }), await phone(address, { theme: 'light' })];
   try {
     same('nothing is asked at first', await ask(one), 'Waiting for the next question');
     press(RIGHT); // closes the join screen
-    press(`]]]${RIGHT}`); // the first question
+    press(`]]]]${RIGHT}`); // the first question
     await one.waitForSelector('#options button');
     await other.waitForSelector('#options button');
     const first = await ask(one);

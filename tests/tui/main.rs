@@ -9,6 +9,7 @@ mod explore;
 mod findings;
 mod keys;
 mod lesson;
+mod nouns;
 mod paint;
 mod panes;
 mod recorded;

@@ -4,11 +4,12 @@ use std::fmt::Write as _;
 
 use serde_json::{Value, json};
 
-use super::{PageText, Step, Strip, page};
-use crate::export::film::Film;
+use super::code::{self, Listing, StepCode};
+use super::{Content, PageText, Slide, Step, Strip, page};
+use crate::export::film::{Film, LESSON_SIZES};
 use crate::export::stops::stops;
-use crate::lesson::{Choice, ResolvedQuestion, paragraph};
-use crate::model::Text;
+use crate::lesson::{self, Choice, ResolvedQuestion, paragraph};
+use crate::model::{Contract, Text};
 use crate::tui::app::{App, Medium};
 use crate::tui::choice::StepDirection;
 use crate::tui::keys::Action;
@@ -26,20 +27,22 @@ pub fn lesson(lesson: &LessonState, ascii: bool) -> Result<String, String> {
         .map_err(|error| error.to_string())?;
     app.medium = Medium::Page;
     let title = &lesson.lesson.title;
-    let mut recorder = Recorder::default();
+    let mut recorder =
+        Recorder { film: Film::new(LESSON_SIZES), questions: Vec::new(), listings: Vec::new(), transcript: Vec::new() };
     let mut strips = vec![Strip { name: title.to_string(), steps: recorder.part(&mut app) }];
     app.update(Some(Action::Chapter(StepDirection::Forward)));
     if app.lesson_state().is_advanced() {
         strips.push(Strip { name: "Advanced chapters".to_owned(), steps: recorder.part(&mut app) });
     }
     let words = PageText { is_lesson: true, title, keys: KEYS, touch: TOUCH, story: recorder.transcript };
-    Ok(page(&recorder.film, strips, recorder.questions, None, &words))
+    let content = Content { strips, questions: recorder.questions, listings: recorder.listings, table: None };
+    Ok(page(&recorder.film, content, &words))
 }
 
-#[derive(Default)]
 struct Recorder {
     film: Film,
     questions: Vec<Value>,
+    listings: Vec<Listing>,
     /// The title and text of each chapter.
     transcript: Vec<(String, String)>,
 }
@@ -56,13 +59,21 @@ impl Recorder {
     }
 
     fn page(&mut self, app: &mut App) -> Step {
+        // The page shows the code as HTML, so the frame keeps its timeline.
+        app.hide_code();
         let play = self.animation(app);
         let frame = self.film.take(app);
         let lesson = app.lesson_state();
         let (number, count) = lesson.progress();
-        let at = format!("Page {number} of {count}: {}", lesson.beat().title);
+        let at = format!("Page {number} of {count}: {}{}", lesson.beat().title, contract_note(lesson));
         let caption = lesson.narration().iter().map(Text::as_str).collect::<Vec<_>>().join("\n");
-        let mut step = Step { frame, at, caption, event: true, play, ..Step::default() };
+        let code = StepCode::of(app, &mut self.listings);
+        let slide = match &lesson.staging().slide {
+            Some(lesson::Slide::Text { title, link }) => Some(Slide::Text { title: title.clone(), link: link.clone() }),
+            Some(lesson::Slide::Code) => Some(Slide::Code),
+            _ => None,
+        };
+        let mut step = Step { frame, at, caption, event: true, play, code, slide, ..Step::default() };
         match (&lesson.beat().question, lesson.page().kind) {
             (Some(question), PageKind::Question) => {
                 step.asks = Some(self.questions.len());
@@ -71,7 +82,8 @@ impl Recorder {
             (_, PageKind::Answer) => step.answers = self.questions.len().checked_sub(1),
             _ => {}
         }
-        transcribe(&mut self.transcript, lesson);
+        let discussed = step.code.as_ref().filter(|code| code.subject);
+        transcribe(&mut self.transcript, lesson, discussed.map(|discussed| code::text(discussed, &self.listings)));
         step
     }
 
@@ -83,7 +95,7 @@ impl Recorder {
         // A run with too many events is shown without animation.
         for at in stops(app.trace()).unwrap_or_default().into_iter().filter(|at| range.contains(at)) {
             app.set_clock(at);
-            steps.push(Step::of(&mut self.film, app));
+            steps.push(Step { code: StepCode::of(app, &mut self.listings), ..Step::of(&mut self.film, app) });
         }
         app.player.pause();
         app.set_clock(end);
@@ -91,19 +103,29 @@ impl Recorder {
     }
 }
 
+/// Names the contract unless it is the default. The terminal does so in its title bar, which frames leave out.
+fn contract_note(lesson: &LessonState) -> String {
+    let contract = &lesson.beat().scenario.contract;
+    let is_relevant = lesson.staging().slide.is_none() && *contract != Contract::default();
+    if is_relevant { format!(" (contract: {})", contract.name) } else { String::new() }
+}
+
 fn question_json(question: &ResolvedQuestion) -> Value {
     let option = |Choice { text, right, why, .. }: &Choice| json!({ "text": text, "right": right, "why": why });
     json!({ "ask": question.ask, "options": question.options.iter().map(option).collect::<Vec<_>>() })
 }
 
-/// Appends the current page to the transcript of its chapter.
-fn transcribe(chapters: &mut Vec<(String, String)>, lesson: &LessonState) {
+/// Appends the current page and the code that it talks about to the transcript of its chapter.
+fn transcribe(chapters: &mut Vec<(String, String)>, lesson: &LessonState, code: Option<String>) {
     let beat = lesson.beat();
     if chapters.len() <= beat.chapter {
         chapters.push((lesson.lesson.chapters[beat.chapter].title.to_string(), String::new()));
     }
     let Some((_, text)) = chapters.last_mut() else { return };
-    writeln!(text, "{}", paragraph(lesson.narration())).expect("a string");
+    writeln!(text, "{}", paragraph(&lesson.page_text())).expect("a string");
+    if let Some(code) = code {
+        writeln!(text, "\n{code}").expect("a string");
+    }
     let Some(question) = &beat.question else { return };
     match lesson.page().kind {
         PageKind::Text | PageKind::Results => {}

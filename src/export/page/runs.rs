@@ -2,8 +2,8 @@
 
 use serde_json::json;
 
-use super::{PageText, Step, Strip, page};
-use crate::export::film::Film;
+use super::{Content, PageText, Step, Strip, page};
+use crate::export::film::{Film, RUN_SIZES};
 use crate::export::stops::stops;
 use crate::model::{Fault, Scenario, Strategy};
 use crate::report;
@@ -20,23 +20,18 @@ const TOUCH: &str = "Swipe left for the next event, right for the previous one."
 
 pub fn run(run: &Trace, ascii: bool) -> Result<String, String> {
     let scenario = run.scenario();
-    let mut film = Film::default();
+    let mut film = Film::new(RUN_SIZES);
     let strip = strip(&mut film, run, ascii)?;
     let name = strip.name.clone();
     let title = if scenario.name.is_empty() { name.clone() } else { format!("{}: {name}", scenario.name) };
     let story = vec![(name, report::story::text(run))];
-    Ok(page(
-        &film,
-        vec![strip],
-        Vec::new(),
-        None,
-        &PageText { is_lesson: false, title: &title, keys: KEYS, touch: TOUCH, story },
-    ))
+    let words = PageText { is_lesson: false, title: &title, keys: KEYS, touch: TOUCH, story };
+    Ok(page(&film, Content { strips: vec![strip], ..Content::default() }, &words))
 }
 
 /// All sixteen runs, and the table of their outcomes.
 pub fn matrix(ascii: bool) -> Result<String, String> {
-    let mut film = Film::default();
+    let mut film = Film::new(RUN_SIZES);
     let runs: Vec<Trace> =
         Scenario::presets().map(|scenario| simulate(&scenario).expect("a preset has few events")).collect();
     let strips = runs.iter().map(|run| strip(&mut film, run, ascii)).collect::<Result<_, _>>()?;
@@ -63,7 +58,7 @@ pub fn matrix(ascii: bool) -> Result<String, String> {
         touch: TOUCH,
         story,
     };
-    Ok(page(&film, strips, Vec::new(), Some(table), &words))
+    Ok(page(&film, Content { strips, table: Some(table), ..Content::default() }, &words))
 }
 
 fn strip(film: &mut Film, run: &Trace, ascii: bool) -> Result<Strip, String> {

@@ -3,7 +3,7 @@
 use std::fmt::Debug;
 use std::time::Duration;
 
-use crate::lesson::Choice;
+use crate::lesson::{self, Choice, Code};
 #[expect(deprecated, reason = "released paths")]
 pub use crate::tui::deprecated::ballot::LOOK_EVERY;
 use crate::tui::lesson::{LessonState, PageKind};
@@ -31,6 +31,42 @@ pub struct Reveal {
     pub right: usize,
 }
 
+/// A text or code page that is on the main screen, so that people can read it and follow its link.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Slide {
+    pub title: Option<String>,
+    pub text: Vec<String>,
+    pub link: Option<String>,
+    pub code: Vec<String>,
+    /// The indices of the highlighted lines of code.
+    pub marked: Vec<usize>,
+}
+
+impl Slide {
+    /// The current page, if it is a text page or a page of the speaker's own code.
+    fn of(lesson: &LessonState) -> Option<Self> {
+        let staging = lesson.staging();
+        let text = || lesson.narration().iter().map(ToString::to_string).collect();
+        match (staging.slide.as_ref()?, &staging.code) {
+            (lesson::Slide::Text { title, link }, _) => Some(Self {
+                title: title.as_ref().map(ToString::to_string),
+                text: text(),
+                link: link.as_ref().map(ToString::to_string),
+                ..Self::default()
+            }),
+            (lesson::Slide::Code, Some(Code::Own(listing))) => Some(Self {
+                title: listing.title.as_ref().map(ToString::to_string),
+                text: text(),
+                link: None,
+                code: listing.lines.iter().map(ToString::to_string).collect(),
+                marked: listing.highlight.iter().filter_map(|number| usize::from(*number).checked_sub(1)).collect(),
+            }),
+            _ => None,
+        }
+    }
+}
+
 /// A voting backend. It learns the right answer only at the reveal.
 pub trait Ballot: Debug {
     /// Opens a question for voting; `None` closes it.
@@ -38,6 +74,9 @@ pub trait Ballot: Debug {
 
     /// Shows voters their result, or withdraws it.
     fn reveal(&mut self, _answer: Option<Reveal>) {}
+
+    /// Shows voters a slide, or withdraws it.
+    fn show(&mut self, _slide: Option<Slide>) {}
 
     fn votes(&self, number: u32, options: usize) -> Vec<u16>;
 
@@ -77,7 +116,7 @@ impl Phones {
         }));
     }
 
-    /// Publishes the current question, if any, and copies all votes into the lesson.
+    /// Publishes the current question or slide, if any, and copies all votes into the lesson.
     pub fn sync(&mut self, lesson: &mut LessonState, is_shown: bool) {
         // Turning back to a question reopens it, in case the speaker advanced too early.
         let page = lesson.page();
@@ -94,6 +133,7 @@ impl Phones {
             self.asked.clone_from(&asked);
             self.ballot.ask(asked);
         }
+        self.ballot.show(if is_shown { Slide::of(lesson) } else { None });
         lesson.take_votes(|beat, count, options| self.ballot.votes(round_number(beat, count), options));
         self.most_of_one_address = self.ballot.most_of_one_address(round_number(page.beat, count));
     }

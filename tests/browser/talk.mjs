@@ -1,0 +1,20 @@
+// A speaker's own lesson, with text and code pages whose content must stay text.
+import { write } from './browser.mjs';
+
+export const TITLE = '<img src=x> & Co';
+export const SENTENCE = 'Not <b>bold</b>, but `code`.';
+export const LINK = 'https://example.com/talk?a=1&b="2"';
+export const NOT_A_WEB_LINK = 'docs/<i>fix</i>.md';
+export const CODE = ['// </script><!-- a comment', 'for (let n = 0; n < 3; n++) {', '    await send<Order>(args, key);', '', '}'];
+
+/** @type {() => string} Returns the path of the lesson file. */
+export function ownLesson() {
+  const beats = [
+    { screen: 'text', title: TITLE, say: [SENTENCE] },
+    { run: { strategy: 'naive-retry', fault: 'lost-ack' }, at: 'end', say: ['A run.'] },
+    { screen: 'code', code: { title: 'retry.ts', language: 'TypeScript', lines: CODE, highlight: [3] }, say: ['My code.'] },
+    { screen: 'text', link: NOT_A_WEB_LINK },
+    { screen: 'text', title: 'Thank you', link: LINK },
+  ];
+  return write('own-lesson.json', JSON.stringify({ title: 'My talk', about: 'A test.', chapters: [{ title: 'One', beats }] })).file;
+}
