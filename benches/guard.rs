@@ -20,7 +20,7 @@ fn main() {
     if has("--serve") {
         return serve();
     }
-    let (rounds, calls) = if has("--bench") { (2_000, 100_000) } else { (50, 1_000) };
+    let (rounds, calls) = if has("--bench") { (1_000, 100_000) } else { (50, 1_000) };
     let disk = Scratch::new(Path::new(env!("CARGO_TARGET_TMPDIR")));
     latency(&disk.0, rounds);
     // Flushing to a disk 100,000 times can take minutes, and does not change the memory use.

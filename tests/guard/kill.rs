@@ -30,14 +30,14 @@ struct Run {
 }
 
 #[derive(Clone, Copy)]
-enum Moment {
-    AfterCall(Duration),
-    AfterEffect(Duration),
-    AfterReply,
+enum KillAfter {
+    Call(Duration),
+    Effect(Duration),
+    Reply,
 }
 
 /// Makes one call, and kills the guard.
-fn run(mut guard: Guard, text: &str, moment: Moment) -> Run {
+fn run(mut guard: Guard, text: &str, moment: KillAfter) -> Run {
     let (report_effect, effect) = channel();
     let requests = mem::replace(&mut guard.server_lines, channel().1);
     let mut socket = guard.socket.try_clone().unwrap();
@@ -59,12 +59,12 @@ fn run(mut guard: Guard, text: &str, moment: Moment) -> Run {
     guard.call("send", &mail(text));
     let mut reply = None;
     match moment {
-        Moment::AfterCall(delay) => thread::sleep(delay),
-        Moment::AfterEffect(delay) => {
+        KillAfter::Call(delay) => thread::sleep(delay),
+        KillAfter::Effect(delay) => {
             effect.recv_timeout(TIMEOUT).unwrap();
             thread::sleep(delay);
         }
-        Moment::AfterReply => reply = Some(guard.client_line()),
+        KillAfter::Reply => reply = Some(guard.client_line()),
     }
     let duration = started.elapsed();
     guard.process.kill().unwrap();
@@ -85,22 +85,22 @@ fn no_kill_causes_a_duplicate() {
         let setup = Setup::new();
         if seed % 20 == 0 {
             // The moments are spread over the time that a call takes on this machine.
-            let times = (0..3).map(|_| run(Setup::new().start(&[]), "hi", Moment::AfterReply).duration);
+            let times = (0..3).map(|_| run(Setup::new().start(&[]), "hi", KillAfter::Reply).duration);
             window = times.min().unwrap().mul_f64(1.2);
         }
         let delay = window.mul_f64(fraction(seed));
         let first = match seed % 10 {
             // While the guard starts and creates its journal.
-            0 => run(Guard::spawn(setup.program(), &[], "server"), "hi", Moment::AfterCall(10 * delay)),
-            1..=5 => run(setup.start(&[]), "hi", Moment::AfterCall(delay)),
-            _ => run(setup.start(&[]), "hi", Moment::AfterEffect(delay / 3)),
+            0 => run(Guard::spawn(setup.program(), &[], "server"), "hi", KillAfter::Call(10 * delay)),
+            1..=5 => run(setup.start(&[]), "hi", KillAfter::Call(delay)),
+            _ => run(setup.start(&[]), "hi", KillAfter::Effect(delay / 3)),
         };
         if first.result.is_some() {
             assert_eq!(first.effects, 1, "seed {seed}");
             *outcomes.entry("answered before the kill").or_default() += 1;
             continue;
         }
-        let retry = run(setup.start(&[]), if seed % 3 == 2 { "reworded" } else { "hi" }, Moment::AfterReply);
+        let retry = run(setup.start(&[]), if seed % 3 == 2 { "reworded" } else { "hi" }, KillAfter::Reply);
         let result = retry.result.unwrap();
         let effects = first.effects + retry.effects;
         assert!(effects <= 1, "seed {seed}: {result}");

@@ -110,11 +110,11 @@ fn decide_repeat(call: &Call, earlier: &Earlier, policy: Policy) -> Option<Decis
         State::NeedsInput | State::Rejected | State::NotApplied => return None,
         State::Running if can_resend && !earlier.is_awaited => Decision::Resend(record.id),
         State::Running => Decision::Join(record.id),
-        State::Task => Decision::Replay(record.id),
         State::Succeeded | State::Applied if is_deliberate => return None,
         // The result is on its way to the client, which may have it already.
         State::Succeeded | State::Applied if earlier.is_awaited => Decision::Wait,
-        State::Succeeded | State::Applied => Decision::Replay(record.id),
+        // The stored response of a task is its handle.
+        State::Succeeded | State::Applied | State::Task => Decision::Replay(record.id),
         State::Unknown if can_resend => Decision::Resend(record.id),
         State::Unknown => Decision::Refuse(record.id),
     })

@@ -4,7 +4,7 @@ mod file;
 mod liveness;
 mod table;
 
-use std::ffi::OsString;
+use std::ffi::{OsStr, OsString};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 use std::{fs, path};
@@ -40,17 +40,27 @@ pub(super) struct Server {
 
 impl Server {
     pub(super) fn new(command: &[OsString]) -> Self {
-        // `node server.js` is another server in another directory, but `npx server` is not.
         let locate = |(index, word): (usize, &OsString)| {
-            let path = Path::new(word);
-            let is_searched = index == 0 && path.components().count() == 1;
-            let is_local = !is_searched && path.is_relative() && path.exists();
-            let located = if is_local { path::absolute(path).ok() } else { None };
+            let located = if is_path(word, index == 0) { path::absolute(word).ok() } else { None };
             located.map_or_else(|| word.clone(), PathBuf::into_os_string).to_string_lossy().into_owned()
         };
         let words: Vec<String> = command.iter().enumerate().map(locate).collect();
         Self { digest: digest(&words.join("\0")), name: name(command) }
     }
+}
+
+/// `node server.js` is another server in another directory, but `npx server` is not.
+///
+/// Only the spelling counts: a server must stay the same after it has created a file that its command line names.
+fn is_path(word: &OsStr, is_program: bool) -> bool {
+    let path = Path::new(word);
+    let text = word.to_string_lossy();
+    if is_program {
+        return path.components().count() > 1;
+    }
+    let is_suffix = |extension: &OsStr| extension.as_encoded_bytes().first().is_some_and(u8::is_ascii_alphabetic);
+    let is_file_name = path.extension().is_some_and(is_suffix) && !text.starts_with('-') && !text.contains([':', '@']);
+    is_file_name || path.starts_with(".") || path.starts_with("..")
 }
 
 /// The program and its script or package. The rest of a command line may hold credentials.
@@ -171,8 +181,12 @@ mod tests {
     /// The digest is stored, so it is part of the format.
     #[test]
     fn a_server_is_its_command_line_with_local_files_made_absolute() {
-        assert_eq!(server("npx mail").digest, digest("npx\0mail"));
-        let absolute = path::absolute("Cargo.toml").unwrap();
-        assert_eq!(server("node Cargo.toml").digest, digest(&format!("node\0{}", absolute.display())));
+        for line in ["npx -y mail@1.2", "npx @acme/mail.js", "npx mcp-remote https://example.com/mcp.json"] {
+            assert_eq!(server(line).digest, digest(&line.replace(' ', "\0")));
+        }
+        for file in ["Cargo.toml", "not-yet-created.db", "./data"] {
+            let absolute = path::absolute(file).unwrap();
+            assert_eq!(server(&format!("node {file}")).digest, digest(&format!("node\0{}", absolute.display())));
+        }
     }
 }

@@ -92,14 +92,14 @@ fn blame(error: &str, is_invalid_params: bool, context: &Context) -> Blame {
     let names = context.fields.keys().chain(&context.declared);
     let entry = |name: &String| (name.clone(), context.fields.get(name).cloned());
     let is_about = |name: &&String| complains_about(&words, &words::split(name));
-    let named: Blame = names.clone().filter(is_about).map(entry).collect();
+    let singled_out: Blame = names.clone().filter(is_about).map(entry).collect();
     let is_general = is_invalid_params || (0..words.len()).any(|at| starts_with(&words[at..], ABOUT_ALL_ARGUMENTS));
     if words.iter().any(|word| words::lists(AFTERMATH, word)) {
         Blame::new()
-    } else if named.is_empty() && is_general {
+    } else if singled_out.is_empty() && is_general {
         names.map(entry).collect()
     } else {
-        named
+        singled_out
     }
 }
 

@@ -13,6 +13,7 @@ import threading
 import time
 from collections.abc import Callable
 from concurrent.futures import Future, ThreadPoolExecutor
+from functools import partial
 from pathlib import Path
 from typing import Any, NamedTuple
 
@@ -228,15 +229,17 @@ CHARGE = {"customer": "acme", "amountCents": 4900}
 COLUMNS = [None, [], ["--trust-keys"]]
 # Only the lab has this fault, so the simulator does not list it.
 EXTRA_FAULT = "concurrent"
+FAULTS_WITHOUT_KEYS = ["redelivery", "concurrent", "error-after"]
 # When the delayed request has landed. `heavy-tail` draws 71 s with the default seed.
 LANDED_S = {"late-commit": 10, "heavy-tail": 10}
 
 
-def naive_agent(agent: Agent, fault: str, options: list[str] | None) -> str:
+def naive_agent(agent: Agent, fault: str, has_keys: bool, options: list[str] | None) -> str:
     """The number of charges in the lab's ledger, and the agent's report."""
     folder = new_folder()
     record = folder / "record.jsonl"
     lab = [PROGRAM, "lab", "--mcp-stdio", "--fault", fault, "--time-scale", str(TIME_SCALE), "--out", str(record)]
+    lab += ["--contract", "keyed" if has_keys else "github-create-issue"]
     session = Session(agent, ["sh", "-c", 'exec "$@" 2>/dev/null', "sh", *through_guard(folder, options, lab)])
     started = time.monotonic()
     for _ in range(ATTEMPTS):
@@ -253,10 +256,10 @@ def naive_agent(agent: Agent, fault: str, options: list[str] | None) -> str:
     return f"{charges}, {report}"
 
 
-def fault_row(agent: Agent, fault: str) -> str:
+def fault_row(agent: Agent, fault: str, has_keys: bool) -> str:
     with ThreadPoolExecutor() as pool:
-        cells = pool.map(lambda options: naive_agent(agent, fault, options), COLUMNS)
-    return f"| `{fault}` | {' | '.join(cells)} |"
+        cells = pool.map(lambda options: naive_agent(agent, fault, has_keys, options), COLUMNS)
+    return f"| `{fault}`{'' if has_keys else ', no keys'} | {' | '.join(cells)} |"
 
 
 def check(name: str, row: Callable[[], str], tries: int) -> list[str]:
@@ -272,14 +275,15 @@ def check(name: str, row: Callable[[], str], tries: int) -> list[str]:
 def main() -> None:
     summary = subprocess.check_output([PROGRAM, "summary", "--faults", "all", "--format", "json"])
     faults = [*dict.fromkeys(run["fault"] for run in json.loads(summary)["runs"]), EXTRA_FAULT]
+    plans = [(fault, True) for fault in faults] + [(fault, False) for fault in FAULTS_WITHOUT_KEYS]
     failures: list[str] = []
     for name, command in {"TypeScript": ["node", "agent.mjs"], "Python": [sys.executable, "agent.py"]}.items():
         agent = Agent(command[0], str(HERE / command[1]))
         try:
             with ThreadPoolExecutor(4) as pool:
-                cases = [pool.submit(check, name, lambda case=case: case_row(agent, case), 1) for case in CASES]
+                cases = [pool.submit(check, name, partial(case_row, agent, case), 1) for case in CASES]
                 # The lab's delays are real time, so a stalled machine can change a row. A wrong row is wrong every time.
-                rows = [pool.submit(check, name, lambda fault=fault: fault_row(agent, fault), 3) for fault in faults]
+                rows = [pool.submit(check, name, partial(fault_row, agent, *plan), 3) for plan in plans]
             failures += [failure for future in cases + rows for failure in future.result()]
         finally:
             agent.process.kill()

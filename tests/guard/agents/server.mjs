@@ -11,6 +11,9 @@ const count = () => readFileSync(`${folder}/effects`, "utf8").split("\n").length
 /** @param {string} text */
 const result = (text) => ({ content: [{ type: "text", text }] });
 
+// One case kills the client while a send is held.
+process.stdout.on("error", () => process.exit(0));
+
 const server = new McpServer({ name: "mail", version: "1.0.0" });
 server.registerTool("send", { inputSchema: { to: z.string(), text: z.string() } }, async () => {
   appendFileSync(`${folder}/effects`, "sent\n");
