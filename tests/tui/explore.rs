@@ -413,7 +413,7 @@ fn the_odds_of_another_strategy_open_its_run() {
     app.key(key("e"));
     // The title changes before the new odds are computed.
     app.key(key("p"));
-    assert!(screen(&app).contains("all strategies  service: stripe-v1"));
+    assert!(screen(&app).contains("Explore  service: stripe-v1"));
 }
 
 #[test]

@@ -9,7 +9,7 @@ use super::explore::Counts;
 use super::walk::{Node, Step, Walk};
 use crate::model::{Participants, Scenario, Time};
 use crate::sim::{Simulator, TooManyEvents};
-use crate::trace::divergence::{Seen, first_difference, seen};
+use crate::trace::divergence::{Observable, first_difference, observable};
 use crate::trace::{Event, EventKind, Payload, Tally};
 
 /// The continuations from one point in a run.
@@ -26,7 +26,7 @@ pub struct Moment {
 pub struct Risk {
     scenario: Scenario,
     bounds: Bounds,
-    seen: Vec<(Time, Seen)>,
+    observable: Vec<(Time, Observable)>,
     moments: Vec<Moment>,
     stack: Vec<Node>,
     walked: u64,
@@ -46,11 +46,11 @@ impl Risk {
         let happens = events.iter().filter(|event| !matches!(event.what, EventKind::Ended { .. }));
         let mut moments: Vec<Moment> = happens.map(|event| Moment { at: event.at, ends }).collect();
         moments.dedup_by_key(|moment| moment.at);
-        let seen = all_seen(&events).collect();
+        let observable = all_observable(&events).collect();
         // Keep the run's own backoff delays.
         let mut root = Node::default();
         root.plan.pauses.clone_from(&scenario.fault.plan.pauses);
-        Ok(Self { scenario, bounds: Bounds { pauses: 0, ..bounds }, seen, moments, stack: vec![root], walked: 0 })
+        Ok(Self { scenario, bounds: Bounds { pauses: 0, ..bounds }, observable, moments, stack: vec![root], walked: 0 })
     }
 
     /// Takes up to `steps` search steps, polling `stopped` before each, and returns whether work remains.
@@ -64,7 +64,7 @@ impl Risk {
             let Some((_, step)) = walk.next(&mut self.stack) else { return false };
             if let Step::Distinct(tally) = step
                 // No difference means the run itself, which is already counted.
-                && let Some(diverges_at) = first_difference(self.seen.iter().copied(), all_seen(&walk.events))
+                && let Some(diverges_at) = first_difference(self.observable.iter().copied(), all_observable(&walk.events))
             {
                 let kind = tally.worst(&participants);
                 self.moments
@@ -100,12 +100,12 @@ impl Risk {
 }
 
 /// The observable events, which reveal neither a message's future nor an in-flight copy.
-fn all_seen(events: &[Event]) -> impl Iterator<Item = (Time, Seen)> {
+fn all_observable(events: &[Event]) -> impl Iterator<Item = (Time, Observable)> {
     let mut sent: Vec<Payload> = Vec::new();
     events.iter().filter_map(move |event| {
         if let EventKind::Sent(message) = event.what {
             sent.push(message.payload);
         }
-        Some((event.at, seen(event, |id| sent[id.index()])?))
+        Some((event.at, observable(event, |id| sent[id.index()])?))
     })
 }

@@ -27,8 +27,8 @@ pub fn divergence(one: &Trace, other: &Trace) -> Option<Divergence> {
     let at = parts_at(one, other)?;
     let [mut own, mut theirs] =
         [one, other].map(|trace| normalise_all(trace, trace.events_at(at), one).collect::<Vec<_>>());
-    own.retain(|(_, seen)| {
-        let both = theirs.iter().position(|(_, other)| other == seen);
+    own.retain(|(_, observable)| {
+        let both = theirs.iter().position(|(_, other)| other == observable);
         both.map(|place| theirs.remove(place)).is_none()
     });
     let [one, other] = [own, theirs].map(|left| left.first().map(|(event, _)| **event));
@@ -42,7 +42,10 @@ pub fn parts_at(one: &Trace, other: &Trace) -> Option<Time> {
     let both = one.events().iter().zip(other.events()).take_while(|(one, other)| one == other);
     let same = if args(one) == args(other) { both.count() } else { 0 };
     let [own, theirs] = [one, other].map(|trace| normalise_all(trace, &trace.events()[same..], one));
-    first_difference(own.map(|(event, seen)| (event.at, seen)), theirs.map(|(event, seen)| (event.at, seen)))
+    first_difference(
+        own.map(|(event, observable)| (event.at, observable)),
+        theirs.map(|(event, observable)| (event.at, observable)),
+    )
 }
 
 /// The time of the first difference between two time-ordered sequences.
@@ -64,11 +67,11 @@ fn normalise_all<'a>(
     trace: &'a Trace,
     events: &'a [Event],
     one: &Trace,
-) -> impl Iterator<Item = (&'a Event, Seen)> + use<'a> {
+) -> impl Iterator<Item = (&'a Event, Observable)> + use<'a> {
     let number = |args: &Args| (0..one.args_known()).map(ArgsId).find(|own| one.args(*own) == args);
     let numbers: Vec<Option<ArgsId>> = (0..trace.args_known()).map(|n| number(trace.args(ArgsId(n)))).collect();
     events.iter().filter_map(move |event| {
-        let (agent, mut what, mut carried) = seen(event, |id| trace.message(id).payload)?;
+        let (agent, mut what, mut carried) = observable(event, |id| trace.message(id).payload)?;
         let sent = if let EventKind::Sent(message) = &mut what { Some(&mut message.payload) } else { None };
         for payload in sent.into_iter().chain(&mut carried) {
             if let Payload::Request { args, .. } = payload {
@@ -86,7 +89,7 @@ fn observed_divergence(one: &Trace, other: &Trace) -> Option<Divergence> {
     let report_known = !one.misses_report() && !other.misses_report();
     let [mut own, mut theirs] = [one, other].map(|trace| {
         let comparable = move |event: &Event| {
-            let (agent, what, carried) = as_logged(seen(event, |id| trace.message(id).payload)?)?;
+            let (agent, what, carried) = as_logged(observable(event, |id| trace.message(id).payload)?)?;
             let is_known = match (what, carried) {
                 (ledger_event!() | service_event!(), _)
                 | (EventKind::Arrived(_), Some(Payload::Request { .. } | Payload::Lookup { .. })) => ledger_known,
@@ -123,7 +126,7 @@ const fn is_near(one: SimDuration, other: SimDuration) -> bool {
 
 /// Reduces an event to what real logs reliably show: no deadlines, arguments or response details. Responses only count
 /// on arrival, because few systems log a response that was lost.
-const fn as_logged((agent, mut what, mut carried): Seen) -> Option<Seen> {
+const fn as_logged((agent, mut what, mut carried): Observable) -> Option<Observable> {
     match &mut what {
         EventKind::Sent(Message {
             payload: Payload::Response { .. } | Payload::Finding { .. } | Payload::LookupFailed { .. },
@@ -163,11 +166,11 @@ pub fn first_divergence<'a>(traces: impl IntoIterator<Item = &'a Trace>) -> Opti
 }
 
 /// A normalised event: its agent, its kind, and the payload that arrives.
-pub(crate) type Seen = (AgentId, EventKind, Option<Payload>);
+pub(crate) type Observable = (AgentId, EventKind, Option<Payload>);
 
 /// Removes message ids and anything that is not observable yet. `payload` resolves a message id. Returns `None` for an
 /// event with no observable effect.
-pub(crate) fn seen(event: &Event, payload: impl Fn(MessageId) -> Payload) -> Option<Seen> {
+pub(crate) fn observable(event: &Event, payload: impl Fn(MessageId) -> Payload) -> Option<Observable> {
     let mut what = event.what;
     let carried = match &mut what {
         EventKind::Sent(Message {

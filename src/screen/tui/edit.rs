@@ -9,6 +9,7 @@ use serde_json::{Map, Value, json};
 
 use super::choice::StepDirection;
 use crate::model::by_name::Preset as _;
+use crate::model::json::Errors;
 use crate::model::{Contract, Fault, FaultPlan, Scenario, Strategy};
 
 use form::NUMBERED;
@@ -18,6 +19,12 @@ pub use form::{Row, RowKind, ValueKind, rows, shown};
 const EDITED: &str = "-edited";
 /// The parts of a scenario that have names of their own.
 const NAMED: [&str; 3] = ["strategy", "fault", "contract"];
+
+/// Why a change was not applied.
+enum EditError {
+    Invalid(Errors),
+    NoMoreValues,
+}
 
 #[derive(Debug)]
 pub struct Edit {
@@ -175,10 +182,11 @@ impl Edit {
     }
 
     /// Applies a valid scenario or records the error.
-    fn apply_result(&mut self, found: Result<Scenario, String>) {
+    fn apply_result(&mut self, found: Result<Scenario, EditError>) {
         match found {
             Ok(scenario) => self.apply(scenario),
-            Err(why) => self.refused = Some(why),
+            Err(EditError::Invalid(errors)) => self.refused = Some(errors.without_lines().to_string()),
+            Err(EditError::NoMoreValues) => self.refused = Some("No more values in this direction.".to_owned()),
         }
     }
 
@@ -198,7 +206,7 @@ impl Edit {
     }
 
     /// The scenario with the value at `pointer` changed.
-    fn with(&self, pointer: &str, change: impl FnOnce(&mut Value)) -> Result<Scenario, String> {
+    fn with(&self, pointer: &str, change: impl FnOnce(&mut Value)) -> Result<Scenario, EditError> {
         let mut document = self.scenario().to_expanded_json();
         if let Some(target) = value_at(&mut document, pointer) {
             change(target);
@@ -206,7 +214,7 @@ impl Edit {
         self.read(document)
     }
 
-    fn without(&self, pointer: &str) -> Result<Scenario, String> {
+    fn without(&self, pointer: &str) -> Result<Scenario, EditError> {
         let mut document = self.scenario().to_expanded_json();
         let (around, name) = pointer.rsplit_once('/').unwrap_or_default();
         match document.pointer_mut(around) {
@@ -218,7 +226,7 @@ impl Edit {
     }
 
     /// Validates a document like a scenario file, after renaming its modified parts.
-    fn read(&self, mut document: Value) -> Result<Scenario, String> {
+    fn read(&self, mut document: Value) -> Result<Scenario, EditError> {
         let renamable: &[&str] = if self.part.is_empty() { &NAMED } else { &[] };
         for &part in renamable {
             let now = &mut document[part];
@@ -233,7 +241,7 @@ impl Edit {
                 }
             }
         }
-        Scenario::from_json(&document.to_string()).map_err(|errors| errors.without_lines().to_string())
+        Scenario::from_json(&document.to_string()).map_err(EditError::Invalid)
     }
 
     /// Replaces the fault plan without adding an undo step.
@@ -311,8 +319,8 @@ fn preset(part: &str, name: &str) -> Value {
 }
 
 /// The first valid candidate, or else the first candidate's error.
-fn first_valid(mut tried: impl Iterator<Item = Result<Scenario, String>>) -> Result<Scenario, String> {
-    let first = tried.next().unwrap_or_else(|| Err("No more values in this direction.".to_owned()));
+fn first_valid(mut tried: impl Iterator<Item = Result<Scenario, EditError>>) -> Result<Scenario, EditError> {
+    let first = tried.next().unwrap_or(Err(EditError::NoMoreValues));
     first.or_else(|refused| tried.find_map(Result::ok).ok_or(refused))
 }
 

@@ -131,13 +131,13 @@ impl<'a> Chain<'a> {
 
     /// A request that is in flight or being processed at `at`. Prefers one that is known to have committed later.
     fn pending_request(&self, at: Time) -> Option<&'a Message> {
-        let wire = Snapshot::at(self.trace, at).wire;
-        let on_wire = wire.into_iter().map(|on_wire| on_wire.message.id);
+        let in_flight = Snapshot::at(self.trace, at).wire;
+        let ids = in_flight.into_iter().map(|sent| sent.message.id);
         let in_hand = self.agent_events(Time::ZERO, at).filter_map(|event| match event.what {
             EventKind::Began { request, until } if until > at => Some(request),
             _ => None,
         });
-        let may_still = on_wire.chain(in_hand).map(|id| self.trace.message(id)).filter(|message| {
+        let may_still = ids.chain(in_hand).map(|id| self.trace.message(id)).filter(|message| {
             matches!(message.payload, Payload::Request { .. })
                 && message.agent == self.agent
                 && message.sent_at < at

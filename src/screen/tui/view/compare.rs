@@ -24,7 +24,7 @@ const STATE: usize = 24;
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
     let Some(compare) = &app.analysis.compare else { return };
     let title = if app.lesson().is_some() { run::title(app, area.width) } else { title(app, compare) };
-    let body = chrome::page(frame, area, app, &title, &chrome::clock(app));
+    let body = chrome::page(frame, area, app, &title, &run::status(app, area.width));
     let (body, caption_min) = app.lesson().map_or((body, 1), |_| {
         let body = lesson::draw_above(frame, body, app);
         let spare = usize::from(body.height.saturating_sub(1 + extent(compare.runs.rows.len()) * ROW_MIN));

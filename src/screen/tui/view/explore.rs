@@ -19,6 +19,7 @@ use ratatui::layout::{Constraint, Layout, Rect};
 
 use super::lines::{LineBuilder, lower};
 use super::{chrome, preview, write};
+use crate::model::Contract;
 use crate::tui::app::App;
 use crate::tui::maps::Tab;
 use crate::tui::theme::{Appearance, Glyph, StyleRole};
@@ -30,12 +31,12 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
     let appearance = app.appearance();
     let state = &app.evidence;
     let scenario = app.trace().scenario();
-    let (what, contract) = match state.tab {
-        Tab::Policies => ("keys and lookups".to_owned(), state.policy.contracts.get(state.policy.page)),
-        Tab::Odds => ("all strategies".to_owned(), state.chance.under()),
-        Tab::Search | Tab::Map => (scenario.strategy.title(), None),
+    let service = |contract: Option<&Contract>| format!("service: {}", contract.unwrap_or(&scenario.contract).name);
+    let title = match state.tab {
+        Tab::Policies => format!("Explore  {}", service(state.policy.contracts.get(state.policy.page))),
+        Tab::Odds => format!("Explore  {}", service(state.chance.under())),
+        Tab::Search | Tab::Map => format!("Explore  {}  {}", scenario.strategy.title(), service(None)),
     };
-    let title = format!("Explore  {what}  service: {}", contract.unwrap_or(&scenario.contract).name);
     let body = chrome::page(frame, area, app, &title, &state.task().says());
     let [tabs, tab] = Layout::vertical([Constraint::Length(1), Constraint::Fill(1)]).areas(body);
     draw_tabs(frame, tabs, appearance, state.tab);

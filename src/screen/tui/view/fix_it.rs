@@ -15,7 +15,7 @@ use ratatui::layout::{Constraint, Layout, Rect};
 use ratatui::text::Line;
 
 use super::lines::{LineBuilder, columns_in, extent, lower, paragraph, styled, wrap_to_rows, write_all};
-use super::{Scene, challenges, chrome, code, preview};
+use super::{Scene, challenges, chrome, code, preview, run};
 use crate::challenge::Challenge;
 use crate::tui::app::App;
 use crate::tui::challenges::OpenChallenge;
@@ -33,7 +33,7 @@ const TIMELINE_MIN: u16 = 7;
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
     let Some((challenge, open)) = app.challenges().opened() else { return };
     let title = format!("{}: {}", challenge.kind.word(), challenge.name);
-    let body = chrome::page(frame, area, app, &title, &chrome::clock(app));
+    let body = chrome::page(frame, area, app, &title, &run::status(app, area.width));
     let scene = Scene::of(app, app.trace());
     let code_rows = code::rows(&scene);
     let rest = if body.width >= WIDE {

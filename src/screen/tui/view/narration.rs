@@ -52,7 +52,7 @@ pub(super) fn text(app: &App, scene: &Scene<'_>, columns: usize, screen_rows: u1
         text.add(Priority::Required, lines);
     }
     let rows = if screen_rows < 30 { 1 } else { 3 };
-    text.add(Priority::High, warning(app, columns));
+    text.add_expandable(Priority::High, warning(app, columns, 1), warning(app, columns, 3));
     text.add(Priority::Low, parameter_lines(scene, columns, rows, " d: more"));
     text
 }
@@ -111,12 +111,12 @@ fn idle_hint(app: &App) -> Option<String> {
 }
 
 /// The first warning about the scenario.
-fn warning(app: &App, columns: usize) -> Option<Line<'static>> {
+fn warning(app: &App, columns: usize, rows: usize) -> Vec<Line<'static>> {
     let warnings = app.trace().warnings();
-    let (first, others) = warnings.split_first()?;
-    let more = if others.is_empty() { String::new() } else { format!(" (d: {} more)", others.len()) };
-    let text = lines::cut(app.appearance(), &format!("Warning: {first}"), columns.saturating_sub(more.len())) + &more;
-    Some(line(app, StyleRole::Late, &text, columns))
+    let Some((first, others)) = warnings.split_first() else { return Vec::new() };
+    let count = if others.is_empty() { String::new() } else { format!(" (d: {} more)", others.len()) };
+    let text = format!("Warning{count}: {first}");
+    styled(app.appearance(), StyleRole::Late, lines::wrap_to_rows(app.appearance(), &text, columns, rows)).collect()
 }
 
 /// The run's parameters in at most `rows`, ending with `more` if some are left out.

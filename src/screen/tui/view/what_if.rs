@@ -20,7 +20,7 @@ const DIVERGENCE_COLUMNS: usize = 10;
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
     let Some(what_if) = &app.analysis.what_if else { return };
     let title = format!("What if  {}", run::name(app.appearance(), app.trace()));
-    let body = chrome::page(frame, area, app, &title, &chrome::clock(app));
+    let body = chrome::page(frame, area, app, &title, &run::status(app, area.width));
     // A single message needs no tabs, as the heading names it.
     let several = u16::from(what_if.messages.len() > 1);
     let rows =

@@ -45,7 +45,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
         words_max
     };
     let title = format!("Why  {}", run::name(appearance, app.trace()));
-    let body = chrome::page(frame, area, app, &title, &chrome::clock(app));
+    let body = chrome::page(frame, area, app, &title, &run::status(app, area.width));
     let heights = [Constraint::Length(words), Constraint::Length(1), Constraint::Fill(1)];
     let [panel, rule, timeline] = Layout::vertical(heights).areas(body);
     let mut titles = vec![(0, if preview::is_large(timeline) { "" } else { "Timeline" })];
