@@ -245,6 +245,7 @@ fn a_policy_that_depends_on_jitter_is_not_reported_as_never_working() {
     let text = format!(r#"{{"strategy": {strategy}, "fault": "none", "contract": {contract}}}"#);
     let judged = advise::judge(&Scenario::from_json(&text).expect("a scenario"), &NEVER);
     assert!(judged.is_safe() && judged.now.escalations > 0, "{}", judged.verdict());
+    assert!(judged.verdict().contains("Not tested: more faults, crashes"), "{}", judged.verdict());
 }
 
 #[test]

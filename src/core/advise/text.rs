@@ -28,6 +28,9 @@ impl Advice {
         };
         let bounds = bounds(&self.scenario).brief(&self.scenario);
         lines.push(format!("Tried {} fault plans: {bounds}, or every attempt failing.", thousands(now.plans)));
+        if now.wrong.is_none() {
+            lines.push(not_tested(&self.scenario));
+        }
         lines
     }
 
@@ -41,33 +44,40 @@ impl Advice {
         let mut lines = match &self.mend {
             Remedy::Unneeded => vec!["No changes are needed.".to_owned()],
             Remedy::None => vec!["No safe policy was found, even with two other answers changed.".to_owned()],
-            Remedy::Policy(fix) => steps("Smallest fix:", changes(&self.scenario, fix), &fix.swept),
+            Remedy::Policy(fix) => steps("Smallest fix:", changes(&self.scenario, fix), &self.scenario, fix),
             Remedy::Answers { answers, scenario, mend: fix } => {
                 let heading =
                     if needs_service_change(answers) { "The client cannot fix this alone:" } else { "Smallest fix:" };
-                steps(heading, [todo(answers, scenario), changes(scenario, fix)].concat(), &fix.swept)
+                steps(heading, [todo(answers, scenario), changes(scenario, fix)].concat(), scenario, fix)
             }
         };
         if let Some(best) = &self.meanwhile {
             let heading = if matches!(self.mend, Remedy::None) { "To limit the damage:" } else { "Until then:" };
-            lines.extend(steps(heading, changes(&self.scenario, best), &best.swept));
+            lines.extend(steps(heading, changes(&self.scenario, best), &self.scenario, best));
         }
         lines
     }
 }
 
-fn steps(heading: &str, mut changes: Vec<String>, outcomes: &SweepResult) -> Vec<String> {
+fn steps(heading: &str, mut changes: Vec<String>, scenario: &Scenario, fix: &Fix) -> Vec<String> {
+    let outcomes = &fix.swept;
     if changes.is_empty() {
         changes.push("Keep the current policy".to_owned());
     }
     let mut lines = vec![heading.to_owned()];
     lines.extend(changes.iter().map(|change| format!("- {}.", change.trim_end_matches('.'))));
     if outcomes.is_right() {
-        lines.push(format!("{}{}", guarantee(outcomes), escalations(outcomes)));
+        let fixed = Scenario { strategy: fix.strategy.clone(), ..scenario.clone() };
+        lines.push(format!("{}{} {}", guarantee(outcomes), escalations(outcomes), not_tested(&fixed)));
     }
     lines.extend(remaining_failures(outcomes));
     lines.extend(outcomes.baseline_problem().map(str::to_owned));
     lines
+}
+
+/// The limits of the search, which accompany every claim that a policy is safe.
+fn not_tested(scenario: &Scenario) -> String {
+    format!("Not tested: {}.", bounds(scenario).untested(scenario))
 }
 
 const fn harm(kind: OutcomeKind) -> &'static str {

@@ -17,12 +17,11 @@ use ratatui::text::Line;
 
 use super::lines::{self, LineBuilder, columns_in};
 use super::{chrome, list, preview};
-use crate::advise::{Advice, TOO_LONG, bounds, checklist};
+use crate::advise::{Advice, TOO_LONG, checklist};
 use crate::model::text::width;
 use crate::tui::advising::AdviceState;
 use crate::tui::app::App;
 use crate::tui::theme::{Appearance, Glyph, StyleRole};
-use crate::tui::wording;
 
 /// The list of questions shrinks to this many rows to make room for the advice.
 const LIST_ROWS_MIN: usize = 3;
@@ -105,10 +104,6 @@ fn verdict(appearance: Appearance, advising: &AdviceState, columns: usize) -> Ve
     for line in advice.verdict_lines() {
         text.extend(wrapped(role, &line));
         role = StyleRole::Text;
-    }
-    if advice.is_safe() {
-        let scenario = &advice.scenario;
-        text.extend(wrapped(StyleRole::Text, &wording::not_tested(&bounds(scenario), scenario)));
     }
     if advising.is_preview() {
         text.extend(wrapped(StyleRole::Dim, "Previewing the fix. Ctrl-S saves its steps as a checklist."));
