@@ -43,6 +43,14 @@ fn run(bencher: Bencher, size: (u16, u16)) {
     draw(bencher, &app(), size);
 }
 
+/// A page of the lesson that shows a diff and dims the other panes.
+#[divan::bench(args = SIZES)]
+fn lesson(bencher: Bencher, size: (u16, u16)) {
+    let mut app = App::with_lesson(LessonState::built_in(), Appearance::default()).expect("short runs");
+    press(&mut app, "]]]]]");
+    draw(bencher, &app, size);
+}
+
 /// The longest run a file allows, half way through: 1,000 attempts that all time out and all commit.
 fn longest_app() -> App {
     let mut strategy = Strategy::preset("naive-retry").expect("a preset");

@@ -756,10 +756,37 @@ fn a_dumb_terminal_gets_the_summary() {
 }
 
 #[test]
+fn the_full_lesson_is_printed_about_a_scenarios_task() {
+    let scenario = |name: &str, body: &str| {
+        let task = json!({ "id": "t-1", "tool": "post_message", "args": { "body": body } });
+        let text = json!({ "task": task, "strategy": "naive-retry", "fault": "none" }).to_string();
+        file("full-lesson", name, text).into_os_string().into_string().unwrap()
+    };
+    assert!(stdout_of(["lesson", "new", "--full"]).contains("create_charge"));
+
+    let body = "Hello \u{202e}\u{9b}2J \u{e0001}there";
+    let lesson = stdout_of(["lesson", "new", "--full", "--scenario", &scenario("post.json", body)]);
+    assert_eq!(parsed(&lesson)["task"]["args"]["body"], body);
+    assert!(!lesson.contains("charge") && !lesson.contains("acme"), "{lesson}");
+    let (status, out, _) = run([Path::new("lesson"), Path::new("check"), &file("full-lesson", "mine.json", lesson)]);
+    assert!(status == 0 && out.contains("valid"), "{out}");
+
+    let huge = scenario("huge.json", &"word ".repeat(100_000));
+    for (args, problem) in [
+        (&["lesson", "new", "--full", "--scenario", &huge][..], "huge.json: the task does not fit in a lesson"),
+        (&["lesson", "new", "--full", "--scenario", "missing.json"], "missing.json: there is no such file"),
+        (&["lesson", "new", "--scenario", &huge], "--full"),
+    ] {
+        let (status, out, err) = run(args);
+        assert!(status == 2 && out.is_empty() && err.contains(problem), "{err}");
+    }
+}
+
+#[test]
 fn lesson_check_reports_all_errors() {
     let good = file("lesson", "good.json", stdout_of(["lesson", "new"]));
     let message = stdout_of([OsStr::new("lesson"), OsStr::new("check"), good.as_os_str()]);
-    assert!(message.ends_with("good.json: valid, chapters=2, beats=5, questions=1\n"), "{message}");
+    assert!(message.ends_with("good.json: valid, chapters=2, beats=8, questions=1\n"), "{message}");
 
     // A short talk needs at least one required chapter.
     let all_extra = stdout_of(["lesson", "new"]).replace(r#""beats": ["#, r#""extra": true, "beats": ["#);

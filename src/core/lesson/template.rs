@@ -6,7 +6,7 @@
 use serde_json::{Map, Value, json};
 
 use crate::model::key::{canonical, fingerprint, intent_key};
-use crate::model::text::{capital, fit, width};
+use crate::model::text::{capital, fit, is_hidden, width};
 use crate::model::{Effect, Task, Text};
 
 const TEMPLATE: &str = include_str!("../assets/lesson.json");
@@ -44,11 +44,20 @@ fn fill(template: &str, values: &Placeholders) -> String {
             text.push_str(before.trim_end_matches('"'));
             let line = text.rsplit('\n').next().unwrap_or_default();
             let indent = " ".repeat(line.len() - line.trim_start().len());
-            text.push_str(&format!("{value:#}").replace('\n', &format!("\n{indent}")));
+            text.push_str(&printable(value).replace('\n', &format!("\n{indent}")));
             rest = after.trim_start_matches('"');
         }
     }
     text + rest
+}
+
+/// Indented JSON in which characters that could disturb a terminal are escaped.
+fn printable(value: &Value) -> String {
+    let escape = |c: char| match c {
+        c if c == '\n' || !is_hidden(c) => c.to_string(),
+        c => c.encode_utf16(&mut [0; 2]).iter().map(|unit| format!("\\u{unit:04x}")).collect::<Vec<_>>().concat(),
+    };
+    format!("{value:#}").chars().map(escape).collect()
 }
 
 /// A user's text as part of a sentence, in which backticks would start or end highlighting.
@@ -83,7 +92,7 @@ fn story(task: &Task) -> Placeholders {
         let what = fit(&shown.join(" "), SENTENCE_COLUMNS, "…");
         [
             format!("Please charge {what}."),
-            format!("Done! I've charged {what}. Anything else?"),
+            format!("Done! I've charged {what}."),
             format!("Card statement of {customer}"),
             format!("{customer} pays twice"),
             "One charge".to_owned(),
@@ -92,7 +101,7 @@ fn story(task: &Task) -> Placeholders {
         let what = fit(&effect.args_suffix(&task.args), SENTENCE_COLUMNS, "…");
         [
             format!("Please {} {}{what}", effect.infinitive(), effect.one()),
-            format!("Done! The {noun} was {}. Anything else?", effect.made()),
+            format!("Done! The {noun} was {}.", effect.made()),
             format!("{} {}", capital(plural), effect.made()),
             format!("there are two {plural}"),
             "One task".to_owned(),

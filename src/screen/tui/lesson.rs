@@ -7,7 +7,7 @@ mod staging;
 
 use std::ops::Range;
 
-use crate::lesson::{BeatStaging, Lesson, ResolvedBeat, ResolvedQuestion, Staging, Talk};
+use crate::lesson::{BeatStaging, Lesson, ResolvedBeat, ResolvedQuestion, Talk};
 use crate::model::{Task, Text};
 
 pub use poll::{Poll, Score};
@@ -18,8 +18,6 @@ pub struct LessonState {
     pub lesson: Lesson,
     /// The presentation of each beat.
     staging: Vec<BeatStaging>,
-    /// The presentation of a page that has none of its own.
-    plain_staging: Staging,
     source: Source,
     pages: Vec<Page>,
     /// The index of the current page.
@@ -133,7 +131,6 @@ impl LessonState {
             polls,
             lesson,
             staging: Vec::new(),
-            plain_staging: Staging::default(),
             source: Source::File,
             open: 0,
             advanced_from: None,

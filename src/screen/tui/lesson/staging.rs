@@ -1,10 +1,15 @@
 //! The presentation of the current page: its staging, its words and its code.
 
+use std::sync::LazyLock;
+
 use super::{LessonState, Page, PageKind};
 use crate::lesson::{Code, Slide, Staging};
 use crate::model::{Contract, Strategy, Text};
 use crate::trace::{Snapshot, Trace};
 use crate::tui::code::CodeView;
+
+/// The presentation of a page that has none of its own.
+static PLAIN: LazyLock<Staging> = LazyLock::new(Staging::default);
 
 impl LessonState {
     /// How the current page is presented.
@@ -16,7 +21,7 @@ impl LessonState {
         match (self.staging.get(page.beat), page.kind) {
             (Some(staging), PageKind::Text | PageKind::Question) => &staging.page,
             (Some(staging), PageKind::Answer) => &staging.answer,
-            (None, _) | (_, PageKind::Results) => &self.plain_staging,
+            (None, _) | (_, PageKind::Results) => &PLAIN,
         }
     }
 
@@ -80,11 +85,11 @@ impl LessonState {
         self.earlier_strategies().find(|strategy| *strategy != current)
     }
 
-    /// A lesson that never talks about code shows each strategy as a diff while it is new.
+    /// A lesson that never talks about code shows each strategy as a diff while it is new. A quiz's runs are unrelated.
     fn shows_changes_of(&self, current: &Strategy) -> bool {
         let talks_about_code = self.staging.iter().any(|beat| beat.page.code.is_some());
         let mut before = self.earlier_strategies().skip_while(|strategy| *strategy == current);
-        !talks_about_code && before.all(|strategy| strategy != current)
+        !talks_about_code && self.pages[0].kind != PageKind::Results && before.all(|strategy| strategy != current)
     }
 
     /// The chapter's previous contract: the faulty service, if this page shows the fixed one.

@@ -2,8 +2,8 @@
 //!
 //! ```text
 //! ╭ Chat ─────────────────────────────────────╮╭ Card statement of acme ──╮
-//! │  User   Please charge acme $49.00.        ││  00:02  acme  $49.00     │
-//! │  Agent  Done! I've charged acme $49.00.   ││  00:33  acme  $49.00     │
+//! │  User   Please charge acme $49.00.        ││  00:02  acme $49.00      │
+//! │  Agent  Done! I've charged acme $49.00.   ││  00:33  acme $49.00      │
 //! ╰───────────────────────────────────────────╯╰──────────────────────────╯
 //! ```
 
@@ -23,6 +23,7 @@ const STACKED_MIN: u16 = 12;
 const NAME_COLUMNS: usize = 8;
 /// The most entries that are listed.
 const ENTRIES_MAX: usize = 4;
+const ENTRY_ROWS_MAX: usize = 2;
 
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, scene: &Scene<'_>, chat: &Chat) {
     let [messages, records] = if area.height >= STACKED_MIN {
@@ -43,7 +44,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, scene: &Scene<'_>, chat: &
 
     let inner = draw_border(frame, records, scene, &chat.records);
     let entries = scene.world.ledger.iter().take(ENTRIES_MAX);
-    let entries: Vec<_> = entries.map(|charge| vec![entry(scene, charge, columns_in(inner))]).collect();
+    let entries: Vec<_> = entries.map(|charge| entry(scene, charge, columns_in(inner))).collect();
     draw_spaced(frame, inner, &entries);
 }
 
@@ -51,16 +52,17 @@ fn draw_border(frame: &mut Frame<'_>, area: Rect, scene: &Scene<'_>, title: &str
     Border { is_highlighted: true, is_open: area.height < 6, ..Border::new(scene.appearance, title) }.draw(frame, area)
 }
 
-/// `00:33  acme  $49.00`, in red if it repeats an earlier entry.
-fn entry(scene: &Scene<'_>, charge: &Charge, columns: usize) -> Line<'static> {
+/// `00:33  acme $49.00`, in red if it repeats an earlier entry.
+fn entry(scene: &Scene<'_>, charge: &Charge, columns: usize) -> Vec<Line<'static>> {
     let effect = scene.trace.task_of(charge.agent).effect();
     let shown = effect.shown(scene.trace.args_of(charge));
-    let text = if shown.is_empty() { effect.one() } else { shown.join("  ") };
+    let text = if shown.is_empty() { effect.one() } else { shown.join(" ") };
     let role = if charge.nth > 1 { StyleRole::Bad } else { StyleRole::Title };
-    LineBuilder::new(scene.appearance)
-        .text(StyleRole::Text, format!("{}  ", charge.at))
-        .cut(role, &text, columns)
-        .line()
+    let time = LineBuilder::new(scene.appearance).text(StyleRole::Text, format!("{}  ", charge.at));
+    let indent = time.width();
+    let mut lines = beside(time, indent, role, &text, columns);
+    lines.truncate(ENTRY_ROWS_MAX);
+    lines
 }
 
 /// Draws paragraphs in the middle of an area, with blank lines between them if there is room.

@@ -115,25 +115,36 @@ impl CodePane<'_> {
     }
 }
 
-/// The lines that fit in `rows`. A diff drops the unchanged lines that are farthest from a change; otherwise the listing
-/// scrolls to the line under discussion.
+/// The lines that fit in `rows`. Lines that the page can do without go first, and then the listing scrolls to the line
+/// under discussion.
 fn visible_lines(all: &[CodeLine], rows: u16) -> Vec<&CodeLine> {
     let mut lines: Vec<&CodeLine> = all.iter().collect();
-    while lines.len() > rows.into() {
-        let changed = || (0..lines.len()).filter(|index| lines[*index].change != Change::Same);
-        let context =
-            (0..lines.len()).filter(|index| !is_notable(lines[*index]) && lines[*index].change == Change::Same);
-        // Among equals, keep the lines that open a block or return a status.
-        let is_structure = |index: usize| lines[index].text.ends_with(':') || lines[index].text.contains("return");
-        let ranked = context.filter_map(|index| {
-            let distance = changed().map(|change| change.abs_diff(index)).min()?;
-            Some((distance, Reverse(is_structure(index)), index))
-        });
-        let Some((.., farthest)) = ranked.max() else { break };
-        lines.remove(farthest);
+    while lines.len() > rows.into()
+        && let Some(index) = farthest_from_a_change(&lines).or_else(|| last_filler(&lines, rows))
+    {
+        lines.remove(index);
     }
     let subject = lines.iter().position(|line| is_notable(line)).unwrap_or(0);
     lines[list::window(subject, lines.len(), rows)].to_vec()
+}
+
+/// The unchanged line of a diff that gives the least context. Lines that open a block or return win a tie, and stay.
+fn farthest_from_a_change(lines: &[&CodeLine]) -> Option<usize> {
+    let changes: Vec<usize> = (0..lines.len()).filter(|index| lines[*index].change != Change::Same).collect();
+    let context = lines.iter().enumerate().filter(|(_, line)| line.change == Change::Same && !is_notable(line));
+    let ranked = context.filter_map(|(index, line)| {
+        let distance = changes.iter().map(|change| change.abs_diff(index)).min()?;
+        let is_structure = line.text.ends_with(':') || line.text.contains("return");
+        Some((distance, Reverse(is_structure), index))
+    });
+    ranked.max().map(|(.., index)| index)
+}
+
+/// The last blank or comment line, if the listing would fit without such lines.
+fn last_filler(lines: &[&CodeLine], rows: u16) -> Option<usize> {
+    let is_filler = |line: &&CodeLine| !is_notable(line) && split_comment(&line.text).0.trim().is_empty();
+    let code_rows = lines.iter().filter(|line| !is_filler(line)).count();
+    if code_rows <= rows.into() { lines.iter().rposition(is_filler) } else { None }
 }
 
 const fn is_notable(line: &CodeLine) -> bool {

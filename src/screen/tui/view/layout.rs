@@ -19,6 +19,9 @@ pub(super) const SELECTOR_ROWS: u16 = 2;
 /// A timeline needs a row each for the agent, the messages and the service.
 pub(super) const TIMELINE_MIN: u16 = 3;
 
+/// The rows that show the changed lines of a diff.
+const CODE_MIN: u16 = 5;
+
 pub(super) struct RunLayout {
     /// Empty if the text needs its rows.
     pub(super) selectors: Rect,
@@ -40,6 +43,8 @@ pub(super) struct Demand {
     pub(super) text_rows: usize,
     pub(super) note_rows: usize,
     pub(super) has_selectors: bool,
+    /// Whether code takes the timeline's place. It keeps more rows than a timeline if they run short.
+    pub(super) shows_code: bool,
 }
 
 struct Heights {
@@ -101,7 +106,8 @@ impl Heights {
     }
 
     /// Frees up to `rows` rows, from the least important part first, and returns how many it freed.
-    fn reclaim(&mut self, rows: u16) -> u16 {
+    fn reclaim(&mut self, rows: u16, demand: Demand) -> u16 {
+        let (timeline_min, panes_min) = if demand.shows_code { (CODE_MIN, 3) } else { (TIMELINE_MIN, 4) };
         let mut missing = rows;
         let mut shrink = |rows: &mut u16, least: u16| {
             let removed = rows.saturating_sub(least).min(missing);
@@ -109,9 +115,9 @@ impl Heights {
             missing -= removed;
         };
         shrink(&mut self.spare, 0);
-        shrink(&mut self.timeline, TIMELINE_MIN);
+        shrink(&mut self.timeline, timeline_min);
         shrink(&mut self.status, 1);
-        shrink(&mut self.panes, 4);
+        shrink(&mut self.panes, panes_min);
         shrink(&mut self.timeline, 0);
         shrink(&mut self.panes, 2);
         if self.timeline < TIMELINE_MIN {
@@ -131,8 +137,8 @@ impl RunLayout {
         heights.spare -= padding;
         let selector_rows = if demand.has_selectors { SELECTOR_ROWS } else { 0 };
         let needed = extent(demand.text_rows) + if has_code { selector_rows + 2 } else { 0 };
-        heights.top += heights.reclaim(needed.saturating_sub(heights.top));
-        let note_rows = heights.reclaim(extent(demand.note_rows));
+        heights.top += heights.reclaim(needed.saturating_sub(heights.top), demand);
+        let note_rows = heights.reclaim(extent(demand.note_rows), demand);
 
         let mut rest = lower(content(screen), usize::from(1 + padding));
         let mut take = |height: u16, gap: u16| {

@@ -40,7 +40,8 @@ impl<'a> Border<'a> {
             edge(frame, Rect { y: inner.bottom(), ..area }, appearance, UP, style);
         }
         if !self.title.is_empty() {
-            let title = cut(appearance, self.title, usize::from(inner.width) - 2);
+            let decoration = if self.is_highlighted { 4 } else { 2 };
+            let title = cut(appearance, self.title, usize::from(inner.width) - decoration);
             let (title, style) = if self.is_highlighted {
                 (format!(" {} {title} ", appearance.glyph(Glyph::Chosen)), appearance.filled(StyleRole::Key))
             } else {

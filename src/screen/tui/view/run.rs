@@ -52,7 +52,8 @@ fn compose(area: Rect, app: &App, scene: &Scene<'_>) -> Composition {
     let mut text = narration::text(app, scene, layout::text_columns(area, app), area.height);
     let notes: Vec<_> = lesson::notes(app, columns_in(layout::content(area)), lesson::NOTE_ROWS).collect();
     let has_selectors = app.medium == Medium::Terminal && !app.is_observed() && app.lesson().is_none();
-    let demand = Demand { text_rows: text.required_rows(), note_rows: notes.len(), has_selectors };
+    let shows_code = app.shows_code() && !layout::has_code(area, app) && !app.is_playing_answer();
+    let demand = Demand { text_rows: text.required_rows(), note_rows: notes.len(), has_selectors, shows_code };
     let layout = RunLayout::new(area, app, demand);
     text.fit(layout.text.height);
     Composition { layout, text, notes }
@@ -169,7 +170,10 @@ pub(super) fn title(app: &App, columns: u16) -> String {
 /// The right side of the title bar: the contract, unless it is the default or unknown, and the clock.
 pub(super) fn status(app: &App, columns: u16) -> String {
     let clock = chrome::clock(app);
-    contract_label(app, columns).map_or_else(|| clock.clone(), |contract| format!("{contract}  {clock}"))
+    match contract_label(app, columns) {
+        Some(contract) => format!("{contract}  {clock}"),
+        None => clock,
+    }
 }
 
 /// `contract: stripe-v1`, unless the contract is the default or unknown.
