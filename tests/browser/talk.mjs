@@ -11,7 +11,7 @@ export const CODE = ['// </script><!-- a comment', 'for (let n = 0; n < 3; n++) 
 export function ownLesson() {
   const beats = [
     { screen: 'text', title: TITLE, say: [SENTENCE] },
-    { run: { strategy: 'naive-retry', fault: 'lost-ack' }, at: 'end', say: ['A run.'] },
+    { run: { strategy: 'naive-retry', fault: 'lost-ack' }, at: 'start', say: ['A run.'] },
     { screen: 'code', code: { title: 'retry.ts', language: 'TypeScript', lines: CODE, highlight: [3] }, say: ['My code.'] },
     { screen: 'text', link: NOT_A_WEB_LINK },
     { screen: 'text', title: 'Thank you', link: LINK },
