@@ -53,7 +53,8 @@ impl App {
         }
         match keymap::action(Context::Typing, key) {
             Some(Action::Open) => {
-                if edit.enter() {
+                let is_valid = edit.enter();
+                if is_valid {
                     self.show_edited();
                 }
             }

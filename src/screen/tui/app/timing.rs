@@ -75,7 +75,7 @@ impl App {
         let live = self.live.as_ref().map(|_| live::POLL_INTERVAL);
         let votes = self.context() == Context::Question || self.overlay == Some(Overlay::Join);
         let votes = (votes && self.analysis.phones.is_some()).then_some(ballot::POLL_INTERVAL);
-        let step = if !self.is_covered() { self.player.wait() } else { None };
+        let step = if self.is_covered() { None } else { self.player.wait() };
         [step, page, appearance, live, votes].into_iter().flatten().min()
     }
 }

@@ -49,8 +49,22 @@ fn draw_finished(frame: &mut Frame<'_>, area: Rect, scene: &Scene<'_>) {
     paragraph(frame, lower(area, usize::from(timeline_rows + timeline_rows.min(1))), &events);
 }
 
-/// Draws text, and a finished run's timeline and events below it.
+/// Draws text, and a finished run below it.
 pub(super) fn below(
+    frame: &mut Frame<'_>,
+    area: Rect,
+    appearance: Appearance,
+    text: &[Line<'_>],
+    trace: Option<&Trace>,
+) {
+    let rest = paragraph(frame, area, text);
+    if let Some(trace) = trace {
+        draw(frame, lower(rest, 1), appearance, trace);
+    }
+}
+
+/// Like [`below`], but without the panes and the code, however large the area is.
+pub(super) fn timeline_below(
     frame: &mut Frame<'_>,
     area: Rect,
     appearance: Appearance,
