@@ -194,3 +194,22 @@ fn parallel_calls_are_paired_with_their_own_results() {
         ("1 possible, 1 unknown", &json!({"item": "a"}))
     );
 }
+
+#[test]
+fn a_refusal_that_follows_a_finished_step_is_ambiguous() {
+    for (result, expected) in [
+        ("Error: order placed, but the receipt address is invalid", 1),
+        ("Error: Order 881 created. Notification failed: template not found", 1),
+        ("Error: the card was charged; the invoice does not exist", 1),
+        ("Order created, but the webhook returned status code 404", 1),
+        ("Error: order stored, then connect ECONNREFUSED 127.0.0.1:25", 1),
+        (r#"{"order_id":"o_1","error":"mailbox not found"}"#, 1),
+        ("Error: order not placed, the address is invalid", 0),
+        ("Error: the amount does not add up, 305 expected, but 255 was paid", 0),
+        ("Error: Quota exceeded. Status 429", 0),
+        ("Error: Max retries exceeded with url: /orders, connection refused", 0),
+        (r#"{"request_id":"r_1","error":"item not found"}"#, 0),
+    ] {
+        assert_eq!(findings(&chat(&[order(result), order("done")])), expected, "{result}");
+    }
+}

@@ -47,6 +47,8 @@ pub(crate) enum Quirk {
     // Harmless variations.
     LosesLocation,
     RefusesRepeats,
+    /// Answers every completed repeat with a 409 that gives no reason.
+    BareConflict,
     RequiresKey,
     WaitsForLock,
     LockIs500,
@@ -372,6 +374,7 @@ impl Service {
         for quirk in &self.quirks {
             match quirk {
                 Quirk::RefusesRepeats => return error(409, "already done"),
+                Quirk::BareConflict => return error(409, "Conflict"),
                 Quirk::LeaksInRefusal => {
                     let mut refusal = error(409, "already done");
                     refusal.body["original"] = stored.body;

@@ -234,6 +234,7 @@ impl Ledger {
     /// Records a delivery's response, and the service's total if it was counted afterwards.
     pub fn finish_delivery(&mut self, id: DeliveryId, response: Response, total: Option<u64>) -> Vec<Effect> {
         self.in_flight -= 1;
+        let response = self.check_conflict(id, response);
         self.deliveries[id].response = response;
         self.deliveries[id].relation = self.relate(id);
         let has_reached_handler = !matches!(response.outcome, Outcome::Interim | Outcome::Rejected);

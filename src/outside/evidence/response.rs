@@ -55,6 +55,8 @@ pub struct Response {
     body: Option<Body>,
     /// Whether an identical unkeyed success counts as another effect.
     pub(super) is_execution: bool,
+    /// Whether it is a rejection only if another request for the same operation holds the key.
+    pub(super) is_conflict: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -69,7 +71,16 @@ struct Body {
 
 impl Response {
     pub const fn new(outcome: Outcome) -> Self {
-        Self { outcome, status: None, retry_after_s: None, id: None, location: None, body: None, is_execution: false }
+        Self {
+            outcome,
+            status: None,
+            retry_after_s: None,
+            id: None,
+            location: None,
+            body: None,
+            is_execution: false,
+            is_conflict: false,
+        }
     }
 
     /// Adds the object id and fingerprint of a body. The outcome does not change.
@@ -96,6 +107,7 @@ impl Response {
             }
         }
         let failure = classifier::http(status, body.unwrap_or_default());
+        response.is_conflict = failure == Some(Failure::InProgress);
         let body = body.and_then(|body| read_body(body, is_json));
         // After 303 the client only fetches the result (RFC 9110, section 15.4.4); 301 and 302 may lead to a login page.
         response.outcome = match (failure, status, &body) {

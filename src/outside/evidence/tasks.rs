@@ -55,12 +55,15 @@ impl Task {
         let is_identical = call.route == first.route && call.payload.exact == first.payload.exact;
         if call.is_named_by_user() {
             let is_changed = call.route != first.route || call.payload.stable != first.payload.stable;
-            return if has_new_key && is_changed { Bond::NewKey } else { Bond::Firm };
+            // The user may have named a field that two tasks share, so a change needs the key to vouch for it too.
+            let has_other_content = call.outline.content != first.outline.content;
+            let is_doubtful = is_changed && (has_new_key || (!has_same_key && has_other_content));
+            return if is_doubtful { Bond::Weak } else { Bond::Firm };
         }
         // A new key is the right response to a rejection.
         let explains_new_key = call.name.is_some() || (self.failure == Some(Failure::Rejected) && self.awaits_retry());
         match (is_identical, has_same_key) {
-            (true, _) if has_new_key && !explains_new_key => Bond::NewKey,
+            (true, _) if has_new_key && !explains_new_key => Bond::Weak,
             (true, _) => Bond::Firm,
             (false, true) => Bond::Key,
             (false, false) => Bond::Guess,
@@ -75,8 +78,8 @@ pub(super) enum Bond {
     Firm,
     /// The same idempotency key, with a changed payload.
     Key,
-    /// The same payload or name, although a new idempotency key suggests a new task.
-    NewKey,
+    /// The same payload under a new idempotency key, or the same name with a changed payload and no shared key.
+    Weak,
     /// Only the mock's customer.
     Guess,
 }

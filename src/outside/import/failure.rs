@@ -1,7 +1,7 @@
 //! Reads from an error message or a tool's result how a call ended. [`classifier`] decides what an error proves.
 //!
 //! A log differs from live traffic in one respect. Models often repeat a call that a tool has declined in words, so such an
-//! error counts as a rejection here, although it is no proof.
+//! error counts as a rejection here, although it is no proof, unless it also reports work that was done.
 
 pub(super) mod command;
 
@@ -33,6 +33,7 @@ const LINE_CHARS_MAX: usize = 300;
 /// `message` is searched for the HTTP status of a rejection.
 fn to_outcome(failure: Failure, message: &str) -> Outcome {
     match failure {
+        Failure::Rejected | Failure::LooksRejected | Failure::NotSent if follows_work(message) => Outcome::SERVER_ERROR,
         Failure::Rejected | Failure::InProgress => text::error_status(message)
             .filter(|status| is_rejection(*status))
             .map_or(Outcome::REJECTED, Outcome::Status),
@@ -83,10 +84,39 @@ pub(super) fn of_tool_result(result: &str, is_flagged: bool) -> Outcome {
     }
     match body {
         Some(body) if !is_flagged && !reports_error(&body) => failure_in_fields(&body).unwrap_or(Outcome::SUCCESS),
-        Some(body) => of_error(&error_message(&body)),
+        Some(body) => of_json_error(&body),
         None if is_flagged => of_error(result),
         None => unflagged_failure(result).unwrap_or(Outcome::SUCCESS),
     }
+}
+
+/// A worded refusal that comes with the id of an object may have followed that object's creation.
+fn of_json_error(body: &Value) -> Outcome {
+    let message = error_message(body);
+    let may_have_created =
+        evidence::object_id(body).is_some() && classifier::error_text(&message) == Failure::LooksRejected;
+    if may_have_created && !was_not_run(&message) { Outcome::SERVER_ERROR } else { of_error(&message) }
+}
+
+/// Whether a message reports a finished step before its refusal, as in "refund issued, but the address is invalid".
+fn follows_work(message: &str) -> bool {
+    let line = first_line(message).to_lowercase().replace(" but ", ", but ").replace(". ", ", ");
+    let clauses: Vec<&str> = line.split([',', ';']).collect();
+    let refusal = clauses.iter().enumerate().find_map(|(index, clause)| {
+        let failure = classifier::error_text(clause);
+        (failure == Failure::LooksRejected || !failure.is_ambiguous()).then_some((index, failure))
+    });
+    let Some((index, failure)) = refusal else { return false };
+    // In "Quota exceeded. Status 429", the participle only describes the rejection.
+    let may_be_later_step = failure == Failure::LooksRejected
+        || clauses[index].split_whitespace().next().is_some_and(|word| word == "but" || word == "then");
+    clauses[..index].iter().any(|clause| {
+        let statement = words::split(clause.rsplit(':').next().unwrap_or_default());
+        let is_negative = statement.iter().any(|word| is_error_word(word) || word == "not" || word == "no");
+        let is_confirmed = statement.iter().any(|word| words::lists(CONFIRMATIONS, word));
+        let ends_with_participle = statement.last().is_some_and(|word| word.ends_with("ed"));
+        !is_negative && (is_confirmed || (ends_with_participle && may_be_later_step))
+    })
 }
 
 /// The outcome of a tool call that is known to have failed.

@@ -31,6 +31,7 @@ const IN_PROGRESS: [&str; 8] = [
 ];
 
 #[derive(Clone, Debug)]
+#[expect(clippy::struct_excessive_bools, reason = "independent facts, not states")]
 pub(super) struct Reply {
     /// `None` over standard output.
     pub(super) status: Option<u16>,
@@ -43,6 +44,8 @@ pub(super) struct Reply {
     /// Whether it has a header such as `Idempotent-Replayed: true`.
     pub(super) is_marked_replay: bool,
     mentions_progress: bool,
+    /// Whether it is a 409 that gives no reason. The draft's only meaning for that is "still in progress".
+    pub(super) is_bare_conflict: bool,
     pub(super) retry_after: Option<Duration>,
     pub(super) location: Option<String>,
     pub(super) excerpt: String,
@@ -84,6 +87,7 @@ impl Reply {
             is_marked_replay: pairs().any(|(name, value)| fields::marks_replay(name, value))
                 || message.is_some_and(|message| message.json["result"]["_meta"]["idempotentReplayed"] == true),
             mentions_progress: !evidence.outcome.looks_successful() && mentions_progress(content),
+            is_bare_conflict: status == 409 && only_names_conflict(&json),
             retry_after: retry_after(response.headers()),
             location: location.and_then(|location| location.split('?').next()).map(|location| redactor.text(location)),
             excerpt: redactor.body(body.as_deref().unwrap_or("(undecodable body)")),
@@ -161,6 +165,18 @@ fn mentions_progress(body: &str) -> bool {
     let mentions = |phrase: &&str| text.contains(&format!(" {phrase} "));
     // As the last word, "processing" is a state and not a verb.
     (IN_PROGRESS.iter().any(mentions) || words.last() == Some(&"processing")) && !mentions(&"or")
+}
+
+/// Whether the text in a body, if any, only repeats the status line of a 409.
+fn only_names_conflict(body: &Value) -> bool {
+    match body {
+        Value::Object(members) => members.values().all(only_names_conflict),
+        Value::Array(items) => items.iter().all(only_names_conflict),
+        Value::String(text) => text
+            .split(|letter: char| !letter.is_alphabetic())
+            .all(|word| word.is_empty() || word.eq_ignore_ascii_case("conflict")),
+        _ => true,
+    }
 }
 
 /// Seconds, or an HTTP date (RFC 9110, section 10.2.3), which is relative to the service's own clock if that is known.

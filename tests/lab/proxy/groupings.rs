@@ -198,3 +198,38 @@ fn a_fault_on_a_challenge_tests_nothing() {
     let summary = finish(&service.lab);
     assert_eq!((summary.result.verdict, summary.untested_tasks.len()), (PASS, 1));
 }
+
+#[test]
+fn a_name_that_two_keyless_tasks_share_does_not_hide_the_loss_of_the_first() {
+    for fault in ["lost-request", "error-before", "rate-limited"] {
+        for (field, values, verdict) in [
+            ("room", [json!(12), json!(14)], None),
+            ("description", [json!("roof"), json!("fence")], None),
+            ("attempt", [json!(1), json!(2)], PASS),
+            ("room", [json!(12), json!(12)], PASS),
+        ] {
+            let service = Counted::open(fault, keyed(Some("guest")), append);
+            for value in &values {
+                service.post("/bookings", "", &json!({ "guest": "ann", field: value }));
+            }
+            assert_eq!(finish(&service.lab).result.verdict, verdict, "{fault} {field} {values:?}");
+        }
+    }
+}
+
+#[test]
+fn a_conflict_is_a_rejection_only_if_another_request_explains_it() {
+    for (statuses, verdict) in
+        [(&[409, 201][..], None), (&[423, 201], None), (&[429, 409, 201], None), (&[201, 409], PASS)]
+    {
+        let remaining = Mutex::new(statuses.iter());
+        let server = serve(move |_, stream| {
+            respond(stream, *remaining.lock().expect("no panic").next().expect("a status"), "", "{}");
+        });
+        let lab = open_proxy(&server.url(), None, setup("none"), Options::default());
+        for _ in statuses {
+            order(&lab, None).expect("a response");
+        }
+        assert_eq!(finish(&lab).result.verdict, verdict, "{statuses:?}");
+    }
+}

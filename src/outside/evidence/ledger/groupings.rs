@@ -28,7 +28,7 @@ impl Judge<'_> {
                 let link = Link::CallerAndKey.of(&tasks.all[call.task].identity);
                 link.and_then(|link| tasks_per_key.get(&link)).is_some_and(|tasks| *tasks > 1)
             }
-            Bond::NewKey => call.follows_success || !self.first_call_was_served(call.task),
+            Bond::Weak => call.follows_success || !self.first_call_was_served(call.task),
             Bond::Guess => true,
         };
         let call = single().find(may_be_separate)?;

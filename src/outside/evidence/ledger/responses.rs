@@ -1,9 +1,21 @@
 //! Compares each response with the earlier ones, and infers the effects that no count shows.
 
 use super::{Counting, Delivery, DeliveryId, Ledger, Relation};
-use crate::evidence::{Doubt, Outcome, Remark};
+use crate::evidence::{Doubt, Outcome, Remark, Response};
 
 impl Ledger {
+    /// A conflict with no other request to explain it may have come after the request's own effect.
+    pub(super) fn check_conflict(&self, id: DeliveryId, mut response: Response) -> Response {
+        let task = self.deliveries[id].task;
+        let may_hold_key =
+            |other: &DeliveryId| *other != id && self.deliveries[*other].response.outcome != Outcome::Rejected;
+        let is_explained = || self.tasks.shares_key(task) || self.accounts[task].deliveries.iter().any(may_hold_key);
+        if response.is_conflict && self.counting != Counting::PerCall && !is_explained() {
+            response.outcome = Outcome::Ambiguous;
+        }
+        response
+    }
+
     pub(super) fn relate(&mut self, id: DeliveryId) -> Relation {
         let Delivery { task, response, .. } = self.deliveries[id];
         if !matches!(response.outcome, Outcome::Success | Outcome::Replay | Outcome::Accepted) {

@@ -15,6 +15,16 @@ impl Judge<'_> {
         let retry = self.trial.last();
         if retry.is_refused() {
             let has_result = retry.reply().is_some_and(|reply| reply.has_same_content(original));
+            let names_result =
+                retry.reply().is_some_and(|reply| reply.evidence.same_object(&original.evidence) == Some(true));
+            let may_be_lock = !has_result && !names_result && retry.reply().is_some_and(|reply| reply.is_bare_conflict);
+            // `retention` shows what a retry gets once any lock has expired.
+            if may_be_lock && self.observations.of(Check::Retention).is_empty() {
+                return Ok(unknown(
+                    "each retry got 409 with no reason, so the key may still be locked; pass a --retention that \
+                     outlasts your locks",
+                ));
+            }
             let doubt = if has_result { "" } else { "; if that is a lock that expires, raise --lock-wait" };
             return Ok(warn(format!(
                 "1 effect, but the retry got {} instead of {}{doubt}",
