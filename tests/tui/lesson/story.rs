@@ -153,7 +153,10 @@ fn no_title_or_code_gives_away_an_open_question() {
                     let shown = text(&paint(app, size)).to_lowercase();
                     let title = shown.lines().next().expect("a title");
                     assert!(["unknown", "fix", "expir", "success"].iter().all(|word| !title.contains(word)), "{title}");
-                    assert!(!shown.contains("escalate") && !shown.contains("seen.response"), "{shown}");
+                    assert!(
+                        ["escalate", "seen.response", "cannot know"].iter().all(|part| !shown.contains(part)),
+                        "{shown}"
+                    );
                 }
             }
         });

@@ -8,7 +8,7 @@ use ratatui::style::Modifier;
 use ratatui::text::Line;
 
 use super::layout::split;
-use super::lines::{LineBuilder, extent, lower, paragraph, write};
+use super::lines::{LineBuilder, extent, lower, write};
 use super::pane::{self, Border};
 use super::{Scene, list};
 use crate::model::Strategy;
@@ -29,12 +29,6 @@ pub(super) fn rows(scene: &Scene<'_>) -> u16 {
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, scene: &Scene<'_>, previous: Option<&Strategy>) {
     let code = CodeView::harness(scene.trace, &scene.world, previous);
     CodePane { appearance: scene.appearance, code: &code, is_highlighted: false }.draw(frame, area);
-}
-
-/// Draws the pane while a question is open.
-pub(super) fn draw_hidden(frame: &mut Frame<'_>, area: Rect, appearance: Appearance) {
-    let inner = Border::new(appearance, "Code").draw(frame, area);
-    paragraph(frame, lower(inner, 1), &[Line::styled("Hidden until the answer.", appearance.style(StyleRole::Dim))]);
 }
 
 #[derive(Clone, Copy)]
@@ -180,8 +174,15 @@ fn highlight(words: LineBuilder, line: &CodeLine) -> LineBuilder {
         Change::Added => StyleRole::Good,
         Change::Same | Change::Removed => StyleRole::Text,
     };
-    let words = code.split_inclusive(' ').fold(words, |words, token| match token {
+    let mut quotes = 0;
+    let tokens = code.split_inclusive(' ').map(|token| {
+        let is_in_string = quotes % 2 == 1;
+        quotes += token.matches('"').count();
+        (token, is_in_string)
+    });
+    let words = tokens.fold(words, |words, (token, is_in_string)| match token {
         _ if line.is_marked => words.styled_text(token.to_owned(), appearance.code()),
+        _ if is_in_string => words.text(role, token.to_owned()),
         "key " | "key, " => words.styled_text(token.to_owned(), appearance.code()),
         "for " | "in " | "to " | "if " | "or " | "return " if role == StyleRole::Text => {
             words.text(StyleRole::Request, token.to_owned())

@@ -22,9 +22,7 @@ use super::layout::{self, Demand, RunLayout};
 use super::lines::{centered, columns_in, cut, lower, paragraph, write_all};
 use super::pane::{self, Border};
 use super::text_block::TextBlock;
-use super::{
-    Scene, calls, chat, chrome, code, event_log, lesson, narration, panes, selectors, slide, status, timeline,
-};
+use super::{Scene, calls, chat, chrome, event_log, lesson, narration, panes, selectors, slide, status, timeline};
 use crate::lesson::{Chat, Pane};
 use crate::model::Contract;
 use crate::model::by_name::Preset as _;
@@ -96,7 +94,12 @@ fn draw_explanation(frame: &mut Frame<'_>, layout: &RunLayout, app: &App, scene:
     draw_timeline(frame, layout.timeline, app, scene, emphasis);
     emphasis.dim_pane(frame, layout.timeline, Pane::Ladder);
     if !layout.code.is_empty() {
-        event_log::draw(frame, layout.events, scene);
+        // Like beliefs, the sentences about events could answer an open question.
+        if scene.beliefs {
+            event_log::draw(frame, layout.events, scene);
+        } else {
+            draw_hidden(frame, layout.events, scene, "Events");
+        }
         emphasis.dim(frame, layout.events);
         draw_code(frame, layout.code, app, scene, emphasis);
         if !emphasis.is_on_exhibit {
@@ -122,7 +125,16 @@ fn draw_code(frame: &mut Frame<'_>, area: Rect, app: &App, scene: &Scene<'_>, em
     let appearance = scene.appearance;
     match app.code_in(&scene.world) {
         Some(code) => CodePane { appearance, code: &code, is_highlighted: emphasis.is_on_exhibit }.draw(frame, area),
-        None => code::draw_hidden(frame, area, appearance),
+        None => draw_hidden(frame, area, scene, "Code"),
+    }
+}
+
+/// A pane that is empty while a question is open.
+fn draw_hidden(frame: &mut Frame<'_>, area: Rect, scene: &Scene<'_>, title: &str) {
+    let inner = Border::new(scene.appearance, title).draw(frame, area);
+    if !inner.is_empty() {
+        let notice = Line::styled("Hidden until the answer.", scene.appearance.style(StyleRole::Dim));
+        paragraph(frame, lower(inner, 1), &[notice]);
     }
 }
 
