@@ -131,3 +131,24 @@ fn a_failed_run_ends_with_the_cause_that_its_evidence_shows() {
     service.post("/orders", "", &json!({ "order": 1 }));
     assert!(!finish(&service.lab).text(None).contains("Usual cause"));
 }
+
+#[test]
+fn a_duplicate_does_not_make_up_for_a_task_that_a_reused_key_swallowed() {
+    for (requests, verdict) in [
+        ([("a", "lamp"), ("b", "lamp"), ("a", "desk")], DUPLICATE),
+        // A reworded retry, and then an identical purchase.
+        ([("a", "lamp"), ("a", "one lamp"), ("b", "lamp")], PASS),
+    ] {
+        let service = Counted::open("lost-ack", expecting(2), |request, rows| {
+            let key = &request.headers["idempotency-key"];
+            if !rows.contains(key) {
+                rows.push(key.clone());
+            }
+            (201, json!({ "id": rows.iter().position(|row| row == key) }))
+        });
+        for (key, item) in requests {
+            service.post("/orders", &format!("idempotency-key: {key}\r\n"), &json!({ "item": item }));
+        }
+        assert_eq!(finish_expecting(&service.lab).result.verdict, verdict, "{requests:?}");
+    }
+}

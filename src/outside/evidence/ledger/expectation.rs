@@ -116,9 +116,12 @@ impl Judge<'_> {
         };
         let is_likely =
             |(_, account): (&Task, &Account)| !account.is_guessed || !doubts.contains(&Doubt::SeveralEffects);
-        // A task under a known key is an attempt at that key's task.
-        let has_unserved =
-            || self.ledger.has_refused_write() || self.unserved_tasks().any(|task| !tasks.reuses_key(task));
+        // A task under a known key is an attempt at that key's task, unless no task was waiting for one.
+        let is_attempt = |task: usize| {
+            let is_awaited = tasks.all[task].follows_failure || self.deliveries(task).any(|it| it.overlaps);
+            tasks.reuses_key(task) && is_awaited
+        };
+        let has_unserved = || self.ledger.has_refused_write() || self.unserved_tasks().any(|task| !is_attempt(task));
         repeated().any(is_certain) || (is_total_right && repeated().any(is_likely) && has_unserved())
     }
 
