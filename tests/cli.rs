@@ -142,7 +142,7 @@ fn run_narrates_each_event() {
     01:30 service: The service charges acme $49.00 for request 1: ch_2. This is charge number 2.
     01:30 service: The service sends response 1.
     01:32 agent: Response 1 arrives, but the agent is no longer waiting for it.
-    01:32 world: Nothing is in flight. The run is over.
+    01:32 run: Nothing is in flight. The run is over.
 
     Ledger: 2 charges.
     ch_1 at 00:37: acme, $49.00, no idempotency key.

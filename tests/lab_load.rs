@@ -39,8 +39,24 @@ fn connect(address: SocketAddr) -> TcpStream {
 
 /// Pays for one order. Returns the status, or `None` after a reset.
 fn pay(lab: &Lab, order: usize, key: Option<&str>) -> Option<u16> {
-    let body = format!(r#"{{"customer":"acme","amountCents":4900,"order":{order}}}"#);
-    let key = key.map_or_else(String::new, |key| format!("idempotency-key: {key}\r\n"));
+    pay_as_vendor(lab, order, key, "keyed")
+}
+
+/// Like [`pay`], with the key in the header or field from which this contract's vendor reads it.
+fn pay_as_vendor(lab: &Lab, order: usize, key: Option<&str>, contract: &str) -> Option<u16> {
+    let vendors: serde_json::Value =
+        serde_json::from_str(include_str!("../src/outside/assets/lab/vendor-keys.json")).expect("JSON");
+    let mut body = serde_json::json!({"customer": "acme", "amountCents": 4900, "order": order});
+    let header = vendors[contract]["header"].as_str().unwrap_or("idempotency-key");
+    let key = match (key, vendors[contract]["fields"][0].as_str()) {
+        (Some(key), Some(field)) => {
+            body[field] = key.into();
+            String::new()
+        }
+        (Some(key), None) => format!("{header}: {key}\r\n"),
+        (None, _) => String::new(),
+    };
+    let body = body.to_string();
     let head =
         format!("POST /charges HTTP/1.1\r\nhost: lab\r\nconnection: close\r\n{key}content-length: {}", body.len());
     let mut stream = connect(lab.address);
@@ -70,10 +86,11 @@ fn keyed_clients_are_charged_once_each_despite_lost_responses() {
             for order in 0..CLIENTS {
                 let lab = &lab;
                 let sent = &sent;
+                let vendor = contract.name.as_str();
                 scope.spawn(move || {
                     // Retry with the order's key until a response arrives.
                     let asks = || sent.fetch_add(1, Ordering::Relaxed) < 100 * CLIENTS;
-                    while asks() && pay(lab, order, Some(&format!("order-{order}"))).is_none() {}
+                    while asks() && pay_as_vendor(lab, order, Some(&format!("order-{order}")), vendor).is_none() {}
                 });
             }
         });

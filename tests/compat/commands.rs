@@ -41,9 +41,10 @@ fn is_correction(release: &str, command: &str, change: &str) -> bool {
     })
 }
 
-/// The parser reads arguments in order, so it rejects an unknown one before it reaches `--help`.
+/// The parser reads arguments in order, so it rejects an unknown one before it reaches `--help`. An option that accepts
+/// any text takes the first `--help` as its value.
 fn is_accepted(line: &str) -> bool {
-    let output = program(THIRD).args(line.split_whitespace()).arg("--help").output().unwrap();
+    let output = program(THIRD).args(line.split_whitespace()).args(["--help", "--help"]).output().unwrap();
     // The fixtures give no value for an option that takes free text.
     output.status.success() || String::from_utf8_lossy(&output.stderr).contains("a value is required")
 }

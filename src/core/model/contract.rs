@@ -5,7 +5,6 @@ use std::sync::LazyLock;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use super::by_name::{Preset, is_usual, present, presets, schema, unnamed};
-#[expect(deprecated, reason = "keeps the released path")]
 pub use super::deprecated::{Cents, Prior, Recorded, Stores, Unfinished};
 use super::effect::Effect;
 use super::json;

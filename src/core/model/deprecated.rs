@@ -38,9 +38,8 @@ pub use super::{
     strategy::Reaction as OnRefused,
 };
 
-/// An amount of money.
 #[deprecated(note = "amounts are plain `u64` cents")]
-pub type Cents = super::args::Cents;
+pub use super::args::Cents;
 /// The earlier name of [`SimDuration`].
 #[deprecated(note = "renamed to `SimDuration`")]
 pub type Span = SimDuration;

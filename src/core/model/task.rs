@@ -4,7 +4,6 @@ use serde::{Deserialize, Deserializer, Serialize};
 
 pub use super::args::{Args, money, payee};
 use super::by_name::{present, schema};
-#[expect(deprecated, reason = "keeps the released path")]
 pub use super::deprecated::Cents;
 use super::effect::Effect;
 use super::text::Text;

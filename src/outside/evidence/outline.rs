@@ -72,7 +72,9 @@ impl Reader {
             Value::Object(object) => object.iter().for_each(|(name, field)| self.add_field(name, field)),
             Value::Array(items) => {
                 self.items = self.items.max(items.len());
-                items.iter().for_each(|item| self.add(item));
+                for item in items {
+                    self.add(item);
+                }
             }
             scalar if self.now_unix_s.is_some_and(|now| is_clock_reading(scalar, now)) => {}
             scalar => scalar.hash(&mut self.hasher),

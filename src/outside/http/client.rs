@@ -21,7 +21,7 @@ use tokio_rustls::TlsConnector;
 use tokio_rustls::rustls::ClientConfig;
 use tokio_rustls::rustls::pki_types::ServerName;
 
-use super::{BoxError, encoding, tls};
+use super::{encoding, tls};
 use crate::evidence;
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
@@ -87,6 +87,9 @@ pub struct Client {
     url: Uri,
     tls: Option<Arc<ClientConfig>>,
 }
+
+/// Private, so that the signature of [`Client::send_on`] spells it out.
+type BoxError = Box<dyn std::error::Error + Send + Sync>;
 
 impl Client {
     /// A client for the scheme, host and port of `url`. HTTPS trusts the system's roots and the PEM file `ca_cert`.

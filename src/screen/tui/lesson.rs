@@ -84,8 +84,8 @@ impl LessonState {
         if self.source == Source::File || *task == Task::default() {
             return;
         }
-        let Ok(talk) = Talk::about(task) else { return };
-        let Talk { lesson, staging, .. } = if self.source == Source::BuiltInShort { talk.short() } else { talk };
+        let Ok(adapted) = Talk::about(task) else { return };
+        let Talk { lesson, staging, .. } = if self.source == Source::BuiltInShort { adapted.short() } else { adapted };
         // The pages and questions are the same for every task.
         self.lesson = lesson;
         self.staging = staging;
