@@ -156,7 +156,8 @@ fn compare_shows_key_and_lookup_settings_at_every_width() {
                 .lines()
                 .find(is_head)
                 .unwrap_or_else(|| panic!("{columns}x{rows}: {} in\n{shown}", strategy.title()));
-            let policy = strategy.brief();
+            let has_lookup = strategy.verify != retryscope::model::strategy::Verify::None;
+            let policy = format!("{}, {} lookup", strategy.key.words(), if has_lookup { "with" } else { "no" });
             assert!(row.contains(policy.trim_start_matches("key ")), "{columns}x{rows}: {row}");
         }
         press(&mut app, "Esc");
