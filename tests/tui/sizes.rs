@@ -150,8 +150,10 @@ fn compare_shows_key_and_lookup_settings_at_every_width() {
     for (columns, rows) in sizes {
         press(&mut app, "c");
         let shown = text(&paint(&app, (columns, rows)));
-        for strategy in &app.grid().strategies {
-            let is_head = |row: &&str| row.contains(&strategy.title()) && row.contains(" charge");
+        for (strategy, number) in app.grid().strategies.iter().zip(1..) {
+            // The narration also names strategies, but without their number.
+            let is_head =
+                |row: &&str| row.contains(&format!("{number} {}", strategy.title())) && row.contains(" charge");
             let row = shown
                 .lines()
                 .find(is_head)
