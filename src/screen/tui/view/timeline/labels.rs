@@ -5,9 +5,6 @@ use crate::model::text::width;
 use crate::tui::theme::{Appearance, Glyph, StyleRole};
 use crate::tui::view::lines::extent;
 
-/// How many later marks are checked, since the right edge can push one in front of its predecessors.
-const LOOKAHEAD: usize = 8;
-
 pub(super) struct Label<'a> {
     pub(super) mark: &'a Mark,
     pub(super) column: u16,
@@ -35,12 +32,7 @@ pub(super) fn of(appearance: Appearance, marks: &[Mark], columns: u16) -> Vec<La
     for index in order {
         let mark = &marks[index];
         let free_from = index.checked_sub(1).map_or(0, |previous| labels[previous].end() + labels[previous].gap());
-        let free_until = labels[index + 1..]
-            .iter()
-            .take(LOOKAHEAD)
-            .map(|next| next.column.saturating_sub(1))
-            .min()
-            .unwrap_or(columns);
+        let free_until = labels[index + 1..].iter().map(|next| next.column.saturating_sub(1)).min().unwrap_or(columns);
         if free_until < free_from + extent("error".len()) {
             continue;
         }
