@@ -45,10 +45,10 @@ fn only_an_ambiguous_ending_makes_a_retry_suspicious() {
         ("Error: invalid JSON in the response", 1),
         ("MCP error -32602: Output validation error: id is required", 1),
         ("MCP error -32602: Input validation error: Invalid arguments for tool place_order: item", 0),
-        ("Error: payment amount does not add up", 0),
+        ("Error: payment amount does not add up", 1),
         ("Error: 429 Too Many Requests", 0),
         ("Error: connection refused", 0),
-        (r#"{"error":"out of stock"}"#, 0),
+        (r#"{"error":"out of stock"}"#, 1),
     ] {
         assert_eq!(findings(&chat(&[order(result), order("done")])), expected, "{result}");
     }
@@ -114,6 +114,9 @@ fn general_tools_write_if_their_input_says_so() {
         ("transfer_balance", json!({})),
         ("withdraw_balance", json!({})),
         ("post_status", json!({})),
+        ("query_execute", json!({})),
+        ("find_replace", json!({})),
+        ("view_count_increment", json!({})),
         ("mcp__wiki__edit", json!({"page": 1})),
         ("Bash", json!({"command": "gh issue create --title Bug"})),
         ("fetch", json!({"method": "POST", "url": "https://shop.test"})),
@@ -210,6 +213,56 @@ fn a_refusal_that_follows_a_finished_step_is_ambiguous() {
         ("Error: Max retries exceeded with url: /orders, connection refused", 0),
         (r#"{"request_id":"r_1","error":"item not found"}"#, 0),
     ] {
-        assert_eq!(findings(&chat(&[order(result), order("done")])), expected, "{result}");
+        let fix = call("update_address", &json!({"city": "Oslo"}), "done");
+        assert_eq!(findings(&chat(&[order(result), fix, order("done")])), expected, "{result}");
     }
+}
+
+#[test]
+fn a_worded_refusal_is_ambiguous_if_the_same_call_succeeds_with_nothing_changed() {
+    for error in ["Error: receipt template not found", "Error: outcome cannot be determined"] {
+        let with_between = |between| findings(&chat(&[order(error), between, order("done")]));
+        assert_eq!(with_between(Vec::new()), 1, "{error}");
+        assert_eq!(with_between(order(error)), 1, "{error}");
+        assert_eq!(with_between(call("get_order", &json!({"id": 1}), "none")), 1, "{error}");
+        assert_eq!(with_between(call("TodoWrite", &json!({"todos": []}), "ok")), 1, "{error}");
+        assert_eq!(with_between(call("add_template", &json!({}), "Error: name is required")), 1, "{error}");
+        assert_eq!(with_between(call("add_template", &json!({}), "done")), 0, "{error}");
+        assert_eq!(with_between(call("Write", &json!({"file_path": "receipt.html"}), "ok")), 0, "{error}");
+        assert_eq!(findings(&chat(&[order(error), order(error), order(error)])), 0, "{error}");
+        assert_eq!(findings(&chat(&[order(error), call("place_order", &json!({"item": "jam"}), "done")])), 0);
+    }
+    for error in ["Error: rate limit exceeded", "Error: status code 404", "Error: Permission to use it was denied"] {
+        assert_eq!(findings(&chat(&[order(error), order("done")])), 0, "{error}");
+    }
+}
+
+#[test]
+fn another_command_may_meet_the_condition_of_a_refused_command() {
+    let run = |command: &str, result| call("Bash", &json!({"command": command}), result);
+    let create = |result| run("gh issue create --title Bug", result);
+    let refused = create("Error: a login is required");
+    assert_eq!(findings(&chat(&[refused.clone(), create("done")])), 1);
+    assert_eq!(findings(&chat(&[refused, run("gh auth login", "done"), create("done")])), 0);
+}
+
+#[test]
+fn a_result_that_confirms_nothing_is_ambiguous_when_the_call_is_repeated() {
+    for result in [
+        r#"{"status":"pending"}"#,
+        r#"{"state":"IN_PROGRESS"}"#,
+        r#"{"status":"unknown"}"#,
+        r#"{"job_id":"j1","status":"running"}"#,
+        "Request was aborted.",
+        "The order is still processing",
+        "null",
+        "",
+    ] {
+        assert_eq!(findings(&chat(&[order(result)])), 0, "{result}");
+        assert_eq!(verdicts(&chat(&[order(result), order("done")])), "1 possible", "{result}");
+    }
+    let pending = |id: u32| order(&json!({"id": id, "status": "pending"}).to_string());
+    assert_eq!(verdicts(&chat(&[pending(1), pending(2)])), "1 duplicate");
+    assert_eq!(verdicts(&chat(&[pending(1), pending(1)])), "1 unknown");
+    assert_eq!(analyze(&chat(&[call("cancel_order", &json!({}), "Order cancelled")])).summary.ambiguous_writes, 0);
 }

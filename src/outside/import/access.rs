@@ -33,6 +33,15 @@ const CREATE_NOUNS: &str = "book charge order post refund transfer ship purchase
     place issue invite";
 const WRITE_VERBS: &str = "delete remove cancel modify write put apply upsert save";
 const WRITE_NOUNS: &str = "update set edit patch upload deploy merge exchange return";
+/// Verbs that keep a name from being a read. On their own they say too little: `execute_command` may be a shell.
+const CHANGE_VERBS: &str = "execute exec replace increment incr decrement decr bump increase decrease rename overwrite \
+    rewrite purge destroy erase truncate prune clear mutate toggle enable disable assign unassign approve reject revoke \
+    undo restart rebuild reindex renew redeem consume withdraw acknowledge ack dequeue pop invoke rotate unsubscribe";
+/// Those that are also nouns, as in `get_credit_score`.
+const CHANGE_NOUNS: &str = "reset sync import move copy archive lock claim mark credit debit grant push drop close fix \
+    trigger rollback void";
+/// Read verbs that are not the start of a compound noun, as `view` is in `view_count_reset`.
+const PLAIN_READ_VERBS: &str = "get list read describe show retrieve fetch lookup check";
 const UNDO_VERBS: &str = "cancel delete remove void revoke undo refund rollback";
 
 /// The part of a tool's name after an MCP prefix such as `mcp__shop__`.
@@ -77,7 +86,11 @@ impl Access {
             Some(if is_mixed || position(WRITE_NOUNS).is_some() { Self::MayWrite } else { Self::Create })
         } else {
             let has_only_read_nouns = words.iter().all(|word| words::lists(READ_NOUNS, word));
-            (read_verb.is_some() || leads_with_read || has_only_read_nouns).then_some(Self::Read)
+            let is_change_object =
+                position(PLAIN_READ_VERBS) < position(CHANGE_NOUNS) && position(PLAIN_READ_VERBS).is_some();
+            let changes = position(CHANGE_VERBS).is_some() || (position(CHANGE_NOUNS).is_some() && !is_change_object);
+            let access = if changes { Self::MayWrite } else { Self::Read };
+            (read_verb.is_some() || leads_with_read || has_only_read_nouns).then_some(access)
         }
     }
 
@@ -174,6 +187,10 @@ mod tests {
             ("ship_parcel", Some(Access::Create)),
             ("issue_read", Some(Access::Read)),
             ("mailing_list_add", Some(Access::Create)),
+            ("query_execute", Some(Access::MayWrite)),
+            ("view_count_reset", Some(Access::MayWrite)),
+            ("get_credit_score", Some(Access::Read)),
+            ("execute_command", None),
             ("frobnicate", None),
         ] {
             assert_eq!(Access::of_name(name), expected, "{name}");

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use super::access::Access;
 use super::failure;
-use super::task::{Call, Delivery, Evidence, Key, Task, WriteKind, is_success};
+use super::task::{self, Call, Delivery, Evidence, Key, Task, WriteKind, is_success};
 use crate::evidence::{self, Outcome, Source};
 use crate::model::number::counted;
 
@@ -29,6 +29,7 @@ impl Default for Coverage {
 
 /// Sets a task's effects and evidence. Returns false if the task only reads.
 pub(super) fn count_effects(task: &mut Task, coverage: Coverage) -> bool {
+    resolve_declined(&mut task.calls);
     let is_observed =
         coverage.is_complete || task.deliveries().any(|delivery| delivery.source == Some(Source::Observed));
     if task.access == Access::Read && !(is_observed && task.deliveries().any(has_effects)) {
@@ -56,6 +57,20 @@ pub(super) fn count_effects(task: &mut Task, coverage: Coverage) -> bool {
         (Some(Source::Inferred), ..) => Evidence::Inferred,
     };
     true
+}
+
+/// A worded refusal is ambiguous if the same payload succeeds later. Transcripts decide this before, with more context.
+fn resolve_declined(calls: &mut [Call]) {
+    let mut accepted = HashSet::new();
+    for call in calls.iter_mut().rev() {
+        let payload = call.stable_payload();
+        if call.succeeded() {
+            accepted.extend(payload);
+        } else if let Some(end) = call.end.as_mut().filter(|end| end.outcome == task::Outcome::Declined) {
+            let is_contradicted = payload.is_some_and(|payload| accepted.contains(&payload));
+            end.outcome = if is_contradicted { task::Outcome::SERVER_ERROR } else { task::Outcome::REJECTED };
+        }
+    }
 }
 
 const fn has_effects(delivery: &Delivery) -> bool {

@@ -1,19 +1,22 @@
 //! Reads from an error message or a tool's result how a call ended. [`classifier`] decides what an error proves.
 //!
 //! A log differs from live traffic in one respect. Models often repeat a call that a tool has declined in words, so such an
-//! error counts as a rejection here, although it is no proof, unless it also reports work that was done.
+//! error is [`Outcome::Declined`]: a rejection, unless the identical call later succeeds.
 
 pub(super) mod command;
+mod unconfirmed;
 
 use serde_json::Value;
 
+pub(super) use self::unconfirmed::Unconfirmed;
 use super::task::Outcome;
 use crate::evidence::classifier::{self, Failure, text};
 use crate::evidence::{self, words};
 use crate::model::json::plain;
 
 /// The members of a JSON result that may describe a failure in words.
-const MESSAGE_FIELDS: [&str; 8] = ["message", "detail", "reason", "status", "result", "output", "stdout", "stderr"];
+const MESSAGE_FIELDS: [&str; 10] =
+    ["message", "detail", "reason", "status", "state", "outcome", "result", "output", "stdout", "stderr"];
 /// Words with which a tool confirms its work.
 const CONFIRMATIONS: &str = "success successfully created saved sent posted added updated published done ok";
 /// How harnesses report a call that they did not run.
@@ -37,7 +40,9 @@ fn to_outcome(failure: Failure, message: &str) -> Outcome {
         Failure::Rejected | Failure::InProgress => text::error_status(message)
             .filter(|status| is_rejection(*status))
             .map_or(Outcome::REJECTED, Outcome::Status),
-        Failure::LooksRejected => Outcome::REJECTED,
+        // Time alone lifts a rate limit, so a later success does not contradict it.
+        Failure::LooksRejected if text::names_rate_limit(message) => Outcome::REJECTED,
+        Failure::LooksRejected => Outcome::Declined,
         Failure::NotSent => Outcome::NotSent,
         Failure::TimedOut => Outcome::TimedOut,
         Failure::Disconnected => Outcome::Reset,
@@ -160,7 +165,7 @@ fn unflagged_failure(result: &str) -> Option<Outcome> {
     }
     let unquoted = sentence.split(['"', '`']).step_by(2).collect::<Vec<_>>().join(" ");
     let last_line = first_line(result.trim_end().lines().next_back().unwrap_or_default());
-    named_failure(&unquoted).or_else(|| {
+    named_failure(&unquoted).or_else(|| unconfirmed::of_sentence(&unquoted)).or_else(|| {
         let is_short = last_line.split_whitespace().nth(8).is_none() && !last_line.contains('"');
         let is_report = !is_confirmation(last_line) && (is_short || starts_as_error(last_line));
         is_report.then(|| named_failure(last_line)).flatten()
@@ -262,7 +267,7 @@ mod tests {
             ("HTTP/1.1 502 Bad Gateway", Outcome::Status(502)),
             (r#"{"status":503}"#, Outcome::Status(503)),
             ("Request failed with status code 422", Outcome::Status(422)),
-            ("Error: invalid timeout value", Outcome::REJECTED),
+            ("Error: invalid timeout value", Outcome::Declined),
             ("Error: the total is 512, but 500 was paid", Outcome::SERVER_ERROR),
             ("Error: the flight is cancelled", Outcome::SERVER_ERROR),
             (r#"{"id":7,"title":"Login timed out","timeout":30,"error":null}"#, Outcome::SUCCESS),

@@ -189,6 +189,7 @@ impl FindingCall {
             None => "seen only at the service".to_owned(),
             Some(Outcome::TimedOut) => "timed out".to_owned(),
             Some(Outcome::Reset) => "connection reset".to_owned(),
+            Some(Outcome::Declined) => "rejected".to_owned(),
             Some(Outcome::NotSent) => "never sent".to_owned(),
             Some(Outcome::Status(status)) => {
                 let word = match call.client_view().outcome {

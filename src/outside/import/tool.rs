@@ -28,7 +28,7 @@ const SHELL_WORDS: &str = "bash shell sh terminal powershell cmd exec";
 const COMMAND_FIELDS: [&str; 4] = ["command", "cmd", "commands", "input"];
 const CODE_FIELDS: [&str; 4] = ["code", "script", "expression", "function"];
 /// The words of a tool that edits local files, such as `write_to_file`.
-const FILE_TOOL_WORDS: &str = "write edit replace create insert append patch delete move search to in and into new text \
+const FILE_TOOL_WORDS: &str = "write edit replace create insert append patch delete move search find to in and into new text \
     string content multi file files directory";
 const HTTP_WORDS: &str = "http fetch request api curl";
 

@@ -36,6 +36,12 @@ const LATE_FAILURE: &str = "respon|reply|service|server|json|decod|parse|seriali
 /// Words that mean a lost response in a transport error, but also occur in ordinary rejections.
 const ABANDONED: &str = "timeout|abort|deadline|cancel|interrupted";
 const DISCONNECTED: &str = "reset|closed|hang up|disconnect|broke";
+/// Signs that somebody was waiting, so that the request had been sent.
+const WAITING: &str = "waiting|waited|time limit|time-out";
+/// Words around "timeout" that make it the name of a setting.
+const BEFORE_SETTING: &str = "invalid missing unsupported";
+const AFTER_SETTING: &str = "must should cannot value parameter argument option field";
+const RATE_LIMIT: &str = "rate limit|too many requests";
 const IN_PROGRESS: &str = "progress|processing|processed|in use|in flight|outstanding|concurrent|pending|lock|running";
 const SETTLED_CONFLICT: &str = "exists|different|mismatch|not match|reused";
 
@@ -49,7 +55,9 @@ pub(crate) fn error_text(message: &str) -> Failure {
     }
     let text = normalized(message);
     find_named(&text).unwrap_or_else(|| {
-        if (mentions(&text, REJECTED) || mentions(&text, UNMET_CONDITION)) && !mentions(&text, LATE_FAILURE) {
+        if reports_wait(&text) {
+            Failure::TimedOut
+        } else if (mentions(&text, REJECTED) || mentions(&text, UNMET_CONDITION)) && !mentions(&text, LATE_FAILURE) {
             Failure::LooksRejected
         } else if mentions(&text, DISCONNECTED) {
             Failure::Disconnected
@@ -69,6 +77,25 @@ pub(crate) fn named_failure(text: &str) -> Option<Failure> {
 /// The HTTP error status that a text names.
 pub(crate) fn error_status(text: &str) -> Option<u16> {
     find_status(&normalized(text))
+}
+
+/// Whether a text names a rate limit, with or without status 429.
+pub(crate) fn names_rate_limit(text: &str) -> bool {
+    mentions(&normalized(text), RATE_LIMIT)
+}
+
+/// Whether a text mentions waiting, or a timeout other than a setting, as in `invalid timeout value` or `timeout=5`.
+fn reports_wait(text: &str) -> bool {
+    let tokens: Vec<&str> = text
+        .split_whitespace()
+        .map(|token| token.trim_matches([':', '.', ',', ';', '!', '(', ')', '[', ']']))
+        .collect();
+    let is_setting = |index: usize| {
+        tokens[..index].last().is_some_and(|before| words::lists(BEFORE_SETTING, before))
+            || tokens.get(index + 1).is_some_and(|after| words::lists(AFTER_SETTING, after))
+            || tokens[index + 1..].starts_with(&["is", "required"])
+    };
+    mentions(text, WAITING) || tokens.iter().enumerate().any(|(index, token)| *token == "timeout" && !is_setting(index))
 }
 
 /// Whether the body of a 409 names a conflict with something finished, and not with a request that is still running.
@@ -108,7 +135,7 @@ fn find_named(text: &str) -> Option<Failure> {
     } else if let Some((_, status)) = server_error() {
         Some(Failure::ServerError(status))
     } else if mentions(text, NOT_SENT) {
-        Some(Failure::NotSent)
+        Some(if reports_wait(text) { Failure::TimedOut } else { Failure::NotSent })
     } else {
         by_status
     }
@@ -147,6 +174,12 @@ mod tests {
             ("MCP error -32602: Output validation error: Required", Failure::Unrecognised),
             ("the total is 512, but an amount is required", Failure::LooksRejected),
             ("the card is not active", Failure::LooksRejected),
+            ("timeout: result is not available", Failure::TimedOut),
+            ("operation exceeds the time limit", Failure::TimedOut),
+            ("host became unreachable while waiting", Failure::TimedOut),
+            ("invalid timeout value", Failure::LooksRejected),
+            ("timeout must be positive", Failure::LooksRejected),
+            ("connect(timeout=5): connection refused", Failure::NotSent),
             ("could not send the receipt", Failure::Unrecognised),
             ("invalid JSON in the response", Failure::Unrecognised),
             ("stream already closed", Failure::Disconnected),

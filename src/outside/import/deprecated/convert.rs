@@ -70,6 +70,7 @@ impl From<&task::Call> for Call {
     fn from(call: &task::Call) -> Self {
         let end = |outcome| match outcome {
             Outcome::Status(status) => End::Answered(status),
+            Outcome::Declined => End::Answered(400),
             Outcome::TimedOut => End::TimedOut,
             Outcome::Reset | Outcome::NotSent => End::Broke,
         };

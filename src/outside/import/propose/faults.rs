@@ -105,7 +105,9 @@ impl CallView<'_> {
             (_, Some(Outcome::NotSent)) => return RequestDelivery::Refused,
             // Without the service's log, nothing shows that the request was lost.
             _ if self.is_service_unobserved() => return RequestDelivery::Once(MessageDelivery::Delivered),
-            (_, Some(Outcome::Status(_))) => return RequestDelivery::Once(MessageDelivery::Delivered),
+            (_, Some(Outcome::Status(_) | Outcome::Declined)) => {
+                return RequestDelivery::Once(MessageDelivery::Delivered);
+            }
             (_, Some(Outcome::Reset)) => return RequestDelivery::Once(MessageDelivery::Reset),
             (_, Some(Outcome::TimedOut) | None) => return RequestDelivery::Once(MessageDelivery::Lost),
         };

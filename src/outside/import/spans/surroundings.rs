@@ -159,7 +159,7 @@ fn lookup(span: &Span, request: &Request, nodes: &[CallNode]) -> Lookup {
     let by_key = keys.any(|key| request.key.text() == Some(key) || request.target.split('/').any(|part| part == key));
     let found = match request.outcome {
         Some(Outcome::Status(404)) => Found::Nothing,
-        Some(Outcome::Status(400..) | Outcome::Reset | Outcome::NotSent) => Found::Failed,
+        Some(Outcome::Status(400..) | Outcome::Declined | Outcome::Reset | Outcome::NotSent) => Found::Failed,
         Some(Outcome::TimedOut) => Found::Lost,
         Some(Outcome::Status(_)) | None => Found::Unknown,
     };

@@ -52,6 +52,8 @@ pub(in crate::import) enum Outcome {
     Reset,
     /// No connection was made.
     NotSent,
+    /// Refused only in a tool's own words. It counts as a rejection, unless the identical call later succeeds.
+    Declined,
 }
 
 impl Outcome {
@@ -60,7 +62,11 @@ impl Outcome {
     pub(in crate::import) const SERVER_ERROR: Self = Self::Status(500);
 
     pub(in crate::import) const fn status(self) -> Option<u16> {
-        if let Self::Status(status) = self { Some(status) } else { None }
+        match self {
+            Self::Status(status) => Some(status),
+            Self::Declined => Some(400),
+            Self::TimedOut | Self::Reset | Self::NotSent => None,
+        }
     }
 
     pub(in crate::import) fn is_success(self) -> bool {
@@ -72,7 +78,7 @@ impl Outcome {
         match self {
             Self::Status(status) => !(200..=303).contains(&status) && !failure::is_rejection(status),
             Self::TimedOut | Self::Reset => true,
-            Self::NotSent => false,
+            Self::NotSent | Self::Declined => false,
         }
     }
 }
@@ -170,6 +176,11 @@ impl Call {
 
     pub(in crate::import) fn argument_map(&self) -> Map<String, Value> {
         self.arguments.as_ref().map(|arguments| arguments.to_map()).unwrap_or_default()
+    }
+
+    /// Identifies the payload, apart from its key and volatile fields.
+    pub(in crate::import) fn stable_payload(&self) -> Option<Fingerprint> {
+        Some(self.arguments.as_ref()?.payload?.stable)
     }
 
     pub(in crate::import) fn outcome(&self) -> Option<Outcome> {

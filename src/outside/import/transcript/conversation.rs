@@ -1,5 +1,6 @@
 //! Pairs the tool calls of one conversation with their results.
 
+mod repeats;
 mod tasks;
 
 use std::collections::HashMap;
@@ -9,9 +10,9 @@ use std::sync::Arc;
 use serde_json::{Map, Value};
 
 use super::{Entry, Stamp, ToolCall, ToolResult};
-use crate::evidence::Fingerprint;
+use crate::evidence::{Fingerprint, words};
 use crate::import::access::{self, Access};
-use crate::import::failure::{self, command::Step};
+use crate::import::failure::{self, Unconfirmed, command::Step};
 use crate::import::format::Format;
 use crate::import::options::Options;
 use crate::import::task::{Call, End, Found, Lookup, Outcome, excerpt};
@@ -20,6 +21,8 @@ use crate::model::json::plain;
 
 /// The arguments with which an agent polls a running command.
 const HANDLE_FIELDS: [&str; 5] = ["session_id", "cell_id", "bash_id", "shell_id", "task_id"];
+/// Words in the names of tools with which an agent only keeps notes.
+const NOTE_WORDS: &str = "todo todos plan intent memory";
 
 #[derive(Debug)]
 pub(super) struct Conversation {
@@ -37,6 +40,10 @@ pub(super) struct Conversation {
     pub identities: Vec<Option<Fingerprint>>,
     writes: Vec<Write>,
     reads: Vec<Read>,
+    /// The steps of edits and other changes that are safe to repeat.
+    idempotent_steps: Vec<u64>,
+    /// The steps of commands that are not recognised as writes.
+    command_steps: Vec<u64>,
     /// The calls of each id that wait for a result. Ids may be reused, and the latest call gets the result.
     open: HashMap<String, Vec<Pending>>,
     latest_id: String,
@@ -54,6 +61,7 @@ struct Write {
     operation: Arc<str>,
     access: Access,
     command: Option<Step>,
+    unconfirmed: Option<Unconfirmed>,
     task_name: Option<Fingerprint>,
     format: Format,
     turn: usize,
@@ -90,6 +98,8 @@ impl Conversation {
             identities: Vec::new(),
             writes: Vec::new(),
             reads: Vec::new(),
+            idempotent_steps: Vec::new(),
+            command_steps: Vec::new(),
             open: HashMap::new(),
             latest_id: String::new(),
             running: HashMap::new(),
@@ -127,6 +137,12 @@ impl Conversation {
             patterns.iter().any(|pattern| names.iter().any(|name| pattern.matches_tool(name, &arguments)))
         };
         let uses = ToolUse::all(&call.name, input, options);
+        let keeps_notes = || words::split(&call.name).iter().any(|word| words::lists(NOTE_WORDS, word));
+        match uses[0].access {
+            Access::Idempotent if !keeps_notes() => self.idempotent_steps.push(self.step),
+            Access::Read if uses[0].step.is_some() => self.command_steps.push(self.step),
+            _ => {}
+        }
         if uses[0].access == Access::Read && !is_matched {
             let operation = uses[0].operation.as_str().into();
             let lookup = Lookup { at: self.step, operation, by_key: false, found: Found::Unknown };
@@ -159,6 +175,7 @@ impl Conversation {
             operation: tool.operation.into(),
             access: tool.access.max(Access::MayWrite),
             command: tool.step,
+            unconfirmed: None,
             task_name: tool.payload.task_name,
             format,
             turn: self.turn,
@@ -213,6 +230,9 @@ impl Conversation {
             write.call.end = Some(End { at: self.step, outcome });
             write.call.result = excerpt(&result.text);
             if outcome.is_success() {
+                // Many commands print nothing when they succeed.
+                write.unconfirmed = Unconfirmed::of_result(&result.text)
+                    .filter(|reason| *reason == Unconfirmed::Running || write.command.is_none());
                 write.call.response = if is_single { identified_result(&result.text) } else { None };
                 self.undo_count += usize::from(access::undoes(&write.operation));
             }

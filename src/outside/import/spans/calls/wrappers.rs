@@ -76,7 +76,7 @@ fn inherit(node: &mut CallNode, tree: &SpanTree, wrapper: usize, is_only_call: b
     }
     match span.end.zip(outer.outcome) {
         Some((at, outcome)) if !outcome.is_success() => {
-            let is_rejection = matches!(outcome, Outcome::Status(..500) | Outcome::NotSent);
+            let is_rejection = matches!(outcome, Outcome::Status(..500) | Outcome::Declined | Outcome::NotSent);
             // Over MCP, a tool's error arrives in a successful HTTP response.
             if !is_rejection || own.protocol == Protocol::Tool || own.target.contains("mcp") {
                 node.call.end = Some(End { at, outcome });

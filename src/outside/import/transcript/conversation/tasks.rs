@@ -23,7 +23,8 @@ impl Conversation {
         owners: &Owners,
         emit: &mut dyn FnMut(Task),
     ) -> usize {
-        let writes = std::mem::take(&mut self.writes);
+        let mut writes = std::mem::take(&mut self.writes);
+        self.revise_outcomes(&mut writes);
         let logged = writes.iter().map(|write| LoggedCall {
             name: write.task_name,
             // Agents repeat other tools on purpose, and the user may ask for the same thing again.
