@@ -213,8 +213,15 @@ fn may_change_in_retry(name: &str, first: &Value, second: &Value) -> bool {
     is_generated || is_retry_setting(name) || fields::role(name) != fields::Role::Argument
 }
 
-fn is_uuid(value: &Value) -> bool {
-    value.as_str().is_some_and(|text| text.split('-').map(str::len).eq([8, 4, 4, 4, 12]))
+/// Whether a field is named like a reference to something, as `order_id` is and `run_id` is not.
+pub(super) fn names_reference(name: &str) -> bool {
+    LabelKind::of(name).is_some()
+}
+
+/// With or without hyphens.
+pub(super) fn is_uuid(value: &Value) -> bool {
+    let is_plain = |text: &str| text.len() == 32 && text.bytes().all(|byte| byte.is_ascii_hexdigit());
+    value.as_str().is_some_and(|text| text.split('-').map(str::len).eq([8, 4, 4, 4, 12]) || is_plain(text))
 }
 
 fn vocabulary(text: &str) -> BTreeSet<String> {

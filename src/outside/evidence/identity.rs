@@ -89,9 +89,18 @@ impl Identity {
 
     /// What stays the same if a job runs this step again.
     pub(super) fn step(&self) -> Fingerprint {
+        self.step_with(self.outline.content)
+    }
+
+    /// Like [`Identity::step`], if the job also generates an id for each of its runs.
+    pub(super) fn step_without_run_ids(&self) -> Fingerprint {
+        self.step_with(self.outline.without_run_ids)
+    }
+
+    fn step_with(&self, content: Fingerprint) -> Fingerprint {
         // The job may have logged in again, so the user's name for the task outweighs the credentials.
         let caller = if self.is_named_by_user() { None } else { self.caller };
-        Fingerprint::of((caller, self.name, self.outline.content))
+        Fingerprint::of((caller, self.name, content))
     }
 
     /// Route and payload without volatile fields or free text.

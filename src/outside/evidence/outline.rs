@@ -5,6 +5,7 @@ use std::hash::{DefaultHasher, Hash, Hasher};
 use chrono::NaiveDateTime;
 use serde_json::Value;
 
+use super::arguments::{is_uuid, names_reference};
 use super::fields::{self, Role};
 use super::payload::Fingerprint;
 
@@ -18,6 +19,10 @@ const ZONE_OFFSET_MAX_S: u64 = 14 * 3_600;
 pub(super) struct Outline {
     /// Route and payload without volatile fields and clock readings: what stays if a job runs a step again.
     pub content: Fingerprint,
+    /// `content` without the UUIDs in fields that are not named as a reference, such as `run_id`.
+    pub without_run_ids: Fingerprint,
+    /// `content` without any UUID: what stays if a client generates its order number for each attempt.
+    pub without_uuids: Fingerprint,
     /// The names of the payload's fields.
     pub shape: Option<Fingerprint>,
     /// The method and the last segment of the path.
@@ -30,14 +35,18 @@ impl Outline {
     /// With `now_unix_s`, a value near that time counts as a clock reading, whatever its field is called.
     pub(super) fn of(route: &str, payload: &Value, now_unix_s: Option<u64>) -> Self {
         let (path, query) = route.split_once('?').unwrap_or((route, ""));
-        let mut reader = Reader { hasher: DefaultHasher::new(), items: 0, now_unix_s };
-        path.hash(&mut reader.hasher);
+        let mut reader = Reader { now_unix_s, ..Reader::default() };
+        path.hash(&mut reader.other_values);
         for (name, value) in form_urlencoded::parse(query.as_bytes()) {
             reader.add_field(&name, &value.into());
         }
-        reader.add(payload);
+        reader.add("", payload);
+        let without_uuids = Fingerprint::of(reader.other_values.finish());
+        let without_run_ids = Fingerprint::of((without_uuids, reader.references.finish()));
         Self {
-            content: Fingerprint::of(reader.hasher.finish()),
+            content: Fingerprint::of((without_run_ids, reader.run_ids.finish())),
+            without_run_ids,
+            without_uuids,
             shape: shape(payload),
             resource: Fingerprint::of((path.split(' ').next(), path.rsplit('/').next())),
             items: reader.items,
@@ -51,8 +60,12 @@ pub(super) fn shape(value: &Value) -> Option<Fingerprint> {
     Some(Fingerprint::of(object.keys().collect::<Vec<_>>()))
 }
 
+#[derive(Default)]
 struct Reader {
-    hasher: DefaultHasher,
+    /// The UUIDs that name an order, a customer or the like.
+    references: DefaultHasher,
+    run_ids: DefaultHasher,
+    other_values: DefaultHasher,
     items: usize,
     now_unix_s: Option<u64>,
 }
@@ -62,22 +75,24 @@ impl Reader {
         // A step that runs again reuses its card token. Another token is another payer.
         let is_ignored = matches!(fields::role(name), Role::Key | Role::Volatile) && !fields::is_card_token(name);
         if !is_ignored {
-            name.hash(&mut self.hasher);
-            self.add(value);
+            name.hash(&mut self.other_values);
+            self.add(name, value);
         }
     }
 
-    fn add(&mut self, value: &Value) {
+    fn add(&mut self, name: &str, value: &Value) {
         match value {
             Value::Object(object) => object.iter().for_each(|(name, field)| self.add_field(name, field)),
             Value::Array(items) => {
                 self.items = self.items.max(items.len());
                 for item in items {
-                    self.add(item);
+                    self.add(name, item);
                 }
             }
             scalar if self.now_unix_s.is_some_and(|now| is_clock_reading(scalar, now)) => {}
-            scalar => scalar.hash(&mut self.hasher),
+            scalar if !is_uuid(scalar) => scalar.hash(&mut self.other_values),
+            uuid if names_reference(name) => uuid.hash(&mut self.references),
+            uuid => uuid.hash(&mut self.run_ids),
         }
     }
 }

@@ -92,6 +92,8 @@ pub(super) struct Call {
     pub bond: Bond,
     /// Whether it carries the idempotency key of its task's first call.
     pub has_same_key: bool,
+    /// Whether its payload is the first call's, volatile fields aside.
+    pub has_same_payload: bool,
     /// Whether its essential arguments differ from the first call's.
     is_changed: bool,
     pub follows_success: bool,
@@ -153,6 +155,7 @@ impl Tasks {
             key,
             bond: task.bond_of(identity),
             has_same_key,
+            has_same_payload,
             is_changed,
             follows_success: task.is_acknowledged(),
             has_ended: false,

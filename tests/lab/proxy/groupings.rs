@@ -233,3 +233,50 @@ fn a_conflict_is_a_rejection_only_if_another_request_explains_it() {
         assert_eq!(finish(&lab).result.verdict, verdict, "{statuses:?}");
     }
 }
+
+const UUIDS: [&str; 2] = ["5f1c2d1e-1111-4222-8333-444455556666", "6f1c2d1e111142228333444455556667"];
+
+#[test]
+fn a_repeat_after_a_success_is_doubted_if_only_a_generated_id_changed() {
+    for (field, verdict) in [("run_id", None), ("toolCallId", None), ("zz", None), ("order_id", PASS), ("id", PASS)] {
+        let service = Counted::open("none", Options::default(), append);
+        for uuid in UUIDS {
+            service.post("/bookings", "", &json!({ "room": 12, field: uuid }));
+        }
+        assert_eq!(finish(&service.lab).result.verdict, verdict, "{field}");
+    }
+}
+
+#[test]
+fn a_task_name_may_be_generated_for_each_attempt() {
+    for (fault, rooms, verdict) in
+        [("lost-ack", [12, 12], None), ("lost-ack", [12, 14], PASS), ("none", [12, 12], PASS)]
+    {
+        let service = Counted::open(fault, keyed(Some("booking")), append);
+        for (uuid, room) in UUIDS.into_iter().zip(rooms) {
+            service.post("/bookings", "", &json!({ "booking": uuid, "room": room }));
+        }
+        assert_eq!(finish(&service.lab).result.verdict, verdict, "{fault} {rooms:?}");
+    }
+}
+
+#[test]
+fn a_request_that_is_invalid_once_and_then_accepted_may_have_had_an_effect() {
+    for (status, keys, verdict) in [
+        (422, [None, None], None),
+        (400, [Some("a"), Some("a")], None),
+        (422, [Some("a"), Some("b")], None),
+        (400, [None, Some("a")], PASS),
+        (429, [None, None], PASS),
+    ] {
+        let remaining = Mutex::new([status, 201].into_iter());
+        let server = serve(move |_, stream| {
+            respond(stream, remaining.lock().expect("no panic").next().expect("a status"), "", "{}");
+        });
+        let lab = open_proxy(&server.url(), None, setup("none"), Options::default());
+        for key in keys {
+            order(&lab, key).expect("a response");
+        }
+        assert_eq!(finish(&lab).result.verdict, verdict, "{status} {keys:?}");
+    }
+}

@@ -1,6 +1,6 @@
 //! Judges the finest and the coarsest plausible grouping of calls. A run passes only if both agree with the likeliest one.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 
 use super::judgement::Judge;
 use super::links::Link;
@@ -49,7 +49,9 @@ impl Judge<'_> {
         if self.effective_tasks().any(|task| self.may_share_effect_with_retry(task)) {
             return Some(Doubt::PossibleRetry);
         }
-        self.has_rerun().then_some(Doubt::PossibleRepeat)
+        let mut steps = HashSet::new();
+        let is_repeat = |task: usize| !steps.insert(self.ledger.tasks.all[task].identity.step_without_run_ids());
+        self.effective_tasks().any(is_repeat).then_some(Doubt::PossibleRepeat)
     }
 
     fn effective_tasks(&self) -> impl Iterator<Item = usize> {

@@ -150,7 +150,7 @@ impl<'a> Judge<'a> {
         let account = &self.ledger.accounts[task];
         if self.ledger.counting == Counting::Responses {
             let range = estimate(self.deliveries(task).map(|delivery| &delivery.response));
-            return (range.max > account.effects).then_some(Doubt::Uncounted);
+            return (range.max > account.effects || self.has_contradicted_rejection(task)).then_some(Doubt::Uncounted);
         }
         let first = &self.ledger.deliveries[account.first_success?].response;
         let further_objects = self.deliveries(task).filter(|delivery| {
@@ -164,6 +164,23 @@ impl<'a> Judge<'a> {
         } else {
             Some(Doubt::CountIncomplete)
         }
+    }
+
+    /// Whether the service called a request invalid, and then accepted it unchanged. The request was not at fault, so the
+    /// error may have come from a later step.
+    fn has_contradicted_rejection(&self, task: usize) -> bool {
+        let Ledger { tasks, deliveries, accounts, .. } = self.ledger;
+        let first = &deliveries[accounts[task].deliveries[0]];
+        let Some(success) = accounts[task].first_success.map(|id| &deliveries[id]) else { return false };
+        let is_invalid =
+            first.response.outcome == Outcome::Rejected && matches!(first.response.status, Some(400 | 422));
+        let is_unchanged = |call: usize| tasks.calls[call].has_same_payload;
+        let has_added_key = tasks.calls[first.call].key.is_none() && tasks.calls[success.call].key.is_some();
+        is_invalid
+            && first.call != success.call
+            && is_unchanged(first.call)
+            && is_unchanged(success.call)
+            && !has_added_key
     }
 
     pub(super) fn explain_absence(&self, index: usize) -> Absence {

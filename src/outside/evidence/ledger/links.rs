@@ -20,6 +20,8 @@ pub(super) enum Link {
     Request,
     /// A similar payload from the same caller.
     CallerAndPayload,
+    /// The same request from the same caller, apart from its UUIDs.
+    CallerAndOutline,
     /// The same key and a similar payload, as after refreshing a token.
     Key,
     /// The same caller, operation and key, with any payload.
@@ -27,13 +29,14 @@ pub(super) enum Link {
 }
 
 impl Link {
-    const ALL: [Self; 8] = [
+    const ALL: [Self; 9] = [
         Self::Any,
         Self::Unnamed,
         Self::Name,
         Self::Payload,
         Self::Request,
         Self::CallerAndPayload,
+        Self::CallerAndOutline,
         Self::Key,
         Self::CallerAndKey,
     ];
@@ -45,6 +48,7 @@ impl Link {
             Self::Payload => identity.essence(),
             Self::Request => Fingerprint::of((identity.route, identity.payload.stable)),
             Self::CallerAndPayload => Fingerprint::of((identity.caller, identity.essence())),
+            Self::CallerAndOutline => Fingerprint::of((identity.caller, identity.outline.without_uuids)),
             Self::Key => Fingerprint::of((identity.deduplication_key()?, identity.name, identity.essence())),
             Self::CallerAndKey => Fingerprint::of((identity.caller, identity.operation, identity.name, identity.key?)),
         };
@@ -113,11 +117,13 @@ impl<'a> Links<'a> {
     /// Whether a later task with an effect may be this failed one's retry.
     ///
     /// A retry can change anything: its payload, its credentials, even its route. Only names tell it from a new task, and
-    /// not if the name is all that changed, because it may then be generated for each attempt.
+    /// not if only a header or a UUID changed, because the name may then be generated for each attempt.
     pub(super) fn may_have_been_retried(&self, task: usize) -> bool {
         if self.ledger.tasks.all[task].identity.name.is_none() {
             return self.has_successor(task, Link::Any);
         }
-        [Link::Unnamed, Link::Name, Link::CallerAndPayload].into_iter().any(|link| self.has_successor(task, link))
+        [Link::Unnamed, Link::Name, Link::CallerAndPayload, Link::CallerAndOutline]
+            .into_iter()
+            .any(|link| self.has_successor(task, link))
     }
 }
