@@ -231,10 +231,16 @@ fn an_unusable_setup_is_unknown_and_names_the_option() {
 }
 
 #[test]
-fn a_conflict_without_a_reason_may_be_a_lock_until_a_later_retry_shows_otherwise() {
-    let cases: [(&[&str], &str, i32); 2] = [(&[], "unknown", 1), (&["--retention=1s"], "warn", 0)];
-    in_parallel(cases, |(extra, status, code)| {
-        let run = probe(&Service::start(&[Quirk::BareConflict]), &[DATA, COUNT, &[&skip_slow("")], extra]);
-        assert_eq!((run.code, &*run.with_status(status)), (code, "replay"), "{}", run.summary());
+fn a_conflict_may_be_a_lock_until_something_shows_otherwise() {
+    let cases: [(&str, &str, &[&str], &str, i32); 5] = [
+        ("Conflict", "", &[], "unknown", 1),
+        ("busy, hold on", "", &[], "unknown", 1),
+        ("busy, hold on", "", &["--retention=1s"], "warn", 0),
+        ("Conflict", "concurrent", &[], "warn", 0),
+        ("already processed", "", &[], "warn", 0),
+    ];
+    in_parallel(cases, |(message, needed, extra, status, code)| {
+        let run = probe(&Service::start(&[Quirk::Conflict(message)]), &[DATA, COUNT, &[&skip_slow(needed)], extra]);
+        assert_eq!((run.code, &*run.with_status(status)), (code, "replay"), "{message}: {}", run.summary());
     });
 }

@@ -47,8 +47,8 @@ pub(crate) enum Quirk {
     // Harmless variations.
     LosesLocation,
     RefusesRepeats,
-    /// Answers every completed repeat with a 409 that gives no reason.
-    BareConflict,
+    /// Answers every completed repeat with a 409 that has this message.
+    Conflict(&'static str),
     RequiresKey,
     WaitsForLock,
     LockIs500,
@@ -374,7 +374,7 @@ impl Service {
         for quirk in &self.quirks {
             match quirk {
                 Quirk::RefusesRepeats => return error(409, "already done"),
-                Quirk::BareConflict => return error(409, "Conflict"),
+                Quirk::Conflict(message) => return error(409, message),
                 Quirk::LeaksInRefusal => {
                     let mut refusal = error(409, "already done");
                     refusal.body["original"] = stored.body;

@@ -29,6 +29,10 @@ const IN_PROGRESS: [&str; 8] = [
     "still processing",
     "is processing",
 ];
+/// How a service refuses the repeat of a request that has finished.
+const COMPLETED: [&str; 10] =
+    ["processed", "completed", "done", "executed", "handled", "created", "exists", "used", "duplicate", "duplicated"];
+const NOT_FINAL: [&str; 9] = ["not", "yet", "being", "later", "wait", "busy", "concurrent", "pending", "running"];
 
 #[derive(Clone, Debug)]
 #[expect(clippy::struct_excessive_bools, reason = "independent facts, not states")]
@@ -44,8 +48,9 @@ pub(super) struct Reply {
     /// Whether it has a header such as `Idempotent-Replayed: true`.
     pub(super) is_marked_replay: bool,
     mentions_progress: bool,
-    /// Whether it is a 409 that gives no reason. The draft's only meaning for that is "still in progress".
-    pub(super) is_bare_conflict: bool,
+    /// Whether it is a 409 or a tool error that does not say that the first request has finished. The draft's only
+    /// meaning for 409 is "still in progress".
+    pub(super) may_be_lock: bool,
     pub(super) retry_after: Option<Duration>,
     pub(super) location: Option<String>,
     pub(super) excerpt: String,
@@ -87,7 +92,7 @@ impl Reply {
             is_marked_replay: pairs().any(|(name, value)| fields::marks_replay(name, value))
                 || message.is_some_and(|message| message.json["result"]["_meta"]["idempotentReplayed"] == true),
             mentions_progress: !evidence.outcome.looks_successful() && mentions_progress(content),
-            is_bare_conflict: status == 409 && only_names_conflict(&json),
+            may_be_lock: (status == 409 || is_tool_result) && !reports_completion(content),
             retry_after: retry_after(response.headers()),
             location: location.and_then(|location| location.split('?').next()).map(|location| redactor.text(location)),
             excerpt: redactor.body(body.as_deref().unwrap_or("(undecodable body)")),
@@ -159,24 +164,26 @@ fn tool_failure(message: &Message, tool: Option<&str>) -> Option<Failure> {
 
 /// A message such as "already processed or in progress" names both states, and so says nothing.
 fn mentions_progress(body: &str) -> bool {
-    let body = body.to_lowercase();
-    let words: Vec<_> = body.split(|letter: char| !letter.is_alphanumeric()).filter(|word| !word.is_empty()).collect();
-    let text = format!(" {} ", words.join(" "));
-    let mentions = |phrase: &&str| text.contains(&format!(" {phrase} "));
+    let text = spaced_words(body);
     // As the last word, "processing" is a state and not a verb.
-    (IN_PROGRESS.iter().any(mentions) || words.last() == Some(&"processing")) && !mentions(&"or")
+    (mentions(&text, &IN_PROGRESS) || text.ends_with(" processing ")) && !mentions(&text, &["or"])
 }
 
-/// Whether the text in a body, if any, only repeats the status line of a 409.
-fn only_names_conflict(body: &Value) -> bool {
-    match body {
-        Value::Object(members) => members.values().all(only_names_conflict),
-        Value::Array(items) => items.iter().all(only_names_conflict),
-        Value::String(text) => text
-            .split(|letter: char| !letter.is_alphabetic())
-            .all(|word| word.is_empty() || word.eq_ignore_ascii_case("conflict")),
-        _ => true,
-    }
+/// Whether a refusal says that the first request has finished, and nothing to the contrary.
+fn reports_completion(body: &str) -> bool {
+    let text = spaced_words(body);
+    mentions(&text, &COMPLETED) && !mentions(&text, &IN_PROGRESS) && !mentions(&text, &NOT_FINAL)
+}
+
+/// The lower-case words of a text, each between spaces.
+fn spaced_words(text: &str) -> String {
+    let text = text.to_lowercase();
+    let words: Vec<_> = text.split(|letter: char| !letter.is_alphanumeric()).filter(|word| !word.is_empty()).collect();
+    format!(" {} ", words.join(" "))
+}
+
+fn mentions(spaced_words: &str, phrases: &[&str]) -> bool {
+    phrases.iter().any(|phrase| spaced_words.contains(&format!(" {phrase} ")))
 }
 
 /// Seconds, or an HTTP date (RFC 9110, section 10.2.3), which is relative to the service's own clock if that is known.
@@ -204,6 +211,16 @@ mod tests {
         }
         for body in ["duplicate blocked", "error processing a duplicate", "already processed or in progress"] {
             assert!(!mentions_progress(body), "{body}");
+        }
+    }
+
+    #[test]
+    fn a_refusal_is_final_only_if_it_says_so() {
+        for body in [r#"{"code":"already_processed"}"#, "Duplicate request", "This key was used before"] {
+            assert!(reports_completion(body), "{body}");
+        }
+        for body in ["", "Conflict", "busy", "Anfrage läuft", "not completed", "duplicate request, try again later"] {
+            assert!(!reports_completion(body), "{body}");
         }
     }
 

@@ -5,6 +5,7 @@ use crate::evidence::classifier::Failure;
 use crate::probe::Check;
 use crate::probe::catalog::COPIES;
 use crate::probe::comparison::Relation;
+use crate::probe::reply::Reply;
 use crate::probe::trial::{Ending, Exchange, Role, Trial};
 
 impl Judge<'_> {
@@ -17,13 +18,15 @@ impl Judge<'_> {
             let has_result = retry.reply().is_some_and(|reply| reply.has_same_content(original));
             let names_result =
                 retry.reply().is_some_and(|reply| reply.evidence.same_object(&original.evidence) == Some(true));
-            let may_be_lock = !has_result && !names_result && retry.reply().is_some_and(|reply| reply.is_bare_conflict);
+            let may_be_lock =
+                !has_result && !names_result && retry.reply().is_some_and(|reply| self.may_be_lock(reply));
             // `retention` shows what a retry gets once any lock has expired.
             if may_be_lock && self.observations.of(Check::Retention).is_empty() {
-                return Ok(unknown(
-                    "each retry got 409 with no reason, so the key may still be locked; pass a --retention that \
-                     outlasts your locks",
-                ));
+                return Ok(unknown(format!(
+                    "each retry got {}, which does not show that the first request finished, so the key may still be \
+                     locked; pass a --retention that outlasts your locks",
+                    retry.brief()
+                )));
             }
             let doubt = if has_result { "" } else { "; if that is a lock that expires, raise --lock-wait" };
             return Ok(warn(format!(
@@ -36,6 +39,13 @@ impl Judge<'_> {
         self.keeps_its_id()?;
         self.observations.results(self.trial).skip(1).try_for_each(|reply| self.is_equivalent(reply, original))?;
         Ok(pass("1 effect, and each retry got the same response"))
+    }
+
+    /// A refusal is no lock if the service refuses the copies of a running request in another way.
+    fn may_be_lock(&self, refusal: &Reply) -> bool {
+        let copies = self.observations.of(Check::Concurrent).iter().flat_map(|trial| &trial.exchanges);
+        let is_other_lock = |reply: &Reply| reply.is_refusal() && reply.is_temporary() && !reply.resembles(refusal);
+        refusal.may_be_lock && !copies.filter_map(Exchange::reply).any(is_other_lock)
     }
 
     /// Tells the causes of a duplicate apart by the retries that came before it.
