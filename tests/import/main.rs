@@ -5,6 +5,7 @@ mod coverage;
 mod deprecated;
 mod effects;
 mod event_log;
+mod evidence;
 mod formats;
 mod frameworks;
 mod fuzz;

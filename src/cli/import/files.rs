@@ -185,7 +185,7 @@ impl Listing {
                 self.add_directory(&path);
             } else if is_result {
                 self.results.push(path);
-            } else if is_log && (path.is_file() || !path.exists()) {
+            } else if is_log && (path.is_file() || !(path.exists() || path.is_symlink())) {
                 self.add_file(&path);
             } else {
                 self.skipped += 1;

@@ -12,6 +12,8 @@ use crate::model::json::plain;
 const STORED_BYTES_MAX: usize = 16 * 1024;
 const SHORTENED_FIELDS_MAX: usize = 50;
 const SHORTENED_CHARS_MAX: usize = 200;
+/// How many new fields are compared with one that is gone.
+const RENAMED_MAX: usize = 8;
 /// From how many different words a text counts as long.
 const LONG_TEXT_WORDS: usize = 25;
 
@@ -159,7 +161,13 @@ impl Comparison {
                 }
                 Some(other) if name == "title" && is_other_title(value, other) => self.has_conflict = true,
                 Some(other) => self.add(value, other),
-                None => self.has_change = true,
+                None => {
+                    self.has_change = true;
+                    // The field may have been renamed, as from `-t` to `--title`.
+                    let mut added = second.iter().filter(|(other, _)| !first.contains_key(*other)).take(RENAMED_MAX);
+                    self.has_match |=
+                        value.as_str().is_some_and(|text| !text.is_empty()) && added.any(|(_, it)| it == value);
+                }
             }
         }
     }
@@ -168,6 +176,10 @@ impl Comparison {
         match (first, second) {
             _ if first == second => self.has_match = true,
             (Value::Object(first), Value::Object(second)) => self.add_objects(first, second),
+            _ if is_sublist(first, second) || is_sublist(second, first) => {
+                self.has_change = true;
+                self.has_match = true;
+            }
             (Value::Array(first), Value::Array(second)) if first.len() == second.len() => {
                 first.iter().zip(second).for_each(|(first, second)| self.add(first, second));
             }
@@ -192,6 +204,13 @@ impl Comparison {
         }
         self.has_match |= is_alike;
     }
+}
+
+/// Whether a short list has all the items of another in any order, or has a single value.
+fn is_sublist(part: &Value, whole: &Value) -> bool {
+    let part = part.as_array().map_or(std::slice::from_ref(part), Vec::as_slice);
+    let whole = whole.as_array().filter(|items| items.len() <= SHORTENED_FIELDS_MAX);
+    !part.is_empty() && whole.is_some_and(|whole| part.iter().all(|item| whole.contains(item)))
 }
 
 /// A title names its object, so a retry keeps at least a third of its words.
@@ -225,7 +244,7 @@ pub(super) fn is_uuid(value: &Value) -> bool {
 }
 
 fn vocabulary(text: &str) -> BTreeSet<String> {
-    let words = text.split_whitespace().map(|word| word.trim_matches(|letter: char| ".,;:!?()\"'".contains(letter)));
+    let words = text.split_whitespace().map(|word| word.trim_matches(|letter: char| ".,;:!?()\"'#".contains(letter)));
     words.map(|word| word.trim_end_matches(".00").trim_end_matches(".0").to_lowercase()).collect()
 }
 

@@ -21,7 +21,7 @@ use super::payload::Fingerprints;
 use super::{Fingerprint, Source};
 
 /// How long after a failure a call with the same payload in another trace counts as its retry, in nanoseconds.
-const PAYLOAD_WINDOW_NS: u64 = 3_600_000_000_000;
+pub(crate) const PAYLOAD_WINDOW_NS: u64 = 3_600_000_000_000;
 
 /// The facts about one call that decide which task it belongs to. Times are nanoseconds.
 #[derive(Clone, Copy, Debug)]

@@ -34,6 +34,30 @@ pub fn parse(body: &[u8]) -> Option<Value> {
     Some(value)
 }
 
+/// Reads bytes that are not UTF-8 as Latin-1, and replaces escaped surrogates that have no partner.
+pub(crate) fn repair_unicode(bytes: &[u8]) -> String {
+    let mut text = String::with_capacity(bytes.len());
+    for chunk in bytes.utf8_chunks() {
+        text.push_str(chunk.valid());
+        text.extend(chunk.invalid().iter().copied().map(char::from));
+    }
+    let unit = |at: usize| u16::from_str_radix(text.get(at..at + 6)?.strip_prefix("\\u")?, 16).ok();
+    let mut repaired = text.clone();
+    let mut next = 0;
+    for (at, _) in text.match_indices('\\') {
+        if at < next {
+            continue;
+        }
+        next = at + 2;
+        match (unit(at), unit(at + 6)) {
+            (Some(0xD800..=0xDBFF), Some(0xDC00..=0xDFFF)) => next = at + 12,
+            (Some(0xD800..=0xDFFF), _) => repaired.replace_range(at..at + 6, "\\uFFFD"),
+            _ => {}
+        }
+    }
+    repaired
+}
+
 /// A payload's fingerprints, from the strictest to the most tolerant. All ignore field order and idempotency keys.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]

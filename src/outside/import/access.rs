@@ -16,16 +16,18 @@ pub(super) enum Access {
 }
 
 /// Verbs that read wherever they stand. A noun after one is its object, as in `get_order`.
-const READ_VERBS: &str = "get list read search find fetch query grep glob ls cat view lookup look describe show retrieve \
-    count inspect browse think calculate compute tests lint sleep screenshot navigate summarize translate analyze pytest \
-    compile download explore locate";
+const READ_VERBS: &str = "get list read search find fetch query grep glob ls cat lookup look describe retrieve inspect \
+    browse think calculate tests lint sleep screenshot navigate summarize analyze pytest compile explore locate";
+/// Verbs that read at either end of a name. Between other words they are nouns, as in `share_view_link`.
+const OUTER_READ_VERBS: &str = "view show count compute translate download";
 /// Those that are never the object of a write, so that `refund_lookup` reads.
 const TRAILING_READ_VERBS: &str = "get read search fetch lookup describe retrieve";
 /// Words that read only at the start of a name: `check_stock` does, but `cash_check` does not.
-const LEADING_READ_VERBS: &str = "check validate verify preview test wait poll ping watch snapshot ask diff stat health \
-    head scan estimate";
+const LEADING_READ_VERBS: &str = "check validate preview wait poll watch diff stat health head estimate";
+/// Verbs that may act on their object, as in `ping_oncall`, unless that is a read noun.
+const WEAK_READ_VERBS: &str = "verify test ping snapshot ask scan";
 /// Nouns that read only on their own or after a read verb: `withdraw_balance` writes.
-const READ_NOUNS: &str = "status details info history weather balance calculator diagnostics build";
+const READ_NOUNS: &str = "status details info history weather balance calculator diagnostics build connection";
 const CREATE_VERBS: &str = "create add insert append send submit subscribe make publish enqueue pay buy reserve notify \
     register provision";
 /// Verbs that are also nouns.
@@ -36,10 +38,11 @@ const WRITE_NOUNS: &str = "update set edit patch upload deploy merge exchange re
 /// Verbs that keep a name from being a read. On their own they say too little: `execute_command` may be a shell.
 const CHANGE_VERBS: &str = "execute exec replace increment incr decrement decr bump increase decrease rename overwrite \
     rewrite purge destroy erase truncate prune clear mutate toggle enable disable assign unassign approve reject revoke \
-    undo restart rebuild reindex renew redeem consume withdraw acknowledge ack dequeue pop invoke rotate unsubscribe";
+    undo restart rebuild reindex renew redeem consume withdraw acknowledge ack dequeue pop invoke rotate unsubscribe \
+    give forward boost launch generate activate deactivate mint settle";
 /// Those that are also nouns, as in `get_credit_score`.
 const CHANGE_NOUNS: &str = "reset sync import move copy archive lock claim mark credit debit grant push drop close fix \
-    trigger rollback void";
+    trigger rollback void share sign vote";
 /// Read verbs that are not the start of a compound noun, as `view` is in `view_count_reset`.
 const PLAIN_READ_VERBS: &str = "get list read describe show retrieve fetch lookup check";
 const UNDO_VERBS: &str = "cancel delete remove void revoke undo refund rollback";
@@ -69,15 +72,19 @@ impl Access {
         // `tasks_list` reads, but in `share_list` the list is the object.
         let ends_with_object =
             matches!(words, [.., before, last] if words::lists("list view count", last) && !before.ends_with('s'));
-        let read_verb = position(READ_VERBS).filter(|verb| !ends_with_object || verb + 1 < words.len());
-        let leads_with_read = words::lists(LEADING_READ_VERBS, first);
+        let outer_verb = || [0, words.len() - 1].into_iter().find(|at| words::lists(OUTER_READ_VERBS, &words[*at]));
+        let read_verb = position(READ_VERBS).into_iter().chain(outer_verb()).min();
+        let read_verb = read_verb.filter(|verb| !ends_with_object || verb + 1 < words.len());
+        let is_weak_read = words::lists(WEAK_READ_VERBS, first) && (words.len() == 1 || words::lists(READ_NOUNS, last));
+        let leads_with_read = is_weak_read || words::lists(LEADING_READ_VERBS, first);
         let write_noun = position(CREATE_NOUNS).into_iter().chain(position(WRITE_NOUNS)).min();
         let is_object = |noun: usize| {
             read_verb.is_some_and(|verb| verb < noun)
                 || (leads_with_read && words::lists(READ_NOUNS, last))
                 || (words::lists(TRAILING_READ_VERBS, last) && position(WRITE_NOUNS).is_none())
         };
-        let is_mixed = read_verb.is_some() || position(LEADING_READ_VERBS).or(position(READ_NOUNS)).is_some();
+        let is_mixed = read_verb.is_some()
+            || [LEADING_READ_VERBS, WEAK_READ_VERBS, READ_NOUNS].into_iter().any(|list| position(list).is_some());
         if position(CREATE_VERBS).is_some() {
             Some(if read_verb == Some(0) && !words::lists(CREATE_VERBS, last) { Self::MayWrite } else { Self::Create })
         } else if position(WRITE_VERBS).is_some() {
@@ -104,7 +111,7 @@ impl Access {
 
     /// Classifies an HTTP request. Searches and telemetry use `POST` too.
     pub(super) fn of_request(method: &str, path: &str) -> Self {
-        const READ_ENDPOINTS: &str = "search msearch query lookup list get find count validate verify preview";
+        const READ_ENDPOINTS: &str = "search msearch query lookup list get find count validate preview";
         let access = Self::of_method(method);
         let last_segment = path.trim_end_matches('/').rsplit(['/', ':', '.']).next().unwrap_or_default();
         let is_telemetry = ["/v1/traces", "/v1/metrics", "/v1/logs"].contains(&path);
@@ -118,7 +125,9 @@ impl Access {
     /// Classifies a GraphQL or JSON-RPC payload. `None` if it is neither.
     pub(super) fn of_payload(payload: &Value) -> Option<Self> {
         if let Some(query) = payload["query"].as_str().filter(|query| query.contains('{')) {
-            return Some(if query.contains("mutation") { Self::MayWrite } else { Self::Read });
+            let mut names = query.split(|letter: char| !letter.is_alphanumeric() && letter != '_');
+            let is_query = ["{", "query", "fragment", "#"].iter().any(|start| query.trim_start().starts_with(start));
+            return Some(if is_query && !names.any(|name| name == "mutation") { Self::Read } else { Self::MayWrite });
         }
         payload.get("jsonrpc")?;
         let name = payload["params"]["name"].as_str().or(payload["method"].as_str())?;
@@ -128,13 +137,35 @@ impl Access {
 
 /// Classifies a word that is certainly the verb, as in a subcommand.
 pub(super) fn of_verb(word: &str) -> Option<Access> {
-    if words::lists(READ_VERBS, word) || words::lists(LEADING_READ_VERBS, word) {
+    // These are not always the verb: `gcloud compute`, `disks snapshot`.
+    let is_read =
+        [READ_VERBS, OUTER_READ_VERBS, LEADING_READ_VERBS, WEAK_READ_VERBS].iter().any(|list| words::lists(list, word));
+    if is_read && !words::lists("compute snapshot", word) {
         Some(Access::Read)
     } else if words::lists(CREATE_VERBS, word) {
         Some(Access::Create)
     } else {
         words::lists(WRITE_VERBS, word).then_some(Access::MayWrite)
     }
+}
+
+/// Whether a tool's name says that it writes, rather than leaving that open.
+pub(super) fn is_named_write(tool: &str) -> bool {
+    Access::of_name(base_name(tool)) >= Some(Access::MayWrite)
+}
+
+/// Whether a tool is named like `deployment_status`, whose result changes from call to call.
+pub(super) fn reports_status(tool: &str) -> bool {
+    let words = words::split(base_name(tool));
+    words.last().is_some_and(|last| words::lists("status state progress", last)) && !starts_with_write(&words)
+}
+
+/// Whether a function is named like `create_issue` or `sendEmail`. `create_app` and `add_argument` stay in their process.
+pub(super) fn creates_record(function: &str) -> bool {
+    const RECORDS: &str = "message mail sms payment payout invoice ticket booking subscription";
+    let words = words::split(function);
+    let is_record = |word: &String| words::lists(CREATE_NOUNS, word) || words::lists(RECORDS, word);
+    matches!(words.as_slice(), [verb, .., last] if words::lists("create send submit place post", verb) && is_record(last))
 }
 
 /// Whether a name starts with a word that may write.
@@ -147,8 +178,10 @@ pub(super) fn starts_with_write(words: &[String]) -> bool {
 pub(super) fn of_script(name: &str) -> Option<Access> {
     let stem = name.rsplit_once('.').filter(|(_, extension)| extension.len() <= 4).map_or(name, |(stem, _)| stem);
     let words = words::split(stem);
-    let is_test = [words.first()?, words.last()?].iter().any(|word| words::lists("test tests spec", word));
-    let creates = words.iter().any(|word| words::lists(CREATE_VERBS, word) || words::lists(CREATE_NOUNS, word));
+    let is_test = [words.first()?, words.last()?].iter().any(|word| words::lists("test tests spec dev build", word));
+    // A script such as `make_plots.py` makes local files.
+    let is_creation = |word: &String| words::lists(CREATE_VERBS, word) || words::lists(CREATE_NOUNS, word);
+    let creates = words.iter().any(|word| is_creation(word) && word != "make");
     Access::of_name(stem).filter(|access| *access >= Access::MayWrite && creates && !is_test)
 }
 
@@ -190,6 +223,14 @@ mod tests {
             ("query_execute", Some(Access::MayWrite)),
             ("view_count_reset", Some(Access::MayWrite)),
             ("get_credit_score", Some(Access::Read)),
+            ("launch_compute_instance", None),
+            ("share_view_link", None),
+            ("give_read_access", Some(Access::MayWrite)),
+            ("snapshot_volume", None),
+            ("ping_oncall", None),
+            ("ping", Some(Access::Read)),
+            ("test_connection", Some(Access::Read)),
+            ("view_order", Some(Access::Read)),
             ("execute_command", None),
             ("frobnicate", None),
         ] {

@@ -44,6 +44,8 @@ pub struct Summary {
     pub ambiguous_writes: usize,
     /// The ambiguous writes that were followed by another attempt.
     pub repeated_writes: usize,
+    /// Commands that are not recognised as writes, and were run again after a timeout.
+    pub(super) rerun_commands: usize,
     /// Tool calls in a shape that is not read.
     pub unread_tool_calls: usize,
     /// Lines that are not JSON.

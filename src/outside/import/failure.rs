@@ -6,17 +6,17 @@
 pub(super) mod command;
 mod unconfirmed;
 
-use serde_json::Value;
+use serde_json::{Map, Value};
 
-pub(super) use self::unconfirmed::Unconfirmed;
+pub(super) use self::unconfirmed::Receipt;
 use super::task::Outcome;
 use crate::evidence::classifier::{self, Failure, text};
 use crate::evidence::{self, words};
 use crate::model::json::plain;
 
 /// The members of a JSON result that may describe a failure in words.
-const MESSAGE_FIELDS: [&str; 10] =
-    ["message", "detail", "reason", "status", "state", "outcome", "result", "output", "stdout", "stderr"];
+const MESSAGE_FIELDS: [&str; 11] =
+    ["message", "msg", "detail", "reason", "status", "state", "outcome", "result", "output", "stdout", "stderr"];
 /// Words with which a tool confirms its work.
 const CONFIRMATIONS: &str = "success successfully created saved sent posted added updated published done ok";
 /// How harnesses report a call that they did not run.
@@ -124,6 +124,28 @@ fn follows_work(message: &str) -> bool {
     })
 }
 
+/// Whether an error may be that of a step after the tool's own work, as "could not send the receipt" is for `pay`.
+pub(super) fn names_other_step(message: &str, tool: &str) -> bool {
+    /// What any tool does to reach its service.
+    const OWN_STEPS: &str =
+        "connect reach resolve call execute run open establish complete process request authenticate";
+    let line = first_line(message).to_lowercase();
+    let tool = words::split(tool);
+    let is_other = |step: &str| {
+        let step = words::split(step.split([':', ';', ',']).next().unwrap_or_default());
+        step.len() > 1 && !step.iter().any(|word| tool.contains(word) || words::lists(OWN_STEPS, word))
+    };
+    let attempted = ["could not ", "failed to ", "unable to "].into_iter().filter_map(|verb| line.split_once(verb));
+    let has_earlier_step = line.contains(" after ") && !line.contains("retry after") && !line.contains("again after");
+    has_earlier_step || attempted.map(|(_, step)| step).any(is_other)
+}
+
+/// A result without the phrases that it quotes from the call's arguments.
+pub(super) fn without_echoes(result: &str, arguments: &Map<String, Value>) -> String {
+    let phrases = arguments.values().filter_map(Value::as_str).filter(|text| text.trim().contains(' '));
+    phrases.fold(result.to_owned(), |result, phrase| result.replace(phrase, ""))
+}
+
 /// The outcome of a tool call that is known to have failed.
 fn of_error(message: &str) -> Outcome {
     let is_named = text::named_failure(message).is_some();
@@ -188,15 +210,32 @@ fn is_confirmation(text: &str) -> bool {
 }
 
 fn starts_as_error(text: &str) -> bool {
-    opening_words(text).any(|word| is_error_word(&word))
+    let opening: Vec<String> = opening_words(text).collect();
+    let reports_inability = match opening.as_slice() {
+        [first, second, ..] => words::lists("unable couldn sorry", first) || (first == "could" && second == "not"),
+        _ => false,
+    };
+    reports_inability || opening.iter().any(|word| is_error_word(word))
 }
 
 /// A failure that a JSON result only mentions. A result with an id or a success flag describes what the call made.
 fn failure_in_fields(body: &Value) -> Option<Outcome> {
-    if evidence::object_id(body).is_some() || body["ok"] == true || body["success"] == true {
+    if unconfirmed::is_confirmed(body) {
         return None;
     }
-    MESSAGE_FIELDS.iter().filter_map(|name| body[name].as_str()).find_map(unflagged_failure)
+    let in_message = MESSAGE_FIELDS.iter().filter_map(|name| body[name].as_str()).find_map(unflagged_failure);
+    in_message.or_else(|| {
+        body.as_object()?.iter().find_map(|(name, member)| match member {
+            Value::Object(_) if reports_error(member) => Some(of_json_error(member)),
+            Value::String(text) if !text.is_empty() && names_error(name) => Some(of_error(text)),
+            _ => None,
+        })
+    })
+}
+
+/// Whether a member is named like `errorMessage` or `exception`.
+fn names_error(name: &str) -> bool {
+    words::split(name).iter().any(|word| word == "error" || word == "exception")
 }
 
 fn reports_error(body: &Value) -> bool {

@@ -13,7 +13,7 @@ use super::options::Options;
 use super::readers::record;
 use super::spans::{self, span::Span};
 use super::task::Task;
-use super::transcript::Owners;
+use super::transcript::{self, Owners};
 use crate::model::Text;
 use crate::model::number::counted;
 use crate::trace::Trace;
@@ -87,6 +87,7 @@ impl Importer {
         let Self { options, files, contents, .. } = self;
         let mut builder = AnalysisBuilder::default();
         let mut recordings: Vec<Recording> = Vec::new();
+        let mut transcript_tasks = Vec::new();
         // With `--trace`, the conversation that has the original may not be selected.
         let compared = if options.selection.trace.is_some() { &[] } else { contents.as_slice() };
         let owners = Owners::new(compared.iter().map(|contents| &contents.transcripts));
@@ -97,7 +98,9 @@ impl Importer {
             warnings.extend(contents.events.analyze(&options, &mut emit));
             let is_transcript = contents.transcripts.is_recognised;
             let unread_calls = contents.transcripts.unread_calls();
-            let tool_calls = contents.transcripts.analyze(index, &owners, &options, &mut emit);
+            builder.summary.rerun_commands += contents.transcripts.rerun_commands(&options);
+            let mut collect = |task| transcript_tasks.push(Task { file: index, ..task });
+            let tool_calls = contents.transcripts.analyze(index, &owners, &options, &mut collect);
             if is_transcript && tool_calls == 0 && files.len() == 1 && contents.span_count == 0 {
                 warnings.push("The transcript has no tool calls.".to_owned());
             }
@@ -117,6 +120,9 @@ impl Importer {
             } else {
                 add_to_recording(&mut recordings, contents.spans, files.len());
             }
+        }
+        for task in transcript::join_retries(transcript_tasks) {
+            builder.add(task);
         }
         for recording in recordings {
             let warnings = spans::analyze(recording.spans, &options, &mut |task| builder.add(task));

@@ -153,6 +153,10 @@ impl Display for Analysis {
         writeln!(f, "{}.", self.summary)?;
         if self.findings.is_empty() {
             writeln!(f, "{}.", self.summary.coverage())?;
+            if self.summary.rerun_commands > 0 {
+                let commands = counted(self.summary.rerun_commands, "other command");
+                writeln!(f, "Not checked: {commands} timed out and ran again. Pass --write-tool for any that write.")?;
+            }
         }
         for warning in &self.warnings {
             writeln!(f, "Warning: {warning}")?;

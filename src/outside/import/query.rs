@@ -24,7 +24,8 @@ fn of_sql(body: &Value) -> Option<Access> {
     let text = ["sql", "query", "statement", "stmt", "q", RAW_BODY].iter().find_map(|name| body[name].as_str())?;
     let lower = text.trim_start().to_lowercase();
     // "Select a plan" is a message, and "find" and "get" are only statements in other databases.
-    let is_select = text.trim_start().starts_with("SELECT ") || (lower.contains("select ") && lower.contains("from"));
+    let is_select = ["SELECT ", "SHOW "].iter().any(|verb| text.trim_start().starts_with(verb))
+        || (lower.contains("select ") && lower.contains("from"));
     let is_change = ["insert into", "delete from", " set "].iter().any(|clause| lower.contains(clause));
     match sql::classify(text)? {
         Statement::Write(_) if is_change || is_select => Some(Access::MayWrite),

@@ -15,6 +15,8 @@ mod programs;
 mod syntax;
 mod wrappers;
 
+use std::collections::HashMap;
+
 use serde_json::{Map, Value, json};
 
 use self::arguments::Identity;
@@ -22,6 +24,7 @@ use self::programs::Action;
 use self::syntax::{Command, Parser};
 use self::wrappers::Inner;
 use super::access::Access;
+use super::failure::command::Step;
 use crate::evidence::words;
 
 /// How many writes in one line are followed.
@@ -40,7 +43,7 @@ pub(super) enum Source {
 }
 
 /// A command that may write.
-#[derive(Debug, PartialEq, Eq)]
+#[derive(Debug)]
 pub(super) struct Write {
     /// The program or script.
     pub program: String,
@@ -48,8 +51,17 @@ pub(super) struct Write {
     /// What it was asked to do, without its idempotency key and the options that a retry may change.
     pub identity: Value,
     pub key: Option<String>,
-    /// Whether nothing that can fail runs after it.
-    pub is_last: bool,
+    pub step: Step,
+}
+
+/// Decides how a program's errors are read.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum ProgramKind {
+    Curl,
+    /// Any other client, which makes one request.
+    Client,
+    /// A script or inline code, which may make many.
+    Script,
 }
 
 impl Source {
@@ -85,7 +97,7 @@ impl Source {
         let words: Vec<String> = self.text().split_whitespace().map(str::to_owned).collect();
         let Identity { fields, key } = Identity::of_arguments(&words);
         let program = words.first().map(|word| programs::name(word)).unwrap_or_default().to_owned();
-        Write { program, access: Access::MayWrite, identity: fields.into(), key, is_last: true }
+        Write { program, access: Access::MayWrite, identity: fields.into(), key, step: Step::new(ProgramKind::Client) }
     }
 }
 
@@ -95,11 +107,13 @@ struct Scope {
     /// The hosts and containers that its wrappers name.
     target: String,
     depth: usize,
+    /// Whether the shell does not wait for it.
+    is_detached: bool,
 }
 
 impl Scope {
     fn inside(&self, target: &str) -> Self {
-        Self { target: format!("{}{target}", self.target), depth: self.depth + 1 }
+        Self { target: format!("{}{target}", self.target), depth: self.depth + 1, ..*self }
     }
 }
 
@@ -107,33 +121,57 @@ impl Scope {
 struct Finder {
     parser: Parser,
     writes: Vec<Write>,
+    /// The files that the line has written, by name.
+    files: HashMap<String, String>,
 }
 
 impl Finder {
     /// `input` is the standard input of the line's first command.
     fn line(&mut self, line: &str, mut input: Option<String>, scope: &Scope) {
-        for mut command in self.parser.commands(line) {
+        let commands = self.parser.commands(line);
+        let waits = commands.iter().any(|command| command.words[0] == "wait");
+        for mut command in commands {
             command.input = command.input.or(input.take());
-            self.command(command, scope);
+            let is_detached = scope.is_detached || (command.is_detached && !waits);
+            self.command(command, &Scope { is_detached, ..scope.clone() });
         }
     }
 
     fn command(&mut self, command: Command, scope: &Scope) {
         let Some(program) = command.words.first() else { return };
+        if let Some((file, contents)) = command.written_file() {
+            self.files.insert(programs::name(file).to_owned(), contents);
+        }
         if scope.depth > DEPTH_MAX || words::lists(INFALLIBLE, program) {
             return;
         }
         self.note_later_step();
-        match wrappers::unwrap(&command) {
-            Some((target, Inner::Command(words))) => {
-                self.command(Command { words, input: command.input }, &scope.inside(&target));
+        if programs::name(program) == "curl" {
+            self.writes.iter_mut().for_each(|write| write.step.is_followed_by_request = true);
+        }
+        if let Some((target, inner)) = wrappers::unwrap(&command) {
+            self.inner(inner, command.input, &scope.inside(&target));
+        } else if let Some(code) = programs::inline_code(&command) {
+            self.code(code, programs::unversioned(programs::name(program)), scope);
+        } else if let Some(action) = programs::action(&command) {
+            self.add(Some(action), scope);
+        } else if let Some((file, script)) = programs::script_file(&command).and_then(|it| self.files.remove_entry(it))
+        {
+            if script.starts_with("#!/bin/") || file.ends_with("sh") {
+                self.line(&script, None, &scope.inside(""));
+            } else {
+                self.code(&script, &file, &scope.inside(""));
             }
-            Some((target, Inner::Line(line))) => self.line(&line, command.input, &scope.inside(&target)),
-            Some((target, Inner::Input)) => self.line(&command.input.unwrap_or_default(), None, &scope.inside(&target)),
-            None => match programs::inline_code(&command) {
-                Some(code) => self.code(code, programs::name(program), scope),
-                None => self.add(programs::action(&command), scope),
-            },
+        } else if let Some(inner) = wrappers::embedded_client(&command) {
+            self.inner(inner, command.input, &scope.inside(""));
+        }
+    }
+
+    fn inner(&mut self, inner: Inner, input: Option<String>, scope: &Scope) {
+        match inner {
+            Inner::Command(words) => self.command(Command { words, input, ..Command::default() }, scope),
+            Inner::Line(line) => self.line(&line, input, scope),
+            Inner::Input => self.line(&input.unwrap_or_default(), None, scope),
         }
     }
 
@@ -148,16 +186,19 @@ impl Finder {
     }
 
     fn note_later_step(&mut self) {
-        self.writes.iter_mut().for_each(|write| write.is_last = false);
+        self.writes.iter_mut().for_each(|write| write.step.is_last = false);
     }
 
     fn add(&mut self, action: Option<Action>, scope: &Scope) {
-        let Some(Action { program, subcommand, access, identity: Identity { fields, key } }) = action else { return };
+        let Some(Action { program, kind, subcommand, access, identity: Identity { fields, key } }) = action else {
+            return;
+        };
         // As the name of a field, the target and subcommand must be equal, but do not make two calls look alike.
         let identity = Value::Object(Map::from_iter([(format!("$ {} {subcommand}", scope.target), json!(fields))]));
         let is_known = self.writes.iter().any(|write| write.program == program && write.identity == identity);
         if !is_known && self.writes.len() < WRITES_MAX {
-            self.writes.push(Write { program, access, identity, key, is_last: true });
+            let step = Step { is_detached: scope.is_detached, ..Step::new(kind) };
+            self.writes.push(Write { program, access, identity, key, step });
         }
     }
 }

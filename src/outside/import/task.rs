@@ -8,7 +8,7 @@ pub(super) use self::call::{Call, Delivery, End, Key, Outcome, WriteKind, excerp
 use super::access::Access;
 use super::format::Format;
 use crate::evidence::history::Membership;
-use crate::evidence::{self, Source};
+use crate::evidence::{self, Fingerprint, Source};
 use crate::trace::Report;
 
 #[derive(Clone, Debug)]
@@ -18,6 +18,8 @@ pub(super) struct Task {
     pub file: usize,
     /// The trace id, conversation id or task name.
     pub trace: Option<Arc<str>>,
+    /// Tells the conversations of one session apart. `None` unless `trace` is a session id.
+    pub conversation: Option<Fingerprint>,
     /// `POST /charges`, or the name of a tool.
     pub operation: Arc<str>,
     pub access: Access,
@@ -93,6 +95,7 @@ impl Task {
             format,
             file: 0,
             trace: None,
+            conversation: None,
             operation,
             access: Access::MayWrite,
             calls,

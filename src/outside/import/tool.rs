@@ -18,15 +18,22 @@ use crate::evidence::{self, Fingerprint, fields, payload, words};
 const LOCAL_TOOLS: &str = "write edit multiedit notebookedit todowrite task agent skill bashoutput killshell killbash \
     taskoutput taskstop taskcreate taskupdate enterplanmode exitplanmode applypatch applydiff updateplan writestdin \
     writefile editfile createfile createdirectory replace strreplace strreplaceeditor strreplacebasededittool writetodos \
-    savememory reportintent attemptcompletion";
+    savememory reportintent attemptcompletion askuser askuserquestion askfollowupquestion";
+/// Tools of widely used MCP servers that only read, although their names have no verb that says so.
+const KNOWN_READS: &str = "gitstatus gitlog gitdiff gitdiffstaged gitdiffunstaged browsersnapshot takesnapshot \
+    browserconsolemessages browsernetworkrequests browserwaitfor directorytree conversationshistory resolvelibraryid \
+    sequentialthinking whoami";
 /// Words in the names of tools that run a command or code.
 const RUNNER_WORDS: &str = "bash shell sh terminal powershell cmd command exec execute execution run eval evaluate repl \
     python ipython js interpreter sandbox ssh process";
+/// What such tools run, and where.
+const RUNNER_OBJECTS: &str = "code script cell file snippet commands in on remote local async sync background safe \
+    unsafe tool javascript container pod";
 /// Those that name a shell beyond doubt.
 const SHELL_WORDS: &str = "bash shell sh terminal powershell cmd exec";
 /// The arguments in which such tools take their source.
 const COMMAND_FIELDS: [&str; 4] = ["command", "cmd", "commands", "input"];
-const CODE_FIELDS: [&str; 4] = ["code", "script", "expression", "function"];
+const CODE_FIELDS: [&str; 6] = ["code", "script", "expression", "function", "source", "cell_source"];
 /// The words of a tool that edits local files, such as `write_to_file`.
 const FILE_TOOL_WORDS: &str = "write edit replace create insert append patch delete move search find to in and into new text \
     string content multi file files directory";
@@ -80,6 +87,8 @@ pub(super) struct ToolUse {
     pub payload: Payload,
     /// `None` unless the tool runs a command or code.
     pub step: Option<Step>,
+    /// Whether `--write-tool` or `--read-tool` decided its access.
+    pub is_declared: bool,
 }
 
 impl ToolUse {
@@ -101,6 +110,7 @@ impl ToolUse {
                 access,
                 payload: Payload::new(input, options),
                 step: None,
+                is_declared: declared.is_some(),
             }];
         };
         let mut writes = if declared == Some(Access::Read) { Vec::new() } else { source.writes() };
@@ -118,7 +128,8 @@ impl ToolUse {
                 operation: format!("{tool}: {}", write.program),
                 access: declared.unwrap_or(write.access),
                 payload: Payload { key, arguments: Some(Arc::new(arguments)), task_name: None },
-                step: Some(Step { is_curl: write.program == "curl", is_last: write.is_last }),
+                step: Some(write.step),
+                is_declared: declared.is_some(),
             }
         };
         writes.into_iter().map(of_write).collect()
@@ -134,11 +145,18 @@ fn source(tool: &str, input: &Map<String, Value>) -> Option<Source> {
         return None;
     }
     let is_shell = has_word(SHELL_WORDS);
+    // `process_transaction` and `execute_trade` are no runners, even if they have a `command` or a `code`.
+    let mut objects = name.iter().skip_while(|word| !words::lists(RUNNER_WORDS, word));
+    let has_other_object = objects.any(|word| !words::lists(RUNNER_WORDS, word) && !words::lists(RUNNER_OBJECTS, word));
+    if has_other_object && !is_shell && !has_word("python ipython js repl") {
+        return None;
+    }
     let text = |field: &str| input.get(field)?.as_str();
-    // The `code` of `execute_trade` is a ticker symbol.
-    if let Some(code) = CODE_FIELDS.into_iter().find_map(text).filter(|code| code.contains([' ', '(', '\n'])) {
+    let is_code = |code: &&str| has_word("code") || code.contains([' ', '(', '\n']);
+    if let Some(code) = CODE_FIELDS.into_iter().find_map(text).filter(is_code) {
         let language = text("language").or(text("lang")).map(str::to_lowercase);
-        let is_shell = language.map_or(is_shell && !has_word("exec"), |language| language.contains("sh"));
+        let looks_like_shell = (is_shell && !has_word("exec")) || (has_word("script") && starts_like_command(code));
+        let is_shell = language.map_or(looks_like_shell, |language| language.contains("sh"));
         return Some(if is_shell { Source::Shell(code.to_owned()) } else { Source::Code(code.to_owned()) });
     }
     let field = COMMAND_FIELDS.into_iter().find(|field| input.contains_key(*field))?;
@@ -148,11 +166,24 @@ fn source(tool: &str, input: &Map<String, Value>) -> Option<Source> {
             Some(Source::Code(code.clone()))
         }
         ("input", _) if !is_shell => None,
+        // Redis, a game or a device has commands too.
+        (_, Value::String(line)) if !is_shell && line.split(' ').next().is_some_and(is_upper_case) => None,
         ("commands", Value::Array(lines)) => {
             Some(Source::Shell(lines.iter().filter_map(Value::as_str).collect::<Vec<_>>().join("\n")))
         }
         (_, command) => Source::shell(command),
     }
+}
+
+/// Whether a script starts with a shebang for a shell, or with a program and an option.
+fn starts_like_command(script: &str) -> bool {
+    let mut words = script.split_whitespace();
+    let first = words.next().unwrap_or_default();
+    first.ends_with("sh") || (!first.contains(['(', '=']) && words.take(3).any(|word| word.starts_with('-')))
+}
+
+fn is_upper_case(word: &str) -> bool {
+    word.chars().all(|letter| letter.is_ascii_uppercase())
 }
 
 fn guess(tool: &str, input: &Map<String, Value>) -> Access {
@@ -170,6 +201,8 @@ fn guess(tool: &str, input: &Map<String, Value>) -> Access {
         && !base_name.starts_with("task_");
     if is_listed || edits_file() {
         Access::Idempotent
+    } else if words::lists(KNOWN_READS, &letters) {
+        Access::Read
     } else {
         by_input(base_name, input).or(Access::of_name(base_name)).unwrap_or(Access::MayWrite)
     }
@@ -179,13 +212,14 @@ fn guess(tool: &str, input: &Map<String, Value>) -> Access {
 fn by_input(tool: &str, input: &Map<String, Value>) -> Option<Access> {
     let text = |name: &str| input.get(name)?.as_str();
     let has_word = |list| words::split(tool).iter().any(|word| words::lists(list, word));
-    if let Some(method) = text("method")
+    let nested_method = || input.values().find_map(|options| options["method"].as_str());
+    if let Some(method) = text("method").or_else(|| text("url").and_then(|_| nested_method()))
         && (input.contains_key("url") || has_word(HTTP_WORDS))
     {
         let body = ["body", "json", "data"].iter().find_map(|name| input.get(*name)).cloned().unwrap_or_default();
         return Some(query::of_request(method, text("url").unwrap_or_default(), &named_arguments(body).into()));
     }
-    let query = text("sql").or(text("query")).or(text("statement"))?;
+    let query = ["sql", "query", "statement", "stmt", "q", "text"].into_iter().find_map(text)?;
     if has_word("graphql") || query.trim_start().starts_with("mutation") {
         return Access::of_payload(&Value::Object(input.clone()));
     }

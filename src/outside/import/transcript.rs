@@ -8,6 +8,7 @@ mod copilot;
 mod messages;
 mod responses;
 mod runs;
+mod sessions;
 pub(super) mod unread;
 
 use std::collections::{HashMap, HashSet};
@@ -18,6 +19,7 @@ use self::conversation::Conversation;
 use self::copies::ConversationId;
 pub(super) use self::copies::Owners;
 use self::runs::Runs;
+pub(super) use self::sessions::join_retries;
 use self::unread::UnreadCalls;
 use super::error::Usage;
 use super::failure::command::Output;
@@ -192,13 +194,20 @@ impl Transcripts {
     }
 
     pub(super) fn has_calls(&self) -> bool {
-        self.conversations.iter().any(|conversation| !conversation.identities.is_empty())
+        self.runs.has_tools() || self.conversations.iter().any(|conversation| !conversation.identities.is_empty())
     }
 
     /// How many tool calls have a shape that no reader understands.
     pub(super) fn unread_calls(&self) -> usize {
         // A tracing tool's copies of the messages do not matter.
-        if self.runs.has_tools() { 0 } else { self.unread.count() }
+        let in_messages = || self.unread.count().max(self.conversations.iter().map(Conversation::lost_calls).sum());
+        let in_runs = self.runs.untraced_calls();
+        if self.runs.has_tools() { in_runs } else { in_runs.max(in_messages()) }
+    }
+
+    pub(super) fn rerun_commands(&self, options: &Options) -> usize {
+        let selected = self.conversations.iter().filter(|conversation| options.selects_trace(&conversation.id));
+        selected.map(|conversation| conversation.rerun_commands).sum()
     }
 
     pub(super) fn add_run(&mut self, record: Map<String, Value>, line: usize, options: &Options) {
@@ -215,9 +224,12 @@ impl Transcripts {
 
     /// Passes each task of the file with index `file` to `emit`. Returns the number of tool calls.
     pub(super) fn analyze(self, file: usize, owners: &Owners, options: &Options, emit: &mut dyn FnMut(Task)) -> usize {
-        // A tracing tool also records the messages, which repeat its tool runs.
-        let conversations =
-            if self.runs.has_tools() { self.runs.into_conversations(options) } else { self.conversations };
+        let mut conversations = self.conversations;
+        if self.runs.has_tools() {
+            // A tracing tool also records the messages, which repeat its tool runs.
+            conversations.retain(|conversation| conversation.is_in_session);
+            conversations.extend(self.runs.into_conversations(options));
+        }
         let numbered = conversations.into_iter().enumerate();
         let selected = numbered.filter(|(_, conversation)| options.selects_trace(&conversation.id));
         selected

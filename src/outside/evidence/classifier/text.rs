@@ -37,7 +37,7 @@ const LATE_FAILURE: &str = "respon|reply|service|server|json|decod|parse|seriali
 const ABANDONED: &str = "timeout|abort|deadline|cancel|interrupted";
 const DISCONNECTED: &str = "reset|closed|hang up|disconnect|broke";
 /// Signs that somebody was waiting, so that the request had been sent.
-const WAITING: &str = "waiting|waited|time limit|time-out";
+const WAITING: &str = "waiting|waited|time limit|time-out|while reading|read tcp";
 /// Words around "timeout" that make it the name of a setting.
 const BEFORE_SETTING: &str = "invalid missing unsupported";
 const AFTER_SETTING: &str = "must should cannot value parameter argument option field";

@@ -1,6 +1,8 @@
 //! Reads from a shell tool's result how a write in its command line ended.
 
-use super::{first_line, named_failure, of_error, of_tool_result, was_not_run};
+use super::{first_line, named_failure, of_error, of_tool_result, starts_as_error, was_not_run};
+use crate::evidence::words;
+use crate::import::shell::ProgramKind;
 use crate::import::task::Outcome;
 
 /// The exit code of `timeout(1)`, which Codex uses too.
@@ -30,9 +32,13 @@ const START_FAILURES: [&str; 10] = [
 /// A write within a command line.
 #[derive(Clone, Copy, Debug)]
 pub(in crate::import) struct Step {
-    pub is_curl: bool,
+    pub kind: ProgramKind,
+    /// Whether the shell left it running, with `&`.
+    pub is_detached: bool,
     /// Whether nothing that can fail runs after it. Otherwise an error may be a later command's.
     pub is_last: bool,
+    /// Whether curl runs again after it.
+    pub is_followed_by_request: bool,
 }
 
 /// What a shell tool returned.
@@ -48,6 +54,31 @@ impl<'a> Output<'a> {
     fn parts(self) -> (&'a str, &'a str) {
         let labelled = self.text.split_once("\nOutput:").or_else(|| self.text.split_once("\nStdout:"));
         labelled.or_else(|| self.text.strip_prefix("Output:").map(|output| ("", output))).unwrap_or(("", self.text))
+    }
+
+    pub(in crate::import) fn printed(self) -> &'a str {
+        self.parts().1
+    }
+
+    /// The exit code that a line printed itself, as with `; echo exit=$?`.
+    fn echoed_exit_code(self) -> Option<i64> {
+        let (label, code) = self.printed().trim_end().lines().next_back()?.rsplit_once(['=', ':', ' '])?;
+        let label = label.to_lowercase().replace([' ', '_', ':', '='], "");
+        words::lists("exit exitcode exitstatus rc", &label).then(|| code.parse().ok())?
+    }
+
+    /// Whether the command printed something before its error, and so may have done a part of its work.
+    fn has_output_before_error(self) -> bool {
+        let mut lines = self.printed().lines().filter(|line| !line.trim().is_empty() && !line.starts_with("Exit code"));
+        let is_error = |line: &str| {
+            let is_location = line.trim_start().starts_with("File \"") || line.starts_with("node:");
+            is_location
+                || starts_as_error(line)
+                || line.to_lowercase().contains("usage")
+                || named_failure(line).is_some()
+                || START_FAILURES.iter().any(|error| line.contains(error))
+        };
+        lines.next().is_some_and(|first| !is_error(first)) && lines.next().is_some()
     }
 
     /// The handle of a command that has not finished.
@@ -70,7 +101,15 @@ impl<'a> Output<'a> {
 }
 
 impl Step {
-    pub(in crate::import) fn outcome(self, output: Output<'_>) -> Outcome {
+    /// The only command of its line.
+    pub(in crate::import) const fn new(kind: ProgramKind) -> Self {
+        Self { kind, is_detached: false, is_last: true, is_followed_by_request: false }
+    }
+
+    pub(in crate::import) fn outcome(self, mut output: Output<'_>) -> Outcome {
+        if let Some(code) = output.echoed_exit_code().filter(|code| *code != 0 && !output.is_error) {
+            output = Output { exit_code: Some(code), is_error: true, ..output };
+        }
         let (header, printed) = output.parts();
         // Gemini CLI starts with the command, which may contain any words.
         let is_cut_short =
@@ -78,13 +117,19 @@ impl Step {
         if is_cut_short || output.exit_code == Some(TIMED_OUT) || output.running_handle().is_some() {
             return Outcome::TimedOut;
         }
+        if self.is_detached && !output.is_error {
+            return Outcome::TimedOut;
+        }
         if output.was_killed() {
             return named_failure(printed).filter(|outcome| outcome.is_ambiguous()).unwrap_or(Outcome::SERVER_ERROR);
         }
-        if self.is_curl
+        if self.kind == ProgramKind::Curl
             && let Some(outcome) = self.curl_failure(output)
         {
-            return outcome;
+            // The refusal may be that of a later request in the line, or of a later round of a loop.
+            let follows_response = printed.split_once("curl: (").is_some_and(|(before, _)| before.contains('}'));
+            let may_be_later = self.is_followed_by_request || follows_response;
+            return if may_be_later && !outcome.is_ambiguous() { Outcome::SERVER_ERROR } else { outcome };
         }
         if !output.is_error {
             let outcome = of_tool_result(printed.trim(), false);
@@ -108,7 +153,7 @@ impl Step {
             return outcome;
         }
         // Any other error may be a later command's: a missing `jq` after the pipe does not stop `curl`.
-        if !self.is_last {
+        if !self.is_last || (self.kind == ProgramKind::Script && output.has_output_before_error()) {
             return Outcome::SERVER_ERROR;
         }
         let is_program_missing = matches!(output.exit_code, Some(126 | 127)) || printed.contains("command not found");

@@ -32,14 +32,28 @@ pub fn decode<'a>(reader: impl Read + 'a) -> Result<Box<dyn Read + 'a>, ImportEr
             [0, b'{' | b'[', 0, 1..=255, ..] => return Ok(utf16(skip(0).chain(reader), u16::from_be_bytes)),
             text => {
                 let start = if text.starts_with(UTF8_BOM) { UTF8_BOM.len() } else { 0 };
-                return match unsupported::by_first_bytes(&text[start..]) {
-                    Some(error) => Err(error),
-                    None => Ok(Box::new(skip(start).chain(reader))),
-                };
+                return json_text(text[start..].to_vec(), reader);
             }
         };
     }
     Err(ImportError::Unsupported { found: "data that is compressed several times", advice: "decompress it first" })
+}
+
+/// Refuses text that does not start like JSON, unless it is a log behind a banner or a damaged line.
+fn json_text(mut head: Vec<u8>, mut rest: Reader<'_>) -> Result<Reader<'_>, ImportError> {
+    const SEARCHED_BYTES: u64 = 1 << 20;
+    if let Some(error) = unsupported::by_first_bytes(&head) {
+        if !unsupported::may_be_preamble(&error) {
+            return Err(error);
+        }
+        rest.by_ref().take(SEARCHED_BYTES).read_to_end(&mut head)?;
+        if memchr::memmem::find(&head, b"\n{").or(memchr::memmem::find(&head, b"\n[")).is_none()
+            || !unsupported::mentions_calls(&head)
+        {
+            return Err(error);
+        }
+    }
+    Ok(Box::new(Cursor::new(head).chain(rest)))
 }
 
 fn damaged(cause: impl std::fmt::Display) -> io::Error {

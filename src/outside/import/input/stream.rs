@@ -10,6 +10,7 @@ use serde::de::{DeserializeOwned, IgnoredAny, MapAccess, Visitor};
 use serde_json::Value;
 
 use super::flat_span::FlatSpan;
+use crate::evidence::payload::repair_unicode;
 use crate::import::ImportError;
 use crate::model::json;
 
@@ -57,7 +58,8 @@ impl<R: Read> JsonStream<R> {
         self.position
     }
 
-    fn unread(&self) -> &[u8] {
+    /// The input that is buffered ahead.
+    pub(super) fn unread(&self) -> &[u8] {
         &self.buffer[self.cursor..]
     }
 
@@ -231,30 +233,6 @@ pub(super) fn error_at(position: Position, message: impl Into<String>) -> Stream
     let mut error = json::Error::at_path("", message);
     error.at = Some((position.line, position.column));
     error.into()
-}
-
-/// Reads bytes that are not UTF-8 as Latin-1, and replaces escaped surrogates that have no partner.
-fn repair_unicode(bytes: &[u8]) -> String {
-    let mut text = String::with_capacity(bytes.len());
-    for chunk in bytes.utf8_chunks() {
-        text.push_str(chunk.valid());
-        text.extend(chunk.invalid().iter().copied().map(char::from));
-    }
-    let unit = |at: usize| u16::from_str_radix(text.get(at..at + 6)?.strip_prefix("\\u")?, 16).ok();
-    let mut repaired = text.clone();
-    let mut next = 0;
-    for (at, _) in text.match_indices('\\') {
-        if at < next {
-            continue;
-        }
-        next = at + 2;
-        match (unit(at), unit(at + 6)) {
-            (Some(0xD800..=0xDBFF), Some(0xDC00..=0xDFFF)) => next = at + 12,
-            (Some(0xD800..=0xDFFF), _) => repaired.replace_range(at..at + 6, "\\uFFFD"),
-            _ => {}
-        }
-    }
-    repaired
 }
 
 struct KeyCollector<'a>(&'a mut Vec<String>);

@@ -4,9 +4,30 @@ use crate::import::ImportError;
 
 const SCENARIO: &str = "a scenario or the result of a run";
 const OTHER_SIGNALS: &str = "OTLP metrics or logs but no spans";
+const PLAIN_TEXT: &str = "plain text, not JSON";
+const CSV: &str = "text that may be CSV";
+const BINARY: &str = "binary data, perhaps OTLP protobuf";
 const EXTRACT: &str = "extract it and import the files or their directory";
 const TO_OTLP: &str = "export the spans as OTLP JSON, for example with the OpenTelemetry Collector's file exporter";
 const TO_EVENTS: &str = "export it as JSON, or convert it to an event log (see docs/import.md)";
+
+/// Whether text has a member that only a log of calls has, so that it is a damaged log and not some other file.
+pub(super) fn mentions_calls(text: &[u8]) -> bool {
+    const MEMBERS: [&str; 6] = [
+        r#""tool_use_id":"#,
+        r#""tool_use""#,
+        r#""tool_call_id":"#,
+        r#""call_id":"#,
+        r#""functionCall":"#,
+        r#""spanId":"#,
+    ];
+    MEMBERS.iter().any(|member| memchr::memmem::find(text, member.as_bytes()).is_some())
+}
+
+/// Whether an error from [`by_first_bytes`] may only concern the start of the file.
+pub(super) fn may_be_preamble(error: &ImportError) -> bool {
+    matches!(error, ImportError::Unsupported { found: PLAIN_TEXT | CSV | BINARY, .. })
+}
 
 /// The error for a file that cannot be JSON, judged by its first bytes.
 pub(super) fn by_first_bytes(head: &[u8]) -> Option<ImportError> {
@@ -28,13 +49,12 @@ pub(super) fn by_first_bytes(head: &[u8]) -> Option<ImportError> {
         [0xd4, 0xc3, 0xb2, 0xa1, ..] | [0x0a, 0x0d, 0x0d, 0x0a, ..] => {
             ("a packet capture", "record the requests as HAR, with a browser or mitmproxy")
         }
-        _ if head.iter().any(is_control) => (
-            "binary data, perhaps OTLP protobuf",
-            "JSON is needed: set `format: json` in the OpenTelemetry Collector's file exporter",
-        ),
+        _ if head.iter().any(is_control) => {
+            (BINARY, "JSON is needed: set `format: json` in the OpenTelemetry Collector's file exporter")
+        }
         _ if text.starts_with(b"<") => ("XML or HTML", TO_EVENTS),
-        _ if first_line.split(|byte| b",;\t".contains(byte)).nth(2).is_some() => ("text that may be CSV", TO_EVENTS),
-        _ => ("plain text, not JSON", TO_EVENTS),
+        _ if first_line.split(|byte| b",;\t".contains(byte)).nth(2).is_some() => (CSV, TO_EVENTS),
+        _ => (PLAIN_TEXT, TO_EVENTS),
     };
     Some(ImportError::Unsupported { found, advice })
 }

@@ -109,6 +109,9 @@ impl<R: Read, S: Sink> Walker<'_, R, S> {
             } else {
                 self.value(Expected::Document)
             };
+            if result.is_err() && is_first && unsupported::mentions_calls(self.stream.unread()) {
+                self.sink.expect_records();
+            }
             match result {
                 Ok(()) => has_lines = self.stream.position().line == first_line,
                 // A process that writes JSON Lines may be stopped in the middle of a line, and be started again.

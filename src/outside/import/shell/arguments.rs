@@ -7,7 +7,7 @@ use crate::evidence::{fields, words};
 /// Options that change how long a command waits, or how it prints its result. Each takes a value.
 const ATTEMPT_OPTIONS: &str = "--max-time --connect-timeout --timeout --request-timeout --retry --retry-delay \
     --cli-read-timeout --cli-connect-timeout --output --jq";
-const VERBOSITY_OPTIONS: &str = "-v -vv -q --silent --quiet --verbose --debug";
+const VERBOSITY_OPTIONS: &str = "-v -vv -q --silent --quiet --verbose --debug --";
 
 /// What a command was asked to do.
 #[derive(Debug, Default)]

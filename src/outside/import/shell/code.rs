@@ -4,7 +4,7 @@ use serde_json::json;
 
 use super::arguments::Identity;
 use super::programs::Action;
-use super::syntax;
+use super::{ProgramKind, syntax};
 use crate::evidence::words;
 use crate::import::access::{self, Access};
 use crate::import::query;
@@ -61,14 +61,24 @@ pub(super) fn shell_lines(code: &str, literals: &[String]) -> Vec<String> {
 
 /// The write that the code makes itself.
 pub(super) fn action(code: &str, literals: &[String], interpreter: &str) -> Option<Action> {
-    let calls: Vec<&str> = called_names(code).collect();
+    let calls: Vec<&str> = called_names(code).filter(|name| *name != "Object.create").collect();
     let calls_any = |methods: &str| {
         calls.iter().any(|call| call.rsplit_once('.').is_some_and(|(_, method)| words::lists(methods, method)))
     };
     let names_post = || literals.iter().any(|literal| words::lists("POST PATCH post patch", literal));
-    let sends_post = calls_any("post") || (names_post() && code.contains("method"));
+    let sends_post = calls_any("post")
+        || (calls.contains(&"post") && code.contains("://"))
+        || (names_post() && (code.contains("method") || calls_any("request")));
+    let sends_post = sends_post || (calls_any("urlopen") && (code.contains("data=") || code.contains("b'")));
+    let is_defined =
+        |name: &str| ["def ", "function "].iter().any(|keyword| code.contains(&format!("{keyword}{name}(")));
+    let creates_record = || {
+        let mut functions = calls.iter().filter_map(|call| call.rsplit('.').next());
+        functions.find(|function| access::creates_record(function)).is_some_and(|function| !is_defined(function))
+    };
     let writes_rows = || {
-        calls_any("execute executemany executescript exec query run prepare")
+        !code.contains(":memory:")
+            && calls_any("execute executemany executescript exec query run prepare")
             && literals
                 .iter()
                 .any(|text| text.contains(' ') && matches!(sql::classify(text), Some(Statement::Write(_))))
@@ -78,8 +88,11 @@ pub(super) fn action(code: &str, literals: &[String], interpreter: &str) -> Opti
         let mut tools = calls.iter().filter_map(|call| call.strip_prefix("tools.")).filter(|tool| tool.contains("__"));
         tools.any(|tool| Access::of_name(access::base_name(tool)).is_none_or(|access| access >= Access::MayWrite))
     };
-    let is_write =
-        (sends_post && !only_queries(literals)) || calls_any(CREATING_METHODS) || writes_rows() || calls_tool();
+    let is_write = (sends_post && !only_queries(literals))
+        || calls_any(CREATING_METHODS)
+        || writes_rows()
+        || calls_tool()
+        || creates_record();
     if !is_write {
         return None;
     }
@@ -91,7 +104,7 @@ pub(super) fn action(code: &str, literals: &[String], interpreter: &str) -> Opti
         value.map_or_else(|| "$unknown".to_owned(), Clone::clone)
     });
     identity.add("code", without_timeouts(code).into());
-    Some(Action::new(interpreter, Access::MayWrite, identity))
+    Some(Action { kind: ProgramKind::Script, ..Action::new(interpreter, Access::MayWrite, identity) })
 }
 
 fn is_value_of(code: &str, name: &str, value: &str) -> bool {

@@ -150,7 +150,7 @@ impl Request {
                 identity.add(&name, value.trim().into());
             }
         }
-        identity.add("url", url.into());
+        identity.add("url", url.trim_end_matches('/').into());
         identity.add("body", body);
         Some(Action { subcommand: method.to_owned(), ..Action::new(program, Access::MayWrite, identity) })
     }

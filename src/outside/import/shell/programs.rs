@@ -1,35 +1,36 @@
 //! What a program does, judged by its name, its subcommand or its statement.
 
 use super::arguments::Identity;
-use super::http;
 use super::syntax::Command;
 use super::wrappers::skip_options;
+use super::{ProgramKind, http};
 use crate::evidence::words;
 use crate::import::access::{self, Access};
 use crate::import::spans::sql::{self, Statement};
 
 const INTERPRETERS: &str = "python py node deno bun tsx ts-node ruby php perl bash sh zsh pwsh go mongosh mongo";
 /// Programs that run a named script or task of a project.
-const TASK_RUNNERS: &str = "npm pnpm yarn make just task rake rails";
+const TASK_RUNNERS: &str = "npm pnpm yarn make just task rake rails java dotnet mix";
 /// The options of those and of interpreters that take a value.
 const RUNNER_OPTIONS: &str = "-r -C -F -W -X --filter --prefix --cwd --dir --workspace --require --import --loader";
 const SCRIPT_EXTENSIONS: &str = "sh bash py js mjs cjs ts mts rb php pl ps1";
 const DATABASE_CLIENTS: &str = "psql mysql mariadb sqlite sqlcmd duckdb clickhouse-client cqlsh bq";
-/// Programs whose only job is to send a message.
+/// Programs whose only job is to send a message or queue a job.
 const SENDERS: &str =
-    "mail mailx sendmail msmtp mutt swaks mosquitto_pub kafka-console-producer kafka-console-producer.sh";
+    "mail mailx sendmail msmtp mutt swaks sbatch qsub mosquitto_pub kafka-console-producer kafka-console-producer.sh";
 /// Subcommands that reach outside the machine, whatever the program.
-const OUTWARD_VERBS: &str = "send post submit notify enqueue pay charge refund transfer invite";
+const OUTWARD_VERBS: &str = "send post submit notify enqueue pay charge refund transfer invite publish pub trigger";
 /// Programs whose first operand is any word.
-const TEXT_TOOLS: &str = "grep egrep rg ag ack git find fd ls mkdir touch man pytest jest vitest cargo";
+const TEXT_TOOLS: &str = "grep egrep rg ag ack git find fd ls mkdir touch man pytest jest vitest cargo cd rm cp mv \
+    which type sed awk wc diff poetry uv conda docker podman kind";
 /// Clients of a service, and how many words their subcommands have at most.
 const SERVICE_CLIENTS: [(&str, usize); 3] =
-    [("kubectl oc heroku", 1), ("gh glab aws stripe jira", 2), ("gcloud az doctl twilio", 4)];
+    [("kubectl oc heroku", 1), ("gh glab aws stripe jira temporal", 2), ("gcloud az doctl twilio", 4)];
 /// The options that such clients take before a subcommand. Each has a value.
 const CONTEXT_OPTIONS: &str = "-n -R --namespace --context --kubeconfig --profile --region --project --repo \
     --endpoint-url --output --api-key";
 /// Subcommands that only read, only change the local machine, or set a state that a repeat leaves as it is.
-const REPEATABLE: &str = "status checks logs tail top events explain version help whoami info listen forward proxy exec \
+const REPEATABLE: &str = "status checks logs tail top events explain ps resources version help whoami info listen forward proxy exec \
     attach auth login logout config configure completion extension alias components checkout clone cp sync delete remove \
     rm set unset update edit close reopen ready lock unlock merge apply patch label annotate scale rollout cancel stop \
     enable disable";
@@ -39,6 +40,7 @@ const REHEARSAL_OPTIONS: [&str; 3] = ["--help", "--dry-run", "--dryrun"];
 #[derive(Debug)]
 pub(super) struct Action {
     pub program: String,
+    pub kind: ProgramKind,
     /// The operation within the program, if it has several.
     pub subcommand: String,
     pub access: Access,
@@ -47,7 +49,8 @@ pub(super) struct Action {
 
 impl Action {
     pub(super) fn new(program: &str, access: Access, identity: Identity) -> Self {
-        Self { program: program.to_owned(), subcommand: String::new(), access, identity }
+        let kind = if program == "curl" { ProgramKind::Curl } else { ProgramKind::Client };
+        Self { program: program.to_owned(), kind, subcommand: String::new(), access, identity }
     }
 }
 
@@ -58,7 +61,7 @@ pub(super) fn name(path: &str) -> &str {
 }
 
 /// `python` for `python3.12`, and `tsx` for `tsx@latest`.
-fn unversioned(program: &str) -> &str {
+pub(super) fn unversioned(program: &str) -> &str {
     let program = program.split('@').next().unwrap_or(program);
     program.trim_end_matches(|letter: char| letter.is_ascii_digit() || letter == '.')
 }
@@ -118,6 +121,31 @@ pub(super) fn action(command: &Command) -> Option<Action> {
     Some(action)
 }
 
+/// The name of the file that a command runs, itself or through an interpreter.
+pub(super) fn script_file(command: &Command) -> Option<&str> {
+    let (program, arguments) = command.words.split_first()?;
+    if is_runner(name(program)) { arguments.iter().find(|word| is_script(word)) } else { Some(program) }
+        .map(|it| name(it))
+}
+
+/// Whether a program's operands are text, even if they name another program.
+pub(super) fn takes_text(program: &str) -> bool {
+    words::lists(TEXT_TOOLS, program) || words::lists(TASK_RUNNERS, program) || is_service_client(program)
+}
+
+fn is_service_client(program: &str) -> bool {
+    SERVICE_CLIENTS.iter().any(|(clients, _)| words::lists(clients, program))
+}
+
+/// Whether the words are certainly a client's write, and not a list of packages such as `gh aws`.
+pub(super) fn is_certain_write(words: &[String]) -> bool {
+    let Some(program) = words.first().map(|path| name(path)) else { return false };
+    let is_explicit = words::lists("curl wget", program) || words::lists(DATABASE_CLIENTS, unversioned(program));
+    let action = || action(&Command { words: words.to_vec(), ..Command::default() });
+    (is_explicit || is_service_client(program))
+        && action().is_some_and(|action| is_explicit || action.access == Access::Create)
+}
+
 fn is_script(path: &str) -> bool {
     path.rsplit_once('.').is_some_and(|(_, extension)| words::lists(SCRIPT_EXTENSIONS, extension))
 }
@@ -127,18 +155,26 @@ fn script(path: &str, arguments: &[String]) -> Option<Action> {
         || arguments.first().is_some_and(|word| words::lists(OUTWARD_VERBS, word.trim_start_matches("--")));
     let access =
         access::of_script(name(path)).or_else(|| (path.contains('.') && is_outward()).then_some(Access::MayWrite))?;
-    Some(Action::new(name(path), access, Identity::of_arguments(arguments)))
+    Some(Action { kind: ProgramKind::Script, ..Action::new(name(path), access, Identity::of_arguments(arguments)) })
 }
 
 /// An unknown program writes if it is called like a service's client: `chat send --to ann`, `tracker issue create --title a`.
 fn other_program(program: &str, arguments: &[String]) -> Option<Action> {
-    let (path, options) = arguments.split_at(arguments.iter().position(|word| word.starts_with("--"))?);
-    let is_write = match path {
-        [verb] => words::lists(OUTWARD_VERBS, verb),
-        [_, verb] => words::lists(OUTWARD_VERBS, verb) || verb == "create",
-        _ => false,
+    if words::lists(TEXT_TOOLS, program) {
+        return None;
+    }
+    let is_statement = |word: &String| word.to_lowercase().starts_with("insert into ");
+    if arguments.iter().any(is_statement) {
+        return statement(program, arguments, None);
+    }
+    let length = match arguments {
+        [verb, _, ..] if words::lists(OUTWARD_VERBS, verb) => 1,
+        [noun, verb, _, ..] if words::lists(OUTWARD_VERBS, verb) && !noun.starts_with('-') => 2,
+        [_, verb, option, ..] if verb == "create" && option.starts_with("--") => 2,
+        _ => return None,
     };
-    (is_write && !words::lists(TEXT_TOOLS, program)).then(|| Action {
+    let (path, options) = arguments.split_at(length);
+    Some(Action {
         subcommand: path.join(" "),
         ..Action::new(program, Access::MayWrite, Identity::of_arguments(options))
     })
@@ -187,13 +223,15 @@ fn statement(program: &str, arguments: &[String], input: Option<&str>) -> Option
         Some(position) => option_value(&arguments[position]).to_owned(),
         None => input.filter(writes)?.to_owned(),
     };
+    let text = text.split(" RETURNING ").next().unwrap_or(&text);
     let mut identity = Identity::default();
     // Without its spaces, a changed statement does not pass for reworded prose.
     identity.add("statement", text.split_whitespace().collect::<String>().trim_end_matches(';').into());
     Some(Action::new(program, Access::MayWrite, identity))
 }
 
-/// The value in `--command=VALUE`, or else the whole word.
+/// The value in `--command=VALUE` or `-eVALUE`, or else the whole word.
 fn option_value(word: &str) -> &str {
-    word.strip_prefix("--").and_then(|option| option.split_once('=')).map_or(word, |(_, value)| value)
+    let long = word.strip_prefix("--").and_then(|option| option.split_once('=')).map(|(_, value)| value);
+    long.or_else(|| word.strip_prefix("-e")).or_else(|| word.strip_prefix("-c")).unwrap_or(word)
 }

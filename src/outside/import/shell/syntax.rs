@@ -27,6 +27,10 @@ pub(super) struct Command {
     pub words: Vec<String>,
     /// Its standard input, if the line spells that out.
     pub input: Option<String>,
+    /// The file that its standard output goes to.
+    pub output_file: Option<String>,
+    /// Whether its pipeline ends with `&`.
+    pub is_detached: bool,
 }
 
 /// Parses the lines of one tool call.
@@ -61,19 +65,29 @@ impl Parser {
         let mut commands = Vec::new();
         let mut command = Command::default();
         let mut redirection = None;
+        let mut pipeline_start = 0;
         for (index, token) in tokens.iter().enumerate() {
             match token {
                 Token::Operator(operator, _) if is_redirection(token) => redirection = Some(operator.as_str()),
                 Token::Operator(operator, _) => {
                     redirection = None;
-                    let input = if operator.starts_with('|') && operator != "||" { command.output() } else { None };
-                    self.finish(std::mem::replace(&mut command, Command { words: Vec::new(), input }), &mut commands);
+                    let is_pipe = operator.starts_with('|') && operator != "||";
+                    let next = Command { input: if is_pipe { command.output() } else { None }, ..Command::default() };
+                    self.finish(std::mem::replace(&mut command, next), &mut commands);
+                    // The tokenizer splits `&>file` in two.
+                    if operator == "&" && !tokens.get(index + 1).is_some_and(is_redirection) {
+                        commands[pipeline_start..].iter_mut().for_each(|command| command.is_detached = true);
+                    }
+                    if !is_pipe {
+                        pipeline_start = commands.len();
+                    }
                 }
                 Token::Word(..) if tokens.get(index + 1).is_some_and(|next| is_descriptor(token, next)) => {}
                 Token::Word(word, _) => {
                     let word = self.expand(word, &mut commands);
                     match redirection.take() {
                         Some("<<<") => command.input = Some(self.documents.get(&word).unwrap_or(&word).to_owned()),
+                        Some(">") => command.output_file = Some(word),
                         Some(_) => {}
                         None => command.words.push(word),
                     }
@@ -143,6 +157,11 @@ impl Parser {
 }
 
 impl Command {
+    /// The name and contents of the file that it writes, if the line spells them out.
+    pub(super) fn written_file(&self) -> Option<(&str, String)> {
+        Some((self.output_file.as_deref()?, self.output()?))
+    }
+
     /// Its standard output, if that is a constant.
     fn output(&self) -> Option<String> {
         match self.words.split_first()? {
@@ -199,7 +218,7 @@ fn split_roughly(line: &str) -> Vec<Command> {
         let mut words: Vec<String> =
             part.split_whitespace().map(|word| word.trim_matches(['\'', '"']).to_owned()).collect();
         words.drain(..prefix_length(&words));
-        (!words.is_empty()).then_some(Command { words, input: None })
+        (!words.is_empty()).then_some(Command { words, ..Command::default() })
     };
     line.split(['\n', ';', '|', '&', '(', ')']).filter_map(command).collect()
 }

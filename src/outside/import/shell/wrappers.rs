@@ -78,7 +78,11 @@ pub(super) fn unwrap(command: &Command) -> Option<(String, Inner)> {
     if words::lists(CONTAINER_CLIENTS, program) {
         let takes_value = |option: &str| !option.contains('=') && !words::lists(CONTAINER_FLAGS, option);
         let (container, rest) = skip_options(after_run?, takes_value).split_first()?;
-        return Some((container.clone(), Inner::Command(rest.to_vec())));
+        // Options right after an image go to its entry point, as in `curlimages/curl -d a=1 URL`.
+        let entry_point =
+            container.split(':').next().filter(|_| rest.first().is_some_and(|word| word.starts_with('-')));
+        let words = entry_point.map(str::to_owned).into_iter().chain(rest.iter().cloned());
+        return Some((container.clone(), Inner::Command(words.collect())));
     }
     if let Some(rest) = WRAPPERS.iter().find_map(|wrapper| wrapper.command(program, arguments)) {
         return local(Inner::Command(rest.to_vec()));
@@ -87,6 +91,26 @@ pub(super) fn unwrap(command: &Command) -> Option<(String, Inner)> {
     let after_run = after_run.filter(|_| !programs::is_runner(program))?;
     let separator = after_run.iter().position(|word| word == "--")?;
     local(Inner::Command(after_run[separator + 1..].to_vec()))
+}
+
+/// A client's write among the arguments of an unknown program, which is then taken for a wrapper: `retry curl ...`.
+pub(super) fn embedded_client(command: &Command) -> Option<Inner> {
+    /// This keeps the time linear.
+    const SEARCHED_WORDS_MAX: usize = 12;
+    let (program, arguments) = command.words.split_first()?;
+    let start = match arguments.iter().position(|word| word == "-exec") {
+        Some(option) => option + 1,
+        None if programs::takes_text(programs::name(program)) => return None,
+        None => 0,
+    };
+    (start..arguments.len()).take(SEARCHED_WORDS_MAX).find_map(|index| {
+        let quoted: Vec<String> = arguments[index].split_whitespace().map(str::to_owned).collect();
+        if programs::is_certain_write(&quoted) {
+            Some(Inner::Line(arguments[index].clone()))
+        } else {
+            programs::is_certain_write(&arguments[index..]).then(|| Inner::Command(arguments[index..].to_vec()))
+        }
+    })
 }
 
 impl Wrapper {

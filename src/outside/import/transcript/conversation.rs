@@ -1,9 +1,10 @@
 //! Pairs the tool calls of one conversation with their results.
 
+mod outcome;
 mod repeats;
 mod tasks;
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 use std::ops::Range;
 use std::sync::Arc;
 
@@ -12,7 +13,7 @@ use serde_json::{Map, Value};
 use super::{Entry, Stamp, ToolCall, ToolResult};
 use crate::evidence::{Fingerprint, words};
 use crate::import::access::{self, Access};
-use crate::import::failure::{self, Unconfirmed, command::Step};
+use crate::import::failure::{self, Receipt, command::Step};
 use crate::import::format::Format;
 use crate::import::options::Options;
 use crate::import::task::{Call, End, Found, Lookup, Outcome, excerpt};
@@ -29,6 +30,13 @@ pub(super) struct Conversation {
     /// The session id, or else the path of the messages in the file.
     pub id: Arc<str>,
     pub container: usize,
+    pub is_in_session: bool,
+    /// How many commands that are not recognised as writes ran again after a timeout.
+    pub rerun_commands: usize,
+    /// Those that have timed out, and have not run again yet.
+    timed_out_commands: HashSet<Fingerprint>,
+    /// How many results belong to no call.
+    orphaned_results: usize,
     /// The size of the arguments that are kept.
     pub stored_bytes: usize,
     /// Counts entries. A call's times are steps until its task turns out to have timestamps.
@@ -61,7 +69,7 @@ struct Write {
     operation: Arc<str>,
     access: Access,
     command: Option<Step>,
-    unconfirmed: Option<Unconfirmed>,
+    receipt: Receipt,
     task_name: Option<Fingerprint>,
     format: Format,
     turn: usize,
@@ -74,6 +82,8 @@ struct Write {
 struct Read {
     /// Its time is a step.
     lookup: Lookup,
+    /// Identifies the command, if it is one.
+    command: Option<Fingerprint>,
     started_at: Option<u64>,
 }
 
@@ -91,6 +101,10 @@ impl Conversation {
         Self {
             id: id.into(),
             container,
+            is_in_session: false,
+            rerun_commands: 0,
+            timed_out_commands: HashSet::new(),
+            orphaned_results: 0,
             stored_bytes: 0,
             step: 0,
             turn: 0,
@@ -110,6 +124,7 @@ impl Conversation {
     pub(super) fn add(&mut self, entry: Entry, stamp: Stamp, format: Option<Format>, options: &Options) {
         // The run screen needs a few nanoseconds between the events of one call.
         self.step += 10;
+        self.is_in_session |= stamp.is_in_session;
         match entry {
             Entry::User => self.turn += 1,
             Entry::Assistant(text) => self.last_messages.extend(excerpt(&text).map(|text| (self.turn, text))),
@@ -146,7 +161,12 @@ impl Conversation {
         if uses[0].access == Access::Read && !is_matched {
             let operation = uses[0].operation.as_str().into();
             let lookup = Lookup { at: self.step, operation, by_key: false, found: Found::Unknown };
-            self.reads.push(Read { lookup, started_at: stamp.time });
+            let arguments = uses[0].step.and(uses[0].payload.arguments.as_ref());
+            let command = arguments.and_then(|arguments| arguments.payload).map(|payload| payload.stable);
+            // The user has already said that such a command only reads.
+            let command = command.filter(|_| !uses[0].is_declared);
+            self.rerun_commands += usize::from(command.is_some_and(|it| self.timed_out_commands.remove(&it)));
+            self.reads.push(Read { lookup, command, started_at: stamp.time });
             return Pending::Read(self.reads.len() - 1);
         }
         if !is_matched && (uses[0].access == Access::Idempotent || !patterns.is_empty()) {
@@ -175,7 +195,7 @@ impl Conversation {
             operation: tool.operation.into(),
             access: tool.access.max(Access::MayWrite),
             command: tool.step,
-            unconfirmed: None,
+            receipt: Receipt::Content,
             task_name: tool.payload.task_name,
             format,
             turn: self.turn,
@@ -195,6 +215,7 @@ impl Conversation {
 
     fn add_result(&mut self, result: &ToolResult, stamp: Stamp) {
         let id = if result.is_for_latest_call { &self.latest_id } else { &result.id };
+        self.orphaned_results += usize::from(!result.is_for_latest_call && !self.open.contains_key(id));
         match self.open.get_mut(id).and_then(Vec::pop) {
             Some(Pending::Writes(writes)) => {
                 if let Some(handle) = result.output().running_handle() {
@@ -209,9 +230,16 @@ impl Conversation {
             Some(Pending::Read(index)) if result.is_error => {
                 let has_timed_out = failure::of_tool_result(&result.text, true) == Outcome::TimedOut;
                 self.reads[index].lookup.found = if has_timed_out { Found::Lost } else { Found::Failed };
+                self.timed_out_commands.extend(self.reads[index].command.filter(|_| has_timed_out));
             }
             _ => {}
         }
+    }
+
+    /// How many calls are known only by their results. A session's file may start after a call, so it has none.
+    pub(super) fn lost_calls(&self) -> usize {
+        let unanswered: usize = self.open.values().map(Vec::len).sum();
+        if self.is_in_session { 0 } else { self.orphaned_results.saturating_sub(unanswered) }
     }
 
     fn is_followed_by_same(&self, index: usize) -> bool {
@@ -223,17 +251,14 @@ impl Conversation {
         // The output of several commands does not say which of them made an object.
         let is_single = writes.len() == 1;
         for write in &mut self.writes[writes] {
-            let outcome = match write.command {
-                Some(step) => step.outcome(result.output()),
-                None => failure::of_tool_result(&result.text, result.is_error),
-            };
+            let outcome = write.outcome(result);
             write.call.end = Some(End { at: self.step, outcome });
             write.call.result = excerpt(&result.text);
             if outcome.is_success() {
-                // Many commands print nothing when they succeed.
-                write.unconfirmed = Unconfirmed::of_result(&result.text)
-                    .filter(|reason| *reason == Unconfirmed::Running || write.command.is_none());
-                write.call.response = if is_single { identified_result(&result.text) } else { None };
+                let text = if write.command.is_some() { result.output().printed() } else { &result.text };
+                let response = identified_result(&result.text);
+                write.receipt = Receipt::of(text, response.is_some());
+                write.call.response = if is_single { response } else { None };
                 self.undo_count += usize::from(access::undoes(&write.operation));
             }
             write.ended_at = stamp.time;

@@ -6,7 +6,7 @@ use super::Transcripts;
 use crate::evidence::Fingerprint;
 
 /// Identifies a conversation in an import.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(super) struct ConversationId {
     pub file: usize,
     pub position: usize,

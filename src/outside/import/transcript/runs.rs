@@ -1,12 +1,12 @@
 //! Langfuse observations and `LangSmith` runs. Each trace is one conversation, ordered by time.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, HashMap, HashSet};
 
 use serde_json::{Map, Value};
 
 use super::content::{self, message_text};
 use super::conversation::Conversation;
-use super::{Entry, Stamp};
+use super::{Entry, Stamp, unread};
 use crate::evidence::words;
 use crate::import::access::{self, Access};
 use crate::import::format::Format;
@@ -33,8 +33,10 @@ const FIELDS: [(&str, &[&str]); 8] = [
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum RunKind {
     Tool,
-    /// A general span that is named like a write. It counts as a tool only if the export marks none.
+    /// A general span that is named like a write. If the export marks its tools, it counts as one only if it fails.
     UnmarkedTool,
+    /// A general span with arguments. It counts as a tool if a model asked for a tool of that name, or if it fails.
+    Function,
     Model,
     Other,
 }
@@ -50,9 +52,11 @@ struct Run {
 
 #[derive(Debug, Default)]
 pub(super) struct Runs {
-    runs: Vec<Run>,
+    all: Vec<Run>,
     /// `LangSmith` sends a run in two parts, `post` and `patch`, with the same id.
     positions: HashMap<String, usize>,
+    /// The ids of the calls that models asked for, by the tool's name.
+    requested: HashMap<String, HashSet<String>>,
 }
 
 impl Runs {
@@ -71,22 +75,26 @@ impl Runs {
             "llm" | "GENERATION" => RunKind::Model,
             _ if record["name"].as_str().is_some_and(is_matched) => RunKind::Tool,
             "SPAN" if is_unmarked_tool(&record) => RunKind::UnmarkedTool,
+            "SPAN" if !named_arguments(record["input"].clone()).contains_key("messages") => RunKind::Function,
             _ => RunKind::Other,
         });
         let position = match record["id"].as_str() {
-            Some(id) => *self.positions.entry(id.to_owned()).or_insert(self.runs.len()),
-            None => self.runs.len(),
+            Some(id) => *self.positions.entry(id.to_owned()).or_insert(self.all.len()),
+            None => self.all.len(),
         };
-        if position == self.runs.len() {
-            self.runs.push(Run { format, kind, line, fields: Map::new() });
+        if position == self.all.len() {
+            self.all.push(Run { format, kind, line, fields: Map::new() });
         }
-        let run = &mut self.runs[position];
+        let run = &mut self.all[position];
         run.kind = run.kind.or(kind);
         for (field, names) in FIELDS {
             let value =
                 names.iter().filter_map(|name| record.get_mut(name).map(Value::take)).find(|value| !value.is_null());
             match (run.kind, field, value) {
                 (Some(RunKind::Model), "output", Some(output)) => {
+                    for (name, id) in unread::requested_calls(&output) {
+                        self.requested.entry(name).or_default().insert(id);
+                    }
                     _ = run.fields.insert(field.into(), reply(&output).into());
                 }
                 (Some(RunKind::Model | RunKind::Other), "input" | "output", _) | (.., None) => {}
@@ -104,15 +112,46 @@ impl Runs {
     }
 
     pub(super) fn has_tools(&self) -> bool {
-        self.runs.iter().any(|run| matches!(run.kind, Some(RunKind::Tool | RunKind::UnmarkedTool)))
+        !self.tool_names().is_empty()
+    }
+
+    /// How many calls a model asked for, of tools that have no run.
+    pub(super) fn untraced_calls(&self) -> usize {
+        let names = self.tool_names();
+        let is_traced = |tool: &str| names.iter().any(|name| is_named_after(name, tool));
+        // A framework runs nothing for `final_result` or `final_answer`.
+        self.requested
+            .iter()
+            .filter(|(tool, _)| !is_traced(tool) && !tool.starts_with("final_"))
+            .map(|(_, ids)| ids.len())
+            .sum()
+    }
+
+    /// The names of the runs that count as tool calls.
+    fn tool_names(&self) -> HashSet<&str> {
+        let marked = self.all.iter().filter(|run| run.kind == Some(RunKind::Tool));
+        let mut names: HashSet<&str> = marked.map(Run::name).collect();
+        let marks_tools = !names.is_empty();
+        let untraced = self.requested.keys().filter(|tool| !names.iter().any(|name| is_named_after(name, tool)));
+        let untraced: Vec<&String> = untraced.collect();
+        let is_requested = |run: &Run| untraced.iter().any(|tool| is_named_after(run.name(), tool));
+        let unmarked = self.all.iter().filter(|run| match run.kind {
+            Some(RunKind::UnmarkedTool) => !marks_tools || run.has_failed() || is_requested(run),
+            Some(RunKind::Function) => is_requested(run) || (!marks_tools && run.is_failed_function()),
+            _ => false,
+        });
+        names.extend(unmarked.map(Run::name));
+        names
     }
 
     pub(super) fn into_conversations(mut self, options: &Options) -> Vec<Conversation> {
-        if self.runs.iter().any(|run| run.kind == Some(RunKind::Tool)) {
-            self.runs.retain(|run| run.kind != Some(RunKind::UnmarkedTool));
-        }
+        let marked = self.all.iter().filter(|run| run.kind == Some(RunKind::Tool));
+        let marked: HashSet<&str> = marked.map(Run::name).collect();
+        let unmarked: HashSet<String> = self.tool_names().difference(&marked).map(|name| (*name).to_owned()).collect();
+        self.all
+            .retain(|run| matches!(run.kind, Some(RunKind::Tool | RunKind::Model)) || unmarked.contains(run.name()));
         let mut traces: BTreeMap<String, Vec<Step>> = BTreeMap::new();
-        for (number, run) in self.runs.into_iter().enumerate() {
+        for (number, run) in self.all.into_iter().enumerate() {
             let trace = content::id(run.fields.get("trace").unwrap_or(&Value::Null));
             traces.entry(trace).or_default().extend(run.into_steps(number));
         }
@@ -127,6 +166,13 @@ impl Runs {
         };
         traces.into_iter().map(conversation).collect()
     }
+}
+
+/// A run's name may wrap its tool's: `execute_tool pay`, `tool.pay`.
+fn is_named_after(run: &str, tool: &str) -> bool {
+    run.split(|letter: char| !letter.is_alphanumeric() && !"_-".contains(letter)).any(|part| part == tool)
+        || run.ends_with(tool)
+        || (!run.is_empty() && tool.ends_with(run))
 }
 
 /// Whether a general span looks like a tool that writes. A framework's own spans, such as `ChannelWrite<...>` or
@@ -153,6 +199,20 @@ struct Step {
 }
 
 impl Run {
+    fn name(&self) -> &str {
+        self.fields.get("name").and_then(Value::as_str).unwrap_or_default()
+    }
+
+    fn is_failed_function(&self) -> bool {
+        let is_snake_case = self.name().contains('_') && !self.name().contains(['<', ' ']);
+        let has_arguments = || self.fields.get("input").is_some_and(|input| !named_arguments(input.clone()).is_empty());
+        self.has_failed() && is_snake_case && has_arguments()
+    }
+
+    fn has_failed(&self) -> bool {
+        self.fields.get("level").is_some_and(|level| level == "ERROR")
+    }
+
     fn into_steps(self, number: usize) -> Vec<Step> {
         let fields = Value::Object(self.fields);
         let start = time::any_timestamp(&fields["start"]);
@@ -165,7 +225,7 @@ impl Run {
         };
         match self.kind {
             Some(RunKind::Model) => vec![step(end, Entry::Assistant(message_text(&fields["output"])))],
-            Some(RunKind::Tool | RunKind::UnmarkedTool) => {
+            Some(RunKind::Tool | RunKind::UnmarkedTool | RunKind::Function) => {
                 let id = number.into();
                 // LangSmith wraps a single input in an object.
                 let is_wrapped = self.format == Format::LangSmith

@@ -50,6 +50,23 @@ impl UnreadCalls {
     }
 }
 
+/// The tool's name and the id of each call in a model's output, which may be JSON in a string.
+pub(super) fn requested_calls(output: &Value) -> Vec<(String, String)> {
+    let parsed = output.as_str().and_then(|text| serde_json::from_str(text).ok());
+    let mut found = Vec::new();
+    let output = parsed.as_ref().unwrap_or(output);
+    // LangChain keeps the provider's own form of the calls there.
+    for part in [output, &output["additional_kwargs"]] {
+        find_calls(part, false, &mut found);
+    }
+    let describe = |call: &Value| {
+        let name = [&call["function"]["name"], &call["name"], &call["toolName"]].into_iter().find_map(Value::as_str)?;
+        let id = ID_KEYS.iter().find_map(|key| call[key].as_str()).map_or_else(|| call.to_string(), str::to_owned);
+        Some((name.to_owned(), id))
+    };
+    found.into_iter().filter_map(describe).collect()
+}
+
 fn find_calls<'a>(value: &'a Value, is_call: bool, found: &mut Vec<&'a Value>) {
     match value {
         Value::Array(items) => items.iter().for_each(|item| find_calls(item, is_call, found)),

@@ -43,7 +43,7 @@ impl Conversation {
                 write.call.is_counted_elsewhere = owner(write).is_some() || !counted.insert(write.number);
             }
             let numbers: Vec<usize> = writes.iter().map(|write| write.number).collect();
-            let task = self.task(writes);
+            let task = Task { conversation: self.is_in_session.then(|| Fingerprint::of(id)), ..self.task(writes) };
             // A line with several writes that is repeated as a whole is one incident.
             if emitted.insert((numbers, FindingKind::of(&task).is_some())) {
                 emit(task);

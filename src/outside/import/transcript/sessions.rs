@@ -1,0 +1,60 @@
+//! Joins a retry to an attempt in another conversation of the same session: a subagent's, or one in an earlier file.
+
+use std::collections::HashMap;
+
+use crate::evidence::Fingerprint;
+use crate::evidence::history::{Link, PAYLOAD_WINDOW_NS};
+use crate::import::count::{self, Coverage};
+use crate::import::task::{Call, Outcome, Task};
+
+/// Takes the tasks of all transcripts, and returns them in the same order.
+pub(in crate::import) fn join_retries(tasks: Vec<Task>) -> Vec<Task> {
+    let mut by_time: Vec<usize> =
+        (0..tasks.len()).filter(|index| tasks[*index].conversation.is_some() && tasks[*index].is_timed).collect();
+    by_time.sort_by_key(|index| tasks[*index].calls[0].sent_at);
+    let mut tasks: Vec<Option<Task>> = tasks.into_iter().map(Some).collect();
+    // The tasks whose last call ended ambiguously, by that call's identity.
+    let mut unresolved: HashMap<Fingerprint, usize> = HashMap::new();
+    for index in by_time {
+        let Some(mut task) = tasks[index].take() else { continue };
+        let earlier = unresolved.remove(&identity(&task, &task.calls[0]));
+        let earlier = earlier.filter(|earlier| tasks[*earlier].as_ref().is_some_and(|it| may_precede(it, &task)));
+        if let Some(earlier) = earlier.and_then(|earlier| tasks[earlier].take()) {
+            task = join(earlier, task);
+        }
+        let last = &task.calls[task.calls.len() - 1];
+        if last.outcome().is_none_or(Outcome::is_ambiguous) {
+            unresolved.insert(identity(&task, last), index);
+        }
+        tasks[index] = Some(task);
+    }
+    tasks.into_iter().flatten().collect()
+}
+
+fn identity(task: &Task, call: &Call) -> Fingerprint {
+    let essence = call.arguments.as_ref().and_then(|arguments| arguments.payload).map(|payload| payload.essential);
+    Fingerprint::of((&task.trace, &task.operation, essence))
+}
+
+fn may_precede(earlier: &Task, later: &Task) -> bool {
+    let last = &earlier.calls[earlier.calls.len() - 1];
+    let gap = later.calls[0].sent_at.checked_sub(last.ended_at().unwrap_or(last.sent_at));
+    earlier.conversation != later.conversation && gap.is_some_and(|gap| gap <= PAYLOAD_WINDOW_NS)
+}
+
+fn join(mut earlier: Task, mut later: Task) -> Task {
+    later.calls[0].link = Some(Link::Payload);
+    earlier.calls.append(&mut later.calls);
+    earlier.lookups.append(&mut later.lookups);
+    let part = earlier.calls[0].part;
+    for call in &mut earlier.calls {
+        call.part = part;
+        // They were inferred from the responses, and are inferred again below.
+        call.deliveries.clear();
+    }
+    earlier.last_message = later.last_message;
+    earlier.effect_source = None;
+    earlier.notes.clear();
+    count::count_effects(&mut earlier, Coverage::default());
+    earlier
+}
