@@ -67,7 +67,7 @@ enum Review {
 #[derive(Debug, Args)]
 #[group(required = true, multiple = false)]
 struct Finding {
-    /// It took effect: never send it again as a retry
+    /// It took effect: tell the next retry that it is done
     #[arg(long)]
     applied: bool,
     /// It had no effect and will have none: allow a retry
@@ -134,7 +134,10 @@ fn resolve(journal: &Path, id: i64, finding: &Finding) -> Result<String, guard::
     if is_running && finding.not_applied {
         warn(&format!("the server has not responded to call {id}, so it may still take effect"));
     }
-    let consequence =
-        if finding.applied { "applied. A retry will not be sent" } else { "not applied. A retry will be sent" };
+    let consequence = if finding.applied {
+        "applied. The next retry will be told that it is done"
+    } else {
+        "not applied. A retry will be sent"
+    };
     Ok(format!("Call {id} is resolved as {consequence}.\n"))
 }

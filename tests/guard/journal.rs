@@ -147,3 +147,28 @@ fn a_version_1_journal_still_guards_its_calls() {
     assert_replay(&guard.intercepted("send", &mail("unseen")), "sent");
     assert_error(&guard.intercepted("send", &mail("running")), &["unknown: escalate"]);
 }
+
+#[test]
+fn a_deleted_journal_refuses_writes() {
+    let setup = Setup::new();
+    let mut guard = setup.start(&[]);
+    fs::remove_file(setup.journal()).unwrap();
+    assert_error(&guard.intercepted("send", &mail("hi")), &["not sent", "deleted"]);
+}
+
+#[test]
+fn an_expired_call_leaves_no_trace_while_the_guard_runs() {
+    let setup = Setup::new();
+    let mut guard = setup.start(&[]);
+    guard.completes("send", &mail("secret"), &success("sent"));
+    guard.assert_quiet();
+    Connection::open(setup.journal())
+        .unwrap()
+        .execute_batch("PRAGMA secure_delete = ON; UPDATE calls SET expires_at = 1")
+        .unwrap();
+    setup.unresolved();
+    for name in ["guard.db", "guard.db-wal"] {
+        let bytes = fs::read(setup.journal().with_file_name(name)).unwrap();
+        assert!(!String::from_utf8_lossy(&bytes).contains("secret"), "{name}");
+    }
+}

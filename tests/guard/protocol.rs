@@ -81,7 +81,7 @@ fn a_write_that_the_guard_cannot_follow_is_refused() {
     for (line, pointer) in [
         (r#"[{"id":1,"method":"tools/call","params":{"name":"send"}}]"#, "/0/error"),
         (r#"{"id":1,"method":"tools\/call","params":{"name":"send","arguments":{"n":NaN}}}"#, "/error"),
-        (r#"{"id":1,"method":"tools/call","params":{"name":"send","arguments":{"text":"\ud800"}}}"#, "/error"),
+        (r#"{"id":1,"method":"tools/call","params":{"name":"send","arguments":{"n":1e400}}}"#, "/error"),
     ] {
         guard.client_sends(line);
         assert!(guard.client_receives().pointer(pointer).unwrap().to_string().contains("not sent"), "{line}");
@@ -216,4 +216,41 @@ fn bad_usage_exits_with_2_and_a_server_gives_its_own_status() {
         setup.program().args(["--", "sh", "-c", "exit 7"]).stdin(std::process::Stdio::piped()).spawn().unwrap();
     let _input = guard.stdin.take();
     assert_eq!(guard.wait().unwrap().code(), Some(7));
+}
+
+#[test]
+fn a_client_that_stops_waiting_for_a_task_may_retry_it() {
+    let task = json!({ "taskId": "t" });
+    for acknowledgement in [None, Some(json!({})), Some(json!({ "taskId": "t", "status": "cancelled" }))] {
+        let setup = Setup::new();
+        let mut guard = setup.start(&[]);
+        guard.completes("send", &mail("hi"), &json!({ "task": task }));
+        if let Some(acknowledgement) = &acknowledgement {
+            exchange(&mut guard, "tasks/cancel", &task, acknowledgement);
+        } else {
+            let id = guard.request("tasks/result", &task);
+            guard.server_receives();
+            guard.cancel(id);
+            guard.server_receives();
+        }
+        assert_error(&guard.intercepted("send", &mail("hello")), &["not sent"]);
+    }
+}
+
+#[test]
+fn text_that_is_not_valid_unicode_blocks_nothing() {
+    use std::io::Write as _;
+    let setup = Setup::new();
+    let mut guard = setup.start(&[]);
+    for (tool, text) in [("send", &b"caf\xe9"[..]), ("send", br"cut \ud83d"), ("read", b"caf\xe9")] {
+        let params = format!(r#"{{"name":"{tool}","arguments":{{"text":"cut \ud83d"}}}}"#);
+        guard.client_sends(&format!(r#"{{"id":"c","method":"tools/call","params":{params}}}"#));
+        let request: Value = serde_json::from_str(&guard.server_line().replace(r"cut \ud83d", "unchanged")).unwrap();
+        assert_eq!(request["params"]["arguments"]["text"], "unchanged");
+        let start = format!(r#"{{"id":{},"result":{{"content":[{{"type":"text","text":""#, request["id"]);
+        (&guard.socket).write_all(&[start.as_bytes(), text, b"\"}]}}\n"].concat()).unwrap();
+        assert!(guard.client_line().contains(r#""id":"c""#));
+        guard.assert_quiet();
+        assert_eq!(setup.unresolved().len(), 0);
+    }
 }

@@ -275,3 +275,45 @@ fn a_strict_guard_withholds_until_the_call_is_resolved() {
     guard.respond(&request, &success("sent"));
     assert_blocked_until_resolved(&mut guard, "unseen");
 }
+
+#[test]
+fn a_client_that_never_saw_an_error_cannot_correct_its_call() {
+    let setup = Setup::new();
+    let mut guard = setup.start(&[]);
+    let request = guard.times_out("send", &mail("hi"));
+    guard.respond(&request, &failure("text is too short"));
+    guard.assert_quiet();
+    assert_error(&guard.intercepted("send", &mail("hello")), &[NOT_SENT]);
+}
+
+#[test]
+fn a_protocol_error_after_a_request_from_the_server_is_no_rejection() {
+    for asks_client in [true, false] {
+        let setup = Setup::new();
+        let mut guard = setup.start(&[]);
+        let (_, request) = guard.forwarded("send", &mail("hi"));
+        if asks_client {
+            guard.server_sends(&json!({ "jsonrpc": "2.0", "id": "s", "method": "elicitation/create" }));
+            guard.client_receives();
+        }
+        guard
+            .server_sends(&json!({ "id": request["id"], "error": { "code": -32_601, "message": "Method not found" } }));
+        guard.client_receives();
+        assert_eq!(setup.unresolved().len(), usize::from(asks_client));
+    }
+}
+
+#[test]
+fn an_identity_never_lets_the_same_arguments_through() {
+    let setup = Setup::new();
+    let mut guard = setup.start(&["--identity", "send=to"]);
+    guard.client_sends(
+        r#"{"id":"a","method":"tools/call","params":{"name":"send","arguments":{"to":10.50,"text":"a"}}}"#,
+    );
+    guard.respond(&guard.server_receives(), &failure("timed out"));
+    guard.client_receives();
+    assert_error(&guard.intercepted("send", &json!({ "to": 10.5 })), &[UNKNOWN]);
+    guard.kill();
+    let mut guard = setup.start(&["--identity", "send=to,text"]);
+    assert_error(&guard.intercepted("send", &json!({ "to": 10.5, "text": "a" })), &[UNKNOWN]);
+}

@@ -172,6 +172,14 @@ impl<M: Clone> Coordinator<M> {
         }
     }
 
+    /// Records that the client no longer waits for a task.
+    pub(super) fn abandon_task(&mut self, store: &mut impl Store, task: String) {
+        let update = Update { target: Target::Task(task), change: Change::GiveUp { attempt: None }, response: None };
+        if !self.backlog.contains(&update) {
+            self.record(store, Durability::PowerLoss, [update]);
+        }
+    }
+
     /// Takes the end of a task. Returns the receipt for the reply to `request`, which asked about it.
     pub(super) fn finish_task(
         &mut self,

@@ -61,7 +61,7 @@ pub(super) enum Decision {
 /// `earlier` is in the order of the calls. `process` is the one that received `call`.
 pub(super) fn decide(call: &Call, process: ProcessId, earlier: &[Earlier], policy: Policy) -> Decision {
     let (corrected, earlier): (Vec<_>, Vec<_>) =
-        earlier.iter().partition(|earlier| !policy.is_strict && is_correction(call, earlier));
+        earlier.iter().partition(|earlier| !policy.is_strict && is_correction(call, process, earlier));
     let (same, others): (Vec<_>, Vec<_>) =
         earlier.into_iter().partition(|earlier| is_same_operation(call, &earlier.record));
     if let Some(decision) = same.iter().rev().find_map(|earlier| decide_repeat(call, earlier, policy)) {
@@ -90,15 +90,15 @@ pub(super) fn decide(call: &Call, process: ProcessId, earlier: &[Earlier], polic
 }
 
 fn is_same_operation(call: &Call, record: &Record) -> bool {
-    match (&call.identity, &record.identity) {
-        (Some(new), Some(old)) => new == old,
-        _ => call.operation == record.operation,
-    }
+    // Equal arguments have another identity if `--identity` has changed since.
+    call.operation == record.operation || (call.identity.is_some() && call.identity == record.identity)
 }
 
-fn is_correction(call: &Call, earlier: &Earlier) -> bool {
+/// Only a client that received an error can correct its call.
+fn is_correction(call: &Call, process: ProcessId, earlier: &Earlier) -> bool {
     let is_changed = |(name, sent): (&String, &Option<String>)| call.fields.get(name) != sent.as_ref();
-    earlier.state == State::Unknown && earlier.record.blame.iter().any(is_changed)
+    let has_error = earlier.record.waiter == process && !earlier.record.was_abandoned;
+    earlier.state == State::Unknown && has_error && earlier.record.blame.iter().any(is_changed)
 }
 
 /// `None` if the earlier call is no obstacle.

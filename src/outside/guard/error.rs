@@ -58,6 +58,8 @@ pub(super) enum JournalError {
     Locked,
     Full,
     Corrupt,
+    /// The file was removed while the guard had it open.
+    Deleted,
     /// The file belongs to something else.
     Foreign,
     Newer(i64),
@@ -73,6 +75,9 @@ impl fmt::Display for JournalError {
             Self::Corrupt => f.write_str(
                 "the journal is corrupt; check any recent writes by hand, move the file away and restart the guard",
             ),
+            Self::Deleted => {
+                f.write_str("the journal was deleted; check any recent writes by hand and restart the guard")
+            }
             Self::Foreign => {
                 f.write_str("the file is corrupt or is not a guard journal; move it away, or pass another --journal")
             }

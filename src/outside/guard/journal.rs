@@ -2,9 +2,9 @@
 
 mod file;
 mod liveness;
+mod server;
 mod table;
 
-use std::ffi::{OsStr, OsString};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 use std::{fs, path};
@@ -12,10 +12,10 @@ use std::{fs, path};
 use rusqlite::{Connection, TransactionBehavior};
 
 use self::liveness::Liveness;
+pub(super) use self::server::Server;
 pub(super) use self::table::Calls;
 use super::error::{Error, ErrorKind, JournalError};
 use super::record::{BRIEF_RETENTION, ProcessId, now};
-use super::request::digest;
 use super::store::{Durability, Result, Store, Table};
 
 /// How long to wait for another process's transaction.
@@ -31,48 +31,6 @@ pub fn journal_path(chosen: Option<&Path>) -> std::result::Result<PathBuf, Error
     }
 }
 
-/// The server whose calls a guard records.
-#[derive(Clone, Debug, Default)]
-pub(super) struct Server {
-    digest: String,
-    name: String,
-}
-
-impl Server {
-    pub(super) fn new(command: &[OsString]) -> Self {
-        let locate = |(index, word): (usize, &OsString)| {
-            let located = if is_path(word, index == 0) { path::absolute(word).ok() } else { None };
-            located.map_or_else(|| word.clone(), PathBuf::into_os_string).to_string_lossy().into_owned()
-        };
-        let words: Vec<String> = command.iter().enumerate().map(locate).collect();
-        Self { digest: digest(&words.join("\0")), name: name(command) }
-    }
-}
-
-/// `node server.js` is another server in another directory, but `npx server` is not.
-///
-/// Only the spelling counts: a server must stay the same after it has created a file that its command line names.
-fn is_path(word: &OsStr, is_program: bool) -> bool {
-    let path = Path::new(word);
-    let text = word.to_string_lossy();
-    if is_program {
-        return path.components().count() > 1;
-    }
-    let is_suffix = |extension: &OsStr| extension.as_encoded_bytes().first().is_some_and(u8::is_ascii_alphabetic);
-    let is_file_name = path.extension().is_some_and(is_suffix) && !text.starts_with('-') && !text.contains([':', '@']);
-    is_file_name || path.starts_with(".") || path.starts_with("..")
-}
-
-/// The program and its script or package. The rest of a command line may hold credentials.
-fn name(command: &[OsString]) -> String {
-    let is_plain = |word: &&str| word.chars().all(|c| c.is_alphanumeric() || "@/\\._- ".contains(c));
-    let mut words = command.iter().filter_map(|word| word.to_str()).filter(|word| *word != "-y");
-    let program = words.next();
-    let script = words.next().filter(|word| !word.starts_with('-')).filter(is_plain);
-    let names = program.into_iter().chain(script).filter_map(|word| word.rsplit(['/', '\\']).next());
-    names.collect::<Vec<_>>().join(" ")
-}
-
 /// A journal that is opened when it is needed, and again after a failure to open it.
 #[derive(Debug)]
 pub(super) struct Journal {
@@ -81,6 +39,7 @@ pub(super) struct Journal {
     /// `None` for a command that sends no calls.
     process: Option<ProcessId>,
     open: Option<OpenJournal>,
+    is_deleted: bool,
     lock_timeout: Duration,
 }
 
@@ -97,7 +56,14 @@ impl Journal {
     }
 
     pub(super) fn for_review(path: &Path) -> Self {
-        Self { path: path.to_owned(), server: Server::default(), process: None, open: None, lock_timeout: LOCK_TIMEOUT }
+        Self {
+            path: path.to_owned(),
+            server: Server::default(),
+            process: None,
+            open: None,
+            is_deleted: false,
+            lock_timeout: LOCK_TIMEOUT,
+        }
     }
 
     /// Like [`Store::transaction`], with access to the queries that only the journal has.
@@ -112,6 +78,13 @@ impl Journal {
     }
 
     fn try_access<T>(&mut self, durability: Durability, work: impl FnOnce(&mut Calls<'_>) -> Result<T>) -> Result<T> {
+        // SQLite would go on writing to the deleted file, which no later guard can read.
+        if self.open.is_some() && !self.path.exists() {
+            self.is_deleted = true;
+        }
+        if self.is_deleted {
+            return Err(JournalError::Deleted);
+        }
         let open = if let Some(open) = &mut self.open {
             open
         } else {
@@ -139,7 +112,13 @@ impl Journal {
 
     /// Deletes the records whose retention has ended.
     pub(super) fn purge(&mut self) -> Result<()> {
-        self.access(Durability::ProcessCrash, |calls| calls.delete_expired(now()))
+        let deleted = self.access(Durability::ProcessCrash, |calls| calls.delete_expired(now()))?;
+        if let Some(open) = self.open.as_ref().filter(|_| deleted > 0) {
+            // The write-ahead log still has their arguments. If another process is busy, a later purge clears it.
+            open.connection.busy_timeout(LOCK_RETRY_TIMEOUT)?;
+            open.connection.execute_batch("PRAGMA wal_checkpoint(TRUNCATE)")?;
+        }
+        Ok(())
     }
 
     /// Also deletes the finished calls that no other request has joined, because nothing can ask for them any more.
@@ -156,37 +135,5 @@ impl Journal {
 impl Store for Journal {
     fn transaction<T>(&mut self, durability: Durability, work: impl FnOnce(&mut dyn Table) -> Result<T>) -> Result<T> {
         self.access(durability, |calls| work(calls))
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    fn server(line: &str) -> Server {
-        Server::new(&line.split(' ').map(OsString::from).collect::<Vec<_>>())
-    }
-
-    #[test]
-    fn a_server_name_omits_credentials() {
-        for (line, name) in [
-            ("npx -y @acme/mail --token s3cret", "npx mail"),
-            ("/usr/bin/db-server postgres://me:s3cret@db/app", "db-server"),
-            ("mail --token s3cret", "mail"),
-        ] {
-            assert_eq!(server(line).name, name);
-        }
-    }
-
-    /// The digest is stored, so it is part of the format.
-    #[test]
-    fn a_server_is_its_command_line_with_local_files_made_absolute() {
-        for line in ["npx -y mail@1.2", "npx @acme/mail.js", "npx mcp-remote https://example.com/mcp.json"] {
-            assert_eq!(server(line).digest, digest(&line.replace(' ', "\0")));
-        }
-        for file in ["Cargo.toml", "not-yet-created.db", "./data"] {
-            let absolute = path::absolute(file).unwrap();
-            assert_eq!(server(&format!("node {file}")).digest, digest(&format!("node\0{}", absolute.display())));
-        }
     }
 }

@@ -19,12 +19,18 @@ const ERROR_CHARS_MAX: usize = 2_000;
 // Phrases are separated by `|`, and matched against lower-case words.
 const ABOUT_ALL_ARGUMENTS: &str = "validation error|validation failed|invalid argument|invalid arguments|\
     invalid parameter|invalid parameters|invalid params|invalid input";
-const BEFORE_NAME: &str = "invalid|missing|unknown|unexpected|unsupported|malformed";
+const BEFORE_NAME: &str = "invalid|missing|unknown|unexpected|unsupported|malformed|path";
 const FILLER: &str = "required argument parameter param field property value for the";
 const AFTER_NAME: &str = "must|cannot be|should be|required|invalid|is required|is invalid|is missing|is not|is too|\
-    field required|input should|expected";
+    field required|input should|expected|is malformed|has an invalid|not valid";
+/// Beside an argument's value, these make the error a complaint about it.
+const ABOUT_VALUE: &str = "invalid|malformed|not a valid|not valid";
+/// How a validation library lists fields. If none is an argument, it validated something else.
+const ABOUT_FIELDS: &str = "validation error for|validation errors for|path|invalid input expected";
+/// A shorter value may occur in an error by chance.
+const QUOTED_VALUE_BYTES_MIN: usize = 3;
 /// A complaint about these comes after the tool has run.
-const AFTERMATH: &str = "output response result upstream";
+const AFTERMATH: &str = "output response result upstream json errno typeerror function undefined";
 
 /// The call that a response belongs to.
 #[derive(Debug, Default)]
@@ -33,6 +39,8 @@ pub(super) struct Context {
     pub(super) tool: String,
     /// The digest of each argument that was sent.
     pub(super) fields: BTreeMap<String, String>,
+    /// The arguments that were sent.
+    pub(super) values: Value,
     /// The arguments in the tool's schema.
     pub(super) declared: Vec<String>,
 }
@@ -46,6 +54,10 @@ pub(super) fn classify(response: &Message, context: impl FnOnce() -> Context, is
     }
     match response.evidence().outcome {
         _ if error["code"] == URL_ELICITATION_REQUIRED => return Outcome::NeedsInput,
+        evidence::Outcome::Success if is_unflagged_error(response, is_strict) => {
+            return Outcome::Ambiguous(Blame::new());
+        }
+        evidence::Outcome::Ambiguous if describes_object(response) => return Outcome::Success,
         evidence::Outcome::Success | evidence::Outcome::Replay | evidence::Outcome::Accepted => {
             return Outcome::Success;
         }
@@ -65,6 +77,28 @@ pub(super) fn classify(response: &Message, context: impl FnOnce() -> Context, is
         }
         _ => Outcome::Ambiguous(Blame::new()),
     }
+}
+
+/// Many servers return `Error: timed out` as plain text, without `isError`.
+fn is_unflagged_error(response: &Message, is_strict: bool) -> bool {
+    let Some(text) = response.json["result"]["content"][0]["text"].as_str() else { return false };
+    let opening: String = text.trim_start().chars().take_while(|letter| !":\n".contains(*letter)).take(40).collect();
+    let is_error_word = |word: &String| words::lists("error failed exception timeout", word);
+    let opening = words::split(&opening);
+    let has_error_label = opening.first().is_some_and(is_error_word) || opening.last().is_some_and(is_error_word);
+    let is_unexplained = || text.contains(':') && classifier::error_text(text) == Failure::Unrecognised;
+    has_error_label && (is_strict || names_lost_outcome(text) || is_unexplained())
+}
+
+/// Whether a result that only looks like an error names the object that the call made, as `{"id":7,"status":"failed"}` does.
+fn describes_object(response: &Message) -> bool {
+    let output = response.output();
+    let is_flagged = !response.json["error"].is_null() || response.json["result"]["isError"] == true;
+    !is_flagged && !output["id"].is_null() && output["error"].is_null() && !names_lost_outcome(&output.to_string())
+}
+
+fn names_lost_outcome(text: &str) -> bool {
+    matches!(classifier::error_text(text), Failure::TimedOut | Failure::Disconnected | Failure::ServerError(_))
 }
 
 /// A task handle is the result itself in the 2026-07-28 extension, and is nested in 2025-11-25.
@@ -91,9 +125,13 @@ fn blame(error: &str, is_invalid_params: bool, context: &Context) -> Blame {
     let words = words::split(&error.chars().take(ERROR_CHARS_MAX).collect::<String>());
     let names = context.fields.keys().chain(&context.declared);
     let entry = |name: &String| (name.clone(), context.fields.get(name).cloned());
-    let is_about = |name: &&String| complains_about(&words, &words::split(name));
+    let mentions = |phrases| (0..words.len()).any(|at| starts_with(&words[at..], phrases));
+    let quotes = |value: &str| value.len() >= QUOTED_VALUE_BYTES_MIN && error.contains(value) && mentions(ABOUT_VALUE);
+    let is_about = |name: &&String| {
+        complains_about(&words, &words::split(name)) || context.values[name].as_str().is_some_and(quotes)
+    };
     let singled_out: Blame = names.clone().filter(is_about).map(entry).collect();
-    let is_general = is_invalid_params || (0..words.len()).any(|at| starts_with(&words[at..], ABOUT_ALL_ARGUMENTS));
+    let is_general = (is_invalid_params || mentions(ABOUT_ALL_ARGUMENTS)) && !mentions(ABOUT_FIELDS);
     if words.iter().any(|word| words::lists(AFTERMATH, word)) {
         Blame::new()
     } else if singled_out.is_empty() && is_general {
@@ -127,7 +165,8 @@ mod tests {
 
     fn classified(response: &Value, is_strict: bool) -> Outcome {
         let fields = ["amountCents", "body"].map(|name| (name.to_owned(), "digest".to_owned())).into();
-        let context = Context { tool: "pay".into(), fields, declared: vec!["to".into()] };
+        let context =
+            Context { tool: "pay".into(), fields, values: json!({ "body": "hullo" }), declared: vec!["to".into()] };
         classify(&Message::parse(response.to_string()), || context, is_strict)
     }
 
@@ -145,7 +184,12 @@ mod tests {
             (tool_error("Invalid arguments"), &all),
             (json!({ "error": { "code": -32_602, "message": "no" } }), &all),
             (json!({ "error": { "code": -32_602, "message": "Output validation error: body is required" } }), &[]),
+            (tool_error("'hullo' is not a valid greeting"), &["body"]),
             (tool_error("Invalid response body"), &[]),
+            (tool_error("1 validation error for Receipt\nid\n  Field required"), &[]),
+            (tool_error(r#"[{"path":["id"],"message":"Invalid input: expected string"}]"#), &[]),
+            (tool_error("res.body is not a function"), &[]),
+            (tool_error("OSError: [Errno 22] Invalid argument"), &[]),
             (tool_error("Sent the body, but failed to save: invalid session"), &[]),
             (tool_error("502 Bad Gateway: invalid body"), &[]),
             (tool_error("card declined"), &[]),
@@ -159,10 +203,18 @@ mod tests {
     fn strict_mode_doubts_every_error_but_no_interim_result() {
         let unknown = || Outcome::Ambiguous(Blame::new());
         let task = || Outcome::Task("t".into());
+        let text = |text: &str| json!({ "result": { "content": [{ "type": "text", "text": text }] } });
         for (response, normal, strict) in [
             (json!({ "result": { "content": [] } }), Outcome::Success, Outcome::Success),
             (tool_error("Input validation error: 'to' is required"), Outcome::Rejected, unknown()),
             (json!({ "result": { "structuredContent": { "error": "timeout" } } }), unknown(), unknown()),
+            (text("Error: request timed out"), unknown(), unknown()),
+            (text("Failed to pay: 502 Bad Gateway"), unknown(), unknown()),
+            (text("Error: the worker died"), unknown(), unknown()),
+            (text("Error: user not found"), Outcome::Success, unknown()),
+            (text("Created the ticket: login timed out"), Outcome::Success, Outcome::Success),
+            (text(r#"{"id":7,"status":"failed"}"#), Outcome::Success, Outcome::Success),
+            (text(r#"{"id":7,"error":"no receipt"}"#), unknown(), unknown()),
             (json!({ "result": { "resultType": "future" } }), unknown(), unknown()),
             (json!({ "result": { "resultType": "input_required" } }), Outcome::NeedsInput, Outcome::NeedsInput),
             (json!({ "error": { "code": -32_042 } }), Outcome::NeedsInput, Outcome::NeedsInput),

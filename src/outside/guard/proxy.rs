@@ -93,6 +93,8 @@ struct OpenSend {
     ticket: Ticket,
     request: Rc<ToolRequest>,
     overdue_at: Timestamp,
+    /// Whether the server has made a request since. The tool may have started, and may pass on the client's error.
+    may_have_started: bool,
 }
 
 impl Proxy<'_> {
@@ -169,7 +171,8 @@ impl Proxy<'_> {
                 Action::Send { message: request, ticket, arguments, key } => {
                     let id = self.new_id();
                     self.transport.send_to_server(request.to_server(&id, &arguments, key.as_deref()));
-                    self.sends.insert(id, OpenSend { ticket, request, overdue_at: self.settings.overdue_at(now()) });
+                    let overdue_at = self.settings.overdue_at(now());
+                    self.sends.insert(id, OpenSend { ticket, request, overdue_at, may_have_started: false });
                 }
                 Action::Reply { message: request, answer, receipt } => {
                     if let Answer::Unavailable(reason) = &answer {

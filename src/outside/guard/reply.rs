@@ -136,7 +136,7 @@ impl Replies<'_> {
             _ = writeln!(text, "There are {} more such calls.", doubts.len() - LISTED_CALLS_MAX);
         }
         text.push_str("If this call was a retry, do not send it again, and tell the user the outcome above. ");
-        match doubts.first() {
+        match doubts.iter().find(|(earlier, _)| earlier.state != State::Applied) {
             Some((latest, _)) if self.is_strict => {
                 let command = self.resolve_command(latest.record.id);
                 _ = write!(

@@ -95,7 +95,10 @@ const TASKS_EXTENSION: &str = "io.modelcontextprotocol/tasks";
 fn identity<'a>(names: &[String], value: impl Fn(&String) -> Option<&'a str>) -> Option<String> {
     let plain = |text: &str| match serde_json::from_str(text) {
         Ok(Value::String(string)) => string,
-        Ok(Value::Number(_)) => text.strip_suffix(".0").unwrap_or(text).to_owned(),
+        Ok(Value::Number(_)) if text.contains('.') && !text.contains(['e', 'E']) => {
+            text.trim_end_matches('0').trim_end_matches('.').to_owned()
+        }
+        Ok(Value::Number(_)) => text.to_owned(),
         _ => canonical(text),
     };
     let values: BTreeMap<_, _> = names.iter().filter_map(|name| Some((name, plain(value(name)?)))).collect();

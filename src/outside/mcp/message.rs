@@ -24,9 +24,11 @@ pub(crate) struct Message {
 impl Message {
     pub(crate) fn parse(text: String) -> Self {
         let parse = |text: &str| serde_json::from_str::<Value>(text.trim_start_matches('\u{feff}')).ok();
-        // A lone surrogate or deep nesting in the result must not hide the id.
+        // JavaScript writes half a surrogate pair if it cuts a string in the middle of an emoji.
+        let repaired = || text.contains("\\u").then(|| parse(&payload::repair_unicode(text.as_bytes())))?;
+        // Deep nesting in the result must not hide the id.
         let by_field = || Some(raw_fields(&text)?.into_iter().map(|(name, raw)| (name, parse(raw.get()))).collect());
-        Self { json: parse(&text).or_else(by_field).unwrap_or_default(), text }
+        Self { json: parse(&text).or_else(repaired).or_else(by_field).unwrap_or_default(), text }
     }
 
     pub(crate) fn from_bytes(bytes: &[u8]) -> Self {

@@ -70,6 +70,16 @@ pub(crate) fn start_server(command: &[OsString]) -> Result<(Process, Pipes), Sta
 
 /// `None` at the end of the input.
 pub(crate) fn read_line(input: &mut impl BufRead, bytes_max: usize) -> Option<Line> {
+    let not_utf8 = |_| rpc::error(ErrorCode::Parse, &Value::Null, "the message is not valid UTF-8");
+    Some(read_bytes(input, bytes_max)?.and_then(|line| String::from_utf8(line).map_err(not_utf8)))
+}
+
+/// Like [`read_line`], but replaces what is not UTF-8, as the TypeScript SDK does.
+pub(crate) fn read_line_lossily(input: &mut impl BufRead, bytes_max: usize) -> Option<Line> {
+    Some(read_bytes(input, bytes_max)?.map(|line| String::from_utf8_lossy(&line).into_owned()))
+}
+
+fn read_bytes(input: &mut impl BufRead, bytes_max: usize) -> Option<Result<Vec<u8>, Value>> {
     let mut line = Vec::new();
     if input.by_ref().take(OVERSIZE_FACTOR * bytes_max as u64).read_until(b'\n', &mut line).ok()? == 0 {
         return None;
@@ -84,10 +94,8 @@ pub(crate) fn read_line(input: &mut impl BufRead, bytes_max: usize) -> Option<Li
         let message = format!("the message has more than {bytes_max} bytes");
         return Some(Err(rpc::error(ErrorCode::InvalidRequest, &id, &message)));
     }
-    Some(match std::str::from_utf8(&line) {
-        Ok(text) => Ok(text.trim_end_matches(['\r', '\n']).to_owned()),
-        Err(_) => Err(rpc::error(ErrorCode::Parse, &Value::Null, "the message is not valid UTF-8")),
-    })
+    while line.pop_if(|byte| matches!(byte, b'\r' | b'\n')).is_some() {}
+    Some(Ok(line))
 }
 
 #[derive(Deserialize)]

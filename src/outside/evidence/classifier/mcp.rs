@@ -13,6 +13,8 @@ pub(crate) const INVALID_PARAMS: i64 = -32_602;
 pub(crate) fn rpc_error(error: &Value, tool: Option<&str>) -> Failure {
     let message = error["message"].as_str().unwrap_or_default();
     match error["code"].as_i64() {
+        // The client's answer to a tool's request for elicitation or sampling, which the tool passed on.
+        Some(-32_600) if message.ends_with("not supported") => Failure::LooksRejected,
         // Parse error, invalid request and unknown method (JSON-RPC 2.0, section 5.1). Invalid headers, capabilities or
         // version (MCP 2026-07-28). URL elicitation required (MCP 2025-11-25).
         Some(-32_700 | -32_601 | -32_600 | -32_022..=-32_020 | -32_042) => Failure::Rejected,
@@ -147,6 +149,7 @@ mod tests {
             let failure = rpc_error(&json!({"code": code, "message": "invalid"}), None);
             assert_eq!(failure.is_ambiguous(), is_ambiguous, "{code}");
         }
+        assert!(rpc_error(&json!({"code": -32_600, "message": "Elicitation not supported"}), None).is_ambiguous());
         assert_eq!(tool_result(&json!({"content": [{"type": "text", "text": "timed out"}]}), None), None);
     }
 }

@@ -32,8 +32,9 @@ impl Calls<'_> {
         Ok(self.connection.query_row("SELECT server_name FROM calls WHERE id = ?", [id], |row| row.get(0))?)
     }
 
-    pub(super) fn delete_expired(&self, now: Timestamp) -> Result<()> {
-        self.execute("DELETE FROM calls WHERE expires_at <= ?", [now])
+    /// Returns their number.
+    pub(super) fn delete_expired(&self, now: Timestamp) -> Result<usize> {
+        Ok(self.connection.execute("DELETE FROM calls WHERE expires_at <= ?", [now])?)
     }
 
     /// Deletes the calls of `process` that had one request and expire by `limit`.

@@ -66,7 +66,7 @@ impl Proxy<'_> {
 
     /// Returns whether to hold the cancellation back. A server that got it would not send the result of the write.
     fn cancel(&mut self, id: &Value) -> bool {
-        self.task_requests.remove(id);
+        self.cancel_task_request(id);
         self.discovery.cancel(id) || self.coordinator.cancel(&mut self.journal, &id.to_string(), now())
     }
 

@@ -38,12 +38,15 @@ impl Proxy<'_> {
             Some("notifications/tools/list_changed") => self.forget_tools(),
             Some("notifications/progress") if self.redirect_progress(&message) => return,
             Some("notifications/tasks") => return self.on_task_notification(message),
+            Some(method) if method != "ping" && message.is_request() => {
+                self.sends.values_mut().for_each(|send| send.may_have_started = true);
+            }
             _ => {}
         }
         self.send_to_client(message.text);
     }
 
-    /// Takes the error response that stands in for a message that is too long or not UTF-8.
+    /// Takes the error response that stands in for a message that is too long.
     fn on_unreadable(&mut self, error: &Value) {
         let id = &error["id"];
         warn(&format!("cannot read the server's output: {}", error["error"]["message"].as_str().unwrap_or_default()));
@@ -60,10 +63,14 @@ impl Proxy<'_> {
         let context = || Context {
             tool: request.name().to_owned(),
             fields: request.to_call(self.options, 0).fields,
+            values: request.message.arguments(),
             declared: request.tool.arguments.clone(),
         };
         let outcome = match response {
-            Some(response) => classify(response, context, self.options.strict),
+            Some(response) => {
+                let may_be_passed_on = send.may_have_started && !response.json["error"].is_null();
+                classify(response, context, self.options.strict || may_be_passed_on)
+            }
             None => Outcome::Ambiguous(Blame::new()),
         };
         let text = response.map(|response| response.text.as_str());

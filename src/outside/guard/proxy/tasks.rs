@@ -17,25 +17,44 @@ use crate::model::json::plain;
 #[derive(Debug)]
 pub(super) struct TaskRequest {
     task: String,
-    /// Whether the response is that of the tool call itself.
-    wants_result: bool,
+    method: Method,
     arrived_at: Timestamp,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Method {
+    Get,
+    /// The response is that of the tool call itself.
+    Result,
+    Cancel,
 }
 
 impl Proxy<'_> {
     pub(super) fn note_task_request(&mut self, request: &Message, arrived_at: Timestamp) {
-        let method = &request.json["method"];
-        if (method == "tasks/get" || method == "tasks/result")
-            && let Some(task) = request.json["params"].get("taskId").map(plain)
-            && self.task_requests.len() < OPEN_CALLS_MAX
-        {
-            let noted = TaskRequest { task, wants_result: method == "tasks/result", arrived_at };
-            self.task_requests.insert(request.id().clone(), noted);
+        let method = match request.json["method"].as_str() {
+            Some("tasks/get") => Method::Get,
+            Some("tasks/result") => Method::Result,
+            Some("tasks/cancel") => Method::Cancel,
+            _ => return,
+        };
+        let Some(task) = request.json["params"].get("taskId").map(plain) else { return };
+        if method == Method::Cancel {
+            self.coordinator.abandon_task(&mut self.journal, task.clone());
+        }
+        if self.task_requests.len() < OPEN_CALLS_MAX {
+            self.task_requests.insert(request.id().clone(), TaskRequest { task, method, arrived_at });
+        }
+    }
+
+    /// A client that stops waiting for a task's result may retry the call.
+    pub(super) fn cancel_task_request(&mut self, id: &Value) {
+        if let Some(request) = self.task_requests.remove(id) {
+            self.coordinator.abandon_task(&mut self.journal, request.task);
         }
     }
 
     pub(super) fn on_task_response(&mut self, request: TaskRequest, response: Message) {
-        let end = if request.wants_result {
+        let end = if request.method == Method::Result {
             Some(self.task_end(&response))
         } else if let Some(status) = member(&response.text, "result") {
             self.read_task_status(status)
@@ -49,7 +68,9 @@ impl Proxy<'_> {
             let receipt = self.coordinator.finish_task(&mut self.journal, request.task, end, id, request.arrived_at);
             self.deliver(response.text, receipt, true);
         } else {
-            self.coordinator.poll_task(&mut self.journal, request.task, now());
+            if request.method != Method::Cancel {
+                self.coordinator.poll_task(&mut self.journal, request.task, now());
+            }
             self.send_to_client(response.text);
         }
     }

@@ -13,7 +13,7 @@ use std::thread::{self, Builder};
 use std::time::Duration;
 
 use crate::guard::record::{Timestamp, now};
-use crate::mcp::pipes::{Line, read_line};
+use crate::mcp::pipes::{Line, read_line, read_line_lossily};
 use crate::process::{Process, StartError};
 
 const MESSAGE_BYTES_MAX: usize = 16 * 1024 * 1024;
@@ -104,7 +104,9 @@ fn spawn_reader(
 ) -> io::Result<()> {
     let read = move || {
         let mut input = BufReader::new(input);
-        while let Some(line) = read_line(&mut input, MESSAGE_BYTES_MAX) {
+        // A write's arguments must not change on their way, but a damaged result is better than none.
+        let next_line = if from == Peer::Server { read_line_lossily } else { read_line };
+        while let Some(line) = next_line(&mut input, MESSAGE_BYTES_MAX) {
             let is_blank = line.as_ref().is_ok_and(|text| text.trim().is_empty());
             if !is_blank && events.send(Event::Message { from, line, at: now() }).is_err() {
                 return;
