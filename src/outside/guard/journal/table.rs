@@ -43,12 +43,13 @@ impl Calls<'_> {
     }
 
     fn execute(&self, statement: &str, parameters: impl Params) -> Result<()> {
-        self.connection.execute(statement, parameters)?;
+        self.connection.prepare_cached(statement)?.execute(parameters)?;
         Ok(())
     }
 
     fn select(&self, condition: &str, parameters: impl Params) -> Result<Vec<Record>> {
-        let mut statement = self.connection.prepare(&format!("SELECT id, {COLUMNS} FROM calls WHERE {condition}"))?;
+        let mut statement =
+            self.connection.prepare_cached(&format!("SELECT id, {COLUMNS} FROM calls WHERE {condition}"))?;
         Ok(statement.query_map(parameters, read)?.collect::<rusqlite::Result<_>>()?)
     }
 
