@@ -244,3 +244,28 @@ fn a_conflict_may_be_a_lock_until_something_shows_otherwise() {
         assert_eq!((run.code, &*run.with_status(status)), (code, "replay"), "{message}: {}", run.summary());
     });
 }
+
+#[test]
+fn a_lock_is_recognised_behind_a_success_or_another_temporary_error() {
+    let cases: [(&[Quirk], &str, &str); 6] = [
+        (&[Quirk::LockIsSuccess(200), Quirk::StuckOnHangUp], "disconnect", "disconnect"),
+        (&[Quirk::LockIsSuccess(202), Quirk::StuckOnHangUp], "disconnect", "disconnect"),
+        (&[Quirk::FailsAsLocked, Quirk::StuckOnError], "", "after-error"),
+        (&[Quirk::FailsAsLocked], "", ""),
+        (&[Quirk::LockIsSuccess(200)], "concurrent history", ""),
+        (&[Quirk::LockIsSuccess(202)], "concurrent history", ""),
+    ];
+    in_parallel(cases, |(quirks, needed, failing)| {
+        let run = probe(&Service::start(quirks), &[DATA, COUNT, OPTIONAL, &[&skip_slow(needed)]]);
+        let actual = (&*run.with_status("fail"), &*run.with_status("unknown"));
+        assert_eq!(actual, (failing, ""), "{quirks:?}\n{}", run.summary());
+        assert!(failing.is_empty() || run.check(failing)["defect"] == "stuck-key", "{}", run.summary());
+    });
+}
+
+#[test]
+fn another_operations_result_fails_whatever_its_id_is_called() {
+    let service = Service::start(&[Quirk::ReplaysLatest, Quirk::OrderNumbers]);
+    let run = probe(&service, &[DATA, COUNT, &[&skip_slow("history")]]);
+    assert_eq!(run.with_status("fail"), "history", "{}", run.summary());
+}

@@ -44,7 +44,13 @@ pub(crate) enum Quirk {
     KeyedByInstance,
     /// Commits half of a body, and replays that success.
     AcceptsHalfBody,
+    /// Replays the response that it stored last, whichever key that belongs to.
+    ReplaysLatest,
+    /// Its handler fails with a message that sounds like a lock.
+    FailsAsLocked,
     // Harmless variations.
+    /// Answers a request for a locked key with this success status, and "processing".
+    LockIsSuccess(u16),
     LosesLocation,
     RefusesRepeats,
     /// Answers every completed repeat with a 409 that has this message.
@@ -365,6 +371,12 @@ impl Service {
             match known.response {
                 Some(stored) => return Some(self.replay(stored, request)),
                 None if self.has(Quirk::WaitsForLock) => thread::sleep(Duration::from_millis(5)),
+                None if self.has(Quirk::LockIsSuccess(200)) || self.has(Quirk::LockIsSuccess(202)) => {
+                    let status = if self.has(Quirk::LockIsSuccess(200)) { 200 } else { 202 };
+                    let id = (status == 202).then_some(("id".to_owned(), json!(0)));
+                    let body = id.into_iter().chain([("item".to_owned(), json!("still processing"))]).collect();
+                    return Some(Response { status, headers: String::new(), body: Value::Object(body) });
+                }
                 None => return Some(error(if self.has(Quirk::LockIs500) { 500 } else { 409 }, "in progress")),
             }
         }
@@ -382,6 +394,12 @@ impl Service {
                 }
                 Quirk::WritesOnReplay => self.write(request),
                 Quirk::WritesLateOnReplay => self.write_later(request, Duration::from_millis(300)),
+                Quirk::ReplaysLatest => {
+                    let keys = self.keys.lock();
+                    let latest =
+                        keys.values().filter(|entry| entry.response.is_some()).max_by_key(|entry| entry.created);
+                    stored = latest.and_then(|entry| entry.response.clone()).unwrap_or(stored);
+                }
                 Quirk::LosesLocation => stored.headers.clear(),
                 Quirk::EmptyReplay => stored = Response { status: 200, headers: String::new(), body: json!({}) },
                 _ => {}
@@ -405,7 +423,8 @@ impl Service {
             if self.has(Quirk::WritesBeforeError) {
                 self.write(request);
             }
-            return error(500, "the handler failed");
+            let is_locked = self.has(Quirk::FailsAsLocked);
+            return if is_locked { error(409, "the database is locked") } else { error(500, "the handler failed") };
         }
         if self.has(Quirk::UniqueItems) && self.rows.lock().iter().any(|row| row.item == *item) {
             return error(409, "this item exists");

@@ -134,6 +134,11 @@ impl Response {
         content(self) == content(other)
     }
 
+    /// Whether the bodies differ at most in words that contain a digit.
+    pub(crate) fn same_wording(&self, other: &Self) -> bool {
+        self.body.map(|body| body.wording) == other.body.map(|body| body.wording)
+    }
+
     /// Whether this describes another object than `other`: by its id, or like "order 2" after "order 1".
     pub fn is_distinct_from(&self, other: &Self) -> bool {
         let is_renumbered = |(own, other): (Body, Body)| own.wording == other.wording && own.numbers != other.numbers;

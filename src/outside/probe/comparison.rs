@@ -109,6 +109,11 @@ impl Comparison {
         self.has_unique_ids
     }
 
+    /// Whether any field tells results apart, whatever its name.
+    pub(super) fn has_identifiers(&self) -> bool {
+        self.has_unique_ids || !self.identifiers.is_empty()
+    }
+
     pub(super) fn relation(&self, one: &Reply, other: &Reply) -> Relation {
         let any = |agrees| self.identifiers.iter().any(|path| one.fields.agree(&other.fields, path) == Some(agrees));
         // A top-level `id` belongs to an envelope only if the result has an `id` of its own.

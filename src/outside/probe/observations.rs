@@ -51,6 +51,11 @@ impl Observations {
         trial.counted().map(|counted| counted.div_ceil(unit))
     }
 
+    /// By how much one operation raises the count.
+    pub(super) const fn unit(&self) -> u64 {
+        if let Counting::Reliable { unit } = self.counting { unit } else { 1 }
+    }
+
     /// The response to the very first request.
     fn first_success(&self) -> Option<&Reply> {
         self.of(Check::Replay).first()?.first().success()
@@ -95,9 +100,13 @@ impl Observations {
     }
 }
 
-/// Whether `reply` is a 202 that stands in for a result, from a service that normally responds like `usual`.
+/// Whether `reply` is a success that only stands in for a result, from a service that normally responds like `usual`.
 pub(super) fn is_interim(reply: &Reply, usual: &Reply) -> bool {
-    reply.status == Some(202) && usual.status != Some(202) && !reply.fields.has_same_paths(&usual.fields)
+    // A result in its usual form may well describe an order that is "processing".
+    let reports_progress =
+        reply.mentions_progress && !usual.mentions_progress && !reply.fields.has_same_paths(&usual.fields);
+    let asks_to_wait = reply.status == Some(202) || (reply.retry_after.is_some() && usual.retry_after.is_none());
+    usual.status != Some(202) && !reply.evidence.same_wording(&usual.evidence) && (asks_to_wait || reports_progress)
 }
 
 /// Whether `reply` refuses a repeat of `original` for good, and not because the key is still locked.

@@ -18,8 +18,9 @@ use crate::mcp::message::Message;
 use crate::mcp::outcome;
 use crate::model::json::plain;
 
-/// How a service says that the first request has not finished. These only add a doubt to a refusal.
-const IN_PROGRESS: [&str; 8] = [
+/// How a service says that the first request has not finished. These only add a doubt.
+const IN_PROGRESS: [&str; 9] = [
+    "status processing",
     "in progress",
     "inprogress",
     "in flight",
@@ -47,7 +48,7 @@ pub(super) struct Reply {
     pub(super) is_tool_result: bool,
     /// Whether it has a header such as `Idempotent-Replayed: true`.
     pub(super) is_marked_replay: bool,
-    mentions_progress: bool,
+    pub(super) mentions_progress: bool,
     /// Whether it is a 409 or a tool error that does not say that the first request has finished. The draft's only
     /// meaning for 409 is "still in progress".
     pub(super) may_be_lock: bool,
@@ -91,7 +92,7 @@ impl Reply {
             is_tool_result,
             is_marked_replay: pairs().any(|(name, value)| fields::marks_replay(name, value))
                 || message.is_some_and(|message| message.json["result"]["_meta"]["idempotentReplayed"] == true),
-            mentions_progress: !evidence.outcome.looks_successful() && mentions_progress(content),
+            mentions_progress: mentions_progress(content),
             may_be_lock: (status == 409 || is_tool_result) && !reports_completion(content),
             retry_after: retry_after(response.headers()),
             location: location.and_then(|location| location.split('?').next()).map(|location| redactor.text(location)),
@@ -165,8 +166,12 @@ fn tool_failure(message: &Message, tool: Option<&str>) -> Option<Failure> {
 /// A message such as "already processed or in progress" names both states, and so says nothing.
 fn mentions_progress(body: &str) -> bool {
     let text = spaced_words(body);
+    let names_both = mentions(&text, &["or"])
+        && mentions(&text, &["already"])
+        && mentions(&text, &["processed", "completed"])
+        && !mentions(&text, &["being processed"]);
     // As the last word, "processing" is a state and not a verb.
-    (mentions(&text, &IN_PROGRESS) || text.ends_with(" processing ")) && !mentions(&text, &["or"])
+    (mentions(&text, &IN_PROGRESS) || text.ends_with(" processing ")) && !names_both
 }
 
 /// Whether a refusal says that the first request has finished, and nothing to the contrary.
@@ -206,7 +211,12 @@ mod tests {
 
     #[test]
     fn only_a_running_request_counts_as_in_progress() {
-        for body in [r#"{"code":"request_in_progress"}"#, "The key is locked", r#"{"status":"processing"}"#] {
+        for body in [
+            r#"{"code":"request_in_progress"}"#,
+            "The key is locked",
+            "In progress. Wait or use a new key.",
+            r#"{"status":"processing"}"#,
+        ] {
             assert!(mentions_progress(body), "{body}");
         }
         for body in ["duplicate blocked", "error processing a duplicate", "already processed or in progress"] {

@@ -14,7 +14,7 @@ use super::Check;
 use super::judge::{self, Advice, Cause, Defect, Finding, Status};
 use super::observations::{Counting, Observations};
 use super::target::Target;
-use super::trial::Trial;
+use super::trial::{Role, Trial};
 use crate::model::SimDuration;
 
 /// An output format.
@@ -82,7 +82,17 @@ impl Report {
         // If even a plain retry duplicates or is stuck, that explains every other case of it.
         let is_general = matches!(defect, Defect::Duplicate | Defect::StuckKey)
             && self.findings[&Check::Replay].defect == Some(defect);
-        let source = if is_general { Check::Replay } else { check };
+        // A race that one instance loses too has nothing to do with the second.
+        let is_same_race = check == Check::SecondInstance
+            && self.trial(check).is_some_and(|trial| trial.first().role == Role::Copy)
+            && self.findings[&Check::Concurrent].defect == Some(defect);
+        let source = if is_general {
+            Check::Replay
+        } else if is_same_race {
+            Check::Concurrent
+        } else {
+            check
+        };
         Some(self.findings[&source].cause.unwrap_or(Cause::usual(defect, source)).advice())
     }
 

@@ -113,6 +113,12 @@ impl Exchange {
         self.reply().is_some_and(Reply::is_temporary)
     }
 
+    /// Whether this retry met a lock, and not the temporary error of `first` again.
+    pub(super) fn is_locked_after(&self, first: &Self) -> bool {
+        let is_other_error = |(own, error): (&Reply, &Reply)| own.mentions_progress && !own.resembles(error);
+        self.is_temporary() && (!first.is_temporary() || self.reply().zip(first.reply()).is_some_and(is_other_error))
+    }
+
     pub(super) fn is_rate_limited(&self) -> bool {
         self.status() == Some(429)
     }

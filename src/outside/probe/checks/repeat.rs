@@ -176,8 +176,11 @@ impl Runner<'_> {
         let first = self.trial.first().clone();
         if first.success().is_none() {
             self.settle().await;
-            let fails_alike =
-                |retry: &Exchange| retry.status() == first.status() && retry.is_temporary() == first.is_temporary();
+            let fails_alike = |retry: &Exchange| {
+                retry.status() == first.status()
+                    && retry.is_temporary() == first.is_temporary()
+                    && !retry.is_locked_after(&first)
+            };
             self.retry(&request, fails_alike).await;
         }
         self.finish(Check::AfterError).await;

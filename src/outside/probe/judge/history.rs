@@ -77,7 +77,7 @@ impl Judge<'_> {
             self.observations.results(one).any(is_same)
         };
         let mut indexed = operations.iter().enumerate();
-        self.comparison.has_unique_ids()
+        self.comparison.has_identifiers()
             && indexed.any(|(index, one)| operations[..index].iter().any(|other| is_shared(one, other)))
     }
 

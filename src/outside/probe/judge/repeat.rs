@@ -60,6 +60,8 @@ impl Judge<'_> {
             finding
         } else if !retries.is_empty() && retries.iter().all(Exchange::is_marked_replay) {
             finding.because(Cause::HandlerRunsOnReplay)
+        } else if !retries.is_empty() && retries.iter().all(Exchange::is_refused) {
+            finding.because(Cause::HandlerRunsOnRefusal)
         } else if retries.first().is_some_and(|retry| retry.success().is_none()) {
             finding.because(Cause::ResponseNeverStored)
         } else if retries.first().is_some_and(is_replayed) {
@@ -78,6 +80,10 @@ impl Judge<'_> {
         self.no_duplicate()?;
         self.completed_retry_is_answered(circumstances)?;
         self.one_effect_is_proven()?;
+        let mut plain_retries = self.observations.of(Check::Replay).iter();
+        if plain_retries.all(|trial| Judge { trial, ..*self }.keeps_its_id().is_ok()) {
+            self.keeps_its_id()?;
+        }
         Ok(pass(format!("1 effect for a retry {circumstances}")))
     }
 
@@ -116,7 +122,8 @@ impl Judge<'_> {
             // The copies made one result between them, so it was the retry that found the key gone.
             let mut results = copies().filter_map(Exchange::success);
             let has_one_result = results.next().is_some() && results.next().is_none();
-            if has_one_result && finding.defect == Some(Defect::Duplicate) {
+            let copies_wrote_once = copies().filter_map(|copy| copy.counted).sum::<u64>() <= self.observations.unit();
+            if has_one_result && copies_wrote_once && finding.defect == Some(Defect::Duplicate) {
                 finding.because(Cause::RefusalChangesKey)
             } else {
                 finding
@@ -202,7 +209,7 @@ impl Judge<'_> {
             .reply()
             .zip(first.reply())
             .is_some_and(|(reply, error)| !reply.is_success() && !reply.is_marked_replay && !reply.resembles(error));
-        let is_locked = retry.is_temporary() && !first.is_temporary();
+        let is_locked = retry.is_locked_after(first);
         let failed_again = (has_same_error && retry.is_marked_replay())
             || (retry.status() == first.status() && !is_locked && !matches!(retry.ending, Ending::TimedOut))
             || (retry.status().is_some_and(|status| status >= 500 && status != 503) && !is_locked);

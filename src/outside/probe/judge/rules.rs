@@ -12,6 +12,9 @@ impl Judge<'_> {
     pub(super) fn no_duplicate(&self) -> Rule {
         let requests = self.trial.exchanges.len();
         let is_different = |one: &Reply, other: &Reply| self.comparison.relation(one, other) == Relation::Different;
+        // Without a field that is named like an id, only responses of one form can be compared.
+        let are_alike =
+            |one: &Reply, other: &Reply| one.names_other_object(other) || one.evidence.same_wording(&other.evidence);
         let is_doubtful = |one: &Reply, other: &Reply| self.comparison.relation(one, other) != Relation::Same;
         let is_renumbered = || {
             evidence::estimate(self.observations.results(self.trial).map(|reply| &reply.evidence)).min > 1
@@ -23,7 +26,7 @@ impl Judge<'_> {
             Some(effects @ 2..) => {
                 Err(fail(Defect::Duplicate, format!("{effects} effects from {requests} requests with one key")))
             }
-            Some(_) if self.any_two_results(|one, other| is_different(one, other) && one.names_other_object(other)) => {
+            Some(_) if self.any_two_results(|one, other| is_different(one, other) && are_alike(one, other)) => {
                 Err(fail(Defect::OtherResult, "requests with one key got different ids"))
             }
             None if self.has_different_results() || is_renumbered() => {
@@ -72,7 +75,9 @@ impl Judge<'_> {
 
     /// The last retry must name the result, if the first success did.
     pub(super) fn keeps_its_id(&self) -> Rule {
-        let results = self.trial.last().success().zip(self.observations.results(self.trial).next());
+        let has_id = |reply: &&Reply| reply.evidence.same_object(&reply.evidence).is_some();
+        let all = || self.observations.results(self.trial);
+        let results = self.trial.last().success().zip(all().find(has_id).or_else(|| all().next()));
         let is_lost = results.is_some_and(|(reply, original)| reply.evidence.same_object(&original.evidence).is_none());
         if is_lost && self.comparison.has_unique_ids() {
             return Err(fail(Defect::OtherResult, "1 effect, but the retry's response lost the id of the result"));
