@@ -216,3 +216,49 @@ fn a_log_with_a_damaged_start_is_not_skipped_as_some_other_file() {
         assert_contains(&(output.stdout + &output.stderr), &["damaged.jsonl"]);
     }
 }
+
+#[test]
+fn a_write_is_cleared_only_if_the_output_shows_that_it_never_ran() {
+    let no_directory = "Exit code 1\nbash: line 1: cd: app: No such file or directory";
+    for (before, result, expected) in [
+        ("make && echo built &&", "Exit code 2\nno rule", 0),
+        ("pkill -f server\necho checking\n", "Exit code 144", 0),
+        ("cd app &&", no_directory, 0),
+        ("cd app;", no_directory, 1),
+        ("make && echo built &&", "Exit code 5\nbuilt", 1),
+        ("make && echo built &&", TIMEOUT, 1),
+        ("make && echo built;", "Exit code 5", 1),
+        ("make &&\necho built\n", "Exit code 5", 1),
+        ("make && echo built; A=1 &&", "Exit code 5", 1),
+        ("make || echo failed &&", "Exit code 5", 1),
+        ("echo built > log &&", "Exit code 5", 1),
+        ("echo built | wc &&", "Exit code 5", 1),
+        ("A=$(echo built);", "Exit code 5", 1),
+        ("if make; then\n:\necho built\nfi\n", "Exit code 5", 1),
+    ] {
+        let line = format!("{before} {POST} | jq .");
+        assert_eq!(findings(&[bash(&line, result), bash(POST, "done")]), expected, "{before}");
+    }
+}
+
+#[test]
+fn logins_and_model_requests_are_safe_to_repeat() {
+    for (request, expected) in [
+        ("shop.test/api/auth/login -d user=ann", 0),
+        ("shop.test/oauth/token -d grant_type=client_credentials", 0),
+        (r#"relay.test/ask -d '{"model":"m","messages":[]}'"#, 0),
+        ("shop.test/api/auth/signup -d user=ann", 1),
+        ("shop.test/tokens -d name=ci", 1),
+    ] {
+        let line = format!("curl {request}");
+        assert_eq!(findings(&[bash(&line, TIMEOUT), bash(&line, "done")]), expected, "{request}");
+    }
+}
+
+#[test]
+fn a_call_that_a_session_logs_twice_is_one_call() {
+    let lines =
+        |minute| session_lines("s", None, minute, TIMEOUT).replace(r#":"t""#, r#":"toolu_0123456789abcdefghij""#);
+    let analysis = analyze(&(lines(0) + &lines(1)));
+    assert_eq!((analysis.summary.tool_calls, analysis.findings.len()), (1, 0));
+}

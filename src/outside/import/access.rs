@@ -109,7 +109,7 @@ impl Access {
         }
     }
 
-    /// Classifies an HTTP request. Searches and telemetry use `POST` too.
+    /// Classifies an HTTP request. Searches, logins and telemetry use `POST` too.
     pub(super) fn of_request(method: &str, path: &str) -> Self {
         const READ_ENDPOINTS: &str = "search msearch query lookup list get find count validate preview";
         let access = Self::of_method(method);
@@ -119,7 +119,14 @@ impl Access {
             words::split(last_segment).first().is_some_and(|verb| words::lists(READ_ENDPOINTS, verb))
                 && Self::of_name(last_segment) <= Some(Self::Read)
         };
-        if access == Self::MayWrite && (is_telemetry || is_read()) { Self::Read } else { access }
+        let is_login = || {
+            let words = words::split(last_segment);
+            let is_token = words == ["token"] && path.contains("auth");
+            is_token
+                || words.last().is_some_and(|last| words::lists("login signin logout", last))
+                || words == ["sign", "in"]
+        };
+        if access == Self::MayWrite && (is_telemetry || is_read() || is_login()) { Self::Read } else { access }
     }
 
     /// Classifies a GraphQL or JSON-RPC payload. `None` if it is neither.

@@ -16,7 +16,8 @@ pub(super) fn of_request(method: &str, url: &str, body: &Value) -> Access {
         return by_method;
     }
     let path = url.split('?').next().unwrap_or(url);
-    let by_url = || if is_model_url(path) { Access::Read } else { Access::of_request(method, path) };
+    let asks_model = body["model"].is_string() && body["messages"].is_array();
+    let by_url = || if asks_model || is_model_url(path) { Access::Read } else { Access::of_request(method, path) };
     of_sql(body).or_else(|| Access::of_payload(body)).unwrap_or_else(by_url)
 }
 

@@ -11,6 +11,7 @@ mod arguments;
 mod code;
 mod here_documents;
 mod http;
+mod preconditions;
 mod programs;
 mod syntax;
 mod wrappers;
@@ -20,6 +21,7 @@ use std::collections::HashMap;
 use serde_json::{Map, Value, json};
 
 use self::arguments::Identity;
+pub(super) use self::preconditions::Preconditions;
 use self::programs::Action;
 use self::syntax::{Command, Parser};
 use self::wrappers::Inner;
@@ -109,11 +111,12 @@ struct Scope {
     depth: usize,
     /// Whether the shell does not wait for it.
     is_detached: bool,
+    preconditions: Preconditions,
 }
 
 impl Scope {
     fn inside(&self, target: &str) -> Self {
-        Self { target: format!("{}{target}", self.target), depth: self.depth + 1, ..*self }
+        Self { target: format!("{}{target}", self.target), depth: self.depth + 1, ..self.clone() }
     }
 }
 
@@ -130,10 +133,13 @@ impl Finder {
     fn line(&mut self, line: &str, mut input: Option<String>, scope: &Scope) {
         let commands = self.parser.commands(line);
         let waits = commands.iter().any(|command| command.words[0] == "wait");
-        for mut command in commands {
+        let preconditions = preconditions::of_commands(&commands);
+        for (mut command, own) in commands.into_iter().zip(preconditions) {
+            // The output of an inner line may go anywhere.
+            let preconditions = if scope.depth == 0 { own } else { scope.preconditions.clone() };
             command.input = command.input.or(input.take());
             let is_detached = scope.is_detached || (command.is_detached && !waits);
-            self.command(command, &Scope { is_detached, ..scope.clone() });
+            self.command(command, &Scope { is_detached, preconditions, ..scope.clone() });
         }
     }
 
@@ -195,9 +201,13 @@ impl Finder {
         };
         // As the name of a field, the target and subcommand must be equal, but do not make two calls look alike.
         let identity = Value::Object(Map::from_iter([(format!("$ {} {subcommand}", scope.target), json!(fields))]));
-        let is_known = self.writes.iter().any(|write| write.program == program && write.identity == identity);
-        if !is_known && self.writes.len() < WRITES_MAX {
-            let step = Step { is_detached: scope.is_detached, ..Step::new(kind) };
+        let known = self.writes.iter_mut().find(|write| write.program == program && write.identity == identity);
+        if let Some(write) = known {
+            // Either of the two may have run.
+            write.step.preconditions = Preconditions::default();
+        } else if self.writes.len() < WRITES_MAX {
+            let step =
+                Step { is_detached: scope.is_detached, preconditions: scope.preconditions.clone(), ..Step::new(kind) };
             self.writes.push(Write { program, access, identity, key, step });
         }
     }

@@ -74,7 +74,7 @@ impl ToolCall {
 
 impl ToolResult {
     fn output(&self) -> Output<'_> {
-        Output { text: &self.text, is_error: self.is_error, exit_code: self.exit_code }
+        Output { text: &self.text, is_error: self.is_error, exit_code: self.exit_code, is_whole: true }
     }
 }
 

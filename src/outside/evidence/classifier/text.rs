@@ -17,7 +17,7 @@ const TIMED_OUT: &str = "timed out|timed-out|timedout|timeouterror|timeout error
     no response|no reply|took too long";
 const NOT_SENT: &str = "connection refused|connectionrefused|econnrefused|enotfound|eai again|name not resolved|\
     could not resolve|name resolution|name or service not known|no such host|unknownhost|internet disconnected|\
-    unreachable|failed to connect|connection attempts failed|err blocked|err cert|certificate verify|\
+    unreachable|connect eperm|failed to connect|connection attempts failed|err blocked|err cert|certificate verify|\
     unknown host|ns error offline|proxy connection failed|err ssl|handshake fail";
 const SERVER_ERRORS: [(&str, u16); 4] = [
     ("gateway timeout|gateway time-out", 504),
@@ -107,7 +107,9 @@ pub(super) fn names_settled_conflict(body: &str) -> bool {
 fn normalized(text: &str) -> String {
     let head = prefix(text, MESSAGE_END_BYTES);
     let tail_start = prefix(text, text.len().saturating_sub(MESSAGE_END_BYTES)).len().max(head.len());
-    format!("{head}{}", &text[tail_start..]).to_lowercase().replace(['_', '\u{a0}'], " ")
+    let text = format!("{head}{}", &text[tail_start..]).to_lowercase().replace(['_', '\u{a0}'], " ");
+    // A field that denies a timeout names none.
+    text.replace("timed out: false", "")
 }
 
 fn prefix(text: &str, bytes: usize) -> &str {
@@ -165,6 +167,7 @@ mod tests {
     fn a_message_is_ambiguous_unless_it_names_a_rejection() {
         for (message, expected) in [
             ("EOF", Failure::Unrecognised),
+            ("SandboxDenied { timed_out: false }", Failure::LooksRejected),
             ("httpx.ReadError", Failure::Unrecognised),
             ("context canceled", Failure::TimedOut),
             ("MCP error -32001: Request timed out", Failure::TimedOut),

@@ -2,7 +2,7 @@
 
 use super::{first_line, named_failure, of_error, of_tool_result, starts_as_error, was_not_run};
 use crate::evidence::words;
-use crate::import::shell::ProgramKind;
+use crate::import::shell::{Preconditions, ProgramKind};
 use crate::import::task::Outcome;
 
 /// The exit code of `timeout(1)`, which Codex uses too.
@@ -30,8 +30,9 @@ const START_FAILURES: [&str; 10] = [
 ];
 
 /// A write within a command line.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Debug)]
 pub(in crate::import) struct Step {
+    pub preconditions: Preconditions,
     pub kind: ProgramKind,
     /// Whether the shell left it running, with `&`.
     pub is_detached: bool,
@@ -47,6 +48,8 @@ pub(in crate::import) struct Output<'a> {
     pub text: &'a str,
     pub is_error: bool,
     pub exit_code: Option<i64>,
+    /// False for the answer to a poll, which lacks what the command printed before.
+    pub is_whole: bool,
 }
 
 impl<'a> Output<'a> {
@@ -102,11 +105,17 @@ impl<'a> Output<'a> {
 
 impl Step {
     /// The only command of its line.
-    pub(in crate::import) const fn new(kind: ProgramKind) -> Self {
-        Self { kind, is_detached: false, is_last: true, is_followed_by_request: false }
+    pub(in crate::import) fn new(kind: ProgramKind) -> Self {
+        Self {
+            preconditions: Preconditions::default(),
+            kind,
+            is_detached: false,
+            is_last: true,
+            is_followed_by_request: false,
+        }
     }
 
-    pub(in crate::import) fn outcome(self, mut output: Output<'_>) -> Outcome {
+    pub(in crate::import) fn outcome(&self, mut output: Output<'_>) -> Outcome {
         if let Some(code) = output.echoed_exit_code().filter(|code| *code != 0 && !output.is_error) {
             output = Output { exit_code: Some(code), is_error: true, ..output };
         }
@@ -116,6 +125,12 @@ impl Step {
             !header.starts_with("Command:") && named_failure(first_line(header)) == Some(Outcome::TimedOut);
         if is_cut_short || output.exit_code == Some(TIMED_OUT) || output.running_handle().is_some() {
             return Outcome::TimedOut;
+        }
+        if output.is_whole
+            && output.exit_code.is_some_and(|code| code != 0)
+            && self.preconditions.are_unmet(output.text)
+        {
+            return Outcome::NotSent;
         }
         if self.is_detached && !output.is_error {
             return Outcome::TimedOut;
@@ -134,7 +149,11 @@ impl Step {
         if !output.is_error {
             let outcome = of_tool_result(printed.trim(), false);
             // Without an exit code, or with that of a later `tail`, a crash is only seen in the text.
-            return if outcome.is_success() || printed.trim_start().starts_with('{') {
+            return if outcome.is_success() {
+                // The response may follow other commands' output.
+                let last_line = printed.trim_end().lines().next_back().filter(|line| line.starts_with('{'));
+                last_line.map(|line| of_tool_result(line, false)).filter(|last| last.is_ambiguous()).unwrap_or(outcome)
+            } else if printed.trim_start().starts_with('{') {
                 outcome
             } else {
                 self.failure(output)
@@ -143,7 +162,7 @@ impl Step {
         self.failure(output)
     }
 
-    fn failure(self, output: Output<'_>) -> Outcome {
+    fn failure(&self, output: Output<'_>) -> Outcome {
         let printed = output.parts().1;
         if output.exit_code.is_none() && was_not_run(printed) {
             return of_error(printed);
@@ -168,10 +187,12 @@ impl Step {
     }
 
     /// With `-s`, curl reports a failure only by its exit code, or by the status that `-w` prints.
-    fn curl_failure(self, output: Output<'_>) -> Option<Outcome> {
+    fn curl_failure(&self, output: Output<'_>) -> Option<Outcome> {
         let printed = output.parts().1;
         let in_message = printed.split_once("curl: (").and_then(|(_, rest)| rest.split(')').next()?.parse().ok());
-        match in_message.or(output.exit_code.filter(|_| self.is_last)) {
+        // With `-sv`, only the trace shows that no connection was made.
+        let never_connected = printed.contains("* Failed to connect to ") && !printed.contains("* Connected to ");
+        match in_message.or(never_connected.then_some(7)).or(output.exit_code.filter(|_| self.is_last)) {
             Some(28) => named_failure(printed).or(Some(Outcome::TimedOut)),
             // A bad option or URL, no address, no connection, an unreadable file, or a failed TLS handshake.
             Some(2 | 3 | 5..=7 | 26 | 35 | 60) => {

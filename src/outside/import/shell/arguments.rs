@@ -2,6 +2,7 @@
 
 use serde_json::{Map, Value};
 
+use super::syntax::assignment;
 use crate::evidence::{fields, words};
 
 /// Options that change how long a command waits, or how it prints its result. Each takes a value.
@@ -41,7 +42,12 @@ impl Identity {
     fn add_pair(&mut self, name: &str, value: &str) {
         match value.split_once([':', '=']).filter(|(inner, _)| fields::is_key(inner)) {
             Some((inner, key)) => self.add(inner, key.trim().into()),
-            None => self.add(name, structured(value)),
+            // `-d a=1 -d b=2` may come in any order.
+            None if name != "operand" && assignment(value).is_some() => {
+                let (field, value) = assignment(value).unwrap_or_default();
+                self.add(&format!("{name} {field}"), value.into());
+            }
+            None => self.add(name, structured(value.trim_start_matches("./"))),
         }
     }
 

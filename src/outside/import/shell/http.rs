@@ -39,7 +39,9 @@ impl Part {
             "-F" | "--form" | "--form-string" | "--data-urlencode" | "--field" | "--raw-field" => Self::Field,
             "-f" if is_api => Self::Field,
             "-q" | "-t" | "--jq" if is_api => Self::Other,
-            "--output" | "--write-out" | "--user" | "--cookie" | "--cacert" | "--proxy" | "--auth" => Self::Other,
+            "--output" | "--write-out" | "--user" | "--cookie" | "--cacert" | "--proxy" | "--auth" | "--timeout" => {
+                Self::Other
+            }
             _ if option.starts_with("--data") => Self::Body,
             _ if option.len() == 2 && option.ends_with(|letter| CURL_VALUE_LETTERS.contains(letter)) => Self::Other,
             _ => return None,
@@ -150,7 +152,7 @@ impl Request {
                 identity.add(&name, value.trim().into());
             }
         }
-        identity.add("url", url.trim_end_matches('/').into());
+        identity.add("url", url.trim_matches('/').into());
         identity.add("body", body);
         Some(Action { subcommand: method.to_owned(), ..Action::new(program, Access::MayWrite, identity) })
     }

@@ -12,7 +12,7 @@ const INTERPRETERS: &str = "python py node deno bun tsx ts-node ruby php perl ba
 /// Programs that run a named script or task of a project.
 const TASK_RUNNERS: &str = "npm pnpm yarn make just task rake rails java dotnet mix";
 /// The options of those and of interpreters that take a value.
-const RUNNER_OPTIONS: &str = "-r -C -F -W -X --filter --prefix --cwd --dir --workspace --require --import --loader";
+const RUNNER_OPTIONS: &str = "-d -r -C -F -W -X --filter --prefix --cwd --dir --workspace --require --import --loader";
 const SCRIPT_EXTENSIONS: &str = "sh bash py js mjs cjs ts mts rb php pl ps1";
 const DATABASE_CLIENTS: &str = "psql mysql mariadb sqlite sqlcmd duckdb clickhouse-client cqlsh bq";
 /// Programs whose only job is to send a message or queue a job.
@@ -28,7 +28,7 @@ const SERVICE_CLIENTS: [(&str, usize); 3] =
     [("kubectl oc heroku", 1), ("gh glab aws stripe jira temporal", 2), ("gcloud az doctl twilio", 4)];
 /// The options that such clients take before a subcommand. Each has a value.
 const CONTEXT_OPTIONS: &str = "-n -R --namespace --context --kubeconfig --profile --region --project --repo \
-    --endpoint-url --output --api-key";
+    --endpoint-url --cli-read-timeout --cli-connect-timeout --request-timeout --output --api-key";
 /// Subcommands that only read, only change the local machine, or set a state that a repeat leaves as it is.
 const REPEATABLE: &str = "status checks logs tail top events explain ps resources version help whoami info listen forward proxy exec \
     attach auth login logout config configure completion extension alias components checkout clone cp sync delete remove \
@@ -100,7 +100,7 @@ pub(super) fn action(command: &Command) -> Option<Action> {
         return request.into_action(program);
     } else if words::lists(DATABASE_CLIENTS, unversioned(program)) || program == "redis-cli" {
         return statement(program, arguments, input);
-    } else if words::lists(SENDERS, program) {
+    } else if words::lists(SENDERS, program) || (program == "kcat" && arguments.iter().any(|word| word == "-P")) {
         Action::new(program, Access::Create, Identity::of_arguments(arguments))
     } else if let Some((_, depth)) = service {
         subcommand(program, arguments, *depth)?
@@ -175,7 +175,7 @@ fn other_program(program: &str, arguments: &[String]) -> Option<Action> {
     };
     let (path, options) = arguments.split_at(length);
     Some(Action {
-        subcommand: path.join(" "),
+        subcommand: path.join(" ").replace("publish", "pub"),
         ..Action::new(program, Access::MayWrite, Identity::of_arguments(options))
     })
 }

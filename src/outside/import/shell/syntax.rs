@@ -1,6 +1,6 @@
 //! Splits a shell line into simple commands, with `brush-parser`'s tokenizer and word parser.
 //!
-//! Control flow does not matter here: any command in the line may have run. A line that is invalid, or beyond the limits,
+//! Any command in the line may have run, unless its [preconditions](super::preconditions) rule that out. A line that is invalid, or beyond the limits,
 //! is split at white space and separators instead, so that it cannot hide a write.
 
 use std::collections::HashMap;
@@ -18,11 +18,43 @@ const WORK_BYTES_MAX: usize = 256 << 10;
 const EXPANSIONS_MAX: usize = 64;
 /// The word parser backtracks, in time exponential in the number of open brackets.
 const BRACKET_DEPTH_MAX: usize = 4;
+/// Words and operators that make the order of commands depend on more than `&&` and `||`.
+const NESTING: &str = "if while until for case function ( { !";
 /// Reserved words and built-ins that may come before a command or an assignment.
 const PREFIXES: &str = "if then elif else while until do ! { } export local readonly";
 
+/// What comes before a command.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(super) enum Separator {
+    /// `;`, `&`, a line break or nothing.
+    Sequence,
+    And,
+    /// `||`, or anything that is not known.
+    #[default]
+    Or,
+    Pipe,
+}
+
+impl Separator {
+    fn of(operator: &str) -> Self {
+        match operator {
+            ";" | "&" | "\n" => Self::Sequence,
+            "&&" => Self::And,
+            "|" | "|&" => Self::Pipe,
+            _ => Self::Or,
+        }
+    }
+}
+
 #[derive(Debug, Default, PartialEq, Eq)]
+#[expect(clippy::struct_excessive_bools, reason = "independent facts, not states")]
 pub(super) struct Command {
+    pub follows: Separator,
+    /// Whether its line has a branch, a loop, a group or a subshell.
+    pub is_nested: bool,
+    /// Whether its output becomes part of another command.
+    pub is_substituted: bool,
+    pub is_redirected: bool,
     /// The program and its arguments, without quotes and redirections.
     pub words: Vec<String>,
     /// Its standard input, if the line spells that out.
@@ -63,16 +95,29 @@ impl Parser {
 
     fn group(&mut self, tokens: &[Token]) -> Vec<Command> {
         let mut commands = Vec::new();
-        let mut command = Command::default();
+        let is_nested = tokens.iter().any(|token| words::lists(NESTING, token.to_str()));
+        let is_substituted = self.depth > 1;
+        let start = |follows, input| Command { follows, is_nested, is_substituted, input, ..Command::default() };
+        let mut command = start(Separator::Sequence, None);
         let mut redirection = None;
         let mut pipeline_start = 0;
         for (index, token) in tokens.iter().enumerate() {
             match token {
-                Token::Operator(operator, _) if is_redirection(token) => redirection = Some(operator.as_str()),
+                Token::Operator(operator, _) if is_redirection(token) => {
+                    redirection = Some(operator.as_str());
+                    command.is_redirected = true;
+                }
+                // A line break after `&&` or `|` continues the line.
+                Token::Operator(operator, _) if operator == "\n" && command.words.is_empty() => redirection = None,
                 Token::Operator(operator, _) => {
                     redirection = None;
                     let is_pipe = operator.starts_with('|') && operator != "||";
-                    let next = Command { input: if is_pipe { command.output() } else { None }, ..Command::default() };
+                    let mut follows = Separator::of(operator);
+                    // An assignment is not kept, so the chain that it starts is not known.
+                    if follows != Separator::Sequence && prefix_length(&command.words) == command.words.len() {
+                        follows = Separator::Or;
+                    }
+                    let next = start(follows, if is_pipe { command.output() } else { None });
                     self.finish(std::mem::replace(&mut command, next), &mut commands);
                     // The tokenizer splits `&>file` in two.
                     if operator == "&" && !tokens.get(index + 1).is_some_and(is_redirection) {

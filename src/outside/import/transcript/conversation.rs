@@ -46,6 +46,7 @@ pub(super) struct Conversation {
     undo_count: usize,
     /// For each tool call, what identifies it in a copy of the conversation.
     pub identities: Vec<Option<Fingerprint>>,
+    known_calls: HashSet<Fingerprint>,
     writes: Vec<Write>,
     reads: Vec<Read>,
     /// The steps of edits and other changes that are safe to repeat.
@@ -110,6 +111,7 @@ impl Conversation {
             turn: 0,
             undo_count: 0,
             identities: Vec::new(),
+            known_calls: HashSet::new(),
             writes: Vec::new(),
             reads: Vec::new(),
             idempotent_steps: Vec::new(),
@@ -129,6 +131,8 @@ impl Conversation {
             Entry::User => self.turn += 1,
             Entry::Assistant(text) => self.last_messages.extend(excerpt(&text).map(|text| (self.turn, text))),
             Entry::Call(call) if call.may_be_logged && self.open.contains_key(&call.id) => {}
+            // A session may log an earlier call again, with its id.
+            Entry::Call(call) if call.identity(stamp).is_some_and(|identity| !self.known_calls.insert(identity)) => {}
             Entry::Call(call) => {
                 let id = call.id.clone();
                 self.latest_id.clone_from(&id);
@@ -161,7 +165,7 @@ impl Conversation {
         if uses[0].access == Access::Read && !is_matched {
             let operation = uses[0].operation.as_str().into();
             let lookup = Lookup { at: self.step, operation, by_key: false, found: Found::Unknown };
-            let arguments = uses[0].step.and(uses[0].payload.arguments.as_ref());
+            let arguments = uses[0].step.as_ref().and(uses[0].payload.arguments.as_ref());
             let command = arguments.and_then(|arguments| arguments.payload).map(|payload| payload.stable);
             // The user has already said that such a command only reads.
             let command = command.filter(|_| !uses[0].is_declared);

@@ -69,6 +69,8 @@ fn message(message: &Value) -> Option<Parsed> {
     }
     let text = message_text(content);
     if is_user {
+        // A simulated user may call tools too.
+        add_openai_calls(message, &mut parsed);
         // Anthropic and Gemini send tool results in the user's name.
         if parsed.entries.is_empty() {
             parsed.entries.push(result_in_text(&text).unwrap_or(Entry::User));

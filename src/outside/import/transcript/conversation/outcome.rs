@@ -2,14 +2,15 @@
 
 use super::Write;
 use crate::evidence::classifier::text;
+use crate::import::failure::command::Output;
 use crate::import::task::Outcome;
 use crate::import::transcript::ToolResult;
 use crate::import::{access, failure};
 
 impl Write {
     pub(super) fn outcome(&self, result: &ToolResult) -> Outcome {
-        if let Some(step) = self.command {
-            return step.outcome(result.output());
+        if let Some(step) = &self.command {
+            return step.outcome(Output { is_whole: self.call.end.is_none(), ..result.output() });
         }
         let outcome = failure::of_tool_result(&result.text, result.is_error);
         if outcome.is_success() {

@@ -2,6 +2,8 @@
 
 use std::collections::HashMap;
 
+use serde_json::Value;
+
 use super::{Conversation, Write};
 use crate::evidence::Fingerprint;
 use crate::import::access::{self, Access};
@@ -53,6 +55,12 @@ impl Write {
         self.call.outcome().is_some_and(|outcome| !outcome.is_success() && !outcome.is_ambiguous())
     }
 
+    /// The whole command line.
+    fn line(&self) -> Option<Value> {
+        let mut input = self.call.arguments.as_ref()?.to_map();
+        input.remove("command").or_else(|| input.remove("cmd"))
+    }
+
     /// How a call without an error ended, given that the agent repeated it. `None` if it still counts as a success.
     fn outcome_before(&self, repeat: &Self, is_direct: bool) -> Option<Outcome> {
         let responses = self.call.response.as_deref().zip(repeat.call.response.as_deref());
@@ -70,7 +78,11 @@ impl Write {
             Receipt::Empty if is_same_turn && creates && self.command.is_none() => Some(Outcome::SERVER_ERROR),
             Receipt::Empty | Receipt::Unclear(_) if is_direct && !is_usual => {
                 // Some tools, such as a click in a browser, describe whatever they lead to.
-                let is_known_write = self.command.is_some() || access::is_named_write(&self.operation);
+                let is_known_write = match self.command {
+                    // Another line may simply print something else.
+                    Some(_) => self.receipt == Receipt::Empty || self.line() == repeat.line(),
+                    None => access::is_named_write(&self.operation),
+                };
                 let is_retry = repeat.receipt == Receipt::Confirmed || (is_same_turn && is_known_write);
                 is_retry.then_some(Outcome::SERVER_ERROR)
             }
