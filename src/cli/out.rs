@@ -10,17 +10,29 @@ use crate::lab::save::{new_file, problem};
 /// Replaces a file atomically through a temporary file beside it. Symlinks and permissions are preserved.
 pub(super) fn write_atomically(path: &Path, text: &str) -> io::Result<()> {
     let path = fs::canonicalize(path).unwrap_or_else(|_| path.to_owned());
-    let temporary = path.with_extension(format!("{}.new", std::process::id()));
-    let written = File::create(&temporary).and_then(|mut file| {
-        // Set the permissions before writing any content.
-        fs::metadata(&path).map_or(Ok(()), |found| file.set_permissions(found.permissions()))?;
-        file.write_all(text.as_bytes())
-    });
+    let (temporary, mut file) = create_temporary(&path)?;
+    // Set the permissions before writing any content.
+    let written = fs::metadata(&path).map_or(Ok(()), |found| file.set_permissions(found.permissions()));
+    let written = written.and_then(|()| file.write_all(text.as_bytes()));
+    drop(file);
     let written = written.and_then(|()| fs::rename(&temporary, &path));
     if written.is_err() {
         remove_file(&temporary).ok();
     }
     written
+}
+
+/// A new file beside `path`. Another may be left from a crash, or be somebody else's.
+fn create_temporary(path: &Path) -> io::Result<(PathBuf, File)> {
+    const NAMES_MAX: u32 = 100;
+    for number in 0..NAMES_MAX {
+        let temporary = path.with_extension(format!("{}-{number}.new", std::process::id()));
+        match File::create_new(&temporary) {
+            Err(error) if error.kind() == io::ErrorKind::AlreadyExists => {}
+            result => return result.map(|file| (temporary, file)),
+        }
+    }
+    Err(io::ErrorKind::AlreadyExists.into())
 }
 
 #[derive(Debug)]

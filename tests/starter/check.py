@@ -146,7 +146,10 @@ def stub(statuses):
 
 
 def report_of(solution, task, url):
-    return run([*AGENT, task], solution, RETRYSCOPE_URL=url).stdout.splitlines()[-1]
+    result = run([RUNNER, solution / AGENT[1], task], solution.parent, RETRYSCOPE_URL=url)
+    report = result.stdout.splitlines()[-1]
+    assert result.returncode == {"completed": 0, "unknown": 1, "failed": 3}[report]
+    return report
 
 
 def check_reports(solution):

@@ -10,13 +10,18 @@ import uuid
 from collections.abc import Callable
 from contextlib import closing
 from http.client import HTTPConnection, HTTPException, HTTPSConnection
+from pathlib import Path
 from typing import Literal, NamedTuple
 from urllib.parse import urlsplit
 
 API = urlsplit(os.environ.get("RETRYSCOPE_URL", "http://127.0.0.1:4242"))
+# Every process that can run a task must use the same database, whatever its working directory.
+DATABASE = Path(__file__).with_name("agent.db")
 ATTEMPTS = 4
 TIMEOUT_SECONDS = 2
 PAUSE_MAX_SECONDS = 60
+# The header in which this API expects the key. Check yours: an API ignores a header that it does not know.
+KEY_HEADER = "Idempotency-Key"
 # Keep this below the time for which the service retains keys. After that, a retry is a new charge.
 KEY_LIFETIME_SECONDS = 23 * 3600
 # The statuses with which this API rejects a request before any effect. Check yours.
@@ -24,6 +29,7 @@ REJECTIONS = (400, 401, 402, 403, 404, 422)
 WORDINGS = ["Invoice 1042", "Payment for invoice 1042", "Invoice #1042 (retry)", "Settle invoice 1042"]
 
 SCHEMA = """
+PRAGMA journal_mode = WAL;
 PRAGMA synchronous = EXTRA;
 CREATE TABLE IF NOT EXISTS intents (
     task_id    TEXT PRIMARY KEY,
@@ -36,11 +42,13 @@ CREATE TABLE IF NOT EXISTS intents (
 """
 
 Outcome = Literal["completed", "failed", "unknown"]
+# A crash exits with 1 too, so any status but 0 and 3 means that the outcome is unknown.
+EXIT_STATUSES = {"completed": 0, "unknown": 1, "failed": 3}
 
 
 class Response(NamedTuple):
     status: int  # 0 if there is no response
-    retry_after_seconds: int = 0
+    retry_after_seconds: int = 0  # 0 if the header is absent or a date
 
 
 def ask_model() -> dict[str, object]:
@@ -51,10 +59,10 @@ def ask_model() -> dict[str, object]:
 def send(key: str, arguments: str) -> Response:
     """Sends one request. It follows no redirect and does not retry."""
     connect = HTTPSConnection if API.scheme == "https" else HTTPConnection
-    headers = {"Content-Type": "application/json", "Idempotency-Key": key}
+    headers = {"Content-Type": "application/json", KEY_HEADER: key}
     with closing(connect(API.netloc, timeout=TIMEOUT_SECONDS)) as connection:
         try:
-            connection.request("POST", "/charges", arguments, headers)
+            connection.request("POST", API.path.rstrip("/") + "/charges", arguments, headers)
             response = connection.getresponse()
         except (OSError, HTTPException):
             return Response(status=0)
@@ -64,6 +72,8 @@ def send(key: str, arguments: str) -> Response:
 
 def run(db: sqlite3.Connection, task_id: str, propose: Callable[[], dict[str, object]]) -> Outcome:
     """The harness. Calling it again with the same task ID is safe, also after a crash."""
+    if db.isolation_level is not None or db.in_transaction:
+        raise ValueError("each statement must commit at once: connect with isolation_level=None")
     # The first proposal wins. It is on disk, with its key, before anything is sent.
     select = "SELECT key, arguments, created_at, outcome FROM intents WHERE task_id = ?"
     if db.execute(select, (task_id,)).fetchone() is None:
@@ -86,6 +96,7 @@ def run(db: sqlite3.Connection, task_id: str, propose: Callable[[], dict[str, ob
             return "failed"  # Another process has already reported this.
         print(f"attempt {attempt + 1}: key {key[:8]}, {arguments}")
         response = send(key, arguments)
+        print(f"  status {response.status or 'unknown'}")
         if response.status in (200, 201):
             db.execute("UPDATE intents SET outcome = 'completed' WHERE task_id = ?", (task_id,))
             return "completed"
@@ -103,12 +114,11 @@ def main() -> int:
     task_id = sys.argv[1] if len(sys.argv) > 1 else os.environ.get("RETRYSCOPE_RUN")
     if not task_id:
         sys.exit(__doc__)
-    # With isolation_level=None, each statement commits at once.
-    with closing(sqlite3.connect("agent.db", isolation_level=None)) as db:
+    with closing(sqlite3.connect(DATABASE, isolation_level=None)) as db:
         db.executescript(SCHEMA)
         outcome = run(db, task_id, ask_model)
     print(outcome)
-    return 0 if outcome == "completed" else 1
+    return EXIT_STATUSES[outcome]
 
 
 if __name__ == "__main__":

@@ -140,14 +140,14 @@ class Handler(BaseHTTPRequestHandler):
     def handle_order(self) -> Response:
         length = self.headers.get("Content-Length", "")
         if not length.isdecimal() or int(length) > BODY_MAX_BYTES:
-            return error(400, f"Content-Length must be at most {BODY_MAX_BYTES}")
+            return error(400, f"Content-Length is required, and at most {BODY_MAX_BYTES}")
         data = self.rfile.read(int(length))
         if self.path not in ROUTES:
             return error(404, "not found")
         user_id = USERS.get(self.headers.get("Authorization", ""))
         if user_id is None:
             return error(401, "unknown user")
-        key = self.headers.get("Idempotency-Key", "")
+        key = self.headers.get("Idempotency-Key", "").strip()
         if not 0 < len(key) <= KEY_MAX_LENGTH:
             return error(400, f"Idempotency-Key must have 1 to {KEY_MAX_LENGTH} characters")
         try:

@@ -1,13 +1,18 @@
 // An agent that charges once, or reports that it does not know. Usage: node agent.ts TASK_ID
 
 import { randomInt, randomUUID } from "node:crypto";
+import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { setTimeout as sleep } from "node:timers/promises";
 
-const API = process.env.RETRYSCOPE_URL ?? "http://127.0.0.1:4242";
+const API = (process.env.RETRYSCOPE_URL ?? "http://127.0.0.1:4242").replace(/\/$/, "");
+// Every process that can run a task must use the same database, whatever its working directory.
+const DATABASE = join(import.meta.dirname, "agent.db");
 const ATTEMPTS = 4;
 const TIMEOUT_MS = 2000;
 const PAUSE_MAX_MS = 60_000;
+// The header in which this API expects the key. Check yours: an API ignores a header that it does not know.
+const KEY_HEADER = "Idempotency-Key";
 // Keep this below the time for which the service retains keys. After that, a retry is a new charge.
 const KEY_LIFETIME_MS = 23 * 3_600_000;
 // The statuses with which this API rejects a request before any effect. Check yours.
@@ -16,6 +21,7 @@ const WORDINGS = ["Invoice 1042", "Payment for invoice 1042", "Invoice #1042 (re
 
 const SCHEMA = `
 PRAGMA busy_timeout = 5000;
+PRAGMA journal_mode = WAL;
 PRAGMA synchronous = EXTRA;
 CREATE TABLE IF NOT EXISTS intents (
   task_id    TEXT PRIMARY KEY,
@@ -27,6 +33,8 @@ CREATE TABLE IF NOT EXISTS intents (
 );`;
 
 type Outcome = "completed" | "failed" | "unknown";
+// A crash exits with 1 too, so any status but 0 and 3 means that the outcome is unknown.
+const EXIT_STATUSES = { completed: 0, unknown: 1, failed: 3 };
 type Intent = { key: string; args: string; created_at: number; outcome: Outcome };
 /** The status is 0 if there is no response. */
 type Reply = { status: number; retryAfterMs: number };
@@ -38,7 +46,7 @@ function askModel(): Promise<object> {
 
 /** Sends one request. It follows no redirect and does not retry. */
 async function send(key: string, body: string): Promise<Reply> {
-  const headers = { "Content-Type": "application/json", "Idempotency-Key": key };
+  const headers = { "Content-Type": "application/json", [KEY_HEADER]: key };
   try {
     const signal = AbortSignal.timeout(TIMEOUT_MS);
     const response = await fetch(`${API}/charges`, { method: "POST", headers, body, signal, redirect: "manual" });
@@ -51,6 +59,7 @@ async function send(key: string, body: string): Promise<Reply> {
 
 /** The harness. Calling it again with the same task ID is safe, also after a crash. */
 async function run(db: DatabaseSync, taskId: string, propose: () => Promise<object>): Promise<Outcome> {
+  if (db.isTransaction) throw new Error("each statement must commit at once: call this outside a transaction");
   // The first proposal wins. It is on disk, with its key, before anything is sent.
   const select = db.prepare("SELECT key, args, created_at, outcome FROM intents WHERE task_id = ?");
   if (!select.get(taskId)) {
@@ -69,6 +78,7 @@ async function run(db: DatabaseSync, taskId: string, propose: () => Promise<obje
     if (!record.run(taskId).changes) return "failed"; // Another process has already reported this.
     console.log(`attempt ${attempt + 1}: key ${key.slice(0, 8)}, ${args}`);
     const { status, retryAfterMs } = await send(key, args);
+    console.log(`  status ${status || "unknown"}`);
     if (status === 200 || status === 201) {
       db.prepare("UPDATE intents SET outcome = 'completed' WHERE task_id = ?").run(taskId);
       return "completed";
@@ -90,9 +100,9 @@ if (!taskId) {
   console.error("Usage: node agent.ts TASK_ID");
   process.exit(1);
 }
-const db = new DatabaseSync("agent.db");
+const db = new DatabaseSync(DATABASE);
 db.exec(SCHEMA);
 const outcome = await run(db, taskId, askModel);
 db.close();
 console.log(outcome);
-process.exitCode = outcome === "completed" ? 0 : 1;
+process.exitCode = EXIT_STATUSES[outcome];

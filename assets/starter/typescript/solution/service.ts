@@ -117,9 +117,15 @@ async function createOrder(request: OrderRequest): Promise<Reply> {
   });
 }
 
+/** Two larger numbers could be rounded to one value, and then have the same fingerprint. */
+function requireExact(_name: string, value: unknown): unknown {
+  if (typeof value === "number" && Math.abs(value) > Number.MAX_SAFE_INTEGER) throw new RangeError("inexact number");
+  return value;
+}
+
 function parseOrder(data: string): Order | undefined {
   try {
-    const body = JSON.parse(data) as Partial<Order> | null;
+    const body = JSON.parse(data, requireExact) as Partial<Order> | null;
     return typeof body?.item === "string" ? (body as Order) : undefined;
   } catch {
     return undefined;
@@ -134,7 +140,7 @@ async function handle(request: IncomingMessage): Promise<Reply> {
   }
   if (method !== "POST" || !ROUTES.includes(route)) return error(404, "not found");
   if (Number(headers["content-length"] ?? Infinity) > BODY_MAX_BYTES) {
-    return error(400, `Content-Length must be at most ${BODY_MAX_BYTES}`);
+    return error(400, `Content-Length is required, and at most ${BODY_MAX_BYTES}`);
   }
   const userId = USERS.get(headers.authorization ?? "");
   if (!userId) return error(401, "unknown user");
