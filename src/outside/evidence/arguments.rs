@@ -232,15 +232,19 @@ fn may_change_in_retry(name: &str, first: &Value, second: &Value) -> bool {
     is_generated || is_retry_setting(name) || fields::role(name) != fields::Role::Argument
 }
 
-/// Whether a field is named like a reference to something, as `order_id` is and `run_id` is not.
-pub(super) fn names_reference(name: &str) -> bool {
-    LabelKind::of(name).is_some()
+/// Whether a field is named after one run or attempt, as `run_id` is.
+pub(super) fn names_run(name: &str) -> bool {
+    words::split(name).iter().any(|word| words::lists(PER_ATTEMPT, word) || words::lists("job workflow step", word))
 }
 
-/// With or without hyphens.
+/// A UUID with or without hyphens, or a ULID, after any prefix such as `ord_`.
 pub(super) fn is_uuid(value: &Value) -> bool {
-    let is_plain = |text: &str| text.len() == 32 && text.bytes().all(|byte| byte.is_ascii_hexdigit());
-    value.as_str().is_some_and(|text| text.split('-').map(str::len).eq([8, 4, 4, 4, 12]) || is_plain(text))
+    let Some(text) = value.as_str() else { return false };
+    let parts: Vec<&str> = text.rsplit(['-', '_', ':']).take(5).collect();
+    let is_hex = parts[0].len() == 32 && parts[0].bytes().all(|byte| byte.is_ascii_hexdigit());
+    let is_ulid =
+        parts[0].len() == 26 && parts[0].starts_with('0') && parts[0].bytes().all(|byte| byte.is_ascii_alphanumeric());
+    is_hex || is_ulid || parts.iter().map(|part| part.len()).eq([12, 4, 4, 4, 8])
 }
 
 fn vocabulary(text: &str) -> BTreeSet<String> {

@@ -63,6 +63,9 @@ pub enum Doubt {
     #[strum(to_string = "The number of effects differs from the fault-free run's. Pass --expect with the number that \
         the client intends.")]
     CountDiffers,
+    #[strum(to_string = "The total is as expected, but a request took effect twice and the client failed, so a task \
+        may be missing. Pass --key with a field that tells the tasks apart.")]
+    IdenticalTasks,
 }
 
 /// An assumption or explanation that leaves the verdict known.
@@ -124,6 +127,8 @@ pub struct Assessment {
     pub(crate) has_tested_effect: bool,
     /// The index of the first call of each task whose route never changed the count.
     pub(crate) uncounted: Vec<usize>,
+    /// Whether `--key` named the tasks, and no call had an idempotency key.
+    pub(crate) has_only_names: bool,
     pub identity: Source,
     pub effects: Source,
     pub doubts: BTreeSet<Doubt>,

@@ -2,10 +2,10 @@
 
 use std::hash::{DefaultHasher, Hash, Hasher};
 
-use chrono::NaiveDateTime;
+use chrono::{DateTime, NaiveDateTime};
 use serde_json::Value;
 
-use super::arguments::{is_uuid, names_reference};
+use super::arguments::{is_uuid, names_run};
 use super::fields::{self, Role};
 use super::payload::Fingerprint;
 
@@ -19,7 +19,7 @@ const ZONE_OFFSET_MAX_S: u64 = 14 * 3_600;
 pub(super) struct Outline {
     /// Route and payload without volatile fields and clock readings: what stays if a job runs a step again.
     pub content: Fingerprint,
-    /// `content` without the UUIDs in fields that are not named as a reference, such as `run_id`.
+    /// `content` without the UUIDs in fields such as `run_id`.
     pub without_run_ids: Fingerprint,
     /// `content` without any UUID: what stays if a client generates its order number for each attempt.
     pub without_uuids: Fingerprint,
@@ -91,17 +91,23 @@ impl Reader {
             }
             scalar if self.now_unix_s.is_some_and(|now| is_clock_reading(scalar, now)) => {}
             scalar if !is_uuid(scalar) => scalar.hash(&mut self.other_values),
-            uuid if names_reference(name) => uuid.hash(&mut self.references),
+            uuid if !names_run(name) => uuid.hash(&mut self.references),
             uuid => uuid.hash(&mut self.run_ids),
         }
     }
 }
 
-/// Whether a value is the present time: as Unix time in any unit down to nanoseconds, or in ISO 8601.
+/// Whether a value is the present time: as Unix time in any unit down to nanoseconds, in ISO 8601 or as an HTTP date.
 fn is_clock_reading(value: &Value, now_unix_s: u64) -> bool {
     match value {
         Value::Number(number) => is_unix_time(&number.to_string(), now_unix_s),
-        Value::String(text) => is_unix_time(text, now_unix_s) || is_local_time(text, now_unix_s),
+        Value::String(text) => {
+            let dated = DateTime::parse_from_rfc3339(text).or_else(|_| DateTime::parse_from_rfc2822(text));
+            match dated.map(|time| u64::try_from(time.timestamp())) {
+                Ok(unix_s) => unix_s.is_ok_and(|unix_s| unix_s.abs_diff(now_unix_s) <= CLOCK_SKEW_S),
+                Err(_) => is_unix_time(text, now_unix_s) || is_local_time(text, now_unix_s),
+            }
+        }
         _ => false,
     }
 }
@@ -112,13 +118,13 @@ fn is_unix_time(text: &str, now_unix_s: u64) -> bool {
     whole.is_some_and(|whole| [1, 1_000, 1_000_000, 1_000_000_000].into_iter().any(|unit| is_now(whole, unit)))
 }
 
-/// Many clients omit the offset, so any time zone will do.
+/// Many clients omit the offset, so any time zone will do. A whole minute is an appointment, not a reading.
 fn is_local_time(text: &str, now_unix_s: u64) -> bool {
     let parse = |format| NaiveDateTime::parse_and_remainder(text, format).ok();
     let Some((time, _)) = parse("%Y-%m-%dT%H:%M:%S").or_else(|| parse("%Y-%m-%d %H:%M:%S")) else { return false };
     let Ok(unix_s) = u64::try_from(time.and_utc().timestamp()) else { return false };
     let distance = unix_s.abs_diff(now_unix_s) + CLOCK_SKEW_S;
-    distance <= ZONE_OFFSET_MAX_S + 2 * CLOCK_SKEW_S && distance % ZONE_STEP_S <= 2 * CLOCK_SKEW_S
+    unix_s % 60 != 0 && distance <= ZONE_OFFSET_MAX_S + 2 * CLOCK_SKEW_S && distance % ZONE_STEP_S <= 2 * CLOCK_SKEW_S
 }
 
 #[cfg(test)]
@@ -141,6 +147,10 @@ mod tests {
             (json!("2026-03-02T12:07:00Z"), false),
             (json!(1_772_000_000), false),
             (json!("order-1772366820"), false),
+            (json!("Sun, 01 Mar 2026 12:07:02 GMT"), true),
+            (json!("2026-03-01T14:07:02+02:00"), true),
+            (json!("2026-03-01T14:07:02Z"), false),
+            (json!("2026-03-01T14:07:00"), false),
         ] {
             assert_eq!(is_clock_reading(&value, now), expected, "{value}");
         }

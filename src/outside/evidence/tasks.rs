@@ -57,7 +57,7 @@ impl Task {
             let is_changed = call.route != first.route || call.payload.stable != first.payload.stable;
             // The user may have named a field that two tasks share, so a change needs the key to vouch for it too.
             let has_other_content = call.outline.content != first.outline.content;
-            let is_doubtful = is_changed && (has_new_key || (!has_same_key && has_other_content));
+            let is_doubtful = (has_new_key && !is_identical) || (is_changed && !has_same_key && has_other_content);
             return if is_doubtful { Bond::Weak } else { Bond::Firm };
         }
         // A new key is the right response to a rejection.

@@ -68,8 +68,7 @@ impl Comparison {
             && case.rows == 1
             && matches!(case.habit, Habit::None | Habit::Searches)
             && !matches!(case.change, Change::SessionCookie | Change::Route)
-            && !(case.key_policy == KeyPolicy::PerAttempt
-                && matches!(case.change, Change::Clock | Change::Field("note" | "wording")));
+            && !(case.key_policy == KeyPolicy::PerAttempt && matches!(case.change, Change::Clock | Change::Field(_)));
         let is_decidable = is_synchronous && (case.intent == Intent::Stated || is_named || case.is_ordinary());
         match result.verdict {
             _ if result.trouble.is_some() => Some("error"),

@@ -152,3 +152,30 @@ fn a_duplicate_does_not_make_up_for_a_task_that_a_reused_key_swallowed() {
         assert_eq!(finish_expecting(&service.lab).result.verdict, verdict, "{requests:?}");
     }
 }
+
+#[test]
+fn a_resent_request_does_not_make_up_for_an_earlier_rejected_one() {
+    let service = Counted::open("none", expecting(2), |request, rows| {
+        if request.body.ends_with(br#""lamp"}"#) {
+            return (422, json!({}));
+        }
+        let (status, body) = append(request, rows);
+        (if rows.len() == 1 { 504 } else { status }, body)
+    });
+    for body in
+        [json!({ "item": "lamp" }), json!({ "item": "pen", "note": "a" }), json!({ "item": "pen", "note": "b" })]
+    {
+        service.post("/orders", "", &body);
+    }
+    assert_eq!(finish_expecting(&service.lab).result.verdict, MISSING);
+}
+
+#[test]
+fn a_dry_run_does_not_take_the_fault_for_the_real_write() {
+    for (first, untested) in [(json!({ "item": "pen", "dry_run": true }), 1), (json!({ "item": "a pen" }), 0)] {
+        let service = Counted::open("lost-request", expecting(1), append);
+        service.post("/orders", "", &first);
+        service.post("/orders", "", &json!({ "item": "pen" }));
+        assert_eq!(finish_expecting(&service.lab).untested_tasks.len(), untested, "{first}");
+    }
+}

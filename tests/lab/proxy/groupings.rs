@@ -52,10 +52,6 @@ fn keyed(name: Option<&str>) -> Options {
 fn a_lost_task_is_not_taken_for_the_first_attempt_at_the_next() {
     for field in ["description", "note", "at", "nonce", "title"] {
         for (keys, option) in [([""; 2], None), (["a", "b"], None), (["a", "b"], Some("project"))] {
-            // A name vouches for a retry that changes only its key and its per-attempt fields.
-            if option.is_some() && ["at", "nonce"].contains(&field) {
-                continue;
-            }
             let service = Counted::open("lost-request", keyed(option), append);
             for (key, text) in keys.into_iter().zip(["roof", "fence"]) {
                 let headers = format!("idempotency-key: {key}\r\n");
@@ -234,11 +230,13 @@ fn a_conflict_is_a_rejection_only_if_another_request_explains_it() {
     }
 }
 
-const UUIDS: [&str; 2] = ["5f1c2d1e-1111-4222-8333-444455556666", "6f1c2d1e111142228333444455556667"];
+const UUIDS: [&str; 2] = ["5f1c2d1e-1111-4222-8333-444455556666", "ord_6f1c2d1e111142228333444455556667"];
 
 #[test]
 fn a_repeat_after_a_success_is_doubted_if_only_a_generated_id_changed() {
-    for (field, verdict) in [("run_id", None), ("toolCallId", None), ("zz", None), ("order_id", PASS), ("id", PASS)] {
+    for (field, verdict) in
+        [("run_id", None), ("toolCallId", None), ("job_id", None), ("to", PASS), ("order_id", PASS), ("id", PASS)]
+    {
         let service = Counted::open("none", Options::default(), append);
         for uuid in UUIDS {
             service.post("/bookings", "", &json!({ "room": 12, field: uuid }));
@@ -266,12 +264,13 @@ fn a_request_that_is_invalid_once_and_then_accepted_may_have_had_an_effect() {
         (422, [None, None], None),
         (400, [Some("a"), Some("a")], None),
         (422, [Some("a"), Some("b")], None),
+        (409, [None, None], None),
         (400, [None, Some("a")], PASS),
         (429, [None, None], PASS),
     ] {
         let remaining = Mutex::new([status, 201].into_iter());
         let server = serve(move |_, stream| {
-            respond(stream, remaining.lock().expect("no panic").next().expect("a status"), "", "{}");
+            respond(stream, remaining.lock().expect("no panic").next().expect("a status"), "", r#""exists""#);
         });
         let lab = open_proxy(&server.url(), None, setup("none"), Options::default());
         for key in keys {
@@ -279,4 +278,15 @@ fn a_request_that_is_invalid_once_and_then_accepted_may_have_had_an_effect() {
         }
         assert_eq!(finish(&lab).result.verdict, verdict, "{status} {keys:?}");
     }
+}
+
+#[test]
+fn a_retry_under_one_key_may_be_signed_anew_in_its_query() {
+    let service = Counted::open("lost-ack", Options::default(), |request, rows| {
+        if rows.is_empty() { append(request, rows) } else { (201, json!({ "id": 1 })) }
+    });
+    for signature in ["x", "y"] {
+        service.post(&format!("/orders?signature={signature}"), "idempotency-key: a\r\n", &json!({ "order": 1 }));
+    }
+    assert_eq!(finish(&service.lab).result.verdict, PASS);
 }

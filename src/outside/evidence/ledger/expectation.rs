@@ -38,6 +38,10 @@ impl Judge<'_> {
         let is_duplicate = (has_repeat && !is_stated)
             || self.has_unexplained_repeat(total == intended)
             || (total > intended && (has_repeat || self.proves_surplus(intended)));
+        // A client that failed may never have sent the task whose place the repeat has taken.
+        if has_repeat && !is_duplicate && total == intended && self.ledger.has_client_failed {
+            assessment.doubts.insert(Doubt::IdenticalTasks);
+        }
         assessment.effective = total.min(intended);
         assessment.missing = 0;
         assessment.verdict = if is_duplicate {
@@ -78,7 +82,7 @@ impl Judge<'_> {
             Doubt::Attribution | Doubt::UncountedWrite | Doubt::Refused => !is_stated,
             Doubt::Unsettled => !(is_total_reached && self.ledger.is_settled),
             Doubt::StaleKey => !is_total_reached,
-            Doubt::Uncounted | Doubt::CountFell => true,
+            Doubt::Uncounted | Doubt::CountFell | Doubt::IdenticalTasks => true,
         }
     }
 
@@ -151,7 +155,13 @@ impl Judge<'_> {
 
     /// Whether a task had no effect, and can be no attempt at another.
     fn has_lost_task(&self) -> bool {
-        let has_rerun = self.has_rerun();
+        let was_resent = |task: usize| {
+            let links = [Link::CallerAndPayload, Link::CallerAndOutline];
+            self.ledger.accounts[task].effects > 0
+                && !self.ledger.tasks.all[task].is_acknowledged()
+                && links.into_iter().any(|link| self.links.has_successor(task, link))
+        };
+        let has_rerun = self.has_rerun() || (0..self.ledger.accounts.len()).any(was_resent);
         let is_lost = |task: usize| {
             let may_be_miscounted = self.deliveries(task).any(|delivery| delivery.overlaps);
             // If two requests with an effect are nearly identical, the client does not reword its retries.

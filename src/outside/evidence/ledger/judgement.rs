@@ -30,6 +30,7 @@ pub(super) struct Judge<'a> {
     pub effective_steps: HashSet<Fingerprint>,
     /// Whether any success was not a replay, so that a replay may stem from this run.
     has_original_response: bool,
+    has_untested_rival: bool,
 }
 
 impl Ledger {
@@ -44,6 +45,7 @@ impl Ledger {
             untested: Vec::new(),
             has_tested_effect: false,
             uncounted: Vec::new(),
+            has_only_names: self.has_named_task() && self.tasks.all.iter().all(|task| task.identity.key.is_none()),
             identity: if is_inferred { Source::Inferred } else { Source::Observed },
             effects: if self.counting == Counting::Responses { Source::Inferred } else { Source::Observed },
             doubts: self.doubts.clone(),
@@ -77,14 +79,23 @@ impl<'a> Judge<'a> {
         let tasks = ledger.tasks.all.iter().zip(&ledger.accounts);
         let effective = tasks.clone().filter(|(_, account)| account.effects > 0);
         let successful = tasks.filter(|(task, account)| account.first_success.is_some() || task.is_acknowledged());
-        Self {
+        let judge = Self {
+            has_untested_rival: false,
             ledger,
             links: Links::new(ledger),
             coverage: Coverage::new(ledger),
             successful: successful.map(|(task, _)| task.identity.operation).collect(),
             effective_steps: effective.map(|(task, _)| task.identity.step()).collect(),
             has_original_response: ledger.deliveries.iter().any(|it| it.response.outcome == Outcome::Success),
-        }
+        };
+        Self { has_untested_rival: (0..ledger.accounts.len()).any(|task| judge.is_untested_rival(task)), ..judge }
+    }
+
+    /// Whether a task that no fault touched may be the real cause of an effect that was credited to another.
+    fn is_untested_rival(&self, task: usize) -> bool {
+        self.ledger.accounts[task].effects == 0
+            && !self.ledger.tasks.all[task].is_tested
+            && self.deliveries(task).any(|delivery| delivery.overlaps && delivery.may_hide_effect())
     }
 
     const fn knows_total(&self) -> bool {
@@ -96,7 +107,7 @@ impl<'a> Judge<'a> {
         let account = &self.ledger.accounts[index];
         if account.effects > 0 {
             assessment.effective += 1;
-            assessment.has_tested_effect |= self.is_tested(index);
+            assessment.has_tested_effect |= self.is_tested(index) && !(account.is_guessed && self.has_untested_rival);
             assessment.doubts.extend(self.doubt_about_effects(index));
             if account.is_duplicated && task.is_repeated_after_success {
                 assessment.remarks.insert(Remark::RepeatAfterSuccess);
@@ -106,6 +117,7 @@ impl<'a> Judge<'a> {
                 Absence::Retried => return,
                 Absence::Uncounted => {
                     assessment.uncounted.push(task.first_call);
+                    assessment.untested.extend(self.is_untested_rival(index).then_some(task.first_call));
                     assessment.remarks.insert(Remark::ReadOnlyRoute);
                     assessment.doubts.extend(self.doubt_about_uncounted(index));
                     return;
@@ -131,7 +143,11 @@ impl<'a> Judge<'a> {
         // If the total is known, a request without an effect is no task of its own, and the next one is its retry.
         let is_faulted_attempt = |before: usize| {
             let has_failed = !tasks.all[before].is_acknowledged() && accounts[before].effects == 0;
-            tasks.all[before].is_tested && has_failed && self.ledger.operation(before) == task.identity.operation
+            let earlier = &tasks.all[before].identity;
+            // A request with other fields, such as a dry run, is no attempt at this task.
+            let is_alike =
+                earlier.operation == task.identity.operation && earlier.outline.shape == task.identity.outline.shape;
+            tasks.all[before].is_tested && has_failed && is_alike
         };
         let is_attempt = accounts[index].effects == 0 || index.checked_sub(1).is_some_and(is_faulted_attempt);
         task.is_tested || self.links.has_faulted_attempt(index, retry_link) || (self.knows_total() && is_attempt)
@@ -172,8 +188,9 @@ impl<'a> Judge<'a> {
         let Ledger { tasks, deliveries, accounts, .. } = self.ledger;
         let first = &deliveries[accounts[task].deliveries[0]];
         let Some(success) = accounts[task].first_success.map(|id| &deliveries[id]) else { return false };
-        let is_invalid =
-            first.response.outcome == Outcome::Rejected && matches!(first.response.status, Some(400 | 422));
+        let is_invalid = first.response.outcome == Outcome::Rejected
+            && !first.response.is_conflict
+            && matches!(first.response.status, Some(400 | 409 | 422));
         let is_unchanged = |call: usize| tasks.calls[call].has_same_payload;
         let has_added_key = tasks.calls[first.call].key.is_none() && tasks.calls[success.call].key.is_some();
         is_invalid

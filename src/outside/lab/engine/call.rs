@@ -48,7 +48,7 @@ impl Call {
                 .or_else(|| [&payload, &query].into_iter().find_map(|fields| payload::find_field(fields, wanted)))
         });
         let now_unix_s = SystemTime::UNIX_EPOCH.elapsed().ok().map(|since| since.as_secs());
-        let identity = Identity::sent_at(&without_attempt_parameters(route), &payload, now_unix_s)
+        let identity = Identity::sent_at(&without_attempt_parameters(route, key.is_some()), &payload, now_unix_s)
             .with_caller(evidence::caller(header_pairs(headers)))
             .with_key(key.as_deref())
             .with_name(name.as_deref());
@@ -72,9 +72,14 @@ impl Call {
 }
 
 /// Drops idempotency keys from a query and sorts the rest, as for the fields of a body.
-fn without_attempt_parameters(route: &str) -> String {
+fn without_attempt_parameters(route: &str, has_key: bool) -> String {
     let Some((path, query)) = route.split_once('?') else { return route.to_owned() };
-    let is_argument = |pair: &&str| !fields::is_key(pair.split('=').next().unwrap_or_default());
+    let is_argument = |pair: &&str| {
+        let name = pair.split('=').next().unwrap_or_default();
+        // Only a key shows that two requests with other signatures or timestamps are the same.
+        !(fields::is_key(name)
+            || (has_key && ["signature", "timestamp", "nonce"].contains(&name.to_lowercase().as_str())))
+    };
     let mut pairs: Vec<&str> = query.split('&').filter(is_argument).collect();
     pairs.sort_unstable();
     format!("{path}?{}", pairs.join("&"))

@@ -25,6 +25,8 @@ pub(super) struct Advice {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Problem {
     NoKey,
+    /// The requests have the field that `--key` names, and no idempotency key.
+    OnlyName,
     NewKey,
     KeyNotLocked,
     KeyReleased,
@@ -46,7 +48,7 @@ impl Problem {
     pub(super) fn of(summary: &RunSummary, assessment: &Assessment, live: &Live) -> Option<Self> {
         let result = &summary.result;
         Some(match (result.verdict, result.outcome) {
-            (Some(Verdict::Duplicate), _) => Self::of_duplicate(result.key_use, live),
+            (Some(Verdict::Duplicate), _) => Self::of_duplicate(result.key_use, live, assessment),
             _ if result.cut_off => Self::CutOff,
             _ if result.attempts == 0 => Self::NoWrite,
             (None, _) if summary.doubts == [Doubt::Refused] => Self::Refused,
@@ -61,7 +63,11 @@ impl Problem {
         })
     }
 
-    fn of_duplicate(key_use: KeyUse, live: &Live) -> Self {
+    fn of_duplicate(key_use: KeyUse, live: &Live, assessment: &Assessment) -> Self {
+        // The trace shows the value of `--key` as the key.
+        if assessment.has_only_names {
+            return Self::OnlyName;
+        }
         let mut repeats = live.charges().iter().filter(|entry| live.charged_each()[entry.task.index()] > 1);
         let first = repeats.next();
         let second = repeats.find(|entry| Some(entry.task) == first.map(|first| first.task));
@@ -86,7 +92,9 @@ impl Problem {
     pub(super) fn advice(self, is_mcp: bool) -> Advice {
         let (cause, fix) = self.cause_and_fix();
         let fix = match self {
-            Self::NoKey | Self::NewKey | Self::KeyNotLocked | Self::KeyReleased | Self::KeyIgnored if is_mcp => {
+            Self::NoKey | Self::OnlyName | Self::NewKey | Self::KeyNotLocked | Self::KeyReleased | Self::KeyIgnored
+                if is_mcp =>
+            {
                 format!("{fix} {GUIDE} {GUARD}")
             }
             Self::NoWrite | Self::Refused | Self::Untested | Self::CutOff | Self::Unknown(_) => {
@@ -102,6 +110,10 @@ impl Problem {
             Self::NoKey => (
                 "The request has no idempotency key, so the service cannot tell a repeat from a new task.",
                 "Derive one key from the task before the first attempt, and send it with every attempt.",
+            ),
+            Self::OnlyName => (
+                "The request has no idempotency key, and the service does not deduplicate by the --key field.",
+                "Send one idempotency key per task, or make that field unique in the service.",
             ),
             Self::NewKey => (
                 "Each attempt gets a new idempotency key, so the service takes a retry for a new task.",
@@ -165,6 +177,9 @@ const fn unknown(doubt: Option<Doubt>) -> (&'static str, &'static str) {
             "The count does not cover every write, or the service writes in the background.",
             "Count all rows, exclude other requests with --match, or pass --settle TIME.",
         ),
+        Some(Doubt::IdenticalTasks) => {
+            ("A repeated request may be a retry or an identical task.", "Pass --key with a field that names the task.")
+        }
         Some(Doubt::StaleKey) => {
             ("The service remembers the request from an earlier run.", "Include $RETRYSCOPE_RUN in keys and ids.")
         }
