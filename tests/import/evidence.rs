@@ -224,6 +224,7 @@ fn a_write_is_cleared_only_if_the_output_shows_that_it_never_ran() {
         ("make && echo built &&", "Exit code 2\nno rule", 0),
         ("pkill -f server\necho checking\n", "Exit code 144", 0),
         ("cd app &&", no_directory, 0),
+        ("export A=1 && cd app &&", no_directory, 0),
         ("cd app;", no_directory, 1),
         ("make && echo built &&", "Exit code 5\nbuilt", 1),
         ("make && echo built &&", TIMEOUT, 1),

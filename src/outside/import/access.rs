@@ -76,7 +76,8 @@ impl Access {
         let read_verb = position(READ_VERBS).into_iter().chain(outer_verb()).min();
         let read_verb = read_verb.filter(|verb| !ends_with_object || verb + 1 < words.len());
         let is_weak_read = words::lists(WEAK_READ_VERBS, first) && (words.len() == 1 || words::lists(READ_NOUNS, last));
-        let leads_with_read = is_weak_read || words::lists(LEADING_READ_VERBS, first);
+        let runs_test = first == "run" && last == "test";
+        let leads_with_read = is_weak_read || runs_test || words::lists(LEADING_READ_VERBS, first);
         let write_noun = position(CREATE_NOUNS).into_iter().chain(position(WRITE_NOUNS)).min();
         let is_object = |noun: usize| {
             read_verb.is_some_and(|verb| verb < noun)
@@ -235,6 +236,7 @@ mod tests {
             ("give_read_access", Some(Access::MayWrite)),
             ("snapshot_volume", None),
             ("ping_oncall", None),
+            ("run_speed_test", Some(Access::Read)),
             ("ping", Some(Access::Read)),
             ("test_connection", Some(Access::Read)),
             ("view_order", Some(Access::Read)),

@@ -147,7 +147,7 @@ impl<'a> Judge<'a> {
             // A request with other fields, such as a dry run, is no attempt at this task.
             let is_alike =
                 earlier.operation == task.identity.operation && earlier.outline.shape == task.identity.outline.shape;
-            tasks.all[before].is_tested && has_failed && is_alike
+            tasks.all[before].is_tested && has_failed && is_alike && !self.was_challenged(before)
         };
         let is_attempt = accounts[index].effects == 0 || index.checked_sub(1).is_some_and(is_faulted_attempt);
         task.is_tested || self.links.has_faulted_attempt(index, retry_link) || (self.knows_total() && is_attempt)
@@ -267,11 +267,15 @@ impl<'a> Judge<'a> {
         }
     }
 
-    fn explain_failure(&self, task: usize) -> Absence {
-        let was_challenged = self.deliveries(task).last().is_some_and(|last| {
+    /// Whether the service's last response asked for credentials or input.
+    fn was_challenged(&self, task: usize) -> bool {
+        self.deliveries(task).last().is_some_and(|last| {
             last.response.outcome == Outcome::Interim || matches!(last.response.status, Some(401 | 403))
-        });
-        if was_challenged && self.links.has_successor(task, Link::Request) {
+        })
+    }
+
+    fn explain_failure(&self, task: usize) -> Absence {
+        if self.was_challenged(task) && self.links.has_successor(task, Link::Request) {
             Absence::Retried
         } else if self.links.has_successor(task, Link::Key) {
             self.explain_key_link(task)

@@ -16,6 +16,9 @@ const PROCESS_MARKERS: [&str; 6] = ["exec", "spawn", "subprocess", "system(", "p
 const CREATING_METHODS: &str = "create send sendmail sendMail send_message sendMessage send_email publish insertOne \
     insertMany insert_one insert_many postMessage chat_postMessage";
 
+/// Calls that are only named like those: a plain object, a server's response, and a socket's frame of any protocol.
+const OTHER_CALLS: &str = "Object.create res.send ws.send";
+
 /// The contents of the string literals.
 pub(super) fn string_literals(code: &str) -> Vec<String> {
     let mut literals = Vec::new();
@@ -61,7 +64,7 @@ pub(super) fn shell_lines(code: &str, literals: &[String]) -> Vec<String> {
 
 /// The write that the code makes itself.
 pub(super) fn action(code: &str, literals: &[String], interpreter: &str) -> Option<Action> {
-    let calls: Vec<&str> = called_names(code).filter(|name| *name != "Object.create").collect();
+    let calls: Vec<&str> = called_names(code).filter(|name| !words::lists(OTHER_CALLS, name)).collect();
     let calls_any = |methods: &str| {
         calls.iter().any(|call| call.rsplit_once('.').is_some_and(|(_, method)| words::lists(methods, method)))
     };

@@ -37,7 +37,7 @@ pub(super) fn of_commands(commands: &[Command]) -> Vec<Preconditions> {
             all.push(always.clone());
             continue;
         }
-        if matches!(command.follows, Separator::Sequence | Separator::Or) {
+        if matches!(command.follows, Separator::Sequence | Separator::FirstAnd | Separator::Or) {
             chain = always.clone();
             follows_alternative = command.follows == Separator::Or;
         }

@@ -29,6 +29,8 @@ pub(super) enum Separator {
     /// `;`, `&`, a line break or nothing.
     Sequence,
     And,
+    /// `&&` after an assignment that starts a chain. Assignments are not kept as commands.
+    FirstAnd,
     /// `||`, or anything that is not known.
     #[default]
     Or,
@@ -112,11 +114,12 @@ impl Parser {
                 Token::Operator(operator, _) => {
                     redirection = None;
                     let is_pipe = operator.starts_with('|') && operator != "||";
-                    let mut follows = Separator::of(operator);
-                    // An assignment is not kept, so the chain that it starts is not known.
-                    if follows != Separator::Sequence && prefix_length(&command.words) == command.words.len() {
-                        follows = Separator::Or;
-                    }
+                    let is_assignment = prefix_length(&command.words) == command.words.len();
+                    let follows = match (Separator::of(operator), command.follows) {
+                        (Separator::And, Separator::Sequence) if is_assignment => Separator::FirstAnd,
+                        (Separator::And, before) if is_assignment => before,
+                        (follows, _) => follows,
+                    };
                     let next = start(follows, if is_pipe { command.output() } else { None });
                     self.finish(std::mem::replace(&mut command, next), &mut commands);
                     // The tokenizer splits `&>file` in two.
