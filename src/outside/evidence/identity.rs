@@ -103,6 +103,11 @@ impl Identity {
         Fingerprint::of((caller, self.name, content))
     }
 
+    /// Caller, key and payload, whatever the route. `None` without a key or a name.
+    pub(super) fn keyed_payload(&self) -> Option<Fingerprint> {
+        Some(Fingerprint::of((self.caller, self.deduplication_key()?, self.payload.stable)))
+    }
+
     /// Route and payload without volatile fields or free text.
     pub(super) fn essence(&self) -> Fingerprint {
         Fingerprint::of((self.route, self.payload.essential))

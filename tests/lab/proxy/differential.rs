@@ -13,6 +13,8 @@ use self::service::Service;
 use super::*;
 
 const QUICK_CASES: u64 = 200;
+/// Rare combinations beyond the quick sample, for which a simpler rule gives a wrong verdict.
+const HARD_SEEDS: [u64; 12] = [3_547, 3_792, 5_368, 5_694, 6_061, 6_081, 6_642, 6_974, 7_541, 7_569, 16_192, 18_284];
 const THREADS: usize = 4;
 
 struct Comparison {
@@ -66,6 +68,7 @@ impl Comparison {
         let is_named = case.key_option.is_some()
             && case.defect == Defect::None
             && case.rows == 1
+            && !(case.key_policy == KeyPolicy::Constant && case.is_concurrent)
             && matches!(case.habit, Habit::None | Habit::Searches)
             && !matches!(case.change, Change::SessionCookie | Change::Route)
             && !(case.key_policy == KeyPolicy::PerAttempt && matches!(case.change, Change::Clock | Change::Field(_)));
@@ -122,5 +125,13 @@ fn verdicts_agree_with_the_services_own_count() {
             cases < QUICK_CASES || matrix.contains_key(&(false, verdict, Some(verdict))),
             "no case was {verdict:?}"
         );
+    }
+}
+
+#[test]
+fn rare_combinations_agree_too() {
+    for seed in HARD_SEEDS {
+        let comparison = Comparison::run(seed);
+        assert_eq!(comparison.violation(), None, "{:?}\n{}", comparison.case, comparison.summary.result.line());
     }
 }

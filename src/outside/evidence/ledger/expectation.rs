@@ -22,6 +22,15 @@ impl Judge<'_> {
                 assessment.doubts.insert(if is_weak { Doubt::CountDiffers } else { Doubt::Uncounted });
                 assessment.verdict = None;
             }
+            let may_be_identical =
+                matches!(expectation, Expectation::Stated(2..)) && !self.has_unexplained_repeat(false);
+            if !is_weak
+                && (assessment.verdict.is_none()
+                    || (assessment.verdict == Some(Verdict::Duplicate) && may_be_identical))
+            {
+                assessment.doubts = [Doubt::Uncounted].into();
+                assessment.verdict = None;
+            }
             return;
         }
         let is_stated = matches!(expectation, Expectation::Stated(_));
@@ -65,8 +74,10 @@ impl Judge<'_> {
 
     /// Whether the total may include requests that write nothing. Without a count, every success looks like an effect.
     fn may_count_reads(&self) -> bool {
-        let Ledger { counting, writers, tasks, .. } = self.ledger;
-        let are_all_writes = writers.len() <= 1 || tasks.all.iter().all(|task| task.identity.is_declared_write);
+        let Ledger { counting, tasks, .. } = self.ledger;
+        let has_one_operation =
+            tasks.all.windows(2).all(|pair| pair[0].identity.operation == pair[1].identity.operation);
+        let are_all_writes = has_one_operation || tasks.all.iter().all(|task| task.identity.is_declared_write);
         *counting == Counting::Responses && !are_all_writes
     }
 
@@ -123,7 +134,7 @@ impl Judge<'_> {
         // A task under a known key is an attempt at that key's task, unless no task was waiting for one.
         let is_attempt = |task: usize| {
             let is_awaited = tasks.all[task].follows_failure || self.deliveries(task).any(|it| it.overlaps);
-            tasks.reuses_key(task) && is_awaited
+            tasks.reuses_key(task) && is_awaited && !tasks.all[task].identity.is_named_by_user()
         };
         let has_unserved = || self.ledger.has_refused_write() || self.unserved_tasks().any(|task| !is_attempt(task));
         repeated().any(is_certain) || (is_total_right && repeated().any(is_likely) && has_unserved())
@@ -132,6 +143,15 @@ impl Judge<'_> {
     fn has_task_served_twice(&self) -> bool {
         let effective_deliveries = |task| self.deliveries(task).filter(|delivery| delivery.effects > 0).count();
         (0..self.ledger.accounts.len()).any(|task| effective_deliveries(task) > 1)
+    }
+
+    /// Whether two copies of one call took effect, and nothing suggests that a call writes several rows.
+    fn has_copy_with_effect(&self) -> bool {
+        let ledger = self.ledger;
+        let mut calls = HashSet::new();
+        let mut effective = ledger.deliveries.iter().filter(|delivery| delivery.effects > 0);
+        effective.clone().all(|delivery| delivery.effects == 1 && ledger.items(delivery.task) <= 1)
+            && effective.any(|delivery| !calls.insert(delivery.call))
     }
 
     /// Whether more than `intended` effects are known. Without a count, only different objects show that.
@@ -161,27 +181,34 @@ impl Judge<'_> {
                 && !self.ledger.tasks.all[task].is_acknowledged()
                 && links.into_iter().any(|link| self.links.has_successor(task, link))
         };
-        let has_rerun = self.has_rerun() || (0..self.ledger.accounts.len()).any(was_resent);
+        let has_rerun = self.has_rerun() || self.has_copy_with_effect();
+        let has_resent_task = (0..self.ledger.accounts.len()).any(was_resent);
         let is_lost = |task: usize| {
-            let may_be_miscounted = self.deliveries(task).any(|delivery| delivery.overlaps);
+            let may_be_miscounted =
+                self.deliveries(task).any(|delivery| delivery.overlaps && delivery.may_hide_effect());
             // If two requests with an effect are nearly identical, the client does not reword its retries.
-            !may_be_miscounted && !self.has_similar_attempt(task) && (has_rerun || !self.may_be_reworded_attempt(task))
+            let is_no_attempt = has_rerun
+                || (has_resent_task && !self.ledger.tasks.reuses_key(task))
+                || !self.may_be_reworded_attempt(task);
+            !may_be_miscounted && !self.has_similar_attempt(task) && is_no_attempt
         };
         self.ledger.has_refused_write() || self.unserved_tasks().any(is_lost)
     }
 
     fn has_similar_attempt(&self, index: usize) -> bool {
         let task = &self.ledger.tasks.all[index];
-        let earlier = [Link::Key, Link::Name, Link::CallerAndPayload];
+        let earlier = [Link::Key, Link::KeyOnAnyRoute, Link::Name, Link::CallerAndPayload];
+        let later = [Link::Payload, Link::KeyOnAnyRoute];
         self.effective_steps.contains(&task.identity.step())
-            || (!task.is_acknowledged() && self.links.has_successor(index, Link::Payload))
+            || (!task.is_acknowledged() && later.into_iter().any(|link| self.links.has_successor(index, link)))
             || earlier.into_iter().any(|link| self.links.has_unseen_effect(index, link))
     }
 
     fn may_be_reworded_attempt(&self, index: usize) -> bool {
         let tasks = &self.ledger.tasks.all;
         let follows_failure = index.checked_sub(1).is_some_and(|before| !tasks[before].is_acknowledged());
-        let is_replayed = self.deliveries(index).any(|delivery| delivery.relation == Relation::Foreign);
+        let is_replayed = self.deliveries(index).any(|delivery| delivery.relation == Relation::Foreign)
+            || (self.ledger.tasks.reuses_key(index) && tasks[index].is_acknowledged());
         (!tasks[index].is_acknowledged() && self.links.may_have_been_retried(index))
             || self.links.has_unseen_effect(index, Link::CallerAndKey)
             || (tasks[index].identity.name.is_none() && (follows_failure || is_replayed))

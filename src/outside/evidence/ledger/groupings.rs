@@ -46,12 +46,23 @@ impl Judge<'_> {
     /// Why two tasks with an effect each may be one task, duplicated.
     pub(super) fn doubt_if_coarser(&self) -> Option<Doubt> {
         self.effective_tasks().nth(1)?;
-        if self.effective_tasks().any(|task| self.may_share_effect_with_retry(task)) {
+        if self.effective_tasks().any(|task| self.may_share_effect_with_retry(task)) || self.has_retry_on_other_route()
+        {
             return Some(Doubt::PossibleRetry);
         }
         let mut steps = HashSet::new();
         let is_repeat = |task: usize| !steps.insert(self.ledger.tasks.all[task].identity.step_without_run_ids());
         self.effective_tasks().any(is_repeat).then_some(Doubt::PossibleRepeat)
+    }
+
+    /// Whether a task that began after a failure has the name and payload of an earlier one with an effect.
+    fn has_retry_on_other_route(&self) -> bool {
+        let mut requests = HashSet::new();
+        let mut named = self
+            .effective_tasks()
+            .map(|task| &self.ledger.tasks.all[task])
+            .filter(|task| task.identity.is_named_by_user());
+        named.any(|task| !requests.insert((task.identity.name, task.identity.payload.stable)) && task.follows_failure)
     }
 
     fn effective_tasks(&self) -> impl Iterator<Item = usize> {
@@ -68,6 +79,7 @@ impl Judge<'_> {
         let task = &self.ledger.tasks.all[index];
         let may_be_retry = if task.identity.name.is_some() {
             self.links.has_unseen_effect(index, Link::Name)
+                || (!task.is_acknowledged() && self.links.has_successor(index, Link::Name))
         } else {
             task.follows_failure
                 || self.links.has_unseen_effect(index, Link::Any)
@@ -76,7 +88,9 @@ impl Judge<'_> {
         if may_be_retry {
             return Some(Doubt::PossibleRetry);
         }
-        self.effective_steps.contains(&task.identity.step()).then_some(Doubt::PossibleRepeat)
+        let may_be_repeat = self.effective_steps.contains(&task.identity.step())
+            || task.identity.keyed_payload().is_some_and(|payload| self.effective_payloads.contains(&payload));
+        may_be_repeat.then_some(Doubt::PossibleRepeat)
     }
 
     /// Whether the client never learned of a task's effect, and may have had it again as another task.

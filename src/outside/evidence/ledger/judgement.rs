@@ -28,6 +28,8 @@ pub(super) struct Judge<'a> {
     pub successful: HashSet<Fingerprint>,
     /// The steps of the tasks with an effect.
     pub effective_steps: HashSet<Fingerprint>,
+    /// Their keys and payloads.
+    pub effective_payloads: HashSet<Fingerprint>,
     /// Whether any success was not a replay, so that a replay may stem from this run.
     has_original_response: bool,
     has_untested_rival: bool,
@@ -85,6 +87,7 @@ impl<'a> Judge<'a> {
             links: Links::new(ledger),
             coverage: Coverage::new(ledger),
             successful: successful.map(|(task, _)| task.identity.operation).collect(),
+            effective_payloads: effective.clone().filter_map(|(task, _)| task.identity.keyed_payload()).collect(),
             effective_steps: effective.map(|(task, _)| task.identity.step()).collect(),
             has_original_response: ledger.deliveries.iter().any(|it| it.response.outcome == Outcome::Success),
         };

@@ -24,12 +24,14 @@ pub(super) enum Link {
     CallerAndOutline,
     /// The same key and a similar payload, as after refreshing a token.
     Key,
+    /// The same caller, key and payload, as when a retry goes to another endpoint.
+    KeyOnAnyRoute,
     /// The same caller, operation and key, with any payload.
     CallerAndKey,
 }
 
 impl Link {
-    const ALL: [Self; 9] = [
+    const ALL: [Self; 10] = [
         Self::Any,
         Self::Unnamed,
         Self::Name,
@@ -38,6 +40,7 @@ impl Link {
         Self::CallerAndPayload,
         Self::CallerAndOutline,
         Self::Key,
+        Self::KeyOnAnyRoute,
         Self::CallerAndKey,
     ];
 
@@ -50,6 +53,7 @@ impl Link {
             Self::CallerAndPayload => Fingerprint::of((identity.caller, identity.essence())),
             Self::CallerAndOutline => Fingerprint::of((identity.caller, identity.outline.without_uuids)),
             Self::Key => Fingerprint::of((identity.deduplication_key()?, identity.name, identity.essence())),
+            Self::KeyOnAnyRoute => identity.keyed_payload()?,
             Self::CallerAndKey => Fingerprint::of((identity.caller, identity.operation, identity.name, identity.key?)),
         };
         Some(Fingerprint::of((self, shared)))

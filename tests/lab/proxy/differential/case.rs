@@ -299,6 +299,11 @@ impl Case {
                 self.difference = Difference::OrderNumber;
             }
         }
+        // A lost task, the next one and a changed rerun of that look like one retried task and a new one.
+        let has_changed_rerun = self.habit == Habit::Reruns && (looks_new || self.difference == Difference::FreeText);
+        if has_changed_rerun && is_stated && self.key_option.is_none() {
+            self.attempts = 3;
+        }
         self.has_unique_orders &= self.difference == Difference::OrderNumber;
         // Responses do not show how many rows a request wrote, and a form does not show its list.
         if !is_counted || (!is_stated && matches!(self.protocol, Protocol::Form | Protocol::Multipart)) {
