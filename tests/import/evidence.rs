@@ -102,6 +102,7 @@ fn a_write_is_found_inside_an_unknown_wrapper_and_a_script_that_the_line_wrote()
         ("cat > x.py <<EOF\nrequests.post(url)\nEOF\npython3 x.py".into(), 1),
         ("docker run --rm curlimages/curl:8 -d a=1 https://shop.test/orders".into(), 1),
         ("gcloud compute instances create web".into(), 1),
+        ("node -e 'ws.send(order)'".into(), 1),
         ("argo submit flow.yaml".into(), 1),
         ("python -c 'repo.create_issue(1)'".into(), 1),
         (format!("grep -r '{POST}' ."), 0),

@@ -55,9 +55,14 @@ pub(super) fn classify(response: &Message, context: impl FnOnce() -> Context, is
     match response.evidence().outcome {
         _ if error["code"] == URL_ELICITATION_REQUIRED => return Outcome::NeedsInput,
         evidence::Outcome::Success if is_unflagged_error(response, is_strict) => {
-            return Outcome::Ambiguous(Blame::new());
+            let text = summary(response);
+            let allows_no_correction = is_strict || names_lost_outcome(&text);
+            return Outcome::Ambiguous(if allows_no_correction {
+                Blame::new()
+            } else {
+                blame(&text, false, &context())
+            });
         }
-        evidence::Outcome::Ambiguous if describes_object(response) => return Outcome::Success,
         evidence::Outcome::Success | evidence::Outcome::Replay | evidence::Outcome::Accepted => {
             return Outcome::Success;
         }
@@ -86,15 +91,7 @@ fn is_unflagged_error(response: &Message, is_strict: bool) -> bool {
     let is_error_word = |word: &String| words::lists("error failed exception timeout", word);
     let opening = words::split(&opening);
     let has_error_label = opening.first().is_some_and(is_error_word) || opening.last().is_some_and(is_error_word);
-    let is_unexplained = || text.contains(':') && classifier::error_text(text) == Failure::Unrecognised;
-    has_error_label && (is_strict || names_lost_outcome(text) || is_unexplained())
-}
-
-/// Whether a result that only looks like an error names the object that the call made, as `{"id":7,"status":"failed"}` does.
-fn describes_object(response: &Message) -> bool {
-    let output = response.output();
-    let is_flagged = !response.json["error"].is_null() || response.json["result"]["isError"] == true;
-    !is_flagged && !output["id"].is_null() && output["error"].is_null() && !names_lost_outcome(&output.to_string())
+    has_error_label && (is_strict || text.contains(':') || names_lost_outcome(text))
 }
 
 fn names_lost_outcome(text: &str) -> bool {
@@ -185,6 +182,7 @@ mod tests {
             (json!({ "error": { "code": -32_602, "message": "no" } }), &all),
             (json!({ "error": { "code": -32_602, "message": "Output validation error: body is required" } }), &[]),
             (tool_error("'hullo' is not a valid greeting"), &["body"]),
+            (json!({ "result": { "content": [{ "type": "text", "text": "Error: body is required" }] } }), &["body"]),
             (tool_error("Invalid response body"), &[]),
             (tool_error("1 validation error for Receipt\nid\n  Field required"), &[]),
             (tool_error(r#"[{"path":["id"],"message":"Invalid input: expected string"}]"#), &[]),
@@ -211,9 +209,10 @@ mod tests {
             (text("Error: request timed out"), unknown(), unknown()),
             (text("Failed to pay: 502 Bad Gateway"), unknown(), unknown()),
             (text("Error: the worker died"), unknown(), unknown()),
-            (text("Error: user not found"), Outcome::Success, unknown()),
+            (text("Error: receipt template not found"), unknown(), unknown()),
             (text("Created the ticket: login timed out"), Outcome::Success, Outcome::Success),
-            (text(r#"{"id":7,"status":"failed"}"#), Outcome::Success, Outcome::Success),
+            (text(r#"{"id":7,"status":"failed"}"#), unknown(), unknown()),
+            (text(r#"{"id":"req_1","success":false}"#), unknown(), unknown()),
             (text(r#"{"id":7,"error":"no receipt"}"#), unknown(), unknown()),
             (json!({ "result": { "resultType": "future" } }), unknown(), unknown()),
             (json!({ "result": { "resultType": "input_required" } }), Outcome::NeedsInput, Outcome::NeedsInput),

@@ -16,8 +16,8 @@ const PROCESS_MARKERS: [&str; 6] = ["exec", "spawn", "subprocess", "system(", "p
 const CREATING_METHODS: &str = "create send sendmail sendMail send_message sendMessage send_email publish insertOne \
     insertMany insert_one insert_many postMessage chat_postMessage";
 
-/// Calls that are only named like those: a plain object, a server's response, and a socket's frame of any protocol.
-const OTHER_CALLS: &str = "Object.create res.send ws.send";
+/// Calls that are only named like those: a plain object, and a server's response.
+const OTHER_CALLS: &str = "Object.create res.send";
 
 /// The contents of the string literals.
 pub(super) fn string_literals(code: &str) -> Vec<String> {
