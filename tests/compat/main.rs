@@ -19,11 +19,12 @@ const SECOND: &str = "7bc0d075";
 const THIRD: &str = "4187fa44";
 const FOURTH: &str = "c1799591";
 const FIFTH: &str = "6debba20";
-const RELEASES: [&str; 5] = [FIRST, SECOND, THIRD, FOURTH, FIFTH];
+const SIXTH: &str = "761dcb7d";
+const RELEASES: [&str; 6] = [FIRST, SECOND, THIRD, FOURTH, FIFTH, SIXTH];
 /// The releases that have the lab, challenges and saved progress.
-const SINCE_SECOND: [&str; 4] = [SECOND, THIRD, FOURTH, FIFTH];
+const SINCE_SECOND: [&str; 5] = [SECOND, THIRD, FOURTH, FIFTH, SIXTH];
 /// The releases that have the probe.
-const SINCE_THIRD: [&str; 3] = [THIRD, FOURTH, FIFTH];
+const SINCE_THIRD: [&str; 4] = [THIRD, FOURTH, FIFTH, SIXTH];
 
 fn fixtures(release: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/compat").join(release)
