@@ -1,4 +1,4 @@
-//! The one fix that retryscope recommends, in the words that every screen and report uses.
+//! The one fix that retryscope recommends, "pin the key", in the words that every screen and report uses.
 
 use std::sync::LazyLock;
 
@@ -10,13 +10,13 @@ use crate::model::{Strategy, Text};
 /// The recipe in full.
 pub const STEPS: [&str; 4] = [
     "Take an operation ID from your own data.",
-    "Save one key and the first arguments under that ID, durably, before sending.",
-    "Resend exactly those on every attempt, whatever the model writes.",
+    "Pin the key: save it and the first arguments under that ID, before sending.",
+    "Resend exactly those, however the model rewords its call.",
     "If no response settles the outcome, report unknown and let a person decide.",
 ];
 
 /// The second and third step in one sentence, which fits a row of 80 columns after a short label.
-pub const SUMMARY: &str = "Save one key and the first arguments per operation, and resend those.";
+pub const SUMMARY: &str = "Pin the key: save it and the first arguments, and resend those.";
 
 /// The command that writes an implementation of the recipe.
 pub const COMMAND: &str = "retryscope starter";
