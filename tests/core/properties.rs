@@ -45,6 +45,7 @@ proptest! {
         let trace = run(&scenario);
         let known = Time::from_ms(trace.end().as_ms() * share / 100);
         for charge in Snapshot::at(&trace, known).ledger.iter().copied() {
+            #[expect(deprecated, reason = "the released explainer keeps working")]
             let links = cause::chain(&trace, charge.id, known);
             prop_assert_eq!((links[0].kind, links[0].at), (cause::LinkKind::Charge, charge.at));
             prop_assert!(links.windows(2).all(|pair| pair[1].at <= pair[0].at), "{links:#?}");

@@ -1,4 +1,5 @@
 //! Descriptions of presets and settings, narration of rare events, and explanations of charges.
+#![expect(deprecated, reason = "the released explainer keeps working")]
 
 use std::fmt::Write as _;
 

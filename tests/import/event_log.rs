@@ -1,6 +1,7 @@
 //! The JSON Lines event log.
 
 use retryscope::trace::Snapshot;
+#[expect(deprecated, reason = "the released explainer keeps working")]
 use retryscope::trace::cause::why_again;
 use serde_json::{Value, json};
 
@@ -56,6 +57,7 @@ fn a_redirect_that_is_followed_at_once_is_no_retry() {
 }
 
 #[test]
+#[expect(deprecated, reason = "the released explainer keeps working")]
 fn redacted_keys_are_not_known_to_be_equal() {
     for key in ["[REDACTED]", "<redacted>", "[Filtered]", "****", "xxxxxxxx", "order-***"] {
         assert_contains(&text(lost_responses(2, key)), &["key not recorded", "contract = keyed (default"]);

@@ -1,6 +1,7 @@
 //! Names and entry points from earlier releases, re-exported at their original paths.
 #![allow(deprecated, reason = "these items refer to each other")]
 
+pub(super) mod cause;
 mod renamed;
 
 use std::ops::Deref;
