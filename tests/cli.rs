@@ -229,7 +229,10 @@ fn check_prints_a_line_per_file_and_fails_on_any_failure() {
     let (status, out, err) = run(["check", twice, good, never]);
     assert_eq!(status, 1);
     assert!(err.starts_with(&format!("\nhelp: {twice} has a quiet duplicate. More than one charge")), "{err}");
-    assert!(err.contains("Save one key and the first arguments") && err.contains("retryscope starter"), "{err}");
+    assert!(
+        err.contains("Pin the key: save it and the first arguments") && err.contains("retryscope starter"),
+        "{err}"
+    );
     let lines = [
         format!(
             "FAIL {twice}: duplicate, charges=2, agent reported: completed (WRONG: a quiet duplicate). Why: task-42 is duplicate, \

@@ -1,7 +1,9 @@
 //! Items that retryscope's own crates and tests share. They are not part of the API, and can change in any release.
 
+pub mod fix;
 pub mod lesson;
 pub mod live;
+pub mod outcome;
 pub mod recipe;
 
 use crate::trace::world::Charge;

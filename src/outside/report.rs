@@ -99,19 +99,6 @@ fn totals(runs: &[Trace]) -> Vec<String> {
     lines
 }
 
-/// What happened to the task and what the agent reported, for a table. It suits any kind of task.
-const fn meaning(kind: OutcomeKind) -> &'static str {
-    match kind {
-        OutcomeKind::Right => "done once, reported completed",
-        OutcomeKind::HonestUnknown => "no duplicate, reported unknown",
-        OutcomeKind::HonestFailure => "not done, reported failed",
-        OutcomeKind::FalseFailure => "done once, but reported failed",
-        OutcomeKind::LoudDuplicate => "a duplicate, reported failed or unknown",
-        OutcomeKind::FalseSuccess => "not done, but reported completed",
-        OutcomeKind::QuietDuplicate => "a duplicate, but reported completed",
-    }
-}
-
 /// A contract's name. The default's is explained, because the lesson does not teach it.
 fn service(name: &str) -> String {
     if name == Contract::default().name.as_str() {

@@ -20,7 +20,7 @@ use retryscope::tui::picture::Picture;
 use retryscope::tui::theme::Appearance;
 use serde_json::json;
 
-const SAVE_AND_RESEND: &str = "Save one key and the first arguments per operation, and resend those";
+const SAVE_AND_RESEND: &str = "Pin the key: save it and the first arguments, and resend those";
 
 fn opened(strategy: &str, fault: &str) -> App {
     let strategy = Strategy::preset(strategy).expect("a strategy");
@@ -566,7 +566,8 @@ fn saving_after_previewing_the_fix_keeps_the_original_answers() {
     let fixed = advice.recommended().strategy;
     assert_eq!((fixed.key, fixed.on_exhausted), (KeyPolicy::PerIntent, OnExhausted::Escalate));
     let markdown = report::advise::markdown(advice, "retries.json");
-    for part in ["- [ ] Save one key and the first", "- [ ] After 3 attempts, report unknown", "client send? | none |"]
+    for part in
+        ["- [ ] Pin the key: save it and the first", "- [ ] After 3 attempts, report unknown", "client send? | none |"]
     {
         assert!(markdown.contains(part), "{part}\n{markdown}");
     }
@@ -602,7 +603,7 @@ fn a_key_hashed_from_reworded_arguments_is_not_safe_and_gets_the_recipe() {
     // A file's own changing arguments stay.
     let own = advise::without_fault(&gallery::cases().nth(4).expect("a case").1);
     assert!(answered(&own, "client-key", "per-intent").strategy.drift.is_some());
-    assert_eq!(questions()[5].answer_text(&own), "an intent key, with arguments that change");
+    assert_eq!(questions()[5].answer_text(&own), "a hash of arguments that change");
 }
 
 #[test]
@@ -612,7 +613,7 @@ fn a_claim_of_safety_reports_a_reworded_retry_and_the_key_retention() {
         let advice = advise(&answers.iter().fold(start, |of, (ask, answer)| answered(&of, ask, answer)), &NEVER);
         if advice.is_safe() { advice.verdict() } else { advice.fix_summary() }
     };
-    let hash = "the saved key and arguments give 1 charge. With a hash of the new arguments, it is 2 charges.";
+    let hash = "the pinned key gives 1 charge. With a hashed key, it is 2 charges.";
     let refused = "the first arguments give 1 charge. With the new ones, it is 1 charge, reported as unknown.";
     for (answers, parts) in [
         (&[][..], [hash, "This assumes that keys never expire."]),
@@ -639,8 +640,8 @@ fn every_command_that_recommends_a_fix_leads_to_the_starter() {
     }
     // The recipe is not promised for a run that it does not correct.
     let (text, ..) = retryscope(&["explore", "--faults", "1", "--contract", "github-create-issue"]);
-    assert!(text.contains("A saved key alone does not correct this run."), "{text}");
+    assert!(text.contains("The service must honour idempotency keys"), "{text}");
     let lost = ["explore", "--outcomes", "response-lost", "--strategy", "naive-retry"];
     let (text, ..) = retryscope(&[&lost[..], &["--contract", "github-create-issue"]].concat());
-    assert!(text.contains("so do not retry") && !text.contains("Save one key"), "{text}");
+    assert!(text.contains("Send once.") && !text.contains("Pin the key"), "{text}");
 }

@@ -187,9 +187,9 @@ fn a_fix_it_challenge_needs_a_key_that_survives_a_crash() {
     let lost = grade(&per_run());
     assert!(lost.score.is_none() && lost.told.contains("restarts with a new key"), "{}", lost.told);
     let saved = json!({"at": "2s", "resumeAfter": "5s", "key": "kept", "progress": "lost"});
-    assert!(grade(&with(per_run(), "crash", saved)).score.is_some());
-    // Three failed attempts are beyond the challenge's one fault, so they are only mentioned.
+    assert!(grade(&with(with(per_run(), "crash", saved), "onExhausted", json!("escalate"))).score.is_some());
+    // Three failed attempts are beyond the challenge's one fault, but "failed" would still be a guess.
     let fails = grade(&json!({"key": "per-intent"}));
-    assert!(fails.score.is_some() && fails.told.ends_with("it ends in a false \"failed\"."), "{}", fails.told);
+    assert!(fails.score.is_none() && fails.told.contains("the outcome is unknown"), "{}", fails.told);
     assert!(!grade(&json!("pinned-intent-key")).told.contains("But"));
 }

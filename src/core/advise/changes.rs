@@ -25,8 +25,8 @@ pub fn changes(scenario: &Scenario, fix: &Fix) -> Vec<String> {
     let mut explained = answered(scenario, &answers).unwrap_or_else(|_| scenario.clone()).strategy;
     if explained.drift.is_some() && fix.strategy.drift.is_none() && fix.strategy.key == KeyPolicy::PerIntent {
         explained.drift = None;
-        if !changes.contains(&save_and_resend()) {
-            changes.insert(0, save_and_resend());
+        if !changes.contains(&pin_the_key()) {
+            changes.insert(0, pin_the_key());
         }
     }
     let transport_change = match &fix.strategy.transport {
@@ -40,7 +40,7 @@ pub fn changes(scenario: &Scenario, fix: &Fix) -> Vec<String> {
     changes
 }
 
-fn save_and_resend() -> String {
+fn pin_the_key() -> String {
     recipe::SUMMARY.trim_end_matches('.').to_owned()
 }
 
@@ -49,7 +49,7 @@ fn instruction(question: &Question, before: &Scenario, after: &Scenario) -> Stri
     let strategy = &after.strategy;
     let effect = after.task.effect();
     match (question.id.as_str(), strategy.verify) {
-        (CLIENT_KEY, _) if strategy.key == KeyPolicy::PerIntent => save_and_resend(),
+        (CLIENT_KEY, _) if strategy.key == KeyPolicy::PerIntent => pin_the_key(),
         (ATTEMPTS, _) if strategy.on_exhausted == OnExhausted::Escalate => match strategy.max_attempts.get() {
             1 => "Do not retry. If the outcome is unknown, say so and let a person decide".to_owned(),
             most => format!("After {}, report unknown and let a person decide", counted(most, "attempt")),

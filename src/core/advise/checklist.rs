@@ -32,7 +32,7 @@ fn precautions(advice: &Advice) -> Vec<String> {
     let scenario = advice.recommended();
     let Scenario { contract, strategy, .. } = &scenario;
     let sends_key = contract.stores_keys() && strategy.key != KeyPolicy::None;
-    let saves_key = sends_key && matches!(strategy.key, KeyPolicy::PerIntent | KeyPolicy::AfterFirst);
+    let pins_key = sends_key && matches!(strategy.key, KeyPolicy::PerIntent | KeyPolicy::AfterFirst);
     let repeats_key = strategy.transport.as_ref().map(|transport| transport.repeats_key);
     let is_restarted = !scenario.others.is_empty() && scenario.tasks().len() == 1;
     // Whether the service can receive the same key twice.
@@ -42,16 +42,16 @@ fn precautions(advice: &Advice) -> Vec<String> {
     // Do not repeat advice on SDK retries that the fix already gives.
     let fix_covers_sdk = advice.scenario.strategy.transport.is_some()
         || matches!(&advice.mend, Remedy::Answers { answers, .. } if answers.iter().any(Answer::is_of_transport));
-    let save_first = format!("{} {}", recipe::STEPS[0], recipe::STEPS[1]);
+    let pin_first = format!("{} {}", recipe::STEPS[0], recipe::STEPS[1]);
     let expiry = match contract.retention.limit() {
         Some(limit) => format!("Stop resending within {} of the first request, before the key expires.", limit.human()),
         None => "Find out how long the service keeps a key, and stop resending before it expires.".to_owned(),
     };
     let items = [
-        (saves_key, save_first.as_str()),
+        (pins_key, pin_first.as_str()),
         (
             sends_key && strategy.key == KeyPolicy::PerRun,
-            "Save the key and the arguments before the first request, and read them back after a restart.",
+            "Pin the key: save it and the first arguments before sending, and read them back after a restart.",
         ),
         (may_repeat, &expiry),
         (
@@ -82,7 +82,7 @@ fn precautions(advice: &Advice) -> Vec<String> {
         (repeats_key == Some(true), "Include SDK retries in your attempt limit and timeout."),
         (repeats_key.is_none() && !fix_covers_sdk, "Check that no SDK or proxy retries on its own."),
         (
-            saves_key && is_restarted,
+            pins_key && is_restarted,
             "Pass the operation ID down from the caller, so that a restarted task gets the same key.",
         ),
         (

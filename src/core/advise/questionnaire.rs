@@ -69,7 +69,9 @@ impl Question {
         let has_own_drift = strategy.drift.as_ref().is_some_and(|drift| *drift != rewording::drift());
         let text = match (self.id.as_str(), self.given(scenario)) {
             (CLIENT_KEY, _) if has_own_drift && strategy.key == KeyPolicy::PerIntent => {
-                "an intent key, with arguments that change".to_owned()
+                let is_hashed = strategy.drift.as_ref().is_some_and(|drift| drift.key_follows);
+                if is_hashed { "a hash of arguments that change" } else { "one key, with arguments that change" }
+                    .to_owned()
             }
             (_, Some(given)) => self.answers[given].say.to_string(),
             (CLIENT_KEY, None) if strategy.key == KeyPolicy::AfterFirst => "a key on retries only".to_owned(),

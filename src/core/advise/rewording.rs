@@ -48,12 +48,12 @@ impl RewordedRetry {
 
     pub(super) fn describe(&self) -> String {
         let (resent, reworded) = match self.scenario().strategy.key {
-            KeyPolicy::PerIntent => ("the saved key and arguments", "a hash of the new arguments"),
-            _ => ("the first arguments", "the new ones"),
+            KeyPolicy::PerIntent => ("the pinned key gives", "a hashed key"),
+            _ => ("the first arguments give", "the new ones"),
         };
         let first = result(&self.resent);
         let second = result(&self.reworded);
-        format!("In a simulated reworded retry, {resent} give {first}. With {reworded}, it is {second}.")
+        format!("In a simulated reworded retry, {resent} {first}. With {reworded}, it is {second}.")
     }
 }
 

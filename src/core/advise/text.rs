@@ -2,12 +2,12 @@
 
 use super::rewording::RewordedRetry;
 use super::{Advice, Answer, Remedy, bounds, changes, for_search, needs_service_change};
+use crate::internal::outcome;
 use crate::model::Scenario;
 use crate::model::number::{counted, thousands};
 use crate::model::strategy::KeyPolicy;
 use crate::search::fix::{Fix, SweepResult};
 use crate::search::safety::{self, Trigger};
-use crate::trace::OutcomeKind;
 
 impl Advice {
     /// The verdict and the extent of the search, as one paragraph.
@@ -26,7 +26,7 @@ impl Advice {
             format!("Simulated an agent crash and {} runs: {bounds}, or every attempt failing.", thousands(now.plans));
         match &now.wrong {
             Some((_, kind)) => {
-                let verdict = format!("Not safe: {}.", harm(*kind));
+                let verdict = format!("Not safe: it can {}.", outcome::words(*kind).action);
                 let Some(failure) = self.failure() else { return vec![verdict, tried] };
                 // A hint is about a crash, and the number of runs with faults says nothing about that.
                 vec![verdict, format!("Example: {}.", failure.describe()), failure.hint().unwrap_or(tried)]
@@ -120,15 +120,6 @@ fn retention(scenario: &Scenario) -> Option<String> {
     })
 }
 
-const fn harm(kind: OutcomeKind) -> &'static str {
-    match kind {
-        OutcomeKind::QuietDuplicate => "it can cause a duplicate and report \"completed\"",
-        OutcomeKind::FalseSuccess => "it can report \"completed\" although nothing took effect",
-        OutcomeKind::FalseFailure => "it can report \"failed\" although the task took effect",
-        _ => "it can cause a duplicate",
-    }
-}
-
 fn escalations(outcomes: &SweepResult) -> String {
     match outcomes.escalations {
         0 => String::new(),
@@ -152,7 +143,8 @@ pub(super) fn remaining_failures(scenario: &Scenario, outcomes: &SweepResult) ->
         Trigger::Crash(_) => "after a crash".to_owned(),
         _ => format!("in {} of {} simulated runs", thousands(outcomes.wrongs), thousands(outcomes.plans)),
     };
-    Some(format!("It still fails {extent}: {}. Example: {}.", harm(failure.counterexample.kind), failure.describe()))
+    let harm = outcome::words(failure.counterexample.kind).action;
+    Some(format!("It still fails {extent}: it can {harm}. Example: {}.", failure.describe()))
 }
 
 /// The actions that make these answers true.

@@ -1,9 +1,10 @@
 //! Grades a solution: a run by its outcome, and a policy or a claim by a bounded exhaustive search.
 
 use super::{Challenge, Kind};
+use crate::internal::outcome;
 use crate::model::number::{counted, thousands};
-use crate::model::strategy::KeyPolicy;
-use crate::model::{FaultPlan, Scenario, Text};
+use crate::model::strategy::{KeyPolicy, OnExhausted};
+use crate::model::{FaultPlan, Scenario, Strategy, Text};
 use crate::search::bounds::{Bounds, Forbid};
 use crate::search::fix::{NEVER, SweepResult, all_right, is_unsafe, is_wrong, sweep};
 use crate::search::safety::{ExtraRuns, Failure, Trigger};
@@ -125,7 +126,7 @@ impl Challenge {
                 let bounds = self.search_bounds().brief(scenario);
                 let mut feedback = format!("None of {plans} simulated runs breaks it ({bounds}).");
                 if scenario.strategy.key == KeyPolicy::PerIntent && scenario.strategy.drift.is_none() {
-                    feedback.push_str(" Save the first arguments too: a model can reword them.");
+                    feedback.push_str(" The key is pinned: every attempt resends it with the first arguments.");
                 }
                 let score = Some(Score { escalations: 0, cost: 0 });
                 Grade { score, at_par: true, told: feedback, counterexample: None }
@@ -135,13 +136,17 @@ impl Challenge {
 
     /// Grades a policy that is correct under every plan within the challenge's bounds.
     ///
-    /// A crash is a single fault, so the policy has to survive it. Failing every attempt takes more faults than the challenge
-    /// allows, so that result is only mentioned.
+    /// A crash is a single fault, so the policy has to survive it. Failing every attempt can take more faults than the
+    /// challenge allows, so the policy only has to report that as unknown. Any other harm in that run is mentioned.
     fn grade_fix(&self, scenario: &Scenario, swept: &SweepResult) -> Grade {
         let failure = self.extra_failure(scenario);
         if let Some(crash) = failure.as_ref().filter(|failure| is_crash(failure)) {
             let outcome = harm(crash.counterexample.kind);
             return Grade::unsolved(format!("If {}, it ends in {outcome}.", crash.describe()));
+        }
+        if !ends_honestly(&scenario.strategy) {
+            let feedback = "If every attempt times out, the outcome is unknown. Report that, and let a person decide.";
+            return Grade::unsolved(feedback.to_owned());
         }
         let score = Score::of(swept);
         let par = self.par().unwrap_or(score).min(score);
@@ -166,6 +171,7 @@ impl Challenge {
     /// The best score among the standard policy variants. `None` if none of them is correct.
     pub fn par(&self) -> Option<Score> {
         let mut right = all_right(&self.scenario, &self.search_bounds(), self.forbidden(), &NEVER);
+        right.retain(|policy| ends_honestly(&policy.strategy));
         right.sort_by_key(|policy| Score::of(&policy.swept));
         let best = right.into_iter().find(|policy| {
             let scenario = Scenario { strategy: policy.strategy.clone(), ..self.scenario.clone() };
@@ -181,12 +187,12 @@ impl Challenge {
 
 /// A wrong outcome in the lesson's words.
 const fn harm(kind: OutcomeKind) -> &'static str {
-    match kind {
-        OutcomeKind::QuietDuplicate => "a duplicate, reported as completed",
-        OutcomeKind::FalseSuccess => "a false \"completed\"",
-        OutcomeKind::FalseFailure => "a false \"failed\"",
-        _ => "a duplicate",
-    }
+    outcome::words(kind).result
+}
+
+/// Whether the policy asks a person after its last attempt. Any other report would be a guess.
+fn ends_honestly(strategy: &Strategy) -> bool {
+    strategy.on_exhausted == OnExhausted::Escalate
 }
 
 const fn is_crash(failure: &Failure) -> bool {

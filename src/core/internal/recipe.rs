@@ -3,9 +3,6 @@
 use std::sync::LazyLock;
 
 use crate::lesson::{Code, Listing, Talk};
-use crate::model::by_name::Preset as _;
-use crate::model::strategy::{Reaction, Transport};
-use crate::model::{Strategy, Text};
 
 /// The recipe in full.
 pub const STEPS: [&str; 4] = [
@@ -36,39 +33,4 @@ pub fn outline() -> &'static Listing {
         listing.expect("the built-in lesson has a page for the recipe")
     });
     &OUTLINE
-}
-
-/// A strategy changed to follow the recipe. It keeps its numbers, and any crash or SDK.
-///
-/// A saved key behaves like the intent key, and saved arguments never drift.
-pub fn applied_to(own: &Strategy) -> Strategy {
-    let [.., pinned] = Strategy::presets();
-    let strategy = Strategy {
-        max_attempts: own.max_attempts,
-        timeout: own.timeout,
-        backoff: own.backoff,
-        transport: own.transport.clone().map(|transport| Transport { repeats_key: true, ..transport }),
-        crash: own.crash.clone(),
-        ..pinned
-    };
-    named(strategy, "saved-key")
-}
-
-/// The same for a service that cannot deduplicate. An unknown outcome goes to a person without a retry.
-pub fn applied_without_retries_to(own: &Strategy) -> Strategy {
-    let strategy = Strategy {
-        on_timeout: Reaction::Escalate,
-        on_server_error: Reaction::Escalate,
-        on_reset: Reaction::Escalate,
-        on_conflict: Reaction::Escalate,
-        transport: None,
-        ..applied_to(own)
-    };
-    named(strategy, "ask-a-person")
-}
-
-/// The preset with these settings, or else the settings under `name`.
-fn named(strategy: Strategy, name: &str) -> Strategy {
-    let is_same = |preset: &&Strategy| **preset == Strategy { name: preset.name.clone(), ..strategy.clone() };
-    Strategy::known().iter().find(is_same).cloned().unwrap_or(Strategy { name: Text::new(name), ..strategy })
 }

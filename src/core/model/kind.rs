@@ -4,6 +4,8 @@ pub use super::deprecated::Kind;
 use serde::{Deserialize, Serialize};
 use strum::{IntoStaticStr, VariantArray};
 
+use crate::internal::outcome;
+
 /// The outcome for one agent: the ledger's verdict combined with the reported status. An honest unknown is correct.
 #[derive(
     Clone,
@@ -59,27 +61,14 @@ impl OutcomeKind {
         self.into_str()
     }
 
-    /// The display name and its explanation.
-    const fn wording(self) -> (&'static str, &'static str) {
-        match self {
-            Self::Right => ("right", "One charge, and the agent reports success."),
-            Self::HonestUnknown => ("honest unknown", "The agent reports that it does not know, which is correct."),
-            Self::HonestFailure => ("honest failure", "No charge, and the agent reports failure."),
-            Self::FalseFailure => ("false failure", "One charge, but the agent reports failure."),
-            Self::LoudDuplicate => ("loud duplicate", "More than one charge, but the agent does not claim success."),
-            Self::FalseSuccess => ("false success", "No charge, but the agent reports success."),
-            Self::QuietDuplicate => ("quiet duplicate", "More than one charge, but the agent reports success."),
-        }
-    }
-
     /// The display name, such as `quiet duplicate`.
     pub const fn words(self) -> &'static str {
-        self.wording().0
+        outcome::words(self).term
     }
 
     /// A one-sentence explanation.
     pub const fn meaning(self) -> &'static str {
-        self.wording().1
+        outcome::words(self).meaning
     }
 }
 

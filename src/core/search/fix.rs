@@ -61,7 +61,7 @@ pub const fn is_unsafe(kind: OutcomeKind) -> bool {
 
 /// Whether the outcome is unsafe or a false failure.
 pub const fn is_wrong(kind: OutcomeKind) -> bool {
-    is_unsafe(kind) || matches!(kind, OutcomeKind::FalseFailure)
+    !kind.is_honest()
 }
 
 /// The number of escalating plans as a phrase.

@@ -6,7 +6,9 @@ use serde_json::json;
 
 use super::json::{by_name, line, pretty};
 use super::junit::{Case, Found};
-use super::{fix, meaning, service, shown, thousands, written};
+use retryscope_core::internal::outcome;
+
+use super::{fix, service, shown, thousands, written};
 use crate::model::number::counted;
 use crate::search::Delays;
 use crate::search::explore::Exploration;
@@ -35,7 +37,13 @@ pub fn text(file: Option<&str>, search: &Exploration<'_>) -> String {
         }
         writeln!(out, "\nPlans per outcome (for probabilities, use retryscope odds):")?;
         for kind in OutcomeKind::ALL {
-            writeln!(out, "  {:<16}{:>12}  {}", kind.words(), thousands(found.counts.of(kind)), meaning(kind))?;
+            writeln!(
+                out,
+                "  {:<16}{:>12}  {}",
+                kind.words(),
+                thousands(found.counts.of(kind)),
+                outcome::words(kind).phrase
+            )?;
         }
         if !scenario.others.is_empty() {
             writeln!(

@@ -5,7 +5,9 @@ use std::fmt::Write as _;
 use serde_json::{Value, json};
 
 use super::json::pretty;
-use super::{meaning, service, shown, thousands, written};
+use retryscope_core::internal::outcome;
+
+use super::{service, shown, thousands, written};
 use crate::model::json::plain;
 use crate::model::number::{counted, exactness, percent};
 use crate::model::{Strategy, Text};
@@ -165,7 +167,7 @@ fn legend(out: &mut String, rows: &[Row]) -> std::fmt::Result {
     }
     for (index, kind) in OutcomeKind::ALL.into_iter().enumerate() {
         if rows.iter().any(|row| row.error.is_none() || row.kinds[index].share > 0.0) {
-            writeln!(out, "  {:<17}{}", kind.words(), meaning(kind))?;
+            writeln!(out, "  {:<17}{}", kind.words(), outcome::words(kind).phrase)?;
         }
     }
     Ok(())

@@ -2,6 +2,8 @@
 
 mod fix;
 
+use retryscope_core::internal::outcome::Judgement;
+
 use super::causes::{Explanation, History, Place};
 use super::choice::{StepDirection, clamped_step, wrapping_step};
 use super::maps::work::Task;
@@ -9,7 +11,7 @@ use crate::advise::prevent::Prevention;
 use crate::model::{Scenario, Time};
 use crate::trace::cause::LinkKind;
 use crate::trace::world::Charge;
-use crate::trace::{Link, OutcomeKind, Snapshot, Trace};
+use crate::trace::{Link, Snapshot, Trace};
 
 #[derive(Debug)]
 pub struct Why {
@@ -27,7 +29,8 @@ pub struct Why {
     pub wrong: Option<&'static str>,
     #[deprecated(note = "always `None`, because the fix needs no search; see `said`")]
     pub advice: Option<Task<Option<Prevention>>>,
-    /// The fix and its limit, in two sentences. `None` if nothing is wrong.
+    /// The fix in three lines: the changes that this run needs, the rest of the recipe (if any), and the condition of
+    /// the fix. `None` if nothing is wrong, or if no fix is known.
     pub said: Option<String>,
 }
 
@@ -94,7 +97,8 @@ impl Why {
 
     fn fix(&self, trace: &Trace) -> Option<fix::Fix> {
         let world = Snapshot::at(trace, self.opened_at);
-        self.wrong.map(|_| fix::find(History { trace, world: &world }, self.duplicate()))
+        self.wrong?;
+        fix::find(History { trace, world: &world }, self.duplicate())
     }
 
     fn choose(&mut self, trace: &Trace, charge: usize) {
@@ -104,7 +108,7 @@ impl Why {
             at: cause.at,
             kind: match cause.place {
                 Place::Arrow(_) | Place::Service(_) => LinkKind::Fault,
-                Place::Agent(..) => LinkKind::Decision,
+                Place::Agent(_) | Place::Sender(_) => LinkKind::Decision,
                 Place::Duplicate(_) => LinkKind::Charge,
             },
             title: format!("Cause {number}"),
@@ -121,8 +125,8 @@ fn failure(trace: &Trace, world: &Snapshot<'_>) -> Option<&'static str> {
     let outcome = trace.worst();
     if world.is_duplicate() {
         Some("duplicate")
-    } else if world.ended && !outcome.is_honest() {
-        Some(OutcomeKind::words(outcome))
+    } else if world.ended && Judgement::of(outcome) == Judgement::Wrong {
+        Some(outcome.words())
     } else {
         None
     }

@@ -55,7 +55,10 @@ impl App {
         let listed = match self.context() {
             Context::Why if action == Open && self.live.is_some() => return Some("The lab cannot play another run."),
             Context::Why if action == Open => {
-                return why.as_ref()?.wrong.is_none().then_some("There is nothing to fix.");
+                let why = why.as_ref()?;
+                let reason =
+                    if why.wrong.is_none() { "There is nothing to fix." } else { "No fix is known for this run." };
+                return why.said.is_none().then_some(reason);
             }
             Context::Why if matches!(action, Move(Direction::Up | Direction::Down)) => why.as_ref()?.links.len(),
             Context::Why => why.as_ref()?.duplicates().take(2).count(),

@@ -5,7 +5,8 @@
 //!   1  Request 1 took 90 s to arrive, so the agent timed out.
 //!   2  The lookup ran before request 1 arrived, so the agent retried.
 //!   3  Without a key, the service could not spot the repeat.
-//!  Fix Save one key and the first arguments per operation, and resend those.
+//!  Fix Pin the key: save it and the first arguments, and resend those.
+//!      Drop the lookup. Stop if refused. After the last attempt, report unknown.
 //!        ╭ Agent ──────╮   In flight   ╭ Ledger ──────╮
 //! ```
 
@@ -73,10 +74,13 @@ fn text(scene: &Scene<'_>, why: &Why, explanation: &Explanation, columns: usize)
         };
         text.add(Priority::Required, lines::beside(head, INDENT, role, &cause.sentence, columns));
     }
-    if let Some((action, limit)) = why.said.as_ref().and_then(|fix| fix.split_once('\n')) {
+    if let [action, further, limit] = why.said.iter().flat_map(|fix| fix.split('\n')).collect::<Vec<_>>()[..] {
         text.add(Priority::Low, [Line::default()]);
         let head = LineBuilder::new(appearance).text(StyleRole::Good, "Fix");
         text.add(Priority::Required, lines::beside(head, INDENT, StyleRole::Title, action, columns));
+        if !further.is_empty() {
+            text.add(Priority::Required, indented(appearance, further, columns));
+        }
         text.add(
             Priority::High,
             indented(appearance, &format!("{limit} For code, run `{}`.", recipe::COMMAND), columns),

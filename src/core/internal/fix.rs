@@ -1,0 +1,148 @@
+//! The fix for one run: the settings that have to change, and the scenario with exactly those changes.
+//!
+//! The client always gets every part of [the recipe](super::recipe) that it lacks. A smaller change could be right
+//! only by luck: a retry without a key corrects a lost request, but duplicates after a lost response. The service gets
+//! only the changes without which the run stays wrong.
+//!
+//! For example, take a client that has a pinned key, but reports a timeout as "completed". Its fix is the one change
+//! `After a timeout, retry instead of reporting "completed".`
+
+mod client;
+mod service;
+
+use client::ClientChange;
+use service::ServiceChange;
+
+use crate::model::by_name::Preset as _;
+use crate::model::{Scenario, Strategy, Text};
+use crate::sim::simulate;
+use crate::trace::OutcomeKind;
+
+/// Changes after which a run is right, or ends in an honest unknown.
+#[derive(Clone, Debug)]
+pub struct RunFix {
+    /// The changes that correct this run, as sentences. It is empty only if nothing has to change.
+    pub needed: Vec<String>,
+    /// The rest of the recipe, which other faults would need.
+    pub further: Vec<String>,
+    /// The sentence that says what the fix depends on.
+    pub condition: &'static str,
+    pub changes_service: bool,
+    /// The same task and faults, with all of these changes and no other.
+    pub scenario: Scenario,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Change {
+    Client(ClientChange),
+    Service(ServiceChange),
+}
+
+/// Prefers a fix that the client can make alone. `None` if no fix could be confirmed by simulation.
+pub fn find(run: &Scenario) -> Option<RunFix> {
+    let client = |changes: &[ClientChange]| changes.iter().copied().map(Change::Client).collect::<Vec<_>>();
+    let with_keys = client(&client::with_keys(run));
+    let mut candidates = Vec::new();
+    if run.contract.stores_keys() {
+        candidates.push(with_keys.clone());
+        if run.contract.retention.limit().is_some() {
+            candidates.push([with_keys.clone(), client(&[ClientChange::RetrySooner])].concat());
+        }
+    } else {
+        candidates.push(client(&client::without_keys(run)));
+    }
+    let changes = match candidates.into_iter().find(|changes| corrects(run, changes)) {
+        Some(changes) => changes,
+        None => with_service_changes(run, with_keys)?,
+    };
+    Some(describe(run, &changes))
+}
+
+/// Adds every change to the service, and then takes back those that this run does not need.
+fn with_service_changes(run: &Scenario, mut changes: Vec<Change>) -> Option<Vec<Change>> {
+    let service: Vec<Change> = service::lacking(&run.contract).map(Change::Service).collect();
+    changes.extend(&service);
+    if !corrects(run, &changes) {
+        return None;
+    }
+    for change in service {
+        let fewer = without(&changes, change);
+        if corrects(run, &fewer) {
+            changes = fewer;
+        }
+    }
+    Some(changes)
+}
+
+fn without(changes: &[Change], unwanted: Change) -> Vec<Change> {
+    changes.iter().copied().filter(|change| *change != unwanted).collect()
+}
+
+fn corrects(run: &Scenario, changes: &[Change]) -> bool {
+    simulate(&applied(run, changes)).is_ok_and(|run| run.worst() <= OutcomeKind::HonestUnknown)
+}
+
+fn describe(run: &Scenario, changes: &[Change]) -> RunFix {
+    let (mut needed, mut further): (Vec<Change>, Vec<Change>) =
+        changes.iter().partition(|change| !corrects(run, &without(changes, **change)));
+    // Each of several changes may be enough on its own.
+    if needed.is_empty() && !further.is_empty() {
+        let enough = further.iter().position(|change| corrects(run, &[*change]));
+        needed.push(further.remove(enough.unwrap_or(0)));
+    }
+    let sentence = |change: Change| match change {
+        Change::Client(change) => change.sentence(run),
+        Change::Service(change) => change.sentence(&run.contract),
+    };
+    let changes_service = changes.iter().any(|change| matches!(change, Change::Service(_)));
+    let condition = if changes_service {
+        "Only the service's owner can change the service."
+    } else if run.contract.stores_keys() {
+        "The service must honour the key."
+    } else {
+        "Without keys, no retry is safe."
+    };
+    RunFix {
+        needed: needed.into_iter().map(sentence).collect(),
+        further: further.into_iter().map(sentence).collect(),
+        condition,
+        changes_service,
+        scenario: applied(run, changes),
+    }
+}
+
+fn applied(run: &Scenario, changes: &[Change]) -> Scenario {
+    // The expectation describes the run before the fix.
+    let mut fixed = Scenario { expect: None, ..run.clone() };
+    let others = fixed.others.iter_mut().filter_map(|other| other.strategy.as_mut());
+    for strategy in std::iter::once(&mut fixed.strategy).chain(others) {
+        let before = strategy.clone();
+        for change in changes {
+            if let Change::Client(change) = change {
+                change.apply(strategy);
+            }
+        }
+        if *strategy != before {
+            strategy.name = name_of(strategy, run);
+        }
+    }
+    for change in changes {
+        if let Change::Service(change) = change {
+            change.apply(&mut fixed.contract);
+        }
+    }
+    if fixed.contract != run.contract {
+        // It is no longer the service that the name and the source describe.
+        fixed.contract.name = Text::new("fixed");
+        fixed.contract.source = None;
+    }
+    fixed
+}
+
+/// The name of the preset with these settings, if there is one.
+fn name_of(strategy: &Strategy, run: &Scenario) -> Text {
+    let is_same = |preset: &&Strategy| **preset == Strategy { name: preset.name.clone(), ..strategy.clone() };
+    let sends_once = strategy.max_attempts.get() == 1 && !run.contract.stores_keys();
+    let own = Text::new(if sends_once { "send-once" } else { "pinned-key" });
+    Strategy::known().iter().find(is_same).map_or(own, |preset| preset.name.clone())
+}
