@@ -160,17 +160,17 @@ async function hostile() {
   await page.close();
 }
 
-/** An Arabic name does not reorder the text around it. It is short, because the ledger omits a name that does not fit. */
+/** An Arabic name does not reorder the text around it. */
 async function fromRightToLeft() {
   const file = write('arabic.json', JSON.stringify({
-    task: { id: 'a', tool: 'b', args: { customer: 'نور', amountCents: 4900 } }, strategy: 'naive-retry', fault: 'lost-ack',
+    task: { id: 'a', tool: 'b', args: { customer: 'شركة النور', amountCents: 4900 } }, strategy: 'naive-retry', fault: 'lost-ack',
   })).file;
-  const page = await open(make('arabic.html', 'export', '--scenario', file, '--format', 'html').address);
+  const page = await open(make('arabic.html', 'export', '--scenario', file, '--format', 'html', '--size', '130x30').address);
   await page.keyboard.press('End');
-  const [name, amount] = await page.$$eval('#picture text', (spans) => ['نور', '$49.00'].map((text) => spans.find((span) => span.textContent.includes(text)).getBoundingClientRect().left));
+  const [name, amount] = await page.$$eval('#picture text', (spans) => ['شركة', '$49.00'].map((text) => spans.find((span) => span.textContent.includes(text)).getBoundingClientRect().left));
   check('the amount follows the name', name < amount, { name, amount });
   await page.keyboard.press('PageUp');
   const caption = await page.textContent('.caption');
-  check('in a sentence too', caption.includes('\u2068نور\u2069 $49.00'), caption);
+  check('in a sentence too', caption.includes('\u2068شركة النور\u2069 $49.00'), caption);
   await page.close();
 }

@@ -59,3 +59,25 @@ fn every_case_shows_its_status_and_sources_at_every_size() {
         press_unchecked(&mut app, "↓");
     }
 }
+
+#[test]
+fn the_list_names_each_project_and_explains_its_symbols() {
+    let mut app = opened();
+    press(&mut app, "o");
+    for (name, scenario) in gallery::cases() {
+        let source = scenario.about.expect("a description").sources[0].to_string();
+        let owner = source.split('/').nth(3).expect("a repository");
+        let buffer = paint(&app, (80, 24));
+        let selected = (0..24).find(|y| buffer[(0, *y)].symbol() == "▸").expect("a selection");
+        assert!(part_of_row(&buffer, selected + 1, 0..36).contains(owner), "{name}\n{}", text(&buffer));
+        press_unchecked(&mut app, "↓");
+    }
+    for size in [(60, 18), (80, 24)] {
+        let shown = text(&paint(&app, size));
+        assert!(
+            ["×+ duplicate", "! false failure", "○ false success", "◆ "].iter().all(|entry| shown.contains(entry)),
+            "{shown}"
+        );
+    }
+    assert!(text(&paint(&app, (120, 40))).contains("! done, but reported failed"));
+}

@@ -107,6 +107,9 @@ fn a_policy_is_graded_under_every_plan_against_the_best_score() {
     assert!(wrong.score.is_none() && wrong.counterexample.is_some(), "{}", wrong.told);
     let mut better = fix_it.start();
     better.strategy.key = retryscope::model::strategy::KeyPolicy::PerIntent;
+    let guessing = fix_it.judge_all(&better);
+    assert!(guessing.score.is_none() && guessing.told.contains("the outcome is unknown"), "{}", guessing.told);
+    better.strategy.on_exhausted = retryscope::model::strategy::OnExhausted::Escalate;
     let judged = fix_it.judge_all(&better);
     assert!(judged.score.is_some(), "{}", judged.told);
     assert!(judged.score >= fix_it.par(), "nothing is better than the best");
@@ -133,7 +136,10 @@ fn grading_covers_all_agents_and_keeps_the_given_crash() {
     let third = of("break", &third);
     assert!(third.judge_all(&third.start()).told.contains("1 fault can break it"));
     let crash = r#""crash": {"at": "3s", "resumeAfter": "5s", "key": "lost", "progress": "lost"}"#;
-    let crashes = of("mend", &format!(r#"{{"strategy": {{"key": "per-run", {crash}}}, "fault": "none"}}"#));
+    let crashes = of(
+        "mend",
+        &format!(r#"{{"strategy": {{"key": "per-run", "onExhausted": "escalate", {crash}}}, "fault": "none"}}"#),
+    );
     let mut fixed = crashes.start();
     fixed.strategy.key = retryscope::model::strategy::KeyPolicy::PerIntent;
     assert!(crashes.judge_all(&fixed).score.is_some());
@@ -309,8 +315,11 @@ fn an_incorrect_policy_is_shown_under_its_counterexample() {
     app.show_challenges(Challenges::new(all, Progress::default()));
     press(&mut app, "Enter =");
     assert!(screen(&app).contains("Not solved. Example: on call 1,") && !app.trace().worst().is_honest());
-    // Switch to an intent key.
-    press(&mut app, "→ →");
+    // A pinned key is not enough while the code ends in "failed".
+    press(&mut app, "→ → Enter");
+    assert!(screen(&app).contains("Not solved. If every attempt times out"), "{}", screen(&app));
+    press(&mut app, "↓ ↓ ↓ →");
+    assert!(screen(&app).contains("return \"unknown"), "{}", screen(&app));
     assert!(screen(&app).contains("Not submitted yet. Press Enter"), "{}", screen(&app));
     press(&mut app, "Enter");
     assert!(screen(&app).contains("Solved!") && screen(&app).contains("Not tested:"), "{}", screen(&app));
@@ -343,7 +352,8 @@ fn a_fix_it_challenge_shows_code_values_and_how_to_submit() {
 
 #[test]
 fn the_offered_settings_reach_the_best_solution() {
-    for (name, keys) in [("Fix naive retry", "→ → ↓ ↓ ←"), ("Survive two faults", "↓ ↓ → →")] {
+    for (name, keys) in [("Fix naive retry", "→ → ↓ ↓ ← ↓ →"), ("Survive two faults", "↓ ↓ → →")]
+    {
         let mut app = app("naive-retry", "none", Appearance::default());
         app.show_challenges(Challenges::new(vec![challenge(name)], Progress::default()));
         press(&mut app, &format!("Enter {keys} Enter"));

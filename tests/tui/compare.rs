@@ -40,11 +40,11 @@ fn every_comparison_of_the_16_runs_fits_whole() {
 #[test]
 fn the_headline_names_the_runs_that_differ() {
     for (fault, keys, headline) in [
-        ("none", "c", "Without a fault, every strategy ends with exactly one charge."),
+        ("none", "c", "Without a fault, all 4 runs end with exactly one charge."),
         ("lost-ack", "c", "Under lost-ack, only runs 2 and 4 end with exactly one charge."),
         ("late-commit", "c", r#"Under late-commit, only "pinned intent key" ends with exactly one charge."#),
         ("none", "c c", "This strategy goes wrong under lost-ack, late-commit and redelivery."),
-        ("none", "4 c c", "This strategy ends with exactly one charge under every fault."),
+        ("none", "4 c c", "All 4 runs end with exactly one charge."),
         ("late-commit", "c Home", "None of the 4 runs has a duplicate so far."),
         ("lost-ack", "c [", "2 of the 4 runs have a duplicate so far."),
     ] {

@@ -159,16 +159,17 @@ fn the_help_says_where_esc_leads() {
 
 #[test]
 fn a_long_wait_offers_the_jump_at_every_size() {
-    for opener in ["", "c"] {
+    for (opener, hint) in [("", "Press ] to jump"), ("c", "] skips the wait")] {
         let mut app = open_at("verify-then-retry", "late-commit", 40);
         press(&mut app, opener);
         for size in [(44, 16), (60, 18), (80, 24), (120, 40)] {
-            assert!(row(&paint(&app, size), size.1 - 1).contains("] skip"), "{opener} {size:?}");
+            let shown = crate::paint::text(&paint(&app, size));
+            assert!(shown.contains(hint), "{shown}");
         }
     }
     let shown = screen(&open_at("verify-then-retry", "late-commit", 39));
     assert!(shown.contains("Press ] to jump") && !shown.contains("51 s"), "the length of the wait is hidden\n{shown}");
-    assert!(!screen(&open_at("verify-then-retry", "late-commit", 34)).contains("] skip"));
+    assert!(!screen(&open_at("verify-then-retry", "late-commit", 34)).contains("Press ]"));
 }
 
 #[test]

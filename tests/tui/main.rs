@@ -23,6 +23,7 @@ mod sizes;
 mod stage;
 mod stories;
 mod summary;
+mod verdicts;
 mod vocabulary;
 mod what_if;
 mod why;

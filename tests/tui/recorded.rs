@@ -87,7 +87,7 @@ fn an_unobserved_ledger_is_not_called_empty() {
     press(&mut app, "End g");
     let screen = paint(&app, (120, 40));
     let top = find(&text(&screen), "Ledger: unknown").y;
-    assert_snapshot!("unknown-ledger-large", (top - 4..=top).map(|y| row(&screen, y) + "\n").collect::<String>());
+    assert_snapshot!("unknown-ledger-large", (top..=top + 5).map(|y| row(&screen, y) + "\n").collect::<String>());
 }
 
 #[test]
@@ -237,7 +237,7 @@ fn each_customer_counts_as_a_task() {
         (
             &[("acme", "a"), ("bolt", "b")],
             ["1 charge, $49.00, MISSING", "but there is no charge for one task."],
-            "Save one key",
+            "Pin the key",
         ),
     ] {
         let mut live = Live::new(Scenario::from_json(lost_first).expect("a scenario"), FaultSchedule::AsPlanned, 100);

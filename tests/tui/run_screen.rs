@@ -99,7 +99,7 @@ fn stepping_past_the_end_opens_the_summary_and_esc_leads_back() {
         let mut app = opened();
         press(&mut app, &format!("End {step}"));
         assert_eq!((app.screen, app.grid().choice), (Screen::Summary, app.grid().chosen));
-        assert!(screen(&app).contains("The fix: Save one key"));
+        assert!(screen(&app).contains("Pin the key"));
         press(&mut app, "→ Enter");
         assert_eq!((app.screen, app.at(), app.grid().chosen.strategy), (Screen::Run, Time::ZERO, 2));
         assert!(screen(&app).contains("Esc returns to the summary"));

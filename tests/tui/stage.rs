@@ -1,5 +1,6 @@
 //! The stage as a whole: what fits on it, and what it says about the rest.
 
+mod entries;
 mod labels;
 mod motion;
 mod properties;

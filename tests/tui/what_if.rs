@@ -34,7 +34,7 @@ fn options_that_change_the_outcome_come_first_and_their_absence_is_stated() {
                 .collect();
             let shown = screen(&app);
             assert!(is_same.is_sorted(), "{shown}");
-            assert_eq!(shown.contains("Whatever happens to"), !is_same.contains(&false), "{shown}");
+            assert_eq!(shown.contains("None of these options for"), !is_same.contains(&false), "{shown}");
             press_unchecked(&mut app, "Tab");
         }
     }

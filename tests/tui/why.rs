@@ -1,13 +1,13 @@
 //! The Why screen.
 
 mod causes;
+mod fix;
 
 use std::fmt::Write as _;
 
 use insta::assert_snapshot;
 use retryscope::model::{Scenario, Text, gallery};
 use retryscope::sim::simulate;
-use retryscope::trace::cause::chain;
 use retryscope::trace::{Observed, Snapshot};
 use retryscope::tui::app::{App, Screen};
 use retryscope::tui::lesson::LessonState;
@@ -53,6 +53,29 @@ fn every_cause_is_numbered_on_the_picture() {
 }
 
 #[test]
+fn an_outage_is_named_and_each_number_stands_on_its_own_entry() {
+    let numbered = |app: &mut App, number: &str| {
+        let stage = Stage::of(app, (120, 55));
+        let mut entries = [stage.agent(), stage.ledger()].concat().into_iter();
+        entries.find(|entry| entry.split(' ').skip(2).any(|word| word == number)).expect(&stage.screen)
+    };
+    let mut app = finished(r#"{"strategy": "naive-retry", "fault": "outage"}"#);
+    press(&mut app, "w");
+    assert!(screen(&app).contains("The service was down when request 1 arrived."), "{}", screen(&app));
+    assert!(numbered(&mut app, "1").starts_with("! unavailable"));
+    assert!(numbered(&mut app, "3").starts_with("× failed"));
+
+    let mut app = at_end(&crate::paint::case("12"));
+    press(&mut app, "w");
+    assert!(numbered(&mut app, "2").starts_with("✓ completed"));
+
+    let down = r#"[{"call": 1, "response": "lose"}, {"down": {"from": "32s", "until": "34s"}}]"#;
+    let mut app = finished(&format!(r#"{{"strategy": "verify-then-retry", "fault": {down}}}"#));
+    press(&mut app, "w");
+    assert!(screen(&app).contains("The service was down for the lookup, so"), "{}", screen(&app));
+}
+
+#[test]
 fn enter_plays_the_fixed_run_and_esc_returns() {
     let mut app = open_at("verify-then-retry", "late-commit", 92);
     press(&mut app, "w");
@@ -70,11 +93,16 @@ fn enter_plays_the_fixed_run_and_esc_returns() {
 fn the_fix_is_the_part_of_the_recipe_that_this_run_lacks() {
     let lost = r#"[{"call": 1, "response": "lose"}, {"call": 2, "response": "lose"}, {"call": 3, "response": "lose"}]"#;
     for (strategy, fault, contract, fix) in [
-        (r#""naive-retry""#, r#""lost-ack""#, "{}", "Save one key and the first arguments"),
+        (r#""naive-retry""#, r#""lost-ack""#, "{}", "Pin the key: save it and the first arguments"),
         (r#""naive-retry""#, r#""lost-ack""#, r#"{"keys": "ignored"}"#, "report unknown and let a person decide"),
-        (r#""naive-retry""#, r#""redelivery""#, r#"{"keys": "ignored"}"#, "The service must save each key"),
-        (r#""pinned-intent-key""#, r#""lost-ack""#, r#"{"retention": "10s"}"#, "The service must save each key"),
-        (r#"{"key": "per-intent"}"#, lost, "{}", "report unknown and let a person decide"),
+        (r#""naive-retry""#, r#""redelivery""#, r#"{"keys": "ignored"}"#, "The service must honour idempotency keys"),
+        (
+            r#""pinned-intent-key""#,
+            r#""lost-ack""#,
+            r#"{"retention": "10s"}"#,
+            "keep its keys, which now expire after 10 s",
+        ),
+        (r#"{"key": "per-intent"}"#, lost, "{}", "After the last attempt, report unknown"),
     ] {
         let mut app = finished(&format!(r#"{{"strategy": {strategy}, "fault": {fault}, "contract": {contract}}}"#));
         press(&mut app, "w");
@@ -121,7 +149,7 @@ fn a_correct_run_needs_no_fix() {
 #[test]
 fn a_recorded_duplicate_gets_the_recipe_too() {
     for (strategy, keys, fix) in
-        [("naive-retry", "stored", "Save one key"), ("pinned-intent-key", "ignored", "let a person decide")]
+        [("naive-retry", "stored", "Pin the key"), ("pinned-intent-key", "ignored", "let a person decide")]
     {
         let text = format!(r#"{{"strategy": "{strategy}", "fault": "lost-ack", "contract": {{"keys": "{keys}"}}}}"#);
         let mut trace = simulate(&Scenario::from_json(&text).expect("a scenario")).expect("a short run");
@@ -135,11 +163,12 @@ fn a_recorded_duplicate_gets_the_recipe_too() {
 }
 
 /// A case's outcome, and the causes of its last charge.
+#[expect(deprecated, reason = "the released explainer keeps working")]
 fn explanation(case: &str, scenario: &Scenario) -> String {
     let trace = simulate(scenario).expect("a short run");
     let mut text = format!("{case}: {}\n", trace.worst());
     if let Some(charge) = Snapshot::at(&trace, trace.end()).ledger.last() {
-        for link in chain(&trace, charge.id, trace.end()) {
+        for link in retryscope::trace::cause::chain(&trace, charge.id, trace.end()) {
             writeln!(text, "  {} {}: {}", link.at, link.title, link.sentence).expect("a string");
         }
     }

@@ -4,12 +4,13 @@
 
 mod key;
 mod outcome;
+mod repeats;
 mod retry;
 mod wait;
 
 use super::clock::events_until;
 use crate::model::text::capital;
-use crate::model::{AgentId, SimDuration, Time};
+use crate::model::{SimDuration, Time};
 use crate::trace::world::Charge;
 use crate::trace::{ChargeId, Event, EventKind, Message, MessageId, Payload, Snapshot, Trace};
 
@@ -36,8 +37,10 @@ pub(super) struct Cause {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Place {
     Arrow(MessageId),
-    /// An agent's first entry at an instant.
-    Agent(AgentId, Time),
+    /// The agent's entry for an event.
+    Agent(Event),
+    /// The agent's entry from which a request leaves.
+    Sender(MessageId),
     /// The last thing that the service did with a request or a lookup.
     Service(MessageId),
     Duplicate(ChargeId),
@@ -51,10 +54,13 @@ pub(super) struct History<'a> {
 }
 
 impl<'a> History<'a> {
-    /// Explains the latest duplicate, or else the outcome.
+    /// Explains the latest duplicate under a headline for all of them, or else the outcome.
     pub(super) fn explain(self) -> Explanation {
-        let duplicate = self.world.ledger.iter().rfind(|charge| charge.nth > 1);
-        duplicate.map_or_else(|| self.explain_outcome(), |duplicate| self.explain_duplicate(duplicate))
+        let Some(duplicate) = self.world.ledger.iter().rfind(|charge| charge.nth > 1) else {
+            return self.explain_outcome();
+        };
+        let latest = self.explain_duplicate(duplicate);
+        Explanation { headline: self.headline_of_repeats(&latest.headline), ..latest }
     }
 
     /// Why the task was sent again, and why the service did not recognise the repeat.
@@ -92,6 +98,27 @@ impl<'a> History<'a> {
         message.arrives_at().is_some_and(|at| at <= self.world.at) && !is_in_flight
     }
 
+    /// Whether the service was down when a message reached it.
+    fn met_outage(self, id: MessageId) -> bool {
+        let arrival = self.trace.message(id).arrives_at().filter(|at| *at <= self.world.at);
+        arrival.is_some_and(|at| self.trace.scenario().fault.plan.outage(at).is_some())
+    }
+
+    /// Why the lookup that ended with this event gave no result, as a clause. `None` if it gave one.
+    fn lookup_failure(self, end: &Event) -> Option<&'static str> {
+        let (lookup, clause) = match end.what {
+            EventKind::LookupTimedOut { lookup } => (lookup, "the lookup timed out"),
+            EventKind::NothingToRead { .. } => return Some("no lookup was possible"),
+            EventKind::Arrived(id) => match self.trace.message(id).payload {
+                Payload::LookupFailed { to } => (to, "the lookup failed"),
+                _ => return None,
+            },
+            _ => return None,
+        };
+        let has_arrived = self.trace.message(lookup).arrives_at().is_some_and(|at| at <= end.at);
+        Some(if has_arrived && self.met_outage(lookup) { "the service was down for the lookup" } else { clause })
+    }
+
     /// The known events of a message's agent, after it was sent.
     fn events_after(self, message: &'a Message) -> impl Iterator<Item = &'a Event> {
         let is_at_start = message.sent_at == Time::ZERO;
@@ -123,6 +150,10 @@ impl Cause {
     }
 
     fn of_agent(event: &Event, clause: &str) -> Self {
-        Self::new(event.at, Place::Agent(event.agent, event.at), clause)
+        Self::new(event.at, Place::Agent(*event), clause)
+    }
+
+    fn of_sender(request: &Message, clause: &str) -> Self {
+        Self::new(request.sent_at, Place::Sender(request.id), clause)
     }
 }

@@ -1,5 +1,7 @@
 //! The settings that a fix-it challenge offers: those from which the best solution is built.
 
+use retryscope_core::internal::recipe;
+
 use super::choice::StepDirection;
 use super::wording;
 use crate::model::strategy::{Attempts, KeyPolicy, OnExhausted, Verify};
@@ -89,6 +91,7 @@ impl Value {
     /// One sentence, in terms of the built-in task.
     pub(super) const fn explanation(self) -> &'static str {
         match self {
+            Self::Key(KeyPolicy::PerIntent) => recipe::SUMMARY,
             Self::Key(key) => key.describe(),
             Self::Lookup(Verify::None) => "The agent retries without checking the ledger.",
             Self::Lookup(Verify::ByKey) => "Before a retry, the agent looks up the charge by its key.",

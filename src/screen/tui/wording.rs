@@ -1,21 +1,15 @@
 //! Plain terms for outcomes, settings and fault plans, shared by the screens around the lesson.
 
+use retryscope_core::internal::outcome;
+
 use crate::model::strategy::{KeyPolicy, Verify};
-use crate::model::{AgentId, Contract, FaultPlan, Scenario};
+use crate::model::{AgentId, Contract, Fault, FaultPlan, Scenario};
 use crate::search::Bounds;
 use crate::trace::{Message, OutcomeKind, Trace};
 
 /// What happened to the task, and what the agent reported.
 pub(super) const fn outcome(kind: OutcomeKind) -> &'static str {
-    match kind {
-        OutcomeKind::Right => "done exactly once",
-        OutcomeKind::HonestUnknown => "unknown, asks a person",
-        OutcomeKind::HonestFailure => "not done, reported failed",
-        OutcomeKind::FalseFailure => "done, but reported failed",
-        OutcomeKind::LoudDuplicate => "duplicate, reported a problem",
-        OutcomeKind::FalseSuccess => "not done, reported completed",
-        OutcomeKind::QuietDuplicate => "duplicate, reported completed",
-    }
+    outcome::words(kind).phrase
 }
 
 /// The name of a service. `keyed` is a name for files and options, which the lesson does not teach.
@@ -32,7 +26,7 @@ pub(super) const fn key(policy: KeyPolicy) -> &'static str {
         KeyPolicy::PerAttempt => "new each attempt",
         KeyPolicy::AfterFirst => "only on retries",
         KeyPolicy::PerRun => "new each run",
-        KeyPolicy::PerIntent => "intent key",
+        KeyPolicy::PerIntent => "pinned key",
     }
 }
 
@@ -43,6 +37,11 @@ pub(super) const fn lookup(verify: Verify) -> &'static str {
         Verify::LookAlikeSince => "args, recent",
         Verify::ByKey => "by key",
     }
+}
+
+/// Whether a file gave the fault a name. A bare list of faults is called `custom`, which means nothing in a sentence.
+pub(super) fn is_named(fault: &Fault) -> bool {
+    !matches!(&*fault.name, "custom" | "unnamed")
 }
 
 /// A fault plan as a clause, such as `on call 1, the response is lost`.

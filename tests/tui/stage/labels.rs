@@ -158,7 +158,7 @@ fn each_agent_and_task_has_its_own_outcome() {
     assert!(shown(&app, SIZE).contains("task-43 MISSING"));
     press(&mut app, "c");
     let compared = shown(&app, (160, 40));
-    assert!(compared.contains("× 1 charge for 2 tasks") && compared.contains("✓ 2 charges for 2 tasks"), "{compared}");
+    assert!(compared.contains("○ 1 charge for 2 tasks") && compared.contains("✓ 2 charges for 2 tasks"), "{compared}");
     press(&mut app, "Esc Home x");
     let what_if = shown(&app, (120, 40));
     assert!(what_if.contains("× 2 / 0 charges"), "{what_if}");

@@ -54,6 +54,31 @@ fn the_closing_sentence_counts_the_deliveries() {
     }
 }
 
+#[test]
+fn the_closing_sentence_explains_every_duplicate() {
+    let lost = r#"{"call": 1, "response": "lose"}"#;
+    let late = |call, delay| format!(r#"{{"call": {call}, "request": {{"delay": "{delay}"}}}}"#);
+    for (fault, closing) in [
+        (
+            format!(r#"{lost}, {{"call": 2, "response": "lose"}}"#),
+            "Response 1 was lost, so the agent retried, and the same happened again.",
+        ),
+        (
+            format!(r#"{lost}, {{"call": 2, "request": {{"copies": 2, "apart": "1s"}}}}"#),
+            "Response 1 was lost, so the agent retried; also, the network delivered request 2 twice.",
+        ),
+        (
+            format!("{}, {}", late(1, "80s"), late(2, "70s")),
+            "Request 1 took 80 s to arrive, so the agent retried; also, request 2 took 70 s",
+        ),
+    ] {
+        let app =
+            at_end(&Scenario::from_json(&format!(r#"{{"strategy": "naive-retry", "fault": [{fault}]}}"#)).unwrap());
+        assert_eq!(app.trace().ledger().len(), 3);
+        assert!(caption_text(&app).1.starts_with(closing), "{}", caption_text(&app).1);
+    }
+}
+
 /// Checks each claim of a sentence against the events.
 fn assert_supported(trace: &Trace, sentence: &str) {
     let lower = sentence.to_lowercase();
@@ -135,7 +160,7 @@ proptest! {
         let why = Why::new(trace, trace.end());
         let closing = caption_text(&app).1;
         prop_assert!(why.links.len() <= 4 && why.links.is_sorted_by_key(|link| link.at), "{:#?}", why.links);
-        for sentence in why.links.iter().map(|link| &*link.sentence).chain(closing.split_inclusive(". ")) {
+        for sentence in why.links.iter().map(|link| &*link.sentence).chain(closing.split_inclusive(". ").flat_map(|sentence| sentence.split("; also, "))) {
             assert_supported(trace, sentence);
         }
         if trace.ledger().iter().any(|charge| charge.nth > 1) {

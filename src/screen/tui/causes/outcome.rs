@@ -73,16 +73,9 @@ impl<'a> History<'a> {
     /// A lookup that left the agent without a result, just before its report.
     fn failed_last_lookup(self, agent: AgentId) -> Option<Cause> {
         self.last_events(agent).find_map(|event| {
-            let clause = match event.what {
-                EventKind::LookupTimedOut { .. } => "the lookup timed out",
-                EventKind::NothingToRead { .. } => "no lookup was possible",
-                EventKind::Arrived(id) => match self.trace.message(id).payload {
-                    Payload::LookupFailed { .. } => "the lookup failed",
-                    Payload::Finding { found: None, .. } => "the last lookup found nothing",
-                    _ => return None,
-                },
-                _ => return None,
-            };
+            let found_nothing = matches!(event.what, EventKind::Arrived(id)
+                if matches!(self.trace.message(id).payload, Payload::Finding { found: None, .. }));
+            let clause = if found_nothing { "the last lookup found nothing" } else { self.lookup_failure(event)? };
             Some(Cause::of_agent(event, clause))
         })
     }
@@ -166,6 +159,6 @@ impl<'a> History<'a> {
             (OutcomeKind::FalseFailure, _) => format!("{name} reported \"failed\", which it could not know"),
             _ => format!("{name} gave up and reported \"failed\""),
         };
-        Some(Cause::new(at, Place::Agent(agent, at), &clause))
+        Some(Cause::new(at, Place::Agent(Event { at, agent, what: EventKind::Reported(report) }), &clause))
     }
 }

@@ -34,7 +34,7 @@ impl<'a> History<'a> {
         } else {
             let task = &self.trace.task_of(second.agent).id;
             let clause = format!("{} and {} both worked on {task}", first.agent, second.agent);
-            Explanation::of_one(Cause::new(second.sent_at, Place::Agent(second.agent, second.sent_at), &clause))
+            Explanation::of_one(Cause::of_sender(second, &clause))
         }
     }
 
@@ -59,8 +59,7 @@ impl<'a> History<'a> {
         let name = self.trace.message_label(first.id);
         let interval = self.interval_after(first);
         let obstacle = self.obstacle(first);
-        let retry_at = interval.next_request.as_ref().unwrap_or(second).sent_at;
-        let retried = |clause: &str| Cause::new(retry_at, Place::Agent(first.agent, retry_at), clause);
+        let retried = |clause: &str| Cause::of_sender(interval.next_request.as_ref().unwrap_or(second), clause);
         let mut causes = Vec::from_iter(obstacle.as_ref().map(super::wait::Obstacle::cause));
         let mut headline = None;
         if let Some(restart) = interval.restart {
@@ -116,12 +115,10 @@ impl<'a> History<'a> {
 
     /// Why the lookup that ended with this event did not find `effect`, as a clause.
     fn failed_lookup(self, request: &Message, end: &Event, effect: &Charge) -> String {
-        let result = match end.what {
-            EventKind::LookupTimedOut { .. } => return "the lookup timed out".to_owned(),
-            EventKind::Arrived(id) => self.trace.message(id),
-            _ => return "no lookup was possible".to_owned(),
+        let read = end.what.message().and_then(|result| self.read_behind(self.trace.message(result)));
+        let Some((read_at, lag)) = read else {
+            return self.lookup_failure(end).unwrap_or("the lookup failed").to_owned();
         };
-        let Some((read_at, lag)) = self.read_behind(result) else { return "the lookup failed".to_owned() };
         let name = self.trace.message_label(request.id);
         let id = self.trace.effect_id(effect.id);
         let arrival = effect.request.and_then(|request| self.trace.message(request).arrives_at());

@@ -2,7 +2,7 @@
 
 use super::{Cause, History, Place};
 use crate::model::Time;
-use crate::trace::{Event, EventKind, Message, Payload, Response};
+use crate::trace::{Event, EventKind, Message, Payload, Refusal, Response};
 use crate::tui::wording::{agent_name, message_name};
 
 /// What stood between a request and a successful response.
@@ -43,24 +43,27 @@ impl<'a> History<'a> {
         let end = self.end_of_wait(request)?;
         let agent = agent_name(self.trace, request.agent);
         match end.what {
-            EventKind::Arrived(id) => self.bad_response(request, self.trace.message(id), end.at),
+            EventKind::Arrived(id) => self.bad_response(self.trace.message(id), end.at),
             EventKind::HarnessCrashed { .. } => Some(Obstacle {
                 at: end.at,
-                place: Place::Agent(end.agent, end.at),
+                place: Place::Agent(*end),
                 clause: format!("{agent} crashed while it waited for a response"),
                 timed_out: None,
             }),
-            EventKind::Resending { .. } => Some(self.silence(request, end.at, "the SDK".to_owned())),
-            _ => Some(self.silence(request, end.at, agent)),
+            EventKind::Resending { .. } => Some(self.silence(request, end, "the SDK".to_owned())),
+            _ => Some(self.silence(request, end, agent)),
         }
     }
 
-    fn bad_response(self, request: &Message, response: &Message, at: Time) -> Option<Obstacle> {
-        let Payload::Response { answer, .. } = response.payload else { return None };
-        let name = message_name(self.trace, request);
-        let committed = self.trace.events_at(response.sent_at).iter().any(
-            |event| matches!(event.what, EventKind::Committed { request, .. } if Some(request) == response.answers()),
-        );
+    fn bad_response(self, response: &Message, at: Time) -> Option<Obstacle> {
+        let Payload::Response { answer, to, .. } = response.payload else { return None };
+        // The response can be the one to a copy, while the request itself succeeds.
+        let name = message_name(self.trace, self.trace.message(to));
+        let of_request = || {
+            let events = self.trace.events_at(response.sent_at).iter().map(|event| event.what);
+            events.filter(move |what| what.message() == Some(to))
+        };
+        let committed = of_request().any(|what| matches!(what, EventKind::Committed { .. }));
         let clause = match answer {
             Response::Success { .. } => return None,
             Response::Error { replayed: true } => format!("the service replayed a stored error for {name}"),
@@ -68,13 +71,20 @@ impl<'a> History<'a> {
             Response::Error { .. } => format!("the service returned an error for {name}"),
             Response::Broken { refused: true } => format!("the connection for {name} was refused"),
             Response::Broken { refused: false } => format!("the connection for {name} was reset"),
-            Response::Refused(_) => format!("the service refused {name}"),
+            Response::Refused(_) if self.met_outage(to) => format!("the service was down when {name} arrived"),
+            Response::Refused(refusal) => format!("the service refused {name}{}", reason(refusal)),
         };
-        Some(Obstacle { at, place: Place::Arrow(response.id), clause, timed_out: None })
+        // A recording may show only the response, and not what the service did.
+        let is_in_ledger =
+            of_request().any(|what| matches!(what, EventKind::Failed { .. } | EventKind::Refused { .. }));
+        let (at, place) =
+            if is_in_ledger { (response.sent_at, Place::Service(to)) } else { (at, Place::Arrow(response.id)) };
+        Some(Obstacle { at, place, clause, timed_out: None })
     }
 
     /// Why no response to a request had arrived when `who` timed out.
-    fn silence(self, request: &'a Message, deadline: Time, who: String) -> Obstacle {
+    fn silence(self, request: &'a Message, timeout: &Event, who: String) -> Obstacle {
+        let deadline = timeout.at;
         let name = message_name(self.trace, request);
         let waited = deadline.since(request.sent_at).human();
         let mut found = None;
@@ -92,12 +102,12 @@ impl<'a> History<'a> {
                 EventKind::Unheard { .. } => at_service(format!("the service was down when {name} arrived")),
                 EventKind::Began { .. } | EventKind::Held { .. } => {
                     let clause = format!("the service needed more than {waited} for {name}");
-                    Some((deadline, Place::Agent(request.agent, deadline), clause))
+                    Some((deadline, Place::Agent(*timeout), clause))
                 }
                 _ => continue,
             };
         }
-        let unexplained = || (deadline, Place::Agent(request.agent, deadline), format!("{name} got no response"));
+        let unexplained = || (deadline, Place::Agent(*timeout), format!("{name} got no response"));
         let (at, place, clause) = found.unwrap_or_else(unexplained);
         Obstacle { at, place, clause, timed_out: Some(who) }
     }
@@ -115,5 +125,19 @@ impl<'a> History<'a> {
             Some(_) => format!("{name} was delayed"),
         };
         Some((message.sent_at, Place::Arrow(message.id), clause))
+    }
+}
+
+/// The words that complete "the service refused request 1".
+const fn reason(refusal: Refusal) -> &'static str {
+    match refusal {
+        Refusal::KeyReused => " for reusing a key with other arguments",
+        Refusal::KeyMissing => " for having no key",
+        Refusal::KeyNotTaken => " for having a key",
+        Refusal::InProgress => " while the key was still in use",
+        Refusal::AlreadyUsed => " for a key that was already used",
+        Refusal::Unavailable => " while it was unavailable",
+        Refusal::RateLimited { .. } => " under its rate limit",
+        Refusal::Status { .. } => "",
     }
 }

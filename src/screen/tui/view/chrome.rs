@@ -14,7 +14,7 @@ use crate::tui::theme::{Appearance, Glyph, StyleRole};
 /// The separator between the parts of a title.
 const GAP: &str = "  ";
 /// The width from which a list and its description are side by side.
-const SIDE_BY_SIDE: u16 = 76;
+pub(super) const SIDE_BY_SIDE: u16 = 76;
 /// The maximum width of that list.
 const LIST_MAX: u16 = 50;
 const HEADLINE_ROWS_MAX: usize = 3;

@@ -8,6 +8,7 @@ use super::lines::{columns_in, lower, paragraph};
 use super::stage::narrow;
 use super::text_block::{Priority, TextBlock};
 use super::{Scene, chrome, comparison, layout, lesson, list, run, seek_bar};
+use crate::model::Time;
 use crate::trace::Trace;
 use crate::tui::app::{App, Medium};
 use crate::tui::compare::{Compare, CompareBy, Runs};
@@ -15,6 +16,7 @@ use crate::tui::wording;
 
 /// The rows that the 16 runs need, with the Timeline.
 const PICTURE_ROWS: u16 = 19;
+const JUMP_HINT: &str = "] skips the wait.";
 /// A lower picture has no Timeline.
 const TIMELINE_FROM: u16 = 17;
 /// The height from which blank rows surround the Timeline.
@@ -61,7 +63,11 @@ pub(super) fn draw_text(frame: &mut Frame<'_>, area: Rect, app: &App, headline: 
     let columns = columns_in(area);
     let mut text = TextBlock::default();
     text.add_space();
-    text.add(Priority::Required, comparison::two_rows(app.appearance(), headline, sentences, columns));
+    // The key bar may have no room for the jump over a long wait.
+    let hinted = sentences.iter().map(|sentence| format!("{sentence} {JUMP_HINT}")).chain([JUMP_HINT.to_owned()]);
+    let sentences =
+        if app.idle_time().is_some() && app.at() > Time::ZERO { hinted.collect() } else { sentences.to_vec() };
+    text.add(Priority::Required, comparison::two_rows(app.appearance(), headline, &sentences, columns));
     text.add(Priority::Low, [Line::default()]);
     text.fit(area.height.saturating_sub(PICTURE_ROWS));
     paragraph(frame, area, &text.lines().cloned().collect::<Vec<_>>())
@@ -85,7 +91,9 @@ fn title(app: &App, compare: &Compare, shown: usize) -> String {
     let cell = compare.base();
     let grid = app.grid();
     let subject = match compare.by {
-        CompareBy::Strategies => format!("{} strategies under {}", grid.strategies.len(), grid.faults[cell.fault].name),
+        CompareBy::Strategies => {
+            format!("{} strategies under {}", grid.strategies.len(), comparison::name_of(&grid.faults[cell.fault]))
+        }
         CompareBy::Faults => format!("{} under {} faults", grid.strategies[cell.strategy].title(), grid.faults.len()),
     };
     let all = compare.runs.rows.len();

@@ -3,7 +3,7 @@
 //! ```text
 //! ─ Challenge  Fix naive retry ────────────────────────────────────────────
 //!  Change the strategy so that no single fault causes a second charge …     headline
-//! ▸Idempotency key  [no key] new each attempt  intent key                   settings
+//! ▸Idempotency key  [no key] new each attempt  pinned key                   settings
 //!  Lookup           [no lookup] by arguments  by key
 //!  Not submitted yet. Press Enter to test it against every fault.           status
 //!  │ for attempt in 1 to 3:                                                 code

@@ -74,7 +74,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, row: Rect, app: &App) {
 /// The entries in display order: core controls, other keys, then back, help and quit.
 fn entries(app: &App, screen: Rect) -> Vec<Entry> {
     let context = app.context();
-    // Between distant events, the jump takes the place of the play key.
+    // Between distant events, the jump is highlighted. The clock changes nothing else, so that the keys stay in place.
     let suggests_jump = app.idle_time().is_some() && app.trace().events_at(app.at()).is_empty();
     let mut entries = Vec::new();
     for binding in keymap::bindings(context) {
@@ -85,11 +85,7 @@ fn entries(app: &App, screen: Rect) -> Vec<Entry> {
         let is_jump = suggests_jump && binding.action == Action::Event(Forward);
         let is_start = binding.action == Action::PageForward && app.lesson().is_some_and(LessonState::is_title_page);
         let is_suggested = is_jump || is_start;
-        let (label, rank) = match binding.action {
-            _ if is_jump => ("skip", Rank::Core),
-            Action::Play if suggests_jump => (label, Rank::Screen),
-            _ => (label, rank(app, context, binding)),
-        };
+        let rank = rank(app, context, binding);
         entries.push(Entry { key: key_label(app, binding), label, rank, is_suggested });
     }
     entries.sort_by_key(|entry| (entry.rank == Rank::Exit, entry.rank != Rank::Core));

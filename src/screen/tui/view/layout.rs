@@ -5,6 +5,7 @@ use ratatui::layout::{Constraint, Layout, Margin, Rect, Size};
 
 use super::letters::{FULL, QUARTER};
 use super::lines::{extent, lower};
+use super::status::line_in;
 use crate::tui::app::{App, Banner, Medium, TypeSize};
 
 /// The smallest terminal in which free exploration always shows the code.
@@ -100,7 +101,7 @@ impl RunLayout {
             text: text.inner(Margin::new(1, 0)),
             code,
             stage: take(stage, 0),
-            status: if banner == Banner::Shown { take(status, gap) } else { middle_row(take(status, gap)) },
+            status: if banner == Banner::Shown { take(status, gap) } else { line_in(take(status, gap)) },
             timeline: take(timeline, gap),
             notes: take(notes, 0),
         }
@@ -137,10 +138,6 @@ fn usual_top_rows(screen: Rect, app: &App) -> u16 {
 
 fn is_tall_lesson(screen: Rect, app: &App) -> bool {
     app.lesson().is_some() && screen.height >= SPACED_FROM
-}
-
-fn middle_row(area: Rect) -> Rect {
-    Rect { y: area.y + area.height.saturating_sub(1) / 2, height: area.height.min(1), ..area }
 }
 
 fn banner_rows(screen: Rect, app: &App) -> u16 {

@@ -3,7 +3,7 @@
 use font8x8::{BASIC_FONTS, GREEK_FONTS, LATIN_FONTS, UnicodeFonts as _};
 use ratatui::Frame;
 use ratatui::layout::{Rect, Size};
-use ratatui::style::Style;
+use ratatui::style::{Modifier, Style};
 
 use super::lines::{extent, replacing};
 use crate::tui::theme::Appearance;
@@ -25,6 +25,8 @@ pub(super) fn draw_centered(
     let across = 8 / size.width;
     let down = 8 / size.height;
     let start = area.x + area.width.saturating_sub(extent(text.chars().count()) * size.width) / 2;
+    // An underline would run through every row of a letter.
+    let style = style.remove_modifier(Modifier::UNDERLINED);
     let buffer = frame.buffer_mut();
     for (character, left) in text.chars().zip((start..area.right()).step_by(size.width.into())) {
         let letter = Rect { x: left, width: size.width, height: size.height, ..area }.intersection(area);

@@ -7,6 +7,7 @@ use super::lines::{self, LineBuilder, styled, wrapped};
 use super::text_block::{Priority, TextBlock};
 use super::{Scene, caption, lesson};
 use crate::model::Time;
+use crate::model::text::width;
 use crate::tui::app::{App, Medium, StatusMessage};
 use crate::tui::theme::StyleRole;
 
@@ -48,6 +49,13 @@ fn headline_and_sentence(app: &App, scene: &Scene<'_>, columns: usize, rows: usi
         .map(|line| LineBuilder::new(appearance).text(StyleRole::Text, format!(" {line}")))
         .collect();
     if let Some(hint) = hint(app, sentence.is_empty()) {
+        let used = sentence.last().map_or(0, LineBuilder::width);
+        let has_room = used + 1 + width(&hint) <= columns;
+        // The key bar may have no room for the jump either, so its hint takes a row of its own, or the sentence's.
+        if !has_room && is_waiting(app) && (sentence.len() < room || app.trace().events_at(app.at()).is_empty()) {
+            sentence.truncate(if sentence.len() < room { sentence.len() } else { 0 });
+            sentence.push(LineBuilder::new(appearance));
+        }
         let last = sentence.pop().unwrap_or_else(|| LineBuilder::new(appearance));
         sentence.push(last.text_if_fits(StyleRole::Dim, format!(" {hint}"), columns));
     }
@@ -86,13 +94,16 @@ fn lab_instructions(app: &App, columns: usize) -> Vec<Line<'static>> {
     lines
 }
 
+/// Whether the clock stands in a long wait.
+fn is_waiting(app: &App) -> bool {
+    app.at() > Time::ZERO && app.idle_time().is_some() && !app.page_keys_resume()
+}
+
 /// The most useful next key. Only the jump over a long wait is worth adding to a sentence.
 fn hint(app: &App, is_alone: bool) -> Option<String> {
     let right = app.appearance().right_arrow();
     Some(match app.at() {
-        at if at > Time::ZERO && app.idle_time().is_some() && !app.page_keys_resume() => {
-            "Press ] to jump to the next event.".to_owned()
-        }
+        _ if is_waiting(app) => "Press ] to jump to the next event.".to_owned(),
         _ if !is_alone || app.is_observed() || app.lesson().is_some() => return None,
         _ if app.page_keys_resume() => format!("{right} steps the clock. PgDn or F5 returns to the lesson."),
         at if at >= app.end_of_run() => {

@@ -1,8 +1,9 @@
-//! The glyph, label and style of each outcome.
+//! The glyph and the style of each outcome.
 
 use std::fmt::Display;
 
 use ratatui::style::{Modifier, Style};
+use retryscope_core::internal::outcome::Judgement;
 
 use super::lines::LineBuilder;
 use crate::trace::{Belief, OutcomeKind, Report, Trace};
@@ -12,28 +13,37 @@ use crate::tui::theme::{Appearance, Glyph, StyleRole, Theme};
 pub(super) struct OutcomeStyle {
     pub(super) role: StyleRole,
     pub(super) glyph: Glyph,
-    /// The label in a summary cell.
-    pub(super) word: &'static str,
-    /// A shorter label.
-    pub(super) short: &'static str,
 }
 
 /// An outcome looks the same on every screen.
 pub(super) const fn outcome_style(kind: OutcomeKind) -> OutcomeStyle {
-    let (role, glyph, word, short) = match kind {
-        OutcomeKind::Right => (StyleRole::Good, Glyph::Done, "ok", "ok"),
-        OutcomeKind::HonestUnknown => (StyleRole::Honest, Glyph::Honest, "asks a person", "unknown"),
-        OutcomeKind::HonestFailure => (StyleRole::Request, Glyph::HonestFailure, "MISSING", "MISSING"),
-        OutcomeKind::FalseFailure => (StyleRole::Late, Glyph::FalseFailure, "FALSE FAILURE", "FALSE"),
-        OutcomeKind::FalseSuccess => (StyleRole::Bad, Glyph::FalseSuccess, "FALSE SUCCESS", "MISSING"),
-        OutcomeKind::LoudDuplicate => (StyleRole::Bad, Glyph::LoudDuplicate, "DUPLICATE", "DUPLICATE"),
-        OutcomeKind::QuietDuplicate => (StyleRole::Bad, Glyph::Failed, "DUPLICATE", "DUPLICATE"),
+    let (role, glyph) = match kind {
+        OutcomeKind::Right => (StyleRole::Good, Glyph::Done),
+        OutcomeKind::HonestUnknown => (StyleRole::Honest, Glyph::Honest),
+        OutcomeKind::HonestFailure => (StyleRole::Request, Glyph::HonestFailure),
+        OutcomeKind::FalseFailure => (StyleRole::Late, Glyph::FalseFailure),
+        OutcomeKind::FalseSuccess => (StyleRole::Bad, Glyph::FalseSuccess),
+        OutcomeKind::LoudDuplicate => (StyleRole::Bad, Glyph::LoudDuplicate),
+        OutcomeKind::QuietDuplicate => (StyleRole::Bad, Glyph::Failed),
     };
-    OutcomeStyle { role, glyph, word, short }
+    OutcomeStyle { role, glyph }
+}
+
+pub(super) fn is_wrong(kind: OutcomeKind) -> bool {
+    Judgement::of(kind) == Judgement::Wrong
+}
+
+/// The style of a result on a solid bar. Without colours all bars would look alike, so only a wrong result gets one.
+pub(super) fn bar(appearance: Appearance, role: StyleRole, is_wrong: bool) -> Style {
+    if appearance.theme == Theme::Mono && !is_wrong {
+        appearance.style(StyleRole::Title)
+    } else {
+        appearance.filled(role)
+    }
 }
 
 pub(super) fn outcome_label(appearance: Appearance, kind: OutcomeKind, text: impl Display) -> LineBuilder {
-    let OutcomeStyle { role, glyph, .. } = outcome_style(kind);
+    let OutcomeStyle { role, glyph } = outcome_style(kind);
     LineBuilder::new(appearance).glyph(role, glyph).text(role, format!(" {text}"))
 }
 

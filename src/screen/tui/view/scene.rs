@@ -2,9 +2,11 @@
 
 use std::sync::LazyLock;
 
+use retryscope_core::internal::outcome;
+
 use crate::lesson::{Pane, Staging};
 use crate::model::Time;
-use crate::trace::{MessageId, Snapshot, Trace, Verdict};
+use crate::trace::{MessageId, OutcomeKind, Snapshot, Trace, Verdict};
 use crate::tui::app::App;
 use crate::tui::causes::Cause;
 use crate::tui::lesson::{LessonState, PageKind};
@@ -107,6 +109,11 @@ impl<'a> Scene<'a> {
     /// Whether the reported status was not observed.
     pub(crate) fn misses_report(&self) -> bool {
         !self.trace.knows_report() || (self.world.ended && self.trace.misses_report())
+    }
+
+    /// The run's outcome, once the clock has reached its end.
+    pub(super) fn outcome(&self) -> Option<OutcomeKind> {
+        if self.world.ended { outcome::of_run(self.trace) } else { None }
     }
 
     /// The verdict on a task with this many charges, if it is already known to be a failure.

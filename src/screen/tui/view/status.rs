@@ -3,17 +3,18 @@
 use ratatui::Frame;
 use ratatui::layout::{Rect, Size};
 use ratatui::style::Style;
+use retryscope_core::internal::outcome;
 
 use super::letters::{self, FULL, QUARTER};
 use super::lines::{best_fit, centered, extent, join_values, lower};
-use super::outcome::reported;
+use super::outcome::{bar, outcome_style, reported};
 use super::run::NARROW;
 use super::stage::columns::Columns;
 use super::{Scene, layout, pane};
 use crate::lesson::Pane;
 use crate::model::task::money;
 use crate::model::text::width;
-use crate::trace::Report;
+use crate::trace::{OutcomeKind, Report};
 use crate::tui::theme::{Appearance, Glyph, StyleRole};
 
 /// One half of the band.
@@ -25,11 +26,13 @@ struct Status {
     role: StyleRole,
     /// Whether it is a result, and so drawn on a solid colour.
     is_filled: bool,
+    /// Whether this half shows what is wrong with the run.
+    is_wrong: bool,
 }
 
 impl Status {
     fn style(&self, appearance: Appearance) -> Style {
-        if self.is_filled { appearance.filled(self.role) } else { appearance.style(self.role) }
+        if self.is_filled { bar(appearance, self.role, self.is_wrong) } else { appearance.style(self.role) }
     }
 
     fn draw(&self, frame: &mut Frame<'_>, area: Rect, appearance: Appearance) {
@@ -37,19 +40,26 @@ impl Status {
         if self.is_filled {
             pane::fill(frame, area, " ", style);
         }
+        let text = best_fit(appearance, &self.texts, area.width.saturating_sub(1).into());
+        centered(frame, line_in(area), &text, style);
         let fitting = |font: Size| {
             let fits = |text: &&String| letters::is_supported(text) && extent(width(text)) * font.width <= area.width;
             self.figures.iter().find(fits).map(|figure| (font, figure.to_uppercase()))
         };
-        let figure = [FULL, QUARTER].into_iter().filter(|font| font.height < area.height).find_map(fitting);
-        let figure_rows = figure.as_ref().map_or(0, |(font, _)| font.height);
-        let area = lower(area, usize::from(area.height.saturating_sub(figure_rows) / 2));
-        if let Some((font, figure)) = figure {
+        if let Some((font, figure)) =
+            [FULL, QUARTER].into_iter().filter(|font| font.height < area.height).find_map(fitting)
+        {
+            let below = lower(area, 1);
+            let area = lower(below, usize::from((below.height - font.height).div_ceil(2)));
             letters::draw_centered(frame, area, appearance, font, &figure, style);
         }
-        let text = best_fit(appearance, &self.texts, area.width.saturating_sub(1).into());
-        centered(frame, lower(area, figure_rows.into()), &text, style);
     }
+}
+
+/// The row of the band's text. It depends only on the area, so the text stays in place when large type appears below it.
+pub(super) fn line_in(area: Rect) -> Rect {
+    let above = if area.height > QUARTER.height { 0 } else { area.height.saturating_sub(1) / 2 };
+    Rect { y: area.y + above, height: area.height.min(1), ..area }
 }
 
 /// Draws the band below a stage with these columns.
@@ -80,23 +90,30 @@ fn report(scene: &Scene<'_>) -> Status {
     let full = join_values(texts.clone());
     let short = join_values(texts.map(|text| text.split([':', ',']).next().unwrap_or_default().to_owned()));
     let worst = reports.iter().flatten().max_by_key(|report| **report != Report::Completed);
-    Status {
-        texts: vec![format!("Reported: {full}"), format!("Reported: {short}"), short.clone()],
-        figures: if worst.is_some() { vec![short] } else { Vec::new() },
-        role: worst.map_or(StyleRole::Title, |report| reported(*report).0),
-        is_filled: worst.is_some(),
+    let mut texts = vec![format!("Reported: {full}"), format!("Reported: {short}"), short.clone()];
+    let mut role = worst.map_or(StyleRole::Title, |report| reported(*report).0);
+    // The other wrong outcomes show in the ledger's half.
+    let kind = OutcomeKind::FalseFailure;
+    let is_wrong = scene.outcome() == Some(kind) && !scene.staging.hide.contains(&Pane::Ledger);
+    if is_wrong {
+        let [label, short_label] = outcome::words(kind).labels;
+        let labelled = [format!("Reported: {short}, {label}"), format!("Reported: {short}, {short_label}")];
+        texts = labelled.into_iter().chain([format!("{short}, {short_label}"), short_label.to_owned()]).collect();
+        role = outcome_style(kind).role;
     }
+    let figures = if worst.is_some() { vec![short] } else { Vec::new() };
+    Status { texts, figures, role, is_filled: worst.is_some(), is_wrong }
 }
 
 fn ledger(scene: &Scene<'_>) -> Status {
     if scene.staging.hide.contains(&Pane::Ledger) {
         let texts = vec!["Ledger: ?".to_owned()];
-        return Status { texts, figures: Vec::new(), role: StyleRole::Unknown, is_filled: false };
+        return Status { texts, figures: Vec::new(), role: StyleRole::Unknown, is_filled: false, is_wrong: false };
     }
     if let Some(reason) = scene.trace.unknown_verdict_reason() {
         let texts = vec![format!("Ledger: unknown, {reason}"), "Ledger: unknown".to_owned()];
         let figures = vec!["unknown".to_owned(), "?".to_owned()];
-        return Status { texts, figures, role: StyleRole::Unknown, is_filled: false };
+        return Status { texts, figures, role: StyleRole::Unknown, is_filled: false, is_wrong: false };
     }
     let world = &scene.world;
     let counts = world.charged_each();
@@ -127,7 +144,7 @@ fn ledger(scene: &Scene<'_>) -> Status {
     let is_incomplete = counts.len() > 1 && !world.is_duplicate() && world.charged() < counts.len();
     let figure = if is_incomplete { format!("{number} of {}", counts.len()) } else { total_count };
     let figures = if is_filled || world.charged() > 0 { vec![figure, number] } else { Vec::new() };
-    Status { texts, figures, role, is_filled }
+    Status { texts, figures, role, is_filled, is_wrong: role == StyleRole::Bad }
 }
 
 /// The sum of the amounts charged so far, if every charge has one.

@@ -63,7 +63,7 @@ fn headline(trace: &Trace, what_if: &WhatIf, is_idle: bool) -> String {
     let option = match (&what_if.alternatives, what_if.chosen()) {
         (Err(error), _) => return error.to_string(),
         (Ok(_), Some(option)) if !is_idle => option,
-        (Ok(_), _) => return format!("Whatever happens to {name}, the outcome is the same."),
+        (Ok(_), _) => return format!("None of these options for {name} changes the outcome."),
     };
     let scenario = trace.scenario();
     let effect = scenario.task.effect();

@@ -2,7 +2,7 @@
 //!
 //! ```text
 //!  Your client needs 2 changes.                              the headline
-//!  - Save one key and the first arguments …                  the changes
+//!  - Pin the key: save it and the first …                    the changes
 //!
 //!  That is safe in all 634 simulated runs. …                 the evidence and its limits
 //!  ╭ Outline ──────────────╮                                 the recipe, if there is room
@@ -25,7 +25,7 @@ use crate::tui::view::slide::Listing;
 use crate::tui::view::text_block::prose;
 use crate::tui::view::{chrome, code};
 
-const RECIPE_HEADLINE: &str = "Save first, resend the same, or ask a person.";
+const RECIPE_HEADLINE: &str = "Pin the key, resend the same, or ask a person.";
 
 pub(super) fn draw_advice(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, advising: &AdviceState) {
     let columns = columns_in(area);

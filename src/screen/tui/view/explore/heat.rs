@@ -115,7 +115,7 @@ fn outcome_index(run: Option<map::Cell>) -> usize {
 
 /// The glyph and style role of each outcome.
 fn symbols() -> impl Iterator<Item = (Glyph, StyleRole)> {
-    let kinds = OutcomeKind::ALL.into_iter().map(outcome_style).map(|OutcomeStyle { glyph, role, .. }| (glyph, role));
+    let kinds = OutcomeKind::ALL.into_iter().map(outcome_style).map(|OutcomeStyle { glyph, role }| (glyph, role));
     kinds.chain([(Glyph::IsTooLong, StyleRole::Dim)])
 }
 
@@ -246,7 +246,7 @@ fn legend(appearance: Appearance, map: &Map, area: Rect, is_list: bool) -> Vec<L
     let kinds = OutcomeKind::ALL.into_iter().filter(|kind| map.counts.of(*kind) > 0);
     let mut symbols: Vec<LineBuilder> = kinds
         .map(|kind| {
-            let OutcomeStyle { glyph, role, .. } = outcome_style(kind);
+            let OutcomeStyle { glyph, role } = outcome_style(kind);
             let symbol = words()
                 .styled_text(appearance.glyph(glyph), filled(appearance, role))
                 .text(StyleRole::Text, format!(" {}", wording::outcome(kind)));

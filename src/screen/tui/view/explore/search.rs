@@ -187,7 +187,7 @@ fn bars(appearance: Appearance, found: &Findings, columns: usize) -> Vec<Line<'s
     let plans = found.plans();
     let room = columns.saturating_sub(LABEL_COLUMNS + COUNT_COLUMNS + 1);
     let line = |(kind, count): (OutcomeKind, u64)| {
-        let OutcomeStyle { glyph, role, .. } = outcome_style(kind);
+        let OutcomeStyle { glyph, role } = outcome_style(kind);
         // Give every outcome at least one cell.
         let cells = usize::try_from(count * room as u64 / plans).unwrap_or(room).max(1).min(room);
         let fill = appearance.glyph(if appearance.ascii { glyph } else { Glyph::Bar }).repeat(cells);

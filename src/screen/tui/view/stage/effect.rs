@@ -10,14 +10,13 @@
 
 use super::Stage;
 use super::diagram::{LedgerEntry, Row};
-use super::gutter::whole_seconds;
 use super::label::{Label, abbreviations};
 use crate::model::task::Args;
 use crate::model::text::width;
 use crate::trace::EventKind;
 use crate::trace::world::Charge;
 use crate::tui::theme::{Glyph, StyleRole};
-use crate::tui::view::lines::extent;
+use crate::tui::view::lines::{cut, extent};
 
 const FLAG: &str = "DUPLICATE";
 /// The columns of the flag with the space before it, and of a usual time.
@@ -25,6 +24,8 @@ const FLAG_COLUMNS: u16 = 10;
 const TIME_COLUMNS: u16 = 5;
 /// The columns that the values of most effects need.
 const VALUE_COLUMNS: u16 = 10;
+/// The columns of the fraction of a second in a time.
+const FRACTION_COLUMNS: u16 = 4;
 
 impl Stage<'_> {
     pub(super) fn effect_label(&self, charge: &Charge) -> Label {
@@ -77,7 +78,7 @@ impl Stage<'_> {
 
     /// The flag at the start of the row below its entry.
     fn flag(&self, charge: &Charge) -> Label {
-        let time = extent(whole_seconds(charge.at).to_string().len()) + self.time_margins();
+        let time = extent(self.time_text(charge.at).len()) + self.time_margins();
         let number = if self.scene.causes.is_empty() { 0 } else { 4 };
         let is_tiny = self.columns.ledger_text().width < extent(FLAG.len()) + time + number;
         let forms = self.with_glyph(Glyph::Failed, [FLAG]).into_iter().chain(is_tiny.then(|| "DUP".to_owned()));
@@ -89,46 +90,87 @@ impl Stage<'_> {
         let trace = self.scene.trace;
         let effect = trace.task_of(charge.agent).effect();
         let values = |args: &Args| self.values(effect.shown(args), args);
-        let as_label = |values: Vec<(u8, Vec<String>)>| {
-            values
-                .into_iter()
-                .fold(self.label(), |label, (rank, forms)| label.with_optional(rank, StyleRole::Text, forms))
-        };
         // The task's own call decides which values are shown, whatever a retry has changed.
         let (_, first_call) = trace.tool_call_of(charge.agent);
         let usual = values(first_call);
-        let most_telling = (0..usual.len()).min_by_key(|index| usual[*index].0);
-        let wanted = usual.len();
-        let usual = as_label(usual);
         let id = trace.effect_id(charge.id);
         let columns = self.columns.ledger_text().width.saturating_sub(extent(width(&id)) + 1);
         // The flag gets room beside the time if that leaves enough for the values, or else in place of it.
-        let time = TIME_COLUMNS + self.time_margins();
+        let time = TIME_COLUMNS + self.time_margins() + if self.has_fractions() { FRACTION_COLUMNS } else { 0 };
         let beside_time = columns.checked_sub(time + FLAG_COLUMNS).filter(|room| *room >= VALUE_COLUMNS);
-        let mut rooms = beside_time.into_iter().chain(columns.checked_sub(FLAG_COLUMNS));
-        let shows_most_telling = |room: &u16| most_telling.is_none_or(|index| usual.shown_in(*room)[index]);
-        let room = rooms.find(shows_most_telling).unwrap_or(columns.saturating_sub(time));
+        let instead_of_time = columns.checked_sub(FLAG_COLUMNS.max(time));
+        let mut rooms = beside_time.into_iter().chain(instead_of_time);
+        let room = rooms.find(|room| self.identifies(&usual, *room)).unwrap_or(columns.saturating_sub(time));
         let mut own = values(trace.args_of(charge));
-        if own.len() == wanted {
-            let mut shown = usual.shown_in(room).into_iter();
+        if !self.identifies(&usual, room) {
+            own = self.with_short_name(own, room);
+        } else if own.len() == usual.len() {
+            let mut shown = self.label_for(&usual).shown_in(room).into_iter();
             own.retain(|_| shown.next() == Some(true));
         }
-        let words = as_label(own).fit(room).line().to_string();
+        let words = self.label_for(&own).fit(room).line().to_string();
         [id, words].join(" ").split_whitespace().collect::<Vec<_>>().join(" ")
     }
 
-    /// The rank and the forms of each displayed value.
-    fn values(&self, shown: Vec<String>, args: &Args) -> Vec<(u8, Vec<String>)> {
+    fn label_for(&self, values: &[Value]) -> Label {
+        values.iter().fold(self.label(), |label, value| label.with_optional(value.rank, StyleRole::Text, &value.forms))
+    }
+
+    /// Whether the amount and the name both fit, as far as the effect has them.
+    fn identifies(&self, values: &[Value], room: u16) -> bool {
+        let shown = self.label_for(values).shown_in(room);
+        [amount_in(values), name_in(values)].into_iter().flatten().all(|index| shown[index])
+    }
+
+    /// Only the name and the amount, with the name cut to the room that the amount leaves.
+    fn with_short_name(&self, values: Vec<Value>, room: u16) -> Vec<Value> {
+        let amount = amount_in(&values);
+        let name = name_in(&values);
+        let taken = amount.and_then(|index| values[index].forms.last()).map_or(0, |form| width(form) + 1);
+        let shortened = |(index, mut value): (usize, Value)| {
+            if Some(index) != name {
+                return (Some(index) == amount).then_some(value);
+            }
+            let short = cut(self.scene.appearance, &value.forms[0], usize::from(room).saturating_sub(taken));
+            value.forms = vec![short];
+            // An ellipsis alone names nobody.
+            (width(&value.forms[0]) > 1).then_some(value)
+        };
+        values.into_iter().enumerate().filter_map(shortened).collect()
+    }
+
+    fn values(&self, shown: Vec<String>, args: &Args) -> Vec<Value> {
         let count = shown.len();
         let value = |(index, value): (usize, String)| {
             // An amount comes last and matters most. Otherwise, short values are the ones that identify.
             let is_amount = index + 1 == count && args.amount_cents().is_some();
             if is_amount {
                 // A cut amount would be misread.
-                return (1, vec![value.clone(), value.trim_end_matches(".00").to_owned()]);
+                let forms = vec![value.clone(), value.trim_end_matches(".00").to_owned()];
+                return Value { rank: AMOUNT_RANK, forms };
             }
-            (2 + u8::from(value.contains(' ')), abbreviations(self.scene.appearance, &value))
+            let rank = AMOUNT_RANK + 1 + u8::from(value.contains(' '));
+            Value { rank, forms: abbreviations(self.scene.appearance, &value) }
         };
         shown.into_iter().enumerate().filter(|(_, value)| !value.is_empty()).map(value).collect()
     }
+}
+
+/// A displayed argument of an effect.
+struct Value {
+    /// Lower ranks get their room first.
+    rank: u8,
+    /// Longest first.
+    forms: Vec<String>,
+}
+
+const AMOUNT_RANK: u8 = 1;
+
+fn amount_in(values: &[Value]) -> Option<usize> {
+    values.iter().position(|value| value.rank == AMOUNT_RANK)
+}
+
+/// The value that says best for whom the effect is.
+fn name_in(values: &[Value]) -> Option<usize> {
+    (0..values.len()).filter(|index| values[*index].rank > AMOUNT_RANK).min_by_key(|index| values[*index].rank)
 }

@@ -83,6 +83,11 @@ impl Stage<'_> {
             || (has_ledger_entry && self.shows(Pane::Ledger))
     }
 
+    /// Whether the axis has room for fractions of a second.
+    pub(super) fn has_fractions(&self) -> bool {
+        self.columns.gutter().width >= extent(whole_seconds(self.scene.until).to_string().len()) + FRACTION
+    }
+
     pub(super) fn gutter_margin(&self) -> u16 {
         u16::from(self.columns.area.width >= ROOMY_FROM)
     }

@@ -9,6 +9,7 @@ use super::gutter::whole_seconds;
 use super::label::Label;
 use super::messages::refusal_words;
 use crate::lesson::Pane;
+use crate::model::Time;
 use crate::model::contract::StoredOutcomes;
 use crate::model::number::counted;
 use crate::trace::world::Charge;
@@ -18,7 +19,7 @@ use crate::tui::view::lines::{extent, put, replacing, write};
 
 /// How many earlier effects are searched for one with the same key.
 const HISTORY: usize = 16;
-/// A narrower column shows no fractions of a second.
+/// A narrower column shows fractions of a second only if the axis does.
 const FRACTIONS_FROM: u16 = 30;
 const MARGIN_FROM: u16 = 20;
 
@@ -59,8 +60,13 @@ impl Stage<'_> {
         if row.has_time() && row.at == at {
             return None;
         }
-        let has_room = self.columns.ledger_text().width >= FRACTIONS_FROM;
-        Some(if has_room { at } else { whole_seconds(at) }.to_string())
+        Some(self.time_text(at))
+    }
+
+    /// It is never less precise than the axis, or an effect could seem to precede its request.
+    pub(super) fn time_text(&self, at: Time) -> String {
+        let is_exact = self.has_fractions() || self.columns.ledger_text().width >= FRACTIONS_FROM;
+        if is_exact { at } else { whole_seconds(at) }.to_string()
     }
 
     pub(super) fn ledger_label(&self, row: &Row) -> Option<Label> {
@@ -122,6 +128,11 @@ impl Stage<'_> {
         }
         let mut earlier = trace.ledger()[..charge.id.index()].iter().rev().take(HISTORY);
         let is_repeated = earlier.any(|other| other.key == Some(key));
+        // A slow service checked the key when it started, not at the time of this remark.
+        if !trace.scenario().contract.processing.is_zero() {
+            let words = if is_repeated { ["the same key again", "same key"] } else { ["a different key", "new key"] };
+            return label.with_optional(rank, StyleRole::Text, words);
+        }
         if !self.has_flag_in_entry(charge) {
             let words = if is_repeated { ["key not found", "same key"] } else { ["the key is new", "new key"] };
             return label.with_optional(rank, StyleRole::Text, words);

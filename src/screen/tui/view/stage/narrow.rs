@@ -21,17 +21,19 @@ mod words;
 
 use ratatui::Frame;
 use ratatui::layout::{Margin, Rect};
+use retryscope_core::internal::outcome;
 
 use super::columns::Columns;
 use super::diagram::{Aligned, RowKind};
 use super::{ROWS_AHEAD, Stage, gutter};
 use crate::model::text::width;
-use crate::trace::Trace;
+use crate::trace::{OutcomeKind, Trace};
+use crate::tui::theme::StyleRole;
 use crate::tui::theme::symbols::UP;
-use crate::tui::theme::{Glyph, StyleRole};
 use crate::tui::view::Scene;
 use crate::tui::view::layout::split;
 use crate::tui::view::lines::{approximately, best_fit, centered, extent, lower, put};
+use crate::tui::view::outcome::{OutcomeStyle, bar, is_wrong, outcome_style};
 use crate::tui::view::pane::{Border, fill};
 
 /// The width of a run, with its borders.
@@ -108,24 +110,31 @@ fn draw_frame(frame: &mut Frame<'_>, area: Rect, run: &Run<'_>) -> Rect {
     inside
 }
 
-/// The number of effects so far, on a solid colour once it is a result.
+/// The number of effects so far. It is on a solid colour, with the outcome's symbol, once the run can be judged.
 fn draw_count(frame: &mut Frame<'_>, row: Rect, scene: &Scene<'_>) {
     let Scene { trace, world, appearance, .. } = scene;
-    let is_wrong = world.charged_each().iter().any(|count| scene.wrong(*count).is_some());
-    let is_done = world.ended && !world.charged_each().contains(&0);
-    let (style, glyph) = match trace.unknown_verdict_reason() {
-        Some(_) => return centered(frame, row, "unknown", appearance.style(StyleRole::Unknown)),
-        None if is_wrong => (appearance.filled(StyleRole::Bad), Some(Glyph::Failed)),
-        None if is_done => (appearance.filled(StyleRole::Good), Some(Glyph::Done)),
-        None => (appearance.style(StyleRole::Title), None),
-    };
-    let mark = glyph.map_or_else(String::new, |glyph| format!("{} ", appearance.glyph(glyph)));
-    let each = trace.scenario().task.effect().counted_each(&world.charged_each());
-    let total = trace.scenario().task.effect().counted(world.charged());
-    let texts = [scene.counted(), each, total, world.charged().to_string()].map(|count| format!("{mark}{count}"));
+    if trace.unknown_verdict_reason().is_some() {
+        return centered(frame, row, "unknown", appearance.style(StyleRole::Unknown));
+    }
+    let effect = trace.scenario().task.effect();
+    let each = effect.counted_each(&world.charged_each());
+    let mut texts = vec![scene.counted(), each, effect.counted(world.charged()), world.charged().to_string()];
+    // A duplicate is wrong as soon as it exists, whatever the agent reports later.
+    let kind = scene.outcome().or(world.is_duplicate().then_some(OutcomeKind::QuietDuplicate));
+    let mut style = appearance.style(StyleRole::Title);
+    if let Some(kind) = kind {
+        let OutcomeStyle { role, glyph } = outcome_style(kind);
+        style = bar(*appearance, role, is_wrong(kind));
+        // The count alone does not tell these outcomes from a right one.
+        if kind != OutcomeKind::Right && !world.is_duplicate() {
+            let labelled = outcome::words(kind).labels.map(|label| format!("{}: {label}", texts[0]));
+            texts.splice(..0, labelled);
+        }
+        texts = texts.iter().map(|text| format!("{} {text}", appearance.glyph(glyph))).collect();
+    }
     // Adjacent bars of one colour would merge.
     let row = row.inner(Margin::new(1, 0));
-    if glyph.is_some() {
+    if kind.is_some() {
         fill(frame, row, " ", style);
     }
     centered(frame, row, &best_fit(*appearance, &texts, row.width.into()), style);

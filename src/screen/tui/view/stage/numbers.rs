@@ -6,9 +6,10 @@ use ratatui::style::Style;
 use ratatui::text::Line;
 
 use super::Stage;
-use super::diagram::{LedgerEntry, Row};
+use super::diagram::{AgentEntry, LedgerEntry, Row};
 use super::label::Label;
 use crate::lesson::Pane;
+use crate::trace::EventKind;
 use crate::tui::causes::Place;
 use crate::tui::theme::StyleRole;
 use crate::tui::view::lines::{extent, put};
@@ -50,8 +51,21 @@ impl Stage<'_> {
             Place::Arrow(id) => {
                 Some((rows.iter().position(|row| self.diagram.message_in(row) == Some(id))?, Pane::Wire))
             }
-            Place::Agent(agent, at) => {
-                let is_there = |row: &Row| row.agent.is_some_and(|cell| cell.agent == agent && cell.at == at);
+            Place::Agent(event) => {
+                let entry = |row: &Row| {
+                    let cell = row.agent.filter(|cell| cell.agent == event.agent && cell.at == event.at);
+                    cell.map(|cell| cell.entry)
+                };
+                let own = match event.what {
+                    EventKind::Arrived(id) => AgentEntry::Received(id),
+                    what => AgentEntry::Event(what),
+                };
+                // An SDK's retry after an error shares the row of that error.
+                let shared = || rows.iter().position(|row| entry(row).is_some());
+                Some((rows.iter().position(|row| entry(row) == Some(own)).or_else(shared)?, Pane::Agent))
+            }
+            Place::Sender(id) => {
+                let is_there = |row: &Row| row.agent.is_some() && self.diagram.message_in(row) == Some(id);
                 Some((rows.iter().position(is_there)?, Pane::Agent))
             }
             Place::Service(id) => {

@@ -2,14 +2,15 @@
 
 use ratatui::Frame;
 use ratatui::layout::Rect;
+use retryscope_core::internal::outcome::words;
 
 use crate::trace::{OutcomeKind, Report};
 use crate::tui::app::App;
 use crate::tui::grid::Cell;
-use crate::tui::theme::StyleRole;
+use crate::tui::theme::{StyleRole, Theme};
 use crate::tui::view::letters::{self, QUARTER};
 use crate::tui::view::lines::{best_fit, centered, extent, join_values, lower};
-use crate::tui::view::outcome::outcome_style;
+use crate::tui::view::outcome::{is_wrong, outcome_style};
 use crate::tui::view::{layout, pane};
 
 /// The width that the text keeps next to a count in block letters.
@@ -24,7 +25,9 @@ pub(super) fn draw(frame: &mut Frame<'_>, mut area: Rect, app: &App, cell: Cell)
     let outcome = outcome_style(kind);
     let counts = tally.charged_each(scenario);
     let number = counts.iter().map(u32::to_string).collect::<Vec<_>>().join("/");
-    let is_alarm = outcome.role == StyleRole::Bad;
+    let labels = words(kind).labels;
+    // Without colours, the fill is all that sets a wrong outcome apart.
+    let is_alarm = outcome.role == StyleRole::Bad || (appearance.theme == Theme::Mono && is_wrong(kind));
     let style = |role| appearance.style(if is_alarm { StyleRole::Alarm } else { role });
     if is_alarm {
         pane::fill(frame, area, " ", style(outcome.role));
@@ -42,7 +45,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, mut area: Rect, app: &App, cell: Cell)
     let mut ledger = vec![format!("{glyph} {counted}"), format!("{glyph}{counted}"), format!("{glyph} {number}")];
     let has_verdict_row = area.height >= 3 && area.height % 2 == 1;
     if kind != OutcomeKind::Right && !has_verdict_row {
-        ledger.splice(..0, [outcome.word, outcome.short].map(|word| format!("{glyph} {counted}: {word}")));
+        ledger.splice(..0, labels.map(|word| format!("{glyph} {counted}: {word}")));
     }
     let describe = |report: &Option<Report>| report.map_or_else(|| "nothing".to_owned(), |report| report.to_string());
     let reports: Vec<String> = tally.said(scenario).iter().map(describe).collect();
@@ -52,8 +55,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, mut area: Rect, app: &App, cell: Cell)
 
     area = lower(area, usize::from(area.height.saturating_sub(2) / 2));
     if has_verdict_row {
-        let verdict = if kind == OutcomeKind::Right { "exactly once" } else { outcome.word };
-        centered(frame, area, &best_fit(appearance, &[verdict, outcome.short], columns), style(StyleRole::Dim));
+        centered(frame, area, &best_fit(appearance, &labels, columns), style(StyleRole::Dim));
         area = lower(area, 1);
     }
     centered(frame, area, &best_fit(appearance, &ledger, columns), style(outcome.role));
