@@ -322,7 +322,8 @@ fn an_incorrect_policy_is_shown_under_its_counterexample() {
     assert!(screen(&app).contains("return \"unknown"), "{}", screen(&app));
     assert!(screen(&app).contains("Not submitted yet. Press Enter"), "{}", screen(&app));
     press(&mut app, "Enter");
-    assert!(screen(&app).contains("Solved!") && screen(&app).contains("Not tested:"), "{}", screen(&app));
+    let shown = crate::paint::words(&screen(&app));
+    assert!(shown.contains("Solved!") && shown.contains("Not tested:"), "{}", screen(&app));
     assert_eq!(app.take_save(), Some(SaveRequest::Progress));
 }
 

@@ -45,7 +45,7 @@ fn the_headline_names_the_runs_that_differ() {
         ("late-commit", "c", r#"Under late-commit, only "pinned intent key" ends with exactly one charge."#),
         ("none", "c c", "This strategy goes wrong under lost-ack, late-commit and redelivery."),
         ("none", "4 c c", "All 4 runs end with exactly one charge."),
-        ("late-commit", "c Home", "None of the 4 runs has a duplicate so far."),
+        ("late-commit", "c Home", "No run has a duplicate so far."),
         ("lost-ack", "c [", "2 of the 4 runs have a duplicate so far."),
     ] {
         let mut app = open_at("naive-retry", fault, 0);

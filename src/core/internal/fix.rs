@@ -96,7 +96,7 @@ fn describe(run: &Scenario, changes: &[Change]) -> RunFix {
     };
     let changes_service = changes.iter().any(|change| matches!(change, Change::Service(_)));
     let condition = if changes_service {
-        "Only the service's owner can change the service."
+        "The client cannot fix this alone."
     } else if run.contract.stores_keys() {
         "The service must honour the key."
     } else {

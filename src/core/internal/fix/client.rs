@@ -167,7 +167,7 @@ impl ClientChange {
             Self::SendOnce => return format!("Send once. {}", recipe::STEPS[3]),
             Self::TurnOffSdk => "Turn off the SDK's retries.",
             Self::RecordCall => "Record the call before sending, so that a restart does not repeat it.",
-            Self::DropArgumentCache => "Drop the cache that takes equal arguments for the same operation.",
+            Self::DropArgumentCache => "Drop the cache that mistakes equal arguments for the same operation.",
             Self::DropLookAlike => "Drop the lookup.",
             Self::DropLookupByKey => "Drop the lookup by key.",
             Self::StopGuessing { guess, instead } => return stop_guessing(run, guess, instead),

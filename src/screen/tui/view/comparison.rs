@@ -49,7 +49,7 @@ pub(super) fn headline(app: &App, compare: &Compare) -> String {
         let duplicated = runs.traces().filter(|trace| compare::scene(app, trace).world.is_duplicate()).count();
         let all = runs.traces().count();
         return match duplicated {
-            0 => format!("None of the {all} runs has a duplicate so far."),
+            0 => "No run has a duplicate so far.".to_owned(),
             1 => format!("1 of the {all} runs has a duplicate so far."),
             _ => format!("{duplicated} of the {all} runs have a duplicate so far."),
         };
