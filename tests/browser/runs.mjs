@@ -165,7 +165,7 @@ async function fromRightToLeft() {
   const file = write('arabic.json', JSON.stringify({
     task: { id: 'a', tool: 'b', args: { customer: 'شركة النور', amountCents: 4900 } }, strategy: 'naive-retry', fault: 'lost-ack',
   })).file;
-  const page = await open(make('arabic.html', 'export', '--scenario', file, '--format', 'html', '--size', '130x30').address);
+  const page = await open(make('arabic.html', 'export', '--scenario', file, '--format', 'html').address);
   await page.keyboard.press('End');
   const [name, amount] = await page.$$eval('#picture text', (spans) => ['شركة', '$49.00'].map((text) => spans.find((span) => span.textContent.includes(text)).getBoundingClientRect().left));
   check('the amount follows the name', name < amount, { name, amount });

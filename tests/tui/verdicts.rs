@@ -2,7 +2,7 @@
 
 use ratatui::buffer::Buffer;
 use ratatui::style::Modifier;
-use retryscope::model::{Scenario, gallery};
+use retryscope::model::{Fault, Scenario, Strategy, gallery};
 use retryscope::trace::OutcomeKind;
 use retryscope::tui::app::App;
 use retryscope::tui::theme::{Appearance, Theme};
@@ -62,13 +62,15 @@ fn compare_marks_each_run_with_its_outcome_and_fills_only_the_wrong_ones() {
 
 #[test]
 fn a_headline_counts_a_false_report_as_wrong_and_an_honest_one_as_not_wrong() {
-    let outage = at_end(&Scenario::from_json(r#"{"strategy": "pinned-intent-key", "fault": "outage"}"#).unwrap());
-    for (mut app, keys, headline) in [
-        (at_end(&case("11")), "c", "Under the same fault, 4 of the 5 runs go wrong."),
-        (at_end(&case("11")), "c c", "the fault of run 5."),
-        (open_at("escalate-at-once", "none", 0), "c c", r#"None of the 4 runs goes wrong, but 2 report "unknown"."#),
+    let run = |strategy, fault| Scenario::new(Strategy::preset(strategy).unwrap(), Fault::preset(fault).unwrap());
+    let outage = run("pinned-intent-key", "outage");
+    for (scenario, keys, headline) in [
+        (case("11"), "c", "Under the same fault, 4 of the 5 runs go wrong."),
+        (case("11"), "c c", "the fault of run 5."),
+        (run("escalate-at-once", "none"), "c c", r#"None of the 4 runs goes wrong, but 2 report "unknown"."#),
         (outage, "c", r#"none of the 4 runs goes wrong, but 1 reports "unknown" and 3 report "failed"."#),
     ] {
+        let mut app = at_end(&scenario);
         press(&mut app, keys);
         assert!(words(&screen(&app)).contains(headline), "{}", screen(&app));
     }
