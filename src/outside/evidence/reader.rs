@@ -4,6 +4,7 @@
 //! - `http` and `rpc` read what the protocols define: statuses, error codes and the wording of the official SDKs.
 //! - `json` removes `wrappers` and looks for members that report a failure. `schema` checks structured content.
 //! - `text` decides whether a message reports an error, and `error` decides which kind.
+//! - `page` reads the title and the first heading of an HTML page.
 //! - `lines` and `arguments` remove the words that say nothing about the outcome.
 //! - `phrases` matches the phrases of `assets/phrases.txt`. No other module has a list of words.
 //!
@@ -14,6 +15,7 @@ mod error;
 mod http;
 mod json;
 mod lines;
+mod page;
 mod phrases;
 mod rpc;
 mod schema;
@@ -63,7 +65,7 @@ pub(crate) struct Reading {
 /// Why a response counts as an ambiguous error.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Basis {
-    /// It only reads like one, and may be stored data.
+    /// It only reads like one and may be stored data, or it is an error that hides its cause.
     Guess,
     /// The protocol flags an error, the text starts like one, or the JSON has a failure at the top level.
     Report,
@@ -126,6 +128,8 @@ pub(crate) enum Rule {
     /// The error follows a report of finished work.
     PartialFailure,
 
+    /// A wrapper has replaced the real error, which may have been a timeout.
+    HiddenCause,
     /// The client may take it for a success, but it proves none: an undecodable body, 301 or 302.
     Unreadable,
     /// It is too deep or too long to be read whole.
@@ -143,7 +147,7 @@ pub(crate) enum Rule {
 }
 
 impl Reading {
-    /// Whether it is an ambiguous error that nothing reports as an error.
+    /// Whether it is an ambiguous error although nothing reports a lost outcome.
     pub(crate) fn is_guess(self) -> bool {
         self.basis == Basis::Guess
     }
@@ -155,7 +159,8 @@ impl Reading {
 
 impl From<Rule> for Reading {
     fn from(rule: Rule) -> Self {
-        Self { kind: rule.kind(), basis: Basis::Report, rule }
+        let basis = if rule == Rule::HiddenCause { Basis::Guess } else { Basis::Report };
+        Self { kind: rule.kind(), basis, rule }
     }
 }
 
@@ -175,7 +180,8 @@ impl Rule {
             | Self::RelayedNotSent
             | Self::RelayedStatus(_)
             | Self::PartialFailure => Kind::OrdinaryError,
-            Self::Unreadable
+            Self::HiddenCause
+            | Self::Unreadable
             | Self::OverLimit
             | Self::InvalidOutput
             | Self::UnknownOutcome

@@ -8,15 +8,51 @@ use std::ops::Range;
 
 use super::arguments::Arguments;
 use super::json::Content;
-use super::lines::{self, Lines, without_quotes};
+use super::lines::{self, Lines, Quotes, without_quotes};
 use super::phrases::{self, List, Matches};
-use super::{Kind, Origin, Rule, http, rpc};
+use super::{Kind, Origin, Rule, http, page, rpc};
 use crate::evidence::words;
 
 /// The longest line of an error that is read whole.
 pub(super) const LINE_BYTES_MAX: usize = 32 << 10;
 
 pub(super) fn read(text: &str, content: Content<'_>) -> Rule {
+    if let Some(rule) = page::server_error(text, content.arguments) {
+        return rule;
+    }
+    // The wrapper itself is not read, because it names the tool, which may be called `set_timeout`.
+    if let Some(prefix) = before_bare_wrapper(text) {
+        return read_cause(prefix, content).max(Rule::HiddenCause);
+    }
+    let rule = read_cause(text, content);
+    let is_known = rule.kind() != Kind::OrdinaryError || matches!(rule, Rule::RelayedStatus(_));
+    if is_known || !omits_status(text) { rule } else { Rule::HiddenCause }
+}
+
+/// The text before a wrapper that ends the error with at most a tool's name, as in "Error executing tool pay".
+fn before_bare_wrapper(text: &str) -> Option<&str> {
+    let text = text.trim_end_matches([':', '.', ' ']);
+    let (prefix, wrapper) = text.rsplit_once(": ").unwrap_or(("", text));
+    if wrapper.len() > lines::END_BYTES || wrapper.contains('\n') {
+        return None;
+    }
+    let is_wrapper = |text: &str| {
+        let found = Matches::new(text);
+        found.all(List::BareWrapper).any(|phrase| phrase == (0..found.words.len()))
+    };
+    let without_name = wrapper.rsplit_once(' ').map_or("", |(start, _)| start);
+    (is_wrapper(wrapper) || is_wrapper(without_name)).then_some(prefix)
+}
+
+/// Whether a wrapper passes on the body of an HTTP error without its status, and no page in that body has a 4xx status.
+fn omits_status(text: &str) -> bool {
+    let is_refusal =
+        |headline: &String| headline.split(' ').any(|word| phrases::error_status(word).is_some_and(|it| it < 500));
+    Matches::new(&lines::ends(text.lines().next().unwrap_or_default())).has(List::BodyWrapper)
+        && !page::headlines(text).iter().any(is_refusal)
+}
+
+fn read_cause(text: &str, content: Content<'_>) -> Rule {
     let is_logged = content.origin == Origin::Log;
     if is_logged && rpc::is_input_error(text.strip_prefix("Error: ").unwrap_or(text), content.tool) {
         return Rule::InvalidRequest;
@@ -91,12 +127,11 @@ struct Message<'a> {
 impl<'a> Message<'a> {
     fn new(lines: &Lines, arguments: &'a Arguments<'a>) -> Self {
         let text = format!("{}\n{}", lines.first, lines.last);
-        let is_name = |quote: &str| !quote.contains(' ');
-        let unquoted = without_quotes(&text, is_name);
+        let unquoted = without_quotes(&text, Quotes::Names(&|_| true));
         let found = Matches::new(&unquoted);
         let is_refusal = found.has(List::Refusal) && !found.has(List::LateFailure);
         // A refusal quotes what it refuses, as in `column "timeout" does not exist`.
-        let with_names = without_quotes(&text, |quote| is_name(quote) && (is_refusal || arguments.contain(quote)));
+        let with_names = without_quotes(&text, Quotes::Names(&|name| is_refusal || arguments.contain(name)));
         let found_with_names = (with_names != unquoted).then(|| Matches::new(&with_names));
         Self { text, arguments, found, found_with_names, is_refusal }
     }

@@ -7,7 +7,7 @@ use serde_json::{Map, Value};
 use super::arguments::Arguments;
 use super::phrases::{self, List, Matches};
 use super::wrappers::{exceeds_parser_depth, is_block, is_tool_result, python_to_json};
-use super::{Kind, Origin, Reading, Rule, http, lines, text};
+use super::{Kind, Origin, Reading, Rule, http, lines, page, text};
 use crate::evidence::{object_id, payload};
 use crate::model::json::plain;
 
@@ -66,12 +66,19 @@ impl<'a> Content<'a> {
             return reading;
         }
         let reading = text::read(text, self);
-        if reading.kind != Kind::OrdinaryError {
+        if reading.kind != Kind::OrdinaryError && reading.rule != Rule::HiddenCause {
             return reading;
         }
         // An error often ends with the body that caused it.
         let by_body = text.find('{').and_then(|start| self.flagged(true).read_json(&text[start..]));
-        by_body.map_or(reading, |by_body| reading.max(by_body.guessed_if(!text::is_reported(text, self))))
+        match by_body {
+            // The body has the status that the wrapper left out.
+            Some(by_body) if reading.rule == Rule::HiddenCause && matches!(by_body.rule, Rule::RelayedStatus(_)) => {
+                by_body
+            }
+            Some(by_body) => reading.max(by_body.guessed_if(!text::is_reported(text, self))),
+            None => reading,
+        }
     }
 
     /// `None` if the text is not JSON.
@@ -127,6 +134,10 @@ impl<'a> Content<'a> {
                 let failure = readings.filter(|reading| reading.kind.is_error()).max();
                 failure.unwrap_or(Rule::NoError.into()).guessed_if(!self.is_error)
             }),
+            // A client that cannot parse a gateway's page passes it on, in a member of any name.
+            Value::String(text) if self.is_error => {
+                page::server_error(text, self.arguments).unwrap_or(Rule::NoError).into()
+            }
             _ => Rule::NoError.into(),
         }
     }

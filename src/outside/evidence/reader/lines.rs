@@ -1,4 +1,8 @@
-//! Reduces a message to the words that count: its first and last line, without names and quotations.
+//! Reduces a message to the words that can describe its outcome.
+//!
+//! A file, a test or a column can have any name, including "timeout". So before phrases are matched, [`Lines`] keeps
+//! only the first and the last line and replaces such names with `_`, and [`without_quotes`] does the same for
+//! quotations. For example, `Cannot open /srv/timeout.log as "502"` becomes `Cannot open _ as _`.
 
 use std::borrow::Cow;
 
@@ -77,29 +81,44 @@ fn is_path(token: &str) -> bool {
     is_file || ((has_directories || token.contains(['\\', '@'])) && !token.contains("\":"))
 }
 
-/// Removes the quotations that `is_removed` selects, but not the names of members, as in `{"code": "EPIPE"}`. Their
-/// values stay too, unless `is_removed` selects whole phrases.
-pub(super) fn without_quotes(line: &str, is_removed: impl Fn(&str) -> bool) -> String {
-    let keeps_values = !is_removed(" ");
+/// The quotations that [`without_quotes`] removes.
+#[derive(Clone, Copy)]
+pub(super) enum Quotes<'a> {
+    /// Every quotation. In a text that reports no error, a quotation is data: `Ticket "Login timed out" is open`.
+    All,
+    /// The quoted names for which the function returns true. A name has no space.
+    ///
+    /// An error may quote its cause, so a quoted phrase stays, and so does a value in JSON: `{"code": "EPIPE"}`.
+    Names(&'a dyn Fn(&str) -> bool),
+}
+
+/// Replaces the selected quotations with `_`, and drops the quotation marks of the others. The name of a JSON member
+/// always stays.
+pub(super) fn without_quotes(line: &str, selected: Quotes<'_>) -> String {
     let mut is_in_object = false;
     let mut kept = String::new();
     let mut rest = line;
     while let Some(start) = rest.find(['"', '\'', '`']) {
         let (before, quoted) = rest.split_at(start);
-        let (mark, inside) = quoted.split_at(1);
+        let (mark, after_mark) = quoted.split_at(1);
         kept.push_str(before);
         is_in_object |= before.contains('{');
+        // An apostrophe, or a mark that nothing closes, starts no quotation.
         let is_apostrophe = mark == "'" && kept.ends_with(char::is_alphanumeric);
-        let Some((quote, after)) = (if is_apostrophe { None } else { inside.split_once(mark) }) else {
+        let Some((quote, after)) = (if is_apostrophe { None } else { after_mark.split_once(mark) }) else {
             kept.push_str(mark);
-            rest = inside;
+            rest = after_mark;
             continue;
         };
-        let is_name = after.starts_with(':') && before.trim_end().ends_with(['{', ',']);
-        let is_value = keeps_values && is_in_object && before.trim_end().ends_with(':');
-        let is_kept = is_name || is_value || !is_removed(quote);
-        is_in_object |= is_kept && quote.contains('{');
-        kept.push_str(if is_kept { quote } else { "_" });
+        let is_member_name = after.starts_with(':') && before.trim_end().ends_with(['{', ',']);
+        let is_member_value = is_in_object && before.trim_end().ends_with(':');
+        let is_removed = match selected {
+            _ if is_member_name => false,
+            Quotes::All => true,
+            Quotes::Names(is_selected) => !is_member_value && !quote.contains(' ') && is_selected(quote),
+        };
+        is_in_object |= !is_removed && quote.contains('{');
+        kept.push_str(if is_removed { "_" } else { quote });
         rest = after;
     }
     kept + rest

@@ -34,6 +34,8 @@ pub(super) enum List {
     UnknownOutcome,
     Uncertainty,
     InvalidOutput,
+    BareWrapper,
+    BodyWrapper,
     Setting,
     Position,
     Denial,

@@ -50,6 +50,8 @@ fn read_error(error: &Value, content: Content<'_>) -> Reading {
             _ => Rule::InvalidRequest.into(),
         },
         Some(INVALID_PARAMS) if is_input_error(message, content.tool) => Rule::InvalidRequest.into(),
+        // The Python SDK passes on the text of an exception, and a `TimeoutError` has none.
+        Some(0 | INTERNAL_ERROR) if message.trim().is_empty() && error["data"].is_null() => Rule::HiddenCause.into(),
         Some(INTERNAL_ERROR) => by_message().max(Rule::InternalError.into()),
         // Some SDKs use an HTTP status as the code.
         Some(code) => by_message().max(json::read_status(&code.into()).unwrap_or(Rule::OtherError).into()),
@@ -62,6 +64,9 @@ fn read_result(result: &Value, content: Content<'_>, output_schema: Option<&Valu
     if is_error && result["content"][0]["text"].as_str().is_some_and(|text| is_input_error(text, content.tool)) {
         return Rule::InvalidRequest.into();
     }
+    if is_error && is_blank(result) {
+        return Rule::HiddenCause.into();
+    }
     let reading = content.read_result(result);
     let Some(output_schema) = output_schema.filter(|_| !is_error) else { return reading };
     // The client's SDK throws if the structured content is missing or breaks the schema, so the model sees an error.
@@ -71,6 +76,12 @@ fn read_result(result: &Value, content: Content<'_>, output_schema: Option<&Valu
         Ok(_) => reading.max(Rule::InvalidOutput.into()),
         Err(schema::OverLimit) => reading.max(Reading::from(Rule::OverLimit).guessed_if(true)),
     }
+}
+
+/// Whether a result has only empty text, as SDKs return for an exception without a message.
+fn is_blank(result: &Value) -> bool {
+    let is_blank = |block: &Value| block["text"].as_str().is_some_and(|text| text.trim().is_empty());
+    result["structuredContent"].is_null() && result["content"].as_array().into_iter().flatten().all(is_blank)
 }
 
 /// Whether an SDK wrote this message before it ran the tool.

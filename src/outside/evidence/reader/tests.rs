@@ -1,5 +1,6 @@
 mod doubts;
 mod limits;
+mod wrapped;
 
 use serde_json::json;
 
@@ -51,6 +52,7 @@ fn is_read_as(list: List, example: &str) -> bool {
         List::Uncertainty => flagged(example) == Rule::UnknownOutcome,
         List::UnknownState => unflagged(example).kind() == Kind::AmbiguousError,
         List::InvalidOutput => flagged(example) == Rule::InvalidOutput,
+        List::BareWrapper | List::BodyWrapper => flagged(example) == Rule::HiddenCause,
         List::ErrorDetail => unflagged(example) == Rule::Timeout,
         List::Input | List::Position => flagged(example).kind() == Kind::OrdinaryError,
         List::Denial | List::Setting => unflagged(example).kind() == Kind::Success,

@@ -1,9 +1,9 @@
 //! Messages in free text. Only the first and the last line count, so that a log that mentions a timeout is not one.
 
 use super::json::Content;
-use super::lines::{END_BYTES, Lines, only_closes, without_quotes};
+use super::lines::{END_BYTES, Lines, Quotes, only_closes, without_quotes};
 use super::phrases::{List, Matches};
-use super::{Kind, Reading, Rule, error};
+use super::{Kind, Reading, Rule, error, page};
 use crate::evidence::words;
 
 /// How many words at the start of a text may label it as an error or a confirmation.
@@ -12,7 +12,17 @@ const OPENING_WORDS: usize = 4;
 const STATUS_WORDS_MAX: usize = 8;
 
 pub(super) fn read(text: &str, content: Content<'_>) -> Reading {
-    let text = page_title(text).unwrap_or(text);
+    if !page::is_page(text) {
+        return read_message(text, content);
+    }
+    // The rest of a page is content.
+    let title = page::headlines(text).into_iter().next().unwrap_or_default();
+    let by_title = read_message(&title, content);
+    let by_status = page::server_error(text, content.arguments).filter(|_| is_reported(&title, content));
+    by_status.map_or(by_title, |rule| by_title.max(rule.into()))
+}
+
+fn read_message(text: &str, content: Content<'_>) -> Reading {
     if content.is_error {
         return error::read(text, content).into();
     }
@@ -83,14 +93,14 @@ fn read_statement(sentence: &str) -> Option<Rule> {
         Some(List::Confirmation) => sentence.split(": ").next()?.split_once([',', ';'])?.1,
         _ => sentence,
     };
-    let mut found = Matches::new(&without_quotes(statement, |_| true));
+    let mut found = Matches::new(&without_quotes(statement, Quotes::All));
     found.remove_overlaps(List::Setting, &[List::Timeout, List::BareTimeout]);
     error::read_named(&found).max(found.has(List::BareTimeout).then_some(Rule::Timeout))
 }
 
 /// [`List::ErrorOpening`] or [`List::Confirmation`], whichever comes first in the first words before a colon.
 fn opening(line: &str) -> Option<List> {
-    let line = without_quotes(line, |_| true);
+    let line = without_quotes(line, Quotes::All);
     let label_words =
         line.split(": ").next()?.split_whitespace().take(OPENING_WORDS).map(|word| words::split(word).len());
     let length: usize = label_words.sum();
@@ -109,12 +119,4 @@ fn opening(line: &str) -> Option<List> {
 
 fn is_later_clause(found: &Matches, earlier: usize, later: usize) -> bool {
     found.words[earlier].clause < found.words[later].clause
-}
-
-/// The title of an HTML page, such as a proxy's error page. The rest is content.
-fn page_title(text: &str) -> Option<&str> {
-    let start = text.get(..5)?.to_ascii_lowercase();
-    let inside = |open: &str| text.split_once(open)?.1.split('<').next();
-    matches!(start.as_str(), "<!doc" | "<html")
-        .then(|| inside("<title>").or_else(|| inside("<h1>")).unwrap_or_default())
 }

@@ -1,0 +1,94 @@
+//! Errors whose cause a wrapper has removed, and errors that quote a gateway's page.
+
+use super::*;
+
+const POSTING: &str = "mcp-remote: Error POSTing to endpoint: ";
+
+#[test]
+fn a_wrapper_without_a_cause_hides_it() {
+    for message in [
+        "",
+        "Error executing tool pay",
+        "Error executing tool pay: ",
+        "Error executing tool billing.set_timeout",
+        "Error: MCP error -32603: Error executing tool pay",
+        "Error calling tool 'pay': Error executing tool pay",
+        POSTING,
+        "Streamable HTTP error: Error POSTing to endpoint: try again",
+        "Error POSTing to endpoint: {\"message\":\"Invalid state\"}",
+        "Error POSTing to endpoint: <html><title>Sorry</title></html>",
+    ] {
+        assert_eq!(flagged(message), Rule::HiddenCause, "{message}");
+        assert_eq!(rpc_error(-32_603, message), Rule::HiddenCause, "{message}");
+    }
+    assert_eq!(unflagged("Error executing tool pay"), Rule::HiddenCause);
+}
+
+#[test]
+fn a_wrapper_with_a_cause_is_read_by_that_cause() {
+    for (message, expected) in [
+        ("Error executing tool pay: card declined", Kind::OrdinaryError),
+        ("Error executing tool pay:\ncard declined", Kind::OrdinaryError),
+        ("Error calling tool 'pay': 'ada'", Kind::OrdinaryError),
+        ("Error POSTing to endpoint (HTTP 401): no", Kind::OrdinaryError),
+        ("Error POSTing to endpoint: {\"status\":422}", Kind::OrdinaryError),
+        (
+            "Error POSTing to endpoint: <html>\n<title>413 Request Entity Too Large</title>\n</html>",
+            Kind::OrdinaryError,
+        ),
+        ("Error executing tool pay: timed out", Kind::AmbiguousError),
+        ("Request timed out: Error executing tool pay", Kind::AmbiguousError),
+        ("Error POSTing to endpoint (HTTP 502): ", Kind::AmbiguousError),
+        ("Error POSTing to endpoint: {\"status\":503}", Kind::AmbiguousError),
+    ] {
+        let reading = read(Input::Rpc(&tool_result(message, true)), PAY);
+        assert!(reading.kind == expected && !reading.is_guess(), "{message}: {reading:?}");
+    }
+}
+
+/// Each way in which an error can quote a page, as a JSON-RPC response.
+fn quoting(page: &str) -> Vec<Value> {
+    vec![
+        tool_result(page, true),
+        tool_result(&format!("Failed to pay: {page}"), false),
+        tool_result(&format!("Request failed\n{page}\nSee the log."), true),
+        tool_result(&json!({ "status": "error", "data": page }).to_string(), false),
+        tool_result(&json!({ "ok": false, "response": { "raw": page } }).to_string(), false),
+        json!({ "error": { "code": -32_000, "message": "Request failed", "data": { "body": page } } }),
+    ]
+}
+
+#[test]
+fn a_5xx_status_counts_in_the_title_or_the_first_heading_of_a_quoted_page() {
+    for (page, status) in [
+        ("<html>\r\n<head><title>502 Bad Gateway</title></head>\r\n<body></body>\r\n</html>", 502),
+        ("<!DOCTYPE html>\n<TITLE lang=en>\nshop.test | 524: A timeout occurred\n</TITLE>\n</html>", 524),
+        ("<!DOCTYPE html>\n<title>shop.test | 520: Web server is returning an unknown error</title>\n</html>", 520),
+        ("<html><title>Shop</title><h1 class=\"big\"><b>503</b> Back soon</h1></html>", 503),
+        ("<html><body><h2>504 Gateway Time-out</h2></body></html>", 504),
+        ("<html><title>Service Unavailable</title></html>", 500),
+    ] {
+        let bridged = json!({ "error": { "code": -32_001, "message": format!("{POSTING}{page}") } });
+        for response in quoting(page).iter().chain([&bridged]) {
+            let reading = read(Input::Rpc(response), PAY);
+            assert!(reading.rule == Rule::ServerError(status) && !reading.is_guess(), "{response}: {reading:?}");
+        }
+    }
+}
+
+#[test]
+fn any_other_part_of_a_page_is_content() {
+    for page in [
+        "<html>\n<title>404 Not Found</title>\n<h1>Not Found</h1>\n<h2>502 Bad Gateway</h2>\n</html>",
+        "<html>\n<title>Top 500 songs</title>\n<p>502 Bad Gateway</p>\n</html>",
+    ] {
+        for response in quoting(page) {
+            assert_eq!(read(Input::Rpc(&response), PAY).kind, Kind::OrdinaryError, "{response}");
+        }
+    }
+    let page = "<html>\n<title>502 Bad Gateway</title>\n</html>";
+    assert_eq!(unflagged(&json!({ "id": 7, "data": page }).to_string()).kind(), Kind::Success);
+    let arguments = json!({ "oldText": page });
+    let echo = tool_result(&format!("Could not find exact match for edit:\n{page}"), true);
+    assert_eq!(read(Input::Rpc(&echo), Call { arguments: Some(&arguments), ..PAY }).kind, Kind::OrdinaryError);
+}
