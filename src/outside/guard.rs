@@ -2,8 +2,10 @@
 //!
 //! From the bottom up:
 //!
+//! - `environment`: tells environments apart without storing their values.
 //! - `record`: a journalled call and its state changes. Pure.
-//! - `decision`: what to do with a new call, given the earlier ones. Pure.
+//! - `decision`: what to do with a new call, given the earlier ones. `decision::sharing` has the one rule for answering a
+//!   call with another call's result. Pure.
 //! - `store`, `journal`: transactions on records, and their implementation in `SQLite`.
 //! - `coordinator`: commits each decision, and tracks the requests that wait. It has no clock and no I/O of its own.
 //! - `tools`, `request`, `outcome`, `reply`: translate between MCP messages and the types above.
@@ -12,6 +14,7 @@
 
 mod coordinator;
 mod decision;
+mod environment;
 mod error;
 mod journal;
 mod options;

@@ -6,9 +6,7 @@ use std::time::Duration;
 use rusqlite::Connection;
 use serde_json::{Value, json};
 
-use crate::harness::{Setup, assert_error, assert_replay, failure, mail, success};
-
-const ONCE: &str = "call the tool again, and it will be sent";
+use crate::harness::{ONCE, Setup, assert_error, assert_replay, failure, mail, success};
 
 #[test]
 fn a_corrected_call_is_sent_at_once_and_the_same_call_after_one_warning() {
@@ -99,10 +97,12 @@ fn a_protocol_error_from_a_tool_is_ordinary_unless_it_names_a_lost_outcome() {
 fn an_error_that_was_not_seen_is_replayed() {
     let setup = Setup::new();
     let mut guard = setup.start(&[]);
-    let request = guard.times_out("send", &mail("hi"));
-    guard.respond(&request, &failure("text is too short"));
-    guard.assert_quiet();
-    assert_error(&guard.intercepted("send", &mail("hello")), &["text is too short", ONCE]);
+    for tool in ["order", "send"] {
+        let request = guard.times_out(tool, &mail("hi"));
+        guard.respond(&request, &failure("text is too short"));
+        guard.assert_quiet();
+    }
+    assert_error(&guard.intercepted("order", &mail("hello")), &["text is too short", ONCE]);
     let replay = guard.intercepted("send", &mail("hi"));
     assert_error(&replay, &["text is too short"]);
     assert!(replay["content"][1]["text"].as_str().unwrap().contains("replay"), "{replay}");
@@ -156,6 +156,22 @@ fn a_guessed_timeout_costs_one_warning_in_all() {
         assert_error(&guard.intercepted("send", &mail(first)), &["reads like a timeout", "Login timed out", ONCE]);
         for text in [first, second] {
             guard.completes("send", &mail(text), &success("sent"));
+        }
+    }
+}
+
+#[test]
+fn an_error_that_hides_its_cause_costs_one_warning_in_all() {
+    for error in ["Error executing tool send", "mcp-remote: Error POSTing to endpoint: "] {
+        for (first, second) in [("hi", "hello"), ("hello", "hi")] {
+            let setup = Setup::new();
+            let mut guard = setup.start(&[]);
+            guard.completes("send", &mail("hi"), &failure(error));
+            assert_eq!(setup.unresolved().len(), 0);
+            assert_error(&guard.intercepted("send", &mail(first)), &["hides its cause", ONCE]);
+            for text in [first, second] {
+                guard.completes("send", &mail(text), &success("sent"));
+            }
         }
     }
 }

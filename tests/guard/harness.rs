@@ -15,6 +15,8 @@ use serde_json::{Value, json};
 
 /// Only stops a hang.
 pub(crate) const TIMEOUT: Duration = Duration::from_secs(120);
+/// The end of a warning after which the call is sent.
+pub(crate) const ONCE: &str = "call the tool again, and it will be sent";
 /// A server that relays to the test, through the socket that it inherits as standard error.
 const RELAY: &str = "cat <&2 & exec >&2; cat; echo closed";
 
@@ -54,6 +56,20 @@ impl Setup {
         fs::create_dir_all(self.directory.join(project)).unwrap();
         program.current_dir(self.directory.join(project));
         Guard::spawn(program, options, "server").listed()
+    }
+
+    /// The same with the environment variable `DATABASE`.
+    pub(crate) fn start_for(&self, database: &str, options: &[&str]) -> Guard {
+        let mut program = self.program();
+        program.env("DATABASE", database);
+        Guard::spawn(program, options, "server").listed()
+    }
+
+    /// Makes the calls in the journal older.
+    pub(crate) fn pass_minutes(&self, minutes: i64) {
+        let statement = "UPDATE calls SET started_at = started_at - ?1, replay_until = replay_until - ?1, \
+            task_expires_at = task_expires_at - ?1, deadline = max(0, deadline - ?1)";
+        rusqlite::Connection::open(self.journal()).unwrap().execute(statement, [minutes * 60_000_000]).unwrap();
     }
 
     /// The exit status, standard output and standard error of a command.
@@ -198,6 +214,13 @@ impl Guard {
         self.respond(&request, result);
         assert_eq!(self.client_receives(), json!({ "jsonrpc": "2.0", "id": id, "result": result }));
         request["params"]["arguments"].clone()
+    }
+
+    /// Sends a request that must reach the server, which returns `result`. Returns what the client receives.
+    pub(crate) fn exchange(&mut self, method: &str, params: &Value, result: &Value) -> Value {
+        let id = self.request(method, params);
+        self.respond(&self.server_receives(), result);
+        self.result_of(id)
     }
 
     /// Makes a call, and returns whether it reaches the server at once.

@@ -8,7 +8,7 @@ use std::process::Command;
 use rusqlite::Connection;
 use serde_json::json;
 
-use crate::harness::{Guard, Setup, assert_error, assert_replay, failure, mail, success};
+use crate::harness::{Guard, Setup, assert_error, failure, mail, success};
 
 /// Leaves a closed journal with one unknown call.
 fn with_unknown_call() -> Setup {
@@ -31,7 +31,7 @@ fn an_unusable_journal_refuses_writes_passes_reads_and_stays_unchanged() {
     }
     type Damage = fn(&Path);
     let cases: [(Damage, &str); 6] = [
-        (|path| execute(path, "PRAGMA user_version = 4"), "newer retryscope"),
+        (|path| execute(path, "PRAGMA user_version = 5"), "newer retryscope"),
         (|path| execute(path, "PRAGMA application_id = 0"), "not a guard journal"),
         (|path| fs::write(path, "x").unwrap(), "not a guard journal"),
         (|path| fs::write(path, "notes\n".repeat(100)).unwrap(), "not a guard journal"),
@@ -60,12 +60,14 @@ fn a_locked_journal_refuses_writes_and_loses_no_result() {
     let unseen = guard.times_out("send", &mail("hi"));
     let other = Connection::open(setup.journal()).unwrap();
     other.execute_batch("BEGIN IMMEDIATE").unwrap();
-    guard.respond(&unseen, &success("sent"));
     guard.respond(&awaited, &success("ordered"));
     assert_eq!(guard.result_of(id), success("ordered"));
+    guard.respond(&unseen, &success("sent"));
+    guard.assert_quiet();
     assert_error(&guard.intercepted("pay", &json!({})), &["not sent", "locked"]);
     drop(other);
-    assert_replay(&guard.intercepted("send", &mail("hi")), "sent");
+    // The order ended after this call was sent, so its result is shown and not replayed.
+    assert_error(&guard.intercepted("send", &mail("hi")), &["succeeded", r#"data: "sent""#]);
     assert_eq!(setup.unresolved().len(), 0);
 }
 
@@ -128,6 +130,16 @@ fn the_list_shows_a_call_as_safe_text() {
 
 const FORMAT: &str = "SELECT name || type FROM pragma_table_info('calls') UNION SELECT name FROM sqlite_schema";
 
+/// Earlier releases did not record environments, so their results are neither shared nor quoted.
+const NOT_SHOWN: &str = "its response is not shown";
+
+#[track_caller]
+fn assert_identity_is_kept(guard: &mut Guard) {
+    for _ in 0..2 {
+        assert_error(&guard.intercepted("order", &mail("reworded")), &["succeeded", NOT_SHOWN, "Do not send it again"]);
+    }
+}
+
 fn with_fixture(name: &str) -> Setup {
     let setup = Setup::new();
     fs::copy(Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/guard/fixtures").join(name), setup.journal()).unwrap();
@@ -172,10 +184,10 @@ fn a_journal_with_calls_in_every_state_is_upgraded_whole() {
     let warning = guard.intercepted("send", &mail("seen"));
     assert_error(&warning, &["Call 13 ", "Call 12 ", "Call 10 "]);
     assert!(!warning.to_string().contains("Call 4 "), "{warning}");
-    assert_error(&guard.intercepted("send", &mail("unseen")), &["succeeded", r#"data: "sent""#]);
+    assert_error(&guard.intercepted("send", &mail("unseen")), &["succeeded", NOT_SHOWN]);
     assert_error(&guard.intercepted("send", &mail("applied")), &["took effect"]);
-    assert_replay(&guard.intercepted("order", &mail("reworded")), "ordered");
-    assert_error(&guard.intercepted("pay", &json!({ "amount": 1 })), &["succeeded", r#"data: "paid""#]);
+    assert_identity_is_kept(&mut guard);
+    assert_error(&guard.intercepted("pay", &json!({ "amount": 1 })), &["succeeded", NOT_SHOWN]);
     assert_eq!(guard.completes("pay", &json!({ "amount": 2 }), &success("paid"))["idempotency_key"], "input");
     for text in ["seen", "rejected", "not applied"] {
         guard.completes("send", &mail(text), &success("sent"));
@@ -201,13 +213,49 @@ fn a_version_2_journal_is_upgraded_whole() {
     for text in ["ambiguous", "running", "task"] {
         assert_error(&guard.intercepted("send", &mail(text)), &["unknown: escalate"]);
     }
-    // Version 2 did not record later writes, so its results are shown and not replayed.
-    assert_error(&guard.intercepted("send", &mail("unseen")), &["succeeded", r#"data: "sent""#]);
+    assert_error(&guard.intercepted("send", &mail("unseen")), &["succeeded", NOT_SHOWN]);
     assert_error(&guard.intercepted("send", &mail("stopped")), &["was stopped"]);
     assert_error(&guard.intercepted("log", &mail("applied")), &["took effect"]);
-    assert_replay(&guard.intercepted("order", &mail("reworded")), "ordered");
+    assert_identity_is_kept(&mut guard);
     assert_eq!(guard.completes("pay", &json!({ "amount": 2 }), &success("paid"))["idempotency_key"], "input");
     assert!(guard.forwards("log", &mail("not applied")));
+}
+
+/// Release 761dcb7d wrote the fixture in the directory `/`, with a call in each state, and was then killed. Never
+/// regenerate it.
+#[test]
+fn a_version_3_journal_is_upgraded_whole() {
+    const CALLS: &str = "SELECT json_array(id, server, server_name, tool, operation, identity, key, directory, state, \
+        is_strict, started_at, task, sender, send, is_resent, overdue_at, waiter, attempt, deadline, was_abandoned, \
+        seen_at, held_until, replay_until, warnings, relevant_until, expires_at, arguments, response) FROM calls";
+    let setup = with_fixture("journal-761dcb7d.db");
+    // Only its missing environment may keep the last result from being replayed.
+    let postpone = "UPDATE calls SET replay_until = 1 << 62 WHERE replay_until IS NOT NULL";
+    assert_eq!(Connection::open(setup.journal()).unwrap().execute(postpone, []), Ok(1));
+    let before = query(&setup, CALLS);
+    assert_eq!(query(&setup, "SELECT DISTINCT state FROM calls").len(), 12);
+    let listed: Vec<_> = setup.unresolved().iter().map(|call| format!("{} {}", call["id"], call["state"])).collect();
+    assert_eq!(listed.join(", ").replace('"', ""), "1 unknown, 2 unknown, 10 unknown, 11 unknown");
+    assert_eq!(query(&setup, CALLS), before);
+    assert_eq!(query(&setup, FORMAT), query(&with_unknown_call(), FORMAT));
+
+    let mut guard = setup.start_in("/", &["--identity", "order=to", "--trust-keys"]);
+    let warning = guard.intercepted("send", &mail("unseen"));
+    assert_error(&warning, &["Call 15 ", "succeeded", NOT_SHOWN]);
+    assert!(!warning.to_string().contains("private result"), "{warning}");
+    for text in ["ambiguous", "running", "task"] {
+        assert_error(&guard.intercepted("send", &mail(text)), &["unknown: escalate"]);
+    }
+    assert_error(&guard.intercepted("pay", &json!({ "amount": 1 })), &["unknown: escalate"]);
+    assert_error(&guard.intercepted("send", &mail("stopped")), &["was stopped"]);
+    assert_error(&guard.intercepted("send", &mail("applied")), &["took effect"]);
+    assert_identity_is_kept(&mut guard);
+    for (amount, key) in [(2, "input"), (3, "not applied")] {
+        assert_eq!(guard.completes("pay", &json!({ "amount": amount }), &success("paid"))["idempotency_key"], key);
+    }
+    guard.completes("send", &mail("rejected"), &success("sent"));
+    guard.exchange("tasks/result", &json!({ "taskId": "t" }), &success("sent"));
+    assert_eq!(setup.unresolved().len(), 3);
 }
 
 /// The fixture was written by the first release of the guard. Never regenerate it.
@@ -221,10 +269,12 @@ fn a_version_1_journal_still_guards_its_calls() {
         setup.unresolved().iter().map(|call| json!([call["id"], call["state"], call["arguments"]])).collect();
     assert_eq!(calls, [json!(["2", "unknown", payment]), json!(["4", "unknown", mail("running")])]);
     let mut guard = setup.start(&options);
-    assert_replay(&guard.intercepted("order", &mail("reworded")), "ordered");
-    assert_eq!(guard.completes("pay", &json!({ "amount": 49.5 }), &success("paid")), payment);
-    assert_error(&guard.intercepted("send", &mail("unseen")), &["succeeded", r#"data: "sent""#]);
+    assert_identity_is_kept(&mut guard);
+    assert_error(&guard.intercepted("pay", &json!({ "amount": 49.5 })), &["unknown: escalate"]);
+    assert_error(&guard.intercepted("send", &mail("unseen")), &["succeeded", NOT_SHOWN]);
     assert_error(&guard.intercepted("send", &mail("running")), &["unknown: escalate"]);
+    assert_eq!(setup.run(&["resolve", "2", "--not-applied"]).0, 0);
+    assert_eq!(guard.completes("pay", &json!({ "amount": 49.5 }), &success("paid")), payment);
 }
 
 #[test]

@@ -3,9 +3,7 @@
 use rusqlite::Connection;
 use serde_json::json;
 
-use crate::harness::{Guard, Setup, assert_error, assert_replay, failure, mail, success};
-
-const ONCE: &str = "call the tool again, and it will be sent";
+use crate::harness::{Guard, ONCE, Setup, assert_error, assert_replay, failure, mail, success};
 
 /// A guard whose call "on" has succeeded after the client timed out.
 fn with_unseen_success(setup: &Setup, options: &[&str]) -> Guard {
@@ -86,18 +84,13 @@ fn a_result_is_replayed_for_ten_minutes() {
     for (minutes, is_replayed) in [(5, true), (10, false)] {
         let setup = Setup::new();
         let mut guard = with_unseen_success(&setup, &[]);
-        pass_minutes(&setup, minutes);
+        setup.pass_minutes(minutes);
         if is_replayed {
             assert_replay(&guard.intercepted("send", &mail("on")), "is on");
         } else {
             assert_withheld_once(&mut guard, "is on");
         }
     }
-}
-
-fn pass_minutes(setup: &Setup, minutes: i64) {
-    let statement = "UPDATE calls SET replay_until = replay_until - ?";
-    Connection::open(setup.journal()).unwrap().execute(statement, [minutes * 60_000_000]).unwrap();
 }
 
 #[test]
@@ -119,29 +112,106 @@ fn a_call_that_joins_after_another_write_is_shown_the_result_and_withheld_once()
 }
 
 #[test]
-fn a_persons_confirmation_is_replayed_on_the_same_terms_from_the_time_that_it_is_given() {
-    for has_later_write in [false, true] {
+fn a_persons_confirmation_is_replayed_on_the_same_terms() {
+    for (minutes, has_later_write, is_replayed) in [(5, false, true), (5, true, false), (10, false, false)] {
         let setup = Setup::new();
         let mut guard = setup.start(&[]);
         guard.completes("send", &mail("on"), &failure("timed out"));
         if has_later_write {
             guard.completes("set", &json!({}), &success("is off"));
         }
-        pass_minutes(&setup, 60);
+        setup.pass_minutes(minutes);
         setup.resolve("--applied");
-        if has_later_write {
-            assert_withheld_once(&mut guard, "took effect");
-        } else {
+        if is_replayed {
             assert_eq!(guard.intercepted("send", &mail("on"))["isError"], false);
+        } else {
+            assert_withheld_once(&mut guard, "took effect");
         }
     }
+}
+
+#[test]
+fn a_write_that_was_sent_earlier_and_ends_later_ends_the_replay() {
+    for (tool, is_cancelled) in [("order", false), ("order", true), ("set", false), ("set", true)] {
+        let setup = Setup::new();
+        let mut guard = setup.start(&[]);
+        let (id, off) = guard.forwarded(tool, &json!({}));
+        if is_cancelled {
+            guard.cancel(id);
+            if tool == "set" {
+                guard.server_receives();
+            }
+        }
+        let on = guard.times_out("send", &mail("on"));
+        guard.respond(&on, &success("is on"));
+        guard.respond(&off, &success("is off"));
+        if tool == "set" || !is_cancelled {
+            guard.result_of(id);
+        }
+        guard.assert_quiet();
+        assert_withheld_once(&mut guard, "is on");
+    }
+}
+
+#[test]
+fn a_result_that_a_warning_has_shown_is_not_replayed() {
+    let setup = Setup::new();
+    let mut guard = with_unseen_success(&setup, &[]);
+    assert_error(&guard.intercepted("send", &mail("enable")), &["is on"]);
+    assert_withheld_once(&mut guard, "is on");
+}
+
+#[test]
+fn a_running_call_is_joined_at_any_age() {
+    let setup = Setup::new();
+    let mut guard = setup.start(&[]);
+    let request = guard.times_out("send", &mail("on"));
+    setup.pass_minutes(60);
+    let retry = guard.call("send", &mail("on"));
+    guard.assert_quiet();
+    guard.respond(&request, &success("is on"));
+    assert_replay(&guard.result_of(retry), "is on");
+}
+
+#[test]
+fn a_result_is_shared_only_with_a_call_that_has_the_same_answers() {
+    let answering = |colour: &str| json!({ "name": "send", "inputResponses": { "colour": { "content": colour } } });
+    for (colour, is_shared) in [("red", true), ("blue", false)] {
+        let setup = Setup::new();
+        let mut guard = setup.start(&[]);
+        let first = guard.request("tools/call", &answering("red"));
+        let request = guard.server_receives();
+        let second = guard.request("tools/call", &answering(colour));
+        guard.assert_quiet();
+        guard.respond(&request, &success("painted red"));
+        assert_eq!(guard.result_of(first), success("painted red"));
+        if is_shared {
+            assert_replay(&guard.result_of(second), "painted red");
+        } else {
+            assert_error(&guard.result_of(second), &["painted red", ONCE]);
+            assert_eq!(guard.exchange("tools/call", &answering(colour), &success("blue")), success("blue"));
+        }
+    }
+}
+
+#[test]
+fn a_call_that_may_not_share_a_rejection_is_sent_when_the_first_has_ended() {
+    let setup = Setup::new();
+    let mut guard = setup.start(&[]);
+    let request = guard.times_out("send", &mail("on"));
+    guard.completes("set", &json!({}), &success("is off"));
+    let retry = guard.call("send", &mail("on"));
+    guard.assert_quiet();
+    guard.respond(&request, &failure("Input validation error: no"));
+    guard.respond(&guard.server_receives(), &success("is on"));
+    assert_eq!(guard.result_of(retry), success("is on"));
 }
 
 #[test]
 fn an_identity_is_replayed_after_other_writes_and_at_any_age() {
     let setup = Setup::new();
     let mut guard = with_unseen_success(&setup, &["--identity", "send=to"]);
-    pass_minutes(&setup, 60);
+    setup.pass_minutes(60);
     guard.completes("order", &json!({}), &success("ok"));
     assert_replay(&guard.intercepted("send", &mail("on")), "is on");
 }

@@ -4,12 +4,15 @@
 mod all_tools;
 mod cancellations;
 mod directories;
+mod environments;
 mod errors;
 mod harness;
 mod journal;
+mod keys;
 mod kill;
 mod lost_writes;
 mod protocol;
 mod questions;
 mod retries;
+mod tasks;
 mod transport;

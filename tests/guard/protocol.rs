@@ -120,56 +120,6 @@ fn progress_goes_to_the_request_that_waits() {
     assert_eq!(guard.client_receives(), progress("b"));
 }
 
-/// Sends a request that must reach the server, and returns the result.
-fn exchange(guard: &mut Guard, method: &str, params: &Value, result: &Value) -> Value {
-    let id = guard.request(method, params);
-    guard.respond(&guard.server_receives(), result);
-    guard.result_of(id)
-}
-
-#[test]
-fn a_task_is_running_until_its_result_is_fetched() {
-    let capabilities = json!({ "extensions": { "io.modelcontextprotocol/tasks": {} } });
-    let extension = json!({ "name": "send", "_meta": { "io.modelcontextprotocol/clientCapabilities": capabilities } });
-    let completed = json!({ "taskId": "t", "status": "completed", "result": success("sent") });
-    for (call, handle, method, end) in [
-        (json!({ "name": "send", "task": {} }), json!({ "task": { "taskId": "t" } }), "tasks/result", success("sent")),
-        (extension, json!({ "resultType": "task", "taskId": "t" }), "tasks/get", completed),
-    ] {
-        let setup = Setup::new();
-        let mut guard = setup.start(&[]);
-        let task = json!({ "taskId": "t" });
-        assert_eq!(exchange(&mut guard, "tools/call", &call, &handle), handle);
-        exchange(&mut guard, "tasks/get", &task, &json!({ "taskId": "t", "status": "working" }));
-        let retry = guard.request("tools/call", &call);
-        assert_eq!(guard.result_of(retry), handle);
-        assert_error(&guard.intercepted("send", &json!({})), &["still running"]);
-
-        // A task can outlive the guard.
-        guard.kill();
-        let mut guard = setup.start(&[]);
-        assert_eq!(setup.unresolved()[0]["state"], "unknown");
-        assert_eq!(exchange(&mut guard, method, &task, &end), end);
-        guard.completes("send", &json!({}), &success("sent again"));
-    }
-}
-
-#[test]
-fn a_task_that_failed_or_was_cancelled_may_have_taken_effect() {
-    for (status, message, expected) in [
-        ("cancelled", "by request", "was stopped"),
-        ("failed", "no such folder", "returned an error"),
-        ("failed", "upstream timed out", "unknown: escalate"),
-    ] {
-        let setup = Setup::new();
-        let mut guard = setup.start(&[]);
-        guard.completes("send", &mail("hi"), &json!({ "resultType": "task", "taskId": "t" }));
-        let end = json!({ "taskId": "t", "status": status, "statusMessage": message });
-        exchange(&mut guard, "tasks/get", &json!({ "taskId": "t" }), &end);
-        assert_error(&guard.intercepted("send", &mail("hi")), &[expected, message]);
-    }
-}
-
 #[test]
 fn a_reused_request_id_does_not_take_the_result_of_a_write() {
     let setup = Setup::new();
@@ -223,25 +173,6 @@ fn bad_usage_exits_with_2_and_a_server_gives_its_own_status() {
         setup.program().args(["--", "sh", "-c", "exit 7"]).stdin(std::process::Stdio::piped()).spawn().unwrap();
     let _input = guard.stdin.take();
     assert_eq!(guard.wait().unwrap().code(), Some(7));
-}
-
-#[test]
-fn a_client_that_stops_waiting_for_a_task_may_retry_it() {
-    let task = json!({ "taskId": "t" });
-    for acknowledgement in [None, Some(json!({})), Some(json!({ "taskId": "t", "status": "cancelled" }))] {
-        let setup = Setup::new();
-        let mut guard = setup.start(&[]);
-        guard.completes("send", &mail("hi"), &json!({ "task": task }));
-        if let Some(acknowledgement) = &acknowledgement {
-            exchange(&mut guard, "tasks/cancel", &task, acknowledgement);
-        } else {
-            let id = guard.request("tasks/result", &task);
-            guard.server_receives();
-            guard.cancel(id);
-            guard.server_receives();
-        }
-        assert_error(&guard.intercepted("send", &mail("hello")), &["not sent"]);
-    }
 }
 
 #[test]

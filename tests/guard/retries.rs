@@ -89,10 +89,10 @@ fn parallel_calls_run_unless_they_are_the_same_operation() {
     let mut guard = setup.start(&[]);
     let (other, other_request) = guard.forwarded("send", &mail("other"));
     let (first, request) = guard.forwarded("send", &mail("hi"));
-    guard.respond(&other_request, &success("sent 2"));
-    assert_eq!(guard.result_of(other), success("sent 2"));
     let twin = guard.call("send", &mail("hi"));
     guard.assert_quiet();
+    guard.respond(&other_request, &success("sent 2"));
+    assert_eq!(guard.result_of(other), success("sent 2"));
     guard.respond(&request, &success("sent 1"));
     assert_eq!(guard.result_of(first), success("sent 1"));
     let joined = guard.result_of(twin);

@@ -1,23 +1,55 @@
 //! Takes each guarded request from its arrival to its reply.
 //!
-//! It returns [`Action`]s only after the journal has recorded them. The caller passes in the time, and `M`, its own form
-//! of a request.
+//! # Terms
+//!
+//! | Term | Meaning |
+//! |---|---|
+//! | request | One `tools/call` message from the client. It is [`Pending`] until it has a reply. |
+//! | call | One operation in the journal, which all guards share. Several requests can wait for one call. |
+//! | send | One message to the server for a call, named by a [`Ticket`]. Only `--trust-keys` or a continued call makes a second. |
+//! | attempt | The number of a request among those of its call. Only the reply to the latest attempt counts as seen. |
+//! | binding | The link from a request to the call that it waits for. See [`Binding`]. |
+//! | receipt | What the client learns from a reply. It is recorded once the reply is written. See [`Receipt`]. |
+//! | doubt | An earlier call that a request may repeat. An [`Obstacle`] is a doubt with the text that a warning quotes. |
+//!
+//! # Example
+//!
+//! A client sends an email, times out and retries:
+//!
+//! 1. Request 1 arrives. [`Coordinator::submit`] finds no earlier call, records call 7 and returns [`Action::Send`].
+//!    Request 1 is bound to call 7 as its sender.
+//! 2. The client cancels request 1 at its timeout. [`Coordinator::cancel`] drops the request and records that the
+//!    client gave up. The server is not told, so call 7 keeps running.
+//! 3. Request 2 has the same arguments. `submit` finds call 7, and the rule for sharing allows a join. Request 2 is
+//!    bound to call 7 as attempt 2, and nothing is sent.
+//! 4. The server responds. [`Coordinator::finish`] records the success and returns [`Action::Reply`] for request 2.
+//! 5. The proxy writes the reply and passes its receipt to [`Coordinator::confirm`]. Call 7 now counts as seen, so a
+//!    third request with those arguments is a new email.
+//!
+//! If another write had been sent before step 3, request 2 would still wait, but `finish` would not answer it. The next
+//! [`Coordinator::poll`] would decide on it again, and reply with a warning that shows the result.
+//!
+//! The coordinator returns an [`Action`] only after the journal has recorded it. The caller passes in the time, and
+//! `M`, its own form of a request.
 
 mod admission;
+mod binding;
 mod delivery;
 #[cfg(test)]
 mod exploration;
 mod interface;
 mod resolution;
+mod tasks;
 
 use std::collections::VecDeque;
 
 use self::admission::Step;
+use self::binding::{Binding, Role};
 use self::interface::Content;
 pub(super) use self::interface::{Action, Answer, Citation, Obstacle, Reason, Receipt, Settings, TaskEnd, Ticket};
 pub(super) use self::resolution::SubjectStatus;
 use super::decision::Call;
-use super::record::{CallId, Change, Outcome, State, Timestamp};
+use super::record::{CallId, Change, Outcome, Timestamp};
 use super::store::{self, Durability, Store, Table, Target, Update};
 
 /// A request without a reply.
@@ -31,36 +63,6 @@ struct Pending<M> {
     is_past_deadline: bool,
     /// `None` until it is sent or joins a call.
     binding: Option<Binding>,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-struct Binding {
-    ticket: Ticket,
-    sent_at: Timestamp,
-    attempt: u32,
-    is_sender: bool,
-    /// Whether it joined after another write had followed the call, and so may be meant to redo it.
-    may_be_new_write: bool,
-}
-
-impl Binding {
-    /// Whether the response that ended the call in `state` may answer this request. A result must not pass for that of
-    /// a new write.
-    fn can_take(self, state: State) -> bool {
-        !(self.may_be_new_write && (state.has_result() || state == State::Task))
-    }
-
-    const fn citation(self) -> Citation {
-        Citation { call: self.ticket.call, sent_at: self.sent_at }
-    }
-
-    const fn content(self, state: State) -> Content {
-        Content::Result { target: Target::Call(self.ticket.call), attempt: Some(self.attempt), state }
-    }
-
-    const fn give_up(self, overdue_at: Timestamp) -> Update {
-        Update::of_call(self.ticket.call, Change::GiveUp { attempt: Some(self.attempt), overdue_at })
-    }
 }
 
 impl<M> Pending<M> {
@@ -81,11 +83,19 @@ pub(super) struct Coordinator<M> {
     receipts: VecDeque<(Receipt, Timestamp)>,
     /// Updates that the journal could not take. No call is admitted until it has.
     backlog: Vec<Update>,
+    /// The same for the send or the end of a write that is not guarded.
+    has_unrecorded_write: bool,
 }
 
 impl<M: Clone> Coordinator<M> {
     pub(super) const fn new(settings: Settings) -> Self {
-        Self { settings, pending: Vec::new(), receipts: VecDeque::new(), backlog: Vec::new() }
+        Self {
+            settings,
+            pending: Vec::new(),
+            receipts: VecDeque::new(),
+            backlog: Vec::new(),
+            has_unrecorded_write: false,
+        }
     }
 
     pub(super) const fn pending_count(&self) -> usize {
@@ -119,7 +129,7 @@ impl<M: Clone> Coordinator<M> {
     fn advance(&mut self, store: &mut impl Store, mut pending: Pending<M>, now: Timestamp) -> Option<Action<M>> {
         let settings = self.settings;
         let step = match pending.binding {
-            Some(Binding { is_sender: true, .. }) => Ok(Step::Wait),
+            Some(Binding { role: Role::Sender, .. }) => Ok(Step::Wait),
             _ => {
                 self.transaction(store, Durability::PowerLoss, |table| admission::step(table, &pending, settings, now))
             }
@@ -152,13 +162,18 @@ impl<M: Clone> Coordinator<M> {
         now: Timestamp,
     ) -> Vec<Action<M>> {
         let state = outcome.state();
-        let is_success = outcome == Outcome::Success;
         // An error says nothing about a later send.
-        let is_same_send = |binding: Binding| is_success || binding.ticket.send == ticket.send;
-        // The next poll decides anew on a request that cannot take the response.
-        let is_answered = |it: Binding| it.ticket.call == ticket.call && is_same_send(it) && it.can_take(state);
+        let has_ended =
+            |it: Binding| it.ticket == ticket || (it.ticket.call == ticket.call && outcome == Outcome::Success);
+        let is_answered = |it: Binding| has_ended(it) && (response.is_none() || it.takes_response(state));
         let answered: Vec<_> =
             self.pending.extract_if(.., |pending| pending.binding.is_some_and(is_answered)).collect();
+        // The next poll decides anew on the requests that may not take the response.
+        for binding in self.pending.iter_mut().filter_map(|pending| pending.binding.as_mut()) {
+            if binding.role == Role::Sender && has_ended(*binding) {
+                binding.role = Role::FormerSender;
+            }
+        }
         let is_awaited = answered.iter().any(|pending| now < pending.deadline);
         let durability = if is_awaited { Durability::ProcessCrash } else { Durability::PowerLoss };
         let update = Update::of_call(ticket.call, Change::Finish { send: Some(ticket.send), outcome });
@@ -167,7 +182,7 @@ impl<M: Clone> Coordinator<M> {
         let reply = |pending: Pending<M>| {
             let binding = pending.binding?;
             let answer = match response {
-                Some(response) if binding.is_sender => Answer::Response(response.to_owned()),
+                Some(response) if binding.role == Role::Sender => Answer::Response(response.to_owned()),
                 Some(response) => Answer::Joined(binding.citation(), response.to_owned()),
                 None => Answer::NoResponse(binding.citation()),
             };
@@ -176,50 +191,16 @@ impl<M: Clone> Coordinator<M> {
         answered.into_iter().filter_map(reply).collect()
     }
 
-    /// Records that a write which is not guarded is about to be sent.
-    pub(super) fn note_send(&mut self, store: &mut impl Store) {
-        let update = Update::before_write();
-        let is_queued = self.backlog.contains(&update);
-        self.record(store, Durability::PowerLoss, (!is_queued).then_some(update));
+    /// Records that a write which is not guarded is about to be sent, or has ended.
+    pub(super) fn note_other_write(&mut self, store: &mut impl Store) {
+        self.has_unrecorded_write = true;
+        self.record(store, Durability::PowerLoss, []);
     }
 
     /// Records that a write which is not guarded has succeeded.
-    pub(super) fn note_write(&mut self, store: &mut impl Store, sent_at: Timestamp) {
+    pub(super) fn note_success(&mut self, store: &mut impl Store, sent_at: Timestamp) {
         let change = Change::LaterWrite { directory: Some(self.settings.client.directory), sent_at };
         self.record_unless_behind(store, Update::new(Target::Held, change));
-    }
-
-    /// Records that the client asked about a task, which is still running.
-    pub(super) fn poll_task(&mut self, store: &mut impl Store, task: String, now: Timestamp) {
-        let change =
-            Change::PollTask { process: self.settings.client.process, deadline: now + self.settings.client_timeout };
-        self.record_unless_behind(store, Update::new(Target::Task(task), change));
-    }
-
-    /// Records that the client no longer waits for a task.
-    pub(super) fn abandon_task(&mut self, store: &mut impl Store, task: String, now: Timestamp) {
-        let target = Target::Task(task);
-        let is_queued = |update: &Update| update.target == target && matches!(update.change, Change::GiveUp { .. });
-        if !self.backlog.iter().any(is_queued) {
-            let change = Change::GiveUp { attempt: None, overdue_at: self.settings.overdue_at(now) };
-            self.record(store, Durability::PowerLoss, [Update::new(target, change)]);
-        }
-    }
-
-    /// Takes the end of a task. Returns the receipt for the reply to `request`, which asked about it.
-    pub(super) fn finish_task(
-        &mut self,
-        store: &mut impl Store,
-        task: String,
-        end: TaskEnd,
-        request: String,
-        arrived_at: Timestamp,
-    ) -> Receipt {
-        let target = Target::Task(task);
-        let content = Content::Result { target: target.clone(), attempt: None, state: end.outcome.state() };
-        let change = Change::Finish { send: None, outcome: end.outcome };
-        self.record(store, Durability::ProcessCrash, [Update { target, change, response: Some(end.response) }]);
-        Receipt { request, deadline: arrived_at + self.settings.client_timeout, content }
     }
 
     /// For an update that a client can cause without limit, and whose loss only makes the guard more cautious.
@@ -231,7 +212,7 @@ impl<M: Clone> Coordinator<M> {
 
     fn record(&mut self, store: &mut impl Store, durability: Durability, updates: impl IntoIterator<Item = Update>) {
         self.backlog.extend(updates);
-        if !self.backlog.is_empty() {
+        if !self.backlog.is_empty() || self.has_unrecorded_write {
             _ = self.transaction(store, durability, |_| Ok(()));
         }
     }
@@ -243,10 +224,14 @@ impl<M: Clone> Coordinator<M> {
         work: impl FnOnce(&mut dyn Table) -> store::Result<T>,
     ) -> store::Result<T> {
         let result = store.transaction(durability, |table| {
+            if self.has_unrecorded_write {
+                table.supersede_all_but(None)?;
+            }
             self.backlog.iter().try_for_each(|update| table.update(update))?;
             work(table)
         })?;
         self.backlog.clear();
+        self.has_unrecorded_write = false;
         Ok(result)
     }
 }

@@ -1,10 +1,12 @@
 //! Decides what to do with a call, from the earlier calls to the same tool. This is the table in
 //! `docs/reference/guard.md`.
 
+mod sharing;
 #[cfg(test)]
 mod tests;
 
-use super::record::{CallId, Client, Record, State, Timestamp};
+use self::sharing::may_share;
+use super::record::{CallId, Client, REPLAY_PERIOD, Record, State, Timestamp};
 
 /// A call to a guarded tool.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
@@ -16,16 +18,20 @@ pub(super) struct Call {
     pub(super) operation: String,
     /// The digest of the `--identity` arguments.
     pub(super) identity: Option<String>,
-    /// The client's key or a new one, as JSON. `None` if the tool takes no key.
+    /// The digest of the answers to the server's requests for input.
+    pub(super) inputs: Option<String>,
+    /// The client's key or else `new_key`, as JSON. `None` if the tool takes no key.
     pub(super) key: Option<String>,
+    /// A key that was never used.
+    pub(super) new_key: Option<String>,
     /// The client made the call without knowing anything that was sent to it later.
     pub(super) arrived_at: Timestamp,
 }
 
 impl Call {
-    /// Whether the call may be meant to redo the same operation in `earlier`, as in "set on, set off, set on".
-    pub(super) const fn may_be_new_write(&self, earlier: &Record) -> bool {
-        self.identity.is_none() && earlier.is_superseded()
+    fn is_same_operation(&self, earlier: &Record) -> bool {
+        // Equal arguments have another identity if `--identity` has changed since.
+        self.operation == earlier.operation || (self.identity.is_some() && self.identity == earlier.identity)
     }
 }
 
@@ -43,18 +49,27 @@ pub(super) struct Earlier {
     pub(super) is_awaited: bool,
 }
 
+impl Earlier {
+    /// The guard only learns from the client's polls that a task has ended. So a task counts as running only while
+    /// it is new or the client follows it.
+    fn is_running(&self, now: Timestamp) -> bool {
+        let is_followed = self.is_awaited || now < self.record.started_at + REPLAY_PERIOD;
+        self.state == State::Running || (self.state == State::Task && is_followed && !self.record.has_dead_task(now))
+    }
+}
+
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Decision {
     Forward {
-        /// The same operation, which had no effect. The call takes over its record and its key.
+        /// The same operation, which had no effect. The call takes over its key.
         continues: Option<CallId>,
         /// The same operation, which was still going on. The model was warned and went on, so it is polling.
         polls: Option<CallId>,
     },
     /// Send the earlier call's arguments again, under its key.
-    Resend(CallId),
-    /// Share the result of a running call.
-    Join(CallId),
+    Resend(CallId, Sharing),
+    /// Wait for the end of a running call.
+    Join(CallId, Sharing),
     /// Return the stored result.
     Replay(CallId),
     /// The outcome of the same operation is unknown.
@@ -64,13 +79,36 @@ pub(super) enum Decision {
     Wait,
 }
 
+/// Whether a call may get the result that it waits for. If it may not, a warning shows that result.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(super) enum Sharing {
+    Allowed,
+    Denied,
+}
+
+impl Sharing {
+    const fn allowed_if(is_allowed: bool) -> Self {
+        if is_allowed { Self::Allowed } else { Self::Denied }
+    }
+}
+
 /// An earlier call that a new one may repeat.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Doubt {
     pub(super) call: CallId,
     pub(super) relation: Relation,
-    /// Whether a warning is not enough, so that a person must resolve it.
-    pub(super) is_blocking: bool,
+    pub(super) release: Release,
+}
+
+/// The event after which a withheld call is sent, if the client repeats it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(super) enum Release {
+    /// The client has had one warning.
+    Warning,
+    /// The earlier call has ended.
+    End,
+    /// A person has resolved the earlier call.
+    Resolution,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -95,14 +133,17 @@ pub(super) struct Case<'a> {
 impl Case<'_> {
     /// `earlier` is in the order of the calls.
     pub(super) fn decide(&self, earlier: &[Earlier]) -> Decision {
-        let same = || earlier.iter().rev().filter(|it| self.relation(&it.record) == Some(Relation::SameOperation));
-        if let Some(decision) = same().find_map(|earlier| self.decide_repeat(earlier)) {
+        let mut same: Vec<_> =
+            earlier.iter().rev().filter(|it| self.relation(it) == Some(Relation::SameOperation)).collect();
+        // Only a call from this environment can answer the new one, so those come first, from the latest.
+        same.sort_by_key(|earlier| self.is_foreign(&earlier.record));
+        if let Some(decision) = same.iter().find_map(|earlier| self.decide_repeat(earlier)) {
             return decision;
         }
         let mut doubts = Vec::new();
         for earlier in earlier {
             let Some(doubt) = self.doubt(earlier) else { continue };
-            if self.can_wait && earlier.state == State::Running && doubt.relation == Relation::SameTool {
+            if self.can_wait && earlier.state == State::Running && doubt.relation != Relation::OtherDirectory {
                 return Decision::Wait;
             }
             doubts.push(doubt);
@@ -110,8 +151,9 @@ impl Case<'_> {
         if !doubts.is_empty() {
             return Decision::Withhold(doubts);
         }
-        let continued = same().find(|earlier| matches!(earlier.state, State::NeedsInput | State::NotApplied));
-        let polled = same().next().filter(|earlier| earlier.state == State::Accepted && self.is_held(&earlier.record));
+        let continued = same.iter().find(|earlier| self.continues(earlier));
+        let latest = same.iter().max_by_key(|earlier| earlier.record.id);
+        let polled = latest.filter(|earlier| earlier.state == State::Accepted && self.is_held(&earlier.record));
         Decision::Forward {
             continues: continued.map(|earlier| earlier.record.id),
             polls: polled.map(|earlier| earlier.record.id),
@@ -119,12 +161,15 @@ impl Case<'_> {
     }
 
     /// `None` if the call cannot be a repeat.
-    fn relation(&self, record: &Record) -> Option<Relation> {
+    fn relation(&self, earlier: &Earlier) -> Option<Relation> {
         let call = self.call;
-        // Equal arguments have another identity if `--identity` has changed since.
-        let is_same =
-            call.operation == record.operation || (call.identity.is_some() && call.identity == record.identity);
-        match (is_same, record.is_from(self.client.directory)) {
+        let record = &earlier.record;
+        // A client in another environment that still waits for its call is not retrying it here.
+        let is_in_progress = earlier.is_awaited && matches!(earlier.state, State::Running | State::Task);
+        if is_in_progress && call.identity.is_none() && self.is_foreign(record) {
+            return None;
+        }
+        match (call.is_same_operation(record), record.is_from(self.client.directory)) {
             (true, true) => Some(Relation::SameOperation),
             (true, false) => Some(Relation::OtherDirectory),
             (false, true) if call.identity.is_none() || record.identity.is_none() => Some(Relation::SameTool),
@@ -132,62 +177,82 @@ impl Case<'_> {
         }
     }
 
-    /// `None` if the earlier call has no answer for this one, and allows at most a warning.
+    /// `None` if the earlier call has no answer for this one, so that [`Self::doubt`] decides.
     fn decide_repeat(&self, earlier: &Earlier) -> Option<Decision> {
         let record = &earlier.record;
-        let can_resend = self.policy.trust_keys && record.key.is_some() && self.call.key.is_some();
-        let if_unknown = if can_resend { Decision::Resend(record.id) } else { Decision::Refuse(record.id) };
-        Some(match earlier.state {
-            State::NeedsInput | State::Rejected | State::NotApplied | State::Stopped | State::GuessedTimeout => {
-                return None;
-            }
-            State::Unknown => if_unknown,
-            State::Running if earlier.is_awaited => Decision::Join(record.id),
-            // A client that never cancels shows by this call that it no longer waits for an earlier one.
-            State::Running if can_resend || self.call.arrived_at >= record.overdue_at => if_unknown,
-            State::Running => Decision::Join(record.id),
+        let may_share = may_share(self.call, &self.client, earlier);
+        let is_foreign = self.is_foreign(record);
+        let can_resend = self.policy.trust_keys && !is_foreign && record.key.is_some() && self.call.key.is_some();
+        // A client that repeats the key itself asks for the first call's result, and would get it without the guard.
+        let resend = Decision::Resend(record.id, Sharing::allowed_if(may_share || self.call.key == record.key));
+        let if_unknown = if can_resend { resend } else { Decision::Refuse(record.id) };
+        // A client that never cancels shows by this call that it no longer waits for an earlier one.
+        let is_overdue = self.call.arrived_at >= record.overdue_at;
+        let needs_result = self.call.identity.is_some() || !self.has_seen(record);
+        match earlier.state {
+            State::Unknown => Some(if_unknown),
+            State::Running if !earlier.is_awaited && (can_resend || is_overdue) => Some(if_unknown),
+            State::Running if !is_foreign => Some(Decision::Join(record.id, Sharing::allowed_if(may_share))),
             // The stored response of a task is its handle.
-            State::Task if self.call.may_be_new_write(record) => return None,
-            State::Task => Decision::Replay(record.id),
-            State::Succeeded | State::Accepted | State::Failed | State::Applied => {
-                if self.call.identity.is_none() && (self.has_seen(record) || !self.is_replayable(record)) {
-                    return None;
-                }
-                // While the result is on its way to the client, the client may have it already.
-                if earlier.is_awaited { Decision::Wait } else { Decision::Replay(record.id) }
+            State::Task if may_share => Some(Decision::Replay(record.id)),
+            // While the result is on its way to the client, the client may have it already.
+            state if state.has_result() && may_share && needs_result => {
+                Some(if earlier.is_awaited { Decision::Wait } else { Decision::Replay(record.id) })
             }
-        })
+            _ => None,
+        }
     }
 
-    /// The reason, if any, to withhold the call because of an earlier one.
+    /// The reason, if any, to withhold the call because of an earlier one whose result it cannot share.
     fn doubt(&self, earlier: &Earlier) -> Option<Doubt> {
         let record = &earlier.record;
-        let relation = self.relation(record).filter(|_| earlier.state.may_have_effect())?;
+        let relation = self.relation(earlier).filter(|_| earlier.state.may_have_effect())?;
+        let is_repeat = relation != Relation::SameTool;
         let is_in_doubt = self.is_in_doubt(earlier);
-        let breaks_identity = relation == Relation::OtherDirectory && self.call.identity.is_some();
-        let is_blocking = breaks_identity || (is_in_doubt && self.policy.is_strict && earlier.state != State::Applied);
-        // An unseen result only gets here if it could not be replayed.
-        let is_unseen_or_held = !self.has_seen(record) || self.is_held(record);
+        let breaks_identity = is_repeat && self.call.identity.is_some();
+        // A result that was on its way to a client in another environment is no concern of this one.
+        let is_unseen_or_held = if self.has_seen(record) { self.is_held(record) } else { !self.is_foreign(record) };
         let needs_warning = is_in_doubt || (relation == Relation::SameOperation && is_unseen_or_held);
-        let is_warned = record.has_warned(self.client, relation != Relation::SameTool, self.call.arrived_at);
-        (is_blocking || (needs_warning && !is_warned)).then_some(Doubt { call: record.id, relation, is_blocking })
+        let release = if breaks_identity || (is_in_doubt && self.policy.is_strict && earlier.state != State::Applied) {
+            Release::Resolution
+        } else if relation == Relation::SameOperation && earlier.is_running(self.call.arrived_at) {
+            Release::End
+        } else if needs_warning && !record.has_warned(self.client, is_repeat, self.call.arrived_at) {
+            Release::Warning
+        } else {
+            return None;
+        };
+        Some(Doubt { call: record.id, relation, release })
+    }
+
+    /// Whether the call takes over the key of the same operation, which had no effect.
+    fn continues(&self, earlier: &Earlier) -> bool {
+        let record = &earlier.record;
+        match earlier.state {
+            State::NeedsInput | State::NotApplied if !self.is_foreign(record) => true,
+            // A restart or an upgrade may have changed the environment, and the first request may still arrive.
+            State::NotApplied => record.key.is_some(),
+            State::NeedsInput => record.key.is_some() && record.environment.is_none(),
+            _ => false,
+        }
+    }
+
+    /// Whether the call was made in another environment.
+    fn is_foreign(&self, record: &Record) -> bool {
+        !record.has_environment(&self.client.environment)
     }
 
     /// Whether the client had a reason to retry `earlier`, other than its result, when it made the call.
     fn is_in_doubt(&self, earlier: &Earlier) -> bool {
         let record = &earlier.record;
         let gave_up = record.was_abandoned || (!earlier.is_awaited && record.seen_at.is_none());
-        matches!(earlier.state, State::Unknown | State::Stopped | State::GuessedTimeout)
+        matches!(earlier.state, State::Unknown | State::Stopped)
+            || earlier.state.is_suspect()
             || (gave_up && !self.has_seen(record))
     }
 
     fn has_seen(&self, record: &Record) -> bool {
         record.seen_at.is_some_and(|at| at <= self.call.arrived_at)
-    }
-
-    /// Otherwise the call may be meant as a new write, which a replay would silently drop.
-    fn is_replayable(&self, record: &Record) -> bool {
-        record.replay_until.is_some_and(|until| self.call.arrived_at < until)
     }
 
     fn is_held(&self, record: &Record) -> bool {

@@ -2,6 +2,7 @@
 
 mod file;
 mod liveness;
+mod row;
 mod server;
 mod table;
 

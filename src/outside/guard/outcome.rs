@@ -9,8 +9,9 @@ use crate::mcp::message::Message;
 use crate::model::json::plain;
 
 pub(super) fn classify(response: &Message, call: Call<'_>, is_strict: bool) -> Outcome {
-    if let Some(task) = reader::task_id(&response.json["result"]) {
-        return Outcome::Task(task);
+    let result = &response.json["result"];
+    if let Some(id) = reader::task_id(result) {
+        return Outcome::Task { id, lifetime: task_lifetime(result.get("task").unwrap_or(result)) };
     }
     let reading = reader::read(Input::Rpc(&response.json), call);
     match reading.kind {
@@ -19,9 +20,25 @@ pub(super) fn classify(response: &Message, call: Call<'_>, is_strict: bool) -> O
         Kind::Pending => Outcome::Accepted,
         Kind::Rejection if !is_strict => Outcome::Rejected,
         Kind::OrdinaryError if !is_strict => Outcome::Failed,
+        Kind::AmbiguousError if reading.rule == Rule::HiddenCause && !is_strict => Outcome::HiddenCause,
         Kind::AmbiguousError if reading.is_guess() && !is_strict => Outcome::GuessedTimeout,
         Kind::Rejection | Kind::OrdinaryError | Kind::AmbiguousError => Outcome::Unknown,
     }
+}
+
+/// How long the server keeps a task, in microseconds. The member is `ttl` in revision 2025-11-25, and `null` means forever.
+pub(super) fn task_lifetime(task: &Value) -> Option<i64> {
+    let milliseconds = task.get("ttlMs").or_else(|| task.get("ttl"))?;
+    #[expect(clippy::cast_possible_truncation, reason = "the cast saturates")]
+    Some(milliseconds.as_f64().map_or(i64::MAX, |milliseconds| (milliseconds * 1_000.0) as i64))
+}
+
+/// Whether the error in response to a poll says that the server does not know the task. Any other says nothing about it.
+pub(super) fn is_unknown_task(response: &Message) -> bool {
+    let error = &response.json["error"];
+    // MCP prescribes this code, but a task store that throws gets the SDK's default code, and only its words tell.
+    let rule = reader::read(Input::ClientError(error["message"].as_str().unwrap_or_default()), Call::default()).rule;
+    error["code"] == reader::INVALID_PARAMS || matches!(rule, Rule::WordedRefusal | Rule::RelayedStatus(404 | 410))
 }
 
 /// `reason` is the member of `notifications/cancelled`.
@@ -56,7 +73,7 @@ mod tests {
     #[test]
     fn strict_mode_doubts_every_error_but_no_interim_result() {
         let text = |text: &str, is_error| json!({ "content": [{ "type": "text", "text": text }], "isError": is_error });
-        let task = || Outcome::Task("t".into());
+        let task = || Outcome::Task { id: "t".into(), lifetime: None };
         for (result, normal, strict) in [
             (text("sent", false), Outcome::Success, Outcome::Success),
             (text("Still running", false), Outcome::Accepted, Outcome::Accepted),
@@ -64,6 +81,7 @@ mod tests {
             (text("no such folder", true), Outcome::Failed, Outcome::Unknown),
             (text("Error: no such folder", false), Outcome::Failed, Outcome::Unknown),
             (text("Request timed out", false), Outcome::GuessedTimeout, Outcome::Unknown),
+            (text("Error executing tool send", true), Outcome::HiddenCause, Outcome::Unknown),
             (text("Request timed out", true), Outcome::Unknown, Outcome::Unknown),
             (json!({ "resultType": "future" }), Outcome::Unknown, Outcome::Unknown),
             (json!({ "resultType": "input_required" }), Outcome::NeedsInput, Outcome::NeedsInput),

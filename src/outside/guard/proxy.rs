@@ -9,6 +9,7 @@ mod questions;
 mod server;
 mod tasks;
 mod transport;
+mod unguarded;
 
 use std::collections::HashMap;
 use std::io::{self, Write as _};
@@ -23,7 +24,9 @@ use self::discovery::Discovery;
 use self::questions::Questions;
 use self::tasks::TaskRequest;
 use self::transport::{Event, Peer, Transport};
+use self::unguarded::OpenWrites;
 use super::coordinator::{Action, Answer, Coordinator, Receipt, Settings, Ticket};
+use super::environment::Environment;
 use super::error::{Error, ErrorKind, shown};
 use super::journal::{Journal, Server, directory};
 use super::options::Options;
@@ -52,7 +55,8 @@ const SIGNAL_TIMEOUT: Duration = Duration::from_secs(1);
 /// Returns the exit status: the server's if it exits first, and 128 plus the number after a signal.
 pub fn serve(options: &Options, journal: &Path, signal: &AtomicUsize) -> Result<u8, Error> {
     options.check()?;
-    let settings = options.settings(Client { process: random(), directory: directory() });
+    let environment = Environment::new(std::env::vars_os(), random());
+    let settings = options.settings(Client { process: random(), directory: directory(), environment });
     let mut proxy = Proxy {
         options,
         settings,
@@ -66,6 +70,7 @@ pub fn serve(options: &Options, journal: &Path, signal: &AtomicUsize) -> Result<
         questions: Questions::default(),
         sends: HashMap::new(),
         relayed: HashMap::new(),
+        unguarded_writes: OpenWrites::default(),
         task_requests: HashMap::new(),
         id_prefix: format!("retryscope-guard-{:x}-", settings.client.process),
         id_count: 0,
@@ -94,6 +99,7 @@ struct Proxy<'a> {
     sends: HashMap<Value, OpenSend>,
     /// The client's other requests that have no response yet, by their id.
     relayed: HashMap<Value, Relayed>,
+    unguarded_writes: OpenWrites,
     /// The client's requests about tasks, by their id.
     task_requests: HashMap<Value, TaskRequest>,
     id_prefix: String,

@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 use strum::{EnumString, IntoStaticStr};
 
 pub(super) use self::change::{Change, Outcome};
+use super::environment::{Environment, Fingerprint};
 
 /// Microseconds since the Unix epoch. Processes compare these, so a monotonic clock would not do.
 pub(super) type Timestamp = i64;
@@ -23,7 +24,7 @@ pub(super) const NEVER: Timestamp = Timestamp::MAX;
 pub(super) const BRIEF_RETENTION: i64 = 10 * SECOND;
 /// How long the same operation is withheld once after an ordinary error or a late reply.
 pub(super) const HOLD_PERIOD: i64 = 600 * SECOND;
-/// How long a result may be replayed after its call was sent, or after a person has resolved it.
+/// How long the result of a call that has ended may be shared, counted from its first send.
 pub(super) const REPLAY_PERIOD: i64 = 600 * SECOND;
 const RETENTION: i64 = 7 * 24 * 3_600 * SECOND;
 
@@ -49,6 +50,8 @@ pub(super) enum State {
     Failed,
     /// The result reads like a timeout, but nothing reports an error. It may be stored data.
     GuessedTimeout,
+    /// An error whose cause a wrapper has removed. It may have been a timeout.
+    HiddenCause,
     /// Refused before any effect.
     Rejected,
     /// A person stopped it, and the server was told.
@@ -64,6 +67,11 @@ impl State {
     /// Whether the call has ended in a way that a reply can tell the client.
     pub(super) const fn has_result(self) -> bool {
         matches!(self, Self::Succeeded | Self::Accepted | Self::Failed | Self::Applied)
+    }
+
+    /// Whether the response may stand for a timeout, without saying so. That costs one warning, and needs no person.
+    pub(super) const fn is_suspect(self) -> bool {
+        matches!(self, Self::GuessedTimeout | Self::HiddenCause)
     }
 
     pub(super) const fn may_have_effect(self) -> bool {
@@ -86,6 +94,7 @@ pub enum Resolution {
 pub(super) struct Client {
     pub(super) process: ProcessId,
     pub(super) directory: DirectoryId,
+    pub(super) environment: Environment,
 }
 
 /// A call was withheld because of the record that holds this. The journal stores it as JSON.
@@ -101,6 +110,7 @@ pub(super) struct Warning {
 
 /// One operation. Its arguments and response can be large, and are loaded separately.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+#[expect(clippy::struct_excessive_bools, reason = "each is an independent column of the journal")]
 pub(super) struct Record {
     pub(super) id: CallId,
     pub(super) tool: String,
@@ -108,14 +118,22 @@ pub(super) struct Record {
     pub(super) operation: String,
     /// The digest of the `--identity` arguments.
     pub(super) identity: Option<String>,
+    /// The digest of the answers to the server's requests for input.
+    pub(super) inputs: Option<String>,
     /// The first call's idempotency key, as JSON.
     pub(super) key: Option<String>,
+    /// Whether a person has resolved an earlier call with this key as not applied.
+    pub(super) has_failed_key: bool,
     /// `None` in a call from format version 1, which counts in every directory.
     pub(super) directory: Option<DirectoryId>,
+    /// `None` in a call from format versions 1 to 3, which matches no environment.
+    pub(super) environment: Option<Fingerprint>,
     pub(super) state: State,
     pub(super) is_strict: bool,
     pub(super) started_at: Timestamp,
     pub(super) task: Option<String>,
+    /// When the server may forget the task.
+    pub(super) task_expires_at: Option<Timestamp>,
 
     /// The process that made the latest send.
     pub(super) sender: ProcessId,
@@ -138,8 +156,11 @@ pub(super) struct Record {
     pub(super) seen_at: Option<Timestamp>,
     /// Until when the same operation is withheld once, although the result was seen.
     pub(super) held_until: Option<Timestamp>,
-    /// Until when the result may answer a retry. `None` once another write has been sent, which may have undone this one.
+    /// Until when the result may answer a retry. `None` once another write has been sent or has ended, because that
+    /// write may have undone this one.
     pub(super) replay_until: Option<Timestamp>,
+    /// Whether a warning has shown the result.
+    pub(super) was_shown: bool,
     pub(super) warnings: Vec<Warning>,
 }
 
@@ -173,9 +194,26 @@ impl Record {
         self.directory.is_none_or(|own| own == directory)
     }
 
+    pub(super) fn has_environment(&self, environment: &Environment) -> bool {
+        self.environment.is_some_and(|own| environment.matches(own))
+    }
+
+    /// Whether the call was made in the directory and the environment of `client`.
+    pub(super) fn is_local_to(&self, client: &Client) -> bool {
+        self.is_from(client.directory) && self.has_environment(&client.environment)
+    }
+
+    /// Whether the call returned a task handle that was cancelled, is unknown to the server or has expired.
+    pub(super) fn has_dead_task(&self, now: Timestamp) -> bool {
+        match self.state {
+            State::Task => self.task_expires_at.is_some_and(|at| at <= now),
+            state => self.task.is_some() && matches!(state, State::Stopped | State::Unknown),
+        }
+    }
+
     /// Whether `client` had a warning about this call by the time `by`.
     ///
-    /// Only the warning about a repeat covers a repeat, except that a guess costs one warning in all.
+    /// Only the warning about a repeat covers a repeat, except that a suspect response costs one warning in all.
     pub(super) fn has_warned(&self, client: Client, is_repeat: bool, by: Timestamp) -> bool {
         // Some clients start a process for each call. But while the caller's own is alive, no other speaks for it.
         let is_same_client = |warning: &Warning| {
@@ -185,7 +223,7 @@ impl Record {
                 warning.directory.is_none_or(|directory| directory == client.directory)
             }
         };
-        let is_repeat = is_repeat && self.state != State::GuessedTimeout;
+        let is_repeat = is_repeat && !self.state.is_suspect();
         // A warning from before the call was inherited from an earlier poll, and says nothing about other calls.
         let covers = |warning: &Warning| if is_repeat { warning.is_repeat } else { warning.at >= self.started_at };
         self.warnings.iter().any(|warning| warning.at <= by && covers(warning) && is_same_client(warning))
@@ -199,6 +237,7 @@ impl Record {
             State::Succeeded | State::Accepted => self.is_strict && self.seen_at.is_none(),
             State::Failed
             | State::GuessedTimeout
+            | State::HiddenCause
             | State::NeedsInput
             | State::Rejected
             | State::Applied
@@ -227,16 +266,12 @@ impl Record {
         self.held_until = None;
     }
 
-    /// Restarts the time for which the result may be replayed, unless another write has ended it.
-    pub(super) fn renew_replay(&mut self, now: Timestamp) {
-        self.replay_until = self.replay_until.map(|_| now + REPLAY_PERIOD);
-    }
-
     pub(super) fn begin_send(&mut self, process: ProcessId) {
         self.state = State::Running;
         self.sender = process;
         self.send += 1;
         self.overdue_at = NEVER;
         self.task = None;
+        self.task_expires_at = None;
     }
 }

@@ -67,8 +67,8 @@ impl ToolRequest {
     }
 
     pub(super) fn to_call(&self, options: &Options) -> Call {
-        let text = member(&self.message.text, "params").and_then(|params| member(params, "arguments"));
-        let text = text.filter(|text| *text != "null").unwrap_or("{}");
+        let params = member(&self.message.text, "params").and_then(members).unwrap_or_default();
+        let text = params.get("arguments").copied().filter(|text| *text != "null").unwrap_or("{}");
         // The server will reject arguments that are not an object, but they are still an operation of their own.
         let arguments = members(text).unwrap_or_else(|| [(String::new(), text)].into());
         let is_any_key = |name: &String| is_key(name) || options.key.as_ref() == Some(name);
@@ -78,13 +78,15 @@ impl ToolRequest {
             .map(|(name, value)| (name.clone(), digest(&canonical(value))))
             .collect();
         let present = |name: &String| arguments.get(name).copied().filter(|value| !["null", "\"\""].contains(value));
-        let new_key = || self.tool.key.as_ref().map(new_key);
+        let new_key = self.tool.key.as_ref().map(new_key);
         Call {
             tool: self.name().to_owned(),
             arguments: text.to_owned(),
             operation: digest(&json!(fields).to_string()),
             identity: options.identity(self.name()).and_then(|names| identity(names, present)),
-            key: self.key_name.as_ref().and_then(|name| present(name).map(str::to_owned).or_else(new_key)),
+            inputs: inputs(&params),
+            key: self.key_name.as_ref().and_then(|name| present(name).map(str::to_owned).or_else(|| new_key.clone())),
+            new_key,
             arrived_at: self.arrived_at,
         }
     }
@@ -102,6 +104,14 @@ impl ToolRequest {
 }
 
 const TASKS_EXTENSION: &str = "io.modelcontextprotocol/tasks";
+
+/// The digest of the client's answers to requests for input, or `None` if there are none. `requestState` counts too,
+/// because a server keeps the answers of earlier rounds there.
+fn inputs(params: &BTreeMap<String, &str>) -> Option<String> {
+    let read = |name: &str| params.get(name).map(|text| canonical(text)).filter(|text| text != "null" && text != "{}");
+    let parts = [read("inputResponses"), read("requestState")];
+    parts.iter().any(Option::is_some).then(|| digest(&json!(parts).to_string()))
+}
 
 /// `None` if the call has none of the arguments. A model may write an id as `42` or as `"42"`.
 fn identity<'a>(names: &[String], value: impl Fn(&String) -> Option<&'a str>) -> Option<String> {

@@ -78,8 +78,7 @@ pub fn resolve_all(journal: &Path, ids: &[i64], resolution: Resolution) -> Resul
                 _ => {}
             }
         }
-        let change = Change::Resolve { resolution, at: now() };
-        ids.iter().try_for_each(|id| calls.update(&Update::of_call(*id, change.clone())))?;
+        ids.iter().try_for_each(|id| calls.update(&Update::of_call(*id, Change::Resolve(resolution))))?;
         Ok(Ok(running))
     })?;
     Ok(outcome.unwrap_or_else(|| ids.first().map_or(Ok(Vec::new()), |id| Err(missing(*id))))?)

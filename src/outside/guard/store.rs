@@ -2,7 +2,7 @@
 
 use super::decision::{Call, Earlier};
 use super::error::JournalError;
-use super::record::{CallId, Change, Outcome, ProcessId, Record, State, Timestamp};
+use super::record::{CallId, Change, Client, Outcome, ProcessId, Record, State, Timestamp};
 
 pub(super) type Result<T> = std::result::Result<T, JournalError>;
 
@@ -30,19 +30,17 @@ pub(super) struct Payload {
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) enum Target {
     Call(CallId),
-    /// The latest call that returned this task id.
-    Task(String),
+    /// The call that returned this task id to this client. See [`Table::find_task`].
+    Task(String, Client),
     /// The calls after which the same operation is withheld once, although their result was seen.
     Held,
-    /// The calls that no other write has followed.
-    Current,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Update {
     pub(super) target: Target,
     pub(super) change: Change,
-    /// The response to store with [`Change::Finish`].
+    /// The response to store with [`Change::Finish`] or [`Change::LoseTask`].
     pub(super) response: Option<String>,
 }
 
@@ -54,16 +52,12 @@ impl Update {
     pub(super) const fn of_call(id: CallId, change: Change) -> Self {
         Self::new(Target::Call(id), change)
     }
-
-    /// Must be recorded before any write is sent to the server.
-    pub(super) const fn before_write() -> Self {
-        Self::new(Target::Current, Change::Supersede)
-    }
 }
 
 pub(super) trait Table {
     /// The records that can affect `call`, oldest first. It may include others of the same tool.
     fn related(&self, call: &Call) -> Result<Vec<Record>>;
+    /// For a task, it returns the calls of all clients that have its id.
     fn select(&self, target: &Target) -> Result<Vec<Record>>;
     fn payload(&self, id: CallId) -> Result<Payload>;
     /// Returns the new id, which was never used before.
@@ -72,10 +66,28 @@ pub(super) trait Table {
     fn save(&mut self, record: &Record) -> Result<()>;
     fn set_arguments(&mut self, id: CallId, arguments: &str) -> Result<()>;
     fn set_response(&mut self, id: CallId, response: Option<&str>) -> Result<()>;
+    /// Marks the calls to this server as superseded, because the write `own` is about to be sent or has ended. A write
+    /// that is not guarded has no id.
+    fn supersede_all_but(&mut self, own: Option<CallId>) -> Result<()>;
     fn is_alive(&self, process: ProcessId) -> bool;
 
     fn find(&self, target: &Target) -> Result<Option<Record>> {
         Ok(self.select(target)?.pop())
+    }
+
+    /// The call that started a task. Servers may number their tasks, so another client's task can have the same id.
+    ///
+    /// A client may follow a task after a restart that changed its environment, if the first guard has exited.
+    fn find_task(&self, target: &Target, client: &Client) -> Result<Option<Record>> {
+        let is_own = |record: &Record| record.sender == client.process;
+        let mut records = self.select(target)?;
+        records.retain(|record| is_own(record) || record.is_local_to(client) || !self.is_alive(record.sender));
+        let mut found = records.into_iter().max_by_key(|it| (is_own(it), it.is_local_to(client), it.id));
+        if let Some(record) = found.as_mut().filter(|record| !record.is_local_to(client)) {
+            // Its call and its result will come from different places, so the result is shared with neither.
+            record.environment = None;
+        }
+        Ok(found)
     }
 
     fn observe(&self, mut record: Record, now: Timestamp) -> Earlier {
@@ -87,16 +99,24 @@ pub(super) trait Table {
 
     /// Does nothing if the record has expired.
     fn update(&mut self, update: &Update) -> Result<()> {
-        for mut record in self.select(&update.target)? {
+        let records = match &update.target {
+            Target::Task(_, client) => Vec::from_iter(self.find_task(&update.target, client)?),
+            target => self.select(target)?,
+        };
+        // The write has ended, even if its record has expired or no longer takes a response.
+        if matches!(update.change, Change::Finish { .. } | Change::LoseTask) {
+            self.supersede_all_but(records.first().map(|record| record.id))?;
+        }
+        for mut record in records {
             let had_succeeded = matches!(record.state, State::Succeeded | State::Applied);
             if !record.apply(&update.change) {
                 continue;
             }
             self.save(&record)?;
             match update.change {
-                Change::Finish { .. } => self.set_response(record.id, update.response.as_deref())?,
+                Change::Finish { .. } | Change::LoseTask => self.set_response(record.id, update.response.as_deref())?,
                 // An error or a task handle must not be replayed as the result.
-                Change::Resolve { .. } if !had_succeeded || record.state == State::NotApplied => {
+                Change::Resolve(_) if !had_succeeded || record.state == State::NotApplied => {
                     self.set_response(record.id, None)?;
                 }
                 _ => {}

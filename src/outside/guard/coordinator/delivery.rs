@@ -1,7 +1,7 @@
 //! Tracks what reached the client: replies, cancellations, timeouts and disconnection.
 
 use super::{Content, Coordinator, Pending, Reason, Receipt};
-use crate::guard::record::{BRIEF_RETENTION, CallId, Change, NEVER, State, Timestamp};
+use crate::guard::record::{BRIEF_RETENTION, CallId, Change, State, Timestamp};
 use crate::guard::store::{Durability, Store, Target, Update};
 
 /// How many ended requests are remembered, in case a cancellation follows.
@@ -53,9 +53,9 @@ impl<M: Clone> Coordinator<M> {
         let call = binding.ticket.call;
         let is_last = !self.is_awaited(call, now);
         let stop = Change::Stop { process: self.settings.client.process, send: binding.ticket.send };
-        let overdue_at = if is_last { self.settings.overdue_at(now) } else { NEVER };
+        let departure = if is_last { binding.give_up(self.settings.overdue_at(now)) } else { binding.leave() };
         let stop = (is_stop && is_last).then(|| Update::of_call(call, stop));
-        stop.into_iter().chain([binding.give_up(overdue_at)]).collect()
+        stop.into_iter().chain([departure]).collect()
     }
 
     /// Whether a request of this process waits for the call, and has not reached its timeout.

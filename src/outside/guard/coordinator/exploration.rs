@@ -1,7 +1,8 @@
 //! Runs the real coordinator through every order of events for three calls, and checks the three promises.
 //!
 //! `cargo test` explores two calls through two guards in each setup, and three calls through one guard in the default
-//! one and with guessed timeouts. A guard may crash and restart. `RETRYSCOPE_EXHAUSTIVE=1` explores three calls through two guards in each setup.
+//! one, with trusted keys and with guessed timeouts. A guard may crash and restart, and writes end in any order.
+//! `RETRYSCOPE_EXHAUSTIVE=1` explores three calls through two guards in each setup.
 
 mod memory;
 mod observer;
@@ -11,8 +12,9 @@ use std::hash::{DefaultHasher, Hash, Hasher as _};
 
 use self::memory::Memory;
 use self::observer::{Checked, Observer, Response, Status};
-use super::{Action, Coordinator, Reason, Settings, Ticket};
+use super::{Action, Coordinator, Reason, Role, Settings, Ticket};
 use crate::guard::decision::{Call, Policy};
+use crate::guard::environment::Environment;
 use crate::guard::record::{Change, Client, NEVER, Outcome, ProcessId, Resolution, SECOND, State, Timestamp};
 use crate::guard::store::{Table as _, Update};
 
@@ -72,10 +74,13 @@ struct Setup {
     policy: Policy,
     trusts_late_replies: bool,
     has_two_directories: bool,
+    has_two_environments: bool,
     /// Whether the server's timeouts are guesses instead of reported errors. Both together would take too long.
     has_guesses: bool,
     /// A deliberate fault: the journal forgets that another write has followed a call.
     ignores_later_writes: bool,
+    /// A deliberate fault: it only forgets that another write has ended.
+    ignores_ended_writes: bool,
 }
 
 /// A send without a response.
@@ -84,6 +89,7 @@ struct Flight {
     guard: usize,
     ticket: Ticket,
     write: usize,
+    is_resend: bool,
 }
 
 /// A refused request, which the proxy holds while it asks the person.
@@ -108,7 +114,10 @@ struct World {
 
 impl Setup {
     fn start_guard(self, process: ProcessId) -> Coordinator<usize> {
-        let client = Client { process, directory: if self.has_two_directories { process % 2 } else { 0 } };
+        let directory = if self.has_two_directories { process % 2 } else { 0 };
+        let database = if self.has_two_environments && process % 2 == 1 { "production" } else { "staging" };
+        let environment = Environment::new([("DATABASE".into(), database.into())], 0);
+        let client = Client { process, directory, environment };
         let Self { policy, trusts_late_replies, .. } = self;
         Coordinator::new(Settings { client, policy, client_timeout: CLIENT_TIMEOUT, trusts_late_replies })
     }
@@ -131,12 +140,15 @@ impl World {
         }
         let pending = || self.guards.iter().flat_map(|guard| &guard.pending);
         let can_call = requests.len() < self.setup.calls;
-        let can_send = pending().any(|pending| pending.binding.is_none_or(|binding| !binding.is_sender));
+        let can_send = pending().any(|pending| pending.binding.is_none_or(|binding| binding.role != Role::Sender));
         let mut events = Vec::new();
         if let Some(Question { request, .. }) = self.question {
             events.extend(RESOLUTIONS.map(|resolution| Event::Answer { request, resolution }));
         }
         if !can_call && !can_send {
+            // Nothing more can be sent. But the success of a resend is another call's result, so it is still checked.
+            let resends = (0..self.flights.len()).filter(|flight| self.flights[*flight].is_resend);
+            events.extend(resends.map(|flight| Event::Respond { flight, response: Response::Success }));
             return events;
         }
         for guard in 0..self.setup.guards {
@@ -206,7 +218,7 @@ impl World {
             }
             Event::Resolve { write, resolution } => {
                 self.observer.resolve(write, resolution);
-                let change = Change::Resolve { resolution, at: self.now };
+                let change = Change::Resolve(resolution);
                 let update = Update::of_call(self.observer.writes[write].call, change);
                 self.memory.update(&update).unwrap();
             }
@@ -274,7 +286,7 @@ impl World {
     }
 
     fn respond(&mut self, flight: usize, response: Response) -> (usize, Vec<Action<usize>>) {
-        let Flight { guard, ticket, write } = self.flights.remove(flight);
+        let Flight { guard, ticket, write, .. } = self.flights.remove(flight);
         let outcome = match response {
             Response::Success => Outcome::Success,
             Response::Rejection => Outcome::Rejected,
@@ -283,7 +295,10 @@ impl World {
             Response::AmbiguousError => Outcome::Unknown,
         };
         let text = self.observer.respond(write, response);
-        (guard, self.guards[guard].finish(&mut self.memory, ticket, outcome, Some(&text), self.now))
+        self.memory.ignores_later_writes |= self.setup.ignores_ended_writes;
+        let actions = self.guards[guard].finish(&mut self.memory, ticket, outcome, Some(&text), self.now);
+        self.memory.ignores_later_writes = self.setup.ignores_later_writes;
+        (guard, actions)
     }
 
     fn crash(&mut self, guard: usize) {
@@ -298,8 +313,9 @@ impl World {
         for action in actions {
             match action {
                 Action::Send { message, ticket, key, .. } => {
+                    let earlier_writes = self.observer.writes.len();
                     let write = self.observer.execute(message, ticket.call, key)?;
-                    self.flights.push(Flight { guard, ticket, write });
+                    self.flights.push(Flight { guard, ticket, write, is_resend: write < earlier_writes });
                 }
                 Action::Reply { message, answer, receipt } => {
                     self.observer.reply(message, &answer)?;
@@ -343,8 +359,10 @@ const DEFAULT: Setup = Setup {
     policy: Policy { trust_keys: false, is_strict: false },
     trusts_late_replies: true,
     has_two_directories: false,
+    has_two_environments: false,
     has_guesses: false,
     ignores_later_writes: false,
+    ignores_ended_writes: false,
 };
 const WITH_TIMEOUT: Setup = Setup { trusts_late_replies: false, ..DEFAULT };
 const TRUSTING: Setup = Setup { policy: Policy { trust_keys: true, is_strict: false }, ..DEFAULT };
@@ -383,7 +401,14 @@ fn guards_in_two_directories_share_only_warnings() {
 }
 
 #[test]
+fn guards_in_two_environments_share_only_refusals_and_warnings() {
+    assert_promises_hold(Setup { has_two_environments: true, ..DEFAULT });
+    assert_explored(Setup { calls: 2, guards: 2, has_two_environments: true, ..TRUSTING });
+}
+
+#[test]
 fn with_trusted_keys_every_repeat_has_the_first_key() {
+    assert_explored(TRUSTING);
     assert_promises_hold(TRUSTING);
 }
 
@@ -407,11 +432,26 @@ fn the_exploration_finds_a_guard_that_is_weaker_than_its_promises() {
 
 #[test]
 fn the_exploration_finds_a_guard_that_replays_a_result_after_another_write() {
-    let mut world = World::new(DEFAULT, Setup { ignores_later_writes: true, ..DEFAULT });
-    // Starting with "set on" and "set off" only shortens the search.
-    for operation in [0, 1] {
-        world.apply(Event::Call { guard: 0, operation }).unwrap();
+    for faulty in [Setup { ignores_later_writes: true, ..DEFAULT }, Setup { ignores_ended_writes: true, ..DEFAULT }] {
+        let mut world = World::new(DEFAULT, faulty);
+        // Starting with "set on" and "set off" only shortens the search.
+        for operation in [0, 1] {
+            world.apply(Event::Call { guard: 0, operation }).unwrap();
+        }
+        let found = explore(&world, &mut Vec::new(), &mut HashSet::new()).unwrap_err();
+        assert!(found.starts_with("a write was lost"), "{found}");
     }
-    let found = explore(&world, &mut Vec::new(), &mut HashSet::new()).unwrap_err();
-    assert!(found.starts_with("a write was lost"), "{found}");
+}
+
+#[test]
+fn the_exploration_finds_a_guard_that_takes_two_environments_for_one() {
+    let actual = Setup { calls: 2, guards: 2, ..DEFAULT };
+    let mut world = World::new(Setup { has_two_environments: true, ..actual }, actual);
+    world.apply(Event::Call { guard: 0, operation: 0 }).unwrap();
+    // The second call is joined instead of sent, and then gets the first one's success.
+    let delay = world.apply(Event::Call { guard: 1, operation: 0 }).unwrap_err();
+    assert!(delay.starts_with("a call was delayed"), "{delay}");
+    world.apply(Event::Respond { flight: 0, response: Response::Success }).unwrap();
+    let loss = world.apply(Event::Poll { guard: 1 }).unwrap_err();
+    assert!(loss.starts_with("a write was lost"), "{loss}");
 }

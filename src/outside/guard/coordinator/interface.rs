@@ -1,6 +1,6 @@
 //! What the coordinator takes and returns.
 
-use crate::guard::decision::{Doubt, Earlier, Policy, Relation};
+use crate::guard::decision::{Doubt, Earlier, Policy, Relation, Release};
 use crate::guard::record::{CallId, Change, Client, NEVER, Outcome, SECOND, State, Timestamp, Warning};
 use crate::guard::store::{Payload, Target, Update};
 
@@ -77,7 +77,9 @@ pub(in crate::guard) struct Citation {
 pub(in crate::guard) struct Obstacle {
     pub(in crate::guard) doubt: Doubt,
     pub(in crate::guard) earlier: Earlier,
-    /// Empty if it must not be quoted.
+    /// Whether it was made in another environment, or by a release that did not record environments.
+    pub(in crate::guard) is_foreign: bool,
+    /// Only the parts that may be quoted.
     pub(in crate::guard) payload: Payload,
 }
 
@@ -105,7 +107,9 @@ impl Answer {
     pub(in crate::guard) fn open_question(&self) -> Option<&Obstacle> {
         let is_question = |obstacle: &&Obstacle| {
             let Obstacle { doubt, earlier, .. } = obstacle;
-            doubt.is_blocking && doubt.relation != Relation::OtherDirectory && earlier.state == State::Unknown
+            doubt.release == Release::Resolution
+                && doubt.relation != Relation::OtherDirectory
+                && earlier.state == State::Unknown
         };
         match self {
             Self::Refused(obstacle) => Some(obstacle),
@@ -143,7 +147,8 @@ impl Receipt {
             &Content::Result { ref target, attempt, state } => {
                 vec![Update::new(target.clone(), Change::Deliver { attempt, state, is_late: at >= self.deadline, at })]
             }
-            Content::Warning(doubts) => doubts.iter().map(warn).collect(),
+            // A call that had to wait for the end of another still gets the warning that shows the result.
+            Content::Warning(doubts) => doubts.iter().filter(|doubt| doubt.release != Release::End).map(warn).collect(),
         }
     }
 

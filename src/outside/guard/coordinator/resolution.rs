@@ -37,7 +37,7 @@ impl<M: Clone> Coordinator<M> {
         let status = self.transaction(store, Durability::PowerLoss, |table| {
             let status = subject_status(table, subject, now)?;
             if status == SubjectStatus::Open {
-                table.update(&Update::of_call(subject.call, Change::Resolve { resolution, at: now }))?;
+                table.update(&Update::of_call(subject.call, Change::Resolve(resolution)))?;
             }
             Ok(status)
         });

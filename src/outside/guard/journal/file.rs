@@ -13,11 +13,17 @@ use crate::guard::store::Result;
 
 /// `rsgd` in ASCII. See <https://sqlite.org/pragma.html#pragma_application_id>.
 const APPLICATION_ID: i64 = 0x7273_6764;
-const VERSION: i64 = 3;
+const VERSION: i64 = 4;
 /// Each older version, and the statements that upgrade it to the next.
-const UPGRADES: [(i64, &str); 2] = [(1, include_str!("upgrade-to-2.sql")), (2, include_str!("upgrade-to-3.sql"))];
+const UPGRADES: [(i64, &str); 3] = [
+    (1, include_str!("upgrade-to-2.sql")),
+    (2, include_str!("upgrade-to-3.sql")),
+    (3, include_str!("upgrade-to-4.sql")),
+];
 /// `SQLite` would take some files that are shorter than its header for empty databases.
 const HEADER_BYTES: u64 = 100;
+/// Each set of changed columns has a statement of its own.
+const CACHED_STATEMENTS_MAX: usize = 64;
 /// `secure_delete` overwrites deleted arguments, and macOS only flushes to the disk with `fullfsync`.
 const SETTINGS: &str = "PRAGMA secure_delete = ON; PRAGMA fullfsync = ON; PRAGMA journal_size_limit = 8388608;";
 
@@ -26,6 +32,7 @@ pub(super) fn open(path: &Path, lock_timeout: Duration) -> Result<Connection> {
     let flags = OpenFlags::SQLITE_OPEN_READ_WRITE | OpenFlags::SQLITE_OPEN_NO_MUTEX;
     let mut connection = Connection::open_with_flags(path, flags)?;
     connection.busy_timeout(lock_timeout)?;
+    connection.set_prepared_statement_cache_capacity(CACHED_STATEMENTS_MAX);
     let is_new = is_empty(&connection)?;
     let needs_upgrade = !is_new && (1..VERSION).contains(&version(&connection)?);
     if !is_new {
@@ -74,7 +81,7 @@ fn is_empty(connection: &Connection) -> Result<bool> {
 }
 
 fn version(connection: &Connection) -> Result<i64> {
-    Ok(connection.pragma_query_value(None, "user_version", |row| row.get(0))?)
+    Ok(connection.prepare_cached("PRAGMA user_version")?.query_row([], |row| row.get(0))?)
 }
 
 pub(super) fn check_version(connection: &Connection) -> Result<()> {

@@ -1,19 +1,14 @@
 //! The queries on the `calls` table.
 
-use rusqlite::types::{FromSqlError, ToSql};
-use rusqlite::{Connection, OptionalExtension as _, Params, Row, params};
+use rusqlite::types::{ToSql, Value, ValueRef};
+use rusqlite::{Connection, OptionalExtension as _, Params, Row, params, params_from_iter};
 
 use super::Server;
 use super::liveness::Liveness;
+use super::row::{self, COLUMN_COUNT, COLUMNS};
 use crate::guard::decision::Call;
 use crate::guard::record::{CallId, ProcessId, Record, Timestamp, now};
 use crate::guard::store::{Payload, Result, Table, Target};
-
-/// The columns of a [`Record`] after its id, in the order of [`read`] and [`Calls::write`].
-const COLUMNS: &str = "tool, operation, identity, key, directory, state, is_strict, started_at, task, sender, send, \
-    is_resent, overdue_at, waiter, attempt, deadline, was_abandoned, seen_at, held_until, replay_until, warnings";
-/// One placeholder for each of those, and for `relevant_until` and `expires_at`.
-const VALUES: &str = "?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?";
 
 /// The table, within a transaction.
 pub(in crate::guard) struct Calls<'a> {
@@ -48,71 +43,27 @@ impl Calls<'_> {
     }
 
     fn query(&self, condition: &str, parameters: impl Params) -> Result<Vec<Record>> {
-        let mut statement =
-            self.connection.prepare_cached(&format!("SELECT id, {COLUMNS} FROM calls WHERE {condition}"))?;
-        Ok(statement.query_map(parameters, read)?.collect::<rusqlite::Result<_>>()?)
+        let mut statement = self.connection.prepare_cached(&select(condition))?;
+        Ok(statement.query_map(parameters, row::read)?.collect::<rusqlite::Result<_>>()?)
     }
 
-    /// Runs a statement whose parameters are [`VALUES`] and then `more`.
-    fn write(&self, statement: &str, record: &Record, more: &[&dyn ToSql]) -> Result<()> {
-        let state: &str = record.state.into();
-        let warnings = serde_json::json!(record.warnings).to_string();
-        let relevant_until = record.relevant_until();
-        let expires_at = record.expires_at(now());
-        let values = params![
-            record.tool,
-            record.operation,
-            record.identity,
-            record.key,
-            record.directory,
-            state,
-            record.is_strict,
-            record.started_at,
-            record.task,
-            record.sender,
-            record.send,
-            record.is_resent,
-            record.overdue_at,
-            record.waiter,
-            record.attempt,
-            record.deadline,
-            record.was_abandoned,
-            record.seen_at,
-            record.held_until,
-            record.replay_until,
-            warnings,
-            relevant_until,
-            expires_at,
-        ];
-        self.execute(statement, [values, more].concat().as_slice())
+    /// The columns in which `record` differs from its stored row, with their new values.
+    fn changes(&self, record: &Record) -> Result<Vec<(&'static str, Value)>> {
+        let compare = |stored: &Row<'_>| {
+            let mut changes = Vec::new();
+            for (index, (column, value)) in COLUMNS.split(", ").zip(row::values(record, now())).enumerate() {
+                if stored.get_ref(index)? != ValueRef::from(&value) {
+                    changes.push((column, value));
+                }
+            }
+            Ok(changes)
+        };
+        Ok(self.connection.prepare_cached(&select("id = ?"))?.query_row([record.id], compare)?)
     }
 }
 
-fn read(row: &Row<'_>) -> rusqlite::Result<Record> {
-    Ok(Record {
-        id: row.get(0)?,
-        tool: row.get(1)?,
-        operation: row.get(2)?,
-        identity: row.get(3)?,
-        key: row.get(4)?,
-        directory: row.get(5)?,
-        state: row.get::<_, String>(6)?.parse().map_err(|_| FromSqlError::InvalidType)?,
-        is_strict: row.get(7)?,
-        started_at: row.get(8)?,
-        task: row.get(9)?,
-        sender: row.get(10)?,
-        send: row.get(11)?,
-        is_resent: row.get(12)?,
-        overdue_at: row.get(13)?,
-        waiter: row.get(14)?,
-        attempt: row.get(15)?,
-        deadline: row.get(16)?,
-        was_abandoned: row.get(17)?,
-        seen_at: row.get(18)?,
-        held_until: row.get(19)?,
-        replay_until: row.get(20)?,
-        warnings: serde_json::from_str(&row.get::<_, String>(21)?).map_err(|_| FromSqlError::InvalidType)?,
-    })
+fn select(condition: &str) -> String {
+    format!("SELECT {COLUMNS}, id FROM calls WHERE {condition}")
 }
 
 impl Table for Calls<'_> {
@@ -132,9 +83,8 @@ impl Table for Calls<'_> {
         let server = &self.server.digest;
         match target {
             Target::Call(id) => self.query("id = ?", [id]),
-            Target::Task(task) => self.query("server = ? AND task = ? ORDER BY id DESC LIMIT 1", [server, task]),
+            Target::Task(task, _) => self.query("server = ? AND task = ?", [server, task]),
             Target::Held => self.query("server = ? AND held_until IS NOT NULL", [server]),
-            Target::Current => self.query("server = ? AND replay_until IS NOT NULL", [server]),
         }
     }
 
@@ -145,17 +95,25 @@ impl Table for Calls<'_> {
     }
 
     fn insert(&mut self, record: &Record, arguments: &str) -> Result<CallId> {
-        let statement = format!(
-            "INSERT INTO calls ({COLUMNS}, relevant_until, expires_at, server, server_name, arguments) \
-            VALUES ({VALUES}, ?, ?, ?)"
-        );
-        self.write(&statement, record, params![self.server.digest, self.server.name, arguments])?;
+        let placeholders = "?, ".repeat(COLUMN_COUNT);
+        let statement =
+            format!("INSERT INTO calls ({COLUMNS}, server, server_name, arguments) VALUES ({placeholders}?, ?, ?)");
+        let values = row::values(record, now());
+        let rest = params![self.server.digest, self.server.name, arguments];
+        let parameters = values.iter().map(|value| value as &dyn ToSql).chain(rest.iter().copied());
+        self.execute(&statement, params_from_iter(parameters))?;
         Ok(self.connection.last_insert_rowid())
     }
 
+    /// `SQLite` rewrites a page of every index whose column a statement sets, even to the same value. The next flush
+    /// waits for all those pages, so this sets only the columns that have changed.
     fn save(&mut self, record: &Record) -> Result<()> {
-        let statement = format!("UPDATE calls SET ({COLUMNS}, relevant_until, expires_at) = ({VALUES}) WHERE id = ?");
-        self.write(&statement, record, params![record.id])
+        let (columns, values): (Vec<_>, Vec<_>) = self.changes(record)?.into_iter().unzip();
+        if columns.is_empty() {
+            return Ok(());
+        }
+        let statement = format!("UPDATE calls SET {} = ? WHERE id = ?", columns.join(" = ?, "));
+        self.execute(&statement, params_from_iter(values.into_iter().chain([record.id.into()])))
     }
 
     fn set_arguments(&mut self, id: CallId, arguments: &str) -> Result<()> {
@@ -164,6 +122,12 @@ impl Table for Calls<'_> {
 
     fn set_response(&mut self, id: CallId, response: Option<&str>) -> Result<()> {
         self.execute("UPDATE calls SET response = ? WHERE id = ?", params![response, id])
+    }
+
+    fn supersede_all_but(&mut self, own: Option<CallId>) -> Result<()> {
+        let statement =
+            "UPDATE calls SET replay_until = NULL WHERE server = ? AND replay_until IS NOT NULL AND id IS NOT ?";
+        self.execute(statement, params![self.server.digest, own])
     }
 
     fn is_alive(&self, process: ProcessId) -> bool {

@@ -54,13 +54,7 @@ impl Proxy<'_> {
     }
 
     fn relay(&mut self, message: Message, kind: Relayed) {
-        let may_write = |item: &Value| {
-            let only_reads = |name| self.catalog.only_reads(name, self.options);
-            item["method"] == "tools/call" && !item["params"]["name"].as_str().is_some_and(only_reads)
-        };
-        if message.items().any(may_write) {
-            self.coordinator.note_send(&mut self.journal);
-        }
+        self.note_unguarded_sends(&message);
         if message.is_request() && self.relayed.len() < RELAYED_MAX {
             self.relayed.insert(message.id().clone(), kind);
         }

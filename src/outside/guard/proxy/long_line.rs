@@ -45,6 +45,7 @@ impl Proxy<'_> {
             self.stream(b"\n");
         }
         let id = scanner.id.unwrap_or_default();
+        self.note_unguarded_end(&id);
         self.relayed.remove(&id);
         self.task_requests.remove(&id);
         if let Some(send) = self.sends.remove(&id) {

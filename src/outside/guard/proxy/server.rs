@@ -11,6 +11,9 @@ use crate::mcp::message::Message;
 impl Proxy<'_> {
     pub(super) fn on_server_line(&mut self, line: String) {
         let message = Message::parse(line);
+        for response in message.items().filter(|item| item.get("method").is_none()) {
+            self.note_unguarded_end(&response["id"]);
+        }
         if message.is_response() { self.on_response(message) } else { self.on_other_message(message) }
     }
 
@@ -21,7 +24,7 @@ impl Proxy<'_> {
         if let Some(Relayed::Write { sent_at }) = self.relayed.remove(response.id())
             && classify(&response, Call::default(), false) == Outcome::Success
         {
-            self.coordinator.note_write(&mut self.journal, sent_at);
+            self.coordinator.note_success(&mut self.journal, sent_at);
         }
         if let Some(send) = self.sends.remove(response.id()) {
             self.finish(&send, Some(&response));
@@ -39,7 +42,7 @@ impl Proxy<'_> {
         match message.json["method"].as_str() {
             Some("notifications/tools/list_changed") => self.forget_tools(),
             Some("notifications/progress") if self.redirect_progress(&message) => return,
-            Some("notifications/tasks") => return self.on_task_notification(message),
+            Some("notifications/tasks" | "notifications/tasks/status") => return self.on_task_notification(message),
             Some(method) if method != "ping" && message.is_request() => {
                 self.sends.values_mut().for_each(|send| send.may_have_started = true);
             }

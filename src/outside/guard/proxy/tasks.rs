@@ -8,7 +8,7 @@ use serde_json::Value;
 use super::{OPEN_CALLS_MAX, Proxy};
 use crate::evidence::reader::{Call, INVALID_PARAMS};
 use crate::guard::coordinator::TaskEnd;
-use crate::guard::outcome::classify;
+use crate::guard::outcome::{classify, is_unknown_task, task_lifetime};
 use crate::guard::record::{Outcome, Timestamp, now};
 use crate::guard::request::{member, with_member};
 use crate::mcp::message::Message;
@@ -40,7 +40,7 @@ impl Proxy<'_> {
         };
         let Some(task) = request.json["params"].get("taskId").map(plain) else { return };
         if method == Method::Cancel {
-            self.coordinator.abandon_task(&mut self.journal, task.clone(), now());
+            self.coordinator.stop_task(&mut self.journal, task.clone());
         }
         if self.task_requests.len() < OPEN_CALLS_MAX {
             self.task_requests.insert(request.id().clone(), TaskRequest { task, method, arrived_at });
@@ -56,11 +56,18 @@ impl Proxy<'_> {
 
     pub(super) fn on_task_response(&mut self, request: TaskRequest, response: Message) {
         let end = if request.method == Method::Result {
-            Some(self.task_end(&response))
+            let end = self.task_end(&response);
+            Some(if is_about_missing_task(&response, &request.task) {
+                TaskEnd { outcome: Outcome::Unknown, ..end }
+            } else {
+                end
+            })
         } else if let Some(status) = member(&response.text, "result") {
             self.read_task_status(status)
         } else {
-            // A failed poll says nothing about the task.
+            if is_unknown_task(&response) {
+                self.coordinator.lose_task(&mut self.journal, request.task, response.text.clone());
+            }
             self.send_to_client(response.text);
             return;
         };
@@ -70,7 +77,8 @@ impl Proxy<'_> {
             self.deliver(response.text, receipt, true);
         } else {
             if request.method != Method::Cancel {
-                self.coordinator.poll_task(&mut self.journal, request.task, now());
+                let lifetime = task_lifetime(&response.json["result"]);
+                self.coordinator.poll_task(&mut self.journal, request.task, lifetime, now());
             }
             self.send_to_client(response.text);
         }
@@ -101,7 +109,7 @@ impl Proxy<'_> {
         let response =
             rpc::error(ErrorCode::Internal, &Value::Null, &format!("the task has the status {state}{cause}"));
         let end = self.task_end(&Message::parse(response.to_string()));
-        let is_stop = state == "cancelled" && end.outcome == Outcome::Failed;
+        let is_stop = state == "cancelled" && matches!(end.outcome, Outcome::Failed | Outcome::HiddenCause);
         Some(if is_stop { TaskEnd { outcome: Outcome::Stopped, ..end } } else { end })
     }
 
@@ -115,4 +123,11 @@ impl Proxy<'_> {
         };
         TaskEnd { outcome, response: response.text.clone() }
     }
+}
+
+/// `tasks/result` also passes on the tool's own errors, such as "file not found", so the error must name the task.
+fn is_about_missing_task(response: &Message, task: &str) -> bool {
+    let message = response.json["error"]["message"].as_str().unwrap_or_default();
+    let names_id = message.split([' ', '"', '\'', ':']).any(|word| word == task);
+    (names_id || message.to_lowercase().contains("task not found")) && is_unknown_task(response)
 }

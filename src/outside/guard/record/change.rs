@@ -12,10 +12,14 @@ pub(in crate::guard) enum Outcome {
     Accepted,
     Rejected,
     NeedsInput,
-    /// A handle with this task id.
-    Task(String),
+    /// A task handle. `lifetime` is in microseconds from the task's creation.
+    Task {
+        id: String,
+        lifetime: Option<i64>,
+    },
     Failed,
     GuessedTimeout,
+    HiddenCause,
     /// The task was cancelled.
     Stopped,
     Unknown,
@@ -28,9 +32,10 @@ impl Outcome {
             Self::Accepted => State::Accepted,
             Self::Rejected => State::Rejected,
             Self::NeedsInput => State::NeedsInput,
-            Self::Task(_) => State::Task,
+            Self::Task { .. } => State::Task,
             Self::Failed => State::Failed,
             Self::GuessedTimeout => State::GuessedTimeout,
+            Self::HiddenCause => State::HiddenCause,
             Self::Stopped => State::Stopped,
             Self::Unknown => State::Unknown,
         }
@@ -48,7 +53,12 @@ pub(in crate::guard) enum Change {
     PollTask {
         process: ProcessId,
         deadline: Timestamp,
+        lifetime: Option<i64>,
     },
+    /// The client has cancelled the task.
+    StopTask,
+    /// The server no longer knows the task.
+    LoseTask,
     /// A request has reached the client's presumed timeout. The client may still be waiting.
     PassDeadline,
     /// The client cancelled a request or left, or the reply did not reach it.
@@ -74,12 +84,7 @@ pub(in crate::guard) enum Change {
         directory: Option<DirectoryId>,
         sent_at: Timestamp,
     },
-    /// Another write is about to be sent to the same server, from any directory.
-    Supersede,
-    Resolve {
-        resolution: Resolution,
-        at: Timestamp,
-    },
+    Resolve(Resolution),
 }
 
 impl Record {
@@ -88,11 +93,14 @@ impl Record {
         let is_latest = |attempt: Option<u32>| attempt.is_none_or(|attempt| attempt == self.attempt);
         match *change {
             Change::Finish { send, ref outcome } => return self.finish(send.unwrap_or(self.send), outcome),
-            Change::PollTask { process, deadline } if self.state == State::Task => {
+            Change::PollTask { process, deadline, lifetime } if self.state == State::Task => {
                 self.sender = process;
                 self.overdue_at = NEVER;
+                self.set_task_lifetime(lifetime);
                 self.begin_attempt(process, deadline);
             }
+            Change::StopTask if self.state == State::Task => self.end_task(State::Stopped),
+            Change::LoseTask if self.state == State::Task => self.end_task(State::Unknown),
             Change::PassDeadline => self.was_abandoned = true,
             Change::GiveUp { attempt, overdue_at } => {
                 if is_latest(attempt) {
@@ -115,9 +123,13 @@ impl Record {
             Change::LaterWrite { directory, sent_at } if self.is_released_by(directory, sent_at) => {
                 self.held_until = None;
             }
-            Change::Supersede => self.replay_until = None,
-            Change::Resolve { resolution, at } => self.resolve(resolution, at),
-            Change::PollTask { .. } | Change::Stop { .. } | Change::Deliver { .. } | Change::LaterWrite { .. } => {
+            Change::Resolve(resolution) => self.resolve(resolution),
+            Change::PollTask { .. }
+            | Change::StopTask
+            | Change::LoseTask
+            | Change::Stop { .. }
+            | Change::Deliver { .. }
+            | Change::LaterWrite { .. } => {
                 return false;
             }
         }
@@ -138,23 +150,41 @@ impl Record {
             return false;
         }
         self.state = match outcome {
-            Outcome::Success | Outcome::Accepted | Outcome::Task(_) => outcome.state(),
+            Outcome::Success | Outcome::Accepted | Outcome::Task { .. } => outcome.state(),
             _ if self.is_resent => State::Unknown,
-            Outcome::Failed | Outcome::GuessedTimeout if self.needs_certainty() => State::Unknown,
+            Outcome::Failed | Outcome::GuessedTimeout | Outcome::HiddenCause if self.needs_certainty() => {
+                State::Unknown
+            }
             _ => outcome.state(),
         };
-        if let Outcome::Task(id) = outcome {
+        if let Outcome::Task { id, lifetime } = outcome {
             self.task = Some(id.clone());
+            self.set_task_lifetime(*lifetime);
         }
         match self.state {
             State::Accepted => {}
-            // Any warning about a guess covers a repeat, so only those that show this result may count.
-            State::GuessedTimeout => self.warnings.clear(),
+            // Any warning about a suspect response covers a repeat, so only those that show this one may count.
+            state if state.is_suspect() => self.warnings.clear(),
             _ => self.warnings.retain(|warning| !warning.is_repeat),
         }
         self.seen_at = None;
         self.held_until = None;
         true
+    }
+
+    /// The server creates a task after the call was sent, so this expiry is never too late.
+    fn set_task_lifetime(&mut self, lifetime: Option<i64>) {
+        if let Some(lifetime) = lifetime {
+            self.task_expires_at = Some(self.started_at.saturating_add(lifetime));
+        }
+    }
+
+    /// Ends a task that will have no result.
+    fn end_task(&mut self, state: State) {
+        self.state = state;
+        self.deadline = 0;
+        self.was_abandoned = true;
+        self.warnings.retain(|warning| !warning.is_repeat);
     }
 
     /// A Stop must not take the call from a client of another process that still waits for it.
@@ -191,8 +221,7 @@ impl Record {
             && self.seen_at.is_some_and(|seen_at| seen_at < sent_at)
     }
 
-    fn resolve(&mut self, resolution: Resolution, at: Timestamp) {
-        self.renew_replay(at);
+    fn resolve(&mut self, resolution: Resolution) {
         if resolution == Resolution::NotApplied || !matches!(self.state, State::Succeeded | State::Applied) {
             self.seen_at = None;
         }

@@ -7,7 +7,7 @@ use chrono::{DateTime, SecondsFormat};
 use serde_json::Value;
 
 use crate::guard::coordinator::{Answer, Citation, Obstacle};
-use crate::guard::decision::Relation;
+use crate::guard::decision::{Relation, Release};
 use crate::guard::error::shown;
 use crate::guard::outcome::summary;
 use crate::guard::record::{CallId, SECOND, State, now};
@@ -19,6 +19,8 @@ const RESULT_COLUMNS_MAX: usize = 2_000;
 /// For anything that only has to be recognised.
 const REMINDER_COLUMNS_MAX: usize = 300;
 const LISTED_CALLS_MAX: usize = 20;
+const FOREIGN: &str = "It may come from another environment, such as another account or database, so its response is \
+    not shown.";
 
 /// As in `call 7 at 2026-03-02T10:00:00Z (12 s ago)`.
 pub(super) fn cite(Citation { call, sent_at }: Citation) -> String {
@@ -75,6 +77,9 @@ pub(super) fn withheld(obstacles: &[Obstacle], journal: &Path) -> String {
                 resolve_command(call, journal)
             );
         }
+        None if awaited(obstacles).is_some() => text.push_str(
+            "It is not sent while the earlier call is running. Wait for that call to end, or tell the user.",
+        ),
         None if is_repeat => text.push_str(
             "If doing this twice would do harm, tell the user instead. Otherwise call the tool again, and it will be sent.",
         ),
@@ -86,26 +91,36 @@ pub(super) fn withheld(obstacles: &[Obstacle], journal: &Path) -> String {
     text
 }
 
+/// The call that a person must resolve.
 fn blocking(obstacles: &[Obstacle]) -> Option<CallId> {
-    obstacles.iter().find(|obstacle| obstacle.doubt.is_blocking).map(|obstacle| obstacle.doubt.call)
+    obstacles.iter().map(|it| it.doubt).find(|doubt| doubt.release == Release::Resolution).map(|doubt| doubt.call)
 }
 
-fn describe(Obstacle { doubt, earlier, payload }: &Obstacle) -> String {
+/// The call that must end first.
+fn awaited(obstacles: &[Obstacle]) -> Option<CallId> {
+    obstacles.iter().map(|it| it.doubt).find(|doubt| doubt.release == Release::End).map(|doubt| doubt.call)
+}
+
+fn describe(Obstacle { doubt, earlier, is_foreign, payload }: &Obstacle) -> String {
     let record = &earlier.record;
     let is_seen = record.seen_at.is_some();
     let status = match earlier.state {
         _ if doubt.relation == Relation::OtherDirectory => "came from another directory, and may have taken effect.",
-        State::Succeeded if is_seen => "succeeded, after a long wait.",
+        State::Succeeded if is_seen && record.held_until.is_some() => "succeeded, after a long wait.",
+        State::Succeeded if is_seen => "succeeded.",
         State::Succeeded => "succeeded, but you may not have seen its result.",
         State::Applied => "took effect, as a person confirmed.",
         State::Accepted => "had not finished when the tool answered, and may take effect.",
         State::Running => "is still running, and may take effect.",
+        State::Task if record.has_dead_task(now()) => "started a task that has expired, and may have taken effect.",
         State::Task => "is still running as a task.",
         State::Failed => "returned an error, but may have taken effect before that.",
         State::GuessedTimeout => {
             "returned text that reads like a timeout. Unless that text is only data, its outcome is unknown."
         }
+        State::HiddenCause => "returned an error that hides its cause. It may have timed out after it took effect.",
         State::Stopped => "was stopped, but may have taken effect.",
+        _ if *is_foreign => "may have taken effect: its outcome is unknown.",
         _ if record.state == State::Unknown && payload.response.is_some() => {
             "may have taken effect: its response leaves the outcome unknown."
         }
@@ -113,7 +128,10 @@ fn describe(Obstacle { doubt, earlier, payload }: &Obstacle) -> String {
     };
     let mut text = format!("Call {} {status}", cite(Citation { call: record.id, sent_at: record.started_at }));
     let is_unseen_repeat = doubt.relation == Relation::SameOperation && !is_seen && earlier.state.has_result();
-    if is_unseen_repeat && record.is_superseded() {
+    if *is_foreign && doubt.relation != Relation::OtherDirectory {
+        text.push(' ');
+        text.push_str(FOREIGN);
+    } else if is_unseen_repeat && record.is_superseded() {
         text.push_str(" Another write may have changed the data since.");
     }
     // With `--identity`, the same operation may have other arguments.
@@ -130,16 +148,17 @@ fn describe(Obstacle { doubt, earlier, payload }: &Obstacle) -> String {
 }
 
 /// The message of an elicitation.
-pub(in crate::guard) fn question(Obstacle { earlier, payload, .. }: &Obstacle) -> String {
+pub(in crate::guard) fn question(Obstacle { earlier, is_foreign, payload, .. }: &Obstacle) -> String {
     let record = &earlier.record;
     let response = payload.response.clone().map(|response| summary(&Message::parse(response)));
+    let missing = if *is_foreign { FOREIGN } else { "none" };
     format!(
         "retryscope guard: Did this call take effect? Its outcome is unknown, and the agent is calling the tool again. \
         Check before you answer: if it did not happen, the new call is sent.\nCall {}\nTool: {}\nArguments: {}\nResponse: {}",
         cite(Citation { call: record.id, sent_at: record.started_at }),
         excerpt(&record.tool, REMINDER_COLUMNS_MAX),
         excerpt(&payload.arguments, RESULT_COLUMNS_MAX),
-        response.map_or_else(|| "none".to_owned(), |response| quote(&response, REMINDER_COLUMNS_MAX)),
+        response.map_or_else(|| missing.to_owned(), |response| quote(&response, REMINDER_COLUMNS_MAX)),
     )
 }
 
@@ -152,9 +171,12 @@ pub(in crate::guard) fn log_line(answer: &Answer, tool: &str, journal: &Path) ->
         Answer::Response(_) | Answer::Joined(..) | Answer::Replay(..) => return None,
         Answer::NoResponse(call) => needs_person("no response from", call.call),
         Answer::Refused(obstacle) => needs_person("refused", obstacle.doubt.call),
-        Answer::Withheld(obstacles) => match blocking(obstacles) {
-            Some(call) => needs_person("withheld", call),
-            None => format!("withheld {tool} once: call {} may have taken effect", obstacles.first()?.doubt.call),
+        Answer::Withheld(obstacles) => match (blocking(obstacles), awaited(obstacles)) {
+            (Some(call), _) => needs_person("withheld", call),
+            (None, Some(call)) => format!("withheld {tool}: call {call} is still running"),
+            (None, None) => {
+                format!("withheld {tool} once: call {} may have taken effect", obstacles.first()?.doubt.call)
+            }
         },
         Answer::Expired => format!("refused {tool}: the same call has ended in another session"),
         Answer::Unavailable(reason) => format!("refused {tool}: {}: {reason}", shown(journal)),

@@ -29,8 +29,7 @@ impl Table for Memory {
         let is_selected = |record: &&Record| match target {
             Target::Call(id) => record.id == *id,
             Target::Held => record.held_until.is_some(),
-            Target::Current => !record.is_superseded() && !self.ignores_later_writes,
-            Target::Task(_) => false,
+            Target::Task(..) => false,
         };
         Ok(self.calls.values().map(|(record, _)| record).filter(is_selected).cloned().collect())
     }
@@ -56,6 +55,15 @@ impl Table for Memory {
 
     fn set_response(&mut self, id: CallId, response: Option<&str>) -> Result<()> {
         self.calls.get_mut(&id).unwrap().1.response = response.map(str::to_owned);
+        Ok(())
+    }
+
+    fn supersede_all_but(&mut self, own: Option<CallId>) -> Result<()> {
+        for (record, _) in self.calls.values_mut() {
+            if Some(record.id) != own && !self.ignores_later_writes {
+                record.replay_until = None;
+            }
+        }
         Ok(())
     }
 

@@ -65,7 +65,9 @@ pub(super) struct Request {
     pub(super) made_at: Timestamp,
     pub(super) status: Status,
     known_when_made: Knowledge,
-    overwritten_when_made: Writes,
+    stale_when_made: Writes,
+    /// Whether the server has run the tool for this request, and not only looked up its key.
+    has_executed: bool,
     learned: Knowledge,
 }
 
@@ -76,6 +78,7 @@ pub(super) struct Write {
     pub(super) resolution: Option<Resolution>,
     operation: usize,
     directory: usize,
+    environment: usize,
     key: Option<String>,
     sends: u8,
     is_rejected: bool,
@@ -97,8 +100,10 @@ pub(super) struct Observer {
     stopped: Writes,
     /// Their result read like a timeout.
     guessed: Writes,
-    /// Another write has reached the server since, and may have undone them.
-    overwritten: Writes,
+    /// The server has not responded to them.
+    running: Writes,
+    /// Another write has been sent or has ended since, or a warning has shown their result.
+    stale: Writes,
     /// A later write has succeeded since their errors.
     superseded: Writes,
     /// Whether there has been a timeout, an ambiguous error, a crash or a person's resolution.
@@ -113,7 +118,8 @@ impl Observer {
             writes: vec![],
             stopped: 0,
             guessed: 0,
-            overwritten: 0,
+            running: 0,
+            stale: 0,
             superseded: 0,
             has_had_trouble: false,
         }
@@ -127,10 +133,34 @@ impl Observer {
         if self.promised.has_two_directories { guard } else { 0 }
     }
 
-    /// The writes of a request's operation in its directory.
-    fn own_writes(&self, request: usize) -> Writes {
+    const fn environment(&self, guard: usize) -> usize {
+        if self.promised.has_two_environments { guard } else { 0 }
+    }
+
+    /// The writes of a request's operation in its directory, from any environment.
+    fn same_writes(&self, request: usize) -> Writes {
         let Request { operation, guard, .. } = self.requests[request];
         self.select(|write| write.operation == operation && write.directory == self.directory(guard))
+    }
+
+    /// The writes of a request's operation in its directory and its environment.
+    fn own_writes(&self, request: usize) -> Writes {
+        self.same_writes(request) & !self.foreign_writes(self.requests[request].guard)
+    }
+
+    /// The writes from another environment than the guard's.
+    fn foreign_writes(&self, guard: usize) -> Writes {
+        self.select(|write| write.environment != self.environment(guard))
+    }
+
+    /// The writes that the guard names by this id. There are two if a person found that the first had no effect.
+    fn writes_of(&self, call: CallId) -> Writes {
+        self.select(|write| write.call == call)
+    }
+
+    /// A send or the end of a write may have undone every other.
+    fn make_others_stale(&mut self, call: CallId) {
+        self.stale |= self.select(|write| write.call != call);
     }
 
     /// Clients count as one user, but a warning only informs its own directory.
@@ -155,6 +185,7 @@ impl Observer {
             request.status == Status::Waiting
                 && request.operation == operation
                 && self.directory(request.guard) == self.directory(guard)
+                && self.environment(request.guard) == self.environment(guard)
         };
         let has_twin = self.requests.iter().any(is_twin);
         self.close_answered();
@@ -165,13 +196,14 @@ impl Observer {
             made_at,
             status: Status::Waiting,
             known_when_made: known,
-            overwritten_when_made: self.overwritten,
+            stale_when_made: self.stale,
+            has_executed: false,
             learned,
         });
         // A warning to another client need not inform this one.
         let own_requests = self.requests.iter().filter(|request| request.guard == guard);
         let warned = own_requests.fold(0, |warned, request| warned | request.learned.repeat_warnings);
-        let held = self.own_writes(self.requests.len() - 1) & known.errors & !self.superseded & !warned;
+        let held = self.same_writes(self.requests.len() - 1) & known.errors & !self.superseded & !warned;
         let is_calm = !self.has_had_trouble && self.stopped | self.guessed == 0 && !self.promised.policy.is_strict;
         is_calm && !has_twin && held == 0
     }
@@ -182,7 +214,8 @@ impl Observer {
             request.learned = Knowledge { errors: request.learned.errors, ..Knowledge::default() };
             if !undecided.contains(&index) {
                 request.known_when_made = Knowledge::default();
-                request.overwritten_when_made = 0;
+                request.stale_when_made = 0;
+                request.has_executed = false;
             }
         }
     }
@@ -247,6 +280,8 @@ impl Observer {
 
     /// Returns the text of the response.
     pub(super) fn respond(&mut self, index: usize, response: Response) -> String {
+        self.running &= !(1 << index);
+        self.make_others_stale(self.writes[index].call);
         let write = &mut self.writes[index];
         write.is_rejected = response == Response::Rejection && write.sends == 1;
         self.has_had_trouble |= response == Response::AmbiguousError;
@@ -262,6 +297,7 @@ impl Observer {
     pub(super) fn reply(&mut self, index: usize, answer: &Answer) -> Checked {
         self.check_list(answer.open_question().is_some())?;
         self.check_no_lost_write(index, answer)?;
+        self.note_quotes(index, answer)?;
         let lesson = self.lesson(index, answer)?;
         let request = &mut self.requests[index];
         match request.status {
@@ -280,19 +316,47 @@ impl Observer {
         Ok(())
     }
 
-    /// No lost write: a request that was not sent never gets a result from before another write.
-    fn check_no_lost_write(&self, request: usize, answer: &Answer) -> Checked {
-        let is_earlier_result = match answer {
-            Answer::Joined(_, text) => Response::parse(text).0 == Response::Success,
-            Answer::Replay(..) => true,
-            _ => false,
+    /// No lost write: every success has an execution of its own, or is shared under the rule.
+    fn check_no_lost_write(&self, index: usize, answer: &Answer) -> Checked {
+        let source = match answer {
+            Answer::Response(text) | Answer::Joined(_, text) | Answer::Replay(_, Some(text)) => {
+                // A guessed timeout may be a success that quotes stored data.
+                let (Response::Success | Response::GuessedTimeout, write) = Response::parse(text) else {
+                    return Ok(());
+                };
+                self.writes[write.trailing_zeros() as usize].call
+            }
+            Answer::Replay(citation, None) => citation.call,
+            _ => return Ok(()),
         };
-        let current = self.own_writes(request) & !self.requests[request].overwritten_when_made;
-        if is_earlier_result && current == 0 {
-            Err("a write was lost, because an old result answered it")
-        } else {
+        let request = &self.requests[index];
+        let shareable = self.writes_of(source) & self.own_writes(index) & !request.stale_when_made;
+        if request.has_executed || shareable != 0 {
             Ok(())
+        } else {
+            Err("a write was lost, because another call's result answered it")
         }
+    }
+
+    /// A result is only quoted in its own environment, and is not shared after that.
+    fn note_quotes(&mut self, request: usize, answer: &Answer) -> Checked {
+        let obstacles = match answer {
+            Answer::Withheld(obstacles) => obstacles.as_slice(),
+            Answer::Refused(obstacle) => std::slice::from_ref(obstacle.as_ref()),
+            _ => &[],
+        };
+        let foreign = self.foreign_writes(self.requests[request].guard);
+        for obstacle in obstacles {
+            let writes = self.writes_of(obstacle.doubt.call);
+            if obstacle.payload.response.is_some() && writes & foreign != 0 {
+                return Err("a result from another environment was quoted");
+            }
+            let is_quoted = obstacle.doubt.relation != Relation::OtherDirectory && writes & foreign == 0;
+            if is_quoted && obstacle.earlier.state.has_result() {
+                self.stale |= writes;
+            }
+        }
+        Ok(())
     }
 
     fn lesson(&self, request: usize, answer: &Answer) -> Result<Knowledge, &'static str> {
@@ -307,10 +371,10 @@ impl Observer {
                     (_, write) => learned.doubts = write,
                 }
             }
-            Answer::Replay(call, None) => learned.results = self.select(|write| write.call == call.call),
+            Answer::Replay(call, None) => learned.results = self.writes_of(call.call),
             Answer::Withheld(obstacles) => {
                 for obstacle in obstacles {
-                    let writes = self.select(|write| write.call == obstacle.doubt.call);
+                    let writes = self.writes_of(obstacle.doubt.call);
                     learned.warnings |= writes;
                     learned.repeat_warnings |= if obstacle.doubt.relation == Relation::SameTool { 0 } else { writes };
                 }
@@ -329,20 +393,31 @@ impl Observer {
     /// The server receives a request. This is where "no silent repeat" is checked. Returns the index of the write.
     pub(super) fn execute(&mut self, request: usize, call: CallId, key: Option<String>) -> Result<usize, &'static str> {
         let Request { operation, guard, known_when_made: known, .. } = self.requests[request];
+        let environment = self.environment(guard);
+        let has_key = |write: &Write| write.key == key && write.environment == environment && write.may_have_effect();
         if self.promised.policy.trust_keys
-            && let Some(index) = self.writes.iter().rposition(|write| write.key == key && write.may_have_effect())
+            && let Some(index) = self.writes.iter().rposition(has_key)
         {
             self.writes[index].sends += 1;
-            self.overwritten |= self.select(|_| true) & !(1 << index);
+            self.make_others_stale(self.writes[index].call);
             return Ok(index);
         }
         let directory = self.directory(guard);
-        let unknown = self.select(Write::may_have_effect) & !known.results;
+        let foreign = self.foreign_writes(guard);
+        let waiting = (0..self.requests.len()).filter(|index| self.requests[*index].status == Status::Waiting);
+        let awaited = waiting.fold(0, |writes, index| writes | self.own_writes(index));
+        // A write in another environment only matters if it went wrong, and its own client no longer waits for it.
+        let ignored = foreign & (awaited | !(known.doubts | known.errors));
+        let unknown = self.select(Write::may_have_effect) & !known.results & !ignored;
         let local = self.select(|write| write.directory == directory);
         let same = self.select(|write| write.operation == operation);
         let can_be_excused = self.select(|write| !self.promised.policy.is_strict || write.resolution.is_some());
 
-        let after_warning = ((known.errors | self.stopped | self.overwritten) & known.repeat_warnings)
+        let unresolved = self.select(|write| write.resolution.is_none());
+        if unknown & local & same & self.running & unresolved & !self.stopped != 0 {
+            return Err("an operation was repeated while it was still running");
+        }
+        let after_warning = ((known.errors | self.stopped | self.stale | foreign) & known.repeat_warnings)
             | (self.guessed & known.warnings);
         let may_repeat = (after_warning | (known.errors & self.superseded)) & can_be_excused;
         if unknown & local & same & !may_repeat != 0 {
@@ -352,13 +427,16 @@ impl Observer {
         if unknown & known.doubts & (local | same) & !warned != 0 {
             return Err("a possible retry was sent without a warning");
         }
-        self.overwritten = self.select(|_| true);
+        self.stale = self.select(|_| true);
+        self.running |= 1 << self.writes.len();
+        self.requests[request].has_executed = true;
         let follows = self.knowledge(guard).errors & local;
         self.writes.push(Write {
             call,
             resolution: None,
             operation,
             directory,
+            environment,
             key,
             sends: 1,
             is_rejected: false,

@@ -1,0 +1,62 @@
+//! The link from a request to the call that it waits for.
+
+use super::{Citation, Content, Ticket};
+use crate::guard::decision::Sharing;
+use crate::guard::record::{Change, NEVER, Record, State, Timestamp};
+use crate::guard::store::{Target, Update};
+
+/// Says which call a request waits for, and whether the request may get that call's result.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(super) struct Binding {
+    pub(super) ticket: Ticket,
+    /// When the call was first sent.
+    pub(super) sent_at: Timestamp,
+    attempt: u32,
+    pub(super) role: Role,
+    /// It is decided when the request is bound, because a write after that moment is not between the two calls.
+    pub(super) sharing: Sharing,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(super) enum Role {
+    /// The request was sent to the server, and waits for the response.
+    Sender,
+    /// The request was sent under an earlier call's key, and may not take the response that has arrived.
+    FormerSender,
+    /// The request was not sent. The call may belong to another process, so only the journal shows its end.
+    Follower,
+}
+
+impl Binding {
+    /// Binds the latest attempt of `record` to its latest send.
+    pub(super) const fn new(record: &Record, role: Role, sharing: Sharing) -> Self {
+        let ticket = Ticket { call: record.id, send: record.send };
+        Self { ticket, sent_at: record.started_at, attempt: record.attempt, role, sharing }
+    }
+
+    /// Whether the request may be answered with the response that ended the call in `state`.
+    pub(super) fn takes_response(self, state: State) -> bool {
+        // An error from the request's own send cannot pass for a new write.
+        let may_be_success = matches!(state, State::Succeeded | State::Accepted | State::Task | State::GuessedTimeout);
+        self.sharing == Sharing::Allowed || (self.role == Role::Sender && !may_be_success)
+    }
+
+    pub(super) const fn citation(self) -> Citation {
+        Citation { call: self.ticket.call, sent_at: self.sent_at }
+    }
+
+    /// What the client learns if it receives the response that ended the call in `state`.
+    pub(super) const fn content(self, state: State) -> Content {
+        Content::Result { target: Target::Call(self.ticket.call), attempt: Some(self.attempt), state }
+    }
+
+    /// The update if the client has stopped waiting, and the call has no response by `overdue_at`.
+    pub(super) const fn give_up(self, overdue_at: Timestamp) -> Update {
+        Update::of_call(self.ticket.call, Change::GiveUp { attempt: Some(self.attempt), overdue_at })
+    }
+
+    /// The update if the request ends without the result, and sets no time limit for the call.
+    pub(super) const fn leave(self) -> Update {
+        self.give_up(NEVER)
+    }
+}

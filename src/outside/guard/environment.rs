@@ -1,0 +1,80 @@
+//! Tells environments apart without storing a variable's name or value.
+//!
+//! Two configuration entries may run one command with different variables, such as the addresses of a staging and a
+//! production database. A result from one must not answer a call to the other.
+
+use std::ffi::OsString;
+
+use sha2::{Digest as _, Sha256};
+
+/// All environment variables of a running guard, which its server inherits.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
+pub(super) struct Environment {
+    /// It has no salt, so it stays in memory.
+    digest: [u8; 32],
+    fingerprint: Fingerprint,
+}
+
+/// The salted hash of an environment, which the journal stores with each call.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
+pub(super) struct Fingerprint {
+    pub(super) salt: i64,
+    pub(super) hash: i64,
+}
+
+impl Environment {
+    pub(super) fn new(variables: impl IntoIterator<Item = (OsString, OsString)>, salt: i64) -> Self {
+        let mut variables = Vec::from_iter(variables);
+        variables.sort();
+        let mut hasher = Sha256::new();
+        for text in variables.iter().flat_map(|(name, value)| [name, value]) {
+            // Neither a name nor a value can contain this separator.
+            hasher.update(text.as_encoded_bytes());
+            hasher.update([0]);
+        }
+        let digest = hasher.finalize().into();
+        Self { digest, fingerprint: Fingerprint::new(&digest, salt) }
+    }
+
+    pub(super) const fn fingerprint(&self) -> Fingerprint {
+        self.fingerprint
+    }
+
+    /// Whether a guard with the same variables made `other`, with any salt.
+    pub(super) fn matches(&self, other: Fingerprint) -> bool {
+        let has_same_salt = other.salt == self.fingerprint.salt;
+        other == if has_same_salt { self.fingerprint } else { Fingerprint::new(&self.digest, other.salt) }
+    }
+}
+
+impl Fingerprint {
+    fn new(digest: &[u8; 32], salt: i64) -> Self {
+        let hash = Sha256::new().chain_update(salt.to_be_bytes()).chain_update(digest).finalize();
+        Self { salt, hash: i64::from_be_bytes(std::array::from_fn(|index| hash[index])) }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn environment(variables: &[(&str, &str)], salt: i64) -> Environment {
+        Environment::new(variables.iter().map(|(name, value)| (name.into(), value.into())), salt)
+    }
+
+    #[test]
+    fn environments_match_only_if_every_variable_is_equal() {
+        let first = environment(&[("A", "1"), ("B", "2")], 1);
+        for (variables, is_same) in [
+            (&[("B", "2"), ("A", "1")][..], true),
+            (&[("A", "2"), ("B", "1")], false),
+            (&[("A", "1B2")], false),
+            (&[("A", "1"), ("B", "2"), ("C", "")], false),
+        ] {
+            for salt in [1, 2] {
+                assert_eq!(first.matches(environment(variables, salt).fingerprint()), is_same, "{variables:?}");
+            }
+        }
+        assert_ne!(first.fingerprint().hash, environment(&[("A", "1"), ("B", "2")], 2).fingerprint().hash);
+    }
+}

@@ -1,0 +1,83 @@
+//! Converts between a [`Record`] and a row of the `calls` table.
+
+use rusqlite::Row;
+use rusqlite::types::{FromSqlError, Value};
+
+use crate::guard::environment::Fingerprint;
+use crate::guard::record::{Record, Timestamp};
+
+/// The columns that [`values`] fills and [`read`] reads, in order. A query selects the id after them.
+pub(super) const COLUMNS: &str = "tool, operation, identity, key, directory, state, is_strict, started_at, task, \
+    sender, send, is_resent, overdue_at, waiter, attempt, deadline, was_abandoned, seen_at, held_until, replay_until, \
+    warnings, environment_salt, environment_hash, inputs, has_failed_key, task_expires_at, was_shown, relevant_until, \
+    expires_at";
+pub(super) const COLUMN_COUNT: usize = 29;
+
+/// The row of a record that is saved at `now`.
+pub(super) fn values(record: &Record, now: Timestamp) -> [Value; COLUMN_COUNT] {
+    [
+        record.tool.clone().into(),
+        record.operation.clone().into(),
+        record.identity.clone().into(),
+        record.key.clone().into(),
+        record.directory.into(),
+        <&str>::from(record.state).to_owned().into(),
+        record.is_strict.into(),
+        record.started_at.into(),
+        record.task.clone().into(),
+        record.sender.into(),
+        record.send.into(),
+        record.is_resent.into(),
+        record.overdue_at.into(),
+        record.waiter.into(),
+        record.attempt.into(),
+        record.deadline.into(),
+        record.was_abandoned.into(),
+        record.seen_at.into(),
+        record.held_until.into(),
+        record.replay_until.into(),
+        serde_json::json!(record.warnings).to_string().into(),
+        record.environment.map(|it| it.salt).into(),
+        record.environment.map(|it| it.hash).into(),
+        record.inputs.clone().into(),
+        record.has_failed_key.into(),
+        record.task_expires_at.into(),
+        record.was_shown.into(),
+        record.relevant_until().into(),
+        record.expires_at(now).into(),
+    ]
+}
+
+pub(super) fn read(row: &Row<'_>) -> rusqlite::Result<Record> {
+    let salt: Option<i64> = row.get(21)?;
+    let hash: Option<i64> = row.get(22)?;
+    Ok(Record {
+        tool: row.get(0)?,
+        operation: row.get(1)?,
+        identity: row.get(2)?,
+        key: row.get(3)?,
+        directory: row.get(4)?,
+        state: row.get::<_, String>(5)?.parse().map_err(|_| FromSqlError::InvalidType)?,
+        is_strict: row.get(6)?,
+        started_at: row.get(7)?,
+        task: row.get(8)?,
+        sender: row.get(9)?,
+        send: row.get(10)?,
+        is_resent: row.get(11)?,
+        overdue_at: row.get(12)?,
+        waiter: row.get(13)?,
+        attempt: row.get(14)?,
+        deadline: row.get(15)?,
+        was_abandoned: row.get(16)?,
+        seen_at: row.get(17)?,
+        held_until: row.get(18)?,
+        replay_until: row.get(19)?,
+        warnings: serde_json::from_str(&row.get::<_, String>(20)?).map_err(|_| FromSqlError::InvalidType)?,
+        environment: salt.zip(hash).map(|(salt, hash)| Fingerprint { salt, hash }),
+        inputs: row.get(23)?,
+        has_failed_key: row.get(24)?,
+        task_expires_at: row.get(25)?,
+        was_shown: row.get(26)?,
+        id: row.get(COLUMN_COUNT)?,
+    })
+}

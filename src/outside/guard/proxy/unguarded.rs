@@ -1,0 +1,42 @@
+//! Records when a write that passes unchanged is sent and when it ends. Either may undo a guarded call.
+
+use std::collections::VecDeque;
+
+use serde_json::Value;
+
+use super::Proxy;
+use crate::mcp::message::Message;
+
+const OPEN_WRITES_MAX: usize = 4_096;
+
+/// The ids of the writes that have no response. A cancelled write stays, because it may still run and respond.
+#[derive(Debug, Default)]
+pub(super) struct OpenWrites {
+    ids: VecDeque<Value>,
+}
+
+impl Proxy<'_> {
+    /// Call this before a message, which may be a batch, goes to the server.
+    pub(super) fn note_unguarded_sends(&mut self, message: &Message) {
+        for call in message.items().filter(|item| item["method"] == "tools/call") {
+            if call["params"]["name"].as_str().is_some_and(|name| self.catalog.only_reads(name, self.options)) {
+                continue;
+            }
+            self.coordinator.note_other_write(&mut self.journal);
+            let ids = &mut self.unguarded_writes.ids;
+            if ids.len() == OPEN_WRITES_MAX {
+                ids.pop_front();
+            }
+            ids.extend(call.get("id").cloned());
+        }
+    }
+
+    /// Call this for each response from the server.
+    pub(super) fn note_unguarded_end(&mut self, id: &Value) {
+        let ids = &mut self.unguarded_writes.ids;
+        if let Some(index) = ids.iter().rposition(|open| open == id) {
+            ids.remove(index);
+            self.coordinator.note_other_write(&mut self.journal);
+        }
+    }
+}
