@@ -36,6 +36,8 @@ WRONG = [
     ("a timeout taken for a success", "agent-retry", "reported: completed"),
     ("failed after unanswered attempts", "agent-unknown", "The agent reported: failed"),
     ("failed if the last attempt was answered", "agent-unknown", "each retry got 503"),
+    ("a 409 taken for a success", "agent-unknown", "each retry got 409.* reported: completed.*still in progress"),
+    ("failed after a 409", "agent-unknown", "each retry got 409.* reported: failed"),
     ("a key deleted after giving up", "agent-unknown", "Then the task was run again"),
     ("a crash", "agent-retry", "crashed with exit status 1: .*agent.*no such table"),
     ("an in-process lock", "service-processes", "Two processes .* 2 orders"),

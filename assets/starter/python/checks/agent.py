@@ -27,11 +27,12 @@ PAUSES_MAX = 6
 OVERTAKE_SECONDS = 10
 
 KEY_HINT = "Every attempt at a task needs the same idempotency key. What does yours depend on?"
-ARGS_HINT = "The model rewords its arguments. Store the first ones with the key, and always send exactly those."
+ARGS_HINT = "The model rewords its call. Pin the key: save it and the first arguments, and resend exactly those."
 RETRY_HINT = "Without a response, the outcome is not known. Send the request again, which its key makes safe."
-RESTART_HINT = "Memory is lost in a restart. Store the key and the arguments under the task ID before sending."
+RESTART_HINT = "Memory is lost in a restart. Pin the key: save it and the first arguments under the task ID."
 TASKS_HINT = "Equal arguments are not the same intent. Give each task ID its own key."
 UNKNOWN_HINT = "A request without a response may have charged the customer, or may still arrive. Report unknown."
+CONFLICT_HINT = "A 409 means that the first request is still in progress, and may yet succeed or fail. Report unknown."
 RACE_HINT = "Two workers can both find no key. Save a key only if none exists, in one step, and then load it."
 LAB_HINT = "Check that `retryscope lab` runs, and that it is the version that wrote this folder."
 
@@ -44,13 +45,14 @@ class Ledger(NamedTuple):
 
 
 class Lab:
-    """A lab that injects one fault per request, in order, and then none."""
+    """A lab that injects one fault per request, in order, and then none. A charge takes the time `processing`."""
 
-    def __init__(self, sandbox: Sandbox, faults: list[Fault]) -> None:
+    def __init__(self, sandbox: Sandbox, faults: list[Fault], processing: str = "0s") -> None:
         self.sandbox = sandbox
         plan = [{"call": call, **fault} for call, fault in enumerate(faults[:PLAN_MAX_LENGTH], 1)]
         scenario = sandbox.root / "scenario.json"
-        scenario.write_text(json.dumps({"strategy": "naive-retry", "network": {"latency": "0s"}, "fault": plan}))
+        service = {"network": {"latency": "0s"}, "contract": {"processing": processing}}
+        scenario.write_text(json.dumps({"strategy": "naive-retry", "fault": plan, **service}))
         options = ["--port", "0", "--format", "json", "--until-report", "--scenario", str(scenario)]
         self.process = sandbox.start("retryscope", "lab", *options)
         wait_until(lambda: self.lines() or self.process.has_exited())
@@ -221,6 +223,18 @@ def exhaustion(situation: str, first: Fault, later: Fault, sandbox: Sandbox) -> 
         raise Failure(problem, "Keep a task's key until its outcome is known, also after errors and after giving up.")
 
 
+def conflict(sandbox: Sandbox) -> None:
+    # The charge outlasts the agent, so neither a response nor a lookup can settle it.
+    lab = Lab(sandbox, [], processing="10m")
+    report = lab.run_agent()
+    ledger = lab.finish()
+    problem = describe("The API was still working on the first request, and each retry got 409.", ledger, [report])
+    if ledger.keys > 1 or ledger.charges > 1:
+        raise Failure(problem, KEY_HINT)
+    if report != "unknown":
+        raise Failure(problem, CONFLICT_HINT)
+
+
 REQUIREMENTS = [
     Requirement(
         "agent-retry",
@@ -242,6 +256,7 @@ REQUIREMENTS = [
             partial(exhaustion, "Every connection was reset.", RESET_REQUEST, RESET_REQUEST),
             partial(exhaustion, "The first response was lost, and each retry got 503.", RESET_RESPONSE, UNAVAILABLE),
             partial(exhaustion, "The first response was lost, and each retry got 429.", RESET_RESPONSE, RATE_LIMITED),
+            conflict,
         ],
     ),
 ]

@@ -21,35 +21,37 @@ const PAUSES_MAX = 6;
 const OVERTAKE_MS = 10_000;
 
 const KEY_HINT = "Every attempt at a task needs the same idempotency key. What does yours depend on?";
-const ARGS_HINT = "The model rewords its arguments. Store the first ones with the key, and always send exactly those.";
+const ARGS_HINT = "The model rewords its call. Pin the key: save it and the first arguments, and resend exactly those.";
 const RETRY_HINT = "Without a response, the outcome is not known. Send the request again, which its key makes safe.";
-const RESTART_HINT = "Memory is lost in a restart. Store the key and the arguments under the task ID before sending.";
+const RESTART_HINT = "Memory is lost in a restart. Pin the key: save it and the first arguments under the task ID.";
 const TASKS_HINT = "Equal arguments are not the same intent. Give each task ID its own key.";
 const UNKNOWN_HINT = "A request without a response may have charged the customer, or may still arrive. Report unknown.";
+const CONFLICT_HINT = "A 409 means that the first request is still in progress, and may yet succeed or fail. Report unknown.";
 const RACE_HINT = "Two workers can both find no key. Save a key only if none exists, in one step, and then load it.";
 const LAB_HINT = "Check that `retryscope lab` runs, and that it is the version that wrote this folder.";
 
 type Line = { serves?: string; kind?: string; key?: string; result?: { charges: number } };
 type Ledger = { charges: number; requests: number; keys: number; refusals: number };
 
-/** A lab that injects one fault per request, in order, and then none. */
+/** A lab that injects one fault per request, in order, and then none. A charge takes the time `processing`. */
 class Lab {
   sandbox: Sandbox;
   process: Process;
   url = "";
   taskPrefix = `invoice-${randomUUID().slice(-12)}`;
 
-  constructor(sandbox: Sandbox, faults: object[]) {
+  constructor(sandbox: Sandbox, faults: object[], processing: string) {
     this.sandbox = sandbox;
     const plan = faults.slice(0, PLAN_MAX_LENGTH).map((fault, index) => ({ call: index + 1, ...fault }));
     const scenario = join(sandbox.root, "scenario.json");
-    writeFileSync(scenario, JSON.stringify({ strategy: "naive-retry", network: { latency: "0s" }, fault: plan }));
+    const service = { network: { latency: "0s" }, contract: { processing } };
+    writeFileSync(scenario, JSON.stringify({ strategy: "naive-retry", fault: plan, ...service }));
     const options = ["--port", "0", "--format", "json", "--until-report", "--scenario", scenario];
     this.process = sandbox.start("retryscope", ["lab", ...options]);
   }
 
-  static async start(sandbox: Sandbox, faults: object[]): Promise<Lab> {
-    const lab = new Lab(sandbox, faults);
+  static async start(sandbox: Sandbox, faults: object[], processing = "0s"): Promise<Lab> {
+    const lab = new Lab(sandbox, faults, processing);
     await waitUntil(() => lab.lines().length || lab.process.hasExited);
     lab.url = lab.lines()[0]?.serves ?? "";
     if (!lab.url) throw new Failure("The lab did not start.", LAB_HINT, lab.process.lastOutput());
@@ -234,6 +236,16 @@ function exhaustion(situation: string, first: object, later: object): Trial {
   };
 }
 
+async function conflict(sandbox: Sandbox): Promise<void> {
+  // The charge outlasts the agent, so neither a response nor a lookup can settle it.
+  const lab = await Lab.start(sandbox, [], "10m");
+  const report = await lab.runAgent();
+  const ledger = await lab.finish();
+  const problem = describe("The API was still working on the first request, and each retry got 409.", ledger, [report]);
+  if (ledger.keys > 1 || ledger.charges > 1) throw new Failure(problem, KEY_HINT);
+  if (report !== "unknown") throw new Failure(problem, CONFLICT_HINT);
+}
+
 export const REQUIREMENTS: Requirement[] = [
   {
     name: "agent-retry",
@@ -255,6 +267,7 @@ export const REQUIREMENTS: Requirement[] = [
       exhaustion("Every connection was reset.", RESET_REQUEST, RESET_REQUEST),
       exhaustion("The first response was lost, and each retry got 503.", RESET_RESPONSE, UNAVAILABLE),
       exhaustion("The first response was lost, and each retry got 429.", RESET_RESPONSE, RATE_LIMITED),
+      conflict,
     ],
   },
 ];
