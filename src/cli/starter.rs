@@ -76,8 +76,9 @@ impl Language {
                 "README.md", "agent.py", "service.py", "check.py", "order.json",
                 "checks/agent.py", "checks/main.py", "checks/pause.py", "checks/sandbox.py", "checks/service.py",
                 "solution/README.md", "solution/agent.py", "solution/once.py", "solution/service.py",
+                "solution/test_once.py",
                 "recipes/README.md", "recipes/billing.py", "recipes/once.py" from "solution/once.py",
-                "recipes/requirements.txt", "recipes/support_agent.py",
+                "recipes/requirements.txt", "recipes/slack_message.py", "recipes/support_agent.py",
                 "recipes/with_langgraph.py", "recipes/with_openai_agents.py",
             ),
             // There is no package.json beside check.ts: its "type" would keep an old Node.js from printing a message.
@@ -86,10 +87,10 @@ impl Language {
                 "checks/agent.ts", "checks/main.ts", "checks/package.json", "checks/pause.ts",
                 "checks/sandbox.ts", "checks/service.ts",
                 "solution/README.md", "solution/agent.ts", "solution/once.ts", "solution/package.json",
-                "solution/service.ts",
+                "solution/once.test.ts", "solution/service.ts",
                 "recipes/README.md", "recipes/billing.ts", "recipes/langgraph.ts",
                 "recipes/once.ts" from "solution/once.ts", "recipes/openai-agents.ts", "recipes/package.json",
-                "recipes/support-agent.ts", "recipes/vercel-ai.ts",
+                "recipes/slack-message.ts", "recipes/support-agent.ts", "recipes/vercel-ai.ts",
             ),
         }
     }
@@ -108,7 +109,7 @@ fn introduction() -> String {
     let steps: Vec<String> = (1..).zip(recipe::STEPS).map(|(number, step)| format!("{number}. {step}")).collect();
     format!(
         "\
-To make an agent's retries safe:
+To make an agent's retries safe, pin the key:
 
 {steps}
 
@@ -149,7 +150,7 @@ Wrote the exercise to {directory}:
   README.md             start here
   agent.{extension}, service.{extension}  the two files to fix
   check.{extension}, checks/     checks your fix
-  solution/             both files fixed, and once.{extension} for your own agent
+  solution/             both files fixed, and once.{extension}, which pins the key
   recipes/              once.{extension} with vendor SDKs and in agent frameworks
 Next, go to that directory, read README.md and run: {interpreter} check.{extension}
 ",

@@ -1,12 +1,15 @@
-"""Fixtures for the tests that `.ci/starter` runs. They need retryscope, python3 and node on the PATH."""
+"""Fixtures for the tests that `.ci/starter` runs. They need the PATH and the variables that it sets."""
 
 import os
 import subprocess
 import sys
+from contextlib import ExitStack
 from dataclasses import dataclass
 from pathlib import Path
 
 import pytest
+from cluster import private_cluster
+from workers import Worker
 
 # The exercise must run without the packages that these tests use.
 ENVIRONMENT = {name: value for name, value in os.environ.items() if name != "PYTHONPATH"}
@@ -54,3 +57,20 @@ def exercise(request, tmp_path):
     folder = tmp_path / "my exercise"
     subprocess.run(["retryscope", "starter", request.param, folder], check=True, stdout=subprocess.DEVNULL)
     return Exercise(request.param, folder)
+
+
+@pytest.fixture
+def cluster():
+    with private_cluster() as cluster:
+        yield cluster
+
+
+@pytest.fixture
+def start_worker(exercise):
+    def start(database, kind="plain"):
+        worker = Worker(exercise, database, kind)
+        stack.callback(worker.stop)
+        return worker
+
+    with ExitStack() as stack:
+        yield start

@@ -2,12 +2,11 @@
 
 import json
 import re
-import shutil
+import socket
 import sqlite3
 import threading
 from contextlib import closing, contextmanager
 from http.client import HTTPConnection
-from pathlib import Path
 
 import pytest
 from fixes import edit
@@ -23,15 +22,6 @@ def service(exercise, stem):
             yield re.search(r"127\.0\.0\.1:\d+", process.stdout.readline())[0]
         finally:
             process.kill()
-
-
-def test_once(exercise):
-    """Runs the language's own tests of `once`, on the oldest supported runtime."""
-    name = {"python": "once_tests.py", "typescript": "once.test.ts"}[exercise.language]
-    tests = shutil.copy(Path(__file__).parent / exercise.language / name, exercise.folder / "solution")
-    shutil.copy(Path(__file__).parent / exercise.language / "once-6debba20.db", exercise.folder / "solution")
-    result = exercise.execute([exercise.runner, tests])
-    assert result.returncode == 0, result.stdout + result.stderr
 
 
 def test_the_readme_commands_fail_for_the_starter(exercise):
@@ -116,6 +106,17 @@ def test_the_agent_exits_with_its_outcome(exercise, status, report, exit_status,
         result = exercise.run("solution/agent", "task", RETRYSCOPE_URL=url)
     assert (result.stdout.splitlines()[-1], result.returncode) == (report, exit_status)
     assert (len(received), len({request.key for request in received})) == (requests, 1)
+
+
+def test_the_agent_needs_no_person_after_a_refused_connection(exercise):
+    # On a busy machine, the agent's short timeout could come before the refusal.
+    path = exercise.file("solution/agent")
+    path.write_text(re.sub(r"(TIMEOUT_\w+ = \d+)", r"\g<1>00", path.read_text()))
+    with socket.socket() as closed:
+        closed.bind(("127.0.0.1", 0))
+        result = exercise.run("solution/agent", "task", RETRYSCOPE_URL=f"http://127.0.0.1:{closed.getsockname()[1]}")
+    assert (result.stdout.splitlines()[-1], result.returncode) == ("failed", 3)
+    assert "not sent" in result.stdout
 
 
 def test_a_request_for_help_charges_nothing(exercise):

@@ -9,7 +9,7 @@ from contextlib import closing
 from http.client import HTTPConnection, HTTPSConnection
 from urllib.parse import urlsplit
 
-from once import Response, once
+from once import NotSentError, Response, once
 
 API = urlsplit(os.environ.get("RETRYSCOPE_URL", "http://127.0.0.1:4242"))
 TIMEOUT_SECONDS = 2
@@ -32,6 +32,10 @@ def send(key: str, args: dict[str, object]) -> Response:
     headers = {"Content-Type": "application/json", "Idempotency-Key": key}
     connect = HTTPSConnection if API.scheme == "https" else HTTPConnection
     with closing(connect(API.netloc, timeout=TIMEOUT_SECONDS)) as connection:
+        try:
+            connection.connect()
+        except OSError as error:
+            raise NotSentError(error) from error
         connection.request("POST", API.path.rstrip("/") + "/charges", json.dumps(args), headers)
         response = connection.getresponse()
         retry_after = response.getheader("Retry-After", "")

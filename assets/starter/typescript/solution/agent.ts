@@ -1,7 +1,7 @@
 // An agent that charges once, or reports that it does not know. Usage: node agent.ts TASK_ID
 
 import { randomInt } from "node:crypto";
-import { once, type Reply } from "./once.ts";
+import { NotSentError, once, type Reply } from "./once.ts";
 
 const API = (process.env.RETRYSCOPE_URL ?? "http://127.0.0.1:4242").replace(/\/$/, "");
 const TIMEOUT_MS = 2000;
@@ -27,7 +27,11 @@ async function send(key: string, args: Charge): Promise<Reply> {
   // Check the header's name against your API, which ignores a header that it does not know.
   const headers = { "Content-Type": "application/json", "Idempotency-Key": key };
   const signal = AbortSignal.timeout(TIMEOUT_MS);
-  const response = await fetch(`${API}/charges`, { method: "POST", headers, body, signal, redirect: "manual" });
+  const request = { method: "POST", headers, body, signal, redirect: "manual" } as const;
+  const response = await fetch(`${API}/charges`, request).catch((error: Error) => {
+    const isRefused = (error.cause as { code?: string } | undefined)?.code === "ECONNREFUSED";
+    throw isRefused ? new NotSentError("the connection was refused") : error;
+  });
   const retryAfterMs = 1000 * (Number(response.headers.get("Retry-After")) || 0);
   return { status: response.status, body: await response.text(), retryAfterMs };
 }

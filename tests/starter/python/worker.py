@@ -1,0 +1,38 @@
+"""Calls `once`, `resolve` or `unresolved` for each line of standard input. workers.py describes the lines."""
+
+import json
+import sys
+from contextlib import closing
+from dataclasses import asdict
+from http.client import HTTPConnection
+
+from once import Response, once, resolve, unresolved
+
+database, kind = sys.argv[1:]
+if kind == "pool":
+    from psycopg_pool import ConnectionPool
+
+    database = ConnectionPool(database, min_size=1, timeout=5, open=True)
+
+
+def run(job):
+    def send(key, args):
+        with closing(HTTPConnection(job["url"].removeprefix("http://"), timeout=120)) as connection:
+            connection.request("POST", f"/{job['id']}", json.dumps(args), {"Idempotency-Key": key})
+            response = connection.getresponse()
+            return Response(response.status, response.read().decode())
+
+    if "id" not in job:
+        return [asdict(each) for each in unresolved(database=database)]
+    if "outcome" in job:
+        return asdict(resolve(job["id"], job["outcome"], database=database))
+    options = {"material": ["amountCents"], "attempts": 1, "key_lifetime_seconds": 1e12 if job["hasKeys"] else 0}
+    return asdict(once(job["id"], job["args"], send, database=database, **options))
+
+
+for line in sys.stdin:
+    try:
+        result = run(json.loads(line))
+    except Exception as error:
+        result = {"error": f"{type(error).__name__}: {error}"}
+    print(json.dumps(result), flush=True)

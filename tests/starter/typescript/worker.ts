@@ -1,0 +1,27 @@
+// Calls `once`, `resolve` or `unresolved` for each line of standard input. workers.py describes the lines.
+
+import { createInterface } from "node:readline";
+import { once, type Pool, resolve, unresolved } from "./once.ts";
+
+type Job = { id?: string; outcome?: "completed" | "failed"; url: string; args: { amountCents: number }; hasKeys: boolean };
+
+let database: string | Pool = process.argv[2]!;
+if (process.argv[3] === "pool") {
+  const pg = await import("pg");
+  database = new pg.Pool({ connectionString: database }).on("error", () => undefined);
+}
+
+async function run({ id, outcome, url, args, hasKeys }: Job): Promise<unknown> {
+  if (id === undefined) return unresolved({ database });
+  if (outcome) return resolve(id, outcome, "", { database });
+  const send = async (key: string, pinned: object) => {
+    const request = { method: "POST", headers: { "Idempotency-Key": key }, body: JSON.stringify(pinned) };
+    const response = await fetch(`${url}/${id}`, request);
+    return { status: response.status, body: await response.text() };
+  };
+  return once(id, args, send, { material: ["amountCents"], attempts: 1, keyLifetimeMs: hasKeys ? Infinity : 0, database });
+}
+
+for await (const line of createInterface({ input: process.stdin })) {
+  console.log(JSON.stringify(await run(JSON.parse(line) as Job).catch((error: unknown) => ({ error: String(error) }))));
+}

@@ -1,0 +1,53 @@
+"""Processes that call `once`, as an application on several hosts would.
+
+A worker reads one job per line, and prints the operation or {"error": TEXT}. A job with a `url` calls `once` with one
+attempt, a job with an `outcome` calls `resolve`, and an empty job calls `unresolved`.
+"""
+
+import json
+import os
+import shutil
+import subprocess
+from contextlib import suppress
+from pathlib import Path
+
+
+class Worker:
+    def __init__(self, exercise, database, kind="plain"):
+        script = exercise.file("solution/worker")
+        if not script.exists():
+            shutil.copy(Path(__file__).parent / exercise.language / script.name, script)
+        with suppress(FileExistsError):
+            (script.parent / "node_modules").symlink_to(os.environ["NODE_MODULES"])
+        self.command = [exercise.runner, script, database, kind]
+        self.start()
+
+    def start(self):
+        pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE, "text": True}
+        self.process = subprocess.Popen(self.command, env=os.environ | {"PYTHONPATH": os.environ["PSYCOPG"]}, **pipes)
+
+    def stop(self):
+        self.process.kill()
+        self.process.communicate()
+
+    def submit(self, **job):
+        with suppress(BrokenPipeError):
+            self.process.stdin.write(json.dumps(job) + "\n")
+            self.process.stdin.flush()
+
+    def submit_once(self, id, url, has_keys=True):
+        """Each worker words the arguments differently."""
+        args = {"amountCents": 4900, "description": f"from process {self.process.pid}"}
+        self.submit(id=id, url=url, hasKeys=has_keys, args=args)
+
+    def result(self):
+        """Returns None if the worker has died."""
+        return json.loads(self.process.stdout.readline() or "null")
+
+    def run(self, **job):
+        self.submit(**job)
+        return self.result()
+
+    def once(self, id, url, has_keys=True):
+        self.submit_once(id, url, has_keys)
+        return self.result()
