@@ -21,13 +21,16 @@ def test_workers_that_start_together_send_one_key(start_worker, request, tmp_pat
             database.unlink()
         elif number % 2:
             cluster.query("DROP TABLE once_operations")
+        # Workers with different operations race for the table, and workers with the same one for its key.
+        ids = [f"race-{number}-{index % 2}" for index in range(4)]
         with stub(201) as (url, requests):
-            for worker in workers:
-                worker.submit_once(f"race-{number}", url)
+            for worker, id in zip(workers, ids, strict=True):
+                worker.submit_once(id, url)
             results = [worker.result() for worker in workers]
         assert [each.get("outcome") or each for each in results] == ["completed"] * 4
-        assert requests == requests[:1] * len(requests)
-        assert {each["key"] for each in results} == {requests[0].key}
+        sent = {(each.path[1:], each.key, each.body["description"]) for each in requests}
+        assert len(sent) == 2
+        assert {(each["id"], each["key"], each["args"]["description"]) for each in results} == sent
 
 
 @pytest.mark.parametrize("kind", ["plain", "pool"])
