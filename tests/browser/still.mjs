@@ -35,7 +35,7 @@ async function animation() {
   same('it starts on the whole run, then plays it', changes(frames.map(({ facts }) => facts)).join('; '), story.join('; '));
   const playing = frames.filter(({ facts }) => facts !== end);
   const descent = changes(playing.map(({ down }) => down).filter(Boolean));
-  check('the delayed request creeps down', descent.length >= 8 && rises(descent), descent);
+  check('the delayed request creeps down', descent.length > 8 && rises(descent), descent);
   const growth = changes(playing.filter(({ facts }) => !facts.includes('ch_1')).map(({ right }) => right).filter(Boolean)).slice(0, 5);
   check('the first arrow grows', growth.length === 5 && rises(growth), growth);
   await page.emulateMedia({ reducedMotion: 'reduce' });

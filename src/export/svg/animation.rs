@@ -22,8 +22,8 @@ const PACE: Pace = Pace { event_ms: 1_300, tick_ms: 400, wait_ms: 2_400, wait_fr
 const LAST_FRAME_FIRST_MS: u32 = 3_000;
 const LAST_FRAME_MS: u32 = 6_000;
 
-/// The rows above the stage.
-const HEADER_ROWS: u16 = 5;
+/// The rows above the stage. With one more, the default size would leave the stage too few rows to stretch its waits.
+const HEADER_ROWS: u16 = 4;
 const HEADER_STYLE: &str = ".t,.e{font-family:system-ui,-apple-system,'Segoe UI',Helvetica,Arial,sans-serif}\
     .t{opacity:.7}.e{font-size:26px;font-weight:600}\n";
 /// A generous width of a caption's average letter.
@@ -129,7 +129,7 @@ fn caption(text: &str, colour_class: &str, format: Format) -> Vec<Element> {
 }
 
 fn header_line(index: i32, text: &str) -> Element {
-    let baseline = 20 + 34 * index - i32::from(HEADER_ROWS) * ROW_HEIGHT;
+    let baseline = 14 + 32 * index - i32::from(HEADER_ROWS) * ROW_HEIGHT;
     element("text").attribute("x", CELL_WIDTH).attribute("y", baseline).text(text)
 }
 
