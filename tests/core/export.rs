@@ -2,6 +2,7 @@
 //!
 //! `.ci/browser` tests the pages and diagrams in a browser.
 
+mod long_arguments;
 mod pages;
 mod pictures;
 

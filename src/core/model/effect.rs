@@ -1,5 +1,6 @@
 //! Vocabulary for a tool's side effect: a charge, an e-mail, or whatever the task defines.
 
+mod excerpt;
 mod grammar;
 
 use std::fmt::Write as _;
@@ -170,8 +171,13 @@ impl Effect {
         }
     }
 
+    /// The start of an argument. Every frame asks for it, so a long argument is not read to its end.
     fn part(name: &str, value: &Value) -> String {
-        fit(&Self::whole(name, value), SHOWN_COLUMNS, "...")
+        let text = match value {
+            Value::Number(_) => Self::whole(name, value),
+            _ => excerpt::start(value, SHOWN_COLUMNS),
+        };
+        fit(&text, SHOWN_COLUMNS, "...")
     }
 
     /// The arguments that a look-alike lookup compares.

@@ -70,7 +70,8 @@ impl Stage<'_> {
         let reworded = drift.args.iter().filter_map(|(name, changed)| {
             let value = args.map().get(name)?;
             let other = if value == changed { original.map().get(name) } else { Some(changed) };
-            Some(distinct(appearance, &quoted(name, value), other.map(|other| quoted(name, other)).as_deref()))
+            let other_text = other.map(|other| quoted(name, &near_difference(other, Some(value))));
+            Some(distinct(appearance, &quoted(name, &near_difference(value, other)), other_text.as_deref()))
         });
         let mut reworded = reworded.take(FIELDS_MAX);
         let first = reworded.next().unwrap_or_else(|| vec!["writes the call".to_owned()]);
@@ -133,6 +134,17 @@ fn flattened(args: &Args) -> BTreeMap<String, String> {
 fn quoted(name: &str, value: &Value) -> String {
     let text = Effect::whole(name, value);
     if value.is_string() { format!("\"{text}\"") } else { text }
+}
+
+/// Of a long string, only the part around its first difference from `other`. No row shows more, and every frame asks.
+fn near_difference(value: &Value, other: Option<&Value>) -> Value {
+    /// Far more than a row holds, so a character that is cut at either end is never shown.
+    const BLOCK_BYTES: usize = 512;
+    let Some(text) = value.as_str() else { return value.clone() };
+    let other = other.and_then(Value::as_str).unwrap_or_default();
+    let blocks = text.as_bytes().chunks(BLOCK_BYTES).zip(other.as_bytes().chunks(BLOCK_BYTES));
+    let start = blocks.take_while(|(own, other)| own == other).count().saturating_sub(2) * BLOCK_BYTES;
+    String::from_utf8_lossy(&text.as_bytes()[start..text.len().min(start + 4 * BLOCK_BYTES)]).into()
 }
 
 /// The forms of a text. The shortened ones start near its first difference from `other`, so that they show it.
