@@ -1,8 +1,9 @@
 // Shows one section at a time, and plays its frames.
 
 const root = document.documentElement;
-const isLesson = document.body.classList.contains("lesson");
 const sections = all(document, "section");
+/** The pages of a lesson. Its other sections are the runs that the cells of its summaries open. */
+const pages = all(document, ".lesson section:not(.cell-run)");
 const slider = /** @type {HTMLInputElement} */ (byId("slider"));
 const keysDialog = /** @type {HTMLDialogElement} */ (byId("keys"));
 const fullTitle = document.title;
@@ -22,6 +23,9 @@ let timer = 0;
 /** Whether an answer is playing. Its question stays on screen until it ends. */
 let isAnswerPending = false;
 
+/** @type {() => boolean} Whether a page of a lesson is open. Otherwise a run is, and the controls move its clock. */
+const isOnPage = () => pages.includes(current);
+
 /** @type {(section?: HTMLElement) => Step[]} */
 const stepsOf = (section = current) => film.clips[Number(section.dataset.clip)] ?? [];
 
@@ -29,7 +33,7 @@ const stepsOf = (section = current) => film.clips[Number(section.dataset.clip)] 
 const isAdvanced = (section) => section.id.startsWith("advanced-");
 
 /** @type {() => HTMLElement[]} The main lesson or the advanced chapters. */
-const currentPart = () => sections.filter((section) => isAdvanced(section) === isAdvanced(current));
+const currentPart = () => pages.filter((section) => isAdvanced(section) === isAdvanced(current));
 
 /** @type {(element: Element, text: string) => void} Screen readers announce every write to a live region. */
 function setText(element, text) {
@@ -50,7 +54,21 @@ function showSection() {
   for (const link of all(document, "#runs a")) link.setAttribute("aria-current", String(link.getAttribute("href") === `#${current.id}`));
   byId("stage").hidden = stepsOf().length === 0;
   byId("playback").classList.toggle("still", stepsOf().length < 2);
-  if (isLesson) showProgress(shown);
+  for (const [id, name] of [["back", "Previous"], ["forward", "Next"]]) {
+    byId(id).title = `${name} ${isOnPage() ? "page" : "event"}`;
+    byId(id).setAttribute("aria-label", byId(id).title);
+  }
+  if (pages.length === 0) return;
+  document.body.className = isOnPage() ? "lesson" : "run";
+  if (isOnPage()) return showProgress(shown);
+  showTitle(`${fullTitle} · ${all(current, "h2")[0].textContent}`);
+  byId("progress").replaceChildren();
+}
+
+/** @type {(title: string) => void} */
+function showTitle(title) {
+  document.title = title;
+  setText(all(document, "h1")[0], title);
 }
 
 /** @type {(shown: HTMLElement) => void} */
@@ -59,8 +77,8 @@ function showProgress(shown) {
   const index = part.indexOf(current);
   const number = `${index + 1} / ${part.length}`;
   // Even the lesson's title can give an answer away.
-  document.title = `${shown.classList.contains("question") ? "Question" : fullTitle} · ${number}`;
-  setText(all(document, "h1")[0], document.title);
+  showTitle(`${shown.classList.contains("question") ? "Question" : fullTitle} · ${number}`);
+  byId("sections").setAttribute("aria-live", "polite");
   setText(byId("number"), number);
   byId("number").setAttribute("href", `#${current.id}`);
   byId("progress").replaceChildren(...part.map((section, n) => {
@@ -90,7 +108,7 @@ function showStep() {
   byId("play").setAttribute("aria-label", timer ? "Pause" : "Play");
   all(current, ".code pre > *").forEach((line, index) => line.classList.toggle("current", index === step.line));
   showTimeline(steps, step);
-  if (isLesson) return;
+  if (isOnPage()) return;
   // During playback a caption stays until the next event, so that it can be read.
   const described = (timer && steps.slice(0, position + 1).findLast(({ isEvent }) => isEvent)) || step;
   const [caption] = all(current, ".caption");
@@ -171,13 +189,15 @@ function seekToSlider() {
 /** @type {(section: HTMLElement | undefined, options?: {isAnimated?: boolean}) => void} */
 function openSection(section, { isAnimated = false } = {}) {
   if (!section) return;
+  const previous = current;
   current = section;
   const plays = isAnimated && !reducedMotion.matches && stepsOf().length > 1;
   isAnswerPending = plays && section.classList.contains("answer");
   showSection();
   if (plays) playFrom(0);
   else seek(Infinity);
-  if (isLesson) scrollTo(0, 0);
+  if (pages.length > 0) scrollTo(0, 0);
+  followCell(previous);
   try {
     if (sections.length > 1) history.replaceState(null, "", `#${section.id}`);
   } catch {
@@ -185,13 +205,29 @@ function openSection(section, { isAnimated = false } = {}) {
   }
 }
 
-/** @type {() => HTMLElement | undefined} */
-const linkedSection = () => sections.find((section) => `#${section.id}` === location.hash);
+/**
+ * Several summaries can share a run, so its link leads back to the one that opened it. The focus moves to that link, and
+ * afterwards back to the cell.
+ * @type {(previous: HTMLElement) => void}
+ */
+function followCell(previous) {
+  /** @type {(summary: HTMLElement, run: HTMLElement) => HTMLElement | undefined} */
+  const cellOf = (summary, run) => all(summary, `.outcomes a[href="#${run.id}"]`)[0];
+  if (cellOf(previous, current)) {
+    const [link] = all(current, ".return");
+    link.setAttribute("href", `#${previous.id}`);
+    link.focus();
+  }
+  cellOf(current, previous)?.focus();
+}
+
+/** @type {(address: ?string | undefined) => HTMLElement | undefined} */
+const sectionAt = (address) => sections.find((section) => `#${section.id}` === address);
 
 /** @type {(by: number) => void} One page of a lesson, or one event of a run. */
 function advance(by) {
-  if (!isLesson) return seekNext(by, ({ isEvent }) => isEvent);
-  const next = sections[sections.indexOf(current) + by];
+  if (!isOnPage()) return seekNext(by, ({ isEvent }) => isEvent);
+  const next = pages[pages.indexOf(current) + by];
   if (by < 0) return openSection(next);
   // An answer that is skipped while it plays still counts.
   if (isAnswerPending) seek(Infinity);
@@ -200,7 +236,7 @@ function advance(by) {
 
 /** @type {(by: number) => void} Going back stops at the start of this chapter first. */
 function turnChapter(by) {
-  const starts = sections.filter((section, n) => section.dataset.chapter !== sections[n - 1]?.dataset.chapter);
+  const starts = pages.filter((section, n) => section.dataset.chapter !== pages[n - 1]?.dataset.chapter);
   const index = sections.indexOf(current);
   openSection(by > 0 ? starts.find((start) => sections.indexOf(start) > index) : starts.findLast((start) => sections.indexOf(start) < index));
 }
@@ -215,8 +251,7 @@ function chooseRun(strategy, faults) {
   const rows = all(document, "#runs tbody tr").map((row) => all(row, "a"));
   const y = rows.findIndex((links) => links.some((link) => link.getAttribute("aria-current") === "true"));
   const x = strategy ?? rows[y]?.findIndex((link) => link.getAttribute("aria-current") === "true");
-  const address = rows.at((y + faults) % rows.length)?.[x]?.getAttribute("href");
-  openSection(sections.find((section) => `#${section.id}` === address));
+  openSection(sectionAt(rows.at((y + faults) % rows.length)?.[x]?.getAttribute("href")));
 }
 
 // ── Input ──
@@ -225,8 +260,13 @@ function toggleTheme() {
   root.dataset.theme = root.dataset.theme === "dark" ? "light" : "dark";
 }
 
-/** @type {Record<string, () => void>} */
-const KEYS = {
+/** @typedef {Record<string, () => void>} Keys */
+
+/** @type {(choose: (index: number) => void) => Keys} */
+const digitKeys = (choose) => Object.fromEntries([0, 1, 2, 3].map((index) => [index + 1, () => choose(index)]));
+
+/** @type {Keys} */
+const COMMON_KEYS = {
   PageUp: () => advance(-1),
   PageDown: () => advance(1),
   "<": () => stepTick(-1),
@@ -234,25 +274,35 @@ const KEYS = {
   " ": playOrPause,
   t: toggleTheme,
   "?": () => keysDialog.showModal(),
-  ...Object.fromEntries([0, 1, 2, 3].map((n) => [n + 1, () => (isLesson ? pick(n) : chooseRun(n, 0))])),
-  ...(isLesson ? {
-    ArrowLeft: () => advance(-1),
-    ArrowRight: () => advance(1),
-    Enter: () => advance(1),
-    "[": () => turnChapter(-1),
-    "]": () => turnChapter(1),
-    Home: () => openSection(sections[0]),
-    End: () => openSection(currentPart().at(-1)),
-  } : {
-    ArrowLeft: () => stepTick(-1),
-    ArrowRight: () => stepTick(1),
-    "[": () => advance(-1),
-    "]": () => advance(1),
-    Home: () => seek(0),
-    End: () => seek(Infinity),
-    f: () => chooseRun(null, 1),
-    F: () => chooseRun(null, -1),
-  }),
+};
+
+/** @type {Keys} */
+const PAGE_KEYS = {
+  ...COMMON_KEYS,
+  ...digitKeys(pick),
+  ArrowLeft: () => advance(-1),
+  ArrowRight: () => advance(1),
+  Enter: () => advance(1),
+  "[": () => turnChapter(-1),
+  "]": () => turnChapter(1),
+  Home: () => openSection(pages[0]),
+  End: () => openSection(currentPart().at(-1)),
+  Escape: () => isAdvanced(current) && openSection(pages.findLast((page) => !isAdvanced(page))),
+};
+
+/** @type {Keys} */
+const RUN_KEYS = {
+  ...COMMON_KEYS,
+  ...digitKeys((strategy) => chooseRun(strategy, 0)),
+  ArrowLeft: () => stepTick(-1),
+  ArrowRight: () => stepTick(1),
+  "[": () => advance(-1),
+  "]": () => advance(1),
+  Home: () => seek(0),
+  End: () => seek(Infinity),
+  f: () => chooseRun(null, 1),
+  F: () => chooseRun(null, -1),
+  Escape: () => all(current, ".return")[0]?.click(),
 };
 
 /** @type {(press: KeyboardEvent) => void} */
@@ -263,7 +313,7 @@ function onKey(press) {
   if (key.length === 1 && !(/** @type {HTMLInputElement} */ (byId("shortcuts")).checked)) return;
   const isActivation = target instanceof Element && target.matches(key === "Enter" ? "a, button, summary" : "button, summary");
   if (isActivation && [" ", "Enter"].includes(key)) return;
-  const action = KEYS[(target === slider && { ArrowLeft: "<", ArrowRight: ">" }[key]) || key];
+  const action = (isOnPage() ? PAGE_KEYS : RUN_KEYS)[(target === slider && { ArrowLeft: "<", ArrowRight: ">" }[key]) || key];
   if (!action) return;
   press.preventDefault();
   action();
@@ -290,10 +340,10 @@ function listenForPrinting() {
   addEventListener("beforeprint", () => {
     const { theme } = root.dataset;
     const closed = all(document, "details:not([open])");
-    const pictures = sections.filter((section) => section.dataset.clip && (isLesson || section === current)).map((section) => {
+    const pictures = (isOnPage() ? pages : [current]).filter((section) => section.dataset.clip).map((section) => {
       const steps = stepsOf(section);
       const picture = section.appendChild(svgElement("svg", { class: "printed" }));
-      drawStep(picture, film, steps[isLesson ? steps.length - 1 : position], WIDE);
+      drawStep(picture, film, steps[isOnPage() ? steps.length - 1 : position], WIDE);
       return picture;
     });
     root.dataset.theme = "light";
@@ -307,11 +357,8 @@ function listenForPrinting() {
 }
 
 function listen() {
-  for (const [id, name, by] of /** @type {const} */ ([["back", "Previous", -1], ["forward", "Next", 1]])) {
-    byId(id).title = `${name} ${isLesson ? "page" : "event"}`;
-    byId(id).setAttribute("aria-label", byId(id).title);
-    byId(id).addEventListener("click", () => advance(by));
-  }
+  byId("back").addEventListener("click", () => advance(-1));
+  byId("forward").addEventListener("click", () => advance(1));
   byId("play").addEventListener("click", playOrPause);
   byId("theme").addEventListener("click", toggleTheme);
   byId("help").addEventListener("click", () => keysDialog.showModal());
@@ -322,7 +369,7 @@ function listen() {
   // After a drag, the arrow keys turn the page again.
   slider.addEventListener("pointerup", () => slider.blur());
   document.addEventListener("keydown", onKey);
-  addEventListener("hashchange", () => openSection(linkedSection()));
+  addEventListener("hashchange", () => openSection(sectionAt(location.hash)));
   for (const query of [narrow, short]) query.addEventListener("change", showStep);
   listenForSwipes();
   listenForPrinting();
@@ -331,10 +378,10 @@ function listen() {
 async function main() {
   root.dataset.theme = matchMedia("(prefers-color-scheme: light)").matches ? "light" : "dark";
   film = await unpackFilm();
-  if (!isLesson) all(document, "h2, details pre").forEach((text) => setText(text, isolateNames(text.textContent ?? "")));
+  all(document, "body:not(.lesson) h2, .cell-run h2, details pre").forEach((text) => setText(text, isolateNames(text.textContent ?? "")));
   root.classList.add("ready");
   listen();
-  openSection(linkedSection() ?? sections.find((section) => section.classList.contains("start")) ?? sections[0]);
+  openSection(sectionAt(location.hash) ?? sections.find((section) => section.classList.contains("start")) ?? sections[0]);
 }
 
 main();

@@ -44,7 +44,7 @@ impl Rows {
 }
 
 /// A frame with its pictures and its words.
-#[derive(Serialize)]
+#[derive(PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub(super) struct Step {
     /// The indices of the shapes, in each format.

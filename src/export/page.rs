@@ -4,12 +4,14 @@
 //! (`assets/export`) shows one section at a time, and plays its pre-rendered frames below it. The Content Security Policy
 //! blocks the network and all other scripts, as a second defence after escaping.
 
+mod clips;
 mod code;
 mod lesson;
 mod link;
 mod outcomes;
 mod question;
 mod runs;
+mod summary;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;

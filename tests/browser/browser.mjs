@@ -88,11 +88,11 @@ export async function open(address, { width = 1440, height = 900, theme = 'dark'
 }
 
 /**
- * Opens a page on an emulated phone with its own cookies. Same-origin requests are allowed.
+ * Opens a page with its own cookies, by default on an emulated phone. Same-origin requests are allowed.
  * @type {(address: string, options?: object) => Promise<import('playwright-core').Page>}
  */
-export async function phone(address, { theme = 'dark' } = {}) {
-  const own = await context.browser().newContext({ viewport: { width: 390, height: 844 }, hasTouch: true, isMobile: true, colorScheme: theme });
+export async function phone(address, { width = PHONE.width, height = PHONE.height, theme = 'dark' } = {}) {
+  const own = await context.browser().newContext({ viewport: { width, height }, hasTouch: true, isMobile: width < DESKTOP.width, colorScheme: theme });
   own.setDefaultTimeout(TIMEOUT_MS);
   const page = await own.newPage();
   // The browser logs 429 responses and lost connections, which the page handles.
@@ -118,6 +118,9 @@ export async function phone(address, { theme = 'dark' } = {}) {
   await page.goto(address);
   return page;
 }
+
+/** @type {(page: import('playwright-core').Page) => Promise<string>} */
+export const shownId = (page) => page.getAttribute('.shown', 'id');
 
 /** The labels of the stage as one text. */
 export const stageText = (page) => page.$$eval('#picture text', (labels) => labels.map((label) => label.textContent).join(' '));

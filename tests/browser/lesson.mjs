@@ -1,5 +1,6 @@
 // The whole lesson: every page, every answer, the links and the score.
-import { BYTES_MAX, DESKTOP, PHONE, SIZES, audit, check, make, open, same, stageText, swipe, textWithoutScript, walk } from './browser.mjs';
+import { BYTES_MAX, DESKTOP, PHONE, SIZES, audit, check, make, open, same, shownId, stageText, swipe, textWithoutScript, walk } from './browser.mjs';
+import { summaryRuns } from './summary.mjs';
 import { CODE, LINK, NOT_A_WEB_LINK, TITLE, ownLesson } from './talk.mjs';
 
 export async function lessonPage() {
@@ -7,19 +8,40 @@ export async function lessonPage() {
   check('the lesson in 500 kB', bytes <= BYTES_MAX, bytes);
   await answerAll(address, DESKTOP, 'right');
   await answerAll(address, PHONE, 'wrong');
-  await answerOne(address);
-  await playback(address);
-  await navigation(address);
+  const pages = await outline(address);
+  await answerOne(address, pages);
+  await playback(address, pages);
+  await navigation(address, pages);
+  await summaryRuns(address);
   for (const size of SIZES) await everyPage(address, size);
   const text = await textWithoutScript(address);
-  check('without a script, it is a document', text.includes('A timeout is not a failure') && text.includes('retryscope starter'), text.slice(0, 200));
+  check('without a script, it is a document', pages.every(({ words }) => text.includes(words)) && text.includes('retryscope starter'), text.slice(0, 200));
   const own = make('own.html', 'export', '--lesson', ownLesson(), '--format', 'html');
   for (const size of [DESKTOP, PHONE]) await ownPages(own.address, size);
 }
 
 const forward = (page) => page.keyboard.press('ArrowRight');
-const shownId = (page) => page.getAttribute('.shown', 'id');
 const isPlaying = async (page) => (await page.getAttribute('#play', 'aria-label')) === 'Pause';
+
+/** @typedef {{id: string, chapter: string, kind: string, words: string, frames: number}} Outline */
+
+/** @type {(address: string) => Promise<Outline[]>} The main pages, so that no check depends on their numbers or their words. */
+async function outline(address) {
+  const page = await open(address);
+  const pages = await page.evaluate(async () => {
+    const bytes = Uint8Array.from(atob(document.getElementById('film').textContent), (character) => character.charCodeAt(0));
+    const { clips } = await new Response(new Blob([bytes]).stream().pipeThrough(new DecompressionStream('deflate'))).json();
+    return [...document.querySelectorAll('section')].filter(({ id }) => /^\d+$/.test(id)).map((section) => ({
+      id: section.id,
+      chapter: section.dataset.chapter,
+      kind: section.className.split(' ')[0],
+      words: section.querySelector('[dir]').textContent,
+      frames: clips[section.dataset.clip]?.length ?? 0,
+    }));
+  });
+  await page.close();
+  return pages;
+}
 
 /** The index of the first right or wrong option of the open question, from the hidden section after it. */
 const optionThatIs = (page, kind) => page.$$eval('.shown + section .options li', (all, kind) => all.findIndex((one) => one.classList.contains(kind)), kind);
@@ -60,24 +82,27 @@ async function answerAll(address, size, kind) {
   await page.close();
 }
 
-/** @type {(address: string) => Promise<void>} */
-async function answerOne(address) {
-  const page = await open(`${address}#3`, { reducedMotion: true });
+/** @type {(address: string, pages: Outline[]) => Promise<void>} */
+async function answerOne(address, pages) {
+  const first = pages.findIndex(({ kind }) => kind === 'question');
+  const page = await open(`${address}#${pages[first].id}`, { reducedMotion: true });
   await page.keyboard.press('1');
   await page.keyboard.press('1');
-  same('choosing twice shows the answer', await shownId(page), '4');
+  same('choosing twice shows the answer', await shownId(page), pages[first + 1].id);
   await page.keyboard.press('ArrowLeft');
-  await page.keyboard.press('3');
+  await page.keyboard.press('2');
   same('a revealed answer is final', await page.textContent('.shown [aria-pressed=true] b'), '1');
   await page.keyboard.press('End');
   same('one answer gives no score', await page.textContent('.shown .score'), '');
   await page.close();
 }
 
-/** @type {(address: string) => Promise<void>} The page's clock is fake, so that a slow machine sees the same. */
-async function playback(address) {
+/** @type {(address: string, pages: Outline[]) => Promise<void>} The page's clock is fake, so that a slow machine sees the same. */
+async function playback(address, pages) {
+  const first = pages.findIndex(({ kind }, n) => kind === 'question' && pages[n + 1].frames > 1 && pages[n + 2]?.frames > 1);
+  const [asked, answer, , afterNext] = pages.slice(first).map(({ id }) => id);
   // The clock belongs to a whole context.
-  const page = await open(`${address}#8`, { ownContext: true });
+  const page = await open(`${address}#${asked}`, { ownContext: true });
   await page.clock.install({ time: 0 });
   await page.clock.pauseAt(1e6);
   const question = await stageText(page);
@@ -85,37 +110,46 @@ async function playback(address) {
   await page.clock.runFor(60_000);
   same('playback stops at an open question', await stageText(page), question);
   await forward(page);
-  check('the question stays while its answer plays', await isPlaying(page) && await shownId(page) === '8');
+  check('the question stays while its answer plays', await isPlaying(page) && await shownId(page) === asked);
   await page.clock.runFor(60_000);
-  check('then the answer is shown', await shownId(page) === '9' && (await stageText(page)).includes('2 charges'));
+  check('then the answer is shown', await shownId(page) === answer && (await stageText(page)) !== question);
+  const seconds = async () => (await page.textContent('#clock')).split(':').reduce((sum, part) => 60 * sum + Number(part), 0);
+  const end = await seconds();
   await page.keyboard.press('<');
-  same('the clock steps back', await page.textContent('#clock'), '01:29');
+  same('the clock steps back', await seconds(), end - 1);
   await forward(page);
   check('the next page plays', await isPlaying(page));
   await forward(page);
-  same('one press moves on, even during an animation', await shownId(page), '11');
+  same('one press moves on, even during an animation', await shownId(page), afterNext);
   await page.close();
 }
 
-/** @type {(address: string) => Promise<void>} */
-async function navigation(address) {
-  const page = await open(`${address}#7`, { reducedMotion: true });
+/** @type {(address: string, pages: Outline[]) => Promise<void>} */
+async function navigation(address, pages) {
+  // A page with a stage to swipe on, which is not the last of its chapter.
+  const start = pages.findIndex(({ chapter, frames }, n) => n > 0 && frames > 0 && pages[n + 1]?.chapter === chapter);
+  const chapterStart = pages.find(({ chapter }) => chapter === pages[start].chapter).id;
+  const nextChapter = pages.slice(start).find(({ chapter }) => chapter !== pages[start].chapter).id;
+  const page = await open(`${address}#${pages[start].id}`, { reducedMotion: true });
   const step = async (name, act, id) => {
     await act();
     await page.waitForSelector(`.shown[id="${id}"]`);
     check(name, page.url().endsWith(`#${id}`), page.url());
   };
-  await step('a link opens its page', () => {}, '7');
-  await step('a swipe', () => swipe(page, -120), '8');
-  await step('the next chapter', () => page.keyboard.press(']'), '10');
-  await step('the previous chapter', () => page.keyboard.press('['), '6');
-  await step('the progress bar', () => page.locator('#progress a').nth(13).click(), '14');
-  await step("the browser's back button", () => page.goBack(), '6');
+  await step('a link opens its page', () => {}, pages[start].id);
+  await step('a swipe', () => swipe(page, -120), pages[start + 1].id);
+  await step('the next chapter', () => page.keyboard.press(']'), nextChapter);
+  await step('the previous chapter', () => page.keyboard.press('['), chapterStart);
+  await step('the progress bar', () => page.locator('#progress a').nth(pages.length - 2).click(), pages.at(-2).id);
+  await step("the browser's back button", () => page.goBack(), chapterStart);
   await page.keyboard.press('End');
   const last = await shownId(page);
   await step('paging stops before the advanced chapters', () => forward(page), last);
   await step('their link', () => page.click('.shown .ending a'), 'advanced-1');
   await step('back from them', () => page.keyboard.press('PageUp'), last);
+  await step('their link again', () => page.click('.shown .ending a'), 'advanced-1');
+  await step('their next page', () => forward(page), 'advanced-2');
+  await step('one key leads back from any of them', () => page.keyboard.press('Escape'), last);
   await step('the first page', () => page.keyboard.press('Home'), '1');
   await page.close();
 }

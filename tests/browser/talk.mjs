@@ -16,5 +16,16 @@ export function ownLesson() {
     { screen: 'text', link: NOT_A_WEB_LINK },
     { screen: 'text', title: 'Thank you', link: LINK },
   ];
-  return write('own-lesson.json', JSON.stringify({ title: 'My talk', about: 'A test.', chapters: [{ title: 'One', beats }] })).file;
+  return lessonFile('own-lesson.json', beats);
+}
+
+/** @type {() => string} Returns the path of a lesson whose two pages are the same summary. */
+export function twoSummaries() {
+  const summary = { run: { strategy: 'naive-retry', fault: 'none' }, at: 'end', screen: 'summary', say: ['All runs.'] };
+  return lessonFile('two-summaries.json', [summary, summary]);
+}
+
+/** @type {(name: string, beats: object[]) => string} */
+function lessonFile(name, beats) {
+  return write(name, JSON.stringify({ title: 'My talk', about: 'A test.', chapters: [{ title: 'One', beats }] })).file;
 }

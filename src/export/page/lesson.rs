@@ -1,26 +1,22 @@
-//! A whole lesson, with a section for each of its pages.
+//! A whole lesson, with a section for each of its pages and for each run of its summaries.
 
 use retryscope_core::internal::lesson::steps;
 use retryscope_core::internal::recipe;
 use retryscope_screen::internal::offers_next_steps;
 
-use super::{Keys, Page, code, link, outcomes, question};
+use super::clips::{Clips, discussed_code};
+use super::summary::Summaries;
+use super::{Keys, Page, code, link, question};
 use crate::export::film::{Film, Rows};
 use crate::export::markup::{Element, element};
-use crate::export::playback::{Pace, even_frames, frames};
-use crate::lesson::{Chat, MarkedRun, Pane, Roles, Slide};
+use crate::lesson::{Chat, Pane, Roles, Slide};
 use crate::model::Text;
 use crate::trace::Snapshot;
 use crate::tui::app::{App, Medium, Screen};
 use crate::tui::choice::StepDirection;
-use crate::tui::code::CodeView;
-use crate::tui::grid::Cell;
 use crate::tui::keys::Action;
 use crate::tui::lesson::{LessonState, PageKind};
 use crate::tui::theme::Appearance;
-
-/// About the speed of a lesson in the terminal.
-const PACE: Pace = Pace { event_ms: 200, tick_ms: 260, wait_ms: 1_200, wait_frames: 12 };
 
 const KEYS: Keys = &[
     ("← → PageUp PageDown", "Previous or next page"),
@@ -29,15 +25,8 @@ const KEYS: Keys = &[
     ("1 2 3 4", "Answer a question"),
     ("Space", "Play the page again, or pause"),
     ("< >", "Step the clock"),
-];
-
-/// What to do after the lesson: a goal and its command.
-const NEXT_STEPS: [(&str, &str); 5] = [
-    ("Fix your agent", recipe::COMMAND),
-    ("Guard MCP tools", "retryscope guard"),
-    ("Test your client", "retryscope lab"),
-    ("Test your service", "retryscope probe"),
-    ("Practise", "retryscope challenge"),
+    ("← →", "In a run of the summary: one tick back or forward"),
+    ("Esc", "Back from a run or from the advanced chapters"),
 ];
 
 /// Renders a lesson as one HTML page. The advanced chapters, if any, are linked from its last page.
@@ -45,32 +34,45 @@ pub fn lesson(lesson: &LessonState, ascii: bool) -> Result<String, String> {
     let mut app = App::with_lesson(lesson.clone(), Appearance { ascii, ..Appearance::default() })
         .map_err(|error| error.to_string())?;
     app.medium = Medium::Page;
-    let mut film = Film::new(Rows::SHARED);
-    let mut sections = part(&mut app, &mut film);
+    let mut recording =
+        Recording { film: Film::new(Rows::SHARED), clips: Clips::default(), summaries: Summaries::new(ascii) };
+    let mut sections = part(&mut app, &mut recording);
     app.update(Some(Action::Chapter(StepDirection::Forward)));
     if app.lesson_state().is_advanced() {
-        sections.extend(part(&mut app, &mut film));
+        sections.extend(part(&mut app, &mut recording));
     }
+    sections.extend(recording.summaries.into_sections());
     let title = &lesson.lesson.title;
-    Ok(Page { kind: "lesson", title, keys: &[KEYS], sections, aside: None, transcript: None }.html(&film))
+    Ok(Page { kind: "lesson", title, keys: &[KEYS], sections, aside: None, transcript: None }.html(&recording.film))
+}
+
+/// The pictures of the pages so far.
+struct Recording {
+    film: Film,
+    clips: Clips,
+    summaries: Summaries,
 }
 
 /// The pages from the current one to the end of the main lesson, or of the advanced chapters.
-fn part(app: &mut App, film: &mut Film) -> Vec<Element> {
-    let mut sections = vec![section(app, film)];
+fn part(app: &mut App, recording: &mut Recording) -> Vec<Element> {
+    let mut sections = vec![section(app, recording)];
     while !app.lesson_state().is_at_end() {
         app.update(Some(Action::PageForward));
-        sections.push(section(app, film));
+        sections.push(section(app, recording));
     }
     sections
 }
 
 /// The current page. Its ID is its number: `7`, or `advanced-7`.
-fn section(app: &mut App, film: &mut Film) -> Element {
-    let is_summary = app.screen == Screen::Summary;
-    let clip = (app.slide().is_none() && !is_summary).then(|| record(app, film));
+fn section(app: &mut App, recording: &mut Recording) -> Element {
+    let Recording { film, clips, summaries } = recording;
+    let is_summary = app.screen == Screen::Summary && app.slide().is_none();
+    let clip = (app.slide().is_none() && !is_summary).then(|| clips.record(app, film));
     let lesson = app.lesson_state();
     let (number, _) = lesson.progress();
+    let id = if lesson.is_advanced() { format!("advanced-{number}") } else { number.to_string() };
+    let figure =
+        if is_summary { Some(summaries.table(film, app.grid(), &lesson.beat().mark, &id)) } else { figure(app) };
     let kind = match (lesson.page().kind, app.slide()) {
         (PageKind::Question, _) => "question",
         (PageKind::Answer, _) => "answer",
@@ -78,7 +80,7 @@ fn section(app: &mut App, film: &mut Film) -> Element {
         _ => "plain",
     };
     let section = element("section")
-        .attribute("id", if lesson.is_advanced() { format!("advanced-{number}") } else { number.to_string() })
+        .attribute("id", id)
         .class(kind)
         .attribute("data-chapter", lesson.beat().chapter)
         .optional_attribute("data-clip", clip);
@@ -86,36 +88,8 @@ fn section(app: &mut App, film: &mut Film) -> Element {
         PageKind::Question => question::options(asked),
         _ => question::answers(asked, lesson.staging().headline.is_some()),
     });
-    section.child(text(app)).children(figure(app)).children(options).children(ending(lesson))
-}
-
-/// Records the page's animation, if it has one, and its picture. Returns the index of the clip.
-fn record(app: &mut App, film: &mut Film) -> usize {
-    app.hide_code();
-    let period = app.at()..=app.player.until().unwrap_or(app.at());
-    let staging = app.lesson_state().staging();
-    // The pauses and the marks on the timeline would give away the events of a hidden column.
-    let by_events = if staging.hide.is_empty() { frames(app.trace(), period.clone(), PACE).ok() } else { None };
-    let frames = by_events.unwrap_or_else(|| even_frames(period, PACE));
-    // A caption would describe what the page hides, and a question may ask what the agent believes.
-    let has_captions = staging.hide.is_empty()
-        && staging.chat.is_none()
-        && app.lesson_state().page().kind != PageKind::Question
-        && app.screen == Screen::Run;
-    let steps = frames.into_iter().map(|frame| {
-        let mut step = film.step(app, frame);
-        step.line = discussed_code(app).and_then(|code| code.lines.iter().position(|line| line.is_current));
-        if !has_captions {
-            (step.caption, step.tone) = (String::new(), "");
-        }
-        step
-    });
-    let steps = steps.collect();
-    film.add(steps)
-}
-
-fn discussed_code(app: &App) -> Option<CodeView> {
-    app.lesson_state().staging().code.as_ref().and_then(|_| app.code())
+    let hint = is_summary.then(|| element("p").class("hint").text("Select a cell to step through its run."));
+    section.child(text(app).children(hint)).children(figure).children(options).children(ending(lesson))
 }
 
 /// The chapter, the headline, the sentences and the source.
@@ -162,23 +136,12 @@ fn place(lesson: &LessonState) -> String {
     }
 }
 
-/// What the page shows besides its text and its stage.
+/// What a page other than a summary shows besides its text and its stage.
 fn figure(app: &App) -> Option<Element> {
     let lesson = app.lesson_state();
     match app.slide() {
         Some(Slide::Text { title, link }) => Some(text_slide(title.as_deref(), lesson.narration(), link.as_deref())),
         Some(Slide::Diagram(roles)) => Some(checklist(roles)),
-        None if app.screen == Screen::Summary => {
-            let grid = app.grid();
-            let is_marked = |Cell { strategy, fault }| {
-                let run = MarkedRun {
-                    strategy: grid.strategies[strategy].name.clone(),
-                    fault: grid.faults[fault].name.clone(),
-                };
-                lesson.beat().mark.contains(&run)
-            };
-            Some(outcomes::table(grid, is_marked, |_| None))
-        }
         _ => {
             let source = lesson.staging().source.as_deref().filter(|_| lesson.page().kind != PageKind::Question);
             let steps = lesson.staging().code.as_ref().map_or(&[][..], steps);
@@ -202,13 +165,12 @@ fn checklist(roles: &Roles) -> Element {
     element("dl").class("checklist").children(entries)
 }
 
-/// The recipe and the next steps on the last summary. The score and the link to the advanced chapters on a last page.
+/// The recipe and the next step on the last summary. The score and the link to the advanced chapters on a last page.
 fn ending(lesson: &LessonState) -> Option<Element> {
     let mut parts = Vec::new();
     if offers_next_steps(lesson) {
-        let step = |(goal, command)| element("li").text(format!("{goal} ")).child(element("code").text(command));
-        parts.push(element("div").class("recipe").child(element("b").text("Recipe: ")).text(recipe::SUMMARY));
-        parts.push(element("ul").attribute("aria-label", "Next steps").children(NEXT_STEPS.map(step)));
+        parts.push(element("div").class("recipe").text(recipe::SUMMARY));
+        parts.push(element("div").class("next-step").prose(recipe::NEXT_STEP));
     }
     if lesson.is_at_end() {
         let mut next = lesson.clone();

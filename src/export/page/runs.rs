@@ -66,7 +66,7 @@ fn section_id(scenario: &Scenario) -> String {
 }
 
 /// Records a run, and returns its title with its last caption.
-fn section(film: &mut Film, run: &Trace, title: &str, ascii: bool) -> Result<Element, String> {
+pub(super) fn section(film: &mut Film, run: &Trace, title: &str, ascii: bool) -> Result<Element, String> {
     let mut app = App::showing(run.clone(), LessonState::built_in(), Appearance { ascii, ..Appearance::default() });
     app.medium = Medium::Page;
     let frames = frames(run, Time::ZERO..=run.end(), PACE)?;

@@ -7,10 +7,11 @@ use base64::engine::general_purpose::STANDARD;
 use regex_lite::Regex;
 use retryscope::export::page;
 use retryscope::lesson::Talk;
-use retryscope::model::gallery;
 use retryscope::model::text::escape_markup;
+use retryscope::model::{Scenario, gallery};
 use retryscope::tui::lesson::{LessonState, PageKind};
 use retryscope_core::internal::recipe;
+use retryscope_screen::internal::offers_next_steps;
 use serde_json::{Value, json};
 
 use super::{run, scenario};
@@ -45,8 +46,20 @@ impl Page {
         Self::of_lesson(&LessonState::of_talk(Talk::from_json(&file.to_string()).expect("a lesson")))
     }
 
+    /// The sections other than the runs of a summary.
     fn sections(&self) -> Vec<&str> {
-        self.html.lines().filter(|line| line.starts_with("<section")).collect()
+        self.html.lines().filter(|line| line.starts_with("<section") && !line.contains("class=\"cell-run\"")).collect()
+    }
+
+    /// The section of each cell of a summary, row by row.
+    fn runs_of(&self, summary: &str) -> Vec<&str> {
+        let section = |cell: &str| {
+            let id = format!(" id=\"{}\"", between(cell, "<a href=\"#", "\""));
+            let found: Vec<&str> = self.html.lines().filter(|line| line.contains(&id)).collect();
+            assert_eq!(found.len(), 1, "{id}");
+            found[0]
+        };
+        between(summary, "<tbody>", "</tbody>").split("<td").skip(1).map(section).collect()
     }
 
     fn steps(&self, section: &str) -> &[Value] {
@@ -95,6 +108,10 @@ fn lesson_pages() -> Vec<(LessonState, &'static str)> {
     pages.into_iter().zip(LESSON.sections()).collect()
 }
 
+fn main_summary() -> (LessonState, &'static str) {
+    lesson_pages().into_iter().find(|(page, _)| offers_next_steps(page)).expect("a summary")
+}
+
 #[test]
 fn pages_are_small_and_self_contained() {
     LESSON.assert_small_and_self_contained();
@@ -112,7 +129,8 @@ fn each_page_of_the_lesson_has_its_link_its_words_and_only_its_own_code() {
             assert!(shows(section, sentence), "{sentence}: {section}");
         }
         assert_eq!(section.contains("<figure class=\"code"), staging.code.is_some(), "{section}");
-        assert_eq!(section.contains("<code>retryscope starter</code>"), page.is_at_end(), "{section}");
+        assert_eq!(section.contains("<code>retryscope starter</code>"), offers_next_steps(&page), "{section}");
+        assert!(page.beat().note.iter().all(|note| !shows(&LESSON.html, note)), "a presenter note is exported");
     }
 }
 
@@ -169,6 +187,26 @@ fn a_chat_after_a_title_shows_the_end_of_its_run_and_stands_still() {
 }
 
 #[test]
+fn pages_share_a_clip_only_if_their_pictures_are_the_same() {
+    let beat = |strategy: &str, fault: &str, headline: &str| {
+        let run = json!({ "strategy": strategy, "fault": fault });
+        json!({ "run": run, "at": "end", "headline": headline, "say": ["A run."] })
+    };
+    let page = Page::of_beats(&json!([
+        { "screen": "text", "title": "Hello" },
+        beat("verify-then-retry", "none", "Another run"),
+        beat("naive-retry", "lost-ack", "First"),
+        beat("verify-then-retry", "none", "Another run"),
+        beat("naive-retry", "lost-ack", "In other words"),
+        beat("new-key-per-attempt", "none", "Keys"),
+        beat("naive-retry", "lost-ack", "Now the stage says that it has no key"),
+    ]));
+    let [first, reworded, after_keys] = [2, 4, 6].map(|index| between(page.sections()[index], "data-clip=\"", "\""));
+    assert_eq!(first, reworded);
+    assert_ne!(first, after_keys);
+}
+
+#[test]
 fn a_closing_page_has_no_promotion_and_only_a_web_address_gets_a_qr_code() {
     // A link, whether it can be clicked, and whether it has a QR code.
     let links = [
@@ -210,15 +248,60 @@ fn a_diff_keeps_its_markers_and_code_stays_text() {
 
 #[test]
 fn the_summary_counts_the_sixteen_runs() {
-    let (_, summary) = lesson_pages().into_iter().find(|(page, _)| page.is_at_end()).expect("a last page");
-    let cell = Regex::new(r#"<div class="(\w+)"><b>. (\d) </b>"#).expect("a pattern");
+    let (page, summary) = main_summary();
+    let cell = Regex::new(r#" class="(\w+)"><b>. (\d) </b>"#).expect("a pattern");
     let found: Vec<String> = cell.captures_iter(summary).map(|cell| format!("{} {}", &cell[1], &cell[2])).collect();
     let of_run = |scenario| match run(&scenario).ledger().len() {
         1 => "good 1".to_owned(),
         charges => format!("bad {charges}"),
     };
-    assert_eq!(found, retryscope::model::Scenario::presets().map(of_run).collect::<Vec<_>>());
-    assert_eq!(summary.matches("<td class=\"marked\">").count(), 4);
+    assert_eq!(found, Scenario::presets().map(of_run).collect::<Vec<_>>());
+    assert_eq!(summary.matches("<td class=\"marked\">").count(), page.beat().mark.len());
+}
+
+#[test]
+fn the_summary_closes_with_the_recipe_and_one_next_step() {
+    let (_, ending) = main_summary().1.split_once("class=\"ending\"").expect("an ending");
+    assert!(shows(ending, recipe::SUMMARY) && shows(ending, recipe::NEXT_STEP), "{ending}");
+    assert_eq!(ending.matches("<code>").count(), 1, "{ending}");
+}
+
+#[test]
+fn each_cell_of_the_summary_opens_every_tick_of_its_run_and_leads_back() {
+    let (_, summary) = main_summary();
+    let sections = LESSON.runs_of(summary);
+    assert_eq!(sections.len(), 16);
+    for (section, scenario) in sections.into_iter().zip(Scenario::presets()) {
+        let run = run(&scenario);
+        assert!(shows(between(section, "<h2", "</h2>"), &run.title()), "{section}");
+        assert_eq!(between(section, "class=\"return\" href=\"#", "\""), between(summary, "id=\"", "\""));
+        let steps = LESSON.steps(section);
+        let ticks = steps.iter().filter(|step| step.get("isBetweenTicks").is_none()).map(|step| step["atMs"].clone());
+        assert!(ticks.eq((0..=run.end().as_ms()).step_by(1_000).map(Value::from)), "{}", run.title());
+        for format in FORMATS {
+            let words = LESSON.words(steps.last().expect("a step"), format);
+            assert!(words.contains(&format!("{} charge", run.ledger().len())), "{words}");
+        }
+    }
+}
+
+#[test]
+fn summaries_share_their_runs_unless_these_differ() {
+    let task = json!({ "id": "t", "tool": "charge", "args": { "customer": "initech", "amountCents": 700 } });
+    let summary = |strategy: Value| {
+        let run = json!({ "task": task, "strategy": strategy, "fault": "none" });
+        json!({ "run": run, "at": "end", "screen": "summary", "say": ["All runs."] })
+    };
+    // The speaker's own strategy adds a column, even if it has the name of a preset.
+    let own = json!({ "name": "naive-retry", "key": "none", "maxAttempts": 1 });
+    let page = Page::of_beats(&json!([summary(json!("naive-retry")), summary(own)]));
+    let [standard, extended] = [0, 1].map(|index| page.runs_of(page.sections()[index]));
+    assert_eq!(page.html.matches("class=\"cell-run\"").count(), 20);
+    assert!(extended.chunks(5).map(|row| &row[..4]).eq(standard.chunks(4)));
+    let last_words = |section| page.words(page.steps(section).last().expect("a step"), 0);
+    assert!(extended.iter().all(|section| last_words(section).contains("$7")));
+    let [naive, .., single] = extended[5..10] else { panic!("a row") };
+    assert!(last_words(naive).contains("2 charges") && last_words(single).contains("1 charge"));
 }
 
 #[test]
