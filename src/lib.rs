@@ -41,6 +41,8 @@ pub mod cli;
 #[doc(hidden)]
 pub mod export;
 #[doc(hidden)]
+pub mod internal;
+#[doc(hidden)]
 pub mod room;
 
 #[doc(hidden)]

@@ -1,10 +1,13 @@
 //! The room: a small web server on which an audience votes by phone.
 //!
-//! It serves the open question, the device's own result after the reveal, and the lesson's text and code pages. A device
-//! is identified by a random session cookie and has one vote per round, which it can change until the round closes.
-//! Storage is bounded, new voters are rate-limited per IP address, and forwarding headers are ignored.
+//! It serves the open question, the device's own result after the reveal, the lesson's text and code pages, and at the
+//! end the whole lesson as a file.
+//!
+//! A device is identified by a random session cookie and has one vote per round, which it can change until the round
+//! closes. Storage is bounded, new voters are rate-limited per IP address, and forwarding headers are ignored.
 
 mod ballot;
+pub(crate) mod handout;
 mod page;
 
 use std::io;
@@ -53,7 +56,7 @@ impl Room {
         let runtime = Builder::new_current_thread().enable_all().build()?;
         let shared = Arc::clone(&ballot);
         thread::Builder::new().name("room".to_owned()).spawn(move || {
-            // Connections are short-lived, so at the connection limit the oldest can always be dropped.
+            // At the connection limit the oldest is dropped, so that stalled downloads cannot keep a vote out.
             let serve = move |stream: TcpStream, from: SocketAddr, _| {
                 let ballot = Arc::clone(&shared);
                 async move { connection(stream, from.ip(), &ballot).await }
@@ -135,6 +138,9 @@ async fn handle(request: Request<Body>, from: IpAddr, ballot: &Mutex<Ballot>) ->
             page
         }
         (&Method::GET | &Method::HEAD, "/question") => question_response(&mut ballot.lock(), device, from),
+        (&Method::GET | &Method::HEAD, handout::PATH) => {
+            ballot.lock().handout.response().unwrap_or_else(message_response)
+        }
         (&Method::POST, "/vote") => match read_body(body, BODY_BYTES_MAX).await {
             Ok(body) => {
                 let counted = vote(&mut ballot.lock(), device, from, &head.headers, &body);
@@ -142,7 +148,7 @@ async fn handle(request: Request<Body>, from: IpAddr, ballot: &Mutex<Ballot>) ->
             }
             Err(wrong) => message_response((wrong.status, &wrong.message)),
         },
-        (_, "/" | "/question") => method_not_allowed("GET, HEAD"),
+        (_, "/" | "/question" | handout::PATH) => method_not_allowed("GET, HEAD"),
         (_, "/vote") => method_not_allowed("POST"),
         _ => message_response((StatusCode::NOT_FOUND, "not found")),
     };
@@ -167,10 +173,19 @@ fn question_response(ballot: &mut Ballot, device: Option<Device>, from: IpAddr) 
         json!({ "question": asked.number, "ask": asked.ask, "options": asked.options, "second": asked.is_second,
             "mine": mine })
     });
-    crate::lab::api::json(StatusCode::OK, &asked.unwrap_or_else(|| result(ballot, device)))
+    crate::lab::api::json(StatusCode::OK, &asked.unwrap_or_else(|| between_questions(ballot, device)))
 }
 
-/// The response while no question is open. It includes the current slide or, after a reveal, the device's result.
+/// The response while no question is open. Only this one offers the handout, which holds the answers.
+fn between_questions(ballot: &Ballot, device: Device) -> Value {
+    let mut state = result(ballot, device);
+    if let Some(offer) = ballot.handout.offer() {
+        state["lesson"] = json!(offer);
+    }
+    state
+}
+
+/// The current slide or, after a reveal, the device's result.
 fn result(ballot: &Ballot, device: Device) -> Value {
     if let Some(Slide { title, text, link, code, marked, .. }) = &ballot.slide {
         let slide = json!({ "title": title, "text": text, "link": link, "code": code, "marked": marked });

@@ -1,5 +1,8 @@
 //! Phone voting: the server's responses, its limits, and the speaker's screen.
 
+#[path = "room/handout.rs"]
+mod handout;
+
 use std::io::{Read, Write};
 use std::net::{IpAddr, Ipv4Addr, SocketAddr, TcpStream};
 use std::sync::{Arc, Barrier};

@@ -3,11 +3,12 @@
 /**
  * @typedef {{ask: string, options: string[], right: number, mine: ?number, why: string}} Result
  * @typedef {{title: ?string, text: string[], link: ?string, code: string[], marked: number[]}} Slide
- * @typedef {{question: ?number, ask?: string, options?: string[], second?: boolean, mine?: ?number, result?: Result, slide?: Slide}} State
+ * @typedef {{question: ?number, ask?: string, options?: string[], second?: boolean, mine?: ?number, result?: Result, slide?: Slide,
+ *   lesson?: "preparing" | "ready"}} State
  */
 
 /** @type {(id: string) => HTMLElement} */
-const byId = (id) => document.getElementById(id);
+const byId = (id) => /** @type {HTMLElement} */ (document.getElementById(id));
 /** @type {(text: string) => void} */
 const setStatus = (text) => { byId("status").textContent = text; };
 /**
@@ -17,13 +18,14 @@ const setStatus = (text) => { byId("status").textContent = text; };
 const request = (path, options) => fetch(path, { cache: "no-store", signal: AbortSignal.timeout?.(10000), ...options });
 
 let rendered = "";
+/** @type {?number | undefined} It is undefined until the buttons have been marked. */
 let myVote = null;
 // Incremented whenever the selection changes. Responses to older requests are ignored.
 let generation = 0;
 
 /** @param {State} state */
 function render(state) {
-  const content = JSON.stringify([state.question, state.ask, state.options, state.result, state.slide]);
+  const content = JSON.stringify([state.question, state.ask, state.options, state.result, state.slide, state.lesson]);
   if (content !== rendered) {
     rendered = content;
     generation += 1;
@@ -31,15 +33,31 @@ function render(state) {
     byId("count").hidden = !state.second;
     byId("slide").replaceChildren();
     if (state.result) renderResult(state.result);
-    else renderQuestion(state);
+    else if (state.question === null) renderPause(state);
+    else renderQuestion(state.question, state);
     if (state.slide) renderSlide(state.slide);
+    renderOffer(state);
   }
-  if (state.question !== null && state.mine !== myVote) select(state.mine);
+  if (state.question !== null && state.mine !== myVote) select(state.mine ?? null);
 }
 
 /** @param {State} state */
-function renderQuestion({ question, ask, options = [] }) {
-  byId("ask").textContent = ask ?? "Waiting for the next question";
+function renderPause({ lesson }) {
+  byId("ask").textContent = lesson ? "Thank you for taking part" : "Waiting for the next question";
+  byId("options").replaceChildren();
+  setStatus(lesson ? "" : "Keep this page open.");
+}
+
+/** @param {State} state The lesson as a file, once the talk has reached its summary. */
+function renderOffer({ lesson }) {
+  byId("lesson").hidden = !lesson;
+  byId("preparing").hidden = lesson !== "preparing";
+  byId("links").hidden = lesson !== "ready";
+}
+
+/** @type {(question: number, state: State) => void} */
+function renderQuestion(question, { ask = "", options = [] }) {
+  byId("ask").textContent = ask;
   byId("options").replaceChildren(...options.map((text, n) => {
     const button = document.createElement("button");
     button.type = "button";
@@ -47,7 +65,6 @@ function renderQuestion({ question, ask, options = [] }) {
     button.addEventListener("click", () => vote(question, n));
     return button;
   }));
-  if (!ask) setStatus("Keep this page open.");
 }
 
 /** @param {Slide} slide A text or code page of the lesson. */
@@ -66,7 +83,7 @@ function renderSlide({ title, text, link, code, marked }) {
     code.forEach((line, n) => add("div", line || " ", listing).classList.toggle("marked", marked.includes(n)));
   }
   // Any other scheme could run code or open a local file. A new tab keeps this page open for the next question.
-  if (/^https?:\/\//i.test(link ?? "")) Object.assign(add("a", link, add("p", "")), { href: link, target: "_blank", rel: "noreferrer" });
+  if (link && /^https?:\/\//i.test(link)) Object.assign(add("a", link, add("p", "")), { href: link, target: "_blank", rel: "noreferrer" });
   else if (link) add("p", link);
 }
 

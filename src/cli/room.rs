@@ -7,6 +7,7 @@ use clap::Args;
 
 use super::terminal::on_a_terminal;
 use crate::model::text::cause;
+use crate::room::handout::offer_lesson;
 use crate::room::{Room, address_here};
 use crate::tui::app::App;
 use crate::tui::ballot::Phones;
@@ -49,6 +50,9 @@ pub fn open(options: &RoomOptions, app: &mut App) -> Result<(), String> {
     } else {
         "Anyone on this network can join. Voting is anonymous."
     };
-    app.open_room(Phones::new(room, address, reach));
+    let phones = Phones::new(room.clone(), address, reach);
+    offer_lesson(&room, &phones, app.lesson_state())
+        .map_err(|error| format!("--room: cannot prepare the lesson for download ({})", cause(&error)))?;
+    app.open_room(phones);
     Ok(())
 }

@@ -7,6 +7,7 @@ use std::time::{Duration, Instant};
 
 use hyper::StatusCode;
 
+use super::handout::Handout;
 use crate::tui::ballot::{Question, Reveal, Slide};
 
 /// The most devices that may vote.
@@ -67,6 +68,7 @@ pub(super) struct Ballot {
     pub(super) open_question: Option<Question>,
     pub(super) revealed: Option<Reveal>,
     pub(super) slide: Option<Slide>,
+    pub(super) handout: Handout,
     voters: HashMap<Device, Voter>,
     addresses: HashMap<IpAddr, TokenBucket>,
     /// The rate limit for first-time voters, by address.
@@ -125,9 +127,10 @@ impl Ballot {
         self.addresses.entry(from).or_insert(TokenBucket { tokens: REQUEST_RATE.0, since: now }).take(REQUEST_RATE, now)
     }
 
-    /// Clears all votes, but keeps the voters registered.
+    /// Starts the talk again: clears all votes and withdraws the handout, but keeps the voters registered.
     pub(super) fn forget(&mut self) {
         self.voters.values_mut().for_each(|voter| voter.votes.clear());
+        self.handout.withdraw();
     }
 
     /// Creates an unguessable device ID. `RandomState` is seeded by the operating system.

@@ -1,5 +1,9 @@
 //! Items that retryscope's own crates and tests share. They are not part of the API, and can change in any release.
 
+use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
+
+use crate::tui::ballot::Phones;
 use crate::tui::{self, Program};
 
 /// Whether the terminal's background may change the theme that a program starts with.
@@ -14,6 +18,11 @@ pub enum ThemeChoice {
 /// Like [`tui::run`], with a choice of what a light terminal does to the theme.
 pub fn run(program: &mut impl Program, choice: ThemeChoice) -> Result<u8, tui::Error> {
     tui::run_with(program, choice)
+}
+
+/// A flag that is set whenever the talk that `phones` follow is on its summary. The caller may clear it.
+pub fn summary_signal(phones: &Phones) -> Arc<AtomicBool> {
+    Arc::clone(&phones.has_reached_summary)
 }
 
 /// Whether the open page of a lesson leads to the recipe and the tools.

@@ -1,13 +1,17 @@
-// Runs every check in one browser, and says how many passed. See .ci/browser.
+// Runs every check, or those named as arguments, in one browser, and says how many passed. See .ci/browser.
 import { launch, results, close } from './browser.mjs';
 import { runPages } from './runs.mjs';
 import { matrixPage } from './matrix.mjs';
 import { lessonPage } from './lesson.mjs';
 import { pictures, diagrams } from './still.mjs';
 import { room } from './room.mjs';
+import { handout } from './handout.mjs';
+
+const CHECKS = [runPages, matrixPage, lessonPage, pictures, diagrams, room, handout];
+const names = process.argv.slice(2);
 
 await launch();
-for (const check of [runPages, matrixPage, lessonPage, pictures, diagrams, room]) {
+for (const check of CHECKS.filter(({ name }) => names.length === 0 || names.includes(name))) {
   const began = Date.now();
   try {
     await check();

@@ -1,40 +1,11 @@
 // Phone voting end to end: two phones, and the lesson in a pseudo-terminal.
-import { spawn } from 'node:child_process';
-import { createServer } from 'node:net';
-import { TIMEOUT_MS, audit, check, phone, results, same } from './browser.mjs';
+import { audit, check, phone, results, same } from './browser.mjs';
+import { HOME, LEFT, RIGHT, present, turnToQuestion } from './presenter.mjs';
 import { CODE, LINK, NOT_A_WEB_LINK, TITLE, ownLesson } from './talk.mjs';
-
-const { PROGRAM } = process.env;
-const RIGHT = '\u001b[C';
-const LEFT = '\u001b[D';
-
-const free = () => new Promise((resolve) => {
-  const server = createServer().listen(0, '127.0.0.1', () => {
-    const { port } = server.address();
-    server.close(() => resolve(port));
-  });
-});
-
-/**
- * The lesson, or a quiz, on a terminal of its own.
- * @type {(what?: string) => Promise<{address: string, press: Function, end: Function}>}
- */
-async function lesson(what = '') {
-  const port = await free();
-  const command = `stty rows 34 cols 100; exec "${PROGRAM}" ${what} --room --port ${port}`;
-  const terminal = spawn('script', ['-qfec', command, '/dev/null'], { stdio: ['pipe', 'ignore', 'inherit'] });
-  const address = `http://127.0.0.1:${port}/`;
-  for (let tries = 0; tries < TIMEOUT_MS / 100; tries += 1) {
-    try {
-      if ((await fetch(address)).ok) break;
-    } catch { await new Promise((resolve) => { setTimeout(resolve, 100); }); }
-  }
-  return { address, press: (keys) => terminal.stdin.write(keys), end: () => terminal.stdin.end('qq') };
-}
 
 /** Clearing the answers resets a phone's vote, even if the same question stays open. */
 async function cleared() {
-  const { address, press, end } = await lesson('quiz');
+  const { address, press, end } = await present('quiz');
   const page = await phone(address, { theme: 'light' });
   const status = (text) => page.waitForFunction((text) => document.getElementById('status').textContent.startsWith(text), text);
   try {
@@ -43,7 +14,7 @@ async function cleared() {
     await status('Choose one.');
     await page.tap('#options button');
     await status('You voted for 1.');
-    press('\u001b[H\u001b[H');
+    press(HOME + HOME);
     await status('Choose one.');
   } catch (error) {
     results.fail('a vote that was cleared', error.stack ?? String(error));
@@ -59,7 +30,7 @@ const pressed = (page) => page.$$eval('#options button', (all) => all.findIndex(
 
 /** Phones follow the text and code pages of a speaker's own lesson. */
 async function slides() {
-  const { address, press, end } = await lesson(`--lesson "${ownLesson()}"`);
+  const { address, press, end } = await present(`--lesson "${ownLesson()}"`);
   const page = await phone(address);
   const turnTo = async (heading) => {
     press(RIGHT);
@@ -93,12 +64,11 @@ async function slides() {
 export async function room() {
   await cleared();
   await slides();
-  const { address, press, end } = await lesson();
+  const { address, press, end } = await present();
   const [one, other] = [await phone(address, { theme: 'dark' }), await phone(address, { theme: 'light' })];
   try {
     same('nothing is asked at first', await ask(one), 'Waiting for the next question');
-    press(RIGHT); // closes the join screen
-    press(']]'); // the first question
+    await turnToQuestion({ address, press });
     await one.waitForSelector('#options button');
     await other.waitForSelector('#options button');
     const first = await ask(one);

@@ -1,6 +1,8 @@
 //! The interface between a lesson and the phone voting server.
 
 use std::fmt::Debug;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use retryscope_core::internal::lesson::steps;
@@ -102,11 +104,21 @@ pub struct Phones {
     pub has_colours: bool,
     pub most_of_one_address: usize,
     pub(super) asked: Option<Question>,
+    /// Shared with the voting server, which then offers the lesson as a file.
+    pub(crate) has_reached_summary: Arc<AtomicBool>,
 }
 
 impl Phones {
     pub fn new(ballot: impl Ballot + 'static, address: String, reach: &'static str) -> Self {
-        Self { ballot: Box::new(ballot), address, reach, has_colours: true, most_of_one_address: 0, asked: None }
+        Self {
+            ballot: Box::new(ballot),
+            address,
+            reach,
+            has_colours: true,
+            most_of_one_address: 0,
+            asked: None,
+            has_reached_summary: Arc::default(),
+        }
     }
 
     /// Sends the current answer to the phones if it is visible on the main screen, and withdraws it otherwise.
@@ -138,6 +150,10 @@ impl Phones {
             self.ballot.ask(asked);
         }
         self.ballot.show(if is_shown { Slide::of(lesson) } else { None });
+        // A lesson without a summary ends on its last page.
+        if !lesson.is_advanced() && (lesson.offers_next_steps() || lesson.is_at_end()) {
+            self.has_reached_summary.store(true, Ordering::Relaxed);
+        }
         lesson.take_votes(|beat, count, options| self.ballot.votes(round_number(beat, count), options));
         self.most_of_one_address = self.ballot.most_of_one_address(round_number(page.beat, count));
     }

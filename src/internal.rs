@@ -1,0 +1,3 @@
+//! Items that retryscope's own tests use. They are not part of the API, and can change in any release.
+
+pub use crate::room::handout::offer_lesson;

@@ -1,0 +1,66 @@
+// The program with `--room`, in a pseudo-terminal of its own.
+import { spawn } from 'node:child_process';
+import { createServer } from 'node:net';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { TIMEOUT_MS } from './browser.mjs';
+
+export const RIGHT = '\u001b[C';
+export const LEFT = '\u001b[D';
+export const HOME = '\u001b[H';
+export const END = '\u001b[F';
+
+/** @type {() => Promise<number>} */
+const freePort = () => new Promise((resolve) => {
+  const server = createServer().listen(0, '127.0.0.1', () => {
+    const { port } = server.address();
+    server.close(() => resolve(port));
+  });
+});
+
+/**
+ * Starts the lesson, or a quiz, on its join screen.
+ * @type {(what?: string) => Promise<{address: string, press: (keys: string) => void, end: () => void}>}
+ */
+export async function present(what = '') {
+  const port = await freePort();
+  const command = `stty rows 34 cols 100; exec "${process.env.PROGRAM}" ${what} --room --port ${port}`;
+  const terminal = spawn('script', ['-qfec', command, '/dev/null'], { stdio: ['pipe', 'ignore', 'inherit'] });
+  const address = `http://127.0.0.1:${port}/`;
+  for (let tries = 0; tries < TIMEOUT_MS / 100; tries += 1) {
+    try {
+      if ((await fetch(address)).ok) break;
+    } catch { await sleep(100); }
+  }
+  return { address, press: (keys) => terminal.stdin.write(keys), end: () => terminal.stdin.end('qq') };
+}
+
+/**
+ * Turns pages until a question is open, and returns the state that a voter gets.
+ * @type {(talk: {address: string, press: (keys: string) => void}) => Promise<{question: number}>}
+ */
+export async function turnToQuestion({ address, press }) {
+  const { ask } = await voter(address);
+  for (let turns = 0; turns < 100; turns += 1) {
+    press(RIGHT);
+    for (let looks = 0; looks < 10; looks += 1) {
+      await sleep(100);
+      const found = await ask();
+      if (found.question !== null) return found;
+    }
+  }
+  throw new Error('The lesson asks no question.');
+}
+
+/**
+ * Joins the room without a browser.
+ * @type {(address: string) => Promise<{ask: () => Promise<object>, vote: (question: number, option: number) => Promise<number>}>}
+ */
+export async function voter(address) {
+  const page = await fetch(address);
+  await page.arrayBuffer();
+  const headers = { cookie: page.headers.get('set-cookie').split(';')[0], 'content-type': 'application/json' };
+  return {
+    ask: async () => (await fetch(`${address}question`, { headers })).json(),
+    vote: async (question, option) => (await fetch(`${address}vote`, { method: 'POST', headers, body: JSON.stringify({ question, option }) })).status,
+  };
+}
