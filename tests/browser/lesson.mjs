@@ -23,7 +23,7 @@ export async function lessonPage() {
 const forward = (page) => page.keyboard.press('ArrowRight');
 const isPlaying = async (page) => (await page.getAttribute('#play', 'aria-label')) === 'Pause';
 
-/** @typedef {{id: string, chapter: string, kind: string, words: string, frames: number}} Outline */
+/** @typedef {{id: string, chapter: string, kind: string, words: string, ticks: string[]}} Outline */
 
 /** @type {(address: string) => Promise<Outline[]>} The main pages, so that no check depends on their numbers or their words. */
 async function outline(address) {
@@ -36,7 +36,7 @@ async function outline(address) {
       chapter: section.dataset.chapter,
       kind: section.className.split(' ')[0],
       words: section.querySelector('[dir]').textContent,
-      frames: clips[section.dataset.clip]?.length ?? 0,
+      ticks: (clips[section.dataset.clip] ?? []).filter(({ isBetweenTicks }) => !isBetweenTicks).map(({ clock }) => clock),
     }));
   });
   await page.close();
@@ -99,7 +99,7 @@ async function answerOne(address, pages) {
 
 /** @type {(address: string, pages: Outline[]) => Promise<void>} The page's clock is fake, so that a slow machine sees the same. */
 async function playback(address, pages) {
-  const first = pages.findIndex(({ kind }, n) => kind === 'question' && pages[n + 1].frames > 1 && pages[n + 2]?.frames > 1);
+  const first = pages.findIndex(({ kind }, n) => kind === 'question' && pages[n + 1].ticks.length > 1 && pages[n + 2]?.ticks.length > 1);
   const [asked, answer, , afterNext] = pages.slice(first).map(({ id }) => id);
   // The clock belongs to a whole context.
   const page = await open(`${address}#${asked}`, { ownContext: true });
@@ -113,10 +113,8 @@ async function playback(address, pages) {
   check('the question stays while its answer plays', await isPlaying(page) && await shownId(page) === asked);
   await page.clock.runFor(60_000);
   check('then the answer is shown', await shownId(page) === answer && (await stageText(page)) !== question);
-  const seconds = async () => (await page.textContent('#clock')).split(':').reduce((sum, part) => 60 * sum + Number(part), 0);
-  const end = await seconds();
   await page.keyboard.press('<');
-  same('the clock steps back', await seconds(), end - 1);
+  same('the clock steps back', await page.textContent('#clock'), pages[first + 1].ticks.at(-2));
   await forward(page);
   check('the next page plays', await isPlaying(page));
   await forward(page);
@@ -127,7 +125,7 @@ async function playback(address, pages) {
 /** @type {(address: string, pages: Outline[]) => Promise<void>} */
 async function navigation(address, pages) {
   // A page with a stage to swipe on, which is not the last of its chapter.
-  const start = pages.findIndex(({ chapter, frames }, n) => n > 0 && frames > 0 && pages[n + 1]?.chapter === chapter);
+  const start = pages.findIndex(({ chapter, ticks }, n) => n > 0 && ticks.length > 0 && pages[n + 1]?.chapter === chapter);
   const chapterStart = pages.find(({ chapter }) => chapter === pages[start].chapter).id;
   const nextChapter = pages.slice(start).find(({ chapter }) => chapter !== pages[start].chapter).id;
   const page = await open(`${address}#${pages[start].id}`, { reducedMotion: true });

@@ -62,12 +62,16 @@ async function everyCell(address, size, runs) {
 async function oneRun(address, size) {
   const name = `a run of the summary at ${size.width}x${size.height}`;
   const page = await openSummary(address, size);
-  const broken = await page.$$eval(`${CELLS} :is(span, small)`, (labels) => labels.filter((label) => {
-    const range = document.createRange();
-    range.selectNode(label.lastChild);
-    return new Set([...range.getClientRects()].map(({ top }) => top)).size > 1;
-  }).map((label) => label.textContent));
-  check(`${name}: no word of a cell is broken`, broken.length === 0, broken);
+  const broken = await page.$$eval('.shown .outcomes :is(th, span, small)', (labels) => labels.flatMap(({ lastChild: text }) => {
+    const isBroken = ({ 0: word, index }) => {
+      const range = document.createRange();
+      range.setStart(text, index);
+      range.setEnd(text, index + word.length);
+      return new Set([...range.getClientRects()].map(({ top }) => top)).size > 1;
+    };
+    return [...text.data.matchAll(/\w+/g)].filter(isBroken).map(([word]) => word);
+  }));
+  check(`${name}: no word of the table is broken`, broken.length === 0, broken);
   await openCell(page, 9);
   const link = await page.locator('.shown .return').boundingBox();
   check(`${name}: the link back is in view, and fits a finger`, link.y >= 0 && link.y + link.height <= size.height && link.height >= 40, link);
