@@ -152,8 +152,8 @@ impl Lesson {
     /// The optional chapters that the last page of the built-in lesson links to.
     pub fn advanced() -> Self {
         let [_, advanced] = Talk::built_in().split();
-        let about = "Key expiry, crashes, races and hidden SDK retries can all defeat an idempotency key.";
-        Self { title: Text::new("When a key is not enough"), about: Text::new(about), ..advanced }
+        let about = "Answers about operation IDs, crashes, key expiry, SDK retries and the service's half of the fix.";
+        Self { title: Text::new("Questions from the audience"), about: Text::new(about), ..advanced }
     }
 
     /// The lesson without its extra chapters. Empty if all chapters are extra.

@@ -6,8 +6,8 @@ pub use crate::lesson::retelling::quiz_about;
 use crate::lesson::retelling::retell;
 use crate::lesson::rewording::Rewording;
 pub use crate::lesson::staging::Step;
-use crate::lesson::{Code, Listing};
-use crate::model::Task;
+use crate::lesson::{BeatStaging, Code, Listing};
+use crate::model::{SimDuration, Task, Text};
 
 /// The numbered steps of a page's code, in order. Generated code has none.
 pub fn steps(code: &Code) -> &[Step] {
@@ -15,6 +15,16 @@ pub fn steps(code: &Code) -> &[Step] {
         Code::Own(Listing { steps, .. }) => steps,
         Code::Harness | Code::Service => &[],
     }
+}
+
+/// The presenter note of a beat's answer page, if it has its own.
+pub const fn answer_note(beat: &BeatStaging) -> Option<&Text> {
+    beat.answer_note.as_ref()
+}
+
+/// The time that the speaker plans for a beat's whole chapter.
+pub const fn chapter_duration(beat: &BeatStaging) -> Option<SimDuration> {
+    beat.chapter_duration
 }
 
 /// A built-in challenge, with `task` in its scenario and its texts.

@@ -84,7 +84,7 @@ fn resolve(lesson: &Outline, document: &json::Document<'_>) -> Resolver {
         resolver.error("chapters", "found no chapters, allowed: at least one");
     }
     resolver.check_advanced_chapters(&lesson.chapters);
-    for (chapter, ChapterOutline { title, beats, .. }) in lesson.chapters.iter().enumerate() {
+    for (chapter, outline @ ChapterOutline { title, beats, .. }) in lesson.chapters.iter().enumerate() {
         resolver.check_text(format!("chapters[{chapter}].title"), title, limits::CHAPTER);
         if *beats == 0 {
             resolver.error(format!("chapters[{chapter}].beats"), "found no beats, allowed: at least one");
@@ -92,7 +92,7 @@ fn resolve(lesson: &Outline, document: &json::Document<'_>) -> Resolver {
         for n in 0..*beats {
             let path = format!("chapters[{chapter}].beats[{n}]");
             match read_beat(document, &path, &lesson.task) {
-                Ok(beat) => resolver.beat(&path, chapter, title, beat),
+                Ok(beat) => resolver.beat(&path, chapter, outline, beat),
                 // Later beats that inherit this run cannot be resolved either.
                 Err(errors) => {
                     resolver.errors.extend(errors);
@@ -178,8 +178,8 @@ impl Resolver {
         self.check_text(path, &paragraph(sentences), limits::SAY);
     }
 
-    fn beat(&mut self, path: &str, chapter: usize, title: &Text, beat: Beat) {
-        let staging = self.staging(path, &beat);
+    fn beat(&mut self, path: &str, chapter: usize, outline: &ChapterOutline, beat: Beat) {
+        let staging = self.staging(path, outline, &beat);
         match &beat.say {
             _ if beat.screen == ScreenName::Text => {}
             Some(say) => self.check_narration(path, say),
@@ -208,7 +208,7 @@ impl Resolver {
         self.staging.push(staging);
         self.beats.push(ResolvedBeat {
             chapter,
-            title: title.clone(),
+            title: outline.title.clone(),
             scenario: self.runs[run].0.clone(),
             screen: beat.screen.view(),
             at,

@@ -6,7 +6,7 @@ use strum::Display;
 use super::moment::Moment;
 use super::{Chat, Choice, Code, MarkedRun, Pane, Roles, Versus, View, count};
 use crate::model::by_name::present;
-use crate::model::{Scenario, Task, Text};
+use crate::model::{Scenario, SimDuration, Task, Text};
 
 /// A lesson without its beats, which are read one by one so that all errors are reported at once.
 #[derive(Deserialize)]
@@ -21,13 +21,19 @@ pub(super) struct Outline {
 }
 
 #[derive(Deserialize)]
-#[serde(deny_unknown_fields)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub(super) struct ChapterOutline {
     pub(super) title: Text,
     #[serde(default)]
     pub(super) extra: bool,
     #[serde(default)]
     pub(super) advanced: bool,
+    /// The time that the speaker plans for this chapter.
+    #[serde(default, deserialize_with = "present")]
+    pub(super) duration: Option<SimDuration>,
+    /// The same under `--short`, if it differs.
+    #[serde(default, deserialize_with = "present")]
+    pub(super) short_duration: Option<SimDuration>,
     #[serde(deserialize_with = "count")]
     pub(super) beats: usize,
 }
@@ -138,6 +144,9 @@ pub(super) struct Reveal {
     /// The narration of the answer page. It may be omitted below a headline.
     #[serde(default, deserialize_with = "present")]
     pub(super) say: Option<Vec<Text>>,
+    /// Without one, the answer page has the note of its question.
+    #[serde(default, deserialize_with = "present")]
+    pub(super) note: Option<Text>,
     #[serde(default, deserialize_with = "present")]
     pub(super) versus: Option<Versus>,
     #[serde(default)]

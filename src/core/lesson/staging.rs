@@ -4,7 +4,7 @@ use serde::{Deserialize, Deserializer};
 
 use super::Pane;
 use crate::model::by_name::present;
-use crate::model::{Fault, Scenario, Text, json};
+use crate::model::{Fault, Scenario, SimDuration, Text, json};
 
 /// The presentation of one page. The default is the run screen with nothing emphasised.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -38,6 +38,12 @@ pub struct BeatStaging {
     pub page: Staging,
     /// The answer to its question.
     pub answer: Staging,
+    /// The presenter note of the answer, if it has its own.
+    pub(crate) answer_note: Option<Text>,
+    /// The time planned for the beat's whole chapter.
+    pub(crate) chapter_duration: Option<SimDuration>,
+    /// The same for [`Talk::short`](super::Talk::short).
+    pub(crate) short_chapter_duration: Option<SimDuration>,
 }
 
 /// The page's run again, under another fault.

@@ -1,11 +1,14 @@
 //! The arguments of a tool call.
 
+use std::fmt;
+use std::hash::{Hash, Hasher};
 use std::sync::Arc;
 
-use serde::{Deserialize, Deserializer, Serialize};
+use serde::de::{MapAccess, Visitor};
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use serde_json::{Map, Value};
 
-use super::by_name::{present, schema};
+use super::by_name::schema;
 use super::json;
 use super::number::thousands;
 use super::text::Text;
@@ -18,9 +21,16 @@ pub fn payee(args: &Map<String, Value>) -> Option<String> {
 /// The arguments of a tool call: any JSON object. If present, `customer` is a string and `amountCents` an amount.
 ///
 /// Cloning is cheap, because a search copies a scenario thousands of times.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-#[serde(from = "Fields")]
-pub struct Args(Arc<Map<String, Value>>);
+#[derive(Clone, Debug)]
+pub struct Args(Arc<Arguments>);
+
+#[derive(Debug)]
+struct Arguments {
+    by_name: Map<String, Value>,
+    /// The names in the order of their file, or none if they came from elsewhere. Only people see this order: it
+    /// affects neither equality nor keys.
+    written_order: Vec<String>,
+}
 
 impl Args {
     /// The largest amount in cents that can be charged: a hundred million of the currency.
@@ -28,6 +38,10 @@ impl Args {
 
     /// Fails if `customer` is not a string, or `amountCents` is not between 1 and [`Args::AMOUNT_MAX`].
     pub fn new(map: Map<String, Value>) -> Result<Self, String> {
+        Self::validate(&map).map(|()| Self::in_order(map, Vec::new()))
+    }
+
+    fn validate(map: &Map<String, Value>) -> Result<(), String> {
         if let Some(found) = map.get("customer").filter(|customer| !customer.is_string()) {
             return Err(format!("customer: found {found}, allowed: a string"));
         }
@@ -35,36 +49,48 @@ impl Args {
             Some(found) if !found.as_u64().is_some_and(|cents| (1..=Self::AMOUNT_MAX).contains(&cents)) => Err(
                 format!("amountCents: found {found}, allowed: a whole number of cents from 1 to {}", Self::AMOUNT_MAX),
             ),
-            _ => Ok(Self(map.into())),
+            _ => Ok(()),
         }
     }
 
     /// The arguments of a simple charge.
     pub fn of(customer: &str, amount_cents: u64) -> Self {
         let both = [("customer", Value::from(customer)), ("amountCents", Value::from(amount_cents))];
-        Self(Arc::new(both.map(|(name, value)| (name.to_owned(), value)).into_iter().collect()))
+        Self::in_order(both.map(|(name, value)| (name.to_owned(), value)).into_iter().collect(), Vec::new())
+    }
+
+    fn in_order(by_name: Map<String, Value>, written_order: Vec<String>) -> Self {
+        Self(Arc::new(Arguments { by_name, written_order }))
+    }
+
+    /// The names in the order of their file, or else sorted.
+    pub(crate) fn names(&self) -> impl Iterator<Item = &str> {
+        let Arguments { by_name, written_order } = &*self.0;
+        written_order.iter().chain(by_name.keys().filter(|_| written_order.is_empty())).map(String::as_str)
     }
 
     /// The arguments by name.
     pub fn map(&self) -> &Map<String, Value> {
-        &self.0
+        &self.0.by_name
     }
 
     /// The `customer` argument, sanitised for display.
     pub fn customer(&self) -> Option<Text> {
-        self.0.get("customer").and_then(Value::as_str).map(Text::new)
+        self.map().get("customer").and_then(Value::as_str).map(Text::new)
     }
 
     /// The `amountCents` argument, from 1 to [`Args::AMOUNT_MAX`].
     pub fn amount_cents(&self) -> Option<u64> {
-        self.0.get("amountCents").and_then(Value::as_u64)
+        self.map().get("amountCents").and_then(Value::as_u64)
     }
 
     /// A copy with the fields of `patch` added or replaced. Validates like [`Args::new`].
     pub fn patched(&self, patch: &Map<String, Value>) -> Result<Self, String> {
         let mut map = self.map().clone();
         map.extend(patch.iter().map(|(name, value)| (name.clone(), value.clone())));
-        Self::new(map)
+        let added = patch.keys().filter(|name| !self.map().contains_key(*name)).cloned();
+        let order = self.0.written_order.iter().cloned().chain(added.filter(|_| !self.0.written_order.is_empty()));
+        Self::validate(&map).map(|()| Self::in_order(map, order.collect()))
     }
 
     /// The arguments as a JSON object.
@@ -82,23 +108,56 @@ schema!(Args, |generator| {
     })
 });
 
-/// Gives `customer` and `amountCents` their own types, so that an error names the field.
-#[derive(Deserialize)]
-#[serde(rename_all = "camelCase")]
-struct Fields {
-    #[serde(default, deserialize_with = "present")]
-    customer: Option<String>,
-    #[serde(default, deserialize_with = "present")]
-    amount_cents: Option<Cents>,
-    #[serde(flatten)]
-    others: Map<String, Value>,
+impl PartialEq for Args {
+    fn eq(&self, other: &Self) -> bool {
+        Arc::ptr_eq(&self.0, &other.0) || self.map() == other.map()
+    }
 }
 
-impl From<Fields> for Args {
-    fn from(Fields { customer, amount_cents, others: mut map }: Fields) -> Self {
-        map.extend(customer.map(|customer| ("customer".to_owned(), customer.into())));
-        map.extend(amount_cents.map(|Cents(cents)| ("amountCents".to_owned(), cents.into())));
-        Self(map.into())
+impl Eq for Args {}
+
+impl Hash for Args {
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        self.map().hash(state);
+    }
+}
+
+impl Serialize for Args {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.collect_map(self.names().map(|name| (name, &self.map()[name])))
+    }
+}
+
+impl<'de> Deserialize<'de> for Args {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        deserializer.deserialize_map(ArgsVisitor)
+    }
+}
+
+/// Reads `customer` and `amountCents` as their own types, so that an error names the field.
+struct ArgsVisitor;
+
+impl<'de> Visitor<'de> for ArgsVisitor {
+    type Value = Args;
+
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("an object")
+    }
+
+    fn visit_map<A: MapAccess<'de>>(self, mut fields: A) -> Result<Args, A::Error> {
+        let mut by_name = Map::new();
+        let mut written_order = Vec::new();
+        while let Some(name) = fields.next_key::<String>()? {
+            let value = match name.as_str() {
+                "customer" => fields.next_value::<String>()?.into(),
+                "amountCents" => fields.next_value::<Cents>()?.0.into(),
+                _ => fields.next_value()?,
+            };
+            if by_name.insert(name.clone(), value).is_none() {
+                written_order.push(name);
+            }
+        }
+        Ok(Args::in_order(by_name, written_order))
     }
 }
 

@@ -150,7 +150,7 @@ impl Effect {
         let names: Vec<&str> = match self.shows.as_slice() {
             [] if map.contains_key("amountCents") => usual.collect(),
             // Observed runs store the tool's name among the arguments.
-            [] => map.keys().map(String::as_str).filter(|name| *name != "tool").take(SHOWN_MAX).collect(),
+            [] => args.names().filter(|name| *name != "tool").take(SHOWN_MAX).collect(),
             shows => shows.iter().map(|name| &**name).filter(|name| map.contains_key(*name)).collect(),
         };
         names.iter().map(|name| Self::part(name, &map[*name])).collect()

@@ -34,6 +34,7 @@ mod deprecated;
 mod document;
 mod error;
 mod helpers;
+mod order;
 mod path;
 mod source;
 mod syntax;

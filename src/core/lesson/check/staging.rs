@@ -1,7 +1,7 @@
 //! Validates the fields of a beat that say how it is presented.
 
 use super::Resolver;
-use crate::lesson::form::{Beat, ScreenName};
+use crate::lesson::form::{Beat, ChapterOutline, ScreenName};
 use crate::lesson::staging::Step;
 use crate::lesson::{BeatStaging, Code, Finding, Listing, Pane, Slide, Staging, Versus, limits};
 use crate::model::Text;
@@ -13,7 +13,7 @@ const STEPS_MAX: usize = 9;
 const TEXT_PARAGRAPHS_MAX: usize = 20;
 
 impl Resolver {
-    pub(super) fn staging(&mut self, path: &str, beat: &Beat) -> BeatStaging {
+    pub(super) fn staging(&mut self, path: &str, chapter: &ChapterOutline, beat: &Beat) -> BeatStaging {
         self.check_fields_of_screen(path, beat);
         self.check_code(path, beat.code.as_ref(), beat.screen);
         if let Some(chat) = &beat.chat {
@@ -65,7 +65,17 @@ impl Resolver {
                 ..Staging::default()
             }
         });
-        BeatStaging { page, answer }
+        let answer_note = beat.question.as_ref().and_then(|question| question.reveal.note.clone());
+        if let Some(note) = &answer_note {
+            self.check_text(format!("{path}.question.reveal.note"), note, limits::NOTE);
+        }
+        BeatStaging {
+            page,
+            answer,
+            answer_note,
+            chapter_duration: chapter.duration,
+            short_chapter_duration: chapter.short_duration.or(chapter.duration),
+        }
     }
 
     fn check_heading(&mut self, path: &str, headline: Option<&Text>, versus: Option<&Versus>) {

@@ -1,26 +1,37 @@
 //! A serde deserializer over a JSON value that tracks error paths and rejects arrays for structs.
 
 use std::iter::Enumerate;
-use std::slice;
+use std::{slice, vec};
 
 use serde::de::value::{BorrowedStrDeserializer, MapAccessDeserializer};
 use serde::de::{DeserializeSeed, Deserializer, MapAccess, SeqAccess, Visitor};
 use serde::forward_to_deserialize_any;
-use serde_json::{Map, Value, map};
+use serde_json::{Map, Value};
 
 use super::error::{Error, one_of, quote};
+use super::order::Order;
 
 /// Rename an enum to this with `#[serde(rename)]` to select its variant by the presence of a field.
 const BY_MEMBER: &str = "by member";
 
 #[derive(Clone, Copy)]
-pub(super) struct Strict<'de>(pub(super) &'de Value);
+pub(super) struct Strict<'de> {
+    pub(super) value: &'de Value,
+    /// The order in which the fields of objects are visited.
+    pub(super) order: &'de Order,
+}
+
+impl<'de> Strict<'de> {
+    pub(super) const fn sorted(value: &'de Value) -> Self {
+        Self { value, order: &Order::Sorted }
+    }
+}
 
 impl<'de> Deserializer<'de> for Strict<'de> {
     type Error = Error;
 
     fn deserialize_any<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Error> {
-        match self.0 {
+        match self.value {
             Value::Null => visitor.visit_unit(),
             Value::Bool(value) => visitor.visit_bool(*value),
             Value::Number(number) => match (number.as_u64(), number.as_i64()) {
@@ -30,18 +41,18 @@ impl<'de> Deserializer<'de> for Strict<'de> {
             },
             Value::String(text) => visitor.visit_borrowed_str(text),
             Value::Array(items) => {
-                let mut rest = Items(items.iter().enumerate());
-                let value = visitor.visit_seq(&mut rest)?;
+                let mut access = Items { rest: items.iter().enumerate(), order: self.order };
+                let value = visitor.visit_seq(&mut access)?;
                 // Fixed-size arrays must not have leftover items.
                 let more = |(taken, _)| Error::found(format!("{} items", items.len()), format!("{taken} items"));
-                rest.0.next().map_or(Ok(value), |left| Err(more(left)))
+                access.rest.next().map_or(Ok(value), |left| Err(more(left)))
             }
-            Value::Object(map) => visitor.visit_map(Members::of(map)),
+            Value::Object(map) => visitor.visit_map(Members::of(map, self.order)),
         }
     }
 
     fn deserialize_option<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Error> {
-        if self.0.is_null() { visitor.visit_none() } else { visitor.visit_some(self) }
+        if self.value.is_null() { visitor.visit_none() } else { visitor.visit_some(self) }
     }
 
     fn deserialize_newtype_struct<V: Visitor<'de>>(self, _: &'static str, visitor: V) -> Result<V::Value, Error> {
@@ -58,8 +69,8 @@ impl<'de> Deserializer<'de> for Strict<'de> {
     }
 
     fn deserialize_map<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Error> {
-        match self.0 {
-            Value::Object(map) => visitor.visit_map(Members::of(map)),
+        match self.value {
+            Value::Object(map) => visitor.visit_map(Members::of(map, self.order)),
             other => Err(no_object(other)),
         }
     }
@@ -70,7 +81,7 @@ impl<'de> Deserializer<'de> for Strict<'de> {
         variants: &'static [&'static str],
         visitor: V,
     ) -> Result<V::Value, Error> {
-        let variant = Variant::of(self.0, name == BY_MEMBER, variants)?;
+        let variant = Variant::of(self.value, name == BY_MEMBER, variants)?;
         MapAccessDeserializer::new(variant).deserialize_enum(name, variants, visitor)
     }
 
@@ -95,28 +106,32 @@ pub fn described(value: &Value) -> String {
 }
 
 /// Iterates over an array, adding the index to error paths.
-struct Items<'de>(Enumerate<slice::Iter<'de, Value>>);
+struct Items<'de> {
+    rest: Enumerate<slice::Iter<'de, Value>>,
+    order: &'de Order,
+}
 
 impl<'de> SeqAccess<'de> for Items<'de> {
     type Error = Error;
 
     fn next_element_seed<T: DeserializeSeed<'de>>(&mut self, seed: T) -> Result<Option<T::Value>, Error> {
-        let Some((index, item)) = self.0.next() else { return Ok(None) };
-        seed.deserialize(Strict(item)).map(Some).map_err(|error| error.under(&format!("[{index}]")))
+        let Some((index, item)) = self.rest.next() else { return Ok(None) };
+        let item = Strict { value: item, order: self.order.of_item(index) };
+        seed.deserialize(item).map(Some).map_err(|error| error.under(&format!("[{index}]")))
     }
 }
 
 /// Iterates over an object, adding the field name to error paths.
 struct Members<'de> {
-    rest: map::Iter<'de>,
+    rest: vec::IntoIter<(&'de str, &'de Value, &'de Order)>,
     /// The current field.
     name: &'de str,
-    value: &'de Value,
+    field: Strict<'de>,
 }
 
 impl<'de> Members<'de> {
-    fn of(map: &'de Map<String, Value>) -> Self {
-        Self { rest: map.iter(), name: "", value: &Value::Null }
+    fn of(map: &'de Map<String, Value>, order: &'de Order) -> Self {
+        Self { rest: order.fields(map).into_iter(), name: "", field: Strict::sorted(&Value::Null) }
     }
 }
 
@@ -124,15 +139,16 @@ impl<'de> MapAccess<'de> for Members<'de> {
     type Error = Error;
 
     fn next_key_seed<K: DeserializeSeed<'de>>(&mut self, seed: K) -> Result<Option<K::Value>, Error> {
-        let Some((name, value)) = self.rest.next() else { return Ok(None) };
-        (self.name, self.value) = (name, value);
+        let Some((name, value, order)) = self.rest.next() else { return Ok(None) };
+        self.name = name;
+        self.field = Strict { value, order };
         seed.deserialize(BorrowedStrDeserializer::new(name)).map(Some)
     }
 
     // Keeps the binary small: one copy per type instead of one per field.
     #[inline(never)]
     fn next_value_seed<V: DeserializeSeed<'de>>(&mut self, seed: V) -> Result<V::Value, Error> {
-        seed.deserialize(Strict(self.value)).map_err(|error| error.in_member(self.name))
+        seed.deserialize(self.field).map_err(|error| error.in_member(self.name))
     }
 }
 
@@ -179,7 +195,7 @@ impl<'de> MapAccess<'de> for Variant<'de> {
 
     fn next_value_seed<V: DeserializeSeed<'de>>(&mut self, seed: V) -> Result<V::Value, Error> {
         // A unit variant deserializes from null.
-        seed.deserialize(Strict(self.data.unwrap_or(&Value::Null))).map_err(|error| match self.data {
+        seed.deserialize(Strict::sorted(self.data.unwrap_or(&Value::Null))).map_err(|error| match self.data {
             None => Error::found("a plain string", "an object"),
             Some(_) if self.is_nested => error.in_member(self.name),
             Some(_) => error,

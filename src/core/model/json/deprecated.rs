@@ -108,7 +108,7 @@ impl<'a> Node<'a> {
 macro_rules! forward_to_strict {
     ($($method:ident($($argument:ident: $type:ty),*);)+) => {
         $(fn $method<V: Visitor<'de>>(self, $($argument: $type,)* visitor: V) -> Result<V::Value, Error> {
-            Strict(&self.value).$method($($argument,)* visitor).map_err(|error| error.or_at(|| self.place()))
+            Strict::sorted(&self.value).$method($($argument,)* visitor).map_err(|error| error.or_at(|| self.place()))
         })+
     };
 }

@@ -6,6 +6,7 @@ use serde_json::value::RawValue;
 
 use super::de::Strict;
 use super::error::{Error, Errors};
+use super::order::Order;
 use super::path;
 use super::source::Source;
 use super::syntax::{self, line_and_column};
@@ -24,6 +25,7 @@ pub(super) const ERRORS_MAX: usize = 20;
 pub struct Document<'a> {
     text: &'a str,
     value: Value,
+    order: Order,
 }
 
 impl<'a> Document<'a> {
@@ -40,8 +42,8 @@ impl<'a> Document<'a> {
         let text = text.strip_prefix('\u{feff}').unwrap_or(text);
         // Validate the whole text first, so that syntax errors have absolute positions.
         let raw: &RawValue = serde_json::from_str(text).map_err(|error| syntax::explain(text, &error))?;
-        let value = Source(text).value(raw, 0)?;
-        Ok(Self { text, value })
+        let (value, order) = Source(text).value(raw, 0)?;
+        Ok(Self { text, value, order })
     }
 
     /// Deserializes the whole document.
@@ -54,7 +56,7 @@ impl<'a> Document<'a> {
     /// Serde stops at the first error. To find the others, this removes the invalid field from a copy of the document,
     /// and deserializes again.
     pub fn read_at<T: DeserializeOwned>(&self, path: &str) -> Result<T, Errors> {
-        let mut error = match deserialize(&self.value, path) {
+        let mut error = match deserialize(&self.value, &self.order, path) {
             Ok(value) => return Ok(value),
             Err(error) => error,
         };
@@ -67,7 +69,7 @@ impl<'a> Document<'a> {
             if !can_continue || !search.remove(field) {
                 break;
             }
-            match deserialize::<T>(&search.remaining, path) {
+            match deserialize::<T>(&search.remaining, &self.order, path) {
                 Ok(_) => break,
                 Err(next) => error = next,
             }
@@ -90,9 +92,9 @@ impl<'a> Document<'a> {
 }
 
 /// Deserializes the value at `path`, or null if there is none. The error's path starts at `root`.
-fn deserialize<T: DeserializeOwned>(root: &Value, path: &str) -> Result<T, Error> {
+fn deserialize<T: DeserializeOwned>(root: &Value, order: &Order, path: &str) -> Result<T, Error> {
     let value = path::find(root, path).unwrap_or(&Value::Null);
-    T::deserialize(Strict(value)).map_err(|error| error.under(path))
+    T::deserialize(Strict { value, order: order.at(path) }).map_err(|error| error.under(path))
 }
 
 /// The state of the search for further errors in [`Document::read_at`].

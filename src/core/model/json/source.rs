@@ -8,6 +8,7 @@ use serde_json::{Map, Value};
 
 use super::document::{DEPTH_MAX, WHOLE_MAX};
 use super::error::Error;
+use super::order::Order;
 use super::path;
 use super::syntax::line_and_column;
 
@@ -30,7 +31,8 @@ impl<'a> Source<'a> {
     }
 
     /// `depth` is the number of arrays and objects around `raw`.
-    pub(super) fn value(self, raw: &'a RawValue, depth: usize) -> Result<Value, Error> {
+    pub(super) fn value(self, raw: &'a RawValue, depth: usize) -> Result<(Value, Order), Error> {
+        let scalar = |value| (value, Order::Sorted);
         let written = raw.get();
         match written.as_bytes()[0] {
             b'{' | b'[' if depth == DEPTH_MAX => {
@@ -38,23 +40,25 @@ impl<'a> Source<'a> {
             }
             b'{' => self.object(raw, depth + 1),
             b'[' => self.array(raw, depth + 1),
-            b'"' => string(raw).map(Value::String),
-            b'-' | b'0'..=b'9' => number(written),
-            _ => Ok(serde_json::from_str(written).expect("true, false or null")),
+            b'"' => string(raw).map(Value::String).map(scalar),
+            b'-' | b'0'..=b'9' => number(written).map(scalar),
+            _ => Ok(scalar(serde_json::from_str(written).expect("true, false or null"))),
         }
         .map_err(|error| self.locate(error, raw))
     }
 
-    fn array(self, raw: &'a RawValue, depth: usize) -> Result<Value, Error> {
+    fn array(self, raw: &'a RawValue, depth: usize) -> Result<(Value, Order), Error> {
         let item = |(index, raw)| self.value(raw, depth).map_err(|error| error.under(&format!("[{index}]")));
-        items(raw).into_iter().enumerate().map(item).collect()
+        let (values, orders) = items(raw).into_iter().enumerate().map(item).collect::<Result<_, _>>()?;
+        Ok((Value::Array(values), Order::Items(orders)))
     }
 
-    fn object(self, raw: &'a RawValue, depth: usize) -> Result<Value, Error> {
+    fn object(self, raw: &'a RawValue, depth: usize) -> Result<(Value, Order), Error> {
         let mut map = Map::new();
+        let mut fields = Vec::new();
         for (raw_name, raw_value) in members(raw) {
             let name = string(raw_name).map_err(|error| self.locate(error, raw_name))?;
-            let value = self.value(raw_value, depth).map_err(|error| error.in_member(&name))?;
+            let (value, order) = self.value(raw_value, depth).map_err(|error| error.in_member(&name))?;
             let problem = if map.contains_key(&name) {
                 Some("duplicate field, allowed: each field once")
             } else {
@@ -63,9 +67,10 @@ impl<'a> Source<'a> {
             if let Some(problem) = problem {
                 return Err(self.locate(Error::new(problem).in_member(&name), raw_name));
             }
+            fields.push((name.clone(), order));
             map.insert(name, value);
         }
-        Ok(Value::Object(map))
+        Ok((Value::Object(map), Order::Fields(fields)))
     }
 
     /// The byte offset of the value at `path` or of its name. For a missing value, the offset of its parent.

@@ -179,7 +179,9 @@ impl Strategy {
                 more.push(format!("It only retries on: {after}."));
             }
         }
-        if let Some(drift) = &self.drift {
+        if self.drift.as_ref().is_some_and(|drift| drift.args.is_empty() && drift.key_follows) {
+            more.push("The key would change if the arguments did.".to_owned());
+        } else if let Some(drift) = &self.drift {
             let key = if drift.key_follows { "the key changes with them" } else { "the key stays the same" };
             more.push(format!("The arguments change from attempt {} on; {key}.", drift.from_attempt));
         }

@@ -1,0 +1,177 @@
+//! The words and tasks that the placeholders of the built-in lesson stand for.
+
+use serde::Serialize;
+use serde_json::{Map, Value};
+
+use crate::internal::recipe;
+use crate::lesson::rewording::Rewording;
+use crate::model::task::{Args, Name};
+use crate::model::text::{capital, fit, width};
+use crate::model::{Effect, Task, Text};
+
+/// The width of the arguments in a sentence.
+const SENTENCE_COLUMNS: usize = 56;
+/// The width of the request in the opening chat, which fits on two lines.
+const REQUEST_COLUMNS: usize = 88;
+/// The width of the model's words in the widest Agent column.
+const WORDING_COLUMNS: usize = 44;
+/// The width of a quotation or an ID in a sentence.
+const QUOTE_COLUMNS: usize = 24;
+/// The width to which the name of a customer or an argument is cut.
+const VALUE_MIN: usize = 16;
+
+/// What the model sends if it changes an argument that matters, and that is no number.
+const OTHER_VALUE: &str = "another value";
+
+/// What a placeholder stands for.
+#[derive(Serialize)]
+#[serde(untagged)]
+pub(super) enum Filling {
+    /// A part of a string.
+    Words(String),
+    Task(Task),
+    Args(Args),
+}
+
+pub(super) type Placeholders = Vec<(&'static str, Filling)>;
+
+pub(super) fn placeholders(task: &Task) -> Placeholders {
+    let steps = ["step 1", "step 2", "step 3", "step 4"].into_iter().zip(recipe::STEPS.map(words)).collect();
+    [vocabulary(task), story(task), rewording(task), operations(task), material_change(task), steps].into_iter().flatten().collect()
+}
+
+/// A user's text as part of a sentence, in which backticks would start or end highlighting.
+fn words(text: &str) -> Filling {
+    Filling::Words(Text::new(text).replace('`', "'"))
+}
+
+fn vocabulary(task: &Task) -> Placeholders {
+    let effect = task.effect();
+    vec![
+        ("task", Filling::Task(task.clone())),
+        ("earlier entry", Filling::Args(task.args.clone())),
+        ("call", words(&tool_call(task))),
+        ("noun", words(&effect.noun)),
+        ("nouns", words(&effect.plural)),
+        ("a noun", words(&effect.one())),
+        ("made", words(effect.made())),
+        ("Done", words(&capital(&effect.done))),
+        ("id 1", words(&effect.id(1))),
+    ]
+}
+
+/// The phrases that a payment has its own words for.
+fn story(task: &Task) -> Placeholders {
+    let effect = task.effect();
+    let Effect { noun, plural, .. } = effect;
+    let shown = effect.shown(&task.args);
+    let id = short_id(&operation_id(task));
+    let phrases = if let Some(customer) = payer(task) {
+        let what = fit(&shown.join(" "), SENTENCE_COLUMNS, "…");
+        [
+            format!("Please charge {what} for {id}."),
+            format!("Done! I've charged {what}."),
+            format!("Card statement of {customer}"),
+            format!("{customer} pays twice"),
+        ]
+    } else {
+        let request = format!("Please {} {} for {id}", effect.infinitive(), effect.one());
+        let room = REQUEST_COLUMNS.saturating_sub(width(&request) + 2).max(VALUE_MIN);
+        [
+            if shown.is_empty() { request + "." } else { format!("{request}: {}", listed(&shown, room)) },
+            format!("Done! The {noun} was {}.", effect.made()),
+            format!("{} {}", capital(plural), effect.made()),
+            format!("there are two {plural}"),
+        ]
+    };
+    let names = ["request", "reply", "records", "harm"];
+    names.into_iter().zip(phrases).map(|(name, phrase)| (name, words(&phrase))).collect()
+}
+
+/// As many whole values as fit in `columns`. Only the first is ever cut.
+fn listed(values: &[String], columns: usize) -> String {
+    let mut lists = (1..=values.len()).rev().map(|count| values[..count].join(", "));
+    lists.find(|list| width(list) <= columns).unwrap_or_else(|| fit(&values[0], columns, "…"))
+}
+
+/// The customer, if the task is a charge.
+fn payer(task: &Task) -> Option<String> {
+    let customer = task.args.customer().filter(|name| !name.trim().is_empty())?;
+    (&*task.effect().noun == "charge").then(|| fit(&customer, VALUE_MIN, "…"))
+}
+
+/// `create_charge(acme, $49.00)`.
+fn tool_call(task: &Task) -> String {
+    format!("{}({})", task.tool, task.effect().shown(&task.args).join(", "))
+}
+
+/// The task in two wordings, for the pages on which the model retries.
+fn rewording(task: &Task) -> Placeholders {
+    let rewording = Rewording::of(task, payer(task).is_some());
+    let patch = |text: &str| Args::new(rewording.patch(text)).expect("free text is neither customer nor amount");
+    let args = task.args.patched(patch(&rewording.first).map()).expect("the task's own arguments are valid");
+    let name = fit(&rewording.name, VALUE_MIN, "…");
+    let quoted = |text: &str, columns| format!("\"{}\"", fit(text.trim(), columns, "…"));
+    let argument = |text: &str| words(&format!("{name}: {}", quoted(text, WORDING_COLUMNS)));
+    vec![
+        ("task with free text", Filling::Task(Task { id: operation_id(task), args, ..task.clone() })),
+        ("reworded args", Filling::Args(patch(&rewording.retry))),
+        ("reworded field", words(&name)),
+        ("first argument", argument(&rewording.first)),
+        ("reworded argument", argument(&rewording.retry)),
+        ("reworded words", words(&quoted(&rewording.retry, QUOTE_COLUMNS))),
+    ]
+}
+
+/// The task's own ID. The default task has a number that means nothing to an audience, so it becomes an invoice.
+fn operation_id(task: &Task) -> Name {
+    if *task == Task::default() { Name::new("invoice-7").expect("a short name") } else { task.id.clone() }
+}
+
+fn short_id(id: &Name) -> String {
+    fit(id, QUOTE_COLUMNS, "…")
+}
+
+/// The ID of the operation after this one: `invoice-8` after `invoice-7`, and `renewal-2` after `renewal`.
+fn next_id(id: &Name) -> Name {
+    let stem = id.trim_end_matches(|c: char| c.is_ascii_digit());
+    let digits = &id[stem.len()..];
+    let next = match digits.parse::<u32>() {
+        Ok(number) => format!("{stem}{:01$}", u64::from(number) + 1, digits.len()),
+        Err(_) => format!("{id}-2"),
+    };
+    Name::new(&next).or_else(|_| Name::new("next-operation")).expect("a short name")
+}
+
+/// The task under its operation ID, and a second operation with the same arguments.
+fn operations(task: &Task) -> Placeholders {
+    let first = operation_id(task);
+    let second = next_id(&first);
+    vec![
+        ("job", words(if *task == Task::default() { "invoice" } else { "operation" })),
+        ("operation ID", words(&short_id(&first))),
+        ("second ID", words(&short_id(&second))),
+        ("first of two", Filling::Task(Task { id: first, ..task.clone() })),
+        ("second of two", Filling::Task(Task { id: second, ..task.clone() })),
+    ]
+}
+
+/// The task with another value for an argument that matters, such as the amount.
+fn material_change(task: &Task) -> Placeholders {
+    let (field, name, value) = if let Some(cents) = task.args.amount_cents() {
+        let other = if cents + 5_000 <= Args::AMOUNT_MAX { cents + 5_000 } else { cents - 5_000 };
+        ("amount".to_owned(), "amountCents".to_owned(), Value::from(other))
+    } else {
+        let reworded = Rewording::of(task, false).name;
+        let name = task.args.names().find(|name| *name != reworded).unwrap_or("target");
+        let other = match task.args.map().get(name) {
+            Some(Value::Number(number)) => Value::from(if number.as_u64() == Some(1) { 2 } else { 1 }),
+            Some(Value::Bool(value)) => Value::from(!value),
+            Some(value) if value == OTHER_VALUE => Value::from("a third value"),
+            _ => Value::from(OTHER_VALUE),
+        };
+        (fit(&task.effect().noun, VALUE_MIN, "…"), name.to_owned(), other)
+    };
+    let change = Args::new(Map::from_iter([(name, value)])).expect("a customer stays a string, and an amount in range");
+    vec![("material field", words(&field)), ("changed args", Filling::Args(change))]
+}
