@@ -49,7 +49,8 @@ impl Talk {
         let chapters = &self.lesson.chapters;
         let is_kept = |beat: &ResolvedBeat| !chapters[beat.chapter].extra;
         let beats = self.lesson.beats.iter().zip(self.staging);
-        let shortened = |staging: BeatStaging| BeatStaging { chapter_duration: staging.short_chapter_duration, ..staging };
+        let shortened =
+            |staging: BeatStaging| BeatStaging { chapter_duration: staging.short_chapter_duration, ..staging };
         let staging = beats.filter(|(beat, _)| is_kept(beat)).map(|(_, staging)| shortened(staging)).collect();
         let main_chapters = chapters.iter().take(self.main_chapters).filter(|chapter| !chapter.extra).count();
         Self { lesson: self.lesson.short(), staging, main_chapters }

@@ -27,11 +27,7 @@ pub fn full_text(task: &Task) -> String {
 pub(super) fn expanded(text: &str) -> Result<Cow<'_, str>, Errors> {
     const TASK: &str = "{{task}}";
     let is_template = text.contains(TASK) && Document::parse(text)?.read_at::<Value>("task")? == TASK;
-    if is_template {
-        fill(text, &placeholders(&Task::default()), compact).map(Cow::Owned)
-    } else {
-        Ok(text.into())
-    }
+    if is_template { fill(text, &placeholders(&Task::default()), compact).map(Cow::Owned) } else { Ok(text.into()) }
 }
 
 /// Replaces each placeholder in one pass, so that braces in a value stay as they are. An object is written by
@@ -40,7 +36,8 @@ fn fill(template: &str, values: &Placeholders, format: fn(&Filling) -> String) -
     let mut text = String::with_capacity(template.len());
     let mut rest = template;
     while let Some((before, after)) = rest.split_once("{{") {
-        let known = values.iter().find_map(|(name, value)| Some((value, after.strip_prefix(name)?.strip_prefix("}}")?)));
+        let known =
+            values.iter().find_map(|(name, value)| Some((value, after.strip_prefix(name)?.strip_prefix("}}")?)));
         let Some((value, after)) = known else {
             return Err(unknown_placeholder(&template[..template.len() - after.len()], values));
         };

@@ -167,7 +167,13 @@ pub enum Overlay {
 /// New screens are added here, because [`Screen`] and [`Overlay`] are public and cannot grow.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Modal {
-    Menu { selected: usize },
+    Menu {
+        selected: usize,
+    },
+    /// The list of the advanced chapters.
+    Questions {
+        selected: usize,
+    },
 }
 
 /// A message that is shown until the next key press.
@@ -264,8 +270,10 @@ impl App {
     pub(super) fn context(&self) -> Context {
         match (self.lesson(), self.screen) {
             _ if matches!(self.modal, Some(Modal::Menu { .. })) => Context::Menu,
+            _ if matches!(self.modal, Some(Modal::Questions { .. })) => Context::AudienceQuestions,
             _ if matches!(self.overlay, Some(Overlay::Details(_))) => Context::Details,
             (Some(lesson), _) if lesson.page().kind == PageKind::Question => Context::Question,
+            (Some(lesson), _) if lesson.offers_next_steps() => Context::Summary,
             (Some(_), _) => Context::Lesson,
             (None, Screen::Run) if self.live.is_some() => Context::Live,
             (None, Screen::Run) if self.is_observed() => Context::Recorded,
@@ -291,6 +299,7 @@ impl App {
         let listed = match self.context() {
             Context::Question => Some(self.lesson.poll().hands.len()),
             Context::Run | Context::Summary => Some(self.grid.strategies.len()),
+            Context::AudienceQuestions => Some(self.lesson.advanced_chapters().len()),
             Context::Search | Context::Map => Some(Tab::SHOWN.len()),
             Context::Why => why.as_ref().map(|why| why.links.len()),
             Context::WhatIf => what_if.as_ref().map(WhatIf::listed),

@@ -3,8 +3,11 @@
 //! Generated code is a list of statements, each with its step in the algorithm. The step matches a statement with its
 //! counterpart in another version, and with the line that is executing.
 
+mod harm;
 mod harness;
 mod service;
+
+use harm::Flaw;
 
 use crate::lesson::Listing;
 use crate::model::{Contract, Strategy};
@@ -29,7 +32,7 @@ pub struct CodeLine {
     pub is_current: bool,
     /// Whether the speaker highlighted this line.
     pub is_marked: bool,
-    /// Why this line can duplicate or lose an effect.
+    /// How this line has duplicated or lost an effect in the run so far.
     pub flaw: Option<&'static str>,
 }
 
@@ -54,33 +57,25 @@ impl CodeView {
     /// The retry loop of the run's strategy, as a diff if there is a `previous` one.
     pub(super) fn harness(trace: &Trace, world: &Snapshot<'_>, previous: Option<&Strategy>) -> Self {
         let scenario = trace.scenario();
-        Self::of_harness(harness::listing(&scenario.strategy, &scenario.task), trace, world, previous)
-    }
-
-    /// The same with its risky lines marked. A lesson leaves them unmarked, because its later pages reveal them.
-    pub(super) fn harness_with_risks(trace: &Trace, world: &Snapshot<'_>, previous: Option<&Strategy>) -> Self {
-        let scenario = trace.scenario();
-        let mut listing = harness::listing(&scenario.strategy, &scenario.task);
-        harness::mark_risks(&mut listing, &scenario.strategy);
-        Self::of_harness(listing, trace, world, previous)
-    }
-
-    fn of_harness(
-        listing: Vec<Statement<harness::Step>>,
-        trace: &Trace,
-        world: &Snapshot<'_>,
-        previous: Option<&Strategy>,
-    ) -> Self {
-        let old = previous.map(|strategy| harness::listing(strategy, &trace.scenario().task));
+        let listing = with_flaw(harness::listing(&scenario.strategy, scenario), harm::of_harness(trace, world));
+        let old = previous.map(|strategy| harness::listing(strategy, scenario));
         let lines = diff(listing, old, harness::current_step(trace, world));
         Self::generated("Harness code", lines, previous.map(Strategy::title))
     }
 
     /// The request handler of the run's contract, as a diff if there is a `previous` one.
     pub(super) fn service(trace: &Trace, world: &Snapshot<'_>, previous: Option<&Contract>) -> Self {
-        let listing = service::listing(&trace.scenario().contract);
+        let listing = with_flaw(service::listing(&trace.scenario().contract), harm::of_service(trace, world));
         let lines = diff(listing, previous.map(service::listing), service::current_step(trace, world.at));
         Self::generated("Service code", lines, previous.map(|contract| contract.name.to_string()))
+    }
+
+    /// The same code with no line marked as harmful.
+    pub(super) fn without_flaws(mut self) -> Self {
+        for line in &mut self.lines {
+            line.flaw = None;
+        }
+        self
     }
 
     pub(super) fn own(listing: &Listing) -> Self {
@@ -102,6 +97,16 @@ impl CodeView {
         };
         Self { title: title.to_owned(), subtitle, lines }
     }
+}
+
+/// Marks the line that has caused harm, if any.
+fn with_flaw<Step: PartialEq>(mut lines: Vec<Statement<Step>>, flaw: Option<Flaw<Step>>) -> Vec<Statement<Step>> {
+    if let Some(Flaw { step, words }) = flaw
+        && let Some(line) = lines.iter_mut().find(|line| line.step == step)
+    {
+        line.flaw = Some(words);
+    }
+    lines
 }
 
 /// Splits the first character off a line of a unified diff.
@@ -144,7 +149,7 @@ fn diff<Step: Copy + Ord>(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::model::Task;
+    use crate::model::Scenario;
     use crate::model::by_name::Preset as _;
 
     /// Checks that the diff without its added lines is the old listing, and without its removed lines the new one.
@@ -162,7 +167,8 @@ mod tests {
 
     #[test]
     fn a_diff_contains_both_versions() {
-        assert_diffs_are_complete(&Strategy::all(), |strategy| harness::listing(strategy, &Task::default()));
+        let scenario = Scenario::presets().next().unwrap();
+        assert_diffs_are_complete(&Strategy::all(), |strategy| harness::listing(strategy, &scenario));
         assert_diffs_are_complete(&Contract::all(), service::listing);
     }
 }

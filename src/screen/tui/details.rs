@@ -1,8 +1,11 @@
 //! The text of the Details screen: a run's fault, settings and outcome, each said once.
 
+use super::key_kind::{is_hashed, is_pinned};
 use super::wording;
-use crate::model::Strategy;
+use crate::model::key::intent_key;
+use crate::model::strategy::KeyPolicy;
 use crate::model::text::{capital, shown};
+use crate::model::{Scenario, Strategy};
 use crate::sim::details::{self, Paragraph, sources};
 use crate::trace::Trace;
 
@@ -43,6 +46,7 @@ pub(super) fn paragraphs(trace: &Trace, disclosure: Disclosure) -> Vec<Paragraph
     all.extend(reported(&["Warning"]));
     if is_simulated {
         all.extend(strategy(trace));
+        all.extend(key(trace));
         all.push(("Tool", format!("{}, for the operation {}.", shown(&scenario.task.tool), shown(&scenario.task.id))));
     }
     // The first agent of a simulated run has been described above.
@@ -91,6 +95,22 @@ fn strategy(trace: &Trace) -> [Paragraph; 3] {
         ("Timeout", format!("The agent waits {} for each response.", timeout.human())),
         ("Attempts", format!("{attempts} After an unsuccessful one, the backoff is {}.", backoff.human())),
     ]
+}
+
+/// How an intent key is made, and what becomes of it on a retry.
+fn key(trace: &Trace) -> Option<Paragraph> {
+    let Scenario { strategy, task, .. } = trace.scenario();
+    let on_retry = match strategy.key {
+        KeyPolicy::PerIntent if is_pinned(strategy) => {
+            "It is pinned: saved with those arguments, and resent with them."
+        }
+        KeyPolicy::PerIntent if is_hashed(strategy) => "It is hashed again for every call, so other words change it.",
+        KeyPolicy::PerIntent => "It is saved, but those arguments are not.",
+        KeyPolicy::None | KeyPolicy::PerAttempt | KeyPolicy::PerRun | KeyPolicy::AfterFirst => return None,
+    };
+    let key = intent_key(&task.id, &task.tool, &task.args.to_value());
+    let made = "is made from the operation ID, the tool and a hash of the first arguments";
+    Some(("Key", format!("{} {made}. {on_retry}", shown(&key))))
 }
 
 fn service(trace: &Trace) -> Vec<Paragraph> {

@@ -4,6 +4,7 @@
 
 mod chapters;
 mod poll;
+mod schedule;
 mod staging;
 
 use std::ops::Range;
@@ -12,6 +13,7 @@ use crate::lesson::{BeatStaging, Lesson, ResolvedBeat, ResolvedQuestion, Talk};
 use crate::model::{Task, Text};
 
 pub use poll::{Poll, Score};
+pub(super) use schedule::Slot;
 
 #[derive(Clone, Debug)]
 #[expect(clippy::struct_excessive_bools, reason = "the flags are independent")]
@@ -25,6 +27,8 @@ pub struct LessonState {
     open: usize,
     /// The index of the first advanced page. Paging stops before it; only `chapter_forward` enters it.
     advanced_from: Option<usize>,
+    /// Whether an advanced chapter was picked from a list. Paging out of it then returns to the summary.
+    is_detour: bool,
     /// One poll per beat.
     polls: Vec<Poll>,
     /// Whether an audience votes, instead of a single user.
@@ -135,6 +139,7 @@ impl LessonState {
             source: Source::File,
             open: 0,
             advanced_from: None,
+            is_detour: false,
             room: false,
             phones: false,
             locked: false,
@@ -178,7 +183,7 @@ impl LessonState {
             PageKind::Results => "Results".to_owned(),
             _ if self.is_quiz() => format!("Question {page}/{}", pages - 1),
             _ if self.pages[0].kind == PageKind::Results => format!("Answer {}/{} {chapter}", page - 1, pages - 1),
-            _ if self.is_advanced() => format!("Advanced {page}/{pages} {chapter}"),
+            _ if self.is_advanced() => self.advanced_title(),
             _ => format!("{page}/{pages} {chapter}"),
         }
     }
@@ -197,26 +202,10 @@ impl LessonState {
         self.advanced_from.is_some_and(|first| self.open >= first)
     }
 
-    /// The keys to offer: the advanced chapters on the last page, and the exercises on the last summary.
+    /// The keys to offer: on the last page, the one that lists the advanced chapters.
     pub fn links(&self) -> Vec<Link> {
-        let mut links = Vec::new();
-        if self.is_at_end() && self.advanced_from.is_some() && !self.is_advanced() {
-            links.push(Link { key: "]", label: self.advanced_label() });
-        }
-        if self.offers_next_steps() {
-            links.extend([
-                Link { key: "j", label: "Challenges: break a strategy, then fix it" },
-                Link { key: "y", label: "Check your own code (also: retryscope lab, probe)" },
-            ]);
-        }
-        links
-    }
-
-    const fn advanced_label(&self) -> &'static str {
-        match self.source {
-            Source::BuiltIn | Source::BuiltInShort => "Advanced: key expiry, crashes, races, SDK retries",
-            Source::File => "Advanced: more chapters",
-        }
+        let is_offered = self.is_at_end() && self.leads_to_advanced_chapters();
+        Vec::from_iter(is_offered.then(|| Link { key: "]", label: self.advanced_heading() }))
     }
 
     pub fn page(&self) -> Page {
@@ -232,7 +221,7 @@ impl LessonState {
     }
 
     pub fn next_narration(&self) -> &[Text] {
-        if self.is_at_end() { &[] } else { self.narration_of(self.pages[self.open + 1]) }
+        self.next_index().map_or(&[], |index| self.narration_of(self.pages[index]))
     }
 
     fn narration_of(&self, page: Page) -> &[Text] {
@@ -260,20 +249,28 @@ impl LessonState {
         self.open + 1 == self.part().end
     }
 
+    /// The index of the page that follows, if any.
+    pub(super) fn next_index(&self) -> Option<usize> {
+        if self.is_on_detour() && self.open + 1 == self.pages_of_chapter().end {
+            return Some(self.summary_index());
+        }
+        (!self.is_at_end()).then_some(self.open + 1)
+    }
+
     /// Turns to the next page. Returns `false` on a last page.
     pub fn forward(&mut self) -> bool {
         if self.page().kind == PageKind::Results && self.is_quiz() {
             self.lay_out_quiz(PageKind::Answer);
         }
-        let more = !self.is_at_end();
-        self.open += usize::from(more);
+        let next = self.next_index();
+        self.open = next.unwrap_or(self.open);
         let page = self.page();
         match page.kind {
             PageKind::Answer => self.polls[page.beat].is_closed = true,
             PageKind::Results => self.polls.iter_mut().for_each(|poll| poll.is_closed = true),
             PageKind::Text | PageKind::Question => {}
         }
-        more
+        next.is_some()
     }
 
     pub const fn back(&mut self) {

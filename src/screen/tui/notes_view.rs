@@ -2,6 +2,7 @@
 //!
 //! ```text
 //! │ 4/22 Naive retry and lost-ack                            talking 12:40 │
+//! │ 1:30 behind. The plan turns this page at 11:10.                        │
 //! │ Your note                                                              │
 //! │  Point at the ledger first.                                            │
 //! │ Next                                                                   │
@@ -18,7 +19,7 @@ use ratatui::layout::Rect;
 use ratatui::text::Line;
 
 use super::keymap::{self, Action, Context};
-use super::presenter::{NotesFolder, PresenterNotes};
+use super::presenter::{NotesFolder, PresenterNotes, Publication};
 use super::theme::{Appearance, StyleRole};
 use super::view::lines::{columns_in, lower, paragraph, wrap};
 use super::view::{chrome, replace_non_ascii, write};
@@ -29,13 +30,21 @@ const POLL_INTERVAL: Duration = Duration::from_millis(200);
 #[derive(Debug)]
 pub struct NotesView {
     folder: NotesFolder,
-    prompt: Option<PresenterNotes>,
+    publication: Option<Publication>,
     appearance: Appearance,
 }
 
 impl NotesView {
     pub fn new(folder: NotesFolder, appearance: Appearance) -> Self {
-        Self { prompt: folder.latest_notes(), folder, appearance }
+        Self { publication: folder.latest(), folder, appearance }
+    }
+
+    /// Whether the speaker is ahead of the lesson's schedule or behind it, and a blank line. Empty without a schedule.
+    fn schedule(&self, columns: usize) -> Vec<(StyleRole, String)> {
+        let Some(Publication { notes, slot: Some(slot) }) = &self.publication else { return Vec::new() };
+        let role = if slot.is_overrun(notes.talked_s) { StyleRole::Late } else { StyleRole::Good };
+        let lines = wrap(&slot.describe(notes.talked_s), columns).into_iter().chain([String::new()]);
+        lines.map(|line| (role, line)).collect()
     }
 }
 
@@ -82,7 +91,8 @@ impl Program for NotesView {
     fn draw(&self, frame: &mut Frame<'_>) {
         let area = frame.area();
         frame.buffer_mut().set_style(area, self.appearance.background());
-        let (title, page) = match &self.prompt {
+        let notes = self.publication.as_ref().map(|publication| &publication.notes);
+        let (title, page) = match notes {
             Some(prompt) => {
                 let talked = format!("talking {:02}:{:02}", prompt.talked_s / 60, prompt.talked_s % 60);
                 (prompt.title.to_string(), talked)
@@ -91,7 +101,7 @@ impl Program for NotesView {
         };
         chrome::bar(frame, Rect { height: area.height.min(1), ..area }, self.appearance, &title, &page);
         let body = Rect { y: area.y + 1, height: area.height.saturating_sub(2), ..area };
-        let lines = lines(self.prompt.as_ref(), columns_in(area)).into_iter();
+        let lines = self.schedule(columns_in(area)).into_iter().chain(lines(notes, columns_in(area)));
         let lines: Vec<Line<'_>> = lines.map(|(role, text)| Line::styled(text, self.appearance.style(role))).collect();
         paragraph(frame, lower(body, 1), &lines);
         let last = Rect { y: area.bottom().saturating_sub(1), height: area.height.min(1), ..area };
@@ -112,7 +122,7 @@ impl Program for NotesView {
     }
 
     fn advance(&mut self, _: Duration) {
-        self.prompt = self.folder.latest_notes();
+        self.publication = self.folder.latest();
     }
 
     fn wake(&self) -> Option<Duration> {

@@ -10,6 +10,7 @@ use std::path::PathBuf;
 use retryscope_platform::files;
 use serde::{Deserialize, Serialize};
 
+use super::lesson::Slot;
 use crate::model::Text;
 #[expect(deprecated, reason = "released paths")]
 pub use crate::tui::deprecated::presenter::Prompt;
@@ -34,6 +35,14 @@ pub struct PresenterNotes {
     pub next: Vec<Text>,
 }
 
+/// The contents of a notes file.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Publication {
+    pub(super) notes: PresenterNotes,
+    /// The page's place in the schedule. The notes view compares it with the timer, which runs on between updates.
+    pub(super) slot: Option<Slot>,
+}
+
 /// The directory shared by presenters and notes views.
 #[derive(Clone, Debug)]
 pub struct NotesFolder(pub PathBuf);
@@ -44,7 +53,7 @@ pub struct Presenter {
     folder: NotesFolder,
     number: u32,
     _lock: File,
-    published: Option<PresenterNotes>,
+    published: Option<Publication>,
 }
 
 impl NotesFolder {
@@ -78,17 +87,21 @@ impl NotesFolder {
 
     /// The latest notes of the newest running presenter, if any. A running talk timer is brought up to date.
     pub fn latest_notes(&self) -> Option<PresenterNotes> {
+        self.latest().map(|publication| publication.notes)
+    }
+
+    pub(super) fn latest(&self) -> Option<Publication> {
         files::ensure_private_dir(&self.0).ok()?;
         self.numbers().ok()?.into_iter().filter(|number| self.is_running(*number)).find_map(|number| {
             let file = File::open(self.file(number, "json")).ok()?;
             let age = file.metadata().ok()?.modified().ok()?.elapsed().unwrap_or_default();
             let mut text = String::new();
             io::Read::read_to_string(&mut io::Read::take(file, BYTES_MAX), &mut text).ok()?;
-            let mut prompt: PresenterNotes = serde_json::from_str(&text).ok()?;
-            if prompt.talked_s > 0 {
-                prompt.talked_s = prompt.talked_s.saturating_add(age.as_secs());
+            let mut publication: Publication = serde_json::from_str(&text).ok()?;
+            if publication.notes.talked_s > 0 {
+                publication.notes.talked_s = publication.notes.talked_s.saturating_add(age.as_secs());
             }
-            Some(prompt)
+            Some(publication)
         })
     }
 }
@@ -113,15 +126,19 @@ impl Presenter {
 
     /// Publishes the notes if they changed. The file is replaced atomically.
     pub fn publish(&mut self, prompt: PresenterNotes) -> io::Result<()> {
-        if self.published.as_ref() == Some(&prompt) {
+        self.publish_with_slot(Publication { notes: prompt, slot: None })
+    }
+
+    pub(super) fn publish_with_slot(&mut self, publication: Publication) -> io::Result<()> {
+        if self.published.as_ref() == Some(&publication) {
             return Ok(());
         }
         let temporary = self.folder.file(self.number, "new");
         // An earlier attempt may have failed and left its file behind.
         _ = fs::remove_file(&temporary);
-        files::create_private(&temporary)?.write_all(&serde_json::to_vec(&prompt)?)?;
+        files::create_private(&temporary)?.write_all(&serde_json::to_vec(&publication)?)?;
         fs::rename(&temporary, self.folder.file(self.number, "json"))?;
-        self.published = Some(prompt);
+        self.published = Some(publication);
         Ok(())
     }
 }
@@ -195,7 +212,11 @@ mod tests {
         let folder = folder("killed");
         drop(Presenter::register(folder.clone()).unwrap());
         fs::write(folder.file(7, "lock"), "").unwrap();
-        fs::write(folder.file(7, "json"), serde_json::to_vec(&prompt("old")).unwrap()).unwrap();
+        fs::write(
+            folder.file(7, "json"),
+            serde_json::to_vec(&Publication { notes: prompt("old"), slot: None }).unwrap(),
+        )
+        .unwrap();
         assert_eq!(folder.latest_notes(), None);
         let next = Presenter::register(folder.clone()).unwrap();
         assert_eq!((next.number, folder.file(7, "json").exists()), (8, false));

@@ -9,7 +9,7 @@ use ratatui::layout::{Position, Rect, Size};
 use retryscope_platform::input::marks_pasted_text;
 
 use super::app::{App, SaveRequest};
-use super::presenter::Presenter;
+use super::presenter::{Presenter, Publication};
 use super::theme::Appearance;
 use super::{ControlFlow, Program, view};
 use crate::model::Scenario;
@@ -73,10 +73,11 @@ impl Runtime {
     /// Updates the presenter's notes. A failure may pass, for example when a virus scanner closes the file.
     fn update_presenter(&mut self) {
         let Some(presenter) = &mut self.presenter else { return };
-        let mut prompt = self.app.presenter_notes();
+        let mut notes = self.app.presenter_notes();
         // Zero would mean that the timer has not started.
-        prompt.talked_s = prompt.talked_s.max(self.app.is_talk_timer_running().into());
-        self.are_notes_outdated = presenter.publish(prompt).is_err();
+        notes.talked_s = notes.talked_s.max(self.app.is_talk_timer_running().into());
+        let slot = self.app.lesson_state().slot();
+        self.are_notes_outdated = presenter.publish_with_slot(Publication { notes, slot }).is_err();
     }
 
     /// Whether this key could have been pasted into a talk.
@@ -155,7 +156,8 @@ impl Program for Runtime {
 
     fn wake(&self) -> Option<Duration> {
         let file = self.file.as_ref().map(|_| FILE_POLL_INTERVAL);
-        let talk = (self.presenter.is_some() && self.app.is_talk_timer_running()).then_some(TIMER_INTERVAL);
+        let has_notes = self.presenter.is_some() || self.app.notes;
+        let talk = (has_notes && self.app.is_talk_timer_running()).then_some(TIMER_INTERVAL);
         let notes = self.are_notes_outdated.then_some(NOTES_RETRY_INTERVAL);
         [self.app.wake(), file, talk, notes].into_iter().flatten().min()
     }

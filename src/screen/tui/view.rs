@@ -29,6 +29,7 @@ pub(super) mod outcome;
 mod pane;
 mod preview;
 mod qr_code;
+mod questions;
 mod run;
 mod scene;
 mod seek_bar;
@@ -75,6 +76,7 @@ pub fn draw(frame: &mut Frame<'_>, app: &App) {
         (Some(Overlay::Details(first)), _) => details::draw(frame, area, app, first),
         (Some(Overlay::Join), _) => join::draw(frame, area, app),
         (None, Some(Modal::Menu { selected })) => menu::draw(frame, area, app, selected),
+        (None, Some(Modal::Questions { selected })) => questions::draw(frame, area, app, selected),
         (None, None) => draw_screen(frame, area, app),
     }
     replace_non_ascii(frame, appearance);

@@ -79,3 +79,10 @@ pub(super) fn message_name(trace: &Trace, message: &Message) -> String {
     let name = trace.message_label(message.id);
     if trace.agents().len() > 1 { format!("{}'s {name}", message.agent) } else { name }
 }
+
+/// The operation ID that names an agent, if there are several agents and no two work on the same operation.
+pub(super) fn operation_of(trace: &Trace, agent: AgentId) -> Option<&str> {
+    let id = |agent| &*trace.task_of(agent).id;
+    let are_distinct = || trace.agents().all(|one| trace.agents().all(|other| one == other || id(one) != id(other)));
+    (trace.agents().len() > 1 && trace.observed().is_none() && are_distinct()).then(|| id(agent))
+}

@@ -37,7 +37,10 @@ pub(super) type Placeholders = Vec<(&'static str, Filling)>;
 
 pub(super) fn placeholders(task: &Task) -> Placeholders {
     let steps = ["step 1", "step 2", "step 3", "step 4"].into_iter().zip(recipe::STEPS.map(words)).collect();
-    [vocabulary(task), story(task), rewording(task), operations(task), material_change(task), steps].into_iter().flatten().collect()
+    [vocabulary(task), story(task), rewording(task), operations(task), material_change(task), steps]
+        .into_iter()
+        .flatten()
+        .collect()
 }
 
 /// A user's text as part of a sentence, in which backticks would start or end highlighting.

@@ -82,8 +82,7 @@ impl App {
         {
             return false;
         }
-        let plan = &self.trace().scenario().fault.plan;
-        let runs = self.lesson.earlier_runs().filter(|(scenario, _)| scenario.fault.plan == *plan);
+        let runs = self.lesson.earlier_runs_in_same_trouble();
         let mut agreements = runs.filter_map(|(scenario, at)| Some(Agreement::at(&simulate(scenario).ok()?, at)));
         let went_wrong = agreements.any(|agreement| agreement == Agreement::Disagree);
         went_wrong && agreements.all(|later| later != Agreement::Agree)

@@ -29,6 +29,7 @@ impl App {
             (Some(Overlay::Details(first)), Some(action)) => self.act_in_details(first, action),
             (None, Some(action)) => match self.modal {
                 Some(Modal::Menu { selected }) => self.act_in_menu(selected, action),
+                Some(Modal::Questions { selected }) => self.act_in_questions(selected, action),
                 None => self.act(action),
             },
             (_, None) => {}
@@ -113,6 +114,7 @@ impl App {
     /// Applies a screen-specific action. Returns whether it was handled.
     fn act_on_screen(&mut self, action: Action) -> bool {
         match self.screen {
+            _ if self.is_on_final_pane() => self.act_on_final_pane(action),
             // The lesson can be on any screen.
             _ if self.lesson().is_some() => self.act_in_lesson(action),
             Screen::Run => self.act_on_run(action),

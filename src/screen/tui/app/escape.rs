@@ -12,6 +12,8 @@ impl App {
         let is_over_page = last.is_some_and(|entry| entry.over_page);
         Some(match self.context() {
             Context::Menu => "close the menu",
+            Context::AudienceQuestions => "close the list",
+            Context::Summary if self.is_on_final_pane() => "explore the selected run",
             Context::Lesson | Context::Question if self.is_in_menu_quiz() => "leave the quiz",
             Context::Lesson | Context::Question if self.screen == Screen::Summary => "explore: open any run",
             Context::Lesson | Context::Question => "explore this run yourself",

@@ -1,12 +1,14 @@
 //! Lesson actions: turning pages, answering, leaving and resuming.
 
+mod final_pane;
 mod playback;
+mod questions;
 
 use std::time::Duration;
 
 use retryscope_core::internal::lesson::quiz_about;
 
-use super::{App, Mode, Overlay, Screen, StatusMessage, SuspendedLesson};
+use super::{App, Medium, Mode, Overlay, Screen, StatusMessage, SuspendedLesson};
 use crate::lesson::Slide;
 use crate::model::{Task, Text};
 use crate::tui::choice::StepDirection;
@@ -75,10 +77,15 @@ impl App {
             talked_s: self.talk_time.as_secs(),
             say,
             now: now.map(Text::new),
-            note: beat.note.clone(),
+            note: self.lesson.note().cloned(),
             answers: answers.collect(),
             next,
         }
+    }
+
+    /// How far the talk is ahead of its schedule or behind it, if it is not on schedule.
+    pub(in crate::tui) fn schedule_deviation(&self) -> Option<String> {
+        self.lesson.slot().filter(|_| !self.talk_time.is_zero())?.deviation(self.talk_time.as_secs())
     }
 
     /// Phones show the result only once the answer has finished playing.
@@ -205,7 +212,15 @@ impl App {
             Action::Lock => lesson.locked = !lesson.locked,
             Action::PageForward => self.page_forward(),
             Action::PageBack if plays_out => lesson.back_before_reveal(),
-            Action::PageBack => lesson.back(),
+            Action::PageBack => lesson.turn_back(),
+            // An export has no list to pick from, and takes the advanced chapters in order.
+            Action::Chapter(StepDirection::Forward)
+                if lesson.leads_to_advanced_chapters() && self.medium == Medium::Terminal =>
+            {
+                self.open_questions();
+                return true;
+            }
+            Action::Summary if lesson.is_advanced() => lesson.summary_page(),
             Action::Chapter(StepDirection::Forward) => lesson.chapter_forward(),
             Action::Chapter(StepDirection::Back) => lesson.chapter_back(),
             Action::FirstPage => self.go_to_first_page(),
@@ -214,7 +229,10 @@ impl App {
             Action::Kiosk => self.kiosk = Some(Duration::ZERO),
             _ => return false,
         }
-        if matches!(action, Action::PageBack | Action::Chapter(_) | Action::FirstPage | Action::End | Action::Kiosk) {
+        if matches!(
+            action,
+            Action::PageBack | Action::Chapter(_) | Action::FirstPage | Action::End | Action::Summary | Action::Kiosk
+        ) {
             self.show_page();
         }
         true

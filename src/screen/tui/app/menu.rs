@@ -68,7 +68,8 @@ impl App {
     /// Whether the screen that `action` opens is already open.
     pub(in crate::tui) fn is_on_screen_of(&self, action: Action) -> bool {
         if self.lesson().is_some() {
-            return action == Action::Lesson && self.suspended_lesson.is_none();
+            let is_summary = action == Action::Summary && self.is_on_final_pane() && !self.lesson.is_advanced();
+            return is_summary || (action == Action::Lesson && self.suspended_lesson.is_none());
         }
         let opened_by = match self.screen {
             Screen::Run => Action::PickRun,

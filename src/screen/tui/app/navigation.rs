@@ -92,8 +92,7 @@ impl App {
             return;
         }
         if cell.strategy != self.grid.chosen.strategy {
-            let previous = Some(self.grid.strategies[self.grid.chosen.strategy].clone());
-            self.run.code = CodeSubject::Harness { previous };
+            self.run.code = CodeSubject::Harness;
         }
         self.at = self.grid.choose(cell, self.at);
     }

@@ -21,6 +21,7 @@ impl App {
 
     pub(in crate::tui) fn refusal(&self, action: Action) -> Option<&'static str> {
         match self.lesson() {
+            _ if matches!(action, PageBack | PageForward) && self.context() == Context::AudienceQuestions => None,
             // The arrows scroll the details.
             _ if matches!(action, Move(_)) && self.context() == Context::Details => None,
             _ if action == Code && !self.has_code() => Some("This screen has no code to show."),
@@ -30,6 +31,12 @@ impl App {
             // A quiz from the menu can be abandoned.
             Some(_) if action == Close && self.suspended_lesson.is_some() => None,
             Some(lesson) => refused_in_lesson(lesson, action),
+            None if matches!(action, PageBack | PageForward) && self.screen == Screen::Summary => {
+                (!self.lesson.begun).then_some("The lesson has not started. Press l to open it.")
+            }
+            None if matches!(action, Chapter(_) | Action::FirstPage | Kiosk | Action::Lock) => {
+                Some("That key works in the lesson. Press l to open it.")
+            }
             None if matches!(action, Hint | Check) && self.screen == Screen::Edit && !self.is_challenged() => {
                 Some("No challenge is open. Press j to pick one.")
             }
@@ -96,7 +103,7 @@ impl App {
 
 fn refused_in_lesson(lesson: &LessonState, action: Action) -> Option<&'static str> {
     match action {
-        PageForward if lesson.is_at_end() && !lesson.is_quiz() => Some("This is the last page."),
+        PageForward if lesson.next_index().is_none() && !lesson.is_quiz() => Some("This is the last page."),
         Chapter(StepDirection::Forward) if lesson.beat().chapter + 1 == lesson.lesson.chapters.len() => {
             Some("This is the last chapter.")
         }

@@ -1,7 +1,7 @@
 //! Actions on the run screen: selectors, mouse clicks, the code, and moving to and from the summary.
 
-use super::{App, Screen};
-use crate::model::{Contract, Strategy, Time};
+use super::{App, Mode, Screen};
+use crate::model::Time;
 use crate::trace::{Snapshot, Trace};
 use crate::tui::choice::{StepDirection, wrapping_step};
 use crate::tui::code::CodeView;
@@ -32,17 +32,12 @@ pub(super) struct RunState {
     pub(super) is_first_fix: bool,
 }
 
-/// Whose code is shown outside the lesson: the side that the user switched last, compared with its previous version.
-#[derive(Debug)]
+/// Whose code is shown outside the lesson: the side that the user switched last.
+#[derive(Debug, Default)]
 pub(super) enum CodeSubject {
-    Harness { previous: Option<Strategy> },
-    Service { previous: Option<Contract> },
-}
-
-impl Default for CodeSubject {
-    fn default() -> Self {
-        Self::Harness { previous: None }
-    }
+    #[default]
+    Harness,
+    Service,
 }
 
 impl App {
@@ -67,11 +62,17 @@ impl App {
         true
     }
 
-    /// Opens the summary with the current run selected.
+    /// Opens the summary with the current run selected. That is the lesson's page, if the run is one of its runs.
     fn show_summary(&mut self) {
-        self.leave();
-        self.screen = Screen::Summary;
-        self.grid.choice = self.grid.chosen;
+        let selected = self.grid.chosen;
+        if self.has_runs_of_final_pane() {
+            self.mode = Mode::Left;
+            self.resume();
+        } else {
+            self.leave();
+            self.screen = Screen::Summary;
+        }
+        self.grid.choice = selected;
         self.run.is_from_summary = false;
     }
 
@@ -101,7 +102,7 @@ impl App {
             Click::Run(_) if self.is_locked() => {}
             Click::Run(cell) if self.screen == Screen::Summary => {
                 self.apply(None);
-                if self.lesson().is_some() {
+                if self.lesson().is_some() && !self.is_on_final_pane() {
                     self.apply(Some(Action::Summary));
                 }
                 self.grid.choice = cell;
@@ -152,10 +153,8 @@ impl App {
             Some(lesson) => lesson.code(self.trace(), world),
             None if self.is_observed() => None,
             None => Some(match &self.run.code {
-                CodeSubject::Harness { previous } => {
-                    CodeView::harness_with_risks(self.trace(), world, previous.as_ref())
-                }
-                CodeSubject::Service { previous } => CodeView::service(self.trace(), world, previous.as_ref()),
+                CodeSubject::Harness => CodeView::harness(self.trace(), world, None),
+                CodeSubject::Service => CodeView::service(self.trace(), world, None),
             }),
         }
     }

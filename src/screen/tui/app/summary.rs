@@ -22,6 +22,8 @@ impl App {
             Action::EveryStrategy => self.show_sets(Sets { every_strategy: !sets.every_strategy, ..sets }),
             Action::EveryFault => self.show_sets(Sets { every_fault: !sets.every_fault, ..sets }),
             Action::Open => self.open_selected_run(),
+            // A clicker finds its way back to the talk.
+            Action::PageBack | Action::PageForward => self.return_to_lesson(),
             _ => return false,
         }
         true
@@ -41,12 +43,11 @@ impl App {
 
     /// Switches every run to another contract, keeping the clock.
     pub(super) fn show_under(&mut self, contract: Contract) {
-        let previous = Some(self.grid.base.contract.clone());
         if let Err(error) = self.replace_run(self.grid.with(contract, self.grid.sets.clone())) {
             self.told = Some(StatusMessage::Problem(format!("This contract cannot be shown: {error}.")));
             return;
         }
-        self.run.code = CodeSubject::Service { previous };
+        self.run.code = CodeSubject::Service;
         self.player.pause();
         let number = self.grid.contract_index() + 1;
         let count = self.grid.contracts().len();

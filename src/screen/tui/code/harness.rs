@@ -1,10 +1,12 @@
 //! A strategy as pseudocode, generated from its data, and the line that is executing at a given time.
 
 use super::Statement;
-use crate::model::strategy::{KeyPolicy, OnExhausted, Reaction, SuccessCache, Survival, Verify};
-use crate::model::{AgentId, SimDuration, Strategy, Task};
+use crate::model::strategy::{KeyPolicy, OnExhausted, Reaction, SuccessCache, Verify};
+use crate::model::text::fit;
+use crate::model::{AgentId, Scenario, SimDuration, Strategy};
 use crate::trace::world::{Activity, AttemptEnd, LookupEnd};
 use crate::trace::{ActionSubject, EventKind, Refusal, Response, Snapshot, Trace};
+use crate::tui::key_kind::{is_hashed, is_pinned, rewords};
 
 /// The role of a line. A listing has at most one line per step, in this order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -25,36 +27,32 @@ pub(super) enum Step {
     Exhausted,
 }
 
-const INTENT_KEY: &str = "key = task + tool + hash(args)";
+/// The most columns of an operation ID in the code.
+const ID_COLUMNS: usize = 24;
 
-pub(super) fn listing(strategy: &Strategy, task: &Task) -> Vec<Statement<Step>> {
+/// The code of a strategy in a scenario, which may have another strategy.
+pub(super) fn listing(strategy: &Strategy, scenario: &Scenario) -> Vec<Statement<Step>> {
     let mut lines = Vec::new();
     let mut add = |step, text: &str| {
         let indent = if Step::Loop < step && step < Step::Exhausted { "  " } else { "" };
-        lines.push(Statement { step, text: format!("{indent}{text}"), flaw: flaw(strategy, step) });
+        lines.push(Statement { step, text: format!("{indent}{text}"), flaw: None });
     };
     if let Some(transport) = &strategy.transport {
         add(Step::Transport, &format!("sdk.max_retries = {}", transport.retries));
     }
-    let key_drifts = strategy.drift.as_ref().is_some_and(|drift| drift.key_follows);
-    match strategy.key {
-        KeyPolicy::None => {}
-        KeyPolicy::PerAttempt => add(Step::KeyInLoop, "key = new_key()"),
-        KeyPolicy::PerRun => add(Step::KeyBeforeLoop, "key = new_key()"),
-        KeyPolicy::PerIntent if key_drifts => add(Step::KeyInLoop, INTENT_KEY),
-        KeyPolicy::PerIntent => add(Step::KeyBeforeLoop, INTENT_KEY),
-        KeyPolicy::AfterFirst => add(Step::KeyInLoop, "if attempt > 1: key = intent_key(...)"),
+    if let Some(text) = key_line(strategy, scenario) {
+        add(key_step(strategy), &text);
     }
     add(Step::Loop, &format!("for attempt in 1 to {}:", strategy.max_attempts));
-    if let Some(drift) = &strategy.drift {
-        add(Step::Drift, &format!("if attempt >= {}: args = rebuild_args()", drift.from_attempt));
+    if let Some(drift) = strategy.drift.as_ref().filter(|_| rewords(strategy)) {
+        add(Step::Drift, &format!("if attempt >= {}: args = new_args()", drift.from_attempt));
     }
     match strategy.memo {
         SuccessCache::None => {}
-        SuccessCache::ByTask => add(Step::Cache, "if task in succeeded: return \"completed\""),
+        SuccessCache::ByTask => add(Step::Cache, "if id in succeeded: return \"completed\""),
         SuccessCache::ByArguments => add(Step::Cache, "if args in succeeded: return \"completed\""),
     }
-    add(Step::Call, &call(strategy, task));
+    add(Step::Call, &call(strategy));
     for reaction in [Reaction::Completed, Reaction::Fail, Reaction::Escalate] {
         let conditions = conditions(strategy, reaction);
         if !conditions.is_empty() {
@@ -78,31 +76,33 @@ pub(super) fn listing(strategy: &Strategy, task: &Task) -> Vec<Statement<Step>> 
     lines
 }
 
-fn flaw(strategy: &Strategy, step: Step) -> Option<&'static str> {
-    let loses_key = strategy.crash.as_ref().is_some_and(|crash| crash.key == Survival::Lost);
-    (step == Step::KeyBeforeLoop && strategy.key == KeyPolicy::PerRun && loses_key).then_some("lost in a crash")
+fn key_line(strategy: &Strategy, scenario: &Scenario) -> Option<String> {
+    let id = fit(&scenario.task.id, ID_COLUMNS, "…");
+    Some(match strategy.key {
+        KeyPolicy::None => return None,
+        KeyPolicy::PerAttempt | KeyPolicy::PerRun => "key = new_key()".to_owned(),
+        KeyPolicy::PerIntent if is_pinned(strategy) => format!("op = pin(\"{id}\", args)"),
+        // The ID is part of every intent key, but it only makes a difference if there is another operation.
+        KeyPolicy::PerIntent if is_hashed(strategy) && scenario.others.is_empty() => "key = hash(args)".to_owned(),
+        KeyPolicy::PerIntent if is_hashed(strategy) => format!("key = hash(\"{id}\", args)"),
+        KeyPolicy::PerIntent => format!("key = saved_key(\"{id}\")"),
+        KeyPolicy::AfterFirst => "if attempt > 1: key = ...".to_owned(),
+    })
 }
 
-/// Marks the lines that pass the run's fault, but are not safe to copy into an agent.
-pub(super) fn mark_risks(lines: &mut [Statement<Step>], strategy: &Strategy) {
-    let is_hashed =
-        strategy.key == KeyPolicy::PerIntent && strategy.drift.as_ref().is_none_or(|drift| drift.key_follows);
-    // A refusal says nothing about an earlier attempt that timed out.
-    let may_follow_timeout = strategy.max_attempts.get() > 1 && strategy.on_timeout == Reaction::Retry;
-    let fails_if_refused = strategy.key != KeyPolicy::None && strategy.on_refused == Reaction::Fail;
-    for line in lines {
-        match line.step {
-            Step::KeyBeforeLoop | Step::KeyInLoop if is_hashed => line.flaw = Some("new if reworded"),
-            Step::Fail if fails_if_refused && may_follow_timeout => line.flaw = Some("risky after timeout"),
-            _ => {}
-        }
-    }
+/// Whether the key is made before the loop or in it.
+pub(super) fn key_step(strategy: &Strategy) -> Step {
+    let is_made_again = matches!(strategy.key, KeyPolicy::PerAttempt | KeyPolicy::AfterFirst);
+    if is_made_again || (is_hashed(strategy) && rewords(strategy)) { Step::KeyInLoop } else { Step::KeyBeforeLoop }
 }
 
-fn call(strategy: &Strategy, task: &Task) -> String {
-    let key = if strategy.key == KeyPolicy::None { "" } else { ", key" };
-    let timeout = strategy.timeout.human().replace(' ', "");
-    format!("{}(args{key}, timeout={timeout})", task.tool)
+fn call(strategy: &Strategy) -> String {
+    let arguments = match strategy.key {
+        KeyPolicy::None => "args",
+        _ if is_pinned(strategy) => "op.key, op.args",
+        _ => "key, args",
+    };
+    format!("send({arguments})  # waits {}", strategy.timeout.human())
 }
 
 fn sleep(strategy: &Strategy) -> String {
@@ -205,8 +205,8 @@ const fn reaction_to(strategy: &Strategy, end: AttemptEnd) -> Reaction {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::model::Fault;
     use crate::model::by_name::Preset as _;
-    use crate::model::{Fault, Scenario};
     use crate::sim::simulate;
     use crate::trace::Report;
 
@@ -215,7 +215,7 @@ mod tests {
         for strategy in Strategy::all() {
             for fault in Fault::all() {
                 let trace = simulate(&Scenario::new(strategy.clone(), fault.clone())).unwrap();
-                let lines = listing(&strategy, &trace.scenario().task);
+                let lines = listing(&strategy, trace.scenario());
                 assert!((5..=10).contains(&lines.len()), "{}", strategy.name);
                 let world = Snapshot::at(&trace, trace.end());
                 let line = lines.iter().find(|line| Some(line.step) == current_step(&trace, &world)).unwrap();

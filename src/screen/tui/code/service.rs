@@ -35,8 +35,7 @@ pub(super) fn listing(contract: &Contract) -> Vec<Statement<Step>> {
         lines.extend(key_checks(contract));
         lines.extend(effect_and_key(contract));
     } else {
-        let flaw = (contract.keys == Keys::Ignored).then_some("ignores the key");
-        lines.push(Statement { flaw, ..line(Step::Effect, &effect(contract)) });
+        lines.push(line(Step::Effect, &effect(contract)));
     }
     lines.push(line(Step::Respond, "return response"));
     lines
@@ -44,10 +43,6 @@ pub(super) fn listing(contract: &Contract) -> Vec<Statement<Step>> {
 
 fn line(step: Step, text: &str) -> Statement<Step> {
     Statement { step, text: text.to_owned(), flaw: None }
-}
-
-fn faulty(step: Step, text: &str, flaw: &'static str) -> Statement<Step> {
-    Statement { flaw: Some(flaw), ..line(step, text) }
 }
 
 /// An optional argument, such as `, ttl=24h`.
@@ -62,7 +57,7 @@ fn key_checks(contract: &Contract) -> Vec<Statement<Step>> {
     let mut lines = vec![if contract.locks_keys() {
         line(Step::FindKey, &format!("seen = keys.claim(key{ttl}{lock})  # atomic"))
     } else {
-        faulty(Step::FindKey, &format!("seen = keys.get(key{ttl})"), "only checks")
+        line(Step::FindKey, &format!("seen = keys.get(key{ttl})"))
     }];
     if contract.mismatch == Mismatch::Refuse {
         lines.push(line(Step::Mismatch, "if seen with other args: return 422"));
@@ -98,13 +93,13 @@ fn effect_and_key(contract: &Contract) -> Vec<Statement<Step>> {
             line(Step::Effect, &format!("  {effect}")),
             line(Step::Save, &format!("  {save}")),
         ],
-        KeyRecording::After => vec![line(Step::Effect, &effect), faulty(Step::Save, save, "a second commit")],
+        KeyRecording::After => vec![line(Step::Effect, &effect), line(Step::Save, save)],
         KeyRecording::Before => {
             let early = match contract.unfinished {
                 UnfinishedKey::InProgress => "keys.save(key, running)",
                 UnfinishedKey::Success => "keys.save(key, done)",
             };
-            vec![faulty(Step::SaveFirst, early, "its own commit"), line(Step::Effect, &effect), line(Step::Save, save)]
+            vec![line(Step::SaveFirst, early), line(Step::Effect, &effect), line(Step::Save, save)]
         }
     }
 }

@@ -88,6 +88,7 @@ impl App {
     /// The context of the next key press. A screen that is newer than [`KeyContext`] counts as `Anywhere`.
     pub fn key_context(&self) -> KeyContext {
         match self.context() {
+            Context::Summary if self.lesson().is_some() => KeyContext::Lesson,
             Context::FixIt => KeyContext::Edit,
             context => KeyContext::released(context).unwrap_or(KeyContext::Anywhere),
         }

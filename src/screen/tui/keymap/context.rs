@@ -10,6 +10,8 @@ pub(in crate::tui) enum Context {
     Lesson,
     #[strum(serialize = "at a question")]
     Question,
+    #[strum(serialize = "in the list of questions from the audience")]
+    AudienceQuestions,
     #[strum(serialize = "on screens with a clock")]
     Clock,
     #[strum(serialize = "on the run screen")]

@@ -1,8 +1,8 @@
 //! The key table: every binding with its action and help text.
 
 use super::Context::{
-    Advice, Anywhere, Cases, Challenges, Clock, Compare, Details, Edit, Explore, FaultPicker, FixIt, Help, Lesson,
-    Live, Map, Menu, Question, Recorded, Run, Search, Summary, Typing, WhatIf, Why,
+    Advice, Anywhere, AudienceQuestions, Cases, Challenges, Clock, Compare, Details, Edit, Explore, FaultPicker, FixIt,
+    Help, Lesson, Live, Map, Menu, Question, Recorded, Run, Search, Summary, Typing, WhatIf, Why,
 };
 use super::Direction::{Down, Left, Right, Up};
 use super::{Action, Binding, Context, DIGITS};
@@ -46,7 +46,9 @@ const EDITORS: &[Context] = &[Edit, FaultPicker, FixIt];
 const RUNS: &[Context] = &[Run, Recorded, Live];
 /// A recorded run binds these keys only to explain why they need a simulation.
 const STRATEGY_RUNS: &[Context] = &[Run, Recorded];
-const LISTS: &[Context] = &[Menu, Cases, Challenges];
+/// The summary is also the last page of the lesson.
+const PAGES: &[Context] = &[Lesson, Summary];
+const LISTS: &[Context] = &[Menu, AudienceQuestions, Cases, Challenges];
 const SCROLLING: &[Context] = &[Cases, Challenges, Details];
 const GRIDS: &[Context] = &[Summary, Map];
 
@@ -64,13 +66,18 @@ pub(in crate::tui) const BINDINGS: &[Binding] = &[
     key(&[Lesson], "← PgUp Backspace", Action::PageBack, "previous page").basic().footer("back"),
     key(&[Lesson], ">", Action::Tick(Forward), "step the clock forward").basic().footer("tick"),
     key(&[Lesson], "<", Action::Tick(Back), "step the clock back").basic(),
-    key(&[Lesson], "]", Action::Chapter(Forward), "next chapter").basic(),
-    key(&[Lesson], "[", Action::Chapter(Back), "previous chapter"),
-    key(&[Lesson], "Home", Action::FirstPage, "first page; twice: restart"),
+    key(&[Summary], "PgDn space", Action::PageForward, "next page of the lesson"),
+    key(&[Summary], "PgUp Backspace", Action::PageBack, "back to the lesson's pages").basic().footer("back"),
+    key(PAGES, "]", Action::Chapter(Forward), "next chapter, or questions").basic().footer("questions"),
+    key(PAGES, "[", Action::Chapter(Back), "previous chapter"),
+    key(PAGES, "Home", Action::FirstPage, "first page; twice: restart"),
     key(&[Lesson], "End", Action::End, "the summary page"),
-    key(&[Lesson], "a", Action::Kiosk, "autoplay in a loop"),
-    key(&[Lesson], "k", Action::Join, "show the room's address"),
-    key(&[Lesson], "Ctrl-L", Action::Lock, "lock to presentation keys").basic().footer("lock"),
+    key(PAGES, "a", Action::Kiosk, "autoplay in a loop"),
+    key(PAGES, "k", Action::Join, "show the room's address"),
+    key(PAGES, "Ctrl-L", Action::Lock, "lock to presentation keys").basic().footer("lock"),
+    key(&[AudienceQuestions], DIGITS, Action::Nth(0), "open a question by number").basic().footer("open"),
+    key(&[AudienceQuestions], "→ PgDn space", Action::PageForward, "open the selected question"),
+    key(&[AudienceQuestions], "← PgUp Backspace", Action::PageBack, "close the list"),
     // ── The clock ──
     key(TIMELINES, "→ >", Action::Tick(Forward), "step the clock forward").basic().footer("tick"),
     key(TIMELINES, "← <", Action::Tick(Back), "step the clock back").basic(),
@@ -130,14 +137,14 @@ pub(in crate::tui) const BINDINGS: &[Binding] = &[
     key(&[Edit, FixIt, Search], "→", Action::Move(Right), "next value").basic().footer("value"),
     key(&[Edit, FixIt, Search], "←", Action::Move(Left), "previous value").basic(),
     key(&[Summary, Cases, Challenges, Why, WhatIf, FaultPicker, Advice], DIGITS, Action::Nth(0), "select by number"),
-    key(&[Menu, Cases, Challenges, Details, Advice, Edit], "Home", Action::Start, "first item"),
-    key(&[Menu, Cases, Challenges, Advice, Edit], "End", Action::End, "last item"),
+    key(&[Menu, AudienceQuestions, Cases, Challenges, Details, Advice, Edit], "Home", Action::Start, "first item"),
+    key(&[Menu, AudienceQuestions, Cases, Challenges, Advice, Edit], "End", Action::End, "last item"),
     key(&[Map], "Home", Action::Start, "select the current run"),
     // ── Enter ──
     key(&[Summary, Compare, Cases, WhatIf, Explore], "Enter", Action::Open, "open the selected run")
         .basic()
         .footer("open"),
-    key(&[Menu], "Enter", Action::Open, "open the selection").basic().footer("open"),
+    key(&[Menu, AudienceQuestions], "Enter", Action::Open, "open the selection").basic().footer("open"),
     key(&[Why], "Enter", Action::Open, "play the run with the fix").basic().footer("watch the fix"),
     key(&[Challenges], "Enter", Action::Open, "start the challenge").basic().footer("start"),
     key(&[Advice], "Enter", Action::Open, "next question or page").basic().footer("next"),

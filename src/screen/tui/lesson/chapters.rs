@@ -1,5 +1,7 @@
 //! Jumps between the chapters of a lesson.
 
+use std::ops::Range;
+
 use super::{LessonState, PageKind};
 use crate::lesson::View;
 
@@ -9,29 +11,92 @@ impl LessonState {
         self.pages.iter().position(|page| self.lesson.beats[page.beat].chapter == chapter)
     }
 
+    /// The indices of the current chapter's pages.
+    pub(super) fn pages_of_chapter(&self) -> Range<usize> {
+        self.pages_of(self.beat().chapter)
+    }
+
+    pub(super) fn pages_of(&self, chapter: usize) -> Range<usize> {
+        let before = |limit: usize| self.pages.partition_point(|page| self.lesson.beats[page.beat].chapter < limit);
+        before(chapter)..before(chapter + 1)
+    }
+
     /// Goes to a chapter. Unlike [`Self::chapter_forward`], it leaves the questions before it open.
     pub(in crate::tui) fn open_chapter(&mut self, chapter: usize) {
         self.open = self.first_page_of(chapter).unwrap_or(self.open);
+        self.is_detour = self.is_advanced();
     }
 
-    /// Goes to the last summary of the main lesson or of the advanced chapters, or else to their last page.
+    /// Whether this is an advanced chapter that was picked from a list.
+    pub(super) fn is_on_detour(&self) -> bool {
+        self.is_detour && self.is_advanced()
+    }
+
+    /// Turns back a page. From the start of a chapter that was picked from a list, it returns to the summary.
+    pub(in crate::tui) fn turn_back(&mut self) {
+        if self.is_on_detour() && self.open == self.pages_of_chapter().start {
+            self.summary_page();
+        } else {
+            self.back();
+        }
+    }
+
+    /// Goes to the last summary of the main lesson, or else to its last page.
     pub(in crate::tui) fn summary_page(&mut self) {
-        self.open = self.last_summary().unwrap_or(self.part().end - 1);
+        self.open = self.summary_index();
+    }
+
+    pub(super) fn summary_index(&self) -> usize {
+        let main = 0..self.advanced_from.unwrap_or(self.pages.len());
+        self.last_summary_in(main.clone()).unwrap_or(main.end - 1)
+    }
+
+    /// The indices of the advanced chapters.
+    pub(crate) fn advanced_chapters(&self) -> Range<usize> {
+        let all = self.lesson.chapters.len();
+        self.advanced_from.map_or(all, |first| self.lesson.beats[self.pages[first].beat].chapter)..all
+    }
+
+    /// Whether the next chapter is the first advanced one.
+    pub(in crate::tui) fn leads_to_advanced_chapters(&self) -> bool {
+        self.advanced_from.is_some() && self.beat().chapter + 1 == self.advanced_chapters().start
+    }
+
+    /// Whether the advanced chapters are titled as questions.
+    pub(in crate::tui) fn has_audience_questions(&self) -> bool {
+        self.lesson.chapters[self.advanced_chapters()].iter().all(|chapter| chapter.title.ends_with('?'))
+    }
+
+    /// What the advanced chapters are called together.
+    pub(crate) fn advanced_heading(&self) -> &'static str {
+        if self.has_audience_questions() { "Questions from the audience" } else { "Advanced chapters" }
+    }
+
+    /// `Q&A: Does my SDK retry?  1/2`. The pages are counted within the chapter.
+    pub(super) fn advanced_title(&self) -> String {
+        let part = if self.has_audience_questions() { "Q&A" } else { "Advanced" };
+        let title = format!("{part}: {}", self.beat().title);
+        match self.pages_of_chapter() {
+            pages if pages.len() > 1 => format!("{title}  {}/{}", self.open - pages.start + 1, pages.len()),
+            _ => title,
+        }
     }
 
     /// Whether this page leads to the recipe and the tools. A speaker's own closing page does not.
     pub(crate) fn offers_next_steps(&self) -> bool {
-        self.page().kind != PageKind::Question && self.last_summary() == Some(self.open)
+        self.page().kind != PageKind::Question && self.last_summary_in(self.part()) == Some(self.open)
     }
 
-    fn last_summary(&self) -> Option<usize> {
-        self.part().rfind(|index| self.lesson.beats[self.pages[*index].beat].screen == View::Summary)
+    fn last_summary_in(&self, mut pages: Range<usize>) -> Option<usize> {
+        pages.rfind(|index| self.lesson.beats[self.pages[*index].beat].screen == View::Summary)
     }
 
-    /// `page 7`, or `advanced`.
+    /// `page 7`, or for an advanced chapter `Q&A` or `advanced`.
     pub(in crate::tui) fn chapter_position(&self, chapter: usize) -> String {
         match self.first_page_of(chapter) {
-            Some(first) if self.advanced_from.is_some_and(|advanced| first >= advanced) => "advanced".to_owned(),
+            Some(first) if self.advanced_from.is_some_and(|advanced| first >= advanced) => {
+                if self.has_audience_questions() { "Q&A" } else { "advanced" }.to_owned()
+            }
             Some(first) => format!("page {}", first + 1),
             None => String::new(),
         }
@@ -47,6 +112,7 @@ impl LessonState {
     }
 
     pub fn chapter_forward(&mut self) {
+        self.is_detour = self.is_on_detour();
         let chapter = self.beat().chapter;
         let next = self.pages.iter().position(|page| self.lesson.beats[page.beat].chapter > chapter);
         self.open = next.unwrap_or(self.open);

@@ -2,7 +2,7 @@
 
 use std::sync::LazyLock;
 
-use retryscope_core::internal::lesson::steps;
+use retryscope_core::internal::lesson::{answer_note, steps};
 
 use super::{LessonState, Page, PageKind};
 use crate::lesson::{Code, Slide, Staging, View};
@@ -28,6 +28,12 @@ impl LessonState {
         }
     }
 
+    /// The presenter note of the current page. An answer without one has that of its question.
+    pub(in crate::tui) fn note(&self) -> Option<&Text> {
+        let staging = self.staging.get(self.page().beat).filter(|_| self.page().kind == PageKind::Answer);
+        staging.and_then(answer_note).or(self.beat().note.as_ref())
+    }
+
     /// All the words of the current page, except for its question and its code.
     pub fn page_text(&self) -> Vec<Text> {
         self.text_of(self.page())
@@ -35,10 +41,7 @@ impl LessonState {
 
     /// The words of the next page, with its question. Empty on a last page.
     pub(in crate::tui) fn next_page_text(&self) -> Vec<Text> {
-        if self.is_at_end() {
-            return Vec::new();
-        }
-        let next = self.pages[self.open + 1];
+        let Some(next) = self.next_index().map(|index| self.pages[index]) else { return Vec::new() };
         let mut texts = self.text_of(next);
         if next.kind == PageKind::Question {
             texts.extend(self.lesson.beats[next.beat].question.as_ref().map(|question| question.ask.clone()));
@@ -77,7 +80,7 @@ impl LessonState {
     pub(in crate::tui) fn code(&self, trace: &Trace, world: &Snapshot<'_>) -> Option<CodeView> {
         let scenario = trace.scenario();
         let staging = self.staging();
-        Some(match &staging.code {
+        let code = match &staging.code {
             Some(Code::Own(listing)) => CodeView::own(listing),
             Some(Code::Service) => CodeView::service(trace, world, self.previous_contract(&scenario.contract)),
             Some(_) => CodeView::harness(trace, world, self.previous_strategy(&scenario.strategy)),
@@ -87,7 +90,9 @@ impl LessonState {
                 CodeView::harness(trace, world, self.previous_strategy(&scenario.strategy))
             }
             None => CodeView::harness(trace, world, None),
-        })
+        };
+        // Every flaw is about keys.
+        Some(if self.has_introduced_keys() { code } else { code.without_flaws() })
     }
 
     /// A page's run and its moment.
@@ -101,11 +106,17 @@ impl LessonState {
         }
     }
 
-    /// The runs that the earlier pages show on the stage, in order, each with its moment.
-    pub(in crate::tui) fn earlier_runs(&self) -> impl Iterator<Item = (&Scenario, Time)> {
+    /// The runs of the earlier pages that meet the same trouble as this one, in order, each with its moment. The trouble
+    /// is the fault, and whether the model retries too.
+    pub(in crate::tui) fn earlier_runs_in_same_trouble(&self) -> impl Iterator<Item = (&Scenario, Time)> {
+        let trouble = |page: Page| (&self.run_of(page).0.fault.plan, self.staging_of(page).model.len() > 1);
         let shows_run =
             |page: &&Page| self.lesson.beats[page.beat].screen == View::Run && self.staging_of(**page).slide.is_none();
-        self.pages[..self.open].iter().filter(shows_run).map(|page| self.run_of(*page))
+        self.pages[..self.open]
+            .iter()
+            .filter(shows_run)
+            .filter(move |page| trouble(**page) == trouble(self.page()))
+            .map(|page| self.run_of(*page))
     }
 
     /// Whether idempotency keys may be mentioned: once a run has had one, or if no later one has.

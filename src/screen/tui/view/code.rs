@@ -15,20 +15,19 @@ use crate::model::text::width;
 use crate::tui::code::{Change, CodeLine, CodeView};
 use crate::tui::theme::{Appearance, Glyph, StyleRole};
 
-/// The width of generated code. It is constant, so that the text beside it stays in place as the strategy changes.
+/// The least width of generated code. Most listings fit in it, so the text beside them stays in place as the strategy
+/// changes or a line gets marked.
 pub(super) const GENERATED_COLUMNS: u16 = 49;
-/// The most that it grows to show a flaw. This still fits beside the selectors in 120 columns.
-const FLAWED_COLUMNS: u16 = 58;
 /// The columns of the rule and the markers.
 const MARKER_COLUMNS: usize = 4;
+/// The columns around the words of a flaw.
+const FLAW_MARGINS: usize = 6;
 
 /// The size of the whole listing.
-pub(super) fn size(code: &CodeView, has_constant_width: bool) -> Size {
-    let longest = code.lines.iter().map(|line| width(&line.text) + line.flaw.map_or(0, |flaw| flaw.len() + 6)).max();
-    let columns = extent(longest.unwrap_or(0) + MARKER_COLUMNS + 1);
-    let flawed = code.lines.iter().filter_map(|line| Some(width(&line.text) + line.flaw?.len() + 6)).max();
-    let generated = extent(flawed.unwrap_or(0) + MARKER_COLUMNS).clamp(GENERATED_COLUMNS, FLAWED_COLUMNS);
-    Size::new(if has_constant_width { generated } else { columns }, extent(code.lines.len()))
+pub(super) fn size(code: &CodeView, is_generated: bool) -> Size {
+    let columns = |line: &CodeLine| width(&line.text) + line.flaw.map_or(0, |flaw| flaw.len() + FLAW_MARGINS);
+    let longest = extent(code.lines.iter().map(columns).max().unwrap_or(0) + MARKER_COLUMNS);
+    Size::new(if is_generated { longest.max(GENERATED_COLUMNS) } else { longest + 1 }, extent(code.lines.len()))
 }
 
 /// Draws the lines that fit, in the middle of the area. The title gets a spare row, or a free corner.
@@ -172,7 +171,7 @@ fn highlight(words: LineBuilder, line: &CodeLine) -> LineBuilder {
     let words = tokens.fold(words, |words, (token, is_in_string)| match token {
         _ if line.is_marked => words.styled_text(token.to_owned(), appearance.code()),
         _ if is_in_string => words.text(role, token.to_owned()),
-        "key " | "key, " => words.styled_text(token.to_owned(), appearance.code()),
+        "key " | "key, " | "op " => words.styled_text(token.to_owned(), appearance.code()),
         "def " | "for " | "in " | "to " | "if " | "or " | "return " if role == StyleRole::Text => {
             words.text(StyleRole::Request, token.to_owned())
         }

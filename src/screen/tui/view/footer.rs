@@ -98,6 +98,15 @@ fn label(app: &App, context: Context, binding: &Binding) -> Option<&'static str>
         // Only one of the two keys between the menu's lists leads anywhere.
         (Action::Move(Direction::Left), Context::Menu) => app.is_on_chapters().then_some("screens"),
         (Action::Move(Direction::Right), Context::Menu) if app.is_on_chapters() => None,
+        (Action::Chapter(_), _) => match app.lesson() {
+            Some(lesson) if lesson.leads_to_advanced_chapters() && lesson.has_audience_questions() => binding.footer,
+            Some(lesson) if lesson.leads_to_advanced_chapters() => binding.footer.and(Some("advanced")),
+            _ => None,
+        },
+        // Outside the lesson, Esc is the way back.
+        (Action::PageBack, Context::Summary) if app.lesson().is_none() => None,
+        (Action::Close, Context::Summary) if app.is_on_final_pane() => None,
+        (Action::Move(_), Context::Summary) => binding.footer.and(Some("select")),
         (Action::Code, _) if app.shows_code() => Some("hide"),
         (Action::Close, Context::Lesson | Context::Question) if !app.is_in_menu_quiz() => Some("explore"),
         (Action::Move(_) | Action::Contract(_), Context::Advice) if app.shows_advice() => None,
@@ -114,7 +123,7 @@ fn is_offered(app: &App, context: Context, action: Action, screen: Rect) -> bool
     match (action, context) {
         // While typing, letters are text.
         (_, Context::Typing) => matches!(action, Action::Open | Action::Close),
-        (Action::Summary | Action::Lesson | Action::Menu, Context::Menu) => false,
+        (Action::Summary | Action::Lesson | Action::Menu, Context::Menu | Context::AudienceQuestions) => false,
         (Action::Summary | Action::Lesson, _) if app.is_on_screen_of(action) => false,
         (Action::Code, _) if layout::always_shows_code(screen, app) => false,
         // A lesson shows code on the pages that are about it.
@@ -133,9 +142,12 @@ fn rank(app: &App, context: Context, binding: &Binding) -> Rank {
         | (Action::Tick(_), Context::Compare | Context::WhatIf)
         | (Action::Nth(_) | Action::Fault(_) | Action::Summary, Run)
         | (Action::PageForward | Action::PageBack | Action::Nth(_), Lesson | Question)
-        | (Action::Tick(_), Lesson)
+        | (Action::Tick(_) | Action::Chapter(_), Lesson)
+        | (Action::Move(_) | Action::Open | Action::PageBack | Action::Chapter(_), Context::Summary)
         | (Action::Move(_) | Action::Open, FixIt | FaultPicker)
         | (Action::Check, Edit) => Rank::Core,
+        // The way back from a question of the audience.
+        (Action::Summary, Lesson | Question) if app.lesson_state().is_advanced() => Rank::Core,
         (Action::Menu, Run | Recorded | Lesson | Question) => Rank::Menu,
         (Action::Menu, _) => Rank::Screen,
         (Action::Lock, _) => Rank::Extra,
@@ -152,6 +164,9 @@ fn key_label(app: &App, binding: &Binding) -> String {
     match (binding.main_key(), binding.action) {
         (DIGITS, _) => format!("1-{}", app.selectable_count().min(9)),
         ("→", Action::Tick(_)) if !ascii => "←→".to_owned(),
+        ("→", Action::Move(_)) if app.context() == Context::Summary => {
+            if ascii { "arrows" } else { "←↑↓→" }.to_owned()
+        }
         (">", Action::Tick(_)) => "<>".to_owned(),
         (key, _) => keymap::label(key, ascii).to_owned(),
     }

@@ -96,7 +96,7 @@ fn sections(app: &App) -> [Section; 3] {
     ];
     let mut symbols = vec![symbols::stage(appearance, app.trace()), symbols::outcomes(appearance)];
     let timeline = symbols::timeline(appearance, app.trace());
-    if app.screen == Screen::Run && app.context() != Context::Menu {
+    if app.screen == Screen::Run && app.modal.is_none() {
         main.push(timeline);
     } else {
         symbols.push(timeline);
@@ -118,7 +118,9 @@ fn purpose(app: &App) -> Vec<String> {
         Context::Question => ["Pick an answer with its number.", &format!("{right} moves on.")],
         Context::Run => ["Pick a strategy and a fault.", &format!("Then step through the run with {right}.")],
         Context::Recorded | Context::Live => [&format!("{right} steps through the run."), ""],
-        Context::Menu | Context::Cases | Context::Challenges => ["Choose an entry.", "Enter opens it."],
+        Context::Menu | Context::AudienceQuestions | Context::Cases | Context::Challenges => {
+            ["Choose an entry.", "Enter opens it."]
+        }
         Context::Summary | Context::Map => ["Each cell is one run.", "Enter opens the selected one."],
         Context::Edit | Context::Search | Context::FixIt => ["Choose a setting.", &format!("{right} changes it.")],
         Context::FaultPicker => ["Choose a message and a fault.", "Enter injects it."],

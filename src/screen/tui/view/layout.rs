@@ -18,7 +18,9 @@ const WIDTH_MAX: u16 = 160;
 const TEXT_MIN: u16 = 62;
 /// The most lines of a lesson's code that go below the text in a tall terminal, even if they would fit beside it.
 const SHORT_CODE: u16 = 6;
-/// The rows that the stage keeps, whatever the code needs, and whatever the text needs.
+/// The most lines of the code of the four standard strategies.
+const USUAL_CODE: u16 = 7;
+/// The rows that the stage keeps, whatever a lesson's code needs, and whatever else there is.
 const STAGE_BELOW_CODE: u16 = 6;
 const STAGE_MIN: u16 = 4;
 /// The rows in which most runs fit.
@@ -57,8 +59,10 @@ impl RunLayout {
         let mut status = if banner == Banner::Absent { 1 } else { banner_rows(screen, app) };
         let mut timeline = 1;
         let mut top = usual_top_rows(screen, app).max(text_rows + code_below);
-        if is_beside && app.lesson().is_some() {
-            top = top.max(demand.code.height);
+        if is_beside {
+            // Exploration gives the code a title, a blank row on each side, and the same rows for each usual strategy.
+            let rows = if app.lesson().is_some() { demand.code.height } else { demand.code.height.max(USUAL_CODE) + 3 };
+            top = top.max(rows);
         }
         let available = screen.height.saturating_sub(2 + notes);
         if code_below > 0 {
@@ -74,7 +78,7 @@ impl RunLayout {
             }
         }
         // Give up the least important rows first.
-        let stage_min = if code_below > 0 { STAGE_BELOW_CODE } else { STAGE_MIN };
+        let stage_min = if code_below > 0 && app.lesson().is_some() { STAGE_BELOW_CODE } else { STAGE_MIN };
         if top + stage_min + status + timeline + 2 * gap > available {
             gap = 0;
             status = 1;

@@ -6,7 +6,6 @@ mod score;
 use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::text::Line;
-use retryscope_core::internal::recipe;
 pub(super) use score::lines as score;
 
 use super::lines::{self, LineBuilder, columns_in, extent, lower, paragraph, styled};
@@ -22,9 +21,6 @@ use crate::tui::theme::{Appearance, StyleRole};
 
 /// The most rows of a note on the audience's screen. The presenter's terminal shows all of it.
 pub(super) const NOTE_ROWS: usize = 4;
-
-/// What to do after the talk: a goal and its command.
-const NEXT_STEPS: [[&str; 2]; 2] = [["Fix your agent:", recipe::COMMAND], ["Guard MCP tools:", "retryscope guard"]];
 
 /// Adds the text of the current page of the run screen.
 pub(super) fn page(text: &mut TextBlock, app: &App, scene: &Scene<'_>, columns: usize) {
@@ -58,7 +54,7 @@ pub(super) fn headline(appearance: Appearance, headline: &str, columns: usize) -
 }
 
 /// Adds a headline or a question. On a tall screen, its background gets a margin.
-fn add_point(text: &mut TextBlock, appearance: Appearance, words: &str, columns: usize) {
+pub(super) fn add_point(text: &mut TextBlock, appearance: Appearance, words: &str, columns: usize) {
     let compact = headline(appearance, words, columns);
     if !text.is_tall {
         return text.add(Priority::Required, compact);
@@ -103,7 +99,7 @@ fn add_sentences(text: &mut TextBlock, app: &App, sentences: &[Text], role: Styl
     text.add_expandable(Priority::Required, prose(app.appearance(), role, &joined(sentences), columns), separate);
 }
 
-/// Adds the score to a last page, the recipe to the last summary, and the links of either with this priority.
+/// Adds the score to a last page, and its links with this priority.
 pub(super) fn ending(text: &mut TextBlock, app: &App, columns: usize, links: Priority) {
     let lesson = app.lesson_state();
     if lesson.is_quiz() {
@@ -112,16 +108,6 @@ pub(super) fn ending(text: &mut TextBlock, app: &App, columns: usize, links: Pri
     if lesson.is_at_end() {
         text.add(Priority::Required, score(app.appearance(), lesson, columns));
         text.add_space();
-    }
-    if lesson.offers_next_steps() {
-        let label = LineBuilder::new(app.appearance()).text(StyleRole::Title, "Recipe: ");
-        let indent = label.width();
-        text.add(Priority::High, lines::beside(label, indent, StyleRole::Text, recipe::SUMMARY, columns));
-        let steps = NEXT_STEPS.map(|[goal, command]| {
-            let goal = LineBuilder::new(app.appearance()).text(StyleRole::Title, format!("{goal} "));
-            goal.styled_text(command, app.appearance().code())
-        });
-        text.add(Priority::Required, lines::flow(app.appearance(), steps.into(), columns));
     }
     for Link { key, label, .. } in lesson.links() {
         let key_label = LineBuilder::new(app.appearance()).text(StyleRole::Key, format!("{key}  "));
@@ -150,10 +136,11 @@ pub(super) fn draw_above(frame: &mut Frame<'_>, area: Rect, app: &App) -> Rect {
 pub(super) fn notes(app: &App, columns: usize, rows: usize) -> impl Iterator<Item = Line<'static>> {
     let note = match app.lesson_state() {
         lesson if !lesson.begun => "the lesson has not started. F5 or l opens it.",
-        lesson => lesson.beat().note.as_ref().map_or("none for this page.", |note| &**note),
+        lesson => lesson.note().map_or("none for this page.", |note| &**note),
     };
     let lines = if app.notes {
-        lines::wrap_to_rows(app.appearance(), &format!("Note: {note}"), columns, rows)
+        let pace = app.schedule_deviation().map_or_else(String::new, |deviation| format!(" ({deviation})"));
+        lines::wrap_to_rows(app.appearance(), &format!("Note{pace}: {note}"), columns, rows)
     } else {
         Vec::new()
     };

@@ -129,7 +129,7 @@ impl<'a> Scene<'a> {
         is_wrong.then_some(verdict)
     }
 
-    /// The total, and the number of tasks if there are several.
+    /// The total, and the number of operations if there are several.
     pub(crate) fn counted(&self) -> String {
         let counted = self.trace.scenario().task.effect().counted(self.world.charged());
         let tasks = if self.trace.has_more_tasks() {
@@ -137,6 +137,6 @@ impl<'a> Scene<'a> {
         } else {
             self.world.charged_each().len()
         };
-        if tasks > 1 { format!("{counted} for {tasks} tasks") } else { counted }
+        if tasks > 1 { format!("{counted} for {tasks} operations") } else { counted }
     }
 }

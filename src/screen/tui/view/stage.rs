@@ -24,6 +24,8 @@ mod gutter;
 mod label;
 mod ledger;
 mod messages;
+mod model;
+mod names;
 pub(super) mod narrow;
 mod numbers;
 mod timers;
@@ -40,6 +42,7 @@ use super::Scene;
 use super::lines::{extent, replacing, write};
 use crate::lesson::Pane;
 use crate::model::Time;
+use crate::tui::key_kind::rewords;
 
 /// The smallest area that shows anything useful.
 const COLUMNS_MIN: u16 = 40;
@@ -76,7 +79,10 @@ impl<'a> Stage<'a> {
             None => diagram.front(scene.world.at) + ROWS_AHEAD.min(height / 4),
         };
         let top = wanted_bottom.min(rows_in_use(&diagram, scene)).saturating_sub(height);
-        let columns = Columns::new(area, gutter::width(&diagram, scene, area.width));
+        let gutter = gutter::width(&diagram, scene, area.width);
+        let has_wording =
+            scripted_calls > 0 || scene.trace.agents().any(|agent| rewords(scene.trace.strategy_of(agent)));
+        let columns = if has_wording { Columns::for_wording(area, gutter) } else { Columns::new(area, gutter) };
         Self::showing(diagram, top, columns, scene)
     }
 

@@ -1,17 +1,19 @@
 //! The summary: the ledger and the reported status for every strategy under every fault.
 //!
 //! ```text
-//!  7 of 16 runs end in a duplicate …                      headline, or the lesson's text
+//!  Of these four, only the pinned key survives …          headline and totals, or the lesson's text
+//!  7 of 16 runs end in a duplicate …
 //!                naive retry     verify then retry  …
 //!              ╭───────────────┬───────────────┬──
 //!  lost-ack    │  × 2 charges  │  ✓ 1 charge   │         table
 //!              │   completed   │   completed   │
 //!              ╰───────────────┴───────────────┴──
-//!  The fix: save one key and the first arguments …        footnotes
+//!  Pin the key: save it and the first arguments …         footnotes
 //! ```
 
 mod cell;
 mod footnotes;
+mod heading;
 mod table;
 
 use ratatui::Frame;
@@ -19,7 +21,7 @@ use ratatui::layout::{Margin, Position, Rect};
 use table::Table;
 
 use super::lines::{columns_in, extent, indented, lower, write_all};
-use super::text_block::{Priority, TextBlock};
+use super::text_block::TextBlock;
 use super::{chrome, layout, lesson, run};
 use crate::tui::app::{App, Click, TypeSize};
 
@@ -45,12 +47,11 @@ fn compose(screen: Rect, app: &App) -> Composition {
     let body = body.inner(Margin::new(body.width.saturating_sub(table::width_max(app.grid())) / 2, 0));
     let columns = columns_in(body);
     let mut above = TextBlock::for_screen(screen.height);
+    above.add_space();
     if app.lesson().is_some() {
         lesson::narration(&mut above, app, columns);
     } else {
-        above.add_space();
-        above
-            .add(Priority::Required, lesson::headline(app.appearance(), &footnotes::totals(app, columns - 2), columns));
+        heading::add(&mut above, app, columns);
     }
     above.add_space();
     let mut below = footnotes::text(app, columns, screen.height);

@@ -146,17 +146,21 @@ impl App {
         self.run.shows_code = code.is_some();
         if code == Some(&Code::Service) {
             // Exploring this page's run continues with the same code.
-            self.run.code = CodeSubject::Service { previous: None };
+            self.run.code = CodeSubject::Service;
         }
         match self.lesson.beat().screen {
             View::Run => self.screen = Screen::Run,
-            View::Summary => self.screen = Screen::Summary,
+            View::Summary => {
+                self.screen = Screen::Summary;
+                // From the first column, the left arrow still turns the page.
+                self.grid.choice.strategy = 0;
+            }
             View::CompareStrategies => self.compare(self.grid.chosen, CompareBy::Strategies),
             View::CompareFaults => self.compare(self.grid.chosen, CompareBy::Faults),
         }
     }
 
-    fn page_scenario(&self) -> &Scenario {
+    pub(in crate::tui::app) fn page_scenario(&self) -> &Scenario {
         let (scenario, _) = self.lesson.run_of(self.lesson.page());
         scenario
     }

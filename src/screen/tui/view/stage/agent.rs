@@ -10,6 +10,7 @@ use crate::model::key::fingerprint;
 use crate::model::text::width;
 use crate::model::{AgentId, Time};
 use crate::trace::{Belief, EventKind, Key, MessageId, Notice, Payload, Report, Response, Trace};
+use crate::tui::key_kind::is_pinned;
 use crate::tui::theme::{Glyph, StyleRole};
 use crate::tui::view::lines::{approximately, time_left};
 use crate::tui::view::outcome::reported;
@@ -19,8 +20,6 @@ const KEY_NAME: usize = 4;
 /// A real client's key is its own short name up to this width, and is shown in full up to the second.
 const OWN_NAME_MAX: usize = 8;
 const FULL_KEY_MAX: usize = 40;
-/// The width of the Agent column's text from which agents go by `agent 2`, and not by `#2`.
-const FULL_NAMES_FROM: u16 = 34;
 
 /// The short name of a key: a hash, because keys that differ often start and end alike.
 pub(in crate::tui::view) fn key_name(trace: &Trace, key: Key) -> String {
@@ -56,27 +55,6 @@ impl Stage<'_> {
         })
     }
 
-    /// Starts a label with the name of its agent, if there are several. The name is the same in every column.
-    pub(super) fn label_of(&self, agent: AgentId) -> Label {
-        if self.scene.trace.agents().len() == 1 {
-            return self.label();
-        }
-        let has_room = self.has_full_agent_names();
-        self.label()
-            .with(StyleRole::Text, [if has_room { format!("{agent}:") } else { format!("#{}", agent.index() + 1) }])
-    }
-
-    pub(super) fn has_full_agent_names(&self) -> bool {
-        self.scene.trace.agents().len() > 1 && self.columns.agent_text().width >= FULL_NAMES_FROM
-    }
-
-    /// Adds the ID of an agent's task, if another agent has a different task.
-    fn with_task(&self, label: Label, agent: AgentId) -> Label {
-        let trace = self.scene.trace;
-        let has_other_tasks = trace.agents().any(|other| trace.task_id_of(other) != trace.task_id_of(agent));
-        label.with_optional(2, StyleRole::Text, has_other_tasks.then(|| trace.task_of(agent).id.to_string()))
-    }
-
     pub(super) fn agent_label(&self, row: &Row) -> Option<Label> {
         match (row.agent, row.kind) {
             (Some(cell), _) if cell.at <= self.scene.revealed() => self.entry_label(cell),
@@ -110,30 +88,41 @@ impl Stage<'_> {
     fn entry_label(&self, Cell { at, agent, entry }: Cell<AgentEntry>) -> Option<Label> {
         let label = self.label_of(agent);
         Some(match entry {
-            AgentEntry::Call { attempt, args, previous } => self.call_label(label, agent, attempt, args, previous),
+            AgentEntry::Call { args, previous, .. } if self.scene.trace.observed().is_some() => {
+                self.call_label(label, agent, args, previous)
+            }
+            AgentEntry::Call { attempt, .. } => self.model_label(label, agent, attempt),
+            AgentEntry::Wording { attempt, args } => self.wording_label(agent, attempt, args),
             AgentEntry::Arguments { args, previous } => self.arguments_label(agent, args, previous),
             AgentEntry::Attempt { number, key, origin } => {
-                self.with_task(self.attempt_label(label, number, key, origin), agent)
+                self.with_operation(self.attempt_label(label, agent, number, key, origin), agent)
             }
             AgentEntry::Sent(id) => self.sent_label(label, id),
             AgentEntry::Received(id) => self.received_label(label, id),
+            AgentEntry::Event(event @ EventKind::TimedOut { attempt, .. })
+                if self.model_retries_after(agent, attempt) =>
+            {
+                self.timeout_error_label(&label).unwrap_or_else(|| self.event_label(label, event))
+            }
             AgentEntry::Event(event) => self.event_label(label, event),
             AgentEntry::Belief => return self.belief_label(self.label(), agent, at),
         })
     }
 
-    fn attempt_label(&self, label: Label, number: u32, key: Option<Key>, origin: Origin) -> Label {
+    fn attempt_label(&self, label: Label, agent: AgentId, number: u32, key: Option<Key>, origin: Origin) -> Label {
+        let is_pinning = self.model_retries_after(agent, number) && is_pinned(self.scene.trace.strategy_of(agent));
         let label = match origin {
             // Nothing says that a real client has a model.
             _ if origin == Origin::Unstated || self.scene.trace.observed().is_some() => label.with(
                 StyleRole::Title,
                 [format!("attempt {number}"), if number == 1 { "sends".to_owned() } else { format!("try {number}") }],
             ),
-            Origin::SavedCall => label.with(StyleRole::Title, ["harness"]).with_optional(
-                2,
-                StyleRole::Text,
-                ["resends the saved call", "resends saved", "resends"],
-            ),
+            Origin::SavedCall => {
+                label.with(StyleRole::Title, ["harness"]).with_optional(2, StyleRole::Text, ["resends"])
+            }
+            _ if is_pinning => {
+                label.with(StyleRole::Title, ["harness"]).with_optional(2, StyleRole::Text, ["pins and sends", "pins"])
+            }
             _ => label.with(StyleRole::Title, ["harness"]).with_optional(2, StyleRole::Text, ["sends it"]),
         };
         self.with_key(label, key)

@@ -19,6 +19,10 @@ const PADDED_FROM: u16 = 30;
 /// The columns that a title takes on a top border.
 const TITLE_COLUMNS: u16 = 13;
 
+/// The width of an Agent column that holds `model reads "Error: timed out"`, and what the other two then need.
+const WORDING_COLUMNS: u16 = 34;
+const BESIDE_WORDING_MIN: u16 = 38;
+
 /// The areas include the borders.
 #[derive(Clone, Copy, Debug)]
 pub(in crate::tui::view) struct Columns {
@@ -34,6 +38,18 @@ impl Columns {
         let in_flight_columns = if rest.width < 90 { rest.width * 9 / 32 } else { rest.width * 10 / 32 };
         let [agent, rest] = split(rest, (rest.width - in_flight_columns) / 2);
         let [in_flight, ledger] = split(rest, in_flight_columns);
+        Self { area, agent, in_flight, ledger }
+    }
+
+    /// The columns for a run that quotes the model. The Agent column takes room from the others, if they can spare it.
+    pub(super) fn for_wording(area: Rect, gutter_columns: u16) -> Self {
+        let usual = Self::new(area, gutter_columns);
+        let [_, rest] = split(area, gutter_columns);
+        if usual.agent.width >= WORDING_COLUMNS || rest.width < WORDING_COLUMNS + BESIDE_WORDING_MIN {
+            return usual;
+        }
+        let [agent, rest] = split(rest, WORDING_COLUMNS);
+        let [in_flight, ledger] = split(rest, rest.width * 15 / 32);
         Self { area, agent, in_flight, ledger }
     }
 

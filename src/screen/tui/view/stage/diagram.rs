@@ -111,6 +111,11 @@ pub(super) enum AgentEntry {
         args: ArgsId,
         previous: Option<ArgsId>,
     },
+    /// The words of a simulated model in the call for this attempt.
+    Wording {
+        attempt: u32,
+        args: ArgsId,
+    },
     Attempt {
         number: u32,
         key: Option<Key>,
@@ -131,7 +136,7 @@ pub(super) enum Origin {
     Unstated,
     /// It sends the call above.
     Call,
-    /// It sends the first call's arguments again, whatever the call above says.
+    /// It sends the first call's arguments again, whatever the call above says. They stand in the row below.
     SavedCall,
 }
 
@@ -234,7 +239,7 @@ impl Diagram {
         let is_settled = front.checked_sub(1).is_some_and(|last| {
             let is_sending = matches!(
                 self.rows[last].agent.map(|cell| cell.entry),
-                Some(AgentEntry::Attempt { .. } | AgentEntry::Sent(_))
+                Some(AgentEntry::Attempt { .. } | AgentEntry::Wording { .. } | AgentEntry::Sent(_))
             );
             let has_remark = self.rows.get(front).is_some_and(|row| {
                 row.agent.is_some_and(|cell| cell.at <= now) || row.ledger.is_some_and(|cell| cell.at <= now)

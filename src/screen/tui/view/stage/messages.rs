@@ -64,7 +64,12 @@ impl Stage<'_> {
         let is_marked = self.scene.marked == Some(message.id);
         let role = if is_marked { StyleRole::Cursor } else { role };
         // Each agent counts its own requests, so only the agent's name makes the name of one unique.
-        let label = if has_sender && !message.is_outbound() { self.label() } else { self.label_of(message.agent) };
+        let label = match self.operation_name(message.agent) {
+            _ if has_sender && !message.is_outbound() => self.label(),
+            // The same row of the Agent column has the ID too.
+            Some(id) if has_sender => self.label().with_optional(1, StyleRole::Text, [id]),
+            _ => self.label_of(message.agent),
+        };
         let words = if self.is_unread(message) && !matches!(wire, Wire::Departure(_)) {
             ["nobody reads the response", "response unread", "unread"].map(str::to_owned).into()
         } else {

@@ -6,7 +6,7 @@ use ratatui::Frame;
 use ratatui::layout::Rect;
 
 use super::cell;
-
+use super::heading::sole_survivor;
 use crate::tui::app::App;
 use crate::tui::grid::{Cell, Grid};
 use crate::tui::theme::symbols::{DOWN, LEFT, RIGHT, UP};
@@ -102,20 +102,27 @@ impl Table {
     }
 
     pub(super) fn draw(&self, frame: &mut Frame<'_>, app: &App) {
-        // A lesson page has no cursor.
-        let selected = app.lesson().is_none().then_some(app.grid().choice);
-        self.draw_lines(frame, app.appearance());
+        let appearance = app.appearance();
+        // Of a lesson's summaries, only the last has a cursor.
+        let selected = (app.lesson().is_none() || app.is_on_final_pane()).then_some(app.grid().choice);
+        self.draw_lines(frame, appearance);
         self.draw_names(frame, app, selected);
         for cell in self.cells() {
             cell::draw(frame, self.area_of(cell), app, cell);
         }
-        let is_highlighted = |cell| selected == Some(cell) || is_marked(app, cell);
+        let survivor = if app.lesson().is_none() { sole_survivor(app.grid()) } else { None };
         for strategy in self.strategies.clone() {
             let column: Vec<Cell> = self.faults.clone().map(|fault| Cell { strategy, fault }).collect();
-            for cells in column.split(|cell| !is_highlighted(*cell)) {
-                self.highlight(frame, app.appearance(), cells);
+            for marked in column.split(|cell| survivor != Some(strategy) && !is_marked(app, *cell)) {
+                self.outline(frame, appearance, marked);
+                // If there is a cursor, the arrows are its own.
+                if selected.is_none() {
+                    self.point_to(frame, appearance, marked);
+                }
             }
         }
+        let visible: Vec<Cell> = self.cells().filter(|cell| selected == Some(*cell)).collect();
+        self.point_to(frame, appearance, &visible);
     }
 
     fn draw_lines(&self, frame: &mut Frame<'_>, appearance: Appearance) {
@@ -172,15 +179,29 @@ impl Table {
         }
     }
 
-    /// Draws one outline around vertically adjacent cells, and arrows that point to each.
-    fn highlight(&self, frame: &mut Frame<'_>, appearance: Appearance, cells: &[Cell]) {
+    /// Draws one outline around vertically adjacent cells, or only its sides if the table has no lines between its rows.
+    fn outline(&self, frame: &mut Frame<'_>, appearance: Appearance, cells: &[Cell]) {
         let areas = cells.iter().map(|cell| self.area_of(*cell)).filter(|area| !area.is_empty());
-        let Some(area) = areas.clone().reduce(Rect::union) else { return };
+        let Some(area) = areas.reduce(Rect::union) else { return };
         if self.has_rules {
             let outline = Rect::new(area.x - 1, area.y - 1, area.width + 2, area.height + 2);
             Border { is_highlighted: true, ..Border::new(appearance, "") }.draw(frame, outline);
+        } else {
+            for x in [area.x - 1, area.right()] {
+                fill(
+                    frame,
+                    Rect { x, width: 1, ..area },
+                    appearance.junction(UP | DOWN),
+                    appearance.style(StyleRole::Key),
+                );
+            }
         }
-        for row in areas.map(|area| area.y + (area.height - 1) / 2) {
+    }
+
+    /// Draws arrows on both sides of each cell.
+    fn point_to(&self, frame: &mut Frame<'_>, appearance: Appearance, cells: &[Cell]) {
+        for area in cells.iter().map(|cell| self.area_of(*cell)).filter(|area| !area.is_empty()) {
+            let row = area.y + (area.height - 1) / 2;
             for (x, side) in [(area.x - 1, RIGHT), (area.right(), LEFT)] {
                 fill(frame, Rect::new(x, row, 1, 1), appearance.arrowhead(side), appearance.style(StyleRole::Key));
             }

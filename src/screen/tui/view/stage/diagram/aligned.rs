@@ -87,7 +87,8 @@ fn common_period(diagrams: &[Diagram]) -> RangeInclusive<Time> {
 fn shown_rows(trace: &Trace, diagram: &Diagram, period: &RangeInclusive<Time>, detail: Detail) -> Vec<usize> {
     let is_shown = |row: &Row| match (row.agent.map(|cell| cell.entry), row.wire, row.ledger.map(|cell| cell.entry)) {
         _ if !row.has_time() || !period.contains(&row.at) => false,
-        (Some(AgentEntry::Call { .. } | AgentEntry::Arguments { .. }), ..) | (.., Some(LedgerEntry::KeyOf(_))) => false,
+        (Some(AgentEntry::Call { .. } | AgentEntry::Arguments { .. } | AgentEntry::Wording { .. }), ..)
+        | (.., Some(LedgerEntry::KeyOf(_))) => false,
         // The ledger's side has already given the lookup's result.
         (Some(AgentEntry::Received(id)), Some(Wire::Whole(_)), _) => {
             !matches!(trace.message(id).payload, Payload::Finding { .. })

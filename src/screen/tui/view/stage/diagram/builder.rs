@@ -12,6 +12,7 @@ use super::{Activity, AgentEntry, Cell, Diagram, Earlier, LedgerEntry, Origin, R
 use crate::model::{AgentId, ArgsId, SimDuration, Time};
 use crate::trace::event::any_event;
 use crate::trace::{Event, EventKind, Message, MessageId, Payload, Report, Response, Snapshot, Trace, world};
+use crate::tui::key_kind::rewords;
 
 pub(super) struct Builder<'a> {
     request: Request<'a>,
@@ -165,6 +166,9 @@ impl<'a> Builder<'a> {
         } else {
             self.rows.continue_action(cell);
         }
+        if let (Origin::SavedCall, Some(args)) = (origin, args) {
+            self.rows.continue_action(Cell { entry: AgentEntry::Wording { attempt: 1, args }, ..cell });
+        }
         self.rows.set_activity(Activity::Waiting { since: at });
     }
 
@@ -172,13 +176,15 @@ impl<'a> Builder<'a> {
     fn add_call(&mut self, Event { at, agent, .. }: Event, attempt: u32, args: ArgsId) -> Origin {
         let previous = self.last_args[agent.index()].replace(args);
         let is_scripted = agent.index() == 0 && (1..=self.request.scripted_calls).contains(&(attempt as usize));
-        let can_change = self.trace.observed().is_some() || self.trace.strategy_of(agent).drift.is_some();
+        let can_change = self.trace.observed().is_some() || rewords(self.trace.strategy_of(agent));
         let is_new = previous != Some(args);
         if !(is_scripted || (can_change && is_new)) {
             return Origin::Unstated;
         }
         self.rows.push_action(Cell { at, agent, entry: AgentEntry::Call { attempt, args, previous } });
-        if self.trace.observed().is_some() && self.trace.args(args).map().keys().any(|name| name != "tool") {
+        if self.trace.observed().is_none() {
+            self.rows.continue_action(Cell { at, agent, entry: AgentEntry::Wording { attempt, args } });
+        } else if self.trace.args(args).map().keys().any(|name| name != "tool") {
             self.rows.continue_action(Cell { at, agent, entry: AgentEntry::Arguments { args, previous } });
         }
         if is_new { Origin::Call } else { Origin::SavedCall }
@@ -212,7 +218,10 @@ impl<'a> Builder<'a> {
         } else {
             self.rows.push_agent(own);
         }
-        self.rows.remark_on_agent(Cell { entry: AgentEntry::Belief, ..own });
+        // A page about the model's retry needs its rows for that.
+        if self.request.scripted_calls < 2 {
+            self.rows.remark_on_agent(Cell { entry: AgentEntry::Belief, ..own });
+        }
         self.rows.set_activity(Activity::Idle);
     }
 

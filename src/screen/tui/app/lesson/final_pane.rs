@@ -1,0 +1,59 @@
+//! The summary as the lesson's last page. It is the same pane that `s` opens, and also turns pages.
+
+use crate::tui::app::{App, Mode, Screen, StatusMessage};
+use crate::tui::grid::{Cell, Sets};
+use crate::tui::keymap::{Action, Direction};
+use crate::tui::lesson::LessonState;
+
+impl App {
+    /// Whether the lesson is on its last summary, in which a run can be selected.
+    pub(in crate::tui) fn is_on_final_pane(&self) -> bool {
+        self.lesson().is_some_and(LessonState::offers_next_steps)
+    }
+
+    /// Whether the lesson was left on its last summary, and the runs are still the ones that it shows.
+    pub(in crate::tui::app) fn has_runs_of_final_pane(&self) -> bool {
+        let grid = &self.grid;
+        self.lesson.begun
+            && self.lesson.offers_next_steps()
+            && grid.seen.is_none()
+            && grid.sets == Sets::default()
+            && grid.has_own_contract()
+            && grid.own.iter().all(|own| own == self.page_scenario())
+    }
+
+    /// Returns whether the action was handled.
+    pub(in crate::tui::app) fn act_on_final_pane(&mut self, action: Action) -> bool {
+        let Cell { strategy, fault } = self.grid.choice;
+        let is_unmoved = strategy == 0 && fault == self.grid.chosen.fault;
+        let is_rightmost = strategy + 1 == self.grid.strategies.len();
+        let has_next_page = self.lesson.next_index().is_some();
+        match action {
+            // Some clickers send arrows, so those turn the page until the speaker starts to select, and at the edges.
+            Action::Move(Direction::Left) if strategy == 0 => self.act(Action::PageBack),
+            Action::Move(Direction::Right) if has_next_page && (is_unmoved || is_rightmost) => {
+                self.act(Action::PageForward);
+            }
+            Action::Move(_) | Action::Nth(_) => return self.act_in_summary(action),
+            Action::Open | Action::Close => {
+                self.leave();
+                self.open_selected_run();
+                if action == Action::Close {
+                    self.mode = Mode::Left;
+                }
+            }
+            Action::Summary if !self.lesson.is_advanced() => {
+                let hint = "This is the summary. Enter opens the selected run.";
+                self.told = Some(StatusMessage::Elsewhere(hint.to_owned()));
+            }
+            // The page's words are about its own runs, so they make way until Esc.
+            Action::EveryStrategy | Action::EveryFault | Action::Contract(_) => {
+                self.open_over_page(Screen::Summary, |_| {});
+                return self.act_in_summary(action);
+            }
+            Action::ResetContract => {}
+            _ => return self.act_in_lesson(action),
+        }
+        true
+    }
+}

@@ -1,0 +1,87 @@
+//! Finds the line of generated code that has caused harm in a run, up to the clock.
+//!
+//! A line that is merely risky is not marked: the same code has no mark in a run that goes well.
+
+use super::{harness, service};
+use crate::model::AgentId;
+use crate::model::contract::{KeyRecording, Keys};
+use crate::model::strategy::{KeyPolicy, Survival};
+use crate::trace::world::Charge;
+use crate::trace::{EventKind, Snapshot, Trace};
+use crate::tui::key_kind::is_hashed;
+
+pub(super) struct Flaw<Step> {
+    pub(super) step: Step,
+    pub(super) words: &'static str,
+}
+
+/// The first effect that happened twice.
+struct Repeat<'a> {
+    original: &'a Charge,
+    duplicate: &'a Charge,
+}
+
+impl<'a> Repeat<'a> {
+    fn first_in(world: &'a Snapshot<'_>) -> Option<Self> {
+        if !world.is_duplicate() {
+            return None;
+        }
+        let duplicate = world.ledger.iter().find(|charge| charge.nth > 1)?;
+        let original = world.ledger.iter().find(|charge| charge.task == duplicate.task)?;
+        Some(Self { original, duplicate })
+    }
+
+    fn has_one_key(&self) -> bool {
+        self.duplicate.key.is_some() && self.duplicate.key == self.original.key
+    }
+}
+
+/// The line because of which a service that honours keys could not recognise a repeat.
+pub(super) fn of_harness(trace: &Trace, world: &Snapshot<'_>) -> Option<Flaw<harness::Step>> {
+    let repeat = Repeat::first_in(world)?;
+    // The code is that of the first agent.
+    let strategy = trace.strategy_of(AgentId::default());
+    let ran_this_code =
+        [repeat.original, repeat.duplicate].iter().all(|charge| trace.strategy_of(charge.agent) == strategy);
+    if repeat.has_one_key() || !ran_this_code || !trace.scenario().contract.stores_keys() {
+        return None;
+    }
+    let has_two_keys = repeat.original.key.is_some() && repeat.duplicate.key.is_some();
+    let loses_key = strategy.crash.as_ref().is_some_and(|crash| crash.key == Survival::Lost);
+    let words = match strategy.key {
+        KeyPolicy::None => return Some(Flaw { step: harness::Step::Call, words: "no key" }),
+        KeyPolicy::AfterFirst if !has_two_keys => "none at first",
+        _ if !has_two_keys => return None,
+        KeyPolicy::PerAttempt => "new every time",
+        KeyPolicy::PerRun if loses_key && repeat.original.agent == repeat.duplicate.agent => "lost in a crash",
+        KeyPolicy::PerRun => "new in each run",
+        KeyPolicy::PerIntent if is_hashed(strategy) => "new if reworded",
+        KeyPolicy::PerIntent | KeyPolicy::AfterFirst => return None,
+    };
+    Some(Flaw { step: harness::key_step(strategy), words })
+}
+
+/// The line because of which the service repeated an effect under one key, or kept a key without its effect.
+pub(super) fn of_service(trace: &Trace, world: &Snapshot<'_>) -> Option<Flaw<service::Step>> {
+    use service::Step::{Effect, FindKey, Save, SaveFirst};
+    let contract = &trace.scenario().contract;
+    let flaw = |step, words| Some(Flaw { step, words });
+    let crashed = |at| trace.events_at(at).iter().any(|event| matches!(event.what, EventKind::ServiceCrashed { .. }));
+    let Some(repeat) = Repeat::first_in(world) else {
+        let is_lost = contract.recorded == KeyRecording::Before && world.report.is_some() && world.charged() == 0;
+        let has_crashed = || trace.service_actions(world.at).iter().any(|action| crashed(action.at));
+        return if is_lost && has_crashed() { flaw(SaveFirst, "its own commit") } else { None };
+    };
+    let overlapped = repeat.duplicate.at.since(repeat.original.at) < contract.processing;
+    if !repeat.has_one_key() {
+        None
+    } else if contract.keys == Keys::Ignored {
+        flaw(Effect, "ignores the key")
+    } else if overlapped && !contract.locks_keys() {
+        flaw(FindKey, "only checks")
+    } else if contract.recorded == KeyRecording::After && crashed(repeat.original.at) {
+        flaw(Save, "a second commit")
+    } else {
+        None
+    }
+}

@@ -1,0 +1,113 @@
+//! The rows of a simulated model: what it writes, the error that it reads, and how it words its retry.
+//!
+//! ```text
+//! │ model writes a call with       │
+//! │ description: "March invoice"   │
+//! │ harness sends it  key a02f     ├── request 1 ──▶
+//! │ model reads "Error: timed out" │
+//! │ model retries in other words   │
+//! │ description: "Bill for March"  │
+//! ```
+//!
+//! The words come from the lesson page's *script*, which has one text for each attempt, or else from the strategy's
+//! `drift`.
+
+use super::Stage;
+use super::calls::{FIELDS_MAX, distinct, quoted};
+use super::label::Label;
+use crate::model::text::width;
+use crate::model::{AgentId, ArgsId, Text};
+use crate::tui::key_kind::rewords;
+use crate::tui::theme::{Appearance, Glyph, StyleRole};
+
+/// The error that the model reads after a timeout, longest first.
+const TIMEOUT_ERRORS: [&str; 2] = ["reads \"Error: request timed out\"", "reads \"Error: timed out\""];
+const MODEL: &str = "model";
+
+impl Stage<'_> {
+    /// The page's script, which is about the first agent.
+    fn script(&self, agent: AgentId) -> &[Text] {
+        if agent.index() == 0 { &self.scene.staging.model } else { &[] }
+    }
+
+    /// Whether the model writes the attempt after this one, so that it is the one to read a timeout.
+    pub(super) fn model_retries_after(&self, agent: AgentId, attempt: u32) -> bool {
+        let strategy = self.scene.trace.strategy_of(agent);
+        let drifts_next = strategy.drift.as_ref().is_some_and(|drift| drift.from_attempt.get() == attempt + 1);
+        let is_retried = attempt < strategy.max_attempts.get();
+        is_retried && (self.script(agent).len() > attempt as usize || (drifts_next && rewords(strategy)))
+    }
+
+    /// `model reads "Error: timed out"`, if that fits after `label`.
+    pub(super) fn timeout_error_label(&self, label: &Label) -> Option<Label> {
+        let room = usize::from(self.columns.agent_text().width).saturating_sub(label.clone().fit(u16::MAX).width());
+        let error = TIMEOUT_ERRORS.into_iter().find(|error| MODEL.len() + 1 + width(error) <= room)?;
+        let label = label.clone().with_optional(1, StyleRole::Unknown, [self.scene.appearance.glyph(Glyph::TimedOut)]);
+        Some(label.with(StyleRole::Title, [MODEL]).with(StyleRole::Unknown, [error]))
+    }
+
+    /// The row above the model's words.
+    pub(super) fn model_label(&self, label: Label, agent: AgentId, attempt: u32) -> Label {
+        let script = self.script(agent);
+        let words = script.get(attempt as usize - 1);
+        let forms: &[&str] = match words {
+            Some(words) if attempt == 1 && tool_of(words).is_some() => &["writes the call", "writes"],
+            _ if attempt == 1 => &["writes a call with", "writes"],
+            Some(words) if *words == script[0] => &["retries"],
+            Some(_) => &["retries in other words", "rewords"],
+            None => &["retries with a change", "changes"],
+        };
+        label.with(StyleRole::Title, [MODEL]).with_optional(1, StyleRole::Text, forms.iter().copied())
+    }
+
+    pub(super) fn wording_label(&self, agent: AgentId, attempt: u32, args: ArgsId) -> Label {
+        let trace = self.scene.trace;
+        let appearance = self.scene.appearance;
+        let script = self.script(agent);
+        if let Some(words) = script.get(attempt as usize - 1) {
+            let other = script.iter().find(|other| *other != words).map(|other| name_and_value(other).1);
+            let forms = match tool_of(words) {
+                // A call's arguments are dropped together.
+                Some(tool) => vec![words.to_string(), format!("{tool}({})", appearance.glyph(Glyph::Ellipsis))],
+                None => argument_forms(appearance, name_and_value(words), other),
+            };
+            return self.label().with(StyleRole::Request, forms);
+        }
+        // Of the arguments, only those that the model changes are of interest.
+        let original = &trace.task_of(agent).args;
+        let drift = trace.strategy_of(agent).drift.iter().flat_map(|drift| &drift.args);
+        let changed = drift.map(|(name, changed)| {
+            let value = trace.args(args).map().get(name);
+            let other = if value == Some(changed) { original.map().get(name) } else { Some(changed) };
+            let value = value.map_or_else(|| "left out".to_owned(), |value| quoted(name, value));
+            let other = other.map(|other| quoted(name, other));
+            argument_forms(appearance, (Some(&Text::new(name)), &value), other.as_deref())
+        });
+        let ranks = std::iter::once(0).chain(std::iter::repeat(1));
+        let fields = changed.take(FIELDS_MAX).zip(ranks);
+        fields.fold(self.label(), |label, (forms, rank)| label.with_optional(rank, StyleRole::Request, forms))
+    }
+}
+
+/// The tool's name, if a scripted text is a whole call such as `create_charge(acme)`.
+fn tool_of(words: &str) -> Option<&str> {
+    words.split_once('(').map(|(tool, _)| tool).filter(|tool| !tool.contains([' ', '"']))
+}
+
+/// Splits a scripted text such as `description: "March invoice"`. Any other text is all value.
+fn name_and_value(words: &str) -> (Option<&str>, &str) {
+    match words.split_once(": ") {
+        Some((name, value)) if !name.contains([' ', '"']) => (Some(name), value),
+        _ => (None, words),
+    }
+}
+
+/// The forms of `name: value`. The value is shortened first, and then the name is left out.
+fn argument_forms(appearance: Appearance, (name, value): (Option<&str>, &str), other: Option<&str>) -> Vec<String> {
+    /// A shorter piece of a value says less than the whole value without its name.
+    const NAMED_VALUE_MIN: usize = 15;
+    let values = distinct(appearance, value, other);
+    let telling = values.iter().filter(|form| *form == value || width(form) >= NAMED_VALUE_MIN);
+    let named: Vec<String> = telling.filter_map(|value| Some(format!("{}: {value}", name?))).collect();
+    [named, values].concat()
+}

@@ -1,0 +1,54 @@
+//! The names of several agents on the stage: their operation IDs, or their numbers if two work on the same operation.
+
+use super::Stage;
+use super::label::Label;
+use crate::model::AgentId;
+use crate::model::text::width;
+use crate::tui::theme::{Glyph, StyleRole};
+use crate::tui::view::lines::tail;
+use crate::tui::wording::operation_of;
+
+/// The width of the Agent column's text from which agents go by `agent 2`, and not by `#2`.
+const FULL_NAMES_FROM: u16 = 34;
+/// The fewest and the most columns of an operation ID.
+const ID_COLUMNS: std::ops::RangeInclusive<usize> = 7..=24;
+
+impl Stage<'_> {
+    /// Starts a label with the name of its agent, if there are several. The name is the same in every column.
+    pub(super) fn label_of(&self, agent: AgentId) -> Label {
+        if self.scene.trace.agents().len() == 1 {
+            return self.label();
+        }
+        let number =
+            || if self.has_full_agent_names() { format!("{agent}:") } else { format!("#{}", agent.index() + 1) };
+        self.label().with(StyleRole::Text, [self.operation_name(agent).unwrap_or_else(number)])
+    }
+
+    pub(super) fn has_full_agent_names(&self) -> bool {
+        self.scene.trace.agents().len() > 1 && self.columns.agent_text().width >= FULL_NAMES_FROM
+    }
+
+    /// The agent's operation ID, if the IDs tell the agents apart in half of the Agent column.
+    pub(super) fn operation_name(&self, agent: AgentId) -> Option<String> {
+        let trace = self.scene.trace;
+        operation_of(trace, agent)?;
+        let room = (usize::from(self.columns.agent_text().width) / 2 + 1).min(*ID_COLUMNS.end());
+        // Related IDs differ at their ends.
+        let name = |agent| match &*trace.task_of(agent).id {
+            id if width(id) <= room => id.to_owned(),
+            id => format!("{}{}", self.scene.appearance.glyph(Glyph::Ellipsis), tail(id, room - 1)),
+        };
+        let mut names: Vec<String> = trace.agents().map(name).filter(|name| width(name) <= room).collect();
+        names.sort_unstable();
+        names.dedup();
+        (ID_COLUMNS.contains(&room) && names.len() == trace.agents().len()).then(|| name(agent))
+    }
+
+    /// Adds the ID of an agent's operation, if another agent has a different one and the agents go by their numbers.
+    pub(super) fn with_operation(&self, label: Label, agent: AgentId) -> Label {
+        let trace = self.scene.trace;
+        let has_others = trace.agents().any(|other| trace.task_id_of(other) != trace.task_id_of(agent));
+        let is_unnamed = has_others && self.operation_name(agent).is_none();
+        label.with_optional(2, StyleRole::Text, is_unnamed.then(|| trace.task_of(agent).id.to_string()))
+    }
+}

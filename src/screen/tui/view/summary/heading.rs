@@ -1,0 +1,72 @@
+//! The text above the summary's table, which states only what the table shows.
+
+use crate::model::{Fault, Strategy};
+use crate::search::explore::Counts;
+use crate::trace::OutcomeKind;
+use crate::tui::app::App;
+use crate::tui::grid::{Cell, Grid};
+use crate::tui::key_kind::is_pinned;
+use crate::tui::theme::StyleRole;
+use crate::tui::view::lesson;
+use crate::tui::view::lines::{best_fit, wrapped};
+use crate::tui::view::text_block::{Priority, TextBlock};
+
+/// The headline of the standard runs. The built-in lesson's last page has the same one.
+const ONLY_THE_PINNED_KEY: &str = "Of these four, only the pinned key survives all three faults.";
+
+/// Adds the headline, and the totals if they are not the headline.
+pub(super) fn add(text: &mut TextBlock, app: &App, columns: usize) {
+    let appearance = app.appearance();
+    if sole_survivor(app.grid()).is_none() {
+        return lesson::add_point(text, appearance, &totals(app, columns.saturating_sub(4)), columns);
+    }
+    lesson::add_point(text, appearance, ONLY_THE_PINNED_KEY, columns);
+    text.add_space();
+    text.add(Priority::Required, wrapped(appearance, StyleRole::Text, &totals(app, usize::MAX), columns));
+}
+
+/// The column of the pinned key, if the table has the standard runs and no other strategy is right in all of them.
+pub(super) fn sole_survivor(grid: &Grid) -> Option<usize> {
+    if grid.strategies != Strategy::presets() || grid.faults != Fault::presets() {
+        return None;
+    }
+    let is_right = |cell| grid.outcome(cell).is_some_and(|(_, kind)| kind == OutcomeKind::Right);
+    let survives = |strategy: &usize| (0..grid.faults.len()).all(|fault| is_right(Cell { strategy: *strategy, fault }));
+    match (0..grid.strategies.len()).filter(survives).collect::<Vec<_>>()[..] {
+        [only] if is_pinned(&grid.strategies[only]) => Some(only),
+        _ => None,
+    }
+}
+
+pub(super) fn is_duplicate(effects_by_task: &[u16]) -> bool {
+    effects_by_task.iter().any(|effects| *effects > 1)
+}
+
+/// The number of runs by outcome, and the number with a duplicate.
+pub(super) fn count(grid: &Grid) -> (Counts, u64) {
+    let mut counts = Counts::default();
+    let mut duplicates = 0;
+    for (tally, kind) in grid.cells().filter_map(|cell| grid.outcome(cell)) {
+        counts.add(kind);
+        duplicates += u64::from(is_duplicate(&tally.by_task));
+    }
+    (counts, duplicates)
+}
+
+/// The table's point, in one row: how many runs end in a duplicate, and how many of those hide it.
+pub(super) fn totals(app: &App, columns: usize) -> String {
+    let (counts, duplicates) = count(app.grid());
+    let runs = counts.all();
+    if duplicates == 0 {
+        return format!("None of {runs} runs ends in a duplicate.");
+    }
+    let start = format!("{duplicates} of {runs} runs {} in a duplicate", if duplicates == 1 { "ends" } else { "end" });
+    let report = match counts.of(OutcomeKind::QuietDuplicate) {
+        0 => String::new(),
+        1 if duplicates == 1 => ", and it reports \"completed\"".to_owned(),
+        1 => ", and 1 of them reports \"completed\"".to_owned(),
+        hidden if hidden == duplicates => format!(", and all {hidden} report \"completed\""),
+        hidden => format!(", and {hidden} of them report \"completed\""),
+    };
+    best_fit(app.appearance(), &[format!("{start}{report}."), format!("{start}.")], columns)
+}
