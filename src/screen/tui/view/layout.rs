@@ -25,6 +25,8 @@ const STAGE_BELOW_CODE: u16 = 6;
 const STAGE_MIN: u16 = 4;
 /// The rows in which most runs fit.
 const STAGE_USUAL: u16 = 12;
+/// The same for a run in which the model retries.
+const STAGE_WITH_MODEL: u16 = 13;
 
 pub(super) struct RunLayout {
     /// The selectors, if any, and the text.
@@ -67,7 +69,9 @@ impl RunLayout {
         let available = screen.height.saturating_sub(2 + notes);
         if code_below > 0 {
             // Blank rows set the code apart from the text, if the stage can spare them.
-            let most = available.saturating_sub(STAGE_USUAL + status + timeline + 2 * gap);
+            let has_model = app.lesson().is_some_and(|lesson| lesson.staging().model.len() > 1);
+            let usual = if has_model { STAGE_WITH_MODEL } else { STAGE_USUAL };
+            let most = available.saturating_sub(usual + status + timeline + 2 * gap);
             let roomy_top = usual_top_rows(screen, app).max(text_rows + 3) + code_below;
             if is_tall_lesson(screen, app) && roomy_top <= most {
                 top = roomy_top;

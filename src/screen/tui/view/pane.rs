@@ -14,11 +14,13 @@ pub(super) struct Border<'a> {
     pub(super) appearance: Appearance,
     pub(super) title: &'a str,
     pub(super) is_highlighted: bool,
+    /// The colour of the line, unless it is highlighted.
+    pub(super) role: StyleRole,
 }
 
 impl<'a> Border<'a> {
     pub(super) const fn new(appearance: Appearance, title: &'a str) -> Self {
-        Self { appearance, title, is_highlighted: false }
+        Self { appearance, title, is_highlighted: false, role: StyleRole::Dim }
     }
 
     /// Draws the border and returns the area inside it.
@@ -27,7 +29,7 @@ impl<'a> Border<'a> {
             return Rect { height: 0, ..area };
         }
         let appearance = self.appearance;
-        let style = appearance.style(if self.is_highlighted { StyleRole::Key } else { StyleRole::Dim });
+        let style = appearance.style(if self.is_highlighted { StyleRole::Key } else { self.role });
         let height = area.height - 2;
         let inner = Rect::new(area.x + 1, area.y + 1, area.width - 2, height);
         edge(frame, area, appearance, DOWN, style);

@@ -23,6 +23,8 @@ use crate::tui::theme::{Appearance, Glyph, StyleRole};
 /// The error that the model reads after a timeout, longest first.
 const TIMEOUT_ERRORS: [&str; 2] = ["reads \"Error: request timed out\"", "reads \"Error: timed out\""];
 const MODEL: &str = "model";
+/// The width of the Agent column's text from which changed words get a mark.
+const MARKED_FROM: u16 = 33;
 
 impl Stage<'_> {
     /// The page's script, which is about the first agent.
@@ -71,7 +73,7 @@ impl Stage<'_> {
                 Some(tool) => vec![words.to_string(), format!("{tool}({})", appearance.glyph(Glyph::Ellipsis))],
                 None => argument_forms(appearance, name_and_value(words), other),
             };
-            return self.label().with(StyleRole::Request, forms);
+            return self.wording_start(*words != script[0]).with(role(*words != script[0]), forms);
         }
         // Of the arguments, only those that the model changes are of interest.
         let original = &trace.task_of(agent).args;
@@ -85,8 +87,22 @@ impl Stage<'_> {
         });
         let ranks = std::iter::once(0).chain(std::iter::repeat(1));
         let fields = changed.take(FIELDS_MAX).zip(ranks);
-        fields.fold(self.label(), |label, (forms, rank)| label.with_optional(rank, StyleRole::Request, forms))
+        let is_changed = trace.args(args) != original;
+        fields.fold(self.wording_start(is_changed), |label, (forms, rank)| {
+            label.with_optional(rank, role(is_changed), forms)
+        })
     }
+
+    /// Marks words that differ from those of the first call, if that leaves them their room.
+    fn wording_start(&self, is_changed: bool) -> Label {
+        let is_marked = is_changed && self.columns.agent_text().width >= MARKED_FROM;
+        self.label().with(StyleRole::Title, is_marked.then(|| self.scene.appearance.glyph(Glyph::Differs)))
+    }
+}
+
+/// The first words have the colour of their request. Other words stand out from them.
+const fn role(is_changed: bool) -> StyleRole {
+    if is_changed { StyleRole::Title } else { StyleRole::Request }
 }
 
 /// The tool's name, if a scripted text is a whole call such as `create_charge(acme)`.

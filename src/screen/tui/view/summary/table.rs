@@ -7,6 +7,7 @@ use ratatui::layout::Rect;
 
 use super::cell;
 use super::heading::sole_survivor;
+use crate::trace::OutcomeKind;
 use crate::tui::app::App;
 use crate::tui::grid::{Cell, Grid};
 use crate::tui::theme::symbols::{DOWN, LEFT, RIGHT, UP};
@@ -106,15 +107,16 @@ impl Table {
         // Of a lesson's summaries, only the last has a cursor.
         let selected = (app.lesson().is_none() || app.is_on_final_pane()).then_some(app.grid().choice);
         self.draw_lines(frame, appearance);
-        self.draw_names(frame, app, selected);
+        let survivor = if app.lesson().is_none() { sole_survivor(app.grid()) } else { None };
+        let is_marked = |cell: Cell| survivor == Some(cell.strategy) || is_marked(app, cell);
+        self.draw_names(frame, app, selected, is_marked);
         for cell in self.cells() {
             cell::draw(frame, self.area_of(cell), app, cell);
         }
-        let survivor = if app.lesson().is_none() { sole_survivor(app.grid()) } else { None };
         for strategy in self.strategies.clone() {
             let column: Vec<Cell> = self.faults.clone().map(|fault| Cell { strategy, fault }).collect();
-            for marked in column.split(|cell| survivor != Some(strategy) && !is_marked(app, *cell)) {
-                self.outline(frame, appearance, marked);
+            for marked in column.split(|cell| !is_marked(*cell)) {
+                self.outline(frame, appearance, marked, mark_role(app, marked));
                 // If there is a cursor, the arrows are its own.
                 if selected.is_none() {
                     self.point_to(frame, appearance, marked);
@@ -122,6 +124,7 @@ impl Table {
             }
         }
         let visible: Vec<Cell> = self.cells().filter(|cell| selected == Some(*cell)).collect();
+        self.outline(frame, appearance, &visible, StyleRole::Key);
         self.point_to(frame, appearance, &visible);
     }
 
@@ -150,18 +153,22 @@ impl Table {
         }
     }
 
-    fn draw_names(&self, frame: &mut Frame<'_>, app: &App, selected: Option<Cell>) {
+    fn draw_names(&self, frame: &mut Frame<'_>, app: &App, selected: Option<Cell>, is_marked: impl Fn(Cell) -> bool) {
         let appearance = app.appearance();
         let grid = app.grid();
-        let style = |is_selected| {
-            if is_selected { appearance.filled(StyleRole::Key) } else { appearance.style(StyleRole::Title) }
-        };
+        let style = |is_selected| appearance.style(if is_selected { StyleRole::Key } else { StyleRole::Title });
         for strategy in self.strategies.clone() {
             let header = Rect::new(self.left_of(strategy) + 1, self.area.y, self.column_pitch - 1, self.header_rows);
             let lines =
                 wrap_to_rows(appearance, &grid.strategies[strategy].title(), header.width.into(), header.height.into());
+            let column: Vec<Cell> = self.faults.clone().map(|fault| Cell { strategy, fault }).collect();
+            let style = if column.iter().all(|cell| is_marked(*cell)) {
+                appearance.filled(mark_role(app, &column))
+            } else {
+                style(selected.is_some_and(|cell| cell.strategy == strategy))
+            };
             for (line, row) in lines.iter().rev().zip(header.intersection(self.area).rows().rev()) {
-                centered(frame, row, line, style(selected.is_some_and(|cell| cell.strategy == strategy)));
+                centered(frame, row, line, style);
             }
         }
         for fault in self.faults.clone() {
@@ -180,20 +187,15 @@ impl Table {
     }
 
     /// Draws one outline around vertically adjacent cells, or only its sides if the table has no lines between its rows.
-    fn outline(&self, frame: &mut Frame<'_>, appearance: Appearance, cells: &[Cell]) {
+    fn outline(&self, frame: &mut Frame<'_>, appearance: Appearance, cells: &[Cell], role: StyleRole) {
         let areas = cells.iter().map(|cell| self.area_of(*cell)).filter(|area| !area.is_empty());
         let Some(area) = areas.reduce(Rect::union) else { return };
         if self.has_rules {
             let outline = Rect::new(area.x - 1, area.y - 1, area.width + 2, area.height + 2);
-            Border { is_highlighted: true, ..Border::new(appearance, "") }.draw(frame, outline);
+            Border { role, ..Border::new(appearance, "") }.draw(frame, outline);
         } else {
             for x in [area.x - 1, area.right()] {
-                fill(
-                    frame,
-                    Rect { x, width: 1, ..area },
-                    appearance.junction(UP | DOWN),
-                    appearance.style(StyleRole::Key),
-                );
+                fill(frame, Rect { x, width: 1, ..area }, appearance.junction(UP | DOWN), appearance.style(role));
             }
         }
     }
@@ -207,6 +209,12 @@ impl Table {
             }
         }
     }
+}
+
+/// The colour that marks cells: that of a right run if they all are.
+fn mark_role(app: &App, cells: &[Cell]) -> StyleRole {
+    let is_right = |cell: &Cell| app.grid().outcome(*cell).is_some_and(|(_, kind)| kind == OutcomeKind::Right);
+    if cells.iter().all(is_right) { StyleRole::Good } else { StyleRole::Key }
 }
 
 /// Whether the lesson page points to this cell.
