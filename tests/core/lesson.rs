@@ -6,12 +6,13 @@ use regex_lite::Regex;
 use retryscope::lesson::{
     Lesson, MarkedRun, ResolvedBeat, Slide, Staging, Talk, View, from_str, full_text, paragraph, quizzes, warnings,
 };
+use retryscope::model::key::intent_key;
 use retryscope::model::{Fault, Scenario, Strategy, Task, Text, Time};
 use retryscope::search::study::study;
 use retryscope::sim::simulate;
 use retryscope::trace::story::sentence;
 use retryscope::trace::{Belief, Report, Snapshot, Tally, Trace, Verdict};
-use retryscope_core::internal::lesson::{idle_marks, steps};
+use retryscope_core::internal::lesson::{answer_note, idle_marks, steps};
 use retryscope_core::internal::recipe;
 use serde_json::json;
 
@@ -48,7 +49,7 @@ fn every_standard_strategy_and_fault_appears() {
     for fault in Fault::presets() {
         assert!(beats.iter().any(|(beat, _)| beat.scenario.fault == fault), "{}", fault.name);
     }
-    for screen in [View::Run, View::Summary, View::CompareStrategies] {
+    for screen in [View::Run, View::Summary] {
         assert!(beats.iter().any(|(beat, _)| beat.screen == screen), "{screen:?}");
     }
     assert!(beats.iter().all(|(beat, _)| beat.note.is_some()));
@@ -172,11 +173,10 @@ fn the_right_answers_agree_with_the_simulator() {
     type Truth = fn(&Snapshot, &Snapshot, &Tally) -> bool;
     let is_duplicated: Truth = |asked, shown, _| asked.ledger.len() == 1 && shown.is_duplicate();
     // For each question, a word that only the right option has, and the fact that makes it right.
-    let truths: [(&str, Truth); 6] = [
-        ("neither", |asked, _, _| asked.ledger.len() == 1 && asked.belief() == Belief::Unknown),
+    let truths: [(&str, Truth); 5] = [
+        ("either could", |asked, _, _| asked.ledger.len() == 1 && asked.belief() == Belief::Unknown),
         ("second", is_duplicated),
-        ("second", is_duplicated),
-        ("never seen", |_, shown, _| shown.is_duplicate() && shown.ledger[0].key != shown.ledger[1].key),
+        ("second", |_, shown, _| shown.is_duplicate() && shown.ledger[0].key != shown.ledger[1].key),
         ("unknown", |_, _, end| matches!(end.report(), Some((_, Report::UnknownEscalate)))),
         ("second", is_duplicated),
     ];
@@ -217,11 +217,11 @@ fn the_summary_marks_the_runs_with_the_pinned_key() {
         beat.mark.iter().map(run).collect()
     };
     let counts: Vec<Vec<u32>> = marked.iter().map(|(beat, _)| charges(beat)).collect();
-    assert_eq!(counts, [[1; 4]; 2]);
+    assert_eq!(counts, [[1; 4]]);
 }
 
 #[test]
-fn the_study_page_has_the_figures_of_its_source_and_its_note_has_the_earlier_ones() {
+fn the_study_page_has_the_figures_of_its_source_and_the_guide_has_the_earlier_ones() {
     let talk = Talk::built_in();
     let page = talk.lesson.beats.iter().zip(&talk.staging).find_map(|(beat, staging)| match &staging.page.slide {
         Some(Slide::Text { title, link: Some(link) }) => Some((beat, title, link)),
@@ -235,8 +235,10 @@ fn the_study_page_has_the_figures_of_its_source_and_its_note_has_the_earlier_one
     let percentages = |texts: &[Text]| -> Vec<f64> {
         paragraph(texts).split_whitespace().filter_map(|word| word.split_once('%')?.0.parse().ok()).collect()
     };
-    assert_eq!(percentages(&[title.as_slice(), &beat.say].concat()), repository);
-    assert_eq!(percentages(beat.note.as_slice()), version_1);
+    assert_eq!([percentages(title.as_slice()), percentages(&beat.say)], [repository.clone(), repository]);
+    assert!(paragraph(&beat.say).contains("Under injected faults"));
+    let earlier = format!("reported {}% and {}%", version_1[0], version_1[1]);
+    assert!(include_str!("../../docs/guides/talk.md").contains(&earlier), "{earlier}");
 }
 
 #[test]
@@ -252,7 +254,8 @@ fn the_incident_is_a_duplicate_after_a_timeout_and_says_that_it_is_simulated() {
 #[test]
 fn both_lengths_have_one_page_with_the_recipe() {
     for talk in [Talk::built_in(), Talk::built_in().short()] {
-        let codes = talk.staging.iter().filter_map(|staging| staging.page.code.as_ref());
+        let main = talk.lesson.beats.iter().zip(&talk.staging).filter(|(beat, _)| beat.chapter < talk.main_chapters);
+        let codes = main.filter_map(|(_, staging)| staging.page.code.as_ref());
         let texts: Vec<&str> = codes.flat_map(steps).map(|step| step.text.as_str()).collect();
         assert_eq!(texts, recipe::STEPS);
     }
@@ -268,19 +271,16 @@ fn all_words(talk: &Talk) -> Vec<String> {
 
 /// A page introduces a term by putting it in backticks.
 #[test]
-fn the_short_lesson_uses_no_term_that_only_a_skipped_chapter_introduces() {
+fn the_short_lesson_introduces_every_term_before_it_uses_it() {
     let terms = |talk: &Talk| -> BTreeSet<String> {
         let text = beat_texts(talk).join(" ").to_lowercase();
         text.split('`').skip(1).step_by(2).map(|term| term.trim_end_matches('s').to_owned()).collect()
     };
     let short = Talk::built_in().short();
     let skipped = &terms(&Talk::built_in()) - &terms(&short);
-    assert!(skipped.contains("claim"), "{skipped:?}");
+    assert_eq!(skipped, BTreeSet::new());
     let pages = all_words(&short);
-    for term in skipped {
-        assert_eq!(pages.iter().find(|page| page.contains(&term)), None, "{term}");
-    }
-    for term in ["operation id", "pinned intent key"] {
+    for term in ["hashed key", "operation id", "pinned intent key"] {
         let first_use = pages.iter().find(|page| page.contains(term)).unwrap();
         assert!(first_use.contains(&format!("`{term}`")), "{first_use}");
     }
@@ -356,4 +356,62 @@ fn the_short_lesson_omits_only_the_extra_chapters() {
     let short = lesson.clone().short().beats;
     assert!(short.len() < all.len());
     assert_eq!(shown(short), shown(all.into_iter().filter(remaining).collect()));
+}
+
+#[test]
+fn the_short_lesson_has_at_most_18_pages_and_three_votes() {
+    let short = Lesson::built_in().short();
+    let votes = short.beats.iter().filter(|beat| beat.question.is_some()).count();
+    assert!(votes <= 3 && short.beats.len() + votes <= 18, "{} beats, {votes} votes", short.beats.len());
+}
+
+#[test]
+fn the_key_is_pinned_only_after_the_hash_has_failed_and_never_fails_from_then_on() {
+    let pin = Regex::new(r"\bpin").unwrap();
+    for talk in [Talk::built_in(), Talk::built_in().short()] {
+        let beats: Vec<_> = talk.lesson.beats.iter().filter(|beat| beat.chapter < talk.main_chapters).collect();
+        let is_duplicate = |beat: &ResolvedBeat| simulate(&beat.scenario).unwrap().verdict() == Verdict::Duplicate;
+        let first_pin = all_words(&talk).iter().position(|page| pin.is_match(page)).unwrap();
+        let (before, after) = beats.split_at(first_pin);
+        let mut hashed = before.iter().filter(|beat| beat.scenario.strategy.title() == "hashed key");
+        assert!(!is_duplicate(hashed.next().unwrap()), "the hash works at first");
+        let failure = before.last().unwrap();
+        assert!(failure.scenario.strategy.title() == "hashed key" && is_duplicate(failure));
+        assert!(before.iter().all(|beat| !beat.scenario.strategy.name.contains("pinned")));
+        assert!(after.iter().filter(|beat| beat.screen == View::Run).all(|beat| !is_duplicate(beat)));
+    }
+}
+
+#[test]
+fn every_answer_has_its_own_note_and_every_advanced_chapter_is_a_question() {
+    let talk = Talk::built_in();
+    for (beat, staging) in talk.lesson.beats.iter().zip(&talk.staging).filter(|(beat, _)| beat.question.is_some()) {
+        assert!(answer_note(staging).is_some_and(|note| Some(note) != beat.note.as_ref()), "{}", beat.title);
+    }
+    let questions = &talk.lesson.chapters[talk.main_chapters..];
+    assert!(questions.len() <= 9, "a digit opens each");
+    assert!(questions.iter().all(|chapter| chapter.title.ends_with('?')));
+}
+
+#[test]
+fn arguments_keep_the_order_of_their_file_without_changing_a_key_or_the_json() {
+    let scenario = |args: &str| {
+        let task = format!(r#"{{ "id": "case-09", "tool": "create_ticket", "args": {args} }}"#);
+        Scenario::from_json(&format!(r#"{{ "task": {task}, "strategy": "naive-retry", "fault": "none" }}"#)).unwrap()
+    };
+    let written = scenario(r#"{ "subject": "No login", "requester": "dana", "queue": "it", "priority": "high" }"#);
+    let sorted = scenario(r#"{ "priority": "high", "queue": "it", "requester": "dana", "subject": "No login" }"#);
+    let key = |task: &Task| intent_key(&task.id, &task.tool, &task.args.to_value());
+    assert_eq!((&written, key(&written.task)), (&sorted, key(&sorted.task)));
+    assert_eq!(serde_json::to_string(&written).unwrap(), serde_json::to_string(&sorted).unwrap());
+
+    let talk = Talk::from_json(&full_text(&written.task)).unwrap();
+    let tasks = talk.lesson.beats.iter().flat_map(|beat| beat.scenario.tasks());
+    for task in tasks.filter(|task| task.tool == written.task.tool) {
+        assert_eq!(task.effect().shown(&task.args), ["No login", "dana", "it"]);
+        assert!(["case-09", "case-10"].contains(&&*task.id), "{}", task.id);
+    }
+    let request = &talk.staging[0].page.chat.as_ref().unwrap().user;
+    assert!(request.ends_with("for case-09: No login, dana, it"), "{request}");
+    assert!(all_words(&talk).iter().any(|page| page.contains(r#"op = pin(\"case-09\", args)"#)));
 }

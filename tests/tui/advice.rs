@@ -3,7 +3,7 @@
 use retryscope::tui::app::{App, Screen};
 use retryscope_core::internal::recipe;
 
-use crate::paint::{find, opened, paint, press, screen, text, words};
+use crate::paint::{opened, paint, press, screen, text, words};
 
 const SIZES: [(u16, u16); 4] = [(60, 18), (80, 24), (120, 40), (200, 55)];
 
@@ -55,18 +55,4 @@ fn a_contradictory_answer_is_skipped_without_field_names() {
     press(&mut app, "1 y 7 ←");
     let shown = flat(&mut app, (80, 24));
     assert!(shown.contains("contradicts your other answers") && !shown.contains("strategy."), "{shown}");
-}
-
-#[test]
-fn exploration_marks_both_risky_lines_of_the_pinned_key() {
-    for (keys, size) in [("4", (120, 40)), ("3 4", (120, 40)), ("4", (200, 55)), ("4 C", (80, 24)), ("4 C", (60, 18))] {
-        let mut app = opened();
-        press(&mut app, keys);
-        let shown = text(&paint(&app, size));
-        assert_eq!(find(&shown, "hash(args)").y, find(&shown, "new if reworded").y, "{shown}");
-        assert_eq!(find(&shown, "if refused").y, find(&shown, "risky after timeout").y, "{shown}");
-        if size.0 >= 120 {
-            assert!(find(&shown, "hash(args)").x > find(&shown, "pinned intent key]").x, "{shown}");
-        }
-    }
 }

@@ -334,13 +334,9 @@ fn a_fix_it_challenge_shows_code_values_and_how_to_submit() {
     assert_snapshot!("fix-it-80x24", screen(&app));
     for size in [(60, 18), (80, 24), (120, 40), (200, 55)] {
         let shown = text(&paint(&app, size));
-        for expected in [
-            "key = task + tool + hash(args)",
-            "for attempt in",
-            "return \"failed\"",
-            "new each attempt",
-            "Enter submit",
-        ] {
+        for expected in
+            ["op = pin(\"task-42\", args)", "for attempt in", "return \"failed\"", "new each attempt", "Enter submit"]
+        {
             assert!(shown.contains(expected), "{expected}\n{shown}");
         }
         assert!(!shown.contains("memo") && !shown.contains("drift"), "{shown}");

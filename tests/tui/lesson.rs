@@ -3,11 +3,13 @@
 //! Tests find a page by its kind, its run or its staging, so that pages can be added and reworded.
 
 mod banners;
+mod final_pane;
 mod navigation;
 mod own_talk;
 mod pages;
 mod playback;
 mod released;
+mod schedule;
 mod slides;
 mod story;
 
@@ -59,6 +61,10 @@ fn next_page(app: &mut App) -> bool {
     let before = app.lesson_state().page();
     if app.lesson_state().is_at_end() {
         press_unchecked(app, "]");
+        // The list of the advanced chapters is open, and the same key starts on all of them in order.
+        if app.key_context() == KeyContext::Anywhere {
+            press_unchecked(app, "]");
+        }
     } else {
         forward(app);
     }
@@ -174,7 +180,7 @@ fn an_unavailable_key_explains_itself_and_is_not_in_the_footer() {
     }
     turn_until(&mut app, LessonState::is_at_end);
     assert!(!screen(&app).contains("→ next"), "{}", screen(&app));
-    press(&mut app, "] End");
+    press(&mut app, "] End Enter");
     press_in_vain(&mut app, "]");
     assert!(screen(&app).contains("This is the last chapter."), "{}", screen(&app));
 }
@@ -231,7 +237,7 @@ fn there_is_no_score_unless_most_questions_were_answered() {
         let mut app = finish_with_answers(answered);
         let expected = format!("You got {answered} of {all} right, {} skipped.", all - answered);
         // The summary of free exploration has the score too.
-        for keys in ["", "Esc"] {
+        for keys in ["", "Home s"] {
             press(&mut app, keys);
             for size in [(60, 18), SIZE, (120, 40)].into_iter().skip(if keys.is_empty() { 0 } else { 2 }) {
                 let shown = text(&paint(&app, size));
@@ -312,13 +318,13 @@ fn only_questions_with_two_rounds_are_compared() {
 }
 
 #[test]
-fn the_last_page_shows_the_score_and_the_links() {
+fn the_last_page_shows_the_score_the_recipe_and_the_way_to_the_questions() {
     let all = question_count();
     let app = finish_with_answers(all);
     let score = format!("You got {all} of {all} right.");
     for size in [(60, 18), SIZE, (200, 60)] {
         let shown = text(&paint(&app, size));
-        for part in ["Advanced: ", "Challenges: ", "your own code", "retryscope starter", &score] {
+        for part in ["] questions", "Pin the key: ", "retryscope starter", &score] {
             assert!(shown.contains(part), "{part}\n{shown}");
         }
     }

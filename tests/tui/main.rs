@@ -3,6 +3,7 @@
 mod advice;
 mod cases;
 mod challenges;
+mod code;
 mod compare;
 mod details;
 mod edit;

@@ -226,17 +226,17 @@ fn each_customer_counts_as_a_task() {
     for (keys, says, advice) in [
         (
             &[("acme", "a"), ("acme", "a"), ("bolt", "b")][..],
-            ["2 charges for 2 tasks", "There is one charge for each task."],
-            "There is one charge for each task.",
+            ["2 charges for 2 operations", "There is one charge for each operation."],
+            "There is one charge for each operation.",
         ),
         (
             &[("bolt", "b"), ("acme", "a"), ("bolt", "c"), ("bolt", "d")],
-            ["3 charges for 2 tasks, $147.00, DUPLICATE", "the service could not spot the repeat"],
+            ["3 charges for 2 operations, $147.00, DUPLICATE", "the service could not spot the repeat"],
             "The retry had a new key",
         ),
         (
             &[("acme", "a"), ("bolt", "b")],
-            ["1 charge, $49.00, MISSING", "but there is no charge for one task."],
+            ["1 charge, $49.00, MISSING", "but there is no charge for one operation."],
             "Pin the key",
         ),
     ] {

@@ -72,25 +72,12 @@ fn the_core_controls_are_visible_at_every_width() {
 #[test]
 fn the_highlighted_line_follows_the_clock() {
     let mut app = opened();
-    for expected in ["create_charge", "sleep", "lookup", "lookup", "create_charge", "create_charge", "if success"] {
+    for expected in ["send(", "sleep", "lookup", "lookup", "send(", "send(", "if success"] {
         let shown = text(&paint(&app, (120, 40)));
         let current = shown.lines().find_map(|row| Some(row.split_once("│▸")?.1));
         assert!(current.is_some_and(|line| line.contains(expected)), "{expected}\n{shown}");
         press(&mut app, "]");
     }
-}
-
-#[test]
-fn switching_strategy_shows_the_key_moving_out_of_the_loop() {
-    let mut app = opened();
-    press(&mut app, "3 4 C");
-    for size in SIZES {
-        let shown = text(&paint(&app, size));
-        let rows = ["+ key = task", "  for attempt", "-   key = new_key()"].map(|line| find(&shown, line).y);
-        assert!(rows.is_sorted(), "{shown}");
-    }
-    press(&mut app, "C");
-    assert!(!screen(&app).contains("for attempt"));
 }
 
 #[test]
@@ -116,7 +103,7 @@ fn the_key_is_not_called_the_fix_if_the_service_ignores_it() {
     let mut app = opened();
     press(&mut app, "s P P");
     assert!(!app.grid().base.contract.stores_keys());
-    assert!(!text(&paint(&app, (200, 55))).contains("The fix"));
+    assert!(!text(&paint(&app, (200, 55))).contains("Pin the key"));
 }
 
 #[test]

@@ -202,5 +202,5 @@ fn the_summary_leads_to_the_recipe_if_the_service_stores_keys() {
     }
     press(&mut app, "P P");
     let shown = words(&text(&paint(&app, (120, 40))));
-    assert!(shown.contains("a key alone does not prevent") && !shown.contains("The fix"), "{shown}");
+    assert!(shown.contains("a key alone does not prevent") && !shown.contains("Pin the key"), "{shown}");
 }

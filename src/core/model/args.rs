@@ -28,7 +28,7 @@ pub struct Args(Arc<Arguments>);
 struct Arguments {
     by_name: Map<String, Value>,
     /// The names in the order of their file, or none if they came from elsewhere. Only people see this order: it
-    /// affects neither equality nor keys.
+    /// affects neither equality, JSON output nor keys.
     written_order: Vec<String>,
 }
 
@@ -124,7 +124,7 @@ impl Hash for Args {
 
 impl Serialize for Args {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        serializer.collect_map(self.names().map(|name| (name, &self.map()[name])))
+        self.map().serialize(serializer)
     }
 }
 

@@ -69,15 +69,23 @@ pub(super) fn short_strategy_name(title: &str) -> String {
     }
 }
 
-/// `the agent`, or `agent 2` if there are several.
+/// `the agent`. If there are several, `the invoice-8 agent` or `agent 2`.
 pub(super) fn agent_name(trace: &Trace, agent: AgentId) -> String {
-    if trace.agents().len() > 1 { agent.to_string() } else { "the agent".to_owned() }
+    match operation_of(trace, agent) {
+        Some(id) => format!("the {id} agent"),
+        None if trace.agents().len() > 1 => agent.to_string(),
+        None => "the agent".to_owned(),
+    }
 }
 
-/// `request 1`, or `agent 2's request 1` if there are several agents.
+/// `request 1`, or `invoice-8's request 1` or `agent 2's request 1` if there are several agents.
 pub(super) fn message_name(trace: &Trace, message: &Message) -> String {
     let name = trace.message_label(message.id);
-    if trace.agents().len() > 1 { format!("{}'s {name}", message.agent) } else { name }
+    match operation_of(trace, message.agent) {
+        Some(id) => format!("{id}'s {name}"),
+        None if trace.agents().len() > 1 => format!("{}'s {name}", message.agent),
+        None => name,
+    }
 }
 
 /// The operation ID that names an agent, if there are several agents and no two work on the same operation.

@@ -1,6 +1,5 @@
 //! Getting around the lesson: pages, chapters, the menu, and the ways out and back.
 
-use retryscope::lesson::View;
 use retryscope::tui::ControlFlow;
 use retryscope::tui::app::{App, Screen};
 use retryscope::tui::keys::KeyContext;
@@ -83,10 +82,9 @@ fn a_clicker_alone_gives_the_whole_lesson() {
         assert_eq!(page(&app), before + 1);
     }
     let shown = screen(&app);
-    assert!(shown.contains("Challenges") && !shown.contains("You got"), "nobody was asked to predict: {shown}");
-    press(&mut app, "Esc ←");
-    press_in_vain(&mut app, "PgDn");
-    assert_eq!(app.key_context(), KeyContext::Summary, "any other key starts exploring");
+    assert!(shown.contains("Pin the key") && !shown.contains("You got"), "nobody was asked to predict: {shown}");
+    press(&mut app, "Esc → PgDn");
+    assert_eq!(app.key_context(), KeyContext::Run, "any other key starts exploring");
 }
 
 #[test]
@@ -129,7 +127,7 @@ fn home_and_end_reach_the_first_page_and_the_summary_from_any_page() {
     }
     let mut app = page_where(LessonState::is_advanced);
     press(&mut app, "End");
-    assert!(app.screen == Screen::Summary && app.lesson_state().is_advanced());
+    assert!(app.screen == Screen::Summary && !app.lesson_state().is_advanced());
     press(&mut app, "Home");
     assert!(app.lesson_state().is_first_page());
 }
@@ -155,8 +153,8 @@ fn paging_stops_on_the_summary_which_links_to_the_advanced_chapters() {
         press_unchecked(&mut app, &"→ ".repeat(pages + 3));
         assert_eq!((app.screen, page(&app)), (Screen::Summary, pages));
         let link = app.lesson_state().links()[0];
-        press(&mut app, link.key);
-        assert!(app.lesson_state().title().starts_with("Advanced 1/"));
+        press(&mut app, &format!("{} Enter", link.key));
+        assert!(app.lesson_state().is_advanced() && app.lesson_state().progress().0 == 1);
         press(&mut app, "←");
         assert_eq!((app.screen, page(&app)), (Screen::Summary, pages));
     }
@@ -164,8 +162,8 @@ fn paging_stops_on_the_summary_which_links_to_the_advanced_chapters() {
 
 #[test]
 fn closing_the_summary_shows_the_selected_run() {
-    let mut app = page_where(|lesson| lesson.beat().screen == View::Summary);
-    press(&mut app, "Esc s");
+    let mut app = opened();
+    press(&mut app, "s s");
     assert_eq!((app.screen, app.grid().chosen), (Screen::Run, app.grid().choice));
     press(&mut app, "s Enter s s");
     assert_eq!(app.screen, Screen::Run);

@@ -67,7 +67,7 @@ fn no_page_about_another_task_mentions_the_payment() {
             }
         });
         let task = &scenario.task;
-        for part in [&*task.tool, &*task.effect().plural, &task.effect().id(2), "Advanced 1/"] {
+        for part in [&*task.tool, &*task.effect().plural, &task.effect().id(2), "Q&A: "] {
             assert!(all.contains(part), "{part}");
         }
     }
@@ -138,13 +138,16 @@ fn the_rewording_of_an_sms_is_visible_and_no_field_is_cut_to_a_stub() {
     ] {
         let mut reworded = 0;
         each_page(start(LessonState::of_talk(Talk::from_json(&full_text(&sms(body))).expect("a lesson"))), |app| {
-            let is_reworded = app.lesson_state().staging().model.len() > 1 && !is_question(app.lesson_state());
+            let is_reworded = app.lesson_state().staging().model.len() > 1 && app.at() == app.trace().end();
             for size in [SIZE, (120, 40)].into_iter().filter(|_| is_reworded) {
                 let stage = Stage::of(app, size);
                 let agent = stage.agent();
-                let calls: Vec<&String> = agent.iter().filter(|entry| entry.starts_with("model")).collect();
-                let [first, retry] = calls[..] else { panic!("{}", stage.screen) };
-                let start = |call: &str| call.trim_end_matches(['…', '"']).to_owned();
+                let calls: Vec<&String> = agent.iter().filter(|entry| entry.contains("body: \"")).collect();
+                assert!(agent.concat().contains("model reads \"Error: timed out\""), "{}", stage.screen);
+                // A pinned key resends the first words.
+                assert!(calls.get(2).is_none_or(|resent| *resent == calls[0]), "{}", stage.screen);
+                let [first, retry, ..] = calls[..] else { panic!("{}", stage.screen) };
+                let start = |call: &str| call.trim_start_matches(['≠', ' ']).trim_end_matches(['…', '"']).to_owned();
                 assert!(!first.starts_with(&start(retry)) && !retry.starts_with(&start(first)), "{}", stage.screen);
                 let entries = [agent.clone(), stage.ledger()].concat();
                 let cut = entries.iter().filter_map(|entry| entry.split_once('…')?.0.split_once(' '));

@@ -18,7 +18,8 @@ fn every_page_matches_its_snapshot() {
         let chapter = chapter_slug(app.lesson_state());
         chapters.push(chapter.clone());
         let place = chapters.iter().filter(|earlier| **earlier == chapter).count();
-        insta::assert_snapshot!(format!("{chapter}-{place}"), without_page_number(&screen(app)));
+        let shown = if app.lesson_state().is_advanced() { screen(app) } else { without_page_number(&screen(app)) };
+        insta::assert_snapshot!(format!("{chapter}-{place}"), shown);
     });
     let files =
         std::fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/tui/lesson/snapshots")).expect("a folder");
@@ -35,18 +36,16 @@ fn chapter_slug(lesson: &LessonState) -> String {
 }
 
 #[test]
-fn the_title_bar_counts_the_main_and_the_advanced_pages_separately() {
-    let mut parts = [Vec::new(), Vec::new()];
+fn the_title_bar_counts_the_main_pages_and_names_a_question_from_the_audience() {
+    let (_, pages) = lesson().lesson_state().progress();
+    let mut number = 0;
     each_page(lesson(), |app| {
-        let title_bar = screen(app).lines().next().expect("a row").to_owned();
-        parts[usize::from(app.lesson_state().is_advanced())].push(title_bar);
+        number += 1;
+        let place = if number > pages { "Q&A:".to_owned() } else { format!("{number}/{pages}") };
+        let expected = format!("─ {place} {}", app.lesson_state().beat().title);
+        assert!(screen(app).starts_with(&expected), "{}", screen(app));
     });
-    for (title_bars, part) in parts.iter().zip(["", "Advanced "]) {
-        assert!(title_bars.len() > 1);
-        for (title_bar, number) in title_bars.iter().zip(1..) {
-            assert!(title_bar.starts_with(&format!("─ {part}{number}/{} ", title_bars.len())), "{title_bar}");
-        }
-    }
+    assert!(number > pages);
 }
 
 #[test]
@@ -77,12 +76,11 @@ fn no_text_is_truncated_on_small_screens() {
     });
 }
 
-/// A page about code may take the rows it needs.
 #[test]
 fn every_run_of_the_main_lesson_is_shown_whole_at_80x24() {
     each_page(lesson(), |app| {
         let lesson = app.lesson_state();
-        if shows_run(app) && !lesson.is_advanced() && lesson.staging().code.is_none() {
+        if shows_run(app) && !lesson.is_advanced() {
             let stage = Stage::of(app, SIZE);
             assert!(!stage.has_scrolled() && !stage.goes_on_below(), "{}", stage.screen);
         }
@@ -156,10 +154,10 @@ fn every_page_can_show_its_note() {
         let mut app = lesson();
         press(&mut app, keys);
         each_page(app, |app| {
-            let note = app.lesson_state().beat().note.as_ref().expect("a note");
+            let note = app.presenter_notes().note.expect("a note");
             for size in sampled([(60, 18), SIZE, (120, 40)], 3) {
                 let shown = text(&paint(app, size));
-                assert!(shown.contains(&format!("Note: {}", &note[..15])), "{shown}");
+                assert!(shown.contains(" Note") && shown.contains(&format!(": {}", &note[..15])), "{shown}");
             }
         });
     }

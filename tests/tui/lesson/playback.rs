@@ -17,8 +17,17 @@ fn page_turns_animate_briefly_and_pause_at_each_event() {
     let mut app = lesson();
     assert_eq!(app.wake(), None);
     while !app.lesson_state().is_at_end() {
+        let before = app.lesson_state().beat().clone();
         press_unchecked(&mut app, "PgDn");
-        assert_eq!(app.is_animating(), app.screen == Screen::Run && app.slide().is_none(), "page {}", page(&app));
+        // A question can be about the very moment of the page before it.
+        let beat = app.lesson_state().beat();
+        let stays = is_question(app.lesson_state()) && (&beat.scenario, beat.at) == (&before.scenario, before.at);
+        assert_eq!(
+            app.is_animating(),
+            app.screen == Screen::Run && app.slide().is_none() && !stays,
+            "page {}",
+            page(&app)
+        );
         let start = app.at();
         let mut elapsed = Duration::ZERO;
         let mut since_step = Duration::ZERO;

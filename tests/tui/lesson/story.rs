@@ -5,7 +5,7 @@ use retryscope::model::strategy::KeyPolicy;
 use retryscope::model::{Contract, Fault, Scenario, Strategy};
 use retryscope::tui::app::{App, Screen};
 use retryscope::tui::code::Change;
-use retryscope::tui::lesson::{LessonState, PageKind};
+use retryscope::tui::lesson::LessonState;
 use retryscope::tui::notes_view;
 use retryscope::tui::theme::Appearance;
 use serde_json::json;
@@ -124,7 +124,7 @@ fn a_page_that_talks_about_code_shows_all_of_it() {
 }
 
 #[test]
-fn the_pinned_key_is_one_change_to_the_code() {
+fn the_hashed_key_is_one_change_to_the_code() {
     let is_diff = |app: &App| app.code().is_some_and(|code| code.lines.iter().any(|line| line.change != Change::Same));
     let mut diffs = Vec::new();
     each_page(lesson(), |app| {
@@ -191,11 +191,7 @@ fn exploring_shows_the_code_of_the_side_that_was_switched_last() {
     let contract = json!({ "name": "check-then-act", "inProgress": "both-run", "processing": "40s" });
     let run = json!({ "strategy": "pinned-intent-key", "fault": "none", "contract": contract });
     let mut app = present(&json!([code_page("service", &run)]), Appearance::default());
-    for (keys, title, subtitle) in [
-        ("Esc", "Service code", ""),
-        ("1", "Harness code", "changes from pinned intent key"),
-        ("p", "Service code", "changes from check-then-act"),
-    ] {
+    for (keys, title, subtitle) in [("Esc", "Service code", ""), ("1", "Harness code", ""), ("p", "Service code", "")] {
         press(&mut app, keys);
         let code = app.code().expect("code");
         assert_eq!((&*code.title, &*code.subtitle), (title, subtitle), "{keys}");
@@ -264,22 +260,32 @@ fn a_quiz_numbers_its_questions_and_answers_alike() {
 }
 
 #[test]
-fn both_lengths_have_the_escalation_and_end_with_the_checklist_and_the_summary() {
+fn both_lengths_have_an_api_without_keys_and_end_with_the_recipe_and_the_summary() {
     for state in [built_in_lesson(), LessonState::built_in_short()] {
         let mut app = start(state);
         let mut pages = Vec::new();
         while !app.lesson_state().is_at_end() {
-            let is_checklist = matches!(app.slide(), Some(Slide::Diagram(_)));
-            pages.push((is_checklist, app.lesson_state().page().kind, screen(&app)));
+            pages.push((app.slide() == Some(&Slide::Code), screen(&app)));
             forward(&mut app);
         }
         assert!(pages.len() < 28, "{} pages and the summary", pages.len());
-        assert!(pages.iter().any(|(_, kind, shown)| *kind == PageKind::Answer && shown.contains("Reported: unknown")));
-        let Some((true, _, checklist)) = pages.last() else { panic!("no checklist comes before the summary") };
-        for party in ["Model", "Harness", "Service", "Ledger", "Person"] {
-            assert!(checklist.contains(party), "{party}\n{checklist}");
-        }
+        assert!(pages.iter().any(|(_, shown)| shown.contains("takes no key") && shown.contains("Reported: unknown")));
+        let Some((true, recipe)) = pages.last() else { panic!("no code comes before the summary") };
+        assert!(recipe.contains("Pin the key"), "{recipe}");
         let summary = screen(&app);
         assert!(app.screen == Screen::Summary && summary.contains("retryscope starter"), "{summary}");
+    }
+}
+
+#[test]
+fn the_page_that_pins_the_key_shows_the_resent_words_under_a_green_banner() {
+    let app = page_where(|lesson| &*lesson.beat().title == "Pin the key");
+    for size in [SIZE, (120, 40)] {
+        let stage = Stage::of(&app, size);
+        let agent = stage.agent();
+        let words: Vec<&str> = agent.iter().filter_map(|entry| Some(entry.split_once("description: ")?.1)).collect();
+        assert_eq!(words, ["\"March invoice\"", "\"Bill for March\"", "\"March invoice\""], "{}", stage.screen);
+        let has_banner = stage.screen.lines().skip(stage.bottom.into()).any(|row| row.contains('█'));
+        assert_eq!(has_banner, size != SIZE, "{}", stage.screen);
     }
 }

@@ -91,6 +91,10 @@ fn two_agents_are_named_on_their_rows() {
     for columns in (60..=140).step_by(4) {
         let stage = Stage::of(&at_end(&case("19")), (columns, 24));
         let agent = stage.agent().concat();
+        assert!(agent.contains("task-43") && !agent.contains("agent 2") && !agent.contains("#2"), "{}", stage.screen);
+        // Two agents on one operation have only their numbers.
+        let stage = Stage::of(&at_end(&case("21")), (columns, 24));
+        let agent = stage.agent().concat();
         assert!(agent.contains("agent 2") != agent.contains("#2"), "an agent has one name\n{}", stage.screen);
     }
 }
@@ -124,28 +128,32 @@ fn a_changed_call_gives_the_model_and_the_harness_a_row_each() {
         let app = finished(&format!(r#"{{"strategy": {{"key": "{key}", "drift": {drift}}}, "fault": "lost-ack"}}"#));
         Stage::of(&app, (80, 30)).agent().join("\n")
     };
-    assert_snapshot!(["none", "per-intent"].map(agent).join("\n\n"), @r"
-    model $49.00
+    assert_snapshot!(["none", "per-intent"].map(agent).join("\n\n"), @r#"
+    model writes a call with
+    amountCents: $49.00
     harness sends it no key
     waits 30 s
-    ◷ timed out: unknown
-    model $51.00
+    model reads "Error: timed out"
+    model retries with a change
+    amountCents: $51.00
     harness sends it no key
     ✓ completed
     believes: one charge
 
-    model $49.00
-    harness sends it 8daa
+    model writes a call with
+    amountCents: $49.00
+    harness sends it key 8daa
     waits 30 s
-    ◷ timed out: unknown
-    model $51.00
-    harness sends it 8daa
+    model reads "Error: timed out"
+    model retries with a change
+    amountCents: $51.00
+    harness sends it key 8daa
     ! same key, other args
     attempt 3 key 8daa
     ! same key, other args
     × failed
     cannot know the outcome
-    ");
+    "#);
     assert!(!screen(&at_end(&case("01"))).contains("model"), "identical arguments are not listed");
 }
 
@@ -154,11 +162,14 @@ fn each_agent_and_task_has_its_own_outcome() {
     let mut app = at_end(&case("19"));
     let shown = |app: &App, size| text(&paint(app, size));
     let wide = shown(&app, (200, 60));
-    assert!(wide.contains("1 charge for 2 tasks, task-43 MISSING"), "{wide}");
+    assert!(wide.contains("1 charge for 2 operations, task-43 MISSING"), "{wide}");
     assert!(shown(&app, SIZE).contains("task-43 MISSING"));
     press(&mut app, "c");
     let compared = shown(&app, (160, 40));
-    assert!(compared.contains("○ 1 charge for 2 tasks") && compared.contains("✓ 2 charges for 2 tasks"), "{compared}");
+    assert!(
+        compared.contains("○ 1 charge for 2 operations") && compared.contains("✓ 2 for 2 operations"),
+        "{compared}"
+    );
     press(&mut app, "Esc Home x");
     let what_if = shown(&app, (120, 40));
     assert!(what_if.contains("× 2 / 0 charges"), "{what_if}");

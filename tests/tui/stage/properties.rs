@@ -68,7 +68,8 @@ static VOCABULARY: LazyLock<BTreeSet<String>> = LazyLock::new(|| {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/screen/tui/view/stage");
     let literal = Regex::new(r#""[^"\n]*""#).expect("a pattern");
     let mut vocabulary = BTreeSet::new();
-    for file in ["agent.rs", "arrows.rs", "calls.rs", "effect.rs", "ledger.rs", "messages.rs", "timers.rs"] {
+    for file in ["agent.rs", "arrows.rs", "calls.rs", "effect.rs", "ledger.rs", "messages.rs", "model.rs", "timers.rs"]
+    {
         let source = std::fs::read_to_string(folder.join(file)).expect("a source file");
         vocabulary.extend(literal.find_iter(&source).flat_map(|found| words(found.as_str())).map(str::to_owned));
     }
@@ -83,7 +84,7 @@ fn own_words(app: &App) -> String {
         EventKind::Reported(report) => Some(report.to_string()),
         _ => None,
     });
-    let fixed = "completed failed agent task acme charge charged one two more than several message messages min days"
+    let fixed = "completed failed agent task acme charge charged one two more than several message messages min days stamp amountCents"
         .to_owned();
     labels.chain(reports).chain([fixed]).collect::<Vec<_>>().join(" ")
 }

@@ -3,6 +3,8 @@
 use std::fmt::Write as _;
 
 use insta::assert_snapshot;
+use std::collections::BTreeSet;
+
 use proptest::prelude::*;
 use proptest::strategy::Strategy as _;
 use regex_lite::Regex;
@@ -85,7 +87,12 @@ fn assert_supported(trace: &Trace, sentence: &str) {
     let has = |is_it: &dyn Fn(EventKind) -> bool| trace.events().iter().any(|event| is_it(event.what));
     let named = |message: &&Message| {
         let name = trace.message_label(message.id);
-        let name = if trace.agents().len() > 1 { format!("{}'s {name}", message.agent) } else { name };
+        let operations: BTreeSet<&str> = trace.agents().map(|agent| &*trace.task_of(agent).id).collect();
+        let name = match trace.agents().len() {
+            1 => name,
+            agents if agents == operations.len() => format!("{}'s {name}", trace.task_of(message.agent).id),
+            _ => format!("{}'s {name}", message.agent),
+        };
         lower.match_indices(&name).any(|(at, _)| {
             let rest = &lower[at + name.len()..];
             !rest.starts_with(" (") && !rest.starts_with(|c: char| c.is_ascii_digit())

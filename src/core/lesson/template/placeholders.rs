@@ -1,6 +1,7 @@
 //! The words and tasks that the placeholders of the built-in lesson stand for.
 
-use serde::Serialize;
+use serde::ser::SerializeMap as _;
+use serde::{Serialize, Serializer};
 use serde_json::{Map, Value};
 
 use crate::internal::recipe;
@@ -29,8 +30,27 @@ const OTHER_VALUE: &str = "another value";
 pub(super) enum Filling {
     /// A part of a string.
     Words(String),
-    Task(Task),
+    Task(#[serde(serialize_with = "task_as_written")] Task),
     Args(Args),
+}
+
+/// Writes a task with its arguments in the order of its file. Its own serialisation sorts them.
+fn task_as_written<S: Serializer>(task: &Task, serializer: S) -> Result<S::Ok, S::Error> {
+    struct AsWritten<'a>(&'a Args);
+    impl Serialize for AsWritten<'_> {
+        fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+            serializer.collect_map(self.0.names().map(|name| (name, &self.0.map()[name])))
+        }
+    }
+    let Task { id, tool, args, effect } = task;
+    let mut fields = serializer.serialize_map(None)?;
+    fields.serialize_entry("id", id)?;
+    fields.serialize_entry("tool", tool)?;
+    fields.serialize_entry("args", &AsWritten(args))?;
+    if let Some(effect) = effect {
+        fields.serialize_entry("effect", effect)?;
+    }
+    fields.end()
 }
 
 pub(super) type Placeholders = Vec<(&'static str, Filling)>;

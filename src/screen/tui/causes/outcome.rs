@@ -130,12 +130,12 @@ impl<'a> History<'a> {
         let noun = &effect.noun;
         let has_several_tasks = self.world.charged_each().len() > 1 || self.trace.has_more_tasks();
         let of_task = match has_several_tasks {
-            true if self.trace.has_more_tasks() => " for one task",
-            true => " for its task",
+            true if self.trace.has_more_tasks() => " for one operation",
+            true => " for its operation",
             false => "",
         };
         match kind {
-            OutcomeKind::Right if has_several_tasks => format!("There is one {noun} for each task."),
+            OutcomeKind::Right if has_several_tasks => format!("There is one {noun} for each operation."),
             OutcomeKind::Right if self.trace.agents().len() > 1 => {
                 format!("There is one {noun}, as the agents report.")
             }

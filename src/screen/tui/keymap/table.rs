@@ -77,6 +77,7 @@ pub(in crate::tui) const BINDINGS: &[Binding] = &[
     key(PAGES, "Ctrl-L", Action::Lock, "lock to presentation keys").basic().footer("lock"),
     key(&[AudienceQuestions], DIGITS, Action::Nth(0), "open a question by number").basic().footer("open"),
     key(&[AudienceQuestions], "→ PgDn space", Action::PageForward, "open the selected question"),
+    key(&[AudienceQuestions], "]", Action::Chapter(Forward), "go through all in order"),
     key(&[AudienceQuestions], "← PgUp Backspace", Action::PageBack, "close the list"),
     // ── The clock ──
     key(TIMELINES, "→ >", Action::Tick(Forward), "step the clock forward").basic().footer("tick"),

@@ -10,7 +10,7 @@ use crate::trace::world::{Activity, Gap};
 use crate::trace::{Belief, EventKind, Key, Payload, Snapshot, story};
 use crate::tui::causes::{Explanation, History};
 use crate::tui::theme::StyleRole;
-use crate::tui::wording::agent_name;
+use crate::tui::wording::{agent_name, operation_of};
 
 /// How many of an instant's events are searched for keys.
 const KEYED_EVENTS_MAX: usize = 16;
@@ -60,7 +60,16 @@ fn event(scene: &Scene<'_>) -> String {
         Some(last) if is_only_the_end => story::headline(trace, last),
         _ => story::headline(trace, world.at),
     };
+    let text = with_agent_names(scene, text);
     if scene.mentions_keys { with_short_keys(scene, text) } else { without_keys(&text) }
+}
+
+/// Replaces a prefix such as `[agent 2]` with the operation ID that names the agent on the stage.
+fn with_agent_names(scene: &Scene<'_>, text: String) -> String {
+    scene.trace.agents().fold(text, |text, agent| match operation_of(scene.trace, agent) {
+        Some(id) => text.replace(&format!("[{agent}]"), &format!("[{id}]")),
+        None => text,
+    })
 }
 
 /// Leaves out that an attempt has no key, for a lesson that has yet to introduce keys.
@@ -102,7 +111,7 @@ fn wrong(scene: &Scene<'_>, agent: AgentId) -> String {
     let effect = scene.trace.task_of(agent).effect();
     let truth = match scene.world.charged_for(agent) {
         0 => "the ledger holds none".to_owned(),
-        n if scene.trace.has_more_tasks() => format!("the ledger holds {} for one task", effect.counted(n)),
+        n if scene.trace.has_more_tasks() => format!("the ledger holds {} for one operation", effect.counted(n)),
         n => format!("the ledger holds {}", effect.counted(n)),
     };
     let name = capital(&agent_name(scene.trace, agent));

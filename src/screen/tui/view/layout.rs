@@ -62,8 +62,8 @@ impl RunLayout {
         let mut timeline = 1;
         let mut top = usual_top_rows(screen, app).max(text_rows + code_below);
         if is_beside {
-            // Exploration gives the code a title, a blank row on each side, and the same rows for each usual strategy.
-            let rows = if app.lesson().is_some() { demand.code.height } else { demand.code.height.max(USUAL_CODE) + 3 };
+            // Exploration gives the code a blank row on each side, and the same rows for each usual strategy.
+            let rows = if app.lesson().is_some() { demand.code.height } else { demand.code.height.max(USUAL_CODE) + 2 };
             top = top.max(rows);
         }
         let available = screen.height.saturating_sub(2 + notes);
@@ -86,10 +86,14 @@ impl RunLayout {
         if top + stage_min + status + timeline + 2 * gap > available {
             gap = 0;
             status = 1;
-            timeline = u16::from(text_rows + STAGE_MIN + 2 <= available);
+            let whole_code = if app.lesson().is_some() { 0 } else { code_below };
+            timeline = u16::from(text_rows + whole_code + STAGE_MIN + 2 <= available);
             top = available.saturating_sub(stage_min + status + timeline).max(text_rows).min(top).min(available);
         }
-        let stage = available.saturating_sub(top + status + timeline + 2 * gap);
+        let has_padded_code = is_beside && app.lesson().is_none();
+        // The stage needs the row more than the footer does.
+        let last_gap = if has_padded_code { 0 } else { gap };
+        let stage = available.saturating_sub(top + status + timeline + gap + last_gap);
 
         let mut rest = lower(content(screen), 1);
         rest.height = rest.height.saturating_sub(1);
@@ -100,17 +104,22 @@ impl RunLayout {
         };
         let top = take(top, 0);
         let [text, code] = if is_beside {
-            split(top, top.width - demand.code.width - 1)
+            let [text, code] = split(top, top.width - demand.code.width - 1);
+            let is_padded = has_padded_code && code.height > demand.code.height;
+            [text, if is_padded { Rect { height: demand.code.height, ..lower(code, 1) } } else { code }]
         } else {
-            let height = top.height - code_below.min(top.height.saturating_sub(text_rows));
-            [Rect { height, ..top }, lower(top, height.into()).inner(Margin::new(1, 0))]
+            let room = top.height.saturating_sub(text_rows);
+            let blank_below = u16::from(app.lesson().is_none() && (1..room).contains(&code_below));
+            let height = top.height - code_below.min(room) - blank_below;
+            let code = Rect { height: code_below.min(room), ..lower(top, height.into()) };
+            [Rect { height, ..top }, code.inner(Margin::new(1, 0))]
         };
         Self {
             text: text.inner(Margin::new(1, 0)),
             code,
             stage: take(stage, 0),
             status: if banner == Banner::Shown { take(status, gap) } else { line_in(take(status, gap)) },
-            timeline: take(timeline, gap),
+            timeline: take(timeline, last_gap),
             notes: take(notes, 0),
         }
     }

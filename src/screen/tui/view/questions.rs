@@ -10,7 +10,9 @@
 use ratatui::Frame;
 use ratatui::layout::Rect;
 
-use super::lines::{LineBuilder, extent, indented};
+use super::lesson::add_point;
+use super::lines::{LineBuilder, columns_in, extent, indented, paragraph};
+use super::text_block::TextBlock;
 use super::{chrome, layout, list};
 use crate::tui::app::App;
 use crate::tui::theme::StyleRole;
@@ -24,7 +26,12 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, selected: usize
     let chapters = &lesson.lesson.chapters[lesson.advanced_chapters()];
     let body = chrome::page(frame, area, app, &lesson.lesson.title, "");
     let body = layout::centered_columns(body, COLUMNS);
-    let body = chrome::headline(frame, body, appearance, lesson.advanced_heading(), chapters.len());
+    let mut heading = TextBlock::for_screen(area.height);
+    heading.add_space();
+    add_point(&mut heading, appearance, lesson.advanced_heading(), columns_in(body));
+    heading.add_space();
+    heading.fit(body.height.saturating_sub(extent(chapters.len())));
+    let body = paragraph(frame, body, &heading.lines().cloned().collect::<Vec<_>>());
     let row = |index: usize, room: usize| {
         let digit = if index < 9 { format!(" {}  ", index + 1) } else { "    ".to_owned() };
         LineBuilder::new(appearance).text(StyleRole::Key, digit).cut(StyleRole::Title, &chapters[index].title, room)

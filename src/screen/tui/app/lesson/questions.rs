@@ -18,6 +18,11 @@ impl App {
             }
             Action::Nth(index) => self.open_question(chapters.start + index),
             Action::Open | Action::PageForward => self.open_question(chapters.start + selected),
+            Action::Chapter(_) => {
+                self.modal = None;
+                self.lesson.chapter_forward();
+                self.show_page();
+            }
             _ if action.move_selection(&mut selected, chapters.len()) => {
                 self.modal = Some(Modal::Questions { selected });
             }

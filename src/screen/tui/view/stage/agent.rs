@@ -185,6 +185,10 @@ impl Stage<'_> {
                 let forms = match report {
                     Report::UnknownEscalate => vec!["reports: unknown".to_owned(), "unknown".to_owned()],
                     Report::FailedBecause(_) => vec![report.to_string(), "failed".to_owned()],
+                    // An operation ID can take most of a narrow column.
+                    Report::Completed if self.operation_name(AgentId::default()).is_some() => {
+                        vec![report.to_string(), "done".to_owned()]
+                    }
                     Report::Completed | Report::Failed => vec![report.to_string()],
                 };
                 return label.with(role, self.with_glyph(glyph, forms.iter().map(String::as_str)));

@@ -32,7 +32,7 @@ impl Stage<'_> {
         let role = if charge.nth == 0 { StyleRole::Text } else { StyleRole::Good };
         let label = self.label().with(role, [self.identity(charge)]);
         match charge.nth {
-            0 => label.with_optional(1, StyleRole::Text, ["(from an earlier task)", "(earlier)", "(old)"]),
+            0 => label.with_optional(1, StyleRole::Text, ["(an earlier operation)", "(earlier)", "(old)"]),
             2.. if self.has_flag_in_entry(charge) => label.with(StyleRole::Alarm, [FLAG]),
             _ => label,
         }

@@ -81,9 +81,11 @@ impl Stage<'_> {
         let changed = drift.map(|(name, changed)| {
             let value = trace.args(args).map().get(name);
             let other = if value == Some(changed) { original.map().get(name) } else { Some(changed) };
-            let value = value.map_or_else(|| "left out".to_owned(), |value| quoted(name, value));
-            let other = other.map(|other| quoted(name, other));
-            argument_forms(appearance, (Some(&Text::new(name)), &value), other.as_deref())
+            let name = Text::new(name);
+            let Some(value) = value else { return vec![format!("no {name} yet"), format!("no {name}")] };
+            let value = quoted(&name, value);
+            let other = other.map(|other| quoted(&name, other));
+            argument_forms(appearance, (Some(&name), &value), other.as_deref())
         });
         let ranks = std::iter::once(0).chain(std::iter::repeat(1));
         let fields = changed.take(FIELDS_MAX).zip(ranks);

@@ -1,7 +1,7 @@
 //! The names of several agents on the stage: their operation IDs, or their numbers if two work on the same operation.
 
-use super::Stage;
 use super::label::Label;
+use super::{COLUMNS_MIN, Stage};
 use crate::model::AgentId;
 use crate::model::text::width;
 use crate::tui::theme::{Glyph, StyleRole};
@@ -28,11 +28,14 @@ impl Stage<'_> {
         self.scene.trace.agents().len() > 1 && self.columns.agent_text().width >= FULL_NAMES_FROM
     }
 
-    /// The agent's operation ID, if the IDs tell the agents apart in half of the Agent column.
+    /// The agent's operation ID, if the IDs tell the agents apart in the room that there is.
     pub(super) fn operation_name(&self, agent: AgentId) -> Option<String> {
         let trace = self.scene.trace;
         operation_of(trace, agent)?;
-        let room = (usize::from(self.columns.agent_text().width) / 2 + 1).min(*ID_COLUMNS.end());
+        // The text of a narrow run spans all three columns.
+        let is_narrow = self.columns.area.width < COLUMNS_MIN;
+        let room = if is_narrow { self.columns.area.width / 3 } else { self.columns.agent_text().width / 2 + 1 };
+        let room = usize::from(room).min(*ID_COLUMNS.end());
         // Related IDs differ at their ends.
         let name = |agent| match &*trace.task_of(agent).id {
             id if width(id) <= room => id.to_owned(),

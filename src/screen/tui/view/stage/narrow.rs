@@ -118,7 +118,17 @@ fn draw_count(frame: &mut Frame<'_>, row: Rect, scene: &Scene<'_>) {
     }
     let effect = trace.scenario().task.effect();
     let each = effect.counted_each(&world.charged_each());
-    let mut texts = vec![scene.counted(), each, effect.counted(world.charged()), world.charged().to_string()];
+    let counted = scene.counted();
+    // `2 for 2 operations`.
+    let without_noun =
+        counted.rsplit_once(" for ").map(|(_, operations)| format!("{} for {operations}", world.charged()));
+    let mut texts = vec![
+        counted.clone(),
+        without_noun.unwrap_or(counted),
+        each,
+        effect.counted(world.charged()),
+        world.charged().to_string(),
+    ];
     // A duplicate is wrong as soon as it exists, whatever the agent reports later.
     let kind = scene.outcome().or(world.is_duplicate().then_some(OutcomeKind::QuietDuplicate));
     let mut style = appearance.style(StyleRole::Title);

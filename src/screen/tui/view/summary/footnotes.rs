@@ -3,7 +3,7 @@
 use ratatui::text::Line;
 use retryscope_core::internal::recipe;
 
-use super::heading::{count, is_duplicate, totals};
+use super::heading::{count, is_duplicate, sole_survivor, totals};
 use crate::model::strategy::KeyPolicy;
 use crate::sim::details::{key_reuse, sources};
 use crate::trace::OutcomeKind;
@@ -67,7 +67,8 @@ fn add_fix(text: &mut TextBlock, app: &App, columns: usize) {
         wrapped(appearance, StyleRole::Good, recipe::SUMMARY, columns),
         prose(appearance, StyleRole::Text, recipe::NEXT_STEP, columns),
     ];
-    text.add(if app.lesson().is_some() { Priority::Required } else { Priority::High }, lines.concat());
+    let is_standard = app.lesson().is_some() || sole_survivor(grid).is_some();
+    text.add(if is_standard { Priority::Required } else { Priority::High }, lines.concat());
 }
 
 /// The guarantees of a service that the user switched to, and their source.
