@@ -101,7 +101,7 @@ fn the_last_summary_leads_to_the_recipe_and_a_closing_page_promotes_nothing() {
 #[test]
 fn each_step_of_the_recipe_has_its_number_on_a_line_of_the_code() {
     let app = page_where(|lesson| lesson.staging().slide == Some(Slide::Code));
-    let lines = ["def once(", "op = pin(", "response = send(op.key, op.args)", "return op.outcome or ask_a_person(op)"];
+    let lines = ["def once(", "op = pin(", "response = send(op.key, op.args)", "return op.outcome or ask_person(op)"];
     for size in [(60, 18), SIZE, (120, 40), (200, 55)] {
         let shown = words(&text(&paint(&app, size)));
         for ((line, step), number) in lines.iter().zip(recipe::STEPS).zip(1..) {

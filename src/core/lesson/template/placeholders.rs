@@ -132,18 +132,24 @@ fn tool_call(task: &Task) -> String {
 fn rewording(task: &Task) -> Placeholders {
     let rewording = Rewording::of(task, payer(task).is_some());
     let patch = |text: &str| Args::new(rewording.patch(text)).expect("free text is neither customer nor amount");
-    let args = task.args.patched(patch(&rewording.first).map()).expect("the task's own arguments are valid");
     let name = fit(&rewording.name, VALUE_MIN, "…");
     let quoted = |text: &str, columns| format!("\"{}\"", fit(text.trim(), columns, "…"));
     let argument = |text: &str| words(&format!("{name}: {}", quoted(text, WORDING_COLUMNS)));
     vec![
-        ("task with free text", Filling::Task(Task { id: operation_id(task), args, ..task.clone() })),
+        ("task with free text", Filling::Task(with_free_text(task))),
         ("reworded args", Filling::Args(patch(&rewording.retry))),
         ("reworded field", words(&name)),
         ("first argument", argument(&rewording.first)),
         ("reworded argument", argument(&rewording.retry)),
         ("reworded words", words(&quoted(&rewording.retry, QUOTE_COLUMNS))),
     ]
+}
+
+/// The task with the argument that the model rewords, which it may have lacked.
+fn with_free_text(task: &Task) -> Task {
+    let rewording = Rewording::of(task, payer(task).is_some());
+    let args = task.args.patched(&rewording.patch(&rewording.first)).expect("free text is neither customer nor amount");
+    Task { args, ..task.clone() }
 }
 
 /// The task's own ID. The default task has a number that means nothing to an audience, so it becomes an invoice.
@@ -174,8 +180,8 @@ fn operations(task: &Task) -> Placeholders {
         ("job", words(if *task == Task::default() { "invoice" } else { "operation" })),
         ("operation ID", words(&short_id(&first))),
         ("second ID", words(&short_id(&second))),
-        ("first of two", Filling::Task(Task { id: first, ..task.clone() })),
-        ("second of two", Filling::Task(Task { id: second, ..task.clone() })),
+        ("operation", Filling::Task(Task { id: first, ..with_free_text(task) })),
+        ("second operation", Filling::Task(Task { id: second, ..with_free_text(task) })),
     ]
 }
 

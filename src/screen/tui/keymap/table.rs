@@ -158,7 +158,7 @@ pub(in crate::tui) const BINDINGS: &[Binding] = &[
     key(&[Run, Summary, Advice], "P", Action::Contract(Back), "previous service contract"),
     key(&[Run, Summary], "0", Action::ResetContract, "reset the contract"),
     key(&[Summary], "z", Action::EveryStrategy, "toggle all preset strategies").basic().footer("all strategies"),
-    key(&[Summary], "Z", Action::EveryFault, "toggle all preset faults").basic().footer("all faults"),
+    key(&[Summary], "Z", Action::EveryFault, "toggle all preset faults").footer("all faults"),
     key(&[Cases], "Tab", Action::Tab(Forward), "filter by the next kind").basic().footer("filter"),
     key(&[Cases], "Shift-Tab", Action::Tab(Back), "filter by the previous kind"),
     key(&[Compare], "c F8", Action::Compare, "compare faults or strategies").basic().footer("swap"),

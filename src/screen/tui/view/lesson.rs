@@ -91,7 +91,7 @@ pub(super) fn narration(text: &mut TextBlock, app: &App, columns: usize) {
 }
 
 /// Adds sentences, each on its own line if there is room.
-fn add_sentences(text: &mut TextBlock, app: &App, sentences: &[Text], role: StyleRole, columns: usize) {
+pub(super) fn add_sentences(text: &mut TextBlock, app: &App, sentences: &[Text], role: StyleRole, columns: usize) {
     if sentences.is_empty() {
         return;
     }

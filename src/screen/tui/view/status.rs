@@ -141,8 +141,9 @@ fn ledger(scene: &Scene<'_>) -> Status {
         texts.insert(0, format!("Ledger: {counted}, {earlier} pre-existing"));
     }
     let is_filled = role == StyleRole::Bad || world.report.is_some() || world.ended;
-    let is_incomplete = counts.len() > 1 && !world.is_duplicate() && world.charged() < counts.len();
-    let figure = if is_incomplete { format!("{number} of {}", counts.len()) } else { total_count };
+    // `2 charges` would look like a duplicate.
+    let is_one_each = counts.len() > 1 && !world.is_duplicate() && world.charged() <= counts.len();
+    let figure = if is_one_each { format!("{number} of {}", counts.len()) } else { total_count };
     let figures = if is_filled || world.charged() > 0 { vec![figure, number] } else { Vec::new() };
     Status { texts, figures, role, is_filled, is_wrong: role == StyleRole::Bad }
 }

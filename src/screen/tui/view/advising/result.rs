@@ -25,7 +25,7 @@ use crate::tui::view::slide::Listing;
 use crate::tui::view::text_block::prose;
 use crate::tui::view::{chrome, code};
 
-const RECIPE_HEADLINE: &str = "Pin the key. If the outcome is unknown, ask a person.";
+const RECIPE_HEADLINE: &str = "Pin the key. If the outcome stays unknown, ask a person.";
 
 pub(super) fn draw_advice(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, advising: &AdviceState) {
     let columns = columns_in(area);

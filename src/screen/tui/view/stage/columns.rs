@@ -49,7 +49,7 @@ impl Columns {
             return usual;
         }
         let [agent, rest] = split(rest, WORDING_COLUMNS);
-        let [in_flight, ledger] = split(rest, rest.width * 15 / 32);
+        let [in_flight, ledger] = split(rest, rest.width * 14 / 32);
         Self { area, agent, in_flight, ledger }
     }
 

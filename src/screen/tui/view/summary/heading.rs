@@ -1,6 +1,6 @@
 //! The text above the summary's table, which states only what the table shows.
 
-use crate::model::{Fault, Strategy};
+use crate::model::{Fault, Strategy, Text};
 use crate::search::explore::Counts;
 use crate::trace::OutcomeKind;
 use crate::tui::app::App;
@@ -8,11 +8,13 @@ use crate::tui::grid::{Cell, Grid};
 use crate::tui::key_kind::is_pinned;
 use crate::tui::theme::StyleRole;
 use crate::tui::view::lesson;
-use crate::tui::view::lines::{best_fit, wrapped};
-use crate::tui::view::text_block::{Priority, TextBlock};
+use crate::tui::view::lines::best_fit;
+use crate::tui::view::text_block::TextBlock;
 
 /// The headline of the standard runs. The built-in lesson's last page has the same one.
 const ONLY_THE_PINNED_KEY: &str = "Of these four, only the pinned key survives all three faults.";
+/// The table has no column for a hashed key, which would survive these faults too.
+const UNLIKE_A_HASH: &str = "Unlike a hash, a pinned key also survives a reworded retry.";
 
 /// Adds the headline, and the totals if they are not the headline.
 pub(super) fn add(text: &mut TextBlock, app: &App, columns: usize) {
@@ -22,7 +24,8 @@ pub(super) fn add(text: &mut TextBlock, app: &App, columns: usize) {
     }
     lesson::add_point(text, appearance, ONLY_THE_PINNED_KEY, columns);
     text.add_space();
-    text.add(Priority::Required, wrapped(appearance, StyleRole::Text, &totals(app, usize::MAX), columns));
+    let sentences = [&totals(app, usize::MAX), UNLIKE_A_HASH].map(Text::new);
+    lesson::add_sentences(text, app, &sentences, StyleRole::Text, columns);
 }
 
 /// The column of the pinned key, if the table has the standard runs and no other strategy is right in all of them.
