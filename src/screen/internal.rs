@@ -29,3 +29,8 @@ pub fn summary_signal(phones: &Phones) -> Arc<AtomicBool> {
 pub fn offers_next_steps(lesson: &crate::tui::lesson::LessonState) -> bool {
     lesson.offers_next_steps()
 }
+
+/// What a lesson's advanced chapters are called together, such as `Questions from the audience`.
+pub fn advanced_heading(lesson: &crate::tui::lesson::LessonState) -> &'static str {
+    lesson.advanced_heading()
+}

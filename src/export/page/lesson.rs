@@ -2,7 +2,7 @@
 
 use retryscope_core::internal::lesson::steps;
 use retryscope_core::internal::recipe;
-use retryscope_screen::internal::offers_next_steps;
+use retryscope_screen::internal::{advanced_heading, offers_next_steps};
 
 use super::clips::{Clips, discussed_code};
 use super::summary::Summaries;
@@ -26,7 +26,7 @@ const KEYS: Keys = &[
     ("Space", "Play the page again, or pause"),
     ("< >", "Step the clock"),
     ("← →", "In a run of the summary: one tick back or forward"),
-    ("Esc", "Back from a run or from the advanced chapters"),
+    ("Esc", "Back to the summary"),
 ];
 
 /// Renders a lesson as one HTML page. The advanced chapters, if any, are linked from its last page.
@@ -127,7 +127,7 @@ fn speech(app: &App) -> Option<Element> {
 
 /// The chapter's title. A question has its number instead, because a title can give the answer away.
 fn place(lesson: &LessonState) -> String {
-    let part = if lesson.is_advanced() { "Advanced: " } else { "" };
+    let part = if lesson.is_advanced() { format!("{}: ", advanced_heading(lesson)) } else { String::new() };
     if lesson.page().kind == PageKind::Question {
         let earlier = lesson.lesson.beats[..lesson.page().beat].iter().filter(|beat| beat.question.is_some());
         format!("{part}Question {}", earlier.count() + 1)
@@ -176,7 +176,7 @@ fn ending(lesson: &LessonState) -> Option<Element> {
         let mut next = lesson.clone();
         next.chapter_forward();
         let advanced = (next.is_advanced() && !lesson.is_advanced())
-            .then(|| element("a").attribute("href", "#advanced-1").text("Advanced chapters"));
+            .then(|| element("a").attribute("href", "#advanced-1").text(advanced_heading(lesson)));
         parts.push(element("p").child(element("span").class("score")).children(advanced));
     }
     (!parts.is_empty()).then(|| element("div").class("ending").children(parts))

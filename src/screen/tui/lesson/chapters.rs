@@ -52,7 +52,7 @@ impl LessonState {
     }
 
     /// The indices of the advanced chapters.
-    pub(crate) fn advanced_chapters(&self) -> Range<usize> {
+    pub(in crate::tui) fn advanced_chapters(&self) -> Range<usize> {
         let all = self.lesson.chapters.len();
         self.advanced_from.map_or(all, |first| self.lesson.beats[self.pages[first].beat].chapter)..all
     }

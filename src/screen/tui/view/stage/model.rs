@@ -12,6 +12,8 @@
 //! The words come from the lesson page's *script*, which has one text for each attempt, or else from the strategy's
 //! `drift`.
 
+use serde_json::Value;
+
 use super::Stage;
 use super::calls::{FIELDS_MAX, distinct, quoted};
 use super::label::Label;
@@ -83,9 +85,9 @@ impl Stage<'_> {
             let other = if value == Some(changed) { original.map().get(name) } else { Some(changed) };
             let name = Text::new(name);
             let Some(value) = value else { return vec![format!("no {name} yet"), format!("no {name}")] };
-            let value = quoted(&name, value);
-            let other = other.map(|other| quoted(&name, other));
-            argument_forms(appearance, (Some(&name), &value), other.as_deref())
+            let own_text = quoted(&name, &near_difference(value, other));
+            let other_text = other.map(|other| quoted(&name, &near_difference(other, Some(value))));
+            argument_forms(appearance, (Some(&name), &own_text), other_text.as_deref())
         });
         let ranks = std::iter::once(0).chain(std::iter::repeat(1));
         let fields = changed.take(FIELDS_MAX).zip(ranks);
@@ -128,4 +130,15 @@ fn argument_forms(appearance: Appearance, (name, value): (Option<&str>, &str), o
     let telling = values.iter().filter(|form| *form == value || width(form) >= NAMED_VALUE_MIN);
     let named: Vec<String> = telling.filter_map(|value| Some(format!("{}: {value}", name?))).collect();
     [named, values].concat()
+}
+
+/// Of a long string, only the part around its first difference from `other`. No row shows more, and every frame asks.
+fn near_difference(value: &Value, other: Option<&Value>) -> Value {
+    /// Far more than a row holds, so a character that is cut at either end is never shown.
+    const BLOCK_BYTES: usize = 512;
+    let Some(text) = value.as_str() else { return value.clone() };
+    let other = other.and_then(Value::as_str).unwrap_or_default();
+    let blocks = text.as_bytes().chunks(BLOCK_BYTES).zip(other.as_bytes().chunks(BLOCK_BYTES));
+    let start = blocks.take_while(|(own, other)| own == other).count().saturating_sub(2) * BLOCK_BYTES;
+    String::from_utf8_lossy(&text.as_bytes()[start..text.len().min(start + 4 * BLOCK_BYTES)]).into()
 }
