@@ -1,7 +1,11 @@
 //! Decides whether a run that may have left tasks undone is free of duplicates.
 //!
 //! If every task must take effect, a duplicate makes the total too high. If tasks may stay undone, the total proves
-//! nothing: two effects may be two tasks, or one task and its reworded retry.
+//! nothing. For example, a client has two tickets to create, and the service counts two. The client may have created
+//! both. Or it may have created the first, resent it in other words, and given up on the second.
+//!
+//! Two or more effects are therefore accepted only if each is known to belong to a task of its own. A *delivery* is one
+//! arrival of a request at the service, so a task has several if its request was resent or copied.
 
 use std::collections::HashSet;
 
@@ -13,22 +17,28 @@ impl Ledger {
         if self.total_effects <= 1 {
             return true;
         }
-        let effective: Vec<usize> = (0..self.accounts.len()).filter(|task| self.accounts[*task].effects > 0).collect();
-        let mut names = HashSet::new();
-        let has_own_name = |task: &usize| {
-            let identity = &self.tasks.all[*task].identity;
-            identity.is_named_by_user() && names.insert(identity.name)
-        };
-        let are_distinct = effective.len() == 1 || effective.iter().all(has_own_name);
-        are_distinct && effective.iter().all(|task| self.was_served_once(*task))
+        let tasks: Vec<usize> = (0..self.accounts.len()).filter(|task| self.accounts[*task].effects > 0).collect();
+        // A single task can have several effects without a duplicate, if one request writes several rows.
+        let are_distinct = tasks.len() == 1 || self.have_different_names(&tasks);
+        are_distinct && tasks.iter().all(|task| self.has_effects_of_one_delivery(*task))
     }
 
-    /// Whether all effects of a task are known to come from one delivery.
-    fn was_served_once(&self, task: usize) -> bool {
+    /// Whether `--key` gives each of these tasks its own name. Otherwise one may be a reworded retry of another.
+    fn have_different_names(&self, tasks: &[usize]) -> bool {
+        let mut names = HashSet::new();
+        let mut identities = tasks.iter().map(|task| &self.tasks.all[*task].identity);
+        identities.all(|identity| identity.is_named_by_user() && names.insert(identity.name))
+    }
+
+    /// Whether all effects of a task are known to come from one of its own deliveries.
+    fn has_effects_of_one_delivery(&self, task: usize) -> bool {
         let account = &self.accounts[task];
-        // A guessed effect may be another task's second. Without a repeated delivery, no task can have had a second.
-        let may_be_anothers = account.is_guessed && self.deliveries.len() > self.accounts.len();
-        let effective_deliveries = self.deliveries_of(task).filter(|delivery| delivery.effects > 0).count();
-        !account.is_duplicated && !may_be_anothers && effective_deliveries <= 1
+        // The count is only a total. If it rises while the requests of tasks A and B overlap, the ledger guesses which
+        // of them caused that. If A was delivered twice, the effect that was credited to B may really be a duplicate of
+        // A. The guess is harmless only if no task was delivered twice.
+        let has_repeated_delivery = self.deliveries.len() > self.accounts.len();
+        let may_hide_duplicate = account.is_guessed && has_repeated_delivery;
+        let deliveries_with_effects = self.deliveries_of(task).filter(|delivery| delivery.effects > 0).count();
+        !account.is_duplicated && !may_hide_duplicate && deliveries_with_effects <= 1
     }
 }
