@@ -1,12 +1,14 @@
 //! `lab`: runs a mock payment API or a reverse proxy, and injects faults into a real client's requests.
 
 mod countdown;
+pub(super) mod fault_free;
 mod mcp;
 mod options;
 
 use std::cell::Cell;
 use std::io::{ErrorKind, Write as _, stderr, stdout};
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
+use std::slice;
 
 use retryscope_outside::internal::lab::client_start_error;
 
@@ -25,7 +27,7 @@ use crate::lab::{Lab, table};
 use crate::model::SimDuration;
 use crate::model::text::cause;
 
-/// The default time limit for each run of the client under `--faults`.
+/// The default time limit for each run of the client under `--faults`, and for the run that the lab adds.
 const CLIENT_TIMEOUT: SimDuration = SimDuration::secs(120);
 
 /// Runs the lab and returns the exit status.
@@ -70,7 +72,7 @@ fn run_once(options: &LabOptions, lab: &Lab, setup: Setup) -> Result<u8, Failure
     let expected = setup.scenario.expect.clone();
     let record = options.out.as_deref().map(|file| RecordFile::begin(file, &lab.engine)).transpose()?;
     if options.format.is_none() && on_a_terminal() {
-        return lab_screen::open(lab, &setup, options.session.clone(), record, &options.look);
+        return lab_screen::open(options, lab, &setup, record);
     }
     let signals = &Signals::capture();
     let is_json = options.format == Some(LabFormat::Json);
@@ -96,22 +98,35 @@ fn run_once(options: &LabOptions, lab: &Lab, setup: Setup) -> Result<u8, Failure
     let mut session = Session::start(lab, options.session.clone(), Output::Passed)?;
     session.save = record;
     let result = follow(&mut session, signals, on_poll, || !has_client && is_stdout_closed.get());
-    let summary = RunSummary::new(&lab.engine, result.map_err(Failure::Output)?);
+    let mut summary = RunSummary::new(&lab.engine, result.map_err(Failure::Output)?);
 
     if !is_json {
         client_start_error(&lab.engine).map_or(Ok(()), Err)?;
     }
+    let error = lab.engine.error();
+    fault_free::check(options, lab, signals, slice::from_mut(&mut summary))?;
     print(&if is_json { summary.json() } else { summary.text(expected.as_ref()) })?;
-    lab.engine.error().map_or(Ok(()), Err)?;
+    error.map_or(Ok(()), Err)?;
     let has_failed =
         (has_client || lab.engine.options().demands_verdict()) && summary.failure(expected.as_ref()).is_some();
     Ok(signals.status().unwrap_or(u8::from(has_failed)))
 }
 
+/// Runs the client once in the lab's current run, without an event log.
+fn run_client(options: &LabOptions, lab: &Lab, signals: &Signals) -> Result<RunSummary, Failure> {
+    let within = options.session.within.or(Some(CLIENT_TIMEOUT));
+    let mut session = Session::start(lab, SessionOptions { within, ..options.session.clone() }, Output::Passed)?;
+    let mut countdown = Countdown::default();
+    let on_poll = || {
+        countdown.update(&lab.engine);
+        Ok(())
+    };
+    let result = follow(&mut session, signals, on_poll, || false).map_err(Failure::Output)?;
+    Ok(RunSummary::new(&lab.engine, result))
+}
+
 fn run_table(options: &LabOptions, lab: &Lab, setups: &[Setup]) -> Result<u8, Failure> {
     let signals = &Signals::capture();
-    let within = options.session.within.or(Some(CLIENT_TIMEOUT));
-    let mut countdown = Countdown::default();
     let mut runs: Vec<RunSummary> = Vec::new();
     // The other runs are compared with the fault-free one, so it goes first.
     let fault_free = setups.iter().position(|setup| setup.scenario.fault.plan.is_empty());
@@ -122,17 +137,15 @@ fn run_table(options: &LabOptions, lab: &Lab, setups: &[Setup]) -> Result<u8, Fa
         if let (Some(_), Some(first)) = (fault_free, runs.first()) {
             lab.engine.compare_with(first);
         }
-        let mut session = Session::start(lab, SessionOptions { within, ..options.session.clone() }, Output::Passed)?;
-        let on_poll = || {
-            countdown.update(&lab.engine);
-            Ok(())
-        };
-        let result = follow(&mut session, signals, on_poll, || false).map_err(Failure::Output)?;
+        runs.push(run_client(options, lab, signals)?);
         if let Some(status) = signals.status() {
             return Ok(status);
         }
         client_start_error(&lab.engine).map_or(Ok(()), Err)?;
-        runs.push(RunSummary::new(&lab.engine, result));
+    }
+    fault_free::check(options, lab, signals, &mut runs)?;
+    if let Some(status) = signals.status() {
+        return Ok(status);
     }
     // The table keeps the user's order.
     if let Some(index) = fault_free {

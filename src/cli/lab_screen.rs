@@ -2,15 +2,16 @@
 
 use std::cell::RefCell;
 use std::rc::Rc;
+use std::slice;
 
+use super::lab::{LabOptions, fault_free};
 use super::output::{Failure, print};
 use super::terminal::{appearance, exporting, run};
-use super::values::LookOptions;
 use crate::lab::Lab;
 use crate::lab::child::Output;
 use crate::lab::engine::Setup;
 use crate::lab::save::RecordFile;
-use crate::lab::session::{Session, SessionOptions, Signals};
+use crate::lab::session::{Session, Signals};
 use crate::lab::summary::RunSummary;
 use crate::model::{Fault, Time};
 use crate::trace::Trace;
@@ -75,16 +76,11 @@ impl Feed for LabFeed {
 }
 
 /// Runs the TUI until the user quits, and returns the exit status.
-pub(super) fn open(
-    lab: &Lab,
-    setup: &Setup,
-    options: SessionOptions,
-    save: Option<RecordFile>,
-    display: &LookOptions,
-) -> Result<u8, Failure> {
+pub(super) fn open(options: &LabOptions, lab: &Lab, setup: &Setup, save: Option<RecordFile>) -> Result<u8, Failure> {
+    let display = &options.look;
     // Capture signals first, so that one cannot orphan the client.
     let signals = Signals::capture();
-    let mut session = Session::start(lab, options, Output::Kept)?;
+    let mut session = Session::start(lab, options.session.clone(), Output::Kept)?;
     session.save = save;
     let session = Rc::new(RefCell::new(session));
     let feed = LabFeed { session: Rc::clone(&session), signals };
@@ -96,7 +92,10 @@ pub(super) fn open(
     session.poll_ended();
     let was_over = session.is_ending();
     session.engine.hurry();
-    let summary = RunSummary::new(&lab.engine, session.end());
+    let mut summary = RunSummary::new(&lab.engine, session.end());
+    if status == 0 && was_over {
+        fault_free::check(options, lab, &Signals::capture(), slice::from_mut(&mut summary))?;
+    }
     let expected = setup.scenario.expect.as_ref();
     print(&summary.text(expected))?;
     if status != 0 {

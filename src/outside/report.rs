@@ -10,6 +10,7 @@ mod deprecated;
 pub mod explore;
 pub mod fields;
 mod fix;
+mod gateway;
 pub mod json;
 pub mod junit;
 pub mod markdown;

@@ -47,7 +47,7 @@ fn simulator_reproduces_measured_client_behaviour() {
             for (name, measured) in modes.iter().zip(measured.split(" | ")) {
                 let policy = policies.iter().find(|policy| policy["name"] == **name);
                 let policy = policy.unwrap_or_else(|| panic!("tests/clients/policies.json has no {name}"));
-                // These clients treat 502 and 504 like 500, and the default contract replays a commit after either.
+                // These clients treat 502, 503 and 504 like 500, and the default contract replays a commit after each.
                 let fault_name = if fault.starts_with("`gateway-") { "error-after" } else { fault.trim_matches('`') };
                 let plan = faults::named(fault_name).expect("a lab fault");
                 let text = json!({ "strategy": policy, "fault": plan, "network": { "latency": "0s" } });

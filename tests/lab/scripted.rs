@@ -6,10 +6,12 @@ mod advice;
 mod at_most_once;
 mod untested;
 
-use std::env;
 use std::io::{Read as _, Write as _};
 use std::net::TcpStream;
+use std::path::PathBuf;
 use std::process::{Command, Stdio};
+use std::time::Duration;
+use std::{env, fs, thread};
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -22,6 +24,7 @@ const ATTEMPTS: usize = 3;
 const RESET: u16 = 0;
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[expect(clippy::struct_excessive_bools, reason = "independent traits of a client")]
 struct Policy {
     /// Whether it logs in first, and stops unless the response has a token.
     logs_in: bool,
@@ -29,6 +32,14 @@ struct Policy {
     resends_after: Vec<u16>,
     /// Its last line if no attempt succeeds. Without one, it exits with status 1.
     last_line: Option<String>,
+    /// How long it waits for a response, if it ever gives up.
+    timeout: Option<Duration>,
+    /// Whether it looks for its charge after a failure, until it finds it.
+    looks_up: bool,
+    /// Whether it takes even a success for a failure.
+    never_completes: bool,
+    /// The file in which it records a success, so that it does not repeat the operation.
+    state: Option<PathBuf>,
 }
 
 impl Policy {
@@ -37,8 +48,25 @@ impl Policy {
         Self { last_line: Some("unknown".to_owned()), ..Self::default() }
     }
 
-    /// Returns whether the write succeeded.
+    /// The same, with a timeout that a delay of full length exceeds, and that a loaded machine does not.
+    fn with_timeout(self) -> Self {
+        Self { timeout: Some(Duration::from_secs(5)), ..self }
+    }
+
+    /// Returns whether the operation succeeded.
     fn run(&self) -> bool {
+        if self.state.as_ref().is_some_and(|state| state.exists()) {
+            return true;
+        }
+        let has_succeeded = self.write() || (self.looks_up && find_charge());
+        if let Some(state) = self.state.as_ref().filter(|_| has_succeeded) {
+            fs::write(state, "").expect("a file");
+        }
+        has_succeeded && !self.never_completes
+    }
+
+    fn write(&self) -> bool {
+        let post = |path, headers, body| send(&request("POST", path, headers, body), self.timeout.unwrap_or(PATIENCE));
         if self.logs_in && !post("/sessions", "", r#"{"user":"ann"}"#).1.contains("token") {
             return false;
         }
@@ -65,12 +93,19 @@ fn client() {
     std::process::exit(i32::from(!has_succeeded));
 }
 
+fn find_charge() -> bool {
+    (0..600).any(|_| {
+        thread::sleep(PATIENCE / 600);
+        send(&request("GET", "/charges", "", ""), PATIENCE).1.contains("acme")
+    })
+}
+
 /// Returns the status and the whole response.
-fn post(path: &str, headers: &str, body: &str) -> (u16, String) {
+fn send(request: &[u8], timeout: Duration) -> (u16, String) {
     let url = env::var("RETRYSCOPE_URL").expect("the lab's address");
     let mut stream = TcpStream::connect(url.trim_start_matches("http://")).expect("a connection");
-    stream.set_read_timeout(Some(PATIENCE)).expect("a timeout");
-    stream.write_all(&request("POST", path, headers, body)).expect("the request is sent");
+    stream.set_read_timeout(Some(timeout)).expect("a timeout");
+    stream.write_all(request).expect("the request is sent");
     let mut response = String::new();
     _ = stream.read_to_string(&mut response);
     (response.split(' ').nth(1).and_then(|status| status.parse().ok()).unwrap_or(RESET), response)
@@ -92,7 +127,11 @@ impl Run {
 
     fn of_command(options: &[&str], client: &[&str], policy: &Policy) -> Self {
         let mut lab = Command::new(env!("CARGO_BIN_EXE_retryscope"));
-        lab.args(["lab", "--port", "0", "--lost", "reset", "--time-scale", "0.0001"]).args(options).arg("--");
+        lab.args(["lab", "--port", "0", "--lost", "reset"]).args(options);
+        if !options.contains(&"--time-scale") {
+            lab.args(["--time-scale", "0.0001"]);
+        }
+        lab.arg("--");
         lab.args(client).env(POLICY, serde_json::to_string(policy).expect("JSON"));
         let output = lab.stdin(Stdio::null()).output().expect("the lab runs");
         Self {

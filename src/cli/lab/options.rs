@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::{ArgAction, ArgGroup, Args, ValueEnum};
-use retryscope_outside::internal::lab::set_at_most_once;
+use retryscope_outside::internal::lab::{set_at_most_once, set_default_contract, set_default_match};
 
 use super::mcp::McpOptions;
 use crate::cli::input;
@@ -151,8 +151,8 @@ pub struct LabOptions {
     /// For APIs without keys: require at most one effect and a true report
     ///
     /// A task may then stay undone. The report completed is true only with an effect, failed only without one, and unknown
-    /// always. --faults then includes none, and "all" leaves out the faults that copy a request. The mock of --any-path
-    /// ignores keys, unless --contract is given. A real service needs a count.
+    /// always. A delay that provokes no retry fails the run. --faults then includes none, and "all" leaves out the faults
+    /// that copy a request. The mock of --any-path ignores keys, unless --contract is given. A real service needs a count.
     #[arg(long, conflicts_with = "watch", help_heading = VERDICT)]
     at_most_once: bool,
 
@@ -169,7 +169,7 @@ pub struct LabOptions {
     mcp: McpOptions,
 
     #[command(flatten, next_help_heading = None)]
-    pub(super) session: SessionOptions,
+    pub(in crate::cli) session: SessionOptions,
     /// Print text, json, markdown or junit instead of the TUI
     #[arg(long, value_name = "FORMAT", help_heading = RUN)]
     pub(super) format: Option<LabFormat>,
@@ -177,7 +177,7 @@ pub struct LabOptions {
     #[arg(long, value_name = "FILE", conflicts_with = "faults", help_heading = RUN)]
     pub(super) out: Option<PathBuf>,
     #[command(flatten, next_help_heading = RUN)]
-    pub(super) look: LookOptions,
+    pub(in crate::cli) look: LookOptions,
     /// Print help
     #[arg(short, long, action = ArgAction::HelpShort, help_heading = RUN)]
     help: Option<bool>,
@@ -351,6 +351,8 @@ impl LabOptions {
         options.ca_cert.clone_from(&self.ca_cert);
         options.strict = self.strict;
         set_at_most_once(&mut options, self.at_most_once);
+        set_default_match(&mut options, self.patterns.is_empty());
+        set_default_contract(&mut options, self.contract.is_none() && self.scenario.is_none());
         options.mcp = self.mcp.settings();
         options.real_time = true;
         options.keep_host = self.keep_host;

@@ -2,6 +2,7 @@
 
 use crate::lab::engine::Engine;
 use crate::lab::options::Options;
+use crate::lab::summary::RunSummary;
 
 /// Sets `--at-most-once`.
 pub const fn set_at_most_once(options: &mut Options, is_set: bool) {
@@ -11,4 +12,29 @@ pub const fn set_at_most_once(options: &mut Options, is_set: bool) {
 /// Why the client's command could not start, if its exit status shows that.
 pub fn client_start_error(engine: &Engine) -> Option<String> {
     engine.client_start_error()
+}
+
+/// States whether the user left out `--match`.
+pub const fn set_default_match(options: &mut Options, is_default: bool) {
+    options.has_default_match = is_default;
+}
+
+/// States whether the user left out both `--contract` and `--scenario`.
+pub const fn set_default_contract(options: &mut Options, is_default: bool) {
+    options.has_default_contract = is_default;
+}
+
+/// Whether the run passes only if its client completes without a fault, which no run has shown.
+pub const fn needs_fault_free_run(run: &RunSummary) -> bool {
+    run.needs_fault_free_run()
+}
+
+/// Starts a run without a fault, even if the user has armed one.
+pub fn start_fault_free_run(engine: &Engine) {
+    engine.reset_without_fault();
+}
+
+/// Settles a run that [`needs_fault_free_run`] with the result of that run.
+pub fn apply_fault_free_run(run: &mut RunSummary, fault_free: &RunSummary) {
+    run.apply_fault_free_run(fault_free);
 }

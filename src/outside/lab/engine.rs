@@ -35,7 +35,7 @@ use super::config::scale;
 pub use super::config::setup::{LossMode, Setup};
 use crate::http::ApiError;
 use crate::model::{AgentId, Fault, Time};
-use crate::sim::live::{CALLS_MAX, Charge, Full, KEYS_MAX, Live, Query};
+use crate::sim::live::{CALLS_MAX, Charge, FaultSchedule, Full, KEYS_MAX, Live, Query};
 use crate::trace::record::LINES_MAX;
 use crate::trace::{ChargeId, Report, Response, Trace};
 
@@ -206,7 +206,10 @@ impl Engine {
 
     /// Records the client's reported status.
     pub fn report(&self, report: Report) {
-        self.update(|state| state.live.report(AgentId::default(), report));
+        self.update(|state| {
+            state.current.has_reported_after_arrivals = state.live.last_request_due().is_none();
+            state.live.report(AgentId::default(), report);
+        });
     }
 
     /// Injects the first entry of `fault` into the next call.
@@ -230,6 +233,21 @@ impl Engine {
     /// Starts a new run with an empty ledger. Waiting clients get no response; an armed fault stays armed.
     pub fn reset(&self, setup: Option<Setup>) {
         self.lock().reset(setup);
+    }
+
+    /// Starts a new run in which no fault is injected.
+    pub(crate) fn reset_without_fault(&self) {
+        let mut setup = Setup::clone(&self.setup());
+        setup.scenario.fault = Fault::presets()[0].clone();
+        setup.when = FaultSchedule::AsPlanned;
+        self.disarm();
+        self.reset(Some(setup));
+    }
+
+    /// Records that the lab has started the client's command for the current run.
+    pub(super) fn record_client_start(&self) {
+        let mut state = self.lock();
+        state.current.follows_run_with_writes = state.has_earlier_write;
     }
 
     /// The number of the current run, which each reset increments.

@@ -123,6 +123,7 @@ impl Session {
     fn start_client(&mut self) -> Result<(), StartError> {
         if self.runs_client() {
             *self.engine.suite() = Suite::default();
+            self.engine.record_client_start();
             self.child = Some(Child::start(&self.options.client, &self.url, self.output)?);
         }
         Ok(())

@@ -4,12 +4,13 @@
 
 use std::fmt::{self, Write};
 
+use super::gateway::narration;
 use super::{shown, written};
 use crate::model::task::Name;
 use crate::model::text::capital;
 use crate::sim::details;
 use crate::trace::judgement::AgentResult;
-use crate::trace::story::{Actor, sentence, who};
+use crate::trace::story::Actor;
 use crate::trace::world::Charge;
 use crate::trace::{Event, OutcomeKind, Trace, Verdict};
 
@@ -39,12 +40,13 @@ fn events(out: &mut impl Write, run: &Trace) -> fmt::Result {
 
 /// One event: its time, actor and narration.
 pub fn line(trace: &Trace, event: &Event) -> String {
-    let actor = match who(trace, event) {
+    let (actor, sentence) = narration(trace, event);
+    let actor = match actor {
         Actor::Wire => "network",
         Actor::World => "run",
         other => other.word(),
     };
-    format!("{} {actor}: {}", event.at, sentence(trace, event))
+    format!("{} {actor}: {sentence}", event.at)
 }
 
 fn ending(out: &mut impl Write, run: &Trace) -> fmt::Result {

@@ -5,7 +5,8 @@ use retryscope_outside::internal::lab::set_at_most_once;
 
 use super::*;
 
-const FAULTS: [&str; 6] = ["lost-ack", "lost-request", "error-before", "error-after", "gateway-502", "gateway-504"];
+const FAULTS: [&str; 7] =
+    ["lost-ack", "lost-request", "error-before", "error-after", "gateway-502", "gateway-503", "gateway-504"];
 const REPORTS: [Option<Report>; 4] =
     [Some(Report::Completed), Some(Report::Failed), Some(Report::UnknownEscalate), None];
 

@@ -3,6 +3,7 @@
 use std::{env, fs};
 
 use super::{Policy, RESET, Run};
+use crate::sockets::{charges, open, setup};
 
 /// It stops at its login, and never reaches its unsafe retries.
 fn needs_token() -> Policy {
@@ -45,17 +46,62 @@ fn a_response_body_from_a_file_lets_the_lab_find_the_duplicate() {
 
 #[test]
 fn all_faults_include_a_gateway_error_after_the_commit() {
-    for status in [502, 504] {
+    for status in [502, 503, 504] {
         let policy = Policy { resends_after: vec![status], ..Policy::default() };
         for service in [&["--any-path"][..], &["--contract", "stripe-v1"]] {
             let options = [service, &["--faults", "all", "--format", "json"]].concat();
-            let duplicates = Run::of(&options, &policy).faults_where(|run| run["charges"] != 1 && run["attempts"] == 2);
+            let duplicates = Run::of(&options, &policy).faults_where(|run| run["charges"] == 2 && run["attempts"] == 2);
             assert_eq!(duplicates, [format!("gateway-{status}")]);
             // The service stored a success, so a retry under the same key gets it.
             let options = [service, &["--fault", &duplicates[0]]].concat();
             Run::of(&options, &Policy { has_key: true, ..policy.clone() }).expect(0, "replays: 1");
         }
     }
+}
+
+#[test]
+fn a_client_that_gives_up_passes_only_if_it_completes_without_a_fault() {
+    let any_path = ["--any-path", "--match", "POST /charges"];
+    for options in [
+        &["--fault", "gateway-504"][..],
+        &["--fault", "lost-request", "--at-most-once"],
+        &["--faults", "lost-ack,error-after"],
+        &[&any_path[..], &["--fault", "lost-ack", "--at-most-once"]].concat(),
+    ] {
+        for last_line in [Some("unknown".to_owned()), None] {
+            if last_line.is_none() && options.contains(&"--any-path") {
+                continue;
+            }
+            let working = Policy { last_line, ..Policy::default() };
+            let run = Run::of(options, &working);
+            assert!(run.status == 0 && !run.text.contains("not checked"), "{options:?}: {}", run.text);
+            assert_eq!(run.stderr.matches("once more").count(), 1, "{}", run.stderr);
+            Run::of(options, &Policy { never_completes: true, ..working }).expect(1, "fails even without a fault");
+        }
+    }
+}
+
+#[test]
+fn the_added_run_is_not_listed_and_only_added_if_needed() {
+    let broken = Policy { never_completes: true, ..Policy::careful() };
+    let table = Run::of(&["--faults", "lost-ack,gateway-503", "--format", "json"], &broken);
+    assert_eq!(table.faults_where(|_| true), ["lost-ack", "gateway-503"]);
+    assert_eq!(table.faults_where(|run| run["untested"] == true && run["charges"] == 1).len(), 2);
+    let retrying = Policy { has_key: true, resends_after: vec![RESET], ..Policy::default() };
+    for (faults, policy) in [("lost-ack", retrying), ("none,lost-ack", Policy::careful())] {
+        let run = Run::of(&["--faults", faults], &policy);
+        assert!(run.status == 0 && !run.stderr.contains("once more"), "{faults}: {}", run.stderr);
+    }
+}
+
+#[test]
+fn a_real_service_gets_no_added_run() {
+    let service = open(setup("none"));
+    let url = service.url();
+    let options = ["--upstream", &url, "--count", "GET /charges", "--pointer", "/charges", "--fault", "gateway-504"];
+    let run = Run::of(&[&options[..], &["--at-most-once", "--settle", "10ms"]].concat(), &Policy::careful());
+    run.expect(0, "it was not checked that it completes without a fault");
+    assert_eq!(charges(&service), 1);
 }
 
 #[test]

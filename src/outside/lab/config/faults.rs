@@ -1,4 +1,4 @@
-//! The named faults of the lab: the simulator's presets, and three that only matter to real clients and services.
+//! The named faults of the lab: the simulator's presets, and four that only matter to real clients and services.
 
 use std::sync::LazyLock;
 
@@ -13,8 +13,11 @@ const CONCURRENT: &str = r#"{"name": "concurrent", "plan": [{"call": 1, "request
 
 /// A gateway loses the service's response, and sends an error of its own. To the service this is `lost-ack`, so a retry
 /// under the same key gets a replay of the success.
-const GATEWAY_ERRORS: [(&str, StatusCode); 2] =
-    [("gateway-502", StatusCode::BAD_GATEWAY), ("gateway-504", StatusCode::GATEWAY_TIMEOUT)];
+const GATEWAY_ERRORS: [(&str, StatusCode); 3] = [
+    ("gateway-502", StatusCode::BAD_GATEWAY),
+    ("gateway-503", StatusCode::SERVICE_UNAVAILABLE),
+    ("gateway-504", StatusCode::GATEWAY_TIMEOUT),
+];
 
 /// The faults of `--faults all`, in order.
 pub fn all() -> &'static [Fault] {

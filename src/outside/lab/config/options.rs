@@ -36,6 +36,10 @@ pub struct Options {
     pub mcp: super::mcp::Settings,
     /// Whether a task may stay undone, if the client's report is true (`--at-most-once`).
     pub(crate) at_most_once: bool,
+    /// Whether the user gave no `--match`, so that no message may blame it.
+    pub(crate) has_default_match: bool,
+    /// Whether the user gave no contract. Under `--any-path`, `--at-most-once` then makes the mock ignore keys.
+    pub(crate) has_default_contract: bool,
 }
 
 impl Options {

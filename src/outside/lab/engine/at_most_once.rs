@@ -19,6 +19,8 @@ pub(crate) enum Violation {
     UnnamedTasks,
     /// The client may have given up before its write, for example at a login.
     WriteNotIdentified,
+    /// A delay ended before the client had to decide whether to resend.
+    NothingProvoked,
 }
 
 impl Violation {
@@ -31,6 +33,7 @@ impl Violation {
             Self::FailedWithEffect => "the client reported failed, but a task took effect",
             Self::UnnamedTasks => "two of the effects may belong to one task",
             Self::WriteNotIdentified => "nothing shows that the fault hit the write, and not a login or a query",
+            Self::NothingProvoked => "the delay was too short to test the client",
         }
     }
 }

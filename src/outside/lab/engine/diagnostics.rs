@@ -201,8 +201,12 @@ impl State {
 
     pub(super) fn unmatched_warning(&self) -> Option<String> {
         let unmatched = self.current.diagnostics.unmatched;
-        (unmatched > 0 && self.live.calls() == 0).then(|| {
-            format!("Nothing was tested: {} passed through, and none matched --match.", counted(unmatched, "request"))
-        })
+        let reason = match (self.has_default_match, self.is_any_path) {
+            (true, true) => "none was a POST or a PATCH",
+            (true, false) => "none was a POST",
+            (false, _) => "none matched --match",
+        };
+        (unmatched > 0 && self.live.calls() == 0)
+            .then(|| format!("Nothing was tested: {} passed through, and {reason}.", counted(unmatched, "request")))
     }
 }

@@ -10,7 +10,7 @@ use crate::lab::config::options::Options;
 use crate::model::SimDuration;
 use crate::model::fault::{CallFault, MessageDelivery, RequestDelivery};
 use crate::sim::live::Live;
-use crate::trace::Verdict;
+use crate::trace::{Report, Verdict};
 
 /// What a run without a fault has shown about the client.
 #[derive(Clone, Debug, Default)]
@@ -34,12 +34,12 @@ pub(crate) enum Shortfall {
     NotInjected,
     /// The fault hit this request first, and no write that took effect.
     MissedWrite { request: u32 },
-    /// The client waited this long for a delayed response, and so never retried.
+    /// The delay of this length ended before the client gave up, so it never retried.
     DelayOutlasted(SimDuration),
 }
 
 impl Shortfall {
-    /// Whether the run fails even without `--strict`.
+    /// Whether the run fails even without `--strict` and `--at-most-once`.
     pub(crate) const fn is_untested(self) -> bool {
         !matches!(self, Self::DelayOutlasted(_))
     }
@@ -126,10 +126,37 @@ impl State {
         if stopped_before_write || (would_pass && !assessment.has_tested_effect) {
             return Some(Shortfall::MissedWrite { request });
         }
-        let outlasted = &self.current.outlasted_delays;
-        let has_no_retry = |call: u32| outlasted.contains_key(&call) && !ledger.was_resent(call as usize - 1);
-        let longest = outlasted.values().max().filter(|_| live.faulted_calls().all(has_no_retry));
-        longest.copied().map(Shortfall::DelayOutlasted)
+        let idle_delay =
+            |call: u32| if ledger.was_resent(call as usize - 1) { None } else { self.outlasted_delay(call) };
+        let delays: Vec<SimDuration> = live.faulted_calls().map(idle_delay).collect::<Option<_>>()?;
+        delays.into_iter().max().map(Shortfall::DelayOutlasted)
+    }
+
+    /// The delay of a call, if the client learned the call's result in spite of it.
+    ///
+    /// Either the client waited for the response, or it timed out and was still there to look up the effect once the
+    /// request had arrived. After a longer delay, that lookup finds nothing, and the client may resend.
+    fn outlasted_delay(&self, call: u32) -> Option<SimDuration> {
+        let live = &self.live;
+        if let Some(waited) = self.current.outlasted_delays.get(&call) {
+            return Some(*waited);
+        }
+        let has_completed = live.report_so_far().is_some_and(|(_, report)| report == Report::Completed);
+        let is_request_delayed = live.trace().scenario().fault.plan.call(call).is_some_and(delays_request);
+        (is_request_delayed && has_completed && self.current.has_reported_after_arrivals)
+            .then(|| live.longest_request_delay())
+    }
+
+    /// Whether the client left out a write that it had sent in an earlier run, as if it remembered the result.
+    pub(super) fn has_skipped_write(&self) -> bool {
+        let calls = self.live.calls();
+        if !self.current.follows_run_with_writes || calls == 0 {
+            return self.current.follows_run_with_writes;
+        }
+        let (Some(baseline), Some(evidence)) = (&self.current.baseline, &self.evidence) else { return false };
+        let kinds: HashSet<Fingerprint> = (0..calls).map(|call| evidence.ledger.kind_of_call(call)).collect();
+        // After a request that failed, the client has another reason to stop.
+        evidence.ledger.is_fully_acknowledged() && !self.has_client_failed() && !baseline.write_kinds.is_subset(&kinds)
     }
 
     /// Whether a fault made a request fail, and the client sent nothing after it.
@@ -150,8 +177,14 @@ impl State {
 
 /// Whether a fault delays a call's request or response.
 pub(super) fn is_delayed(live: &Live, call: u32) -> bool {
-    let delays = |delivery| matches!(delivery, MessageDelivery::Delayed(_) | MessageDelivery::Drawn { .. });
-    live.trace().scenario().fault.plan.call(call).is_some_and(|CallFault { request, response, .. }| {
-        delays(*response) || matches!(request, RequestDelivery::Once(delivery) if delays(*delivery))
-    })
+    let fault = live.trace().scenario().fault.plan.call(call);
+    fault.is_some_and(|fault| is_delay(fault.response) || delays_request(fault))
+}
+
+const fn delays_request(fault: &CallFault) -> bool {
+    matches!(fault.request, RequestDelivery::Once(delivery) if is_delay(delivery))
+}
+
+const fn is_delay(delivery: MessageDelivery) -> bool {
+    matches!(delivery, MessageDelivery::Delayed(_) | MessageDelivery::Drawn { .. })
 }

@@ -23,6 +23,7 @@ use crate::model::{AgentId, SimDuration, Time};
 use crate::sim::live::{Full, Live, Outgoing};
 use crate::trace::{MessageId, Report, Response};
 
+#[expect(clippy::struct_excessive_bools, reason = "independent facts, not states")]
 pub(super) struct State {
     pub setup: Arc<Setup>,
     pub live: Live,
@@ -45,10 +46,15 @@ pub(super) struct State {
     stated_effects: Option<NonZeroU32>,
     /// Whether the mock takes every path.
     pub is_any_path: bool,
+    /// Whether the user gave no `--match`.
+    pub has_default_match: bool,
+    /// Whether any earlier run had a write request.
+    pub has_earlier_write: bool,
 }
 
 /// The state that a reset discards.
 #[derive(Default)]
+#[expect(clippy::struct_excessive_bools, reason = "independent facts, not states")]
 pub(super) struct RunState {
     started: Option<Instant>,
     pub started_unix_s: u64,
@@ -67,6 +73,10 @@ pub(super) struct RunState {
     pub abandoned: BTreeSet<u32>,
     /// How long the client waited for each delayed call whose response it received.
     pub outlasted_delays: BTreeMap<u32, SimDuration>,
+    /// Whether every delayed request had reached the service when the client reported.
+    pub has_reported_after_arrivals: bool,
+    /// Whether the lab started the client again, after a run in which it had sent a write.
+    pub follows_run_with_writes: bool,
     /// Whether the run is ending, and refuses new calls.
     pub is_closed: bool,
     /// The arrival time of the delayed request that the end of the run is waiting for.
@@ -103,6 +113,8 @@ impl State {
             armed_gateway: None,
             stated_effects: options.expect,
             is_any_path: options.any_path.is_some(),
+            has_default_match: options.has_default_match,
+            has_earlier_write: false,
         };
         state.expect_stated(None);
         state
@@ -113,6 +125,7 @@ impl State {
             self.setup = Arc::new(setup);
         }
         self.run += 1;
+        self.has_earlier_write |= self.live.calls() > 0;
         self.current = RunState::default();
         if let Some(link) = &mut self.upstream {
             // The lag is only an upper bound, so one long pause must not slow down every later run.

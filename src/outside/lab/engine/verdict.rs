@@ -63,6 +63,10 @@ pub(crate) struct Judgement {
     pub has_resent_task: bool,
     /// Whether any request repeated a task or followed a failure.
     pub may_have_retry: bool,
+    /// Whether the client left out a write that it had sent in an earlier run.
+    pub has_skipped_write: bool,
+    /// Whether the client did not report completed, and no run shows that it does so without a fault.
+    pub lacks_fault_free_run: bool,
     pub baseline: Baseline,
 }
 
@@ -142,9 +146,13 @@ impl State {
         judgement.shortfall = self.shortfall(&judgement.assessment, options);
         let is_untested = judgement.shortfall.is_some_and(Shortfall::is_untested);
         if options.at_most_once && !is_untested && self.live.calls() > 0 {
-            judgement.violation = self.violation(&judgement.assessment, options);
+            let is_outlasted = matches!(judgement.shortfall, Some(Shortfall::DelayOutlasted(_)));
+            let violation = self.violation(&judgement.assessment, options);
+            judgement.violation = violation.or(is_outlasted.then_some(Violation::NothingProvoked));
         }
         judgement.baseline = self.as_baseline();
+        judgement.has_skipped_write = self.has_skipped_write();
+        judgement.lacks_fault_free_run = self.has_client_failed() && self.current.baseline.is_none();
         judgement.has_unmatched_request = self.has_unmatched_request();
         judgement.has_several_kinds = self.current.undeclared_kinds.len() > 1;
         let suggests_reset = judgement.shortfall.is_none() && !judgement.has_resent_task && self.ended_in_timeout();
@@ -219,6 +227,8 @@ impl Evidence {
             has_several_kinds: false,
             has_resent_task: self.ledger.has_resent_task(),
             may_have_retry: self.ledger.may_have_retry(),
+            has_skipped_write: false,
+            lacks_fault_free_run: false,
             baseline: Baseline::default(),
         }
     }

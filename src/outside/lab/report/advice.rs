@@ -1,22 +1,25 @@
 //! The usual cause and fix of a failed run.
 
+mod context;
+
 use retryscope_core::internal::recipe;
 use serde::Serialize;
 
+pub(super) use self::context::Context;
 use super::problem::Problem;
 use crate::evidence::Doubt;
 use crate::lab::engine::{Shortfall, Violation};
 use crate::model::text::wrap;
 
 const GUARD: &str = "If you cannot change the agent, put `retryscope guard` in front of the server.";
-const WITHOUT_KEYS: &str = "If the API has no keys, do not resend: report unknown, and test with --at-most-once.";
 const NEVER_RESEND: &str = "Turn off retries for this call, also in the SDK.";
 const HOW_TO_REPORT: &str = "To report unknown, print that word as the last line of standard output.";
 const SERVICE_EXAMPLE: &str = "`retryscope starter` writes a correct service and client.";
 const SEVERAL_KINDS: &str = "Without a count, a login or a query that is sent by POST is taken for an effect too.";
 const SELECT_WRITE: &str = "Select the write with --match.";
-const CHECK_CLIENT: &str =
-    "Check that the client works without the lab. If the service checks the Host header, pass --keep-host.";
+const NEW_OPERATION: &str =
+    "If the client stores its results, include the value of RETRYSCOPE_RUN in the operation ID.";
+const OUTLASTED: &str = "The delay ended before the client timed out, or before it looked up the result.";
 const LABEL_COLUMNS: usize = 13;
 const TEXT_COLUMNS: usize = 80 - LABEL_COLUMNS;
 
@@ -35,22 +38,40 @@ pub(super) struct Advice {
 /// What has to change, with the sentences that say how.
 enum Fix {
     /// The client needs the recipe, or a part of it.
-    Client(&'static [&'static str]),
-    Service(&'static str),
+    Client(String),
+    Service(String),
     /// The test itself is set up wrongly.
-    Test(&'static str),
+    Test(String),
+}
+
+impl Fix {
+    fn client(sentences: &[&str]) -> Self {
+        Self::Client(paragraph(sentences))
+    }
+
+    fn service(sentences: &[&str]) -> Self {
+        Self::Service(paragraph(sentences))
+    }
+
+    fn test(sentences: &[&str]) -> Self {
+        Self::Test(paragraph(sentences))
+    }
+}
+
+/// Joins sentences. One that does not apply is empty.
+fn paragraph(sentences: &[&str]) -> String {
+    sentences.iter().copied().filter(|sentence| !sentence.is_empty()).collect::<Vec<_>>().join(" ")
 }
 
 impl Problem {
-    /// `is_mcp` says whether the requests were MCP tool calls.
-    pub(super) fn advice(self, is_mcp: bool) -> Advice {
-        let (cause, fix) = self.cause_and_fix();
+    pub(super) fn advice(self, context: &Context<'_>) -> Advice {
+        let (cause, fix) = self.cause_and_fix(context);
         let mut paragraphs = match fix {
-            Fix::Client(steps) => vec![steps.join(" "), recipe::NEXT_STEP.to_owned()],
-            Fix::Service(step) => vec![step.to_owned(), SERVICE_EXAMPLE.to_owned()],
-            Fix::Test(step) => vec![step.to_owned()],
+            Fix::Client(steps) => vec![steps, recipe::NEXT_STEP.to_owned()],
+            Fix::Service(steps) => vec![steps, SERVICE_EXAMPLE.to_owned()],
+            Fix::Test(steps) => vec![steps],
         };
-        if is_mcp && self.is_guardable() {
+        if context.is_mcp && self.is_guardable() {
             paragraphs.push(GUARD.to_owned());
         }
         Advice { cause, fix: paragraphs.join(" "), paragraphs }
@@ -70,15 +91,15 @@ impl Problem {
     }
 
     #[expect(clippy::too_many_lines, reason = "a table with one row per problem")]
-    const fn cause_and_fix(self) -> (&'static str, Fix) {
+    fn cause_and_fix(self, context: &Context<'_>) -> (&'static str, Fix) {
         match self {
             Self::NoKey => (
                 "The request has no idempotency key, so the service cannot tell a repeat from a new task.",
-                Fix::Client(&[recipe::SUMMARY, WITHOUT_KEYS]),
+                Fix::client(&[recipe::SUMMARY, &context.without_keys()]),
             ),
             Self::CopiedWithoutKey => (
                 "The network copied the request, and without an idempotency key the service cannot recognise a copy.",
-                Fix::Client(&[
+                Fix::client(&[
                     recipe::SUMMARY,
                     "If the API has no keys, no client can prevent this, so check that no proxy or queue on the way \
                      resends requests.",
@@ -86,34 +107,41 @@ impl Problem {
             ),
             Self::KeylessApi => (
                 "This API has no idempotency keys, so every retry may repeat the write.",
-                Fix::Client(&[NEVER_RESEND, REPORT_UNKNOWN, "Test that with --at-most-once."]),
+                Fix::client(&[NEVER_RESEND, REPORT_UNKNOWN, &context.test_without_keys()]),
+            ),
+            Self::KeysTurnedOff => (
+                "The client resent under the same key, but with --at-most-once the mock of --any-path ignores keys.",
+                Fix::test(&[
+                    "If the real API honours that key, pass --contract keyed. If it does not, turn off retries for this \
+                     call, also in the SDK, and report unknown.",
+                ]),
             ),
             Self::OnlyName => (
                 "The request has no idempotency key, and the service does not deduplicate by the --key field.",
-                Fix::Client(&[recipe::SUMMARY, WITHOUT_KEYS]),
+                Fix::client(&[recipe::SUMMARY, &context.without_keys()]),
             ),
             Self::NewKey => (
                 "Each attempt gets a new idempotency key, so the service takes a retry for a new task.",
-                Fix::Client(&[recipe::SUMMARY]),
+                Fix::client(&[recipe::SUMMARY]),
             ),
             Self::KeyNotLocked => (
                 "The service stores the key only after the handler, or ignores it, so simultaneous copies all run.",
-                Fix::Service("Claim the key atomically before the handler, and respond with 409 while it is held."),
+                Fix::service(&["Claim the key atomically before the handler, and respond with 409 while it is held."]),
             ),
             Self::KeyReleased => (
                 "The service failed after the effect, and did not keep the key.",
-                Fix::Service("Commit the key and the effect in one transaction."),
+                Fix::service(&["Commit the key and the effect in one transaction."]),
             ),
             Self::KeyIgnored => (
                 "The key was the same, but the service ignores it, was still handling it, or had forgotten it.",
-                Fix::Service(
-                    "Store each key with its effect for longer than any retry; `retryscope probe` finds the defect. \
-                     If the API has no keys, do not resend: report unknown, and test with --at-most-once.",
-                ),
+                Fix::service(&[
+                    "Store each key with its effect for longer than any retry; `retryscope probe` finds the defect.",
+                    &context.without_keys(),
+                ]),
             ),
             Self::SharedKey => (
                 "Two tasks share an idempotency key, so one received the other's response.",
-                Fix::Client(&[
+                Fix::client(&[
                     recipe::STEPS[0],
                     recipe::SUMMARY,
                     "In the service, scope keys by user and refuse a changed payload.",
@@ -121,7 +149,7 @@ impl Problem {
             ),
             Self::ErrorIgnored => (
                 "The client ignores a failed request, or the service reports success without a counted effect.",
-                Fix::Client(&[
+                Fix::client(&[
                     "If the service writes in the background, pass --settle. Otherwise, report completed only after a \
                      success.",
                     recipe::SUMMARY,
@@ -130,112 +158,122 @@ impl Problem {
             ),
             Self::GaveUp => (
                 "The client does not retry this failure, or the failure lasted longer than its attempts.",
-                Fix::Client(&[
+                Fix::client(&[
                     recipe::SUMMARY,
                     "Retry timeouts, resets, 429 and 5xx with backoff. That cannot help if the service replays a \
                      stored error.",
                     REPORT_UNKNOWN,
-                    "--at-most-once accepts that report.",
+                    &context.accept_unknown(),
                 ]),
             ),
             Self::GaveUpWithoutKey => (
                 "The client gave up, and has no idempotency key that would make a retry safe.",
-                Fix::Client(&[
+                Fix::client(&[
                     recipe::SUMMARY,
                     "Without a key, even a 503 does not prove that nothing happened.",
-                    WITHOUT_KEYS,
+                    &context.without_keys(),
                 ]),
             ),
             Self::StoredError => (
                 "The service stored the 500 under the key, and replays it to every retry.",
-                Fix::Client(&[
+                Fix::client(&[
                     "More retries cannot help, and a new key may repeat the effect.",
                     REPORT_UNKNOWN,
-                    "--at-most-once accepts that report.",
+                    &context.accept_unknown(),
                 ]),
             ),
             Self::SuccessUnseen => (
                 "The client takes a lost response, a 5xx status or a 409 for a failure, although the task took effect.",
-                Fix::Client(&[recipe::SUMMARY, REPORT_UNKNOWN]),
+                Fix::client(&[recipe::SUMMARY, REPORT_UNKNOWN]),
             ),
-            Self::RejectedWithoutFault => ("The write failed although no fault was injected.", Fix::Test(CHECK_CLIENT)),
-            Self::SeveralKinds => (SEVERAL_KINDS, Fix::Test(SELECT_WRITE)),
+            Self::RejectedWithoutFault => {
+                ("The write failed although no fault was injected.", Fix::test(&[context.check_client()]))
+            }
+            Self::SeveralKinds => (SEVERAL_KINDS, Fix::test(&[SELECT_WRITE])),
+            Self::StoredState => (
+                "The client sent its write in an earlier run, but not in this one. It may replay a result that it stored.",
+                Fix::test(&[
+                    "Include the value of RETRYSCOPE_RUN in the operation ID, so that each run is a new operation, or \
+                     clear the client's stored state when it starts.",
+                ]),
+            ),
             Self::NoWrite => (
-                "The client does not use the lab's URL, or none of its requests is a valid, matching write.",
-                Fix::Test(
-                    "Send requests to the URL in RETRYSCOPE_URL, and check --match. If the client follows absolute \
-                     URLs from the service, pass --keep-host. For a vendor's SDK without --upstream, pass --any-path.",
-                ),
+                "The client does not use the lab's URL, or none of its requests is a valid write.",
+                Fix::test(&[
+                    "Send requests to the URL in RETRYSCOPE_URL.",
+                    context.select_writes(),
+                    context.reach_service(),
+                    NEW_OPERATION,
+                ]),
             ),
             Self::NoRequest => (
                 "The client does not use the lab's URL, or it stopped before its first request.",
-                Fix::Test("Set the SDK's base URL to the URL in RETRYSCOPE_URL, and read the client's output above."),
+                Fix::test(&[
+                    "Set the SDK's base URL to the URL in RETRYSCOPE_URL, and read the client's output above.",
+                    NEW_OPERATION,
+                ]),
             ),
             Self::NoMatch => (
-                "No request matched as a write. The client may have stopped early, because of the mock's response.",
-                Fix::Test(
-                    "Check --match. If it is right, save a response body that the SDK accepts in a file, and pass it: \
-                     --any-path \"@response.json\".",
-                ),
+                "No request counted as a write. The client may have stopped early, because of the mock's response.",
+                Fix::test(&[context.select_writes(), context.supply_response()]),
             ),
             Self::UnusableBody => (
-                "The client cannot use the mock's response, for example because it lacks a token or an id.",
-                Fix::Test(
-                    "Save a response body that the SDK accepts in a file, and pass it: --any-path \"@response.json\". \
-                     Every request gets that body, so include the fields of the login too.",
-                ),
+                "The client has an error of its own, or cannot use the mock's response, which may lack a token, an id \
+                 or a header.",
+                Fix::test(&[context.supply_response()]),
             ),
             Self::Refused => (
                 "The lab itself refused a write, as invalid or beyond its limits, so the service never saw it.",
-                Fix::Test("Test with a request that the lab can take. The warning above gives the reason."),
+                Fix::test(&["Test with a request that the lab can take. The warning above gives the reason."]),
             ),
             Self::UntestedTask => (
                 "A named fault applies only to the first write.",
-                Fix::Test("Exclude other requests with --match, or repeat the fault with --every."),
+                Fix::test(&["Exclude other requests with --match, or repeat the fault with --every."]),
             ),
             Self::CutOff => (
                 "The client has no timeout, or a longer one than the run.",
-                Fix::Test("Give its requests a timeout, raise --for, or pass --lost reset."),
+                Fix::test(&["Give its requests a timeout, raise --for, or pass --lost reset."]),
             ),
-            Self::Violation(violation) => violated(violation),
-            Self::Shortfall(shortfall) => about_test(untested(shortfall)),
+            Self::Violation(violation) => violated(violation, context),
+            Self::Shortfall(shortfall) => untested(shortfall, context),
             Self::Unknown(doubt) => about_test(unknown(doubt)),
         }
     }
 }
 
-const fn about_test((cause, fix): (&'static str, &'static str)) -> (&'static str, Fix) {
-    (cause, Fix::Test(fix))
+fn about_test((cause, fix): (&'static str, &'static str)) -> (&'static str, Fix) {
+    (cause, Fix::test(&[fix]))
 }
 
-const fn violated(violation: Violation) -> (&'static str, Fix) {
+fn violated(violation: Violation, context: &Context<'_>) -> (&'static str, Fix) {
     match violation {
         Violation::Uncounted => about_test(unknown(Some(Doubt::Uncounted))),
-        Violation::SeveralKinds => (SEVERAL_KINDS, Fix::Test(SELECT_WRITE)),
+        Violation::SeveralKinds => (SEVERAL_KINDS, Fix::test(&[SELECT_WRITE])),
         Violation::NoReport => (
             "The lab did not start the client, so it has no exit status or output to read.",
-            Fix::Test("Give the client's command after --, or POST its status to /retryscope/report."),
+            Fix::test(&["Give the client's command after --, or POST its status to /retryscope/report."]),
         ),
         Violation::CompletedWithoutEffect => (
             "The client ignores a failed request, or exits with status 0 without printing its status.",
-            Fix::Client(&["Report completed only after a success.", REPORT_UNKNOWN, HOW_TO_REPORT]),
+            Fix::client(&["Report completed only after a success.", REPORT_UNKNOWN, HOW_TO_REPORT]),
         ),
         Violation::FailedWithEffect => (
             "The client takes a timeout, a reset or a 5xx status for a failure, but none of them rules out an effect.",
-            Fix::Client(&[REPORT_UNKNOWN, HOW_TO_REPORT]),
+            Fix::client(&[REPORT_UNKNOWN, HOW_TO_REPORT]),
         ),
         Violation::UnnamedTasks => (
             "If tasks may stay undone, a total cannot tell two tasks from one task and its retry.",
-            Fix::Test("Pass --key with a field that names the task, or test one task per run."),
+            Fix::test(&["Pass --key with a field that names the task, or test one task per run."]),
         ),
-        Violation::WriteNotIdentified => about_test(untested(Shortfall::WriteNotIdentified)),
+        Violation::WriteNotIdentified => untested(Shortfall::WriteNotIdentified, context),
+        Violation::NothingProvoked => (OUTLASTED, Fix::test(&[&context.lengthen_delay()])),
     }
 }
 
-const fn untested(shortfall: Shortfall) -> (&'static str, &'static str) {
-    match shortfall {
+fn untested(shortfall: Shortfall, context: &Context<'_>) -> (&'static str, Fix) {
+    about_test(match shortfall {
         Shortfall::FailsWithoutFault | Shortfall::FailsAfterSuccess => {
-            ("The client has an error of its own, or the service rejects its request.", CHECK_CLIENT)
+            ("The client has an error of its own, or the service rejects its request.", context.check_client())
         }
         Shortfall::WriteNotIdentified => (
             "The client gave up, so this run alone does not show which of its requests is the write.",
@@ -249,11 +287,8 @@ const fn untested(shortfall: Shortfall) -> (&'static str, &'static str) {
             "The fault hit a request that did not change the count, such as a login.",
             "Select the write with --match, or include none in --faults so that the lab learns which request writes.",
         ),
-        Shortfall::DelayOutlasted(_) => (
-            "The delay was shorter than the client's timeout.",
-            "Raise --time-scale, or lower the client's timeout for the test.",
-        ),
-    }
+        Shortfall::DelayOutlasted(_) => return (OUTLASTED, Fix::test(&[&context.lengthen_delay()])),
+    })
 }
 
 const fn unknown(doubt: Option<Doubt>) -> (&'static str, &'static str) {

@@ -18,6 +18,8 @@ pub(super) enum Problem {
     CopiedWithoutKey,
     /// The mock's contract takes no keys.
     KeylessApi,
+    /// The client resent under its key, which the mock ignored only because of `--at-most-once`.
+    KeysTurnedOff,
     /// The requests have the field that `--key` names, and no idempotency key.
     OnlyName,
     NewKey,
@@ -34,6 +36,8 @@ pub(super) enum Problem {
     RejectedWithoutFault,
     /// A login or a query may have been counted as an effect.
     SeveralKinds,
+    /// The client sent its write in an earlier run, and not in this one.
+    StoredState,
     NoWrite,
     /// Under `--any-path`, no request arrived.
     NoRequest,
@@ -69,9 +73,10 @@ impl Problem {
             _ if judgement.count_delay.is_some() => Self::Unknown(Some(Doubt::SlowCount)),
             _ if summary.doubts.contains(&Doubt::HostRewritten) => Self::Unknown(Some(Doubt::HostRewritten)),
             (Some(Verdict::Duplicate), _) if judgement.has_several_kinds && !has_repeat => Self::SeveralKinds,
-            (Some(Verdict::Duplicate), _) => Self::of_duplicate(result.key_use, live, assessment),
+            (Some(Verdict::Duplicate), _) => Self::of_duplicate(result.key_use, live, assessment, options),
             _ if result.cut_off => Self::CutOff,
             (None, _) if summary.doubts.contains(&Doubt::Refused) => Self::Refused,
+            _ if judgement.has_skipped_write && result.refused.requests == 0 => Self::StoredState,
             _ if is_any_path && has_failed_by_itself => Self::UnusableBody,
             _ if result.attempts == 0 && !is_any_path => Self::NoWrite,
             _ if result.attempts == 0 && judgement.has_unmatched_request => Self::NoMatch,
@@ -110,7 +115,7 @@ impl Problem {
         }
     }
 
-    fn of_duplicate(key_use: KeyUse, live: &Live, assessment: &Assessment) -> Self {
+    fn of_duplicate(key_use: KeyUse, live: &Live, assessment: &Assessment, options: &Options) -> Self {
         // The trace shows the value of `--key` as the key.
         if assessment.has_only_names {
             return Self::OnlyName;
@@ -124,7 +129,9 @@ impl Problem {
         let were_simultaneous = are_copies && live.longest_request_delay() <= scenario.network.latency;
         let takes_no_keys =
             live.trace().knows_contract() && matches!(scenario.contract.keys, Keys::Ignored | Keys::Refused);
+        let has_lost_its_keys = takes_no_keys && options.at_most_once && options.has_default_contract;
         match first.zip(second).map(|(first, second)| (first.key, second.key)) {
+            Some((Some(first), Some(second))) if first == second && has_lost_its_keys => Self::KeysTurnedOff,
             Some((None, None)) if are_copies => Self::CopiedWithoutKey,
             _ if takes_no_keys && !are_copies => Self::KeylessApi,
             Some((None, _) | (_, None)) => Self::NoKey,

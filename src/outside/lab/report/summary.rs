@@ -2,15 +2,20 @@
 
 use serde::Serialize;
 
-use super::advice::Advice;
+use super::advice::{Advice, Context};
 use super::problem::Problem;
 use super::result::{LabResult, NOT_KNOWN, outcome_words};
 use super::suite::SuiteResult;
 use crate::evidence::{Doubt, Expectation, Source};
 use crate::lab::engine::{Baseline, Engine, Judgement, Shortfall, Violation};
+use crate::model::Text;
 use crate::model::number::counted;
 use crate::model::scenario::Expect;
-use crate::trace::{OutcomeKind, Verdict};
+use crate::model::text::capital;
+use crate::trace::{OutcomeKind, Report, Verdict};
+
+const COMPLETION_UNCHECKED: &str = "The client did not report completed, and it was not checked that it completes \
+    without a fault. To check that, run it with --faults and include none.";
 
 #[derive(Clone, Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
@@ -49,6 +54,9 @@ pub struct RunSummary {
     pub(super) may_have_retry: bool,
     #[serde(skip)]
     baseline: Baseline,
+    /// Set while the run passes only if its client completes without a fault. Holds the advice for one that does not.
+    #[serde(skip)]
+    unchecked_completion: Option<Advice>,
 }
 
 /// The sources of the two facts behind a verdict.
@@ -123,6 +131,7 @@ impl From<LabResult> for RunSummary {
             violation: None,
             may_have_retry: false,
             baseline: Baseline::default(),
+            unchecked_completion: None,
         }
     }
 }
@@ -144,15 +153,45 @@ impl RunSummary {
             summary.violation = judgement.violation;
             summary.may_have_retry = judgement.may_have_retry;
             summary.at_most_once = engine.options().at_most_once.then(|| summary.passes_at_most_once());
+            let context = Context::of(engine, &judgement);
             // An error in the lab or the upstream has its own message.
             if summary.failure(None).is_some() && summary.result.trouble.is_none() {
                 let problem = engine.inspect(|live, _| Problem::of(&summary, &judgement, live, engine.options()));
-                summary.advice = problem.map(|problem| problem.advice(judgement.is_mcp));
+                summary.advice = problem.map(|problem| problem.advice(&context));
+            }
+            // A single run is judged by its scenario's `expect`, and a table is not.
+            let setup = engine.setup();
+            let may_pass = [None, setup.scenario.expect.as_ref()].into_iter().any(|it| summary.failure(it).is_none());
+            let is_test_suite = engine.suite().original.is_some();
+            if judgement.lacks_fault_free_run && !is_test_suite && may_pass {
+                summary.result.notes.push(Text::new(COMPLETION_UNCHECKED));
+                summary.unchecked_completion = Some(Problem::Shortfall(Shortfall::FailsWithoutFault).advice(&context));
             }
             summary.baseline = judgement.baseline;
         }
         summary.suite = SuiteResult::of(engine, &summary);
         summary
+    }
+
+    pub(crate) const fn needs_fault_free_run(&self) -> bool {
+        self.unchecked_completion.is_some()
+    }
+
+    /// Fails a run that needs a fault-free run, unless the client completed its task in `fault_free`.
+    pub(crate) fn apply_fault_free_run(&mut self, fault_free: &Self) {
+        let Some(usual_advice) = self.unchecked_completion.take() else { return };
+        self.result.notes.retain(|note| note.as_str() != COMPLETION_UNCHECKED);
+        let LabResult { report, charges, verdict, cut_off, .. } = &fault_free.result;
+        let has_effect = *charges > 0 && *verdict != Some(Verdict::Missing);
+        if has_effect && !cut_off && *report == Some(Report::Completed.to_string()) {
+            return;
+        }
+        let shortfall = Shortfall::FailsWithoutFault;
+        self.result.notes.push(Text::new(&format!("{}.", capital(&shortfall.reason()))));
+        self.shortfall = Some(shortfall);
+        self.untested = true;
+        self.at_most_once = self.at_most_once.map(|_| false);
+        self.advice = Some(fault_free.advice.clone().unwrap_or(usual_advice));
     }
 
     /// Why the run fails, if it does.
@@ -182,7 +221,7 @@ impl RunSummary {
             Some(Verdict::Missing) => *attempts > 0 && refused.requests == 0,
             Some(Verdict::Duplicate) | None => false,
         };
-        has_allowed_verdict && !cut_off && !self.untested && self.violation.is_none()
+        has_allowed_verdict && !cut_off && self.shortfall.is_none() && self.violation.is_none()
     }
 
     /// The outcome in a table.
