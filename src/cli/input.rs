@@ -235,14 +235,26 @@ pub fn text(file: &Path) -> Result<String, String> {
 }
 
 fn text_from(file: &Path, from: impl Read) -> Result<String, String> {
-    let named = |problem: String| format!("{}: {problem}", shown(file));
+    utf8(file, bytes_from(file, from)?)
+}
+
+pub(super) fn utf8(file: &Path, bytes: Vec<u8>) -> Result<String, String> {
+    json::utf8(bytes).map_err(|error| format!("{}: {error}", shown(file)))
+}
+
+/// The bytes of a text file, which need not be valid UTF-8. UTF-16 is converted.
+pub(super) fn text_bytes(file: &Path) -> Result<Vec<u8>, String> {
+    bytes_from(file, open_text(file)?)
+}
+
+fn bytes_from(file: &Path, from: impl Read) -> Result<Vec<u8>, String> {
     // Read one byte past the limit instead of trusting the file's reported length.
     let mut bytes = Vec::new();
     from.take(BYTES_MAX as u64 + 1).read_to_end(&mut bytes).map_err(|error| unreadable(file, &error))?;
     if bytes.len() > BYTES_MAX {
-        return Err(named(format!("the file is larger than the limit of {} MiB", BYTES_MAX >> 20)));
+        return Err(format!("{}: the file is larger than the limit of {} MiB", shown(file), BYTES_MAX >> 20));
     }
-    json::utf8(bytes).map_err(|error| named(error.to_string()))
+    Ok(bytes)
 }
 
 /// Loads a lesson file or the built-in lesson. `short` skips the optional chapters.

@@ -1,5 +1,7 @@
 //! The `probe` command: reads `@FILE` arguments, runs the probe and saves its outputs.
 
+mod files;
+
 use std::collections::BTreeMap;
 use std::fs;
 use std::io::{self, IsTerminal as _, Write as _};
@@ -56,7 +58,7 @@ pub(super) struct ProbeArgs {
 }
 
 pub(super) fn run(args: &ProbeArgs) -> Result<u8, Failure> {
-    let probe = Probe::new(read_files(args.options.clone())?).map_err(|error| error.to_string())?;
+    let probe = Probe::new(files::read(args.options.clone())?).map_err(|error| files::locate(&error, &args.options))?;
     if args.dry_run {
         return print(&probe.dry_run(args.format)).map(|()| 0);
     }
@@ -133,41 +135,6 @@ impl ProgressDisplay {
             _ = write!(io::stderr(), "\r{}\r", " ".repeat(self.line.len()));
         }
     }
-}
-
-/// Replaces each `@FILE` by its content: a body or a count without its final line break, or one header per line.
-fn read_files(mut options: Options) -> Result<Options, String> {
-    let Options { data, other_data, failing_data, count, count_tool, .. } = &mut options;
-    for body in [data, other_data, failing_data, count, count_tool].into_iter().flatten() {
-        if let Some(file) = body.strip_prefix('@') {
-            let text = input::text(Path::new(file))?;
-            text.trim_end_matches(['\r', '\n']).clone_into(body);
-        }
-    }
-    for headers in [&mut options.headers, &mut options.other_user, &mut options.count_headers] {
-        for header in std::mem::take(headers) {
-            let Some(file) = header.strip_prefix('@').map(Path::new) else {
-                headers.push(header);
-                continue;
-            };
-            headers.extend(read_headers(file)?);
-        }
-    }
-    Ok(options)
-}
-
-fn read_headers(file: &Path) -> Result<Vec<String>, String> {
-    let mut headers = Vec::new();
-    for (line, number) in input::text(file)?.lines().map(str::trim).zip(1..).filter(|(line, _)| !line.is_empty()) {
-        if crate::lab::upstream::header(line).is_err() {
-            return Err(format!("{}: line {number}: expected a header of the form 'Name: value'", input::shown(file)));
-        }
-        headers.push(line.to_owned());
-    }
-    if headers.is_empty() {
-        return Err(format!("{}: the file contains no header", input::shown(file)));
-    }
-    Ok(headers)
 }
 
 fn record_path(dir: &Path, check: Check) -> PathBuf {

@@ -10,6 +10,7 @@ mod comparison;
 mod contract;
 mod error;
 mod history;
+mod json_text;
 mod judge;
 mod key;
 mod observations;

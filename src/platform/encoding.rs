@@ -50,6 +50,17 @@ pub fn to_utf8<'a>(mut reader: impl Read + 'a, invalid: InvalidUtf16) -> io::Res
     Ok(Box::new(Cursor::new(head).chain(reader)))
 }
 
+/// The character of a byte in Windows-1252, the "ANSI" encoding of Western editions of Windows.
+///
+/// It differs from Latin-1 only in 0x80 to 0x9f. The five bytes that it leaves undefined give control characters.
+pub fn from_windows_1252(byte: u8) -> char {
+    const FROM_0X80: &str = "\u{20ac}\u{81}\u{201a}\u{192}\u{201e}\u{2026}\u{2020}\u{2021}\u{2c6}\u{2030}\u{160}\u{2039}\
+        \u{152}\u{8d}\u{17d}\u{8f}\u{90}\u{2018}\u{2019}\u{201c}\u{201d}\u{2022}\u{2013}\u{2014}\u{2dc}\u{2122}\u{161}\
+        \u{203a}\u{153}\u{9d}\u{17e}\u{178}";
+    let special = if (0x80..0xa0).contains(&byte) { FROM_0X80.chars().nth(usize::from(byte - 0x80)) } else { None };
+    special.unwrap_or(char::from(byte))
+}
+
 /// Converts UTF-16 to UTF-8, one chunk at a time.
 struct Utf16<R> {
     reader: R,
@@ -116,6 +127,11 @@ mod tests {
                 assert!(converted(&bytes, InvalidUtf16::KeepInvalid) == text.as_bytes(), "{} bytes", bytes.len());
             }
         }
+    }
+
+    #[test]
+    fn windows_1252_has_letters_where_latin_1_has_controls() {
+        assert_eq!(b"a\x80\x92\x9f\xe9".map(from_windows_1252), ['a', '\u{20ac}', '\u{2019}', '\u{178}', '\u{e9}']);
     }
 
     #[test]

@@ -1,5 +1,6 @@
 //! `retryscope probe` against loopback services with known defects, and the lab's control API.
 
+mod bodies;
 mod causes;
 mod checks;
 mod command;

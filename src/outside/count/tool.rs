@@ -12,11 +12,14 @@ use crate::mcp::rpc::excerpt;
 
 const ERROR_COLUMNS_MAX: usize = 200;
 
+const NO_ARGUMENTS: &str = "{}";
+
 /// A tool that returns a number or a list. Parsed from its name and optional JSON arguments: `list_orders {"all": true}`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CountTool {
     pub(crate) name: String,
-    arguments: Map<String, Value>,
+    /// A JSON object, as the user wrote it.
+    arguments: String,
 }
 
 #[derive(Debug)]
@@ -44,23 +47,26 @@ impl FromStr for CountTool {
 
     fn from_str(text: &str) -> Result<Self, Self::Err> {
         const EXPECTED: &str = "expected a tool name, such as list_orders, optionally followed by a JSON object";
-        let (name, arguments) = text.trim().split_once(char::is_whitespace).unwrap_or((text.trim(), "{}"));
+        let (name, arguments) = text.trim().split_once(char::is_whitespace).unwrap_or((text.trim(), NO_ARGUMENTS));
         if name.is_empty() || !name.bytes().all(|byte| byte.is_ascii_graphic() && byte != b'{') {
             return Err(EXPECTED);
         }
-        Ok(Self { name: name.to_owned(), arguments: serde_json::from_str(arguments).map_err(|_| EXPECTED)? })
+        let has_none = serde_json::from_str::<Map<String, Value>>(arguments).map_err(|_| EXPECTED)?.is_empty();
+        // Over standard input, a message is one line. JSON has line breaks only between tokens.
+        let arguments = if has_none { NO_ARGUMENTS.to_owned() } else { arguments.replace(['\r', '\n'], " ") };
+        Ok(Self { name: name.to_owned(), arguments })
     }
 }
 
 impl CountTool {
     /// `definitions` are the server's tools, if they are known.
     pub(crate) fn request(&self, session: &Session, id: Value, definitions: &[Value]) -> Request {
-        let arguments = &Value::from(self.arguments.clone()).to_string();
+        let arguments = &self.arguments;
         session.call_tool(id, ToolCall { name: &self.name, arguments, meta: Map::new(), definitions })
     }
 
     pub(crate) fn has_arguments(&self) -> bool {
-        !self.arguments.is_empty()
+        self.arguments != NO_ARGUMENTS
     }
 
     pub(crate) fn read(response: &Message, pointer: &str) -> Result<u64, ToolError> {

@@ -133,6 +133,5 @@ impl Check {
 
 fn sends_json(options: &Options) -> bool {
     let body = options.data.as_deref().unwrap_or_default().replace("{{unique}}", "1");
-    options.tool.is_some()
-        || serde_json::from_str::<serde_json::Value>(&body).is_ok_and(|json| json.is_object() || json.is_array())
+    options.tool.is_some() || super::json_text::members(&body).is_some() || super::json_text::items(&body).is_some()
 }

@@ -1,13 +1,14 @@
 //! Generates idempotency keys, and puts them into a header, a JSON body, a form or a query.
 
+use std::collections::BTreeMap;
 use std::hash::{BuildHasher as _, RandomState};
 
 use hyper::header::{HeaderMap, HeaderName};
 use serde_json::Value;
 
 use super::Error;
+use super::json_text::{self, DEPTH_MAX};
 use crate::evidence::fields;
-use crate::model::json::plain;
 
 /// 64 bits that differ between calls and processes: the standard library seeds each `RandomState` from the OS.
 pub(super) fn random() -> u64 {
@@ -42,7 +43,7 @@ impl KeyLocation {
         if location == Self::default() {
             let name = name.unwrap_or("Idempotency-Key");
             location.header = name.parse().ok();
-            if json_object(body).is_some() && !name.contains(['-', ' ', ':']) {
+            if is_json_object(body) && !name.contains(['-', ' ', ':']) {
                 location.json = field_path(name);
             }
         }
@@ -66,11 +67,10 @@ impl KeyLocation {
     fn find_present(name: Option<&str>, headers: &HeaderMap, query: &str, body: &str) -> Self {
         let is_key = |field: &str| name.map_or_else(|| fields::is_key(field), |name| name.eq_ignore_ascii_case(field));
         let in_form = |form: &str| form.split('&').map(field_name).find(|field| is_key(field)).map(str::to_owned);
-        let json = json_object(body);
         Self {
             header: headers.keys().find(|header| is_key(header.as_str())).cloned(),
-            json: json.as_ref().and_then(|json| find_path(json, &is_key)),
-            form: if json.is_some() { None } else { in_form(body) },
+            json: find_path(body, &is_key, DEPTH_MAX),
+            form: if is_json_object(body) { None } else { in_form(body) },
             query: in_form(query),
             ..Self::default()
         }
@@ -92,8 +92,9 @@ impl KeyLocation {
         let in_form = |form: &str, name: &String| {
             form.split('&').find_map(|pair| pair.strip_prefix(name.as_str())?.strip_prefix('=')).map(str::to_owned)
         };
-        let in_json =
-            |path: &Vec<String>| path.iter().try_fold(&json_object(body)?, |value, name| value.get(name)).map(plain);
+        let in_json = |path: &Vec<String>| {
+            json_text::get(body, path).map(|value| serde_json::from_str(value).unwrap_or_else(|_| value.to_owned()))
+        };
         let values = [
             self.header.as_ref().and_then(|name| Some(headers.get(name)?.to_str().ok()?.trim_matches('"').to_owned())),
             self.json.as_ref().and_then(in_json),
@@ -103,13 +104,22 @@ impl KeyLocation {
         values.into_iter().flatten().collect()
     }
 
-    /// Sets the key in a body, or removes it if `key` is `None`.
+    /// The JSON field that is to hold the key, if this body has no object to put it in.
+    pub(super) fn unreachable_field(&self, body: &str) -> Option<String> {
+        let path = self.json.as_ref()?;
+        json_text::set(body, path, Some("0")).is_none().then(|| path.join("."))
+    }
+
+    /// Sets the key in a body, or removes it if `key` is `None`. The rest of the body keeps its bytes.
     pub(super) fn apply_to_body(&self, body: String, key: Option<&str>) -> String {
-        if let Some(path) = &self.json
-            && let Ok(mut json) = serde_json::from_str(&body)
-        {
-            set_path(&mut json, path, key);
-            return json.to_string();
+        if let Some(path) = &self.json {
+            // A sample of `"key": {{unique}}` asks for a number.
+            let wants_number = json_text::get(&body, path).is_some_and(|sample| sample.parse::<f64>().is_ok());
+            let as_json = |key: &str| match key.parse::<u64>() {
+                Ok(number) if wants_number => number.to_string(),
+                _ => Value::from(key).to_string(),
+            };
+            return json_text::set(&body, path, key.map(as_json).as_deref()).unwrap_or(body);
         }
         self.form.as_ref().map(|name| set_form_field(&body, name, key)).unwrap_or(body)
     }
@@ -134,8 +144,8 @@ impl KeyLocation {
     }
 }
 
-fn json_object(body: &str) -> Option<Value> {
-    serde_json::from_str(body).ok().filter(Value::is_object)
+fn is_json_object(body: &str) -> bool {
+    json_text::members(body).is_some()
 }
 
 /// Splits `meta.ref`, `meta[ref]` or `/meta/ref`.
@@ -148,31 +158,27 @@ fn field_name(pair: &str) -> &str {
     pair.split_once('=').map_or(pair, |(name, _)| name)
 }
 
+/// Replaces the field in its place, or else adds it at the end.
 fn set_form_field(form: &str, name: &str, key: Option<&str>) -> String {
-    let others = form.split('&').filter(|pair| !pair.is_empty() && field_name(pair) != name).map(str::to_owned);
-    others.chain(key.map(|key| format!("{name}={key}"))).collect::<Vec<_>>().join("&")
+    let field = key.map(|key| format!("{name}={key}"));
+    let mut pairs: Vec<&str> = if form.is_empty() { Vec::new() } else { form.split('&').collect() };
+    if !pairs.iter().any(|pair| field_name(pair) == name) {
+        pairs.push(name);
+    }
+    let pairs =
+        pairs.into_iter().filter_map(|pair| if field_name(pair) == name { field.as_deref() } else { Some(pair) });
+    pairs.collect::<Vec<_>>().join("&")
 }
 
-fn find_path(json: &Value, is_key: &dyn Fn(&str) -> bool) -> Option<Vec<String>> {
-    let object = json.as_object()?;
+/// The path of a key in nested objects. An object's own members come first, in the order of their names.
+fn find_path(json: &str, is_key: &dyn Fn(&str) -> bool, depth: usize) -> Option<Vec<String>> {
+    let depth = depth.checked_sub(1)?;
+    let members = json_text::members(json)?;
+    let object: BTreeMap<String, &str> = members.iter().map(|member| (member.name(), member.value)).collect();
     if let Some(name) = object.keys().find(|name| is_key(name)) {
         return Some(vec![name.clone()]);
     }
-    object.iter().find_map(|(name, field)| Some([vec![name.clone()], find_path(field, is_key)?].concat()))
-}
-
-fn set_path(json: &mut Value, path: &[String], key: Option<&str>) {
-    let Some(object) = json.as_object_mut() else { return };
-    match (path, key) {
-        ([], _) => {}
-        ([name], Some(key)) => {
-            // A sample of `"key": {{unique}}` asks for a number.
-            let number = key.parse::<u64>().ok().filter(|_| object.get(name).is_some_and(Value::is_number));
-            object.insert(name.clone(), number.map_or_else(|| key.into(), Value::from));
-        }
-        ([name], None) => _ = object.remove(name),
-        ([name, rest @ ..], _) => set_path(object.entry(name).or_insert(serde_json::json!({})), rest, key),
-    }
+    object.iter().find_map(|(name, value)| Some([vec![name.clone()], find_path(value, is_key, depth)?].concat()))
 }
 
 #[cfg(test)]
@@ -185,7 +191,7 @@ mod tests {
             (None, r#"{ "a": 1.10 }"#, r#"{ "a": 1.10 }"#, r#"{ "a": 1.10 }"#),
             (None, r#"{"a":{"idempotencyKey":""}}"#, r#"{"a":{"idempotencyKey":"K"}}"#, r#"{"a":{}}"#),
             (Some("meta.ref"), "{}", r#"{"meta":{"ref":"K"}}"#, r#"{"meta":{}}"#),
-            (Some("ref"), "ref=1&a=2", "a=2&ref=K", "a=2"),
+            (Some("ref"), "ref=1&a=2", "ref=K&a=2", "a=2"),
             (Some("X-Ref"), "{}", "{}", "{}"),
         ];
         for (name, body, with_key, without_key) in cases {

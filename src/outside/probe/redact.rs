@@ -5,12 +5,13 @@
 use std::cmp::Reverse;
 
 use base64::prelude::{BASE64_STANDARD, Engine as _};
+use serde::de::IgnoredAny;
 use serde_json::Value;
 
 use super::Options;
+use super::json_text::{self, DEPTH_MAX, Member};
 use crate::evidence::fields;
 use crate::model::Text;
-use crate::model::json::plain;
 
 const MASK: &str = "[redacted]";
 const EXCERPT_CHARS: usize = 400;
@@ -86,9 +87,8 @@ fn form_fields(form: &str) -> impl Iterator<Item = (&str, &str)> {
 
 /// Masks the credential fields of a JSON or form body, and passes their values to `found`.
 fn mask_fields(body: &str, found: &mut dyn FnMut(&str)) -> String {
-    if let Ok(mut json) = serde_json::from_str(body) {
-        mask_json(&mut json, false, found);
-        return json.to_string();
+    if serde_json::from_str::<IgnoredAny>(body).is_ok() {
+        return mask_json(body.trim(), false, DEPTH_MAX, found);
     }
     let mask_pair = |pair: &str| match pair.split_once('=') {
         Some((name, value)) if fields::is_credential(name) => {
@@ -100,17 +100,29 @@ fn mask_fields(body: &str, found: &mut dyn FnMut(&str)) -> String {
     body.split('&').map(mask_pair).collect::<Vec<_>>().join("&")
 }
 
-fn mask_json(json: &mut Value, is_secret: bool, found: &mut dyn FnMut(&str)) {
-    match json {
-        Value::Object(object) => {
-            for (name, field) in object {
-                mask_json(field, is_secret || fields::is_credential(name), found);
-            }
-        }
-        Value::Array(items) => items.iter_mut().for_each(|item| mask_json(item, is_secret, found)),
-        Value::String(_) | Value::Number(_) if is_secret => found(&plain(&std::mem::replace(json, MASK.into()))),
-        _ => {}
+/// Writes JSON compactly, with its members sorted. Numbers keep their spelling, and deeper levels are left out.
+fn mask_json(json: &str, is_secret: bool, depth: usize, found: &mut dyn FnMut(&str)) -> String {
+    let Some(depth) = depth.checked_sub(1) else { return "...".to_owned() };
+    if let Some(mut members) = json_text::members(json) {
+        members.sort_by_cached_key(Member::name);
+        let text = |member: &Member<'_>| {
+            let name = member.name();
+            let value = mask_json(member.value, is_secret || fields::is_credential(&name), depth, found);
+            format!("{}:{value}", Value::from(name))
+        };
+        return format!("{{{}}}", members.iter().map(text).collect::<Vec<_>>().join(","));
     }
+    if let Some(items) = json_text::items(json) {
+        let items: Vec<String> = items.iter().map(|item| mask_json(item, is_secret, depth, found)).collect();
+        return format!("[{}]", items.join(","));
+    }
+    // A string loses its escapes, which could hide a known secret.
+    let string = serde_json::from_str::<String>(json).ok();
+    if is_secret && !["true", "false", "null"].contains(&json) {
+        found(string.as_deref().unwrap_or(json));
+        return Value::from(MASK).to_string();
+    }
+    string.map_or_else(|| json.to_owned(), |string| Value::from(string).to_string())
 }
 
 #[cfg(test)]
@@ -132,6 +144,7 @@ mod tests {
         }
         assert_eq!(redactor.body("id=1&access_token=issued"), "id=1&access_token=[redacted]");
         assert!(!redactor.body(&format!("{}hunter2", "x".repeat(EXCERPT_CHARS - 4))).contains("hunt"));
+        assert_eq!(redactor.body(r#"{"price": 49.50, "a": [1e3]}"#), r#"{"a":[1e3],"price":49.50}"#);
         assert!(!redactor.body("\x1b[2J").contains('\x1b'));
     }
 }

@@ -1,5 +1,6 @@
 //! Validates the options and builds the request templates. Nothing here connects or resolves a name.
 
+mod bodies;
 mod templates;
 
 use std::collections::BTreeMap;

@@ -10,6 +10,11 @@ use crate::http::client::Client;
 const UNIQUE: &str = "{{unique}}";
 const UUID: &str = "{{uuid}}";
 
+/// Fills each placeholder with a value of the same length, so that an error's position is the one in the user's text.
+pub(super) fn fill_in_place(text: &str) -> String {
+    text.replace(UNIQUE, &"1".repeat(UNIQUE.len())).replace(UUID, &"a".repeat(UUID.len()))
+}
+
 /// The generated values of one operation. Its retries reuse them.
 #[derive(Clone)]
 pub(super) struct Operation {

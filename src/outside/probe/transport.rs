@@ -16,11 +16,11 @@ use serde_json::Value;
 use tokio::sync::Barrier;
 use tokio::time::timeout;
 
+use super::json_text;
 use super::template::{Endpoint, Framing, Peer, Request};
 use super::trial::Ending;
 use crate::http::client::ClientError;
 use crate::mcp::client::Session;
-use crate::mcp::message::Message;
 use crate::mcp::pending::fresh_id;
 use crate::process::StartError;
 
@@ -151,7 +151,8 @@ impl Transport {
             (framing, Endpoint::Http(client)) => {
                 let mut http = request.http.clone();
                 if matches!(framing, Framing::JsonRpc { renumber: true }) {
-                    *http.body_mut() = Message::parse(http.body().clone()).with_id(&fresh_id());
+                    let renumbered = json_text::set(http.body(), &["id".to_owned()], Some(&fresh_id().to_string()));
+                    *http.body_mut() = renumbered.unwrap_or_else(|| request.http.body().clone());
                 }
                 let is_mcp = *framing != Framing::Plain;
                 Ok(Outgoing::Http(Box::new(http::Outgoing {

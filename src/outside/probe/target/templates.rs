@@ -1,11 +1,11 @@
 //! Builds the request under test, and its variants, from the options.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use hyper::header::{ACCEPT, CONTENT_TYPE, HeaderValue, USER_AGENT};
 use hyper::{Method, Uri};
 
-use super::{client, headers, origin};
+use super::{bodies, client, headers, origin};
 use crate::evidence::payload;
 use crate::http::client::parse_url;
 use crate::mcp::message::Message;
@@ -37,19 +37,9 @@ fn endpoint(options: &Options) -> Result<Endpoint, Error> {
     }
 }
 
-/// Checks that the tool's name and all its arguments can be sent.
-fn validate_tool(name: &str, options: &Options) -> Result<(), Error> {
+fn validate_tool_name(name: &str) -> Result<(), Error> {
     if name.is_empty() || name.len() > TOOL_BYTES_MAX || !name.bytes().all(|byte| byte.is_ascii_graphic()) {
         return Err(Error::invalid("--tool", "expected the name of a tool, such as create_order"));
-    }
-    let bodies =
-        [("--data", &options.data), ("--other-data", &options.other_data), ("--failing-data", &options.failing_data)];
-    for (option, body) in bodies {
-        let arguments = Operation::new().fill(body.as_deref().unwrap_or("{}"));
-        if let Err(error) = serde_json::from_str::<serde_json::Map<_, _>>(&arguments) {
-            let position = format!("line {}, column {}", error.line(), error.column());
-            return Err(Error::invalid(option, format!("expected the tool's arguments as a JSON object ({position})")));
-        }
     }
     Ok(())
 }
@@ -66,7 +56,7 @@ pub(super) fn template(options: &Options) -> Result<Template, Error> {
     let query = endpoint.url().and_then(Uri::query).unwrap_or_default();
     let mut headers = headers("--header", &options.headers)?;
     let (key, framing) = if let Some(tool) = &options.tool {
-        validate_tool(tool, options)?;
+        validate_tool_name(tool)?;
         (KeyLocation::find_for_tool(options.key.as_deref(), &headers, &sample_body)?, Framing::Tool(tool.clone()))
     } else {
         let key = KeyLocation::find(options.key.as_deref(), &headers, query, &sample_body)?;
@@ -84,7 +74,9 @@ pub(super) fn template(options: &Options) -> Result<Template, Error> {
         headers.entry(CONTENT_TYPE).or_insert(HeaderValue::from_static(content_type));
     }
     let key_pattern = key_pattern(&key.values(&headers, query, &sample_body), &sample)?;
-    Ok(Template { endpoint, peer: Peer::Main, framing, method, headers, body, key, key_pattern })
+    let template = Template { endpoint, peer: Peer::Main, framing, method, headers, body, key, key_pattern };
+    bodies::validate(&template, options)?;
+    Ok(template)
 }
 
 /// The form of generated keys: the first sample value with a placeholder, or else a UUID.
@@ -98,6 +90,12 @@ fn key_pattern(values: &[String], sample: &Operation) -> Result<String, Error> {
     Ok(pattern)
 }
 
+/// The runs of digits that a parser may round, so that two different numbers would look equal.
+fn long_numbers(body: &str) -> BTreeSet<String> {
+    let runs = body.split(|letter: char| !letter.is_ascii_digit());
+    runs.filter(|digits| digits.len() > f64::DIGITS as usize).map(str::to_owned).collect()
+}
+
 pub(super) fn variants(base: &Template, options: &Options) -> Result<BTreeMap<Check, Template>, Error> {
     let mut variants = BTreeMap::new();
     let with_body = |body: &String| Template { body: body.clone(), ..base.clone() };
@@ -105,7 +103,7 @@ pub(super) fn variants(base: &Template, options: &Options) -> Result<BTreeMap<Ch
         let operation = base.new_operation();
         let content = |template: &Template| {
             let body = template.request(&operation).http.into_body();
-            payload::parse(body.as_bytes()).unwrap_or_else(|| body.into())
+            (long_numbers(&body), payload::parse(body.as_bytes()).unwrap_or_else(|| body.into()))
         };
         if content(&other) == content(base) {
             return Err(Error::invalid("--other-data", "must differ from --data"));

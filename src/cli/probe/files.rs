@@ -1,0 +1,99 @@
+//! Reads the probe's `@FILE` arguments.
+
+use std::path::Path;
+
+use retryscope_platform::encoding::from_windows_1252;
+
+use crate::cli::input;
+use crate::cli::output::warn;
+use crate::probe::{Error, Options};
+
+/// Replaces each `@FILE` by its content: a body or a count without its final line break, or one header per line.
+pub(super) fn read(mut options: Options) -> Result<Options, String> {
+    for headers in [&mut options.headers, &mut options.other_user, &mut options.count_headers] {
+        for header in std::mem::take(headers) {
+            let Some(file) = header.strip_prefix('@').map(Path::new) else {
+                headers.push(header);
+                continue;
+            };
+            headers.extend(read_headers(file)?);
+        }
+    }
+    let Options { data, other_data, failing_data, count, count_tool, headers, .. } = &mut options;
+    for body in [data, other_data, failing_data, count, count_tool].into_iter().flatten() {
+        if let Some(file) = body.strip_prefix('@') {
+            let text = read_body(Path::new(file), headers)?;
+            text.trim_end_matches(['\r', '\n']).clone_into(body);
+        }
+    }
+    Ok(options)
+}
+
+/// The message of an error, with the name of the file if it is about a body from one.
+pub(super) fn locate(error: &Error, arguments: &Options) -> String {
+    let body = match error {
+        Error::Invalid { option: "--data", .. } => arguments.data.as_deref(),
+        Error::Invalid { option: "--other-data", .. } => arguments.other_data.as_deref(),
+        Error::Invalid { option: "--failing-data", .. } => arguments.failing_data.as_deref(),
+        _ => None,
+    };
+    input::of(body.and_then(|body| body.strip_prefix('@')).map(Path::new), &error.to_string())
+}
+
+/// Bodies are sent as UTF-8. A file in Windows-1252, as Windows PowerShell's `Set-Content` writes it, is converted.
+fn read_body(file: &Path, headers: &[String]) -> Result<String, String> {
+    let bytes = input::text_bytes(file)?;
+    let Some(text) = as_windows_1252(&bytes) else { return input::utf8(file, bytes) };
+    let name = input::shown(file);
+    let mut content_types = headers.iter().filter(|header| header.to_ascii_lowercase().starts_with("content-type"));
+    let declares_other = content_types.any(|header| names_other_encoding(header, "charset="))
+        || text
+            .strip_prefix("<?xml")
+            .and_then(|xml| xml.split_once("?>"))
+            .is_some_and(|(declaration, _)| names_other_encoding(declaration, "encoding="));
+    if declares_other {
+        return Err(format!(
+            "{name}: the probe sends bodies as UTF-8, but the request declares another encoding; save the file as \
+             UTF-8, and declare that"
+        ));
+    }
+    let (line, letter) = text
+        .lines()
+        .zip(1..)
+        .find_map(|(line, number)| Some((number, line.chars().find(|letter| !letter.is_ascii())?)))
+        .unwrap_or_default();
+    warn(&format!(
+        "{name}: the file is not UTF-8. It was read as Windows-1252, which gives {letter:?} in line {line}, and is sent \
+         as UTF-8."
+    ));
+    Ok(text)
+}
+
+/// `None` if the bytes are UTF-8, even in part, or are not text.
+fn as_windows_1252(bytes: &[u8]) -> Option<String> {
+    if bytes.is_ascii() || bytes.utf8_chunks().any(|chunk| !chunk.valid().is_ascii()) {
+        return None;
+    }
+    let text: String = bytes.iter().copied().map(from_windows_1252).collect();
+    (!text.contains(|letter: char| letter.is_control() && !letter.is_ascii_whitespace())).then_some(text)
+}
+
+/// Whether the text has this parameter, with a value other than UTF-8.
+fn names_other_encoding(text: &str, parameter: &str) -> bool {
+    let text = text.to_ascii_lowercase().replace(['"', '\'', '-'], "");
+    text.split_once(parameter).is_some_and(|(_, value)| !value.starts_with("utf8"))
+}
+
+fn read_headers(file: &Path) -> Result<Vec<String>, String> {
+    let mut headers = Vec::new();
+    for (line, number) in input::text(file)?.lines().map(str::trim).zip(1..).filter(|(line, _)| !line.is_empty()) {
+        if crate::lab::upstream::header(line).is_err() {
+            return Err(format!("{}: line {number}: expected a header of the form 'Name: value'", input::shown(file)));
+        }
+        headers.push(line.to_owned());
+    }
+    if headers.is_empty() {
+        return Err(format!("{}: the file contains no header", input::shown(file)));
+    }
+    Ok(headers)
+}

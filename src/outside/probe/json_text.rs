@@ -1,0 +1,142 @@
+//! Reads and edits JSON as text, so that every byte outside an edit stays as the user wrote it.
+//!
+//! Parsing a body and writing it again would turn `49.50` into `49.5`, round long integers and sort the members.
+
+use std::fmt;
+use std::ops::Range;
+
+use serde::Deserializer as _;
+use serde::de::{MapAccess, Visitor};
+use serde_json::Value;
+use serde_json::value::RawValue;
+
+/// How many levels of a body are searched or rewritten. Each level reads its text again.
+pub(super) const DEPTH_MAX: usize = 32;
+
+/// A member of an object. Both texts are slices of the object's text.
+pub(super) struct Member<'a> {
+    /// The name as written, with its quotes.
+    pub(super) quoted_name: &'a str,
+    pub(super) value: &'a str,
+}
+
+impl Member<'_> {
+    pub(super) fn name(&self) -> String {
+        serde_json::from_str(self.quoted_name).unwrap_or_default()
+    }
+}
+
+/// The members of an object in their order, with any repeated names. `None` if the text is not a JSON object.
+pub(super) fn members(json: &str) -> Option<Vec<Member<'_>>> {
+    let mut deserializer = serde_json::Deserializer::from_str(json);
+    let members = deserializer.deserialize_map(MemberCollector).ok()?;
+    deserializer.end().ok()?;
+    Some(members)
+}
+
+/// The items of an array. `None` if the text is not a JSON array.
+pub(super) fn items(json: &str) -> Option<Vec<&str>> {
+    Some(serde_json::from_str::<Vec<&RawValue>>(json).ok()?.into_iter().map(RawValue::get).collect())
+}
+
+/// The text of the value at a path of member names. As in most parsers, the last of several equal names counts.
+pub(super) fn get<'a>(json: &'a str, path: &[String]) -> Option<&'a str> {
+    path.iter().try_fold(json, |json, name| Some(members(json)?.iter().rfind(|member| member.name() == *name)?.value))
+}
+
+/// Sets the value at a path to the JSON text `value`, or removes it if that is `None`. Missing objects are added.
+///
+/// Returns `None` if the text, or a value on the way, is not an object.
+pub(super) fn set(json: &str, path: &[String], value: Option<&str>) -> Option<String> {
+    let (name, rest) = path.split_first()?;
+    let members = members(json)?;
+    if rest.is_empty() && value.is_none() {
+        return Some(without(json, &members, name));
+    }
+    let new_value = |old: &str| if rest.is_empty() { value.map(str::to_owned) } else { set(old, rest, value) };
+    let mut edited = String::new();
+    let mut copied = 0;
+    for member in members.iter().filter(|member| member.name() == *name) {
+        let old = range_in(json, member.value);
+        edited.extend([&json[copied..old.start], &new_value(member.value)?]);
+        copied = old.end;
+    }
+    if copied == 0 {
+        copied = members.last().map_or(json.find('{')? + 1, |last| range_in(json, last.value).end);
+        let comma = if members.is_empty() { "" } else { "," };
+        edited = format!("{}{comma}{}:{}", &json[..copied], Value::from(name.as_str()), new_value("{}")?);
+    }
+    Some(edited + &json[copied..])
+}
+
+/// The object without the members of this name.
+fn without(json: &str, members: &[Member<'_>], name: &str) -> String {
+    let start = |member: &Member<'_>| range_in(json, member.quoted_name).start;
+    let end = |member: &Member<'_>| range_in(json, member.value).end;
+    let (Some(first), Some(last)) = (members.first(), members.last()) else { return json.to_owned() };
+    let mut kept = String::new();
+    for (index, member) in members.iter().enumerate().filter(|(_, member)| member.name() != name) {
+        // Each member but the first that is kept brings its comma and spacing.
+        let from = if kept.is_empty() { start(member) } else { end(&members[index - 1]) };
+        kept.push_str(&json[from..end(member)]);
+    }
+    format!("{}{kept}{}", &json[..start(first)], &json[end(last)..])
+}
+
+/// Where a slice of `whole` lies in it.
+fn range_in(whole: &str, part: &str) -> Range<usize> {
+    let start = part.as_ptr().addr() - whole.as_ptr().addr();
+    start..start + part.len()
+}
+
+struct MemberCollector;
+
+impl<'de> Visitor<'de> for MemberCollector {
+    type Value = Vec<Member<'de>>;
+
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("an object")
+    }
+
+    fn visit_map<A: MapAccess<'de>>(self, mut access: A) -> Result<Self::Value, A::Error> {
+        let mut members = Vec::new();
+        while let Some((name, value)) = access.next_entry::<&RawValue, &RawValue>()? {
+            members.push(Member { quoted_name: name.get(), value: value.get() });
+        }
+        Ok(members)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_edit_changes_nothing_but_its_member() {
+        for (json, path, with_value, without_value) in [
+            (r#"{ "k": "x", "a": 49.50 }"#, "k", r#"{ "k": 7, "a": 49.50 }"#, r#"{ "a": 49.50 }"#),
+            (
+                r#"{"z":1e999, "k":[], "a":"\u00e9"}"#,
+                "k",
+                r#"{"z":1e999, "k":7, "a":"\u00e9"}"#,
+                r#"{"z":1e999, "a":"\u00e9"}"#,
+            ),
+            ("{\r\n \"a\": -0\r\n}", "k", "{\r\n \"a\": -0,\"k\":7\r\n}", "{\r\n \"a\": -0\r\n}"),
+            (r#"{"k":1,"a":"\"k\":2","\u006b":3}"#, "k", r#"{"k":7,"a":"\"k\":2","\u006b":7}"#, r#"{"a":"\"k\":2"}"#),
+            (r#"{"k":0,"m":{"a":1.0,"k":1}}"#, "m.k", r#"{"k":0,"m":{"a":1.0,"k":7}}"#, r#"{"k":0,"m":{"a":1.0}}"#),
+            (" { }", "m.k", r#" {"m":{"k":7} }"#, r#" {"m":{} }"#),
+        ] {
+            let path: Vec<String> = path.split('.').map(Into::into).collect();
+            assert_eq!(set(json, &path, Some("7")).unwrap(), with_value);
+            assert_eq!(set(json, &path, None).unwrap(), without_value);
+            assert_eq!(get(with_value, &path), Some("7"));
+        }
+    }
+
+    #[test]
+    fn only_an_object_takes_a_member() {
+        for json in ["[]", r#"{"m":1}"#, r#"{"m":{},}"#, "{} {}", "m=1"] {
+            assert_eq!(set(json, &["m".into(), "k".into()], Some("7")), None, "{json}");
+        }
+    }
+}

@@ -1,0 +1,69 @@
+//! Refuses a body that the probe cannot send as the user meant it, before any write is made.
+
+use hyper::header::CONTENT_TYPE;
+use serde::de::IgnoredAny;
+
+use crate::evidence::fields;
+use crate::probe::template::{Template, fill_in_place};
+use crate::probe::{Error, Options, json_text};
+
+/// A body that the service is meant to reject. It may be malformed on purpose.
+const FAILING: &str = "--failing-data";
+
+/// Checks every body against the request that is built from `--data`.
+pub(super) fn validate(base: &Template, options: &Options) -> Result<(), Error> {
+    for (option, body) in
+        [("--data", &options.data), ("--other-data", &options.other_data), (FAILING, &options.failing_data)]
+    {
+        let Some(body) = body.as_deref().map(fill_in_place) else { continue };
+        if let Some(problem) = problem(&body, option == FAILING, base, options) {
+            return Err(Error::invalid(option, problem));
+        }
+    }
+    Ok(())
+}
+
+fn problem(body: &str, may_be_malformed: bool, base: &Template, options: &Options) -> Option<String> {
+    let syntax_error = serde_json::from_str::<IgnoredAny>(body).err();
+    if options.tool.is_some() && json_text::members(body).is_none() {
+        let (line, column) = syntax_error.map_or((1, 1), |error| (error.line(), error.column()));
+        return Some(format!("expected the tool's arguments as a JSON object (line {line}, column {column})"));
+    }
+    let field = base.key.unreachable_field(body);
+    if let Some(error) = syntax_error.filter(|_| looks_like_json(body)) {
+        if field.is_some() || mentions_key(body, options) {
+            return Some(format!("invalid JSON: {error}. The probe must parse this body to put the key into it"));
+        }
+        if !may_be_malformed && is_sent_as_json(base) && !is_json_lines(body) {
+            return Some(format!(
+                "invalid JSON: {error}. If the body is not meant as JSON, pass its Content-Type with -H"
+            ));
+        }
+    }
+    field.map(|field| format!("the key belongs in the JSON field {field}, but this body has no object to hold it"))
+}
+
+/// Whether the text starts like JSON, or has an object after a comment or a Markdown fence.
+fn looks_like_json(body: &str) -> bool {
+    let starts_with = |starts: &[&str]| starts.iter().any(|start| body.trim_start().starts_with(start));
+    starts_with(&["{", "["]) || (starts_with(&["//", "/*", "#", "```"]) && body.contains('{'))
+}
+
+/// Whether a word of the text is the name of the key.
+fn mentions_key(body: &str, options: &Options) -> bool {
+    let name =
+        options.key.as_deref().map(|path| path.trim_end_matches(']').rsplit(['.', '/', '[']).next().unwrap_or(path));
+    let mut words = body.split(|letter: char| !letter.is_alphanumeric() && !"_-".contains(letter));
+    words.any(|word| name.map_or_else(|| fields::is_key(word), |name| name.eq_ignore_ascii_case(word)))
+}
+
+fn is_sent_as_json(base: &Template) -> bool {
+    let content_type = base.headers.get(CONTENT_TYPE).and_then(|value| value.to_str().ok()).unwrap_or_default();
+    let media_type = content_type.split(';').next().unwrap_or_default().trim().to_ascii_lowercase();
+    media_type.ends_with("/json") || media_type.ends_with("+json")
+}
+
+/// Bulk APIs take one value per line.
+fn is_json_lines(body: &str) -> bool {
+    body.lines().all(|line| line.trim().is_empty() || serde_json::from_str::<IgnoredAny>(line).is_ok())
+}
