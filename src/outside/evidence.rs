@@ -4,7 +4,7 @@
 //! observed or inferred ([`Source`]). If another plausible reading gives another verdict, the verdict is unknown and a
 //! [`Doubt`] names the option that settles it.
 //!
-//! - [`fields`] and [`payload`] read names and bodies.
+//! - [`fields`] and [`payload`] read names and bodies. `json_size` limits what is parsed, and `spelling` unifies Unicode.
 //! - `reader` decides whether a response is a success, a rejection or an error that may have followed an effect.
 //! - [`Identity`] and [`Response`] reduce one request and one response to fingerprints.
 //!   Word lists and similarity may raise a doubt, but never remove one.
@@ -18,11 +18,13 @@ mod caller;
 pub mod fields;
 pub(crate) mod history;
 mod identity;
+pub(crate) mod json_size;
 mod ledger;
 mod outline;
 pub mod payload;
 pub(crate) mod reader;
 mod response;
+pub(crate) mod spelling;
 mod tasks;
 pub(crate) mod words;
 

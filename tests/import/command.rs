@@ -43,8 +43,8 @@ fn a_directory_is_listed_worst_first() {
        Call 2    succeeded (201)
        Checked   no read in between
        Reported  not in the log
-       Fix       If the API accepts an Idempotency-Key header, send the same one with every attempt. If
-                 not, do not retry this request when its outcome is unknown.
+       Fix       Pin the key: save it and the first arguments, and resend those. If the API takes no
+                 Idempotency-Key header, do not retry this request when its outcome is unknown.
 
     2. possible duplicate: calls, 2 attempts, no key
        Where     a.jsonl:1
@@ -55,7 +55,8 @@ fn a_directory_is_listed_worst_first() {
        Checked   no read in between
        Reported  not in the log
        Next      Check the service for a second effect, or import its spans too.
-       Fix       Send the same idempotency key with every attempt, as retryscope starter shows.
+       Fix       Pin the key: save it and the first arguments, and resend those. `retryscope starter`
+                 writes tested code for this recipe.
 
     Secrets are masked on a best-effort basis. Read this output before you share it.
     ");

@@ -34,7 +34,8 @@ fn a_finding_has_its_calls_their_difference_and_the_coverage() {
        Checked   mcp__shop__list_refunds
        Reported  "I refunded order 1042."
        Next      Check the service for a second effect. If the call is safe to repeat, pass --read-tool.
-       Fix       Put the MCP server behind retryscope guard, which holds back such a repeat.
+       Fix       Pin the key: save it and the first arguments, and resend those. If you cannot change
+                 the agent, put the MCP server behind retryscope guard, which holds back such a repeat.
 
     Secrets are masked on a best-effort basis. Read this output before you share it.
     "#);
@@ -74,7 +75,7 @@ fn the_advice_suits_the_tool() {
     let bash = |line: &str| ("Bash", json!({"command": line}));
     let cases: [((&str, Value), &str); 7] = [
         (("mcp__shop__pay", json!({"cents": 9})), "behind retryscope guard"),
-        (("pay", json!({"cents": 9})), "Have the harness send one idempotency key"),
+        (("pay", json!({"cents": 9})), "Pin the key"),
         (("mcp__db__query", json!({"sql": "INSERT INTO t VALUES (1)"})), "unique constraint"),
         (bash("psql -c 'INSERT INTO t VALUES (1)'"), "unique constraint"),
         (bash("curl -d a=1 https://shop.test/orders"), "Idempotency-Key header"),

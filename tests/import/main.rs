@@ -18,6 +18,7 @@ mod properties;
 mod round_trip;
 mod secrets;
 mod shell;
+mod spellings;
 mod transcript_formats;
 mod transcripts;
 

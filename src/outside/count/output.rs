@@ -33,7 +33,7 @@ impl std::error::Error for OutputError {}
 
 /// Reads a number, or the length of a list, at a JSON pointer (RFC 6901).
 pub(super) fn parse_count(output: &[u8], pointer: &str) -> Result<u64, OutputError> {
-    let Some(json) = payload::parse(output) else {
+    let Some(json) = payload::parse_any_size(output) else {
         let start = String::from_utf8_lossy(&output[..output.len().min(SHOWN_BYTES_MAX)]);
         return Err(OutputError::NotJson { start: start.trim().to_owned() });
     };

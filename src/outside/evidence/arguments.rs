@@ -5,7 +5,7 @@ use std::collections::{BTreeSet, HashSet};
 use serde_json::{Map, Value};
 
 use super::payload::{self, Fingerprint, Fingerprints};
-use super::{fields, words};
+use super::{fields, spelling, words};
 use crate::model::json::plain;
 
 /// Longer arguments are compared in full, but kept in shortened form.
@@ -85,10 +85,11 @@ impl Arguments {
     /// A request body or a tool's input.
     pub(crate) fn from_payload(fields: Map<String, Value>) -> Self {
         let value = Value::Object(fields);
+        let unified = spelling::unified_value(&value);
         Self {
-            payload: Some(payload::fingerprints(&value)),
+            payload: Some(payload::fingerprints(unified.as_ref().unwrap_or(&value))),
             json: stored(&value),
-            identity: None,
+            identity: unified.as_ref().map(stored),
             labels: Box::default(),
         }
     }
@@ -97,13 +98,15 @@ impl Arguments {
     pub(crate) fn from_attributes(attributes: Map<String, Value>) -> Self {
         let labels = attributes.iter().filter_map(|(name, value)| {
             let kind = LabelKind::of(name)?;
-            Some(Label { kind, name: Fingerprint::of(name), value: Fingerprint::of(plain(value)) })
+            Some(Label { kind, name: Fingerprint::of(name), value: Fingerprint::of(spelling::unified(&plain(value))) })
         });
         Self { labels: labels.collect(), json: stored(&Value::Object(attributes)), identity: None, payload: None }
     }
 
     /// Compares by `identity` instead of the whole payload.
     pub(crate) fn identified_by(self, identity: &Value) -> Self {
+        let unified = spelling::unified_value(identity);
+        let identity = unified.as_ref().unwrap_or(identity);
         Self { payload: Some(payload::fingerprints(identity)), identity: Some(stored(identity)), ..self }
     }
 

@@ -2,9 +2,11 @@
 
 use std::hash::{DefaultHasher, Hash, Hasher};
 
+use retryscope_platform::encoding::from_windows_1252;
 use serde_json::Value;
 
 use super::fields::{self, Role};
+use super::json_size;
 use crate::model::json::plain;
 
 /// A 64-bit hash, comparable within one process. Keeping hashes bounds memory and retains no credentials.
@@ -20,7 +22,14 @@ impl Fingerprint {
 }
 
 /// Parses JSON traffic, without the limits of scenario files. Drops a JSON-RPC `id`, which numbers the attempt.
+///
+/// Returns `None` if the body is not JSON, or has more than 250,000 objects or 2,000,000 values.
 pub fn parse(body: &[u8]) -> Option<Value> {
+    if json_size::is_too_large(body) { None } else { parse_any_size(body) }
+}
+
+/// Like [`parse`], for a caller that has limited the body's length.
+pub(crate) fn parse_any_size(body: &[u8]) -> Option<Value> {
     let mut value = serde_json::from_slice(body.strip_prefix(b"\xEF\xBB\xBF").unwrap_or(body)).ok()?;
     let messages = match &mut value {
         Value::Array(batch) => batch.as_mut_slice(),
@@ -34,12 +43,12 @@ pub fn parse(body: &[u8]) -> Option<Value> {
     Some(value)
 }
 
-/// Reads bytes that are not UTF-8 as Latin-1, and replaces escaped surrogates that have no partner.
+/// Reads bytes that are not UTF-8 as Windows-1252, and replaces escaped surrogates that have no partner.
 pub(crate) fn repair_unicode(bytes: &[u8]) -> String {
     let mut text = String::with_capacity(bytes.len());
     for chunk in bytes.utf8_chunks() {
         text.push_str(chunk.valid());
-        text.extend(chunk.invalid().iter().copied().map(char::from));
+        text.extend(chunk.invalid().iter().copied().map(from_windows_1252));
     }
     let unit = |at: usize| u16::from_str_radix(text.get(at..at + 6)?.strip_prefix("\\u")?, 16).ok();
     let mut repaired = text.clone();

@@ -6,10 +6,14 @@ use crate::model::json;
 use crate::model::number::{counted, thousands};
 use crate::model::text::reason;
 
-/// The most spans, events and tool calls that one import keeps.
-pub const RECORDS_MAX: usize = 4_000_000;
+/// The most spans and events that one import keeps. A tool call in a transcript counts as several.
+pub const RECORDS_MAX: usize = 1_200_000;
+/// A span or an event takes about 1 kB. These are the multiples of that for a tool call in a transcript, and for a run
+/// of Langfuse or `LangSmith`, which may need a conversation of its own.
+pub(super) const CALL_WEIGHT: usize = 2;
+pub(super) const RUN_WEIGHT: usize = 4;
 /// The most bytes of arguments that one import keeps.
-const TEXT_BYTES_MAX: usize = 1 << 30;
+const TEXT_BYTES_MAX: usize = 512 << 20;
 /// The largest file that is read without `--trace`, in bytes.
 pub const FILE_BYTES_MAX: u64 = 4 << 30;
 
@@ -70,9 +74,11 @@ impl fmt::Display for ImportError {
             Self::FileTooLarge => write!(f, "the file is larger than {} GiB; {REMEDY}", FILE_BYTES_MAX >> 30),
             Self::TooManyRecords => write!(
                 f,
-                "found more than {} spans, events and tool calls, or {} GiB of arguments; {REMEDY}",
+                "found more than {} spans or events, {} tool calls, {} runs, or {} MiB of arguments; {REMEDY}",
                 thousands(RECORDS_MAX as u64),
-                TEXT_BYTES_MAX >> 30
+                thousands((RECORDS_MAX / CALL_WEIGHT) as u64),
+                thousands((RECORDS_MAX / RUN_WEIGHT) as u64),
+                TEXT_BYTES_MAX >> 20
             ),
         }
     }
@@ -101,7 +107,7 @@ mod tests {
         for one_more in [Usage { records: 1, text_bytes: 0 }, Usage { records: 0, text_bytes: 1 }] {
             let mut usage = Usage::default();
             usage.add(Usage { records: RECORDS_MAX, text_bytes: TEXT_BYTES_MAX }).unwrap();
-            assert!(usage.add(one_more).unwrap_err().to_string().contains("more than 4,000,000"));
+            assert!(usage.add(one_more).unwrap_err().to_string().contains("more than 1,200,000"));
         }
     }
 }

@@ -20,6 +20,7 @@ use super::secrets;
 use super::spans::record::SpanRecord;
 use super::spans::span::{Interner, Span, SpanSource};
 use super::transcript::Transcripts;
+use crate::evidence::spelling;
 use crate::model::json::Error;
 
 /// The contents of one file.
@@ -128,7 +129,7 @@ impl FileSink<'_> {
         }
     }
 
-    fn add_span(&mut self, record: &SpanRecord, format: Format, line: usize) -> Result<(), ImportError> {
+    fn add_span(&mut self, mut record: SpanRecord, format: Format, line: usize) -> Result<(), ImportError> {
         if record.start.max(record.end.unwrap_or_default()) > LATEST_NS {
             return Err(Error::at_path("", "found a time after the year 2261").into());
         }
@@ -139,7 +140,8 @@ impl FileSink<'_> {
         if format != Format::Har && !self.options.selects_trace(&record.id.trace) && !is_wanted_in_base64() {
             return Ok(());
         }
-        let span = Span::new(record, SpanSource { format, file: self.file, line }, self.options, &mut self.strings);
+        record.unify_spelling(self.options);
+        let span = Span::new(&record, SpanSource { format, file: self.file, line }, self.options, &mut self.strings);
         self.usage.add(Usage { records: 1, text_bytes: span.stored_bytes() })?;
         self.contents.spans.push(span);
         Ok(())
@@ -149,7 +151,7 @@ impl FileSink<'_> {
     fn name_services<'n>(&mut self, first_span: usize, name_of: impl Fn(&str) -> Option<&'n str>) {
         for span in &mut self.contents.spans[first_span..] {
             if let Some(name) = name_of(&span.service) {
-                span.service = self.strings.intern(name);
+                span.service = self.strings.intern(&spelling::unified(name));
             }
         }
     }
@@ -165,13 +167,11 @@ impl Sink for FileSink<'_> {
         };
         match kind {
             RecordKind::Span if record.contains_key("spanID") => {
-                self.add_span(&jaeger::span(record)?, Format::Jaeger, line)
+                self.add_span(jaeger::span(record)?, Format::Jaeger, line)
             }
-            RecordKind::Span => self.add_span(&otlp::span(record)?, Format::Otlp, line),
-            RecordKind::ZipkinSpan => self.add_span(&zipkin::span(record)?, Format::Zipkin, line),
-            RecordKind::HarEntry => {
-                self.add_span(&har::entry(record, self.contents.span_count + 1)?, Format::Har, line)
-            }
+            RecordKind::Span => self.add_span(otlp::span(record)?, Format::Otlp, line),
+            RecordKind::ZipkinSpan => self.add_span(zipkin::span(record)?, Format::Zipkin, line),
+            RecordKind::HarEntry => self.add_span(har::entry(record, self.contents.span_count + 1)?, Format::Har, line),
             RecordKind::Event => {
                 let text_bytes = self.contents.events.add(record, line, self.options)?;
                 self.usage.add(Usage { records: 1, text_bytes })
@@ -182,9 +182,9 @@ impl Sink for FileSink<'_> {
                 self.usage.add(usage)
             }
             RecordKind::Run => {
-                self.contents.transcripts.add_run(record, line, self.options);
+                let usage = self.contents.transcripts.add_run(record, line, self.options);
                 self.has_typed_object = true;
-                self.usage.add(Usage { records: 1, text_bytes: 0 })
+                self.usage.add(usage)
             }
         }
     }

@@ -80,7 +80,7 @@ pub struct Finding {
     pub remedy: Option<Text>,
     /// How to prevent it. `None` for a missing effect.
     #[serde(skip)]
-    pub(super) fix: Option<&'static str>,
+    pub(super) fix: Option<String>,
     /// The first 20 calls.
     pub calls: Vec<FindingCall>,
     pub changed_arguments: Vec<ChangedArgument>,

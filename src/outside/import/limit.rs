@@ -7,6 +7,7 @@ use std::collections::BTreeMap;
 use std::fmt::{self, Display};
 
 use super::analysis::SourceFile;
+use crate::evidence::json_size::{OBJECTS_MAX, VALUES_MAX};
 use crate::model::number::{counted, thousands};
 
 /// How many different writes in one command line are followed.
@@ -37,8 +38,8 @@ pub(super) enum Limit {
     Words,
     Clients,
     Growth,
-    /// `serde_json` does not parse the arguments.
-    ArgumentDepth,
+    /// The arguments are JSON in a string, and are too deep or too large to parse.
+    ArgumentSize,
     ResultDepth,
     SpanDepth,
     Attributes,
@@ -54,11 +55,16 @@ impl Limit {
             Self::Writes | Self::WritesInSpan | Self::ShellDepth | Self::Words | Self::Clients | Self::Growth => {
                 "Read the command, and pass --read-tool if it is safe to repeat."
             }
-            Self::ArgumentDepth | Self::ResultDepth => "Read the call, and pass --read-tool if it is safe to repeat.",
+            Self::ArgumentSize | Self::ResultDepth => "Read the call, and pass --read-tool if it is safe to repeat.",
             Self::SpanDepth | Self::Attributes | Self::Callers => "Check the service for a second effect.",
             Self::Comparisons => "Pass --task-field to name the argument or attribute that identifies a task.",
         }
     }
+}
+
+/// The most that is parsed of one JSON value.
+pub(super) fn parsed_size() -> String {
+    format!("{} objects or {} values", thousands(OBJECTS_MAX as u64), thousands(VALUES_MAX as u64))
 }
 
 /// Completes "reached the limit of".
@@ -71,7 +77,7 @@ impl Display for Limit {
             Self::Words => write!(f, "{} words in one command line", thousands(WORDS_MAX as u64)),
             Self::Clients => write!(f, "{CLIENTS_MAX} client programs among the arguments of one command"),
             Self::Growth => write!(f, "variables and scripts that make a command line {GROWTH_MAX} times as long"),
-            Self::ArgumentDepth => f.write_str("127 levels of nesting in the arguments"),
+            Self::ArgumentSize => write!(f, "127 levels of nesting, {} in the arguments", parsed_size()),
             Self::ResultDepth => write!(f, "{RESULT_DEPTH_MAX} wrappers around a result"),
             Self::SpanDepth => write!(f, "{SPAN_DEPTH_MAX} nested spans around one request"),
             Self::Attributes => write!(f, "{ATTRIBUTES_MAX} identifying attributes on one span"),

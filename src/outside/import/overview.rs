@@ -74,8 +74,8 @@ impl Finding {
         if let Some(remedy) = &self.remedy {
             add("Next", remedy.to_string());
         }
-        if let Some(fix) = self.fix {
-            add("Fix", fix.to_owned());
+        if let Some(fix) = &self.fix {
+            add("Fix", fix.clone());
         }
         details
     }

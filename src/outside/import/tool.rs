@@ -15,7 +15,7 @@ use super::shell::{self, Source, Writes};
 use super::spans::sql::{self, Statement};
 use super::task::{Key, WriteKind};
 use crate::evidence::arguments::Arguments;
-use crate::evidence::{self, Fingerprint, fields, payload, words};
+use crate::evidence::{self, Fingerprint, fields, json_size, payload, spelling, words};
 
 /// The built-in tools of coding agents that only change the workspace or the agent's own state.
 const LOCAL_TOOLS: &str = "write edit multiedit notebookedit todowrite task agent skill bashoutput killshell killbash \
@@ -68,24 +68,25 @@ pub(super) struct Payload {
 }
 
 impl Payload {
-    pub(super) fn new(mut fields: Map<String, Value>, options: &Options) -> Self {
+    pub(super) fn new(fields: Map<String, Value>, options: &Options) -> Self {
         if fields.is_empty() {
             return Self::default();
         }
-        let value = Value::Object(fields.clone());
+        let value = Value::Object(fields);
         let key = match &options.selection.key {
-            Some(name) => {
-                remove_field(&mut fields, name);
-                payload::find_field(&value, name)
-            }
+            Some(name) => payload::find_field(&value, name),
             None => payload::find_key(&value),
         };
-        fields.retain(|name, _| !fields::is_key(name));
         let task_name = options.task_field.as_ref().and_then(|name| payload::find_field(&value, name));
+        let Value::Object(mut fields) = value else { unreachable!("it was made from an object") };
+        if let Some(name) = &options.selection.key {
+            remove_field(&mut fields, name);
+        }
+        fields.retain(|name, _| !fields::is_key(name));
         Self {
             key: key.map_or(Key::Absent, |key| Key::new(&key)),
             arguments: (!fields.is_empty()).then(|| Arc::new(Arguments::from_payload(fields))),
-            task_name: task_name.map(Fingerprint::of),
+            task_name: task_name.map(|name| Fingerprint::of(spelling::unified(&name))),
         }
     }
 }
@@ -128,8 +129,8 @@ impl ToolUse {
         let names = [Some(tool), Some(base_name), source.as_ref().map(Source::text), action.as_deref()];
         let names: Vec<&str> = names.into_iter().flatten().collect();
         let declared = options.declares_write(&names).map(|writes| if writes { Access::Create } else { Access::Read });
-        let is_unread = declared != Some(Access::Read) && is_nested_too_deeply(&input);
-        let mut limits = BTreeSet::from_iter(is_unread.then_some(Limit::ArgumentDepth));
+        let is_unread = declared != Some(Access::Read) && has_unparsed_json(&input);
+        let mut limits = BTreeSet::from_iter(is_unread.then_some(Limit::ArgumentSize));
         let Some(source) = &source else {
             let guessed = match &action {
                 Some(action) => Self::through_gateway(tool, action, input, options),
@@ -177,8 +178,10 @@ impl ToolUse {
 
     fn through_gateway(tool: &str, action: &str, mut input: Map<String, Value>, options: &Options) -> Self {
         // A gateway often takes the real arguments as JSON in a string.
-        for value in input.values_mut() {
-            if let Some(parsed) = value.as_str().and_then(|text| serde_json::from_str::<Map<_, _>>(text).ok()) {
+        let is_small =
+            !json_size::is_too_large(input.values().filter_map(Value::as_str).collect::<String>().as_bytes());
+        for value in input.values_mut().filter(|_| is_small) {
+            if let Some(parsed) = value.as_str().and_then(json_size::parse::<Map<_, _>>) {
                 *value = parsed.into();
             }
         }
@@ -191,12 +194,12 @@ impl ToolUse {
     }
 }
 
-/// Whether [`named_arguments`] left JSON in a string unparsed because of its depth.
-fn is_nested_too_deeply(input: &Map<String, Value>) -> bool {
+/// Whether [`named_arguments`] left JSON in a string unparsed because of its depth or size.
+fn has_unparsed_json(input: &Map<String, Value>) -> bool {
     let json = input.get("input").and_then(Value::as_str).filter(|text| text.trim_start().starts_with('{'));
-    // Skipping a value has no limit on depth, so it fails only if the text is not JSON.
+    // Skipping a value has no limits, so it fails only if the text is not JSON.
     json.is_some_and(|json| {
-        serde_json::from_str::<Value>(json).is_err() && serde_json::from_str::<IgnoredAny>(json).is_ok()
+        json_size::parse::<Value>(json).is_none() && serde_json::from_str::<IgnoredAny>(json).is_ok()
     })
 }
 
@@ -326,7 +329,7 @@ fn by_input(tool: &str, input: &Map<String, Value>) -> Option<(Access, ToolKind)
 pub(super) fn named_arguments(input: Value) -> Map<String, Value> {
     let input = match input {
         Value::String(text) if text.trim().is_empty() => Value::Null,
-        Value::String(text) => serde_json::from_str(&text).unwrap_or(Value::String(text)),
+        Value::String(text) => json_size::parse(&text).unwrap_or(Value::String(text)),
         other => other,
     };
     let mut fields = match input {

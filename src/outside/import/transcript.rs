@@ -21,7 +21,7 @@ pub(super) use self::copies::Owners;
 use self::runs::Runs;
 pub(super) use self::sessions::join_retries;
 use self::unread::UnreadCalls;
-use super::error::Usage;
+use super::error::{CALL_WEIGHT, Usage};
 use super::failure::command::Output;
 use super::format::Format;
 use super::input::time;
@@ -162,7 +162,7 @@ impl Transcripts {
         for entry in entries {
             conversation.add(entry, stamp, format, options);
         }
-        Usage { records: calls, text_bytes: conversation.stored_bytes - bytes_before }
+        Usage { records: calls * CALL_WEIGHT, text_bytes: conversation.stored_bytes - bytes_before }
     }
 
     /// Takes an object with a member that no reader was given.
@@ -218,9 +218,10 @@ impl Transcripts {
         selected.map(|conversation| conversation.rerun_commands).sum()
     }
 
-    pub(super) fn add_run(&mut self, record: Map<String, Value>, line: usize, options: &Options) {
-        let format = self.runs.add(Value::Object(record), line, options);
-        self.is_recognised |= format.is_some();
+    pub(super) fn add_run(&mut self, record: Map<String, Value>, line: usize, options: &Options) -> Usage {
+        let usage = self.runs.add(Value::Object(record), line, options);
+        self.is_recognised |= usage.is_some();
+        usage.unwrap_or_default()
     }
 
     /// Names the conversation in a container, once the container's session id is known.

@@ -19,8 +19,12 @@ fn is_result_member(name: &str) -> bool {
     matches!(name, "content" | "structuredContent" | "isError" | "is_error" | "resultType" | "meta" | "_meta")
 }
 
-/// `serde_json` stops at 128 levels, and only its message tells that from a syntax error.
+/// `serde_json` stops at 128 levels, and only its message tells that from a syntax error. A value that is too large
+/// to parse counts too.
 pub(super) fn exceeds_parser_depth(text: &str) -> bool {
+    if crate::evidence::json_size::is_too_large(text.as_bytes()) {
+        return serde_json::from_str::<serde::de::IgnoredAny>(text).is_ok();
+    }
     serde_json::from_str::<Value>(text).is_err_and(|error| error.to_string().starts_with("recursion limit"))
 }
 

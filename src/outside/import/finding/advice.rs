@@ -1,5 +1,7 @@
 //! What to do about a finding. The advice depends on how its tool reaches the service.
 
+use retryscope_core::internal::recipe;
+
 use super::{FindingKind, KeyBehavior};
 use crate::evidence::history::Link;
 use crate::import::task::Task;
@@ -21,28 +23,28 @@ pub(super) fn next_step(kind: FindingKind, task: &Task, link: Option<Link>) -> O
     })
 }
 
-pub(super) const fn fix(kind: FindingKind, task: &Task, key: KeyBehavior) -> Option<&'static str> {
+pub(super) fn fix(kind: FindingKind, task: &Task, key: KeyBehavior) -> Option<String> {
+    let recipe = |more: &str| format!("{} {more}", recipe::SUMMARY);
     Some(match (kind, key, task.tool_kind) {
         (FindingKind::Missing, ..) => return None,
-        (_, KeyBehavior::Same, _) => "Make the service honour the idempotency key. retryscope probe tests that.",
-        (_, KeyBehavior::Changed, _) => {
-            "Choose the idempotency key once, before the first attempt, and send it with every retry."
-        }
+        (_, KeyBehavior::Same, _) => "Make the service honour the idempotency key. retryscope probe tests that.".into(),
+        (_, KeyBehavior::Changed, _) => recipe(recipe::NEXT_STEP),
         (.., ToolKind::Sql) => {
             "Make the statement safe to repeat, for example with a unique constraint and an insert that skips conflicts."
+                .into()
         }
         (.., ToolKind::Http) => {
-            "If the API accepts an Idempotency-Key header, send the same one with every attempt. If not, do not retry \
-             this request when its outcome is unknown."
+            recipe("If the API takes no Idempotency-Key header, do not retry this request when its outcome is unknown.")
         }
         (.., ToolKind::Command) => {
-            "If this command's outcome is unknown, have the agent ask a person instead of running it again."
+            "If this command's outcome is unknown, have the agent ask a person instead of running it again.".into()
         }
-        (.., ToolKind::Mcp) => "Put the MCP server behind retryscope guard, which holds back such a repeat.",
+        (.., ToolKind::Mcp) => {
+            recipe("If you cannot change the agent, put the MCP server behind retryscope guard, which holds back such a repeat.")
+        }
         (.., ToolKind::Other) if task.is_tool => {
-            "Have the harness send one idempotency key with every attempt, as retryscope starter shows. If an MCP \
-             server has this tool, use retryscope guard."
+            recipe(&format!("{} If an MCP server has this tool, you can also use retryscope guard.", recipe::NEXT_STEP))
         }
-        (.., ToolKind::Other) => "Send the same idempotency key with every attempt, as retryscope starter shows.",
+        (.., ToolKind::Other) => recipe(recipe::NEXT_STEP),
     })
 }

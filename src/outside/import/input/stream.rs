@@ -10,8 +10,9 @@ use serde::de::{DeserializeOwned, IgnoredAny, MapAccess, Visitor};
 use serde_json::Value;
 
 use super::flat_span::FlatSpan;
+use crate::evidence::json_size::{self, SAFE_BYTES};
 use crate::evidence::payload::repair_unicode;
-use crate::import::ImportError;
+use crate::import::{ImportError, limit};
 use crate::model::json;
 
 /// The largest span, entry or message.
@@ -162,7 +163,7 @@ impl<R: Read> JsonStream<R> {
                 self.advance(length);
                 Ok(members.into())
             }
-            Err(error @ StreamError::Other(ImportError::Io(_))) => Err(error),
+            Err(error @ StreamError::Other(_)) => Err(error),
             Err(_) => self.value(),
         }
     }
@@ -170,7 +171,7 @@ impl<R: Read> JsonStream<R> {
     /// Parses the next value if it is an array or an object whose text `is_wanted`, and else skips it.
     pub(super) fn value_if(&mut self, is_wanted: impl Fn(&[u8]) -> bool) -> Result<Option<Value>, StreamError> {
         let is_container = matches!(self.peek_required()?, b'[' | b'{');
-        let (IgnoredAny, length) = self.parse()?;
+        let length = self.measure()?;
         if is_container && is_wanted(&self.unread()[..length]) {
             return self.value().map(Some);
         }
@@ -179,17 +180,20 @@ impl<R: Read> JsonStream<R> {
     }
 
     pub(super) fn skip(&mut self) -> Result<(), StreamError> {
-        self.parse_leniently().map(|IgnoredAny| ())
+        self.peek_required()?;
+        let length = self.measure()?;
+        self.advance(length);
+        Ok(())
     }
 
     /// Parses the next value. Logs that cut strings short contain invalid Unicode, which is replaced.
     fn parse_leniently<T: DeserializeOwned>(&mut self) -> Result<T, StreamError> {
         self.peek_required()?;
         let (value, length) = self.parse().or_else(|error| {
-            if matches!(error, StreamError::Other(ImportError::Io(_))) {
+            if matches!(error, StreamError::Other(_)) {
                 return Err(error);
             }
-            let (IgnoredAny, length) = self.parse()?;
+            let length = self.measure()?;
             let repaired = serde_json::from_str(&repair_unicode(&self.unread()[..length]));
             repaired.map(|value| (value, length)).or(Err(error))
         })?;
@@ -199,6 +203,26 @@ impl<R: Read> JsonStream<R> {
 
     /// Parses the next value without consuming it, and returns it with its length in bytes.
     fn parse<T: DeserializeOwned>(&mut self) -> Result<(T, usize), StreamError> {
+        self.fill(LOOKAHEAD_BYTES)?;
+        // Most values are too short to exceed a limit, and are read only once.
+        let start = &self.unread()[..self.unread().len().min(SAFE_BYTES)];
+        let mut values = serde_json::Deserializer::from_slice(start).into_iter();
+        match values.next() {
+            Some(Ok(value)) if values.byte_offset() < start.len() => return Ok((value, values.byte_offset())),
+            Some(Err(error)) if !error.is_eof() => return Err(self.syntax_error(&error)),
+            _ => {}
+        }
+        let length = self.measure()?;
+        let text = &self.unread()[..length];
+        if json_size::is_too_large(text) {
+            let message = format!("found one record with more than {}; remove it from the log", limit::parsed_size());
+            return Err(error_at(self.position, message));
+        }
+        serde_json::from_slice(text).map(|value| (value, length)).map_err(|error| self.syntax_error(&error))
+    }
+
+    /// The length of the next value in bytes. The whole value is then in the buffer.
+    fn measure(&mut self) -> Result<usize, StreamError> {
         let mut wanted = LOOKAHEAD_BYTES;
         loop {
             self.fill(wanted)?;
@@ -206,8 +230,8 @@ impl<R: Read> JsonStream<R> {
             let mut values = serde_json::Deserializer::from_slice(self.unread()).into_iter();
             match values.next() {
                 // A number at the end of the buffer may continue.
-                Some(Ok(value)) if values.byte_offset() < available || self.is_exhausted => {
-                    return Ok((value, values.byte_offset()));
+                Some(Ok(IgnoredAny)) if values.byte_offset() < available || self.is_exhausted => {
+                    return Ok(values.byte_offset());
                 }
                 Some(Err(error)) if !error.is_eof() => return Err(self.syntax_error(&error)),
                 _ if self.is_exhausted => return Err(StreamError::Truncated),

@@ -3,10 +3,13 @@
 use chrono::{DateTime, NaiveDateTime};
 use serde_json::Value;
 
+const MICROSECOND_NS: u64 = 1_000;
 pub(in crate::import) const MILLISECOND_NS: u64 = 1_000_000;
 pub(in crate::import) const SECOND_NS: u64 = 1_000_000_000;
 /// The latest accepted time, in 2262. The sum of two such times cannot overflow.
 pub(in crate::import) const LATEST_NS: u64 = i64::MAX.unsigned_abs();
+/// As seconds, this is in the year 5138. As milliseconds, it is in 1973.
+const CALENDAR_MILLISECONDS_FROM: u64 = 100_000_000_000;
 
 pub(in crate::import) const TIMESTAMP_EXAMPLE: &str = "an ISO 8601 time from 1970 on, such as 2026-03-01T12:00:00.250Z";
 
@@ -23,23 +26,65 @@ pub(in crate::import) fn timestamp(text: &str) -> Option<u64> {
     u64::try_from(parsed?.timestamp_nanos_opt()?).ok()
 }
 
-/// Parses a timestamp that is text, or a number of seconds or milliseconds.
+/// Parses a timestamp that is text, or a number since 1970 in the unit that its size implies.
 pub(in crate::import) fn any_timestamp(value: &Value) -> Option<u64> {
-    /// As seconds, this is in the year 5138. As milliseconds, it is in 1973.
-    const MILLISECONDS_FROM: f64 = 1e11;
-    match value.as_f64() {
-        Some(number) if number < MILLISECONDS_FROM => from_milliseconds(number * 1e3),
-        Some(number) => from_milliseconds(number),
-        None => timestamp(value.as_str()?),
+    let Some(number) = Number::of(value) else { return timestamp(value.as_str()?) };
+    number.in_unit(if number.whole < CALENDAR_MILLISECONDS_FROM { SECOND_NS } else { number.subsecond_unit() })
+}
+
+/// A time or a duration whose unit is not known yet. It is not negative.
+#[derive(Clone, Copy, Debug)]
+pub(in crate::import) struct Number {
+    whole: u64,
+    fraction: f64,
+}
+
+impl Number {
+    /// Reads a JSON number, or a number in a string. JavaScript and protobuf quote integers that a float would round.
+    #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "the range is checked")]
+    pub(in crate::import) fn of(value: &Value) -> Option<Self> {
+        let text = value.as_str().map(str::trim);
+        if let Some(whole) = value.as_u64().or_else(|| text?.parse().ok()) {
+            return Some(Self { whole, fraction: 0.0 });
+        }
+        let number = value.as_f64().or_else(|| text?.parse().ok())?;
+        (0.0..1e19).contains(&number).then(|| Self { whole: number as u64, fraction: number.fract() })
+    }
+
+    /// Milliseconds, microseconds or nanoseconds: the unit in which the number is a date, or else the largest that fits.
+    pub(in crate::import) fn subsecond_unit(self) -> u64 {
+        if self.whole <= LATEST_NS / MILLISECOND_NS {
+            MILLISECOND_NS
+        } else if self.is_date_in(MICROSECOND_NS) {
+            MICROSECOND_NS
+        } else {
+            1
+        }
+    }
+
+    /// Whether the number is a date in this century, if it counts units of `unit_ns` since 1970.
+    pub(in crate::import) fn is_date_in(self, unit_ns: u64) -> bool {
+        self.whole.checked_mul(unit_ns).is_some_and(is_date)
+    }
+
+    /// The number in nanoseconds, if it counts units of `unit_ns`. `None` if that is after [`LATEST_NS`].
+    #[expect(
+        clippy::cast_possible_truncation,
+        clippy::cast_sign_loss,
+        clippy::cast_precision_loss,
+        reason = "the fraction is below 1, and a unit is at most a second"
+    )]
+    pub(in crate::import) fn in_unit(self, unit_ns: u64) -> Option<u64> {
+        // A float holds a date only to about a microsecond. Its further digits would make 30 s into 29.9999998 s.
+        let step_ns = if self.is_date_in(unit_ns) { MICROSECOND_NS } else { 1 };
+        let fraction_ns = (self.fraction * unit_ns as f64 / step_ns as f64).round() as u64 * step_ns;
+        self.whole.checked_mul(unit_ns)?.checked_add(fraction_ns).filter(|ns| *ns <= LATEST_NS)
     }
 }
 
-/// Converts a non-negative number of milliseconds.
-pub(in crate::import) fn milliseconds(value: &Value) -> Option<u64> {
-    match value.as_u64() {
-        Some(whole) => whole.checked_mul(MILLISECOND_NS).filter(|ns| *ns <= LATEST_NS),
-        None => from_milliseconds(value.as_f64()?),
-    }
+/// Whether a time lies between the years 2000 and 2100, as that of a wall clock does.
+pub(in crate::import) fn is_date(ns: u64) -> bool {
+    (946_684_800 * SECOND_NS..4_102_444_800 * SECOND_NS).contains(&ns)
 }
 
 #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "the range is checked")]
@@ -62,6 +107,20 @@ mod tests {
             "2024-02-29T12:30:05,25Z",
         ] {
             assert_eq!(timestamp(text), Some(1_709_209_805_250_000_000), "{text}");
+        }
+    }
+
+    #[test]
+    fn a_date_may_be_a_number_in_any_unit() {
+        for number in
+            ["1709209805.251", "1709209805251", "1709209805251000", "1709209805251000000", "1.709209805251e12"]
+        {
+            for value in [number.into(), serde_json::from_str(number).unwrap()] {
+                assert_eq!(any_timestamp(&value), Some(1_709_209_805_251_000_000), "{value}");
+            }
+        }
+        for text in ["-1", "NaN", "inf", "1e30", ""] {
+            assert_eq!(any_timestamp(&text.into()), None, "{text}");
         }
     }
 

@@ -1,17 +1,21 @@
 //! The JSON Lines event log, for programs that write neither spans nor HAR. `docs/reference/import.md` has the format.
 
+mod units;
+
 use std::collections::{BTreeSet, HashMap, HashSet};
 use std::sync::Arc;
 
 use serde_json::{Map, Value};
 use strum::EnumString;
 
+use self::units::Reading;
 use crate::evidence::history::{self, Link};
-use crate::evidence::{Fingerprint, Source};
+use crate::evidence::{Fingerprint, Source, json_size, spelling};
 use crate::import::count::{self, Coverage};
 use crate::import::format::Format;
-use crate::import::input::item::{Item, invalid, missing};
-use crate::import::input::time::{self, TIMESTAMP_EXAMPLE};
+use crate::import::input::item::{Item, invalid, keyword, missing};
+use crate::import::input::time::TIMESTAMP_EXAMPLE;
+use crate::import::limit;
 use crate::import::options::Options;
 use crate::import::task::{Call, Delivery, End, Key, Outcome, Task, TimedReport, split_into_tasks};
 use crate::import::tool::Payload;
@@ -37,7 +41,9 @@ enum EventKind {
 #[derive(Debug)]
 struct Event {
     kind: EventKind,
+    /// In nanoseconds. It is final once the whole file has been read.
     at: u64,
+    reading: Reading,
     line: usize,
     call: String,
     task: String,
@@ -65,18 +71,17 @@ impl Event {
     fn parse(mut item: Item, line: usize, options: &Options) -> Result<Self, Error> {
         const KINDS: &str = "sent, received, effect, replied, answered, timed-out, broke or reported";
         let name = item.text("event")?;
-        let kind = name.parse().map_err(|_| invalid("event", &name.into(), KINDS))?;
+        let kind = keyword(&spelling::unified(&name)).to_lowercase().parse();
+        let kind = kind.map_err(|_| invalid("event", &name.into(), KINDS))?;
         let report_text = item.text("report")?;
-        let report = report_text.split(':').next().and_then(Report::named);
+        let report = report_text.to_lowercase().split(':').next().and_then(Report::named);
         if kind == EventKind::Reported && report.is_none() {
             return Err(invalid("report", &report_text.into(), "completed, failed or unknown"));
         }
-        let allowed_times = format!("milliseconds, or {TIMESTAMP_EXAMPLE}");
+        let allowed_times = format!("a number that is not negative, or {TIMESTAMP_EXAMPLE}");
         let at = item.take("at").ok_or_else(|| missing("at", &allowed_times))?;
-        let at = at
-            .as_str()
-            .map_or_else(|| time::milliseconds(&at), time::timestamp)
-            .ok_or_else(|| invalid("at", &at, &allowed_times))?;
+        let reading = Reading::of(&at).ok_or_else(|| invalid("at", &at, &allowed_times))?;
+        let at = reading.default_ns();
         let call = match kind {
             EventKind::Reported => item.text("call")?,
             _ => item.required_text("call", "an id that all events of one call share")?,
@@ -88,12 +93,25 @@ impl Event {
         };
         let replayed = item.take("replayed").unwrap_or(false.into());
         let is_replay = replayed.as_bool().ok_or_else(|| invalid("replayed", &replayed, "true or false"))?;
-        let mut payload = Payload::new(item.object("args")?.0, options);
+        let mut payload = Payload::new(arguments(&mut item)?, options);
         let mut key = Key::new(&item.text("key")?);
         key.merge(&payload.key);
         payload.key = key;
-        Ok(Self { kind, at, line, call, task: item.text("task")?, payload, status, is_replay, report })
+        let task = spelling::unified(&item.text("task")?).into_owned();
+        Ok(Self { kind, at, reading, line, call, task, payload, status, is_replay, report })
     }
+}
+
+/// An object, which may be JSON in a string, as `OpenAI`'s API writes a call's arguments.
+fn arguments(item: &mut Item) -> Result<Map<String, Value>, Error> {
+    let Some(Value::String(text)) = item.0.get("args") else { return Ok(item.object("args")?.0) };
+    if text.trim().is_empty() {
+        return Ok(Map::new());
+    }
+    json_size::parse(text).ok_or_else(|| {
+        let allowed = format!("an object, or the JSON text of an object with up to {}", limit::parsed_size());
+        invalid("args", &text.as_str().into(), &allowed)
+    })
 }
 
 impl EventLog {
@@ -119,6 +137,7 @@ impl EventLog {
 
     /// Passes each task to `emit`. Returns warnings.
     pub(in crate::import) fn analyze(mut self, options: &Options, emit: &mut dyn FnMut(Task)) -> Vec<String> {
+        let unit_warning = units::settle(&mut self.events);
         self.events.sort_by_key(|event| (event.at, event.kind));
         let names = task_names(&self.events);
         let mut positions = HashMap::new();
@@ -136,7 +155,7 @@ impl EventLog {
         }
         let unassigned = names.iter().filter(|name| name.is_none()).count();
         let warning = format!("Ignored {} that could belong to several tasks.", counted(unassigned, "report"));
-        if unassigned > 0 { vec![warning] } else { Vec::new() }
+        unit_warning.into_iter().chain((unassigned > 0).then_some(warning)).collect()
     }
 }
 

@@ -19,7 +19,10 @@ pub(in crate::import) fn entry(members: Map<String, Value>, number: usize) -> Re
         time::timestamp(&started).ok_or_else(|| invalid("startedDateTime", &started.into(), TIMESTAMP_EXAMPLE))?;
     let duration = entry.take("time").ok_or_else(|| missing("time", "milliseconds"))?;
     // Browsers write -1 if they do not know it.
-    let duration = duration.as_f64().ok_or_else(|| invalid("time", &duration, "milliseconds"))?;
+    let duration = duration
+        .as_f64()
+        .or_else(|| duration.as_str()?.trim().parse().ok())
+        .ok_or_else(|| invalid("time", &duration, "milliseconds"))?;
 
     let mut request = entry.object("request")?;
     let method = request.required_text("method", "a method such as POST").map_err(within("request"))?;

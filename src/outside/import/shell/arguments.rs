@@ -2,6 +2,8 @@
 
 use serde_json::{Map, Value};
 
+use crate::evidence::json_size;
+
 use super::syntax::assignment;
 use crate::evidence::{fields, words};
 
@@ -65,6 +67,6 @@ impl Identity {
 
 /// JSON objects and arrays are parsed, so that their spacing and order do not matter.
 pub(super) fn structured(text: &str) -> Value {
-    let parsed = text.trim_start().starts_with(['{', '[']).then(|| serde_json::from_str(text).ok());
+    let parsed = text.trim_start().starts_with(['{', '[']).then(|| json_size::parse(text));
     parsed.flatten().unwrap_or_else(|| text.into())
 }

@@ -74,9 +74,9 @@ pub(in crate::import) struct SpanRecord {
 pub(in crate::import) fn text_of(value: &Value) -> Option<Cow<'_, str>> {
     match value {
         // Jaeger and Zipkin store a list as JSON text.
-        Value::String(text) if text.starts_with("[\"") => match serde_json::from_str::<Vec<String>>(text) {
-            Ok(list) => list.into_iter().next().map(Cow::Owned),
-            Err(_) => Some(text.into()),
+        Value::String(text) if text.starts_with("[\"") => match evidence::json_size::parse::<Vec<String>>(text) {
+            Some(list) => list.into_iter().next().map(Cow::Owned),
+            None => Some(text.into()),
         },
         Value::String(text) => Some(text.into()),
         Value::Number(number) => Some(number_text(number).into()),

@@ -2,12 +2,13 @@
 
 use std::sync::Arc;
 
+use percent_encoding::percent_decode_str;
 use serde_json::{Map, Value};
 
 use super::record::{Kind, SpanRecord, text_of};
 use super::span::Interner;
 use crate::evidence::arguments::{Arguments, LabelKind, is_retry_setting};
-use crate::evidence::{self, Fingerprint, fields, words};
+use crate::evidence::{self, Fingerprint, fields, spelling, words};
 use crate::import::access::Access;
 use crate::import::limit::{ATTRIBUTES_MAX, Limit};
 use crate::import::options::Options;
@@ -118,7 +119,10 @@ impl Request {
             protocol,
             tool_kind,
             operation: strings.intern(&operation),
-            route: Fingerprint::of((&target, query_fingerprint)),
+            route: Fingerprint::of((
+                spelling::unified(&percent_decode_str(&target).decode_utf8().unwrap_or_else(|_| (*target).into())),
+                query_fingerprint,
+            )),
             target,
             host: record.host().map(Fingerprint::of),
             access: if is_matched && access == Access::Read && (!is_get || names_method(options)) {
@@ -219,15 +223,19 @@ fn is_key_attribute(name: &str) -> bool {
         && (fields::is_key(name) || name.rsplit_once('.').is_some_and(|(_, last)| fields::is_key(last)))
 }
 
-fn key_attribute(record: &SpanRecord, options: &Options) -> Key {
-    let is_key = |name: &str| match &options.selection.key {
+/// Whether an attribute is the one that `--key` names, or else has a usual name for a key.
+fn holds_key(name: &str, options: &Options) -> bool {
+    match &options.selection.key {
         Some(wanted) => {
             name == wanted
                 || name.strip_prefix("http.request.header.").is_some_and(|name| name.eq_ignore_ascii_case(wanted))
         }
         None => is_key_attribute(name),
-    };
-    let attribute = record.attributes.iter().filter(|(name, _)| is_key(name)).min_by_key(|(name, _)| name);
+    }
+}
+
+fn key_attribute(record: &SpanRecord, options: &Options) -> Key {
+    let attribute = record.attributes.iter().filter(|(name, _)| holds_key(name, options)).min_by_key(|(name, _)| name);
     attribute.and_then(|(_, value)| text_of(value)).map_or(Key::Absent, |key| Key::new(&key))
 }
 
@@ -239,8 +247,11 @@ fn query_parameters(record: &SpanRecord) -> Map<String, Value> {
     parameters
 }
 
-/// Parses `a=1&b=2`. A repeated name gives a list.
+/// Parses `a=1&b=2`. A repeated name gives a list. A form with too many fields is kept as one text, named `body`.
 pub(in crate::import) fn payload_from_form(form: &str) -> Map<String, Value> {
+    if memchr::memchr_iter(b'&', form.as_bytes()).count() >= evidence::json_size::VALUES_MAX {
+        return Map::from_iter([("body".to_owned(), form.into())]);
+    }
     payload_from_pairs(form_urlencoded::parse(form.as_bytes()).map(|(name, value)| (name.into_owned(), value.into())))
 }
 
@@ -254,6 +265,26 @@ pub(in crate::import) fn payload_from_pairs(pairs: impl Iterator<Item = (String,
         }
     }
     fields
+}
+
+impl SpanRecord {
+    /// Gives one Unicode form to the texts that say what was called. Arguments keep theirs, because they are shown.
+    pub(in crate::import) fn unify_spelling(&mut self, options: &Options) {
+        spelling::unify_in_place(&mut self.name);
+        spelling::unify_in_place(&mut self.service);
+        for (name, value) in &mut self.attributes {
+            spelling::unify_in_place(name);
+            // In JSON, a full-width quotation mark would become a real one.
+            if let Value::String(text) = value
+                && !text.is_ascii()
+                && !text.starts_with(['{', '['])
+                && (is_technical(name) || name.ends_with("name"))
+                && !holds_key(name, options)
+            {
+                spelling::unify_in_place(text);
+            }
+        }
+    }
 }
 
 fn is_technical(attribute: &str) -> bool {

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use super::record::{Kind, SpanId, SpanRecord};
 use super::request::Request;
 use super::sql::{self, Boundary, Statement};
-use crate::evidence::Fingerprint;
+use crate::evidence::{Fingerprint, spelling};
 use crate::import::failure;
 use crate::import::format::Format;
 use crate::import::limit::{Limit, Reached};
@@ -157,7 +157,7 @@ fn annotations(record: &SpanRecord, options: &Options) -> Annotations {
     let exported_task = record.string(&["retryscope.task.id"]).map(|name| Fingerprint::of((&record.id.trace, name)));
     let named_task = options.task_field.as_ref().and_then(|field| record.text(&[field]));
     Annotations {
-        task: named_task.map(|name| Fingerprint::of(&*name)).or(exported_task),
+        task: named_task.map(|name| Fingerprint::of(spelling::unified(&name))).or(exported_task),
         conversation: record.conversation().map(Fingerprint::of),
         report: record.string(&["retryscope.report"]).and_then(|report| Report::named(report.split(':').next()?)),
         has_complete_ledger: options.selection.effects.is_empty()

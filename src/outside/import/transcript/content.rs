@@ -3,6 +3,7 @@
 use serde_json::{Value, json};
 
 use super::ToolResult;
+use crate::evidence::json_size;
 use crate::import::input::time;
 use crate::import::limit::RESULT_DEPTH_MAX;
 use crate::import::{failure, shell};
@@ -61,7 +62,7 @@ impl ToolResult {
     /// Takes the text and what its wrappers say about it. Any wrapper may be JSON in a string. Returns the innermost value.
     fn unwrap(&mut self, output: &Value, wrappers_left: usize) -> Value {
         let json = output.as_str().filter(|text| text.starts_with(['{', '[']));
-        let parsed = json.and_then(|text| serde_json::from_str(text).ok()).or_else(|| printed_result(output.as_str()?));
+        let parsed = json.and_then(json_size::parse).or_else(|| printed_result(output.as_str()?));
         let value = parsed.as_ref().unwrap_or(output);
         let inner = payload(value);
         self.is_too_deep = inner.is_some() && wrappers_left == 0;

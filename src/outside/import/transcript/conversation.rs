@@ -156,8 +156,9 @@ impl Conversation {
         }
     }
 
-    fn add_call(&mut self, call: ToolCall, stamp: Stamp, format: Format, options: &Options) -> Pending {
+    fn add_call(&mut self, mut call: ToolCall, stamp: Stamp, format: Format, options: &Options) -> Pending {
         self.identities.push(call.identity(stamp));
+        crate::evidence::spelling::unify_in_place(&mut call.name);
         self.nameless_calls += usize::from(call.name.is_empty());
         let input = named_arguments(call.input);
         if let Some(writes) = self.polled_writes(&input) {

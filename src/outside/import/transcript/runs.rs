@@ -2,13 +2,14 @@
 
 use std::collections::{BTreeMap, HashMap, HashSet};
 
-use serde_json::{Map, Value};
+use serde_json::Value;
 
 use super::content::{self, message_text};
 use super::conversation::Conversation;
 use super::{Entry, Stamp, unread};
 use crate::evidence::words;
 use crate::import::access::{self, Access};
+use crate::import::error::{RUN_WEIGHT, Usage};
 use crate::import::format::Format;
 use crate::import::input::item::keyword;
 use crate::import::input::time;
@@ -17,18 +18,6 @@ use crate::import::tool::named_arguments;
 
 const LANGFUSE_TYPES: [&str; 10] =
     ["TOOL", "SPAN", "GENERATION", "EVENT", "AGENT", "CHAIN", "RETRIEVER", "EVALUATOR", "EMBEDDING", "GUARDRAIL"];
-
-/// Our name for each field, and its names in Langfuse and `LangSmith`.
-const FIELDS: [(&str, &[&str]); 8] = [
-    ("name", &["name"]),
-    ("trace", &["traceId", "trace_id"]),
-    ("start", &["startTime", "start_time"]),
-    ("end", &["endTime", "end_time"]),
-    ("input", &["input", "inputs"]),
-    ("output", &["output", "outputs"]),
-    ("error", &["statusMessage", "status_message", "error"]),
-    ("level", &["level"]),
-];
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum RunKind {
@@ -47,7 +36,34 @@ struct Run {
     /// `None` while only a patch has been read.
     kind: Option<RunKind>,
     line: usize,
-    fields: Map<String, Value>,
+    name: Value,
+    trace: Value,
+    start: Option<u64>,
+    end: Option<u64>,
+    error: Value,
+    /// Whether its level is `ERROR`.
+    has_failed: bool,
+    input: JsonText,
+    output: JsonText,
+}
+
+/// A value that is kept until the end of the file. As text, it is many times smaller. Empty for null.
+#[derive(Debug, Default)]
+struct JsonText(Box<str>);
+
+impl JsonText {
+    fn of(value: &Value) -> Self {
+        Self(value.to_string().into())
+    }
+
+    fn value(&self) -> Value {
+        serde_json::from_str(&self.0).unwrap_or_default()
+    }
+}
+
+/// Takes a field of a run, by its names in Langfuse and `LangSmith`. `None` if it is absent or null.
+fn take(record: &mut Value, names: &[&str]) -> Option<Value> {
+    names.iter().filter_map(|name| record.get_mut(name).map(Value::take)).find(|value| !value.is_null())
 }
 
 #[derive(Debug, Default)]
@@ -60,8 +76,8 @@ pub(super) struct Runs {
 }
 
 impl Runs {
-    /// Adds a run and its children. Returns its format, or `None` if it is not a run.
-    pub(super) fn add(&mut self, mut record: Value, line: usize, options: &Options) -> Option<Format> {
+    /// Adds a run and its children. Returns what they take, or `None` if it is not a run.
+    pub(super) fn add(&mut self, mut record: Value, line: usize, options: &Options) -> Option<Usage> {
         let langfuse_type = record["type"].as_str().map(|kind| keyword(kind).to_uppercase());
         let (format, kind) = match (record["run_type"].as_str(), langfuse_type.as_deref()) {
             (Some(kind), _) => (Format::LangSmith, Some(kind)),
@@ -83,32 +99,32 @@ impl Runs {
             None => self.all.len(),
         };
         if position == self.all.len() {
-            self.all.push(Run { format, kind, line, fields: Map::new() });
+            self.all.push(Run::new(format, line));
         }
         let run = &mut self.all[position];
         run.kind = run.kind.or(kind);
-        for (field, names) in FIELDS {
-            let value =
-                names.iter().filter_map(|name| record.get_mut(name).map(Value::take)).find(|value| !value.is_null());
-            match (run.kind, field, value) {
-                (Some(RunKind::Model), "output", Some(output)) => {
-                    for (name, id) in unread::requested_calls(&output) {
-                        self.requested.entry(name).or_default().insert(id);
-                    }
-                    _ = run.fields.insert(field.into(), reply(&output).into());
+        let output = take(&mut record, &["output", "outputs"]);
+        match (run.kind, output) {
+            (Some(RunKind::Model), Some(output)) => {
+                for (name, id) in unread::requested_calls(&output) {
+                    self.requested.entry(name).or_default().insert(id);
                 }
-                (Some(RunKind::Model | RunKind::Other), "input" | "output", _) | (.., None) => {}
-                (.., Some(value)) => _ = run.fields.insert(field.into(), value),
+                run.output = JsonText::of(&reply(&output).into());
             }
+            (Some(RunKind::Other), _) | (_, None) => {}
+            (_, Some(output)) => run.output = JsonText::of(&output),
         }
-        let trace = run.fields.get("trace").unwrap_or(&record["id"]).clone();
+        run.update(&mut record);
+        let mut usage = Usage { records: RUN_WEIGHT, text_bytes: run.input.0.len() + run.output.0.len() };
+        let trace = if run.trace.is_null() { record["id"].clone() } else { run.trace.clone() };
         if let Some(Value::Array(children)) = record.get_mut("child_runs").map(Value::take) {
             for mut child in children.into_iter().filter(Value::is_object) {
                 child["trace_id"] = trace.clone();
-                self.add(child, line, options);
+                let more = self.add(child, line, options).unwrap_or_default();
+                usage = Usage { records: usage.records + more.records, text_bytes: usage.text_bytes + more.text_bytes };
             }
         }
-        Some(format)
+        Some(usage)
     }
 
     pub(super) fn has_tools(&self) -> bool {
@@ -136,7 +152,7 @@ impl Runs {
         let untraced: Vec<&String> = untraced.collect();
         let is_requested = |run: &Run| untraced.iter().any(|tool| is_named_after(run.name(), tool));
         let unmarked = self.all.iter().filter(|run| match run.kind {
-            Some(RunKind::UnmarkedTool) => !marks_tools || run.has_failed() || is_requested(run),
+            Some(RunKind::UnmarkedTool) => !marks_tools || run.has_failed || is_requested(run),
             Some(RunKind::Function) => is_requested(run) || (!marks_tools && run.is_failed_function()),
             _ => false,
         });
@@ -151,16 +167,18 @@ impl Runs {
         self.all
             .retain(|run| matches!(run.kind, Some(RunKind::Tool | RunKind::Model)) || unmarked.contains(run.name()));
         let mut traces: BTreeMap<String, Vec<Step>> = BTreeMap::new();
-        for (number, run) in self.all.into_iter().enumerate() {
-            let trace = content::id(run.fields.get("trace").unwrap_or(&Value::Null));
-            traces.entry(trace).or_default().extend(run.into_steps(number));
+        for (number, run) in self.all.iter().enumerate() {
+            traces.entry(content::id(&run.trace)).or_default().extend(run.steps(number));
         }
         let conversation = |(trace, mut steps): (String, Vec<Step>)| {
             // Exports list the newest run first.
             steps.sort_by_key(|step| step.order);
             let mut conversation = Conversation::new(&trace, 0);
             for step in steps {
-                conversation.add(step.entry, step.stamp, Some(step.format), options);
+                let run = &self.all[step.run];
+                let time = if step.part == Part::Call { run.start } else { run.end };
+                let stamp = Stamp { line: run.line, time, ..Stamp::default() };
+                conversation.add(run.entry(&step), stamp, Some(run.format), options);
             }
             conversation
         };
@@ -190,57 +208,107 @@ fn is_unmarked_tool(span: &Value) -> bool {
         && (!arguments.is_empty() || (words.len() > 1 && access::starts_with_write(&words)))
 }
 
+/// The entry of a conversation that a part of a run gives.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Part {
+    Call,
+    Result,
+    Reply,
+}
+
 struct Step {
     /// Its time, and then its run's start.
     order: [Option<u64>; 2],
-    stamp: Stamp,
-    format: Format,
-    entry: Entry,
+    /// The index of its run.
+    run: usize,
+    part: Part,
 }
 
 impl Run {
+    fn new(format: Format, line: usize) -> Self {
+        Self {
+            format,
+            kind: None,
+            line,
+            name: Value::Null,
+            trace: Value::Null,
+            start: None,
+            end: None,
+            error: Value::Null,
+            has_failed: false,
+            input: JsonText::default(),
+            output: JsonText::default(),
+        }
+    }
+
+    /// Takes over the fields that a record has, except for the output.
+    fn update(&mut self, record: &mut Value) {
+        let fields: [(&mut Value, &[&str]); 3] = [
+            (&mut self.name, &["name"]),
+            (&mut self.trace, &["traceId", "trace_id"]),
+            (&mut self.error, &["statusMessage", "status_message", "error"]),
+        ];
+        for (field, names) in fields {
+            *field = take(record, names).unwrap_or_else(|| field.take());
+        }
+        self.start = take(record, &["startTime", "start_time"]).map_or(self.start, |time| time::any_timestamp(&time));
+        self.end = take(record, &["endTime", "end_time"]).map_or(self.end, |time| time::any_timestamp(&time));
+        self.has_failed = take(record, &["level"]).map_or(self.has_failed, |level| level == "ERROR");
+        if !matches!(self.kind, Some(RunKind::Model | RunKind::Other))
+            && let Some(input) = take(record, &["input", "inputs"])
+        {
+            self.input = JsonText::of(&input);
+        }
+    }
+
     fn name(&self) -> &str {
-        self.fields.get("name").and_then(Value::as_str).unwrap_or_default()
+        self.name.as_str().unwrap_or_default()
     }
 
     fn is_failed_function(&self) -> bool {
         let is_snake_case = self.name().contains('_') && !self.name().contains(['<', ' ']);
-        let has_arguments = || self.fields.get("input").is_some_and(|input| !named_arguments(input.clone()).is_empty());
-        self.has_failed() && is_snake_case && has_arguments()
+        self.has_failed && is_snake_case && !named_arguments(self.input.value()).is_empty()
     }
 
-    fn has_failed(&self) -> bool {
-        self.fields.get("level").is_some_and(|level| level == "ERROR")
+    fn has_message(&self) -> bool {
+        self.error.as_str().is_some_and(|message| !message.is_empty())
     }
 
-    fn into_steps(self, number: usize) -> Vec<Step> {
-        let fields = Value::Object(self.fields);
-        let start = time::any_timestamp(&fields["start"]);
-        let end = time::any_timestamp(&fields["end"]);
-        let step = |time: Option<u64>, entry| Step {
-            order: [time.max(start), start],
-            stamp: Stamp { line: self.line, time, ..Stamp::default() },
-            format: self.format,
-            entry,
-        };
+    /// `LangSmith` has no level, and writes a message only for an error.
+    fn is_error(&self) -> bool {
+        self.has_failed || (self.has_message() && self.format == Format::LangSmith)
+    }
+
+    /// `run` is this run's index.
+    fn steps(&self, run: usize) -> Vec<Step> {
+        let step = |time: Option<u64>, part| Step { order: [time.max(self.start), self.start], run, part };
         match self.kind {
-            Some(RunKind::Model) => vec![step(end, Entry::Assistant(message_text(&fields["output"])))],
+            Some(RunKind::Model) => vec![step(self.end, Part::Reply)],
             Some(RunKind::Tool | RunKind::UnmarkedTool | RunKind::Function) => {
-                let id = number.into();
-                // LangSmith wraps a single input in an object.
-                let is_wrapped = self.format == Format::LangSmith
-                    && fields["input"].as_object().is_some_and(|input| input.len() == 1);
-                let input = fields["input"].get("input").unwrap_or(&fields["input"]);
-                let call = Entry::call(&id, &fields["name"], if is_wrapped { input } else { &fields["input"] });
-                let has_message = fields["error"].as_str().is_some_and(|message| !message.is_empty());
-                let has_failed = fields["level"] == "ERROR" || (has_message && self.format == Format::LangSmith);
-                let uses_message = has_message && (has_failed || fields["output"].is_null());
-                let output = &fields[if uses_message { "error" } else { "output" }];
-                let has_ended = end.is_some() || has_failed || !output.is_null();
-                let result = has_ended.then(|| step(end, Entry::result(&id, output, has_failed)));
-                [step(start, call)].into_iter().chain(result).collect()
+                let has_ended = self.end.is_some() || self.is_error() || !self.output.0.is_empty();
+                let result = has_ended.then(|| step(self.end, Part::Result));
+                [step(self.start, Part::Call)].into_iter().chain(result).collect()
             }
             Some(RunKind::Other) | None => Vec::new(),
+        }
+    }
+
+    fn entry(&self, step: &Step) -> Entry {
+        let id = step.run.into();
+        match step.part {
+            Part::Reply => Entry::Assistant(message_text(&self.output.value())),
+            Part::Call => {
+                let input = self.input.value();
+                // LangSmith wraps a single input in an object.
+                let is_wrapped =
+                    self.format == Format::LangSmith && input.as_object().is_some_and(|input| input.len() == 1);
+                Entry::call(&id, &self.name, if is_wrapped { input.get("input").unwrap_or(&input) } else { &input })
+            }
+            Part::Result => {
+                let uses_message = self.has_message() && (self.is_error() || self.output.0.is_empty());
+                let output = if uses_message { self.error.clone() } else { self.output.value() };
+                Entry::result(&id, &output, self.is_error())
+            }
         }
     }
 }

@@ -100,7 +100,7 @@ pub(in crate::import) fn may_have_call(json: &[u8]) -> bool {
 
 /// The tool's name and the id of each call in a model's output, which may be JSON in a string.
 pub(super) fn requested_calls(output: &Value) -> Vec<(String, String)> {
-    let parsed = output.as_str().and_then(|text| serde_json::from_str(text).ok());
+    let parsed = output.as_str().and_then(crate::evidence::json_size::parse);
     let output = parsed.as_ref().unwrap_or(output);
     // LangChain keeps the provider's own form of the calls there.
     let found =

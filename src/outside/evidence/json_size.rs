@@ -1,0 +1,66 @@
+//! Limits how much JSON is parsed into one tree.
+//!
+//! A parsed object takes over 600 bytes however small it is, so 30 MB of rows such as `{"id":1}` would take gigabytes. A
+//! limit in bytes cannot prevent that without refusing long texts, which are cheap.
+
+use serde::de::DeserializeOwned;
+
+pub(crate) const OBJECTS_MAX: usize = 250_000;
+pub(crate) const VALUES_MAX: usize = 2_000_000;
+/// No text of at most this length exceeds a limit. The shortest further object is `{},`.
+pub(crate) const SAFE_BYTES: usize = 3 * OBJECTS_MAX;
+
+/// Whether a JSON text has more objects or values than the limits allow.
+pub(crate) fn is_too_large(json: &[u8]) -> bool {
+    if json.len() <= SAFE_BYTES {
+        return false;
+    }
+    let mut objects = 0;
+    let mut values = 1;
+    let mut rest = json;
+    while let Some((byte, after)) = rest.split_first() {
+        rest = if *byte == b'"' { after_string(after) } else { after };
+        objects += usize::from(*byte == b'{');
+        // Each further value follows one of these.
+        values += usize::from(matches!(byte, b'{' | b'[' | b','));
+        if objects > OBJECTS_MAX || values > VALUES_MAX {
+            return true;
+        }
+    }
+    false
+}
+
+/// The text after the quote that closes a string.
+fn after_string(mut text: &[u8]) -> &[u8] {
+    while let Some(index) = memchr::memchr2(b'"', b'\\', text) {
+        if text[index] == b'"' {
+            return &text[index + 1..];
+        }
+        text = text.get(index + 2..).unwrap_or_default();
+    }
+    &[]
+}
+
+/// `None` if the text is not such a value, or is too large.
+pub(crate) fn parse<T: DeserializeOwned>(json: &str) -> Option<T> {
+    if is_too_large(json.as_bytes()) { None } else { serde_json::from_str(json).ok() }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn objects_and_values_count_but_text_does_not() {
+        let list = |item: &str, count: usize| format!("[{}]", vec![item; count].join(","));
+        for (json, expected) in [
+            (list("{}", OBJECTS_MAX), false),
+            (list("{}", OBJECTS_MAX + 1), true),
+            (list("1", VALUES_MAX - 1), false),
+            (list("1", VALUES_MAX), true),
+            (list(r#""{\"{\\""#, OBJECTS_MAX + 1), false),
+        ] {
+            assert_eq!(is_too_large(json.as_bytes()), expected, "{}", &json[..20]);
+        }
+    }
+}

@@ -1,0 +1,99 @@
+//! Decides the unit of an event log's numeric times.
+//!
+//! A number counts milliseconds, unless its size shows a date in another unit. One range is ambiguous: 1772366400 is a
+//! date in seconds, but also 20 days of uptime in milliseconds. The other times of the log then decide.
+
+use std::collections::HashMap;
+
+use serde_json::Value;
+
+use super::{Event, EventKind};
+use crate::import::input::time::{self, MILLISECOND_NS, Number, SECOND_NS};
+use crate::model::SimDuration;
+
+const REMEDY: &str = "To state the unit, write ISO 8601 times, or milliseconds since 1970.";
+/// If a call takes more units than this, they are more likely milliseconds than seconds.
+const CALL_SECONDS_MAX: u64 = 900;
+/// A timeout outside of this range suggests that the numbers are not milliseconds.
+const USUAL_TIMEOUT_MS: std::ops::Range<u64> = 100..900_000;
+
+/// The time of an event in nanoseconds.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Reading {
+    /// An ISO 8601 time, or a number that is a date in only one unit.
+    Date(u64),
+    /// A number that counts from an unknown start, in milliseconds unless it is too large for that.
+    Elapsed {
+        ns: u64,
+        is_nanoseconds: bool,
+    },
+    Ambiguous {
+        as_milliseconds: u64,
+        as_seconds: u64,
+    },
+}
+
+impl Reading {
+    pub(super) fn of(value: &Value) -> Option<Self> {
+        let Some(number) = Number::of(value) else { return time::timestamp(value.as_str()?).map(Self::Date) };
+        let ns = number.in_unit(number.subsecond_unit())?;
+        Some(if number.is_date_in(SECOND_NS) {
+            Self::Ambiguous { as_milliseconds: ns, as_seconds: number.in_unit(SECOND_NS)? }
+        } else if time::is_date(ns) {
+            Self::Date(ns)
+        } else {
+            Self::Elapsed { ns, is_nanoseconds: number.subsecond_unit() == 1 }
+        })
+    }
+
+    /// The time, unless [`settle`] finds that the log counts seconds.
+    pub(super) const fn default_ns(self) -> u64 {
+        match self {
+            Self::Date(ns) | Self::Elapsed { ns, .. } | Self::Ambiguous { as_milliseconds: ns, .. } => ns,
+        }
+    }
+}
+
+/// Gives each event its final time. Returns a warning if the unit is in doubt.
+pub(super) fn settle(events: &mut [Event]) -> Option<String> {
+    let has = |is_wanted: fn(&Reading) -> bool| events.iter().any(|event| is_wanted(&event.reading));
+    let has_date = has(|reading| matches!(reading, Reading::Date(_)));
+    let has_elapsed = has(|reading| matches!(reading, Reading::Elapsed { .. }));
+    if !has(|reading| matches!(reading, Reading::Ambiguous { .. })) {
+        return if has_elapsed { unusual_timeout(events) } else { None };
+    }
+    let span = || {
+        let times = events.iter().map(|event| event.at);
+        Some(times.clone().max()? - times.min()?)
+    };
+    let longest_call = longest_wait(events, |kind| kind != EventKind::Sent).or_else(span).unwrap_or_default();
+    // A date beside them shows a wall clock, and a smaller number shows a clock that started at zero.
+    let is_seconds = has_date || (!has_elapsed && longest_call <= CALL_SECONDS_MAX * MILLISECOND_NS);
+    for event in events.iter_mut().filter(|_| is_seconds) {
+        if let Reading::Ambiguous { as_seconds, .. } = event.reading {
+            event.at = as_seconds;
+        }
+    }
+    let (unit, other) =
+        if is_seconds { ("seconds since 1970", "milliseconds") } else { ("milliseconds", "seconds since 1970") };
+    (!has_date).then(|| format!("The unit of `at` is ambiguous. It was read as {unit}, but may be {other}. {REMEDY}"))
+}
+
+fn unusual_timeout(events: &[Event]) -> Option<String> {
+    let timeout_ms = longest_wait(events, |kind| kind == EventKind::TimedOut)? / MILLISECOND_NS;
+    let is_nanoseconds =
+        events.iter().any(|event| matches!(event.reading, Reading::Elapsed { is_nanoseconds: true, .. }));
+    let unit = if is_nanoseconds { "nanoseconds" } else { "milliseconds" };
+    (!USUAL_TIMEOUT_MS.contains(&timeout_ms)).then(|| {
+        let timeout = SimDuration::ms(timeout_ms).human();
+        format!("The unit of `at` is ambiguous. It was read as {unit}, which gives a timeout of {timeout}. {REMEDY}")
+    })
+}
+
+/// The longest time from the sending of a call to one of its events of these kinds.
+fn longest_wait(events: &[Event], is_end: fn(EventKind) -> bool) -> Option<u64> {
+    let sent = events.iter().filter(|event| event.kind == EventKind::Sent);
+    let sent_at: HashMap<&str, u64> = sent.map(|event| (event.call.as_str(), event.at)).collect();
+    let ends = events.iter().filter(|event| is_end(event.kind));
+    ends.filter_map(|event| event.at.checked_sub(*sent_at.get(event.call.as_str())?)).max()
+}
