@@ -3,7 +3,7 @@
 use std::io::{self, BufWriter};
 use std::path::{Path, PathBuf};
 
-use retryscope_outside::internal::{check_advice, write_run_json};
+use retryscope_outside::internal::{check_advice, summary_json, write_check_json, write_run_json};
 use serde_json::{Map, Value};
 
 use super::input;
@@ -17,6 +17,9 @@ use crate::model::{Scenario, Text, gallery, key};
 use crate::report;
 use crate::report::check::CheckResult;
 use crate::sim::{key_reuse_under, simulate};
+
+/// The longest summary in JSON. That of all presets under all faults is below 1 MiB.
+const SUMMARY_BYTES_MAX: usize = 64 << 20;
 
 /// `summary`: runs every selected strategy under every selected fault (16 runs by default). The strategy and fault of
 /// `own` are added, and its other settings apply to all runs.
@@ -41,7 +44,13 @@ pub fn summary(sets: &SetOptions, own: Scenario, format: SummaryFormat) -> Resul
     let key_reuse = key_reuse_under(&base.contract);
     Ok(match format {
         SummaryFormat::Text => report::summary::text(&runs, &key_reuse),
-        SummaryFormat::Json => report::json::summary(&runs, &key_reuse),
+        SummaryFormat::Json => summary_json(&runs, &key_reuse, SUMMARY_BYTES_MAX).ok_or_else(|| {
+            format!(
+                "--format json: the summary is larger than the limit of {} MiB, because each charge repeats the task's \
+                 arguments; shorten them, lower maxAttempts, or select fewer --faults",
+                SUMMARY_BYTES_MAX >> 20
+            )
+        })?,
         SummaryFormat::Markdown => report::markdown::summary(&runs, &key_reuse),
     })
 }
@@ -62,15 +71,18 @@ pub fn run(which: &Which, format: Format) -> Result<u8, Failure> {
 /// warnings fail too. If any file is unreadable, reports all such files and gives no verdict.
 pub fn check(files: &[PathBuf], strict: bool, format: CiFormat) -> Result<u8, Failure> {
     let all = input::all(files, |file| Ok(CheckResult::of(input::shown(file), input::record_or_run(file)?, strict)))?;
-    let text = match format {
-        CiFormat::Text => all.iter().map(CheckResult::text).collect(),
-        CiFormat::Json => files.iter().zip(&all).map(|(file, checked)| checked.json(&file.to_string_lossy())).collect(),
-        CiFormat::Junit => report::check::junit(&all),
-    };
     for checked in &all {
         checked.warnings.iter().for_each(|warning| warn(&format!("{}: {warning}", checked.file)));
     }
-    print(&text)?;
+    match format {
+        CiFormat::Text => print(&all.iter().map(CheckResult::text).collect::<String>())?,
+        CiFormat::Json => {
+            for (file, checked) in files.iter().zip(&all) {
+                written(write_check_json(checked, &file.to_string_lossy(), BufWriter::new(io::stdout().lock())))?;
+            }
+        }
+        CiFormat::Junit => print(&report::check::junit(&all))?,
+    }
     if format == CiFormat::Text
         && let Some(advice) = check_advice(&all)
     {

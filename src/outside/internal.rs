@@ -10,6 +10,20 @@ pub fn write_run_json(run: &crate::trace::Trace, out: impl std::io::Write) -> st
     crate::report::json::write_run(run, out)
 }
 
+/// The output of `retryscope summary --format json`, unless it is longer than `bytes_max`.
+pub fn summary_json(
+    runs: &[crate::trace::Trace],
+    key_reuse: &crate::sim::KeyReuse,
+    bytes_max: usize,
+) -> Option<String> {
+    crate::report::json::summary_within(runs, key_reuse, bytes_max)
+}
+
+/// Writes one line of `retryscope check --format json` piece by piece, and flushes `out`.
+pub fn write_check_json(checked: &CheckResult, file: &str, out: impl std::io::Write) -> std::io::Result<()> {
+    checked.write_json(file, out)
+}
+
 /// The fix that `check` recommends, if a file needs one.
 pub fn check_advice(checked: &[CheckResult]) -> Option<String> {
     check::advice(checked)

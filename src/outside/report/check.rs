@@ -83,6 +83,15 @@ impl CheckResult {
 
     /// One line of JSON, including the run. `file` is the unsanitised path.
     pub fn json(&self, file: &str) -> String {
+        json::line(&self.json_form(file))
+    }
+
+    /// Writes the same bytes as [`Self::json`], but holds only one charge in memory at a time.
+    pub(crate) fn write_json(&self, file: &str, out: impl std::io::Write) -> std::io::Result<()> {
+        json::write_line(&self.json_form(file), out)
+    }
+
+    fn json_form<'a>(&'a self, file: &'a str) -> impl Serialize + 'a {
         #[derive(Serialize)]
         struct CheckJson<'a> {
             file: &'a str,
@@ -92,7 +101,7 @@ impl CheckResult {
             run: RunJson<'a>,
         }
         let run = RunJson::with_warnings(&self.run, self.warnings.clone());
-        json::line(&CheckJson { file, passed: self.passed(), why: &self.why, run })
+        CheckJson { file, passed: self.passed(), why: &self.why, run }
     }
 }
 

@@ -12,11 +12,12 @@ use self::writer::Layout;
 #[expect(deprecated, reason = "keeps the released path")]
 pub use super::deprecated::EventForm;
 use super::duplicates;
+use super::gateway::narration;
 use crate::model::{AgentId, Scenario, Time};
 use crate::sim::KeyReuse;
 use crate::trace::event::{agent_event, service_event, wire_event};
 use crate::trace::judgement::{AgentResult, TaskResult};
-use crate::trace::story::{Actor, sentence, who};
+use crate::trace::story::Actor;
 use crate::trace::world::{Charge, LookupEnd};
 use crate::trace::{
     Delivery, Event, EventKind, Key, Message, MessageId, Notice, OutcomeKind, Payload, Response, Snapshot, Trace,
@@ -50,6 +51,15 @@ pub fn events(run: &Trace) -> impl Iterator<Item = EventJson> {
 
 /// Many runs and how many of them are duplicates: `retryscope summary --format json`.
 pub fn summary(runs: &[Trace], key_reuse: &KeyReuse) -> String {
+    pretty(&summary_json(runs, key_reuse))
+}
+
+/// Like [`summary`], or `None` as soon as the text is longer than `bytes_max`.
+pub(crate) fn summary_within(runs: &[Trace], key_reuse: &KeyReuse, bytes_max: usize) -> Option<String> {
+    writer::to_string_within(&summary_json(runs, key_reuse), Layout::Indented, bytes_max)
+}
+
+fn summary_json<'a>(runs: &'a [Trace], key_reuse: &KeyReuse) -> SummaryJson<'a> {
     let (duplicates, quiet_duplicates) = duplicates(runs);
     let mut outcomes = BTreeMap::new();
     for run in runs {
@@ -59,7 +69,7 @@ pub fn summary(runs: &[Trace], key_reuse: &KeyReuse) -> String {
     let refusal = if let Response::Refused(refusal) = key_reuse.second { Some(refusal.to_string()) } else { None };
     let key_reuse =
         json!({ "amountsCents": key_reuse.amounts_cents, "charges": key_reuse.charges, "refusal": refusal });
-    pretty(&SummaryJson { runs, duplicates, quiet_duplicates, outcomes, key_reuse })
+    SummaryJson { runs, duplicates, quiet_duplicates, outcomes, key_reuse }
 }
 
 /// One event on one line, for the lab's live log.
@@ -75,6 +85,11 @@ pub fn pretty(form: &impl Serialize) -> String {
 /// Compact JSON with a trailing newline.
 pub fn line(form: &impl Serialize) -> String {
     writer::to_string(form, Layout::OneLine)
+}
+
+/// Writes the same bytes as [`line()`], and flushes `out`.
+pub(super) fn write_line(form: &impl Serialize, out: impl Write) -> io::Result<()> {
+    writer::write(form, Layout::OneLine, out)
 }
 
 #[derive(Serialize)]
@@ -277,7 +292,7 @@ pub struct EventJson {
 
 impl EventJson {
     fn of(trace: &Trace, event: &Event) -> Self {
-        let who = who(trace, event);
+        let (who, text) = narration(trace, event);
         let agent = (trace.agents().len() > 1 && who != Actor::World).then(|| event.agent.index() + 1);
         let kind = match event.what {
             EventKind::Sent(message) if trace.is_unseen(message.id) => "unseen",
@@ -287,7 +302,7 @@ impl EventJson {
         let message = event.what.message().map_or(Value::Null, |id| message_json(trace, id));
         let until = if let EventKind::Sent(_) = event.what { "arrivesAtMs" } else { "untilMs" };
         let more = merge_non_null([message, details(trace, event.what), json!({ until: event.what.until() })]);
-        Self { at_ms: event.at, who: who.word(), agent, kind, text: sentence(trace, event), more }
+        Self { at_ms: event.at, who: who.word(), agent, kind, text, more }
     }
 }
 

@@ -29,6 +29,31 @@ pub(super) fn to_string(form: &impl Serialize, layout: Layout) -> String {
     String::from_utf8(bytes).expect("JSON is UTF-8")
 }
 
+/// `None` if the text is longer than `bytes_max`.
+pub(super) fn to_string_within(form: &impl Serialize, layout: Layout, bytes_max: usize) -> Option<String> {
+    let mut buffer = LimitedBuffer { bytes: Vec::new(), bytes_max };
+    write(form, layout, &mut buffer).ok()?;
+    String::from_utf8(buffer.bytes).ok()
+}
+
+struct LimitedBuffer {
+    bytes: Vec<u8>,
+    bytes_max: usize,
+}
+
+impl Write for LimitedBuffer {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        if self.bytes.len() + bytes.len() > self.bytes_max {
+            return Err(io::ErrorKind::FileTooLarge.into());
+        }
+        self.bytes.write(bytes)
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        Ok(())
+    }
+}
+
 /// Relies on `serde_json`'s promise that each of its writes is valid UTF-8.
 struct Escaper<'a>(&'a mut dyn Write);
 
