@@ -1176,3 +1176,27 @@ fn import_finds_the_home_directory_without_a_unix_shell() {
     assert_eq!(from_home.0, 0, "{from_home:?}");
     assert_eq!(from_home, capture(program().arg("import").arg(&log)));
 }
+
+#[test]
+fn a_summary_in_json_that_would_be_huge_is_refused() {
+    let scenario = json!({
+        "task": {"id": "t", "tool": "send", "args": {"text": "x".repeat(900_000)}},
+        "strategy": {"key": "none", "maxAttempts": 300, "timeout": "1s"}, "fault": "none",
+    });
+    let path = file("huge_summary", "scenario.json", scenario.to_string());
+    let (status, out, err) = run(["summary", path.to_str().unwrap(), "--format", "json"]);
+    assert!(status == 2 && out.is_empty() && err.contains("larger than the limit of 64 MiB"), "{err}");
+}
+
+/// Windows PowerShell 5.1 reads `> file` through a pipe, and decodes it with a code page.
+#[test]
+fn files_that_are_printed_into_a_pipe_are_ascii() {
+    let text = "d\u{e9}j\u{e0} \u{1f511}";
+    let task = json!({"task": {"id": "t", "tool": "send_sms", "args": {"text": text}}});
+    let path = file("piped_files", "sms.json", task.to_string());
+    let lesson = stdout_of(["lesson", "new", "--full", "--scenario", path.to_str().unwrap()]);
+    assert!(lesson.is_ascii() && parsed(&lesson).to_string().contains(text));
+    for args in [&["quiz"][..], &["quiz", "--form", "b", "--answers"], &["scenario", "new"], &["challenge", "new"]] {
+        assert!(stdout_of(args).is_ascii(), "{args:?}");
+    }
+}

@@ -15,7 +15,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        os: [ubuntu-24.04, macos-latest, windows-latest]
+        os: [ubuntu-24.04, macos-latest, macos-15-intel, windows-latest]
     runs-on: ${{ matrix.os }}
     timeout-minutes: 60
     steps:
@@ -30,7 +30,7 @@ jobs:
         run: python assets/wheel/build.py --out target/workshop
       - name: Install and check it, and export the lesson
         run: python assets/wheel/check.py target/workshop --lesson target/workshop/lesson.html
-      - uses: actions/upload-artifact@v5
+      - uses: actions/upload-artifact@v6
         with:
           name: workshop-${{ runner.os }}-${{ runner.arch }}
           path: target/workshop

@@ -26,7 +26,7 @@ def main() -> int:
         os.environ["RUSTFLAGS"] = os.environ.get("RUSTFLAGS", "") + " -C target-feature=+crt-static"
 
     with tempfile.TemporaryDirectory() as environment:
-        venv.create(environment, with_pip=True)
+        venv.create(environment, with_pip=True, symlinks=os.name != "nt")
         programs = Path(environment, "Scripts" if os.name == "nt" else "bin")
         install = [str(programs / "python"), "-m", "pip", "install", "--quiet", "--disable-pip-version-check", MATURIN]
         build = [str(programs / "maturin"), "build", "--profile", args.profile, "--out", str(args.out.resolve())]

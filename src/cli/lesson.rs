@@ -8,7 +8,7 @@ use serde::Deserialize;
 
 use super::examples;
 use super::input::{self, Kind};
-use super::output::{Failure, print, warn, with_lf};
+use super::output::{Failure, print, print_json_file, warn, with_lf};
 use crate::lesson;
 use crate::model::by_name::present;
 use crate::model::{Task, json};
@@ -36,8 +36,10 @@ pub(super) enum LessonSubcommand {
 pub(super) fn run(command: &LessonSubcommand) -> Result<u8, Failure> {
     match command {
         LessonSubcommand::Check { file } => check(file),
-        LessonSubcommand::New { full: false, .. } => print(&with_lf(lesson::starter())).map(|()| 0),
-        LessonSubcommand::New { full: true, scenario } => print(&with_lf(&full_text(scenario.as_deref())?)).map(|()| 0),
+        LessonSubcommand::New { full: false, .. } => print_json_file(&with_lf(lesson::starter())).map(|()| 0),
+        LessonSubcommand::New { full: true, scenario } => {
+            print_json_file(&with_lf(&full_text(scenario.as_deref())?)).map(|()| 0)
+        }
     }
 }
 

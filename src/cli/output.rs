@@ -1,6 +1,9 @@
 //! Standard output, error messages and exit statuses.
 
+use std::fmt::Write as _;
 use std::io::{self, ErrorKind, Write};
+
+use retryscope_platform::terminal::may_recode_output;
 
 use crate::lab::save;
 
@@ -53,6 +56,22 @@ impl Failure {
 pub fn print(text: &str) -> Result<(), Failure> {
     let mut out = io::stdout().lock();
     written(out.write_all(text.as_bytes()).and_then(|()| out.flush()))
+}
+
+/// Prints a JSON file for the user to save. If a shell may decode it with a code page, it is written in ASCII.
+pub(super) fn print_json_file(json: &str) -> Result<(), Failure> {
+    if !may_recode_output() {
+        return print(json);
+    }
+    // JSON has other characters only inside strings, where an escape means the same.
+    let mut ascii = String::with_capacity(json.len());
+    for unit in json.encode_utf16() {
+        match u8::try_from(unit) {
+            Ok(byte) if byte.is_ascii() => ascii.push(byte.into()),
+            _ => _ = write!(ascii, "\\u{unit:04x}"),
+        }
+    }
+    print(&ascii)
 }
 
 /// An embedded file with LF line endings, even if the program was built from a checkout with CRLF.

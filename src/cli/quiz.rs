@@ -80,8 +80,9 @@ pub(super) fn run(options: &QuizArgs) -> Result<u8, Failure> {
     }
     let quiz = lesson::from_str(options.form.text()).map_err(|errors| errors.to_string())?;
     let title = quiz.title.clone();
-    let mut app =
-        App::with_lesson(LessonState::quiz(quiz), appearance(&options.display)).map_err(|error| error.to_string())?;
+    let mut appearance = appearance(&options.display);
+    appearance.ascii |= retryscope_platform::terminal::may_recode_output();
+    let mut app = App::with_lesson(LessonState::quiz(quiz), appearance).map_err(|error| error.to_string())?;
     room::open(&options.room, &mut app)?;
     if !on_a_terminal() {
         if options.out.is_some() {

@@ -167,13 +167,14 @@ fn retryscope(args: &[&str]) -> (String, String, Option<i32>) {
 fn the_handout_shows_each_stage_up_to_its_question() {
     for form in ["a", "b"] {
         let (paper, ..) = retryscope(&["quiz", "--form", form]);
-        for part in ["╭ Agent", "In flight", "╭ Ledger", "Reported: "] {
+        // In a pipe, the handout is ASCII.
+        for part in [". Agent -", "In flight", ". Ledger -", "Reported: "] {
             assert_eq!(paper.matches(part).count(), 6, "{part}: {paper}");
         }
-        assert!(!paper.contains("Timeline") && !paper.contains('▲'), "{paper}");
+        assert!(!paper.contains("Timeline") && !paper.contains('^'), "{paper}");
         let rows: Vec<&str> = paper.lines().collect();
-        for pair in rows.windows(2).filter(|pair| pair[1].trim_start().starts_with('╰')) {
-            assert!(!pair[0].replace('│', "").trim().is_empty(), "a stage ends on a blank row: {paper}");
+        for pair in rows.windows(2).filter(|pair| pair[1].trim_start().starts_with("'-")) {
+            assert!(!pair[0].replace('|', "").trim().is_empty(), "a stage ends on a blank row: {paper}");
         }
     }
 }

@@ -75,3 +75,28 @@ impl Drop for ProcessTree {
         }
     }
 }
+
+/// Quotes an argument for a command that a person pastes into their shell.
+pub fn quoted(argument: &str) -> String {
+    // Double quotes also work in the shells of Windows, but leave these characters special.
+    if argument.contains(['"', '$', '`', '\\', '!']) {
+        format!("'{}'", argument.replace('\'', r"'\''"))
+    } else {
+        format!("\"{argument}\"")
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::quoted;
+
+    #[test]
+    fn a_shell_reads_a_quoted_argument_as_it_was() {
+        assert_eq!(quoted("/Ann Lee/o'k.db"), "\"/Ann Lee/o'k.db\"", "cmd understands only double quotes");
+        for argument in ["a b", "it's", "$HOME", "a\"b`c`", r"C:\Users\Ann", "*;&!"] {
+            let script = format!("printf %s {}", quoted(argument));
+            let output = std::process::Command::new("sh").args(["-c", &script]).output().unwrap();
+            assert_eq!(output.stdout, argument.as_bytes());
+        }
+    }
+}

@@ -1,6 +1,9 @@
 //! Terminal size, output and modes.
 
+use std::fs::File;
 use std::io;
+use std::os::fd::AsFd as _;
+use std::os::unix::fs::FileTypeExt as _;
 
 use rustix::event::{PollFd, PollFlags, poll};
 use rustix::io::{Errno, retry_on_intr};
@@ -21,6 +24,14 @@ pub fn leave_raw_mode() -> io::Result<()> {
 /// Turns reports of mouse buttons on or off. Motion is not reported, so an idle program stays asleep.
 pub fn capture_mouse(enabled: bool) -> io::Result<()> {
     write_all(if enabled { b"\x1b[?1000h\x1b[?1006h" } else { b"\x1b[?1006l\x1b[?1000l" })
+}
+
+/// Whether standard output is a pipe, whose reader may decode it with a code page.
+///
+/// Windows PowerShell 5.1 does that for `> file`, also if it runs the program through WSL, SSH or Docker.
+pub fn may_recode_output() -> bool {
+    let output = io::stdout().as_fd().try_clone_to_owned().and_then(|output| File::from(output).metadata());
+    output.is_ok_and(|output| output.file_type().is_fifo() || output.file_type().is_socket())
 }
 
 /// Whether this is the Linux console, whose fonts have at most 512 glyphs.

@@ -67,3 +67,10 @@ impl Drop for ProcessTree {
         _ = self.0.inner_mut().wait();
     }
 }
+
+/// Quotes a path for a command that a person pastes into their shell.
+///
+/// cmd keeps single quotes as a part of the argument. It and PowerShell both remove double quotes, which no path contains.
+pub fn quoted(argument: &str) -> String {
+    format!("\"{argument}\"")
+}

@@ -50,6 +50,11 @@ pub fn has_limited_font() -> bool {
     })
 }
 
+/// Whether standard output is redirected. Windows PowerShell 5.1 then decodes it with the console's code page.
+pub fn may_recode_output() -> bool {
+    !io::stdout().is_tty()
+}
+
 /// The size as columns and rows.
 pub fn size() -> io::Result<(u16, u16)> {
     crossterm::terminal::size()

@@ -187,7 +187,7 @@ pub(in crate::guard) fn log_line(answer: &Answer, tool: &str, journal: &Path) ->
 fn resolve_command(call: CallId, journal: &Path) -> String {
     let path = shown(journal);
     let is_plain = path.chars().all(|c| c.is_alphanumeric() || "/._-".contains(c));
-    let path = if is_plain { path.to_string() } else { format!("'{}'", path.replace('\'', r"'\''")) };
+    let path = if is_plain { path.to_string() } else { retryscope_platform::process::quoted(&path) };
     format!("retryscope guard resolve {call} --journal {path} --applied (or --not-applied)")
 }
 
