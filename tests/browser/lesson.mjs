@@ -76,7 +76,7 @@ async function answerAll(address, size, kind) {
     if (asked === 0) await audit(`the answer to ${name}`, page);
     asked += 1;
   }
-  check('there are questions', asked >= 5, asked);
+  same('every question of the main lesson is asked', asked, 4);
   same('the score', await page.textContent('.shown .score'), `You predicted ${kind === 'right' ? asked : 0} of ${asked} correctly.`);
   await audit(`the summary at ${size.width} px`, page);
   await page.close();

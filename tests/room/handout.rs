@@ -104,6 +104,8 @@ fn the_lesson_is_offered_from_its_summary_on_until_the_talk_starts_again() {
 fn a_lesson_without_a_summary_is_offered_on_its_last_page_as_export_writes_it() {
     let lesson = own_lesson(&[text_page("Hello"), text_page("Thank you")]);
     let mut session = Session::new(lesson.clone());
+    // The first press lists the advanced chapters.
+    session.press(Action::Chapter(StepDirection::Forward));
     session.press(Action::Chapter(StepDirection::Forward));
     assert!(session.app.lesson_state().is_advanced() && session.app.lesson_state().is_at_end());
     session.assert_nothing_is_offered();

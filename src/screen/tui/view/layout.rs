@@ -92,7 +92,7 @@ impl RunLayout {
         }
         let has_padded_code = is_beside && app.lesson().is_none();
         // The stage needs the row more than the footer does.
-        let last_gap = if has_padded_code { 0 } else { gap };
+        let last_gap = if always_shows_code(screen, app) { 0 } else { gap };
         let stage = available.saturating_sub(top + status + timeline + gap + last_gap);
 
         let mut rest = lower(content(screen), 1);
