@@ -21,7 +21,8 @@ pub fn payee(args: &Map<String, Value>) -> Option<String> {
 /// The arguments of a tool call: any JSON object. If present, `customer` is a string and `amountCents` an amount.
 ///
 /// Cloning is cheap, because a search copies a scenario thousands of times.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[serde(from = "Arguments")]
 pub struct Args(Arc<Arguments>);
 
 #[derive(Debug)]
@@ -60,7 +61,7 @@ impl Args {
     }
 
     fn in_order(by_name: Map<String, Value>, written_order: Vec<String>) -> Self {
-        Self(Arc::new(Arguments { by_name, written_order }))
+        Arguments { by_name, written_order }.into()
     }
 
     /// The names in the order of their file, or else sorted.
@@ -108,27 +109,33 @@ schema!(Args, |generator| {
     })
 });
 
-impl PartialEq for Args {
+impl From<Arguments> for Args {
+    fn from(arguments: Arguments) -> Self {
+        Self(Arc::new(arguments))
+    }
+}
+
+impl PartialEq for Arguments {
     fn eq(&self, other: &Self) -> bool {
-        Arc::ptr_eq(&self.0, &other.0) || self.map() == other.map()
+        self.by_name == other.by_name
     }
 }
 
-impl Eq for Args {}
+impl Eq for Arguments {}
 
-impl Hash for Args {
+impl Hash for Arguments {
     fn hash<H: Hasher>(&self, state: &mut H) {
-        self.map().hash(state);
+        self.by_name.hash(state);
     }
 }
 
-impl Serialize for Args {
+impl Serialize for Arguments {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        self.map().serialize(serializer)
+        self.by_name.serialize(serializer)
     }
 }
 
-impl<'de> Deserialize<'de> for Args {
+impl<'de> Deserialize<'de> for Arguments {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         deserializer.deserialize_map(ArgsVisitor)
     }
@@ -138,13 +145,13 @@ impl<'de> Deserialize<'de> for Args {
 struct ArgsVisitor;
 
 impl<'de> Visitor<'de> for ArgsVisitor {
-    type Value = Args;
+    type Value = Arguments;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("an object")
     }
 
-    fn visit_map<A: MapAccess<'de>>(self, mut fields: A) -> Result<Args, A::Error> {
+    fn visit_map<A: MapAccess<'de>>(self, mut fields: A) -> Result<Arguments, A::Error> {
         let mut by_name = Map::new();
         let mut written_order = Vec::new();
         while let Some(name) = fields.next_key::<String>()? {
@@ -157,7 +164,7 @@ impl<'de> Visitor<'de> for ArgsVisitor {
                 written_order.push(name);
             }
         }
-        Ok(Args::in_order(by_name, written_order))
+        Ok(Arguments { by_name, written_order })
     }
 }
 
