@@ -73,7 +73,7 @@ fn project(appearance: Appearance, case: &Trace, room: usize) -> String {
     let source = case.scenario().about.as_ref().and_then(|about| about.sources.first());
     let path = source.and_then(|source| source.strip_prefix("https://github.com/")).unwrap_or_default();
     match path.split('/').collect::<Vec<_>>()[..] {
-        [owner, repository, ..] => best_fit(appearance, &[&format!("{owner}/{repository}"), owner], room),
+        [owner, repository, ..] => best_fit(appearance, &[format!("{owner}/{repository}"), owner.to_owned()], room),
         _ => String::new(),
     }
 }
