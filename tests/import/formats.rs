@@ -79,6 +79,30 @@ fn every_span_format_gives_the_same_run() {
     }
 }
 
+#[test]
+fn an_http_span_without_a_kind_is_not_ignored() {
+    let conventional = |attempt: Attempt| attempt.with("url.full", "http://shop.test/pay").spans();
+    let spans = [conventional(lost_ack("a1", 0)), conventional(success("a2", 2_000))].concat();
+    let expected = story(otlp(&spans));
+    let without_kind = |spans: &[Span], index: usize| {
+        let mut spans = spans.to_vec();
+        spans[index].kind = "";
+        let otlp = otlp(&spans);
+        let with = |kind: &str| otlp.replace(r#""kind":"""#, &format!(r#""kind":{kind}"#));
+        let others = [jaeger_trace(&spans).to_string(), zipkin(&spans).to_string()];
+        ["null", "0", r#""SPAN_KIND_UNSPECIFIED""#].map(with).into_iter().chain(others)
+    };
+    for index in 0..spans.len() {
+        for log in without_kind(&spans, index) {
+            assert_eq!(story(&log), expected, "{log}");
+        }
+        // These client spans have only a path, so they look like a server's.
+        for log in without_kind(&duplicate(), index) {
+            assert_eq!(retryscope(&["import", "--check", "-"], &log).status, 1, "{log}");
+        }
+    }
+}
+
 fn gzip(bytes: &[u8]) -> Vec<u8> {
     let mut encoder = GzEncoder::new(Vec::new(), Compression::fast());
     encoder.write_all(bytes).unwrap();

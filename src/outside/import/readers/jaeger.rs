@@ -27,7 +27,7 @@ pub(in crate::import) fn span(members: Map<String, Value>) -> Result<SpanRecord,
         ..SpanRecord::default()
     };
     let tag = |name: &str| record.text(&[name]).unwrap_or_default().into_owned();
-    let kind = Kind::parse(&tag("span.kind")).unwrap_or_default();
+    let kind = Kind::parse(&tag("span.kind")).unwrap_or_default().unwrap_or_else(|| record.implied_kind());
     let has_failed = tag("error") == "true" || tag("otel.status_code") == "ERROR";
     record.message = tag("otel.status_description");
     record.kind = kind;

@@ -24,28 +24,27 @@ pub(in crate::import) fn span(members: Map<String, Value>) -> Result<SpanRecord,
     for mut event in span.objects("events")? {
         add_event(&mut attributes, &event.text("name")?, event.attributes("attributes")?);
     }
-    let kind = Kind::parse(&span.text("kind")?)?;
-    let mut parent = SpanId { trace: id.trace.clone(), span: hex_id(span.text("parentSpanId")?) };
-    if let [link] = span.objects("links")?.as_mut_slice()
-        && kind.receives()
-        && parent.span.is_empty()
-    {
-        let mut link = Item::with_camel_case(std::mem::take(&mut link.0));
-        parent = SpanId { trace: hex_id(link.text("traceId")?), span: hex_id(link.text("spanId")?) };
-    }
     let mut status = span.object("status")?;
-    Ok(SpanRecord {
+    let mut record = SpanRecord {
+        parent: SpanId { trace: id.trace.clone(), span: hex_id(span.text("parentSpanId")?) },
         id,
-        parent,
         name: span.text("name")?,
-        kind,
         start,
         end,
         attributes,
         has_failed: is_error(&status.text("code")?)?,
         message: status.text("message")?,
         ..SpanRecord::default()
-    })
+    };
+    record.kind = Kind::parse(&span.text("kind")?)?.unwrap_or_else(|| record.implied_kind());
+    if let [link] = span.objects("links")?.as_mut_slice()
+        && record.kind.receives()
+        && record.parent.span.is_empty()
+    {
+        let mut link = Item::with_camel_case(std::mem::take(&mut link.0));
+        record.parent = SpanId { trace: hex_id(link.text("traceId")?), span: hex_id(link.text("spanId")?) };
+    }
+    Ok(record)
 }
 
 /// An id in lower-case hex. The generic protobuf mapping writes ids in base64, which always pads 8 and 16 bytes.

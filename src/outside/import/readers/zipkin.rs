@@ -18,12 +18,12 @@ pub(in crate::import) fn span(members: Map<String, Value>) -> Result<SpanRecord,
         id,
         service: span.object("localEndpoint")?.text("serviceName")?,
         name: span.text("name")?,
-        kind: Kind::parse(&span.text("kind")?)?,
         start,
         end: microseconds(&mut span, "duration")?.map(|duration| start.saturating_add(duration)),
         attributes: span.attributes("tags")?,
         ..SpanRecord::default()
     };
+    record.kind = Kind::parse(&span.text("kind")?)?.unwrap_or_else(|| record.implied_kind());
     // The presence of the tag marks an error. Its value is the message, and may be empty.
     let error = record.text(&["error"]).filter(|error| error != "false").map(String::from);
     record.has_failed = error.is_some() || record.string(&["otel.status_code"]) == Some("ERROR");

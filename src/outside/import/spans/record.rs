@@ -23,17 +23,19 @@ pub(in crate::import) enum Kind {
 }
 
 impl Kind {
-    /// Parses OpenTelemetry's number or name, or the name that Jaeger and Zipkin use.
-    pub(in crate::import) fn parse(text: &str) -> Result<Self, Error> {
+    /// Parses OpenTelemetry's number or name, or the name that Jaeger and Zipkin use. Returns `None` if the span
+    /// states no kind.
+    pub(in crate::import) fn parse(text: &str) -> Result<Option<Self>, Error> {
         let name = text.to_ascii_lowercase();
-        Ok(match name.strip_prefix("span_kind_").unwrap_or(&name) {
-            "" | "0" | "1" | "unspecified" | "internal" => Self::Internal,
+        Ok(Some(match name.strip_prefix("span_kind_").unwrap_or(&name) {
+            "" | "0" | "unspecified" => return Ok(None),
+            "1" | "internal" => Self::Internal,
             "2" | "server" => Self::Server,
             "3" | "client" => Self::Client,
             "4" | "producer" => Self::Producer,
             "5" | "consumer" => Self::Consumer,
             _ => return Err(invalid("kind", &text.into(), "0 to 5, or a name such as SPAN_KIND_CLIENT")),
-        })
+        }))
     }
 
     /// Whether it handles a request or a message.
@@ -102,6 +104,19 @@ impl SpanRecord {
 
     pub(in crate::import) fn method(&self) -> Option<&str> {
         self.string(&["http.request.method", "http.method"]).map(keyword)
+    }
+
+    /// The kind of a span that states none. Ignoring an HTTP request could hide a write, so its attributes decide: the
+    /// conventions give a client the full URL, and a server the route or the path.
+    pub(in crate::import) fn implied_kind(&self) -> Kind {
+        let has = |names| self.string(names).is_some();
+        if self.method().is_none() {
+            Kind::Internal
+        } else if has(&["http.route"]) || (self.address().is_none() && has(&["url.path", "http.target"])) {
+            Kind::Server
+        } else {
+            Kind::Client
+        }
     }
 
     /// The URL without its scheme.
