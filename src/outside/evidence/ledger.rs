@@ -1,7 +1,20 @@
 //! Follows a run and decides which request caused which effect.
 //!
 //! A *call* is a request that the client sends; calls are indexed from 0 in sending order. A *delivery* is a call, or a
-//! copy of one, reaching the service.
+//! copy of one, reaching the service. A *task* is one intended operation, and its *account* holds the deliveries and
+//! effects of all its calls. A *doubt* is a reason why the evidence may mislead, and makes a verdict unknown.
+//!
+//! # Example
+//!
+//! A client orders a book, gets no response, and retries without a key. The lab counts the service's rows:
+//!
+//! 1. Call 0 is sent, and starts task 0. Its delivery ends, and the count has risen by one. Nothing else was in flight,
+//!    so the effect belongs to that delivery.
+//! 2. Call 1 has the same route and payload, so it joins task 0. The count rises again.
+//! 3. The account of task 0 now has two effects, and the verdict is a duplicate.
+//!
+//! If another task's delivery had been running in step 2, the effect could have been either's. The ledger would then
+//! guess, mark the account as guessed, and raise a doubt if the guess matters for the verdict.
 
 mod at_most_once;
 mod attribution;

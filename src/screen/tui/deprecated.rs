@@ -65,8 +65,18 @@ pub(super) mod picture {
 }
 
 pub(super) mod heat {
+    use ratatui::layout::Rect;
+
     use crate::search::map::Map;
     use crate::tui::maps::heat::{HeatMap, current_cell};
+    use crate::tui::maps::heat_layout::MapAreas;
+
+    /// The areas of the headline, y axis, cells, x axis, description and legend.
+    #[deprecated(note = "the layout of the map tab is not part of the API")]
+    pub fn parts(tab: Rect) -> [Rect; 6] {
+        let areas = MapAreas::new(tab);
+        [areas.headline, areas.y_axis, areas.cells, areas.x_axis, areas.description, areas.legend]
+    }
 
     #[deprecated(note = "use `HeatMap`")]
     pub type Heat = HeatMap;

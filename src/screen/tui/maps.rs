@@ -6,6 +6,7 @@
 
 mod deprecated;
 pub mod heat;
+pub(in crate::tui) mod heat_layout;
 pub mod search;
 pub mod work;
 

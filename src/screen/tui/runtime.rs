@@ -8,7 +8,7 @@ use ratatui::Frame;
 use ratatui::layout::{Position, Rect, Size};
 use retryscope_platform::input::marks_pasted_text;
 
-use super::app::{App, SaveRequest};
+use super::app::{App, SaveRequest, StatusMessage};
 use super::presenter::{Presenter, Publication};
 use super::theme::Appearance;
 use super::{ControlFlow, Program, view};
@@ -97,7 +97,7 @@ impl Program for Runtime {
         let is_second_press = self.last_key.replace(key) == Some(key);
         if flow == ControlFlow::Quit(0) && !is_second_press && self.may_be_pasted_into_talk(key) {
             self.app.overlay = None;
-            self.app.show_save_result(Ok("Press q again to quit.".to_owned()));
+            self.app.told = Some(StatusMessage::News("Press q again to quit.".to_owned()));
             flow = ControlFlow::Continue;
         }
         self.save();

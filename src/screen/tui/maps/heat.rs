@@ -1,9 +1,15 @@
-//! The map tab: the current run's outcome over two parameters.
+//! The state of the map tab, which shows how the outcome of a run depends on two of its parameters.
+//!
+//! The *current run* is the scenario that the user has open. Each *cell* of the map is that scenario with one value of
+//! the x parameter and one of the y parameter. For example, the timeout runs across and the delay of the late request
+//! runs up, so the map shows the boundary beyond which a retry causes a duplicate. The cells are simulated in the
+//! background, and the cursor selects one of them.
 
 use std::iter;
 
-use ratatui::layout::{Constraint, Layout, Rect, Size};
+use ratatui::layout::{Rect, Size};
 
+use super::heat_layout::MapAreas;
 use super::work::Task;
 use crate::model::Scenario;
 use crate::search::map::{Axis, Map, PARAMETERS, Parameter};
@@ -11,30 +17,15 @@ use crate::trace::OutcomeKind;
 use crate::tui::choice::{StepDirection, wrapping_step};
 use crate::tui::clock::ROUND;
 #[expect(deprecated, reason = "released paths")]
-pub use crate::tui::deprecated::heat::{Heat, own_place};
+pub use crate::tui::deprecated::heat::{Heat, own_place, parts};
 use crate::tui::keymap::Direction;
 use crate::tui::theme::Appearance;
 
 /// Cells computed between cancellation checks.
 const CHUNK_CELLS: usize = 256;
 
-/// Maximum columns and rows.
-const CELLS_MAX: (usize, usize) = (160, 120);
-
-/// The areas of the headline, y axis, cells, x axis, description and legend. The legend is on the right if it fits,
-/// otherwise at the bottom.
-pub fn parts(tab: Rect) -> [Rect; 6] {
-    use Constraint::{Fill, Length};
-    let has_side = tab.width >= 110;
-    let (side, bottom) = if has_side { (40, 0) } else { (0, 2) };
-    // The headline and the names of the axes, with as many blank rows as the height allows.
-    let headline = 2 + u16::from(tab.height >= 20) + u16::from(tab.height >= 26);
-    let rows = [Length(headline), Fill(1), Length(1), Length(2), Length(bottom)];
-    let [headline, middle, scale, description, bottom] = Layout::vertical(rows).areas(tab);
-    let [values, cells, _, side] = Layout::horizontal([Length(9), Fill(1), Length(1), Length(side)]).areas(middle);
-    let scale = Rect { x: cells.x, width: cells.width, ..scale };
-    [headline, values, cells, scale, description, if has_side { side } else { bottom }]
-}
+const COLUMNS_MAX: usize = 160;
+const ROWS_MAX: usize = 120;
 
 /// The current run's cell, if both of its values are on the map.
 pub fn current_cell(map: &Map) -> Option<(usize, usize)> {
@@ -45,8 +36,9 @@ pub fn current_cell(map: &Map) -> Option<(usize, usize)> {
 /// The index of the nearest axis value, unless it is more than a step away.
 fn nearest(axis: &Axis, value: u64) -> Option<usize> {
     let step = axis.values.windows(2).map(|pair| pair[0].abs_diff(pair[1])).max().unwrap_or(1);
-    let (n, off) = axis.values.iter().map(|at| at.abs_diff(value)).enumerate().min_by_key(|(_, off)| *off)?;
-    (off <= step).then_some(n)
+    let distances = axis.values.iter().map(|candidate| candidate.abs_diff(value));
+    let (index, distance) = distances.enumerate().min_by_key(|(_, distance)| *distance)?;
+    (distance <= step).then_some(index)
 }
 
 #[derive(Debug)]
@@ -55,7 +47,9 @@ pub struct HeatMap {
     pub parameters: [usize; 2],
     /// Use half-height cells, if the terminal supports colour and Unicode.
     pub fine: bool,
+    /// The background work that fills the map.
     pub task: Task<Map>,
+    /// The selected column and row, counted from the top left.
     pub cursor: (usize, usize),
 }
 
@@ -74,31 +68,27 @@ impl HeatMap {
     /// Computes a map that fills the screen.
     pub fn open(&mut self, scenario: &Scenario, screen: Size, appearance: Appearance) {
         // The bar, the tabs and the keys have a row each.
-        let [_, _, cells, ..] = parts(Rect::new(0, 0, screen.width, screen.height.saturating_sub(3)));
-        let columns = usize::from(cells.width).clamp(4, CELLS_MAX.0);
-        let rows = (usize::from(cells.height).max(3) * self.per_row(appearance)).min(CELLS_MAX.1);
-        let [x, mut y] = [(0, columns), (1, rows)].map(|(axis, cells)| {
-            let parameter = PARAMETERS[self.parameters[axis]];
-            let own = parameter.get(scenario);
-            let mut axis = Axis { parameter, values: values(&parameter, own.unwrap_or(0), cells) };
-            // Include the run's exact value, so that its cell shows its real outcome.
-            if let Some((own, index)) = own.and_then(|own| Some((own, nearest(&axis, own)?))) {
-                axis.values[index] = own;
-            }
-            axis
-        });
+        let cells = MapAreas::new(Rect::new(0, 0, screen.width, screen.height.saturating_sub(3))).cells;
+        let columns = usize::from(cells.width).clamp(4, COLUMNS_MAX);
+        let rows = (usize::from(cells.height).max(3) * self.per_row(appearance)).min(ROWS_MAX);
+        let x = axis_through(scenario, PARAMETERS[self.parameters[0]], columns);
+        let mut y = axis_through(scenario, PARAMETERS[self.parameters[1]], rows);
+        // The top row has the largest value.
         y.values.reverse();
-        let is_same =
+
+        let has_same_subject =
             |map: &&Map| map.base == *scenario && (map.x.parameter, map.y.parameter) == (x.parameter, y.parameter);
-        let known = self.task.latest.as_ref().filter(is_same);
-        if known.is_some_and(|map| (&map.x, &map.y) == (&x, &y) && !self.task.is_due()) {
+        let previous = self.task.latest.as_ref().filter(has_same_subject);
+        if previous.is_some_and(|map| (&map.x, &map.y) == (&x, &y) && !self.task.is_due()) {
             return;
         }
+
         // After a resize, keep the cursor at the same values.
-        let values = known.map(|map| (map.x.values[self.cursor.0], map.y.values[self.cursor.1]));
+        let selected_values = previous.map(|map| (map.x.values[self.cursor.0], map.y.values[self.cursor.1]));
         let mut map = Map::new(scenario.clone(), x, y);
-        let previous_cursor = values.and_then(|(x, y)| Some((nearest(&map.x, x)?, nearest(&map.y, y)?)));
-        self.cursor = previous_cursor.or(current_cell(&map)).unwrap_or((0, map.y.values.len() - 1));
+        let selected_cell = selected_values.and_then(|(x, y)| Some((nearest(&map.x, x)?, nearest(&map.y, y)?)));
+        let bottom_left = (0, map.y.values.len() - 1);
+        self.cursor = selected_cell.or(current_cell(&map)).unwrap_or(bottom_left);
         self.task.start(Some(map.clone()), move |publisher| {
             while map.advance(CHUNK_CELLS) && publisher.publish(map.clone(), map.progress()) {}
             publisher.publish(map.clone(), map.progress());
@@ -127,50 +117,68 @@ impl HeatMap {
     /// The scenario under the cursor.
     pub fn chosen(&self) -> Option<Scenario> {
         let map = self.task.latest.as_ref()?;
-        let x = &map.x;
-        let y = &map.y;
-        let own = &map.base;
-        let is_own = [(x, self.cursor.0), (y, self.cursor.1)]
-            .into_iter()
-            .all(|(axis, n)| axis.parameter.get(own) == Some(axis.values[n]));
-        Some(if is_own { own.clone() } else { map.scenario(self.cursor.0, self.cursor.1) })
+        let (column, row) = self.cursor;
+        let has_current_value = |axis: &Axis, index: usize| axis.parameter.get(&map.base) == Some(axis.values[index]);
+        // The current run keeps its name and description, which the scenario of any other cell loses.
+        let is_current_run = has_current_value(&map.x, column) && has_current_value(&map.y, row);
+        Some(if is_current_run { map.base.clone() } else { map.scenario(column, row) })
     }
 
     /// Cycles the parameter of the x (0) or y (1) axis, skipping the other axis's and any that do not apply.
-    pub fn turn(&mut self, axis: usize, way: StepDirection) {
-        let Some(Map { base, .. }) = &self.task.latest else { return };
-        let other = self.parameters[1 - axis];
-        let turns = iter::successors(Some(self.parameters[axis]), |n| Some(wrapping_step(*n, PARAMETERS.len(), way)));
-        let mut turns = turns.skip(1).take(PARAMETERS.len());
-        self.parameters[axis] =
-            turns.find(|n| *n != other && matters(&PARAMETERS[*n], base)).unwrap_or(self.parameters[axis]);
+    pub fn turn(&mut self, axis: usize, direction: StepDirection) {
+        let Some(map) = &self.task.latest else { return };
+        let on_other_axis = self.parameters[1 - axis];
+        let step = |index: &usize| Some(wrapping_step(*index, PARAMETERS.len(), direction));
+        let mut candidates = iter::successors(Some(self.parameters[axis]), step).skip(1).take(PARAMETERS.len());
+        if let Some(next) = candidates.find(|index| *index != on_other_axis && applies(&PARAMETERS[*index], &map.base))
+        {
+            self.parameters[axis] = next;
+        }
     }
 }
 
-/// Whether the parameter applies to the scenario.
-fn matters(parameter: &Parameter, scenario: &Scenario) -> bool {
-    let [one, other] = [0, 1].map(|more| {
-        let mut scenario = scenario.clone();
-        parameter.set(&mut scenario, parameter.range.0 + more);
-        scenario
-    });
-    one != other
+/// A parameter applies to a scenario if two of its values give different scenarios.
+fn applies(parameter: &Parameter, scenario: &Scenario) -> bool {
+    let with_value = |value| {
+        let mut changed = scenario.clone();
+        parameter.set(&mut changed, value);
+        changed
+    };
+    let minimum = parameter.range.0;
+    with_value(minimum) != with_value(minimum + 1)
 }
 
-/// Evenly spaced round values from the minimum to somewhat beyond `own`.
-pub fn values(parameter: &Parameter, own: u64, cells: usize) -> Vec<u64> {
+/// An axis of round values that includes the scenario's exact value, so that the current run's cell shows its real outcome.
+fn axis_through(scenario: &Scenario, parameter: Parameter, cells: usize) -> Axis {
+    let current_value = parameter.get(scenario);
+    let mut axis = Axis { parameter, values: values(&parameter, current_value.unwrap_or(0), cells) };
+    if let Some(value) = current_value
+        && let Some(index) = nearest(&axis, value)
+    {
+        axis.values[index] = value;
+    }
+    axis
+}
+
+/// At most `cells` evenly spaced round values, from the parameter's minimum to a third beyond `current_value`.
+pub fn values(parameter: &Parameter, current_value: u64, cells: usize) -> Vec<u64> {
+    const HOUR_MS: u64 = 3_600_000;
     let cells = cells.max(2) as u64;
+    let (minimum, maximum) = parameter.range;
     let default_end = default_axis_end(parameter);
-    // Leave an extreme value off the scale.
-    let reach = if own > default_end * 100 { default_end } else { default_end.max(own + own / 3) };
-    let needed = reach.div_ceil(cells - 1);
+    // An extreme value stays off the scale, because it would push everything of interest into the first cell.
+    let is_extreme = current_value > default_end * 100;
+    let end = if is_extreme { default_end } else { default_end.max(current_value + current_value / 3) };
+    let smallest_step = end.div_ceil(cells - 1);
     let step = if parameter.is_span {
-        ROUND.into_iter().find(|step| *step >= needed).unwrap_or_else(|| needed.div_ceil(3_600_000) * 3_600_000)
+        let round_step = ROUND.into_iter().find(|step| *step >= smallest_step);
+        round_step.unwrap_or_else(|| smallest_step.next_multiple_of(HOUR_MS))
     } else {
-        needed.max(1)
+        smallest_step.max(1)
     };
-    let first = if parameter.is_span && parameter.range.0 > 0 { step } else { parameter.range.0 };
-    (0..cells).map(|n| first + n * step).take_while(|value| *value <= parameter.range.1).collect()
+    // A duration that cannot be zero starts at the first round value.
+    let first = if parameter.is_span && minimum > 0 { step } else { minimum };
+    (0..cells).map(|index| first + index * step).take_while(|value| *value <= maximum).collect()
 }
 
 /// The default end of an axis. Durations are in milliseconds.
@@ -198,13 +206,13 @@ mod tests {
     fn values_are_round_and_reach_the_run() {
         for parameter in PARAMETERS {
             for cells in [4, 14, 60, 120] {
-                let own = parameter.get(&late()).unwrap_or(0);
-                let values = values(&parameter, own, cells);
+                let current = parameter.get(&late()).unwrap_or(0);
+                let values = values(&parameter, current, cells);
                 assert!(values.windows(2).all(|pair| pair[0] < pair[1]), "{} {values:?}", parameter.name);
                 let (least, most) = parameter.range;
                 assert!(values.iter().all(|value| (least..=most).contains(value)), "{} {values:?}", parameter.name);
-                let reaches = values.last().is_some_and(|last| *last >= own) || own > 100_000_000;
-                assert!(reaches, "{} {own} {values:?}", parameter.name);
+                let reaches = values.last().is_some_and(|last| *last >= current) || current > 100_000_000;
+                assert!(reaches, "{} {current} {values:?}", parameter.name);
             }
         }
     }

@@ -21,7 +21,8 @@ use crate::model::text::width;
 use crate::search::map::{self, Map};
 use crate::trace::{OutcomeKind, Trace};
 use crate::tui::app::App;
-use crate::tui::maps::heat::{HeatMap, current_cell, parts};
+use crate::tui::maps::heat::{HeatMap, current_cell};
+use crate::tui::maps::heat_layout::MapAreas;
 use crate::tui::theme::{Appearance, Glyph, StyleRole};
 use crate::tui::view::chrome;
 use crate::tui::view::lines::{
@@ -38,7 +39,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) -> Rect {
     let appearance = app.appearance();
     let heat = &app.evidence.heat;
     let Some(map) = &heat.task.latest else { return Rect::ZERO };
-    let [headline, values, cells, scale, words, symbols] = parts(area);
+    let MapAreas { headline, y_axis, cells, x_axis, description, legend: legend_area } = MapAreas::new(area);
     if let Some(kinds) = heat.uniform_outcomes() {
         if !heat.task.is_whole() {
             return Rect::ZERO;
@@ -56,10 +57,10 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) -> Rect {
     } else {
         draw_halves(frame, cells, appearance, heat, map);
     }
-    draw_y_axis(frame, values, appearance, heat, map);
-    draw_x_axis(frame, scale, appearance, heat, map);
-    paragraph(frame, words, &describe_cell(appearance, heat, map, app.evidence_run().as_ref(), columns_in(area)));
-    paragraph(frame, symbols, &legend(appearance, map, symbols, symbols.y < words.y));
+    draw_y_axis(frame, y_axis, appearance, heat, map);
+    draw_x_axis(frame, x_axis, appearance, heat, map);
+    paragraph(frame, description, &describe_cell(appearance, heat, map, app.evidence_run().as_ref(), columns_in(area)));
+    paragraph(frame, legend_area, &legend(appearance, map, legend_area, legend_area.y < description.y));
     Rect::ZERO
 }
 
