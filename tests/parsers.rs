@@ -1,5 +1,8 @@
 //! The work of our parsers grows in proportion to their input. It is counted in allocated bytes, never in time.
 //!
+//! A seed is a pattern. Text between two `¦` is repeated, so that a short pattern stands for a long input: `¦[¦1¦]¦`
+//! is a deeply nested array. `␊`, `␍` and `␛` stand for the control characters, so that a seed fits on one line.
+//!
 //! This is a program of its own, because the counter replaces the allocator.
 
 #[expect(unreachable_pub, reason = "it is also the library of the fuzz targets")]
@@ -8,11 +11,50 @@ mod checks;
 #[path = "core/effort.rs"]
 mod effort;
 
-use checks::{GROWTH_BYTES_MIN, Parser};
+use checks::{FIXED_BYTES, Parser};
 use proptest::prelude::*;
 use proptest::sample::Index;
-use proptest::test_runner::{Config, RngSeed, TestRunner};
+use proptest::test_runner::{Config, TestRunner};
 use serde_json::json;
+
+/// The length of a pattern's first expansion. A shorter shell line may rerun a script many times before it reaches the
+/// limit on that, so its work can grow faster than its length.
+const SHORT_BYTES: usize = 2 << 10;
+/// How many times longer a pattern's second expansion is than its first.
+const SCALE: u64 = 8;
+
+/// Panics if the parser breaks a rule on the pattern, or if its work grows faster than the input.
+fn check_growth(parser: &Parser, pattern: &str) {
+    let parts = parts(pattern);
+    let repeated_bytes: usize = parts.iter().skip(1).step_by(2).map(String::len).sum();
+    if repeated_bytes == 0 {
+        parser.check_input(parts.concat().as_bytes());
+        return;
+    }
+    let repeats = SHORT_BYTES.div_ceil(repeated_bytes);
+    let short = parser.check_input(expand(&parts, repeats).as_bytes());
+    let long = parser.check_input(expand(&parts, repeats * usize::try_from(SCALE).unwrap()).as_bytes());
+    // Linear work grows 8 times, or up to 16 times if a buffer doubles. Quadratic work grows 64 times.
+    assert!(long <= 3 * SCALE * short + FIXED_BYTES, "allocated {short} bytes, and {long} for {SCALE} times the input");
+}
+
+/// The parts of a pattern. Every second one is repeated.
+fn parts(pattern: &str) -> Vec<String> {
+    pattern.replace('␊', "\n").replace('␍', "\r").replace('␛', "\x1b").split('¦').map(str::to_owned).collect()
+}
+
+/// A `№` in a repeated part becomes the number of the repeat, which gives different names.
+fn expand(parts: &[String], repeats: usize) -> String {
+    let mut input = String::new();
+    for (index, part) in parts.iter().enumerate() {
+        if index % 2 == 0 {
+            input.push_str(part);
+        } else {
+            input.extend((0..repeats).map(|number| part.replace('№', &number.to_string())));
+        }
+    }
+    input
+}
 
 /// Checks each seed, and then seeds in which a random part is repeated.
 fn check_seeds(parser: &Parser, seeds: &'static str) {
@@ -20,7 +62,7 @@ fn check_seeds(parser: &Parser, seeds: &'static str) {
     for seed in &seeds {
         // Shown only if the test fails.
         println!("{seed}");
-        parser.check(seed.as_bytes(), GROWTH_BYTES_MIN);
+        check_growth(parser, seed);
     }
     let patterns = (prop::sample::select(seeds), any::<Index>(), 1..12_usize).prop_map(|(seed, start, length)| {
         let mut letters: Vec<char> = seed.chars().filter(|letter| *letter != '¦').collect();
@@ -29,14 +71,9 @@ fn check_seeds(parser: &Parser, seeds: &'static str) {
         letters.insert(start, '¦');
         String::from_iter(letters)
     });
-    let config = Config {
-        cases: effort::count(100),
-        rng_seed: RngSeed::Fixed(1),
-        failure_persistence: None,
-        ..Config::default()
-    };
+    let config = Config { cases: effort::count(100), failure_persistence: None, ..Config::default() };
     let result = TestRunner::new(config).run(&patterns, |pattern| {
-        parser.check(pattern.as_bytes(), GROWTH_BYTES_MIN);
+        check_growth(parser, &pattern);
         Ok(())
     });
     result.unwrap();

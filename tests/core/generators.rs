@@ -7,7 +7,7 @@ pub(crate) mod effort;
 use proptest::prelude::*;
 use proptest::sample::{select, subsequence};
 use proptest::strategy::Strategy as Generate;
-use proptest::test_runner::{RngAlgorithm, RngSeed};
+use proptest::test_runner::RngAlgorithm;
 use retryscope::model::contract::{
     Contract, InProgress, KeyRecording, Keys, Mismatch, ReadPath, Reads, Repeat, Retention, StoredOutcomes,
     UnfinishedKey,
@@ -257,16 +257,14 @@ pub(crate) fn run(scenario: &Scenario) -> Trace {
     simulate(scenario).expect("generated scenarios stay small")
 }
 
-/// `cases` is the number for a thorough run. Every run tries the same cases, unless `PROPTEST_RNG_SEED` selects others.
+/// `cases` is the number for a thorough run. `.cargo/config.toml` fixes the seed.
 ///
 /// `prop_oneof!` seeds a generator per choice, so one that is cheap to seed halves the run time.
 pub(crate) fn times(cases: u32) -> ProptestConfig {
-    let usual = ProptestConfig::default();
     ProptestConfig {
         cases: effort::count(cases),
         failure_persistence: None,
         rng_algorithm: RngAlgorithm::XorShift,
-        rng_seed: if usual.rng_seed == RngSeed::Random { RngSeed::Fixed(1) } else { usual.rng_seed },
-        ..usual
+        ..ProptestConfig::default()
     }
 }

@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 
 use crate::formats::zipkin;
 use crate::spans::{INSERT, lost_ack, otlp, query, span, tool};
-use crate::support::{call, fixture, seeded};
+use crate::support::{call, fixture};
 use crate::transcript_formats::samples;
 
 static LOGS: LazyLock<Vec<String>> = LazyLock::new(|| {
@@ -56,7 +56,7 @@ fn odd_values() -> impl Strategy<Value = Value> {
 }
 
 proptest! {
-    #![proptest_config(seeded(600))]
+    #![proptest_config(crate::generators::times(600))]
 
     #[test]
     fn bytes_may_be_changed_or_cut(log: Index, edits in prop::collection::vec(any::<(Index, u8)>(), 0..4), cut: Option<Index>) {

@@ -6,7 +6,7 @@ use retryscope::import::Analysis;
 use serde_json::Value;
 
 use crate::spans::{Attempt, INSERT, Span, lost_ack, otlp, span, success};
-use crate::support::{analyze, fixture, seeded, tally};
+use crate::support::{analyze, fixture, tally};
 use crate::transcript_formats::samples;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -165,7 +165,7 @@ fn unrelated_traffic() -> impl Strategy<Value = Vec<Span>> {
 }
 
 proptest! {
-    #![proptest_config(seeded(200))]
+    #![proptest_config(crate::generators::times(200))]
 
     #[test]
     fn a_verdict_never_contradicts_the_real_count(story in stories()) {
@@ -220,7 +220,7 @@ proptest! {
 }
 
 proptest! {
-    #![proptest_config(seeded(12))]
+    #![proptest_config(crate::generators::times(12))]
 
     #[test]
     fn the_order_of_keys_changes_nothing(seed: u64) {

@@ -14,7 +14,7 @@ use retryscope::trace::{EventKind, Observed, Trace};
 use serde_json::Value;
 
 use crate::generators::{effort, run, sensible};
-use crate::support::{analyze, analyze_with, assert_contains, import_json, retryscope, seeded, stdout, tally, text};
+use crate::support::{analyze, analyze_with, assert_contains, import_json, retryscope, stdout, tally, text};
 
 fn preset(strategy: &str, fault: &str) -> Scenario {
     Scenario::new(Strategy::preset(strategy).unwrap(), Fault::preset(fault).unwrap())
@@ -42,7 +42,7 @@ fn each_of_the_16_runs_keeps_its_result() {
 }
 
 proptest! {
-    #![proptest_config(seeded(300))]
+    #![proptest_config(crate::generators::times(300))]
 
     #[test]
     fn any_run_keeps_its_effects(scenario in sensible().prop_filter("one task", |scenario| scenario.tasks().len() == 1)) {

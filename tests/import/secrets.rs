@@ -7,7 +7,7 @@ use retryscope::trace::record::to_text;
 use serde_json::{Value, json};
 
 use crate::spans::{otlp, span};
-use crate::support::{Scratch, analyze, analyze_with, assert_contains, retryscope, seeded, stdout};
+use crate::support::{Scratch, analyze, analyze_with, assert_contains, retryscope, stdout};
 use crate::transcripts::{TIMEOUT, call, chat, retried};
 
 /// The text, the JSON and the record of a log's finding.
@@ -160,7 +160,7 @@ fn saved_files_are_masked_unless_secrets_are_asked_for() {
 }
 
 proptest! {
-    #![proptest_config(seeded(2_000))]
+    #![proptest_config(crate::generators::times(2_000))]
 
     #[test]
     fn no_text_stops_the_masking(parts in prop::collection::vec(prop::sample::select(vec![

@@ -4,7 +4,7 @@ use proptest::prelude::*;
 use serde_json::{Value, json};
 
 use crate::generators::effort;
-use crate::support::{analyze, seeded, verdicts};
+use crate::support::{analyze, verdicts};
 
 const TIMEOUT: &str = "Command timed out after 2m 0.0s";
 const POST: &str = "curl -s -d item=tea https://shop.test/orders";
@@ -223,7 +223,7 @@ fn a_line_that_is_huge_or_invalid_still_shows_its_write() {
 }
 
 proptest! {
-    #![proptest_config(seeded(512))]
+    #![proptest_config(crate::generators::times(512))]
 
     #[test]
     fn no_line_stops_the_import(parts in prop::collection::vec(prop::sample::select(vec![

@@ -5,7 +5,6 @@ use std::io::Write as _;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
-use proptest::test_runner::{Config as ProptestConfig, RngSeed};
 use retryscope::import::{Analysis, Importer, Options};
 use serde_json::{Value, json};
 
@@ -158,10 +157,4 @@ pub(crate) fn lost_responses(count: u64, key: &str) -> String {
         call(&index.to_string(), &json!({"task": "a", "key": key}), &steps)
     };
     (0..count).map(attempt).collect()
-}
-
-/// A configuration for `cases` cases in a thorough run, with a fixed seed. Set `PROPTEST_RNG_SEED` to try others.
-pub(crate) fn seeded(cases: u32) -> ProptestConfig {
-    let config = crate::generators::times(cases);
-    if config.rng_seed == RngSeed::Random { ProptestConfig { rng_seed: RngSeed::Fixed(1), ..config } } else { config }
 }

@@ -2,24 +2,45 @@
 
 use serde_json::{Value, json};
 
-use crate::evidence::reader::{self, Call, Input};
+use crate::evidence::reader::{self, Call, Input, Kind};
 use crate::http::sse;
 
-/// Reads `text` in each form in which a response arrives. Returns for each whether it is an error.
-pub fn read_response(text: &str) -> Vec<bool> {
-    let body: Value = serde_json::from_str(text).unwrap_or_else(|_| text.into());
-    let tool_result = json!({"id": 1, "result": {"content": [{"type": "text", "text": text}]}});
-    // Some rules compare the response with the call's own arguments.
-    let arguments = json!({"title": "Login timed out", "body": body});
-    let call = Call { tool: Some("create_issue"), arguments: Some(&arguments), ..Call::default() };
+/// Reads `text` in each form in which a response arrives without an error flag.
+pub fn read_response(text: &str) {
+    let body = body_of(text);
+    let tool_result = tool_result(text, false);
     let inputs = [
         Input::Http { status: 200, body: Some(&body) },
         Input::Rpc(&body),
         Input::Rpc(&tool_result),
-        Input::Logged { text, is_error: true },
-        Input::ClientError(text),
+        Input::Logged { text, is_error: false },
     ];
-    inputs.into_iter().map(|input| reader::read(input, call).kind.is_error()).collect()
+    for input in inputs {
+        std::hint::black_box(kind_of(input, &body));
+    }
+}
+
+/// Whether `text` is read as a success in any form in which the protocol flags it as an error.
+pub fn reads_flagged_error_as_success(text: &str) -> bool {
+    let body = body_of(text);
+    let tool_result = tool_result(text, true);
+    let inputs = [Input::Rpc(&tool_result), Input::Logged { text, is_error: true }, Input::ClientError(text)];
+    inputs.into_iter().any(|input| kind_of(input, &body) == Kind::Success)
+}
+
+fn body_of(text: &str) -> Value {
+    serde_json::from_str(text).unwrap_or_else(|_| text.into())
+}
+
+fn tool_result(text: &str, is_error: bool) -> Value {
+    json!({"id": 1, "result": {"isError": is_error, "content": [{"type": "text", "text": text}]}})
+}
+
+fn kind_of(input: Input<'_>, body: &Value) -> Kind {
+    // Some rules compare the response with the call's own arguments, or with the tool's schema.
+    let arguments = json!({"title": "Login timed out", "body": body});
+    let output_schema = body.get("outputSchema");
+    reader::read(input, Call { tool: Some("create_issue"), arguments: Some(&arguments), output_schema }).kind
 }
 
 /// The programs that write in a shell line.

@@ -1,3 +1,5 @@
 #![no_main]
 
-libfuzzer_sys::fuzz_target!(|input: &[u8]| retryscope_fuzz::EVENTS.check(input, 2048));
+libfuzzer_sys::fuzz_target!(|input: &[u8]| {
+    retryscope_fuzz::EVENTS.check_input(input);
+});

@@ -1,3 +1,5 @@
 #![no_main]
 
-libfuzzer_sys::fuzz_target!(|input: &[u8]| retryscope_fuzz::RESPONSE.check(input, 256));
+libfuzzer_sys::fuzz_target!(|input: &[u8]| {
+    retryscope_fuzz::RESPONSE.check_input(input);
+});
