@@ -114,6 +114,10 @@ fn documented_counts_are_current() {
     for name in Contract::names() {
         assert!(contracts.contains(&format!("`{name}`")), "docs/reference/contracts.md does not list {name}");
     }
+    let scenarios = read("docs/reference/scenarios.md");
+    for name in Fault::names() {
+        assert!(scenarios.contains(&format!("\n| `{name}` |")), "docs/reference/scenarios.md has no row for {name}");
+    }
     assert_eq!(retryscope::advise::questions().len(), 10, "the help and docs say that there are ten questions");
 }
 

@@ -85,16 +85,6 @@ def client_table(client: Client, results: Results) -> str:
     return f"\n## {client.name}\n\n" + "\n".join(rows) + "\n"
 
 
-def overview_rows(client: Client, results: Results) -> str:
-    rows = ""
-    for mode, settings in client.modes.items():
-        duplicates = [run for run in results[mode] if run["charges"] > 1]
-        faults = ", ".join(f"`{run['fault']}`" for run in duplicates) or "none"
-        quiet = sum(run["report"] == "completed" for run in duplicates)
-        rows += f"| {client.name} | {settings} | {faults} | {quiet} |\n"
-    return rows
-
-
 def portable(text: str) -> str:
     """Removes the versions of programs that come with the machine."""
     return re.sub(r"(Chromium|Java|OkHttp|curl|HAProxy|nginx) [0-9.]+", r"\1", text)
@@ -112,24 +102,22 @@ def single_run_section(pool: ThreadPoolExecutor, cases: list[SingleRun]) -> str:
     return "\n".join(["", header, *rows, "", ""])
 
 
-def all_faults_sections(pool: ThreadPoolExecutor) -> list[str]:
+def all_faults_section(pool: ThreadPoolExecutor) -> str:
     tested = clients()
     jobs = [{mode: pool.submit(measure_mode, client, mode) for mode in client.modes} for client in tested]
     measured = [{mode: job.result() for mode, job in modes.items()} for modes in jobs]
-    overview = "| client | settings | duplicate under | of these, reported `completed` |\n|---|---|---|--:|\n"
     tables = ""
     for client, first in zip(tested, measured, strict=True):
         results = measure_client(client) if needs_rerun(client_table(client, first)) else first
-        overview += overview_rows(client, results)
         tables += client_table(client, results)
-    return [f"\n{overview}\n", f"{tables}\n"]
+    return f"{tables}\n"
 
 
 def main() -> None:
     with ThreadPoolExecutor(CONCURRENCY) as pool:
         list(pool.map(check_checkout, CHECKOUTS))
         sections = [single_run_section(pool, cases) for cases in (single_calls(), single_tasks())]
-        sections += all_faults_sections(pool)
+        sections.append(all_faults_section(pool))
     if UPDATE and re.search(r"\| 0 \| never|, 0 attempts", "".join(sections)):
         sys.exit("A client sent no request, so it probably did not start. The pages were not changed.")
     for page in PAGES:

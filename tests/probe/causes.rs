@@ -54,6 +54,6 @@ fn the_text_shows_a_cause_once_and_the_progress_has_an_estimate() {
     assert_eq!(run.stdout.matches("Usual cause").count(), 1, "{}", run.stdout);
     let words = run.stdout.split_whitespace().collect::<Vec<_>>().join(" ");
     assert!(words.contains(&format!("{} {}", recipe::SUMMARY, recipe::NEXT_STEP)), "{}", run.stdout);
-    assert!(run.stdout.contains("Also fails:  concurrent, ") && run.stdout.lines().count() < 40, "{}", run.stdout);
+    assert!(run.stdout.contains("Also fails:  concurrent, ") && run.stdout.lines().count() <= 36, "{}", run.stdout);
     assert!(run.stderr.contains("3 of 8: concurrent, about "), "{}", run.stderr);
 }

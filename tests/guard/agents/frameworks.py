@@ -1,6 +1,6 @@
 """Runs opencode and pydantic-ai with and without the guard, against a scripted model on loopback and server.mjs.
 
-Usage: frameworks.py PROGRAM SCRATCH_FOLDER DOCS_PAGE
+Usage: frameworks.py PROGRAM SCRATCH_FOLDER
 """
 
 import asyncio
@@ -21,7 +21,7 @@ from pydantic_ai.mcp import MCPToolset
 from pydantic_ai.models.openai import OpenAIChatModel
 from pydantic_ai.providers.openai import OpenAIProvider
 
-PROGRAM, SCRATCH, PAGE = sys.argv[1], Path(sys.argv[2]), Path(sys.argv[3])
+PROGRAM, SCRATCH = sys.argv[1], Path(sys.argv[2])
 HERE = Path(__file__).parent
 TIMEOUT_S = 20
 
@@ -30,16 +30,21 @@ class Script(NamedTuple):
     """The model sends each text, whatever the results are."""
 
     texts: list[str]
+    # The effects of opencode without and with the guard, and then those of pydantic-ai.
+    expected: list[str]
     # The server's error after the first effect.
     error: str = ""
     is_first_slow: bool = False
 
 
 SCRIPTS = {
-    "Eight deliberate calls": Script(["ping"] * 4 + ["a", "b", "a", "b"]),
-    "Ordinary error, corrected call": Script(["Helo", "Hello"], error="Unknown word"),
-    "Ordinary error after the commit, identical retry": Script(["Hello"] * 2, error="Receipt template not found"),
-    "Timeout, identical retry": Script(["Hello"] * 2, is_first_slow=True),
+    "Eight deliberate calls": Script(["ping"] * 4 + ["a", "b", "a", "b"], ["8", "8", "8", "8"]),
+    # The server also counts the call that ends in an error.
+    "Ordinary error, corrected call": Script(["Helo", "Hello"], ["2", "2", "2", "2"], error="Unknown word"),
+    "Ordinary error after the commit, identical retry": Script(
+        ["Hello"] * 2, ["2", "1", "2", "1, run ends"], error="Receipt template not found"
+    ),
+    "Timeout, identical retry": Script(["Hello"] * 2, ["2", "1", "2", "1"], is_first_slow=True),
 }
 
 
@@ -127,15 +132,14 @@ def cell(client: Callable[[str, list[str], Path], bool], script: Script, is_guar
 
 
 def main() -> None:
-    missing = []
+    failures = []
     for name, script in SCRIPTS.items():
         cells = [cell(client, script, is_guarded) for client in [opencode, pydantic_ai] for is_guarded in [False, True]]
-        row = f"| {name} | {' | '.join(cells)} |"
-        if row not in PAGE.read_text():
-            missing.append(f"{PAGE} lacks the row {row}")
-    if missing:
-        sys.exit("\n".join(missing))
-    print(f"opencode and pydantic-ai match {PAGE}.")
+        if cells != script.expected:
+            failures.append(f"{name}: expected {script.expected}, found {cells}")
+    if failures:
+        sys.exit("\n".join(failures))
+    print("opencode and pydantic-ai have the expected effects.")
 
 
 main()

@@ -141,12 +141,40 @@ fn an_alternative_acts_like_its_key_on_every_screen() {
     }
 }
 
+/// The words in which the help of two opposite keys differs.
+const OPPOSITES: &[(&str, &str)] = &[
+    ("next", "previous"),
+    ("forward", "back"),
+    ("first", "last"),
+    ("right", "left"),
+    ("down", "up"),
+    ("faster", "slower"),
+    ("finer", "coarser"),
+    ("add", "remove"),
+];
+
+/// The help of two opposite keys as one text, such as "next / previous item".
+fn paired_help(first: &str, second: &str) -> Option<String> {
+    let (word, opposite) =
+        OPPOSITES.iter().find(|(word, opposite)| first != second && first.replacen(word, opposite, 1) == second)?;
+    Some(first.replacen(word, &format!("{word} / {opposite}"), 1))
+}
+
+/// Opposite keys that follow each other share a row.
 fn markdown_table<'a>(title: &str, rows: impl Iterator<Item = (&'a str, &'a str)>) -> String {
+    // A pipe ends a cell even inside a code span.
+    let code =
+        |keys: &str| keys.split(' ').map(|key| format!("`{}`", key.replace('|', "\\|"))).collect::<Vec<_>>().join(", ");
     let mut table = format!("\n| {} | |\n|---|---|\n", crate::model::text::capital(title));
-    for (keys, help) in rows {
-        // A pipe ends a cell even inside a code span.
-        let keys: Vec<String> = keys.split(' ').map(|key| format!("`{}`", key.replace('|', "\\|"))).collect();
-        writeln!(table, "| {} | {help} |", keys.join(", ")).unwrap();
+    let mut rows = rows.peekable();
+    while let Some((keys, help)) = rows.next() {
+        let pair = rows.peek().and_then(|(other_keys, other_help)| Some((*other_keys, paired_help(help, other_help)?)));
+        if let Some((other_keys, help)) = pair {
+            rows.next();
+            writeln!(table, "| {} / {} | {help} |", code(keys), code(other_keys)).unwrap();
+        } else {
+            writeln!(table, "| {} | {help} |", code(keys)).unwrap();
+        }
     }
     table
 }
