@@ -100,6 +100,35 @@ fn two_agents_are_named_on_their_rows() {
 }
 
 #[test]
+fn an_operation_id_gives_way_to_the_words_after_it() {
+    let scenario = |id: &str| {
+        let strategy = r#"{"key": "none", "verify": "look-alike", "timeout": "90s",
+            "transport": {"timeout": "20s", "retries": 1, "backoff": "1s", "repeatsKey": true}}"#;
+        let task = |number: u8| format!(r#"{{"id": "{id}{number}", "tool": "pay", "args": {{"n": {number}}}}}"#);
+        let file = format!(
+            r#"{{"task": {}, "strategy": {strategy}, "fault": [{{"down": {{"from": "0s", "until": "30s", "sees": "nothing"}}}}],
+                "others": [{{"startsAt": "1s", "task": {}}}]}}"#,
+            task(7),
+            task(8)
+        );
+        Scenario::from_json(&file).expect("a scenario")
+    };
+    for (id, ending) in [("task-4", "…-47"), ("invoice-", "…e-7")] {
+        let mut app = at_end(&scenario(id));
+        let mut entries = BTreeSet::new();
+        for at in super::motion::stops(&app) {
+            app.set_clock(at);
+            entries.extend(Stage::of(&app, (60, 18)).agent());
+        }
+        assert!(entries.iter().all(|entry| !entry.ends_with('…')), "{entries:#?}");
+        for words in ["SDK timeout", "timed out", "not found"] {
+            assert!(entries.iter().any(|entry| entry.starts_with(ending) && entry.ends_with(words)), "{entries:#?}");
+        }
+        assert!(entries.iter().any(|entry| entry.starts_with(&format!("{id}7 sends"))), "{entries:#?}");
+    }
+}
+
+#[test]
 fn an_honest_unknown_is_shown_as_a_right_answer() {
     let app = at_end(&case("18"));
     let shown = screen(&app);

@@ -80,10 +80,17 @@ fn assert_dated_truly(trace: &Trace, stage: &Stage) {
 fn assert_names_unique(stage: &Stage) {
     let arrival = Regex::new(r" ([^─━│┃]*\d[^─━│┃]*) [─━]*▶$").expect("a pattern");
     let mut names = BTreeSet::new();
-    for found in stage.rows.iter().filter_map(|row| arrival.captures(&row.in_flight)) {
+    for row in &stage.rows {
+        let Some(found) = arrival.captures(&row.in_flight) else { continue };
         let name = found[1].trim();
+        // An arrow that starts in its own row has its operation ID beside it, in the Agent column.
+        let sender = row
+            .agent
+            .split(' ')
+            .next()
+            .filter(|word| word.starts_with("task-") && row.in_flight.starts_with(['─', '━']));
         // A column that has no room for the request's name shows only its agent.
-        assert!(!name.contains(' ') || names.insert(name.to_owned()), "{name}\n{}", stage.screen);
+        assert!(!name.contains(' ') || names.insert((sender, name.to_owned())), "{name}\n{}", stage.screen);
     }
 }
 

@@ -16,6 +16,8 @@ pub(super) struct Label {
 struct Field {
     /// Alternative texts, longest first.
     forms: Vec<String>,
+    /// Replaces the forms, but only if a required field would otherwise be cut.
+    last_resort: Option<String>,
     style: Style,
     /// 0 for a field that is always shown. Of the others, lower ranks get their room first.
     rank: u8,
@@ -40,7 +42,15 @@ impl Label {
     pub(super) fn with_styled(mut self, rank: u8, style: Style, forms: impl IntoIterator<Item: Into<String>>) -> Self {
         let forms: Vec<String> = forms.into_iter().map(Into::into).filter(|form| !form.is_empty()).collect();
         if !forms.is_empty() {
-            self.fields.push(Field { forms, style, rank });
+            self.fields.push(Field { forms, last_resort: None, style, rank });
+        }
+        self
+    }
+
+    /// Gives the latest field a form that is used only to keep the required fields whole. Later fields give way first.
+    pub(super) fn or_as_last_resort(mut self, text: impl Into<String>) -> Self {
+        if let Some(field) = self.fields.last_mut() {
+            field.last_resort = Some(text.into());
         }
         self
     }
@@ -59,8 +69,15 @@ impl Label {
     }
 
     /// As many fields as fit, each as long as possible. Only a required field is ever cut.
-    pub(super) fn fit(self, columns: u16) -> LineBuilder {
+    pub(super) fn fit(mut self, columns: u16) -> LineBuilder {
         let columns = usize::from(columns);
+        for index in (0..self.fields.len()).rev() {
+            if self.required_columns() > columns
+                && let Some(text) = self.fields[index].last_resort.take()
+            {
+                self.fields[index].forms = vec![text];
+            }
+        }
         let (chosen, spare) = self.choose(columns);
         let shown = chosen.iter().flatten().count();
         // Two spaces separate fields better, if there is room to spare.
@@ -77,6 +94,12 @@ impl Label {
                 .styled_text(if width(&text) > room { cut(self.appearance, &text, room) } else { text }, field.style);
         }
         line
+    }
+
+    /// The width of the required fields in their shortest forms, with a space between them.
+    fn required_columns(&self) -> usize {
+        let shortest = self.fields.iter().filter(|field| field.rank == 0).filter_map(|field| field.forms.last());
+        shortest.map(|text| width(text) + 1).sum::<usize>().saturating_sub(1)
     }
 
     /// The index of each field's form, and the columns that remain.

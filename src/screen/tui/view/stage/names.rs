@@ -12,16 +12,25 @@ use crate::tui::wording::operation_of;
 const FULL_NAMES_FROM: u16 = 34;
 /// The fewest and the most columns of an operation ID.
 const ID_COLUMNS: std::ops::RangeInclusive<usize> = 7..=24;
+/// The columns of an operation ID that has to make room for the words after it.
+const ID_ENDING_COLUMNS: usize = 4;
 
 impl Stage<'_> {
-    /// Starts a label with the name of its agent, if there are several. The name is the same in every column.
+    /// Starts a label with the name of its agent, if there are several. The name is the same in every column, except that
+    /// an operation ID shrinks to its end, such as `…-42`, if the words after it would otherwise be cut.
     pub(super) fn label_of(&self, agent: AgentId) -> Label {
         if self.scene.trace.agents().len() == 1 {
             return self.label();
         }
-        let number =
-            || if self.has_full_agent_names() { format!("{agent}:") } else { format!("#{}", agent.index() + 1) };
-        self.label().with(StyleRole::Text, [self.operation_name(agent).unwrap_or_else(number)])
+        let number = format!("#{}", agent.index() + 1);
+        match self.operation_name(agent) {
+            Some(id) => {
+                let ending = self.distinct_id(agent, ID_ENDING_COLUMNS).unwrap_or(number);
+                self.label().with(StyleRole::Text, [id]).or_as_last_resort(ending)
+            }
+            None if self.has_full_agent_names() => self.label().with(StyleRole::Text, [format!("{agent}:")]),
+            None => self.label().with(StyleRole::Text, [number]),
+        }
     }
 
     pub(super) fn has_full_agent_names(&self) -> bool {
@@ -30,12 +39,17 @@ impl Stage<'_> {
 
     /// The agent's operation ID, if the IDs tell the agents apart in the room that there is.
     pub(super) fn operation_name(&self, agent: AgentId) -> Option<String> {
-        let trace = self.scene.trace;
-        operation_of(trace, agent)?;
+        operation_of(self.scene.trace, agent)?;
         // The text of a narrow run spans all three columns.
         let is_narrow = self.columns.area.width < COLUMNS_MIN;
         let room = if is_narrow { self.columns.area.width / 3 } else { self.columns.agent_text().width / 2 + 1 };
         let room = usize::from(room).min(*ID_COLUMNS.end());
+        if ID_COLUMNS.contains(&room) { self.distinct_id(agent, room) } else { None }
+    }
+
+    /// The agent's operation ID in at most `room` columns, unless two agents would then have the same name.
+    fn distinct_id(&self, agent: AgentId, room: usize) -> Option<String> {
+        let trace = self.scene.trace;
         // Related IDs differ at their ends.
         let name = |agent| match &*trace.task_of(agent).id {
             id if width(id) <= room => id.to_owned(),
@@ -44,7 +58,7 @@ impl Stage<'_> {
         let mut names: Vec<String> = trace.agents().map(name).filter(|name| width(name) <= room).collect();
         names.sort_unstable();
         names.dedup();
-        (ID_COLUMNS.contains(&room) && names.len() == trace.agents().len()).then(|| name(agent))
+        (names.len() == trace.agents().len()).then(|| name(agent))
     }
 
     /// Adds the ID of an agent's operation, if another agent has a different one and the agents go by their numbers.

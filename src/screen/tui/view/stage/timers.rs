@@ -95,11 +95,15 @@ impl Stage<'_> {
                 let Some(deadline) = attempt.times_out_at else { return Some(stopwatch(label, attempt.started_at)) };
                 let timeout = deadline.since(attempt.started_at);
                 // A constant width keeps the bar from changing its length.
-                let left = format!("{:>1$} left", time_left(deadline.since(world.at)), time_left(timeout).len());
+                let remaining = format!("{:>1$}", time_left(deadline.since(world.at)), time_left(timeout).len());
+                let left = format!("{remaining} left");
                 let bars = BAR_COLUMNS.map(|columns| {
                     self.bar(columns, deadline.since(self.scene.revealed_smoothly()).as_ms(), timeout.as_ms())
                 });
-                label.with_optional(1, StyleRole::Unknown, bars).with(StyleRole::Text, [left])
+                label
+                    .with_optional(1, StyleRole::Unknown, bars)
+                    .with(StyleRole::Text, [left])
+                    .or_as_last_resort(remaining)
             }
         })
     }
