@@ -6,10 +6,12 @@ use crate::model::json;
 use crate::model::number::{counted, thousands};
 use crate::model::text::reason;
 
-/// The most spans and events that one import keeps. A tool call in a transcript counts as several.
+/// The most spans and events that one import keeps. A call with arguments counts as several.
 pub const RECORDS_MAX: usize = 1_200_000;
-/// A span or an event takes about 1 kB. These are the multiples of that for a tool call in a transcript, and for a run
-/// of Langfuse or `LangSmith`, which may need a conversation of its own.
+/// A span or an event takes about this much memory. Arguments of this size therefore count as one more record.
+const RECORD_BYTES: usize = 1 << 10;
+/// The multiples of that for a tool call or a HAR entry, and for a run of Langfuse or `LangSmith`, which may need a
+/// conversation of its own.
 pub(super) const CALL_WEIGHT: usize = 2;
 pub(super) const RUN_WEIGHT: usize = 4;
 /// The most bytes of arguments that one import keeps.
@@ -28,7 +30,7 @@ impl Usage {
     pub(super) const fn add(&mut self, more: Self) -> Result<(), ImportError> {
         self.records += more.records;
         self.text_bytes += more.text_bytes;
-        if self.records > RECORDS_MAX || self.text_bytes > TEXT_BYTES_MAX {
+        if self.records + self.text_bytes / RECORD_BYTES > RECORDS_MAX || self.text_bytes > TEXT_BYTES_MAX {
             Err(ImportError::TooManyRecords)
         } else {
             Ok(())
@@ -74,7 +76,8 @@ impl fmt::Display for ImportError {
             Self::FileTooLarge => write!(f, "the file is larger than {} GiB; {REMEDY}", FILE_BYTES_MAX >> 30),
             Self::TooManyRecords => write!(
                 f,
-                "found more than {} spans or events, {} tool calls, {} runs, or {} MiB of arguments; {REMEDY}",
+                "the logs exceed the limit of {} spans or events, {} tool calls or HAR entries, {} runs, or {} MiB of \
+                 arguments (a mixture reaches the limit sooner); {REMEDY}",
                 thousands(RECORDS_MAX as u64),
                 thousands((RECORDS_MAX / CALL_WEIGHT) as u64),
                 thousands((RECORDS_MAX / RUN_WEIGHT) as u64),
@@ -104,10 +107,16 @@ mod tests {
 
     #[test]
     fn the_first_record_beyond_a_limit_is_refused() {
-        for one_more in [Usage { records: 1, text_bytes: 0 }, Usage { records: 0, text_bytes: 1 }] {
+        let of = |records, text_bytes| Usage { records, text_bytes };
+        for (at_limit, one_more) in [
+            (of(1_200_000, 0), of(1, 0)),
+            (of(1, 512 << 20), of(0, 1)),
+            (of(1_000_000, 200_000 << 10), of(1, 0)),
+            (of(1_000_000, 200_000 << 10), of(0, 1 << 10)),
+        ] {
             let mut usage = Usage::default();
-            usage.add(Usage { records: RECORDS_MAX, text_bytes: TEXT_BYTES_MAX }).unwrap();
-            assert!(usage.add(one_more).unwrap_err().to_string().contains("more than 1,200,000"));
+            usage.add(at_limit).unwrap();
+            assert!(usage.add(one_more).unwrap_err().to_string().contains("the limit of 1,200,000"));
         }
     }
 }

@@ -6,7 +6,7 @@ use std::ops::Range;
 
 use serde_json::{Map, Value};
 
-use super::error::{ImportError, Usage};
+use super::error::{CALL_WEIGHT, ImportError, Usage};
 use super::format::Format;
 use super::input::decode::decode;
 use super::input::kind::RecordKind;
@@ -142,7 +142,9 @@ impl FileSink<'_> {
         }
         record.unify_spelling(self.options);
         let span = Span::new(&record, SpanSource { format, file: self.file, line }, self.options, &mut self.strings);
-        self.usage.add(Usage { records: 1, text_bytes: span.stored_bytes() })?;
+        let text_bytes = span.stored_bytes();
+        let records = if format == Format::Har || text_bytes > 0 { CALL_WEIGHT } else { 1 };
+        self.usage.add(Usage { records, text_bytes })?;
         self.contents.spans.push(span);
         Ok(())
     }
@@ -230,5 +232,30 @@ impl Sink for FileSink<'_> {
 
     fn expect_records(&mut self) {
         self.expects_records = true;
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn a_har_entry_and_a_span_with_arguments_count_as_two_records() {
+        let span = |attributes: Value| json!({"traceId": "1", "spanId": "2", "name": "pay", "startTimeUnixNano": "1", "attributes": attributes});
+        let tool = json!({"gen_ai.operation.name": "execute_tool", "gen_ai.tool.call.arguments": r#"{"cents":1}"#});
+        let entry = json!({
+            "startedDateTime": "2026-01-01T00:00:00Z",
+            "time": 1,
+            "request": {"method": "GET", "url": "http://shop.test/"},
+            "response": {"status": 200},
+        });
+        for (log, records) in [(span(json!({})), 1), (span(tool), 2), (json!({"log": {"entries": [entry]}}), 2)] {
+            let mut usage = Usage::default();
+            let result = read(log.to_string().as_bytes(), 0, &Options::default(), &mut usage);
+            assert_eq!(result.err().map(|failure| failure.error.to_string()), None);
+            assert_eq!(usage.records, records, "{log}");
+        }
     }
 }
