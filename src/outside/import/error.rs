@@ -8,9 +8,9 @@ use crate::model::text::reason;
 
 /// The most spans and events that one import keeps. A call with arguments counts as several.
 pub const RECORDS_MAX: usize = 1_200_000;
-/// A span or an event takes about this much memory. Arguments of this size therefore count as one more record.
-const RECORD_BYTES: usize = 1 << 10;
-/// The multiples of that for a tool call or a HAR entry, and for a run of Langfuse or `LangSmith`, which may need a
+/// A span or an event takes about 1 kB of memory. So do this many bytes of arguments, once a finding has copied them.
+const ARGUMENT_BYTES_PER_RECORD: usize = 512;
+/// How many records stand for a tool call or a HAR entry, and for a run of Langfuse or `LangSmith`, which may need a
 /// conversation of its own.
 pub(super) const CALL_WEIGHT: usize = 2;
 pub(super) const RUN_WEIGHT: usize = 4;
@@ -30,7 +30,8 @@ impl Usage {
     pub(super) const fn add(&mut self, more: Self) -> Result<(), ImportError> {
         self.records += more.records;
         self.text_bytes += more.text_bytes;
-        if self.records + self.text_bytes / RECORD_BYTES > RECORDS_MAX || self.text_bytes > TEXT_BYTES_MAX {
+        if self.records + self.text_bytes / ARGUMENT_BYTES_PER_RECORD > RECORDS_MAX || self.text_bytes > TEXT_BYTES_MAX
+        {
             Err(ImportError::TooManyRecords)
         } else {
             Ok(())
@@ -111,8 +112,8 @@ mod tests {
         for (at_limit, one_more) in [
             (of(1_200_000, 0), of(1, 0)),
             (of(1, 512 << 20), of(0, 1)),
-            (of(1_000_000, 200_000 << 10), of(1, 0)),
-            (of(1_000_000, 200_000 << 10), of(0, 1 << 10)),
+            (of(1_000_000, 200_000 * 512), of(1, 0)),
+            (of(1_000_000, 200_000 * 512), of(0, 512)),
         ] {
             let mut usage = Usage::default();
             usage.add(at_limit).unwrap();
