@@ -140,6 +140,8 @@ pub struct Ledger {
     has_invalid_write: bool,
     interference: Option<Doubt>,
     has_client_failed: bool,
+    /// Whether a request with a list has taken effect. Its other items may be counted later.
+    has_bulk_effect: bool,
     is_settled: bool,
     new_effects: Vec<Effect>,
     doubts: BTreeSet<Doubt>,
@@ -309,6 +311,7 @@ impl Ledger {
         if is_item {
             self.doubts.insert(Doubt::SeveralEffects);
         }
+        self.has_bulk_effect |= self.items(task) > 1;
         self.deliveries[id].effects += 1;
         self.accounts[task].first_effect.get_or_insert(id);
         self.add_effect(call, !is_item);
@@ -335,11 +338,13 @@ impl Ledger {
         let account = &self.accounts[delivery.task];
         let Some(first) = account.first_effect.map(|first| &self.deliveries[first]) else { return false };
         let has_items_left = (account.effects as usize) < self.items(delivery.task);
-        let may_be_bulk = self.items(delivery.task) > 1 || self.doubts.contains(&Doubt::SeveralEffects);
+        let is_stated = matches!(self.expectation, Some(Expectation::Stated(_)));
+        let may_be_late_item = self.has_bulk_effect && self.attribution.is_asynchronous && !is_stated;
+        let may_be_bulk =
+            self.items(delivery.task) > 1 || self.doubts.contains(&Doubt::SeveralEffects) || may_be_late_item;
         let is_expected = matches!(self.expectation, Some(Expectation::Stated(total)) if self.total_effects < total);
         let continues_list = if delivery.relation == Relation::NewObject {
             // Without a stated total, nothing rules out that the effect is an item of an overlapping task.
-            let is_stated = matches!(self.expectation, Some(Expectation::Stated(_)));
             self.attribution.is_mixed && self.items(delivery.task) > 1 && !is_stated
         } else if account.is_guessed && may_be_bulk {
             // The effect may be an item of another task.

@@ -13,16 +13,16 @@ use std::sync::atomic::AtomicUsize;
 use retryscope::trace::Report;
 use retryscope_outside::internal::lab::set_at_most_once;
 
-use self::case::{Case, Change, Defect, Habit, Intent, KeyPolicy, Worker};
+use self::case::{Case, Change, Defect, Difference, Habit, Intent, KeyPolicy, Worker};
 use self::service::Service;
 use super::at_most_once::keeps_promise;
 use super::*;
 
 const DEFAULT_CASES: u64 = 800;
 /// Rare combinations beyond the quick sample, for which a simpler rule gives a wrong verdict.
-const HARD_SEEDS: [u64; 17] = [
+const HARD_SEEDS: [u64; 27] = [
     3_547, 3_792, 5_368, 5_694, 6_061, 6_081, 6_642, 6_974, 7_541, 7_569, 13_708, 13_733, 16_192, 16_459, 16_491,
-    18_284, 20_805,
+    18_284, 20_805, 101_046, 104_733, 108_632, 109_079, 112_632, 114_838, 114_861, 115_385, 116_790, 116_793,
 ];
 const THREADS: usize = 4;
 
@@ -89,11 +89,22 @@ impl Comparison {
             && !(case.key_policy == KeyPolicy::Constant && case.is_concurrent)
             && matches!(case.habit, Habit::None | Habit::Searches)
             && !matches!(case.change, Change::SessionCookie | Change::Route)
-            && !(case.key_policy == KeyPolicy::PerAttempt && matches!(case.change, Change::Clock | Change::Field(_)));
+            && !(case.key_policy == KeyPolicy::PerAttempt && matches!(case.change, Change::Clock | Change::Field(_)))
+            // Without a key, these may be two tasks that share a name, of which the first was lost.
+            && !(case.key_policy == KeyPolicy::None && matches!(case.change, Change::Field("note" | "wording")))
+            // The copy of a request may still be running when the next one arrives.
+            && !(matches!(case.fault, "redelivery" | "concurrent") && doubts.contains(&Doubt::Attribution));
+        // One user's lost task and another's rerun look like a new login and two identical tasks.
+        let has_lost_user = matches!(case.difference, Difference::User(_))
+            && case.habit == Habit::Reruns
+            && effects.contains(&0)
+            && doubts.contains(&Doubt::IdenticalTasks);
         // A task that the lab refused is nobody's failure.
         let is_refused = doubts.contains(&Doubt::Refused) && case.habit == Habit::SendsOversized;
-        let is_decidable =
-            is_synchronous && !is_refused && (case.intent == Intent::Stated || is_named || case.is_ordinary());
+        let is_decidable = is_synchronous
+            && !is_refused
+            && !has_lost_user
+            && (case.intent == Intent::Stated || is_named || case.is_ordinary());
         match result.verdict {
             _ if result.trouble.is_some() => Some("error"),
             Some(Verdict::ExactlyOnce) if self.truth() != Verdict::ExactlyOnce => Some("false pass"),

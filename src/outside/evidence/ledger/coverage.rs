@@ -59,7 +59,7 @@ fn features(ledger: &Ledger, task: usize) -> impl Iterator<Item = Feature> {
     [resource, outline.shape.map(Feature::RequestShape), response.map(Feature::ResponseShape)].into_iter().flatten()
 }
 
-fn creates_object(delivery: &Delivery) -> bool {
+pub(super) fn creates_object(delivery: &Delivery) -> bool {
     let has_new_id = delivery.relation == Relation::NewObject && delivery.response.identified_body().is_some();
     has_new_id || delivery.response.status == Some(201) || delivery.response.outcome == Outcome::Accepted
 }

@@ -78,6 +78,9 @@ impl Judge<'_> {
             assessment.missing = 1;
             assessment.remarks.insert(Remark::OffsettingEffects);
             Some(Verdict::Missing)
+        } else if self.may_hide_lost_caller() {
+            assessment.doubts.insert(Doubt::IdenticalTasks);
+            None
         } else if may_have_surplus && self.has_lost_task(may_be_retry) {
             // Either identical tasks and a reworded retry, or a duplicate and a task that was lost to a reused key.
             assessment.doubts.insert(Doubt::IdenticalTasks);
@@ -238,7 +241,7 @@ impl Judge<'_> {
                 && !self.ledger.tasks.all[task].is_acknowledged()
                 && links.into_iter().any(|link| self.links.has_successor(task, link))
         };
-        let has_rerun = self.has_rerun() || self.has_copy_with_effect();
+        let has_rerun = self.has_rerun() || self.has_copy_with_effect() || self.has_effective_fallback();
         let has_resent_task = (0..self.ledger.accounts.len()).any(was_resent);
         let is_lost = |task: usize| {
             let may_be_miscounted = self.deliveries(task).any(|delivery| {
@@ -251,6 +254,32 @@ impl Judge<'_> {
             !may_be_miscounted && is_candidate(task) && !self.has_similar_attempt(task) && is_no_attempt
         };
         self.ledger.has_refused_write() || self.unserved_tasks().any(is_lost)
+    }
+
+    /// Whether a task took effect unseen, and so did the next request, which had its key and payload but another route.
+    fn has_effective_fallback(&self) -> bool {
+        let Ledger { tasks, accounts, .. } = self.ledger;
+        tasks.all.windows(2).zip(accounts.windows(2)).any(|(pair, accounts)| {
+            let [first, next] = [0, 1].map(|index| pair[index].identity.keyed_payload());
+            let is_retry = first.is_some() && first == next && !pair[0].is_acknowledged() && pair[1].follows_failure;
+            is_retry && accounts.iter().all(|account| account.effects > 0)
+        })
+    }
+
+    /// Whether one caller's request took effect twice, while another caller's equal request failed and was not sent again.
+    ///
+    /// Either the client logged in again and intends identical tasks, or a duplicate makes up for another user's task.
+    fn may_hide_lost_caller(&self) -> bool {
+        let is_linked_by_key = self.has_key_per_effect();
+        let was_retried = |task: usize| {
+            self.links.has_successor(task, Link::CallerAndPayload)
+                || (is_linked_by_key && self.links.has_successor(task, Link::Key))
+        };
+        let is_left_behind = |task: usize| {
+            let has_failed = !self.ledger.tasks.all[task].is_acknowledged();
+            has_failed && self.links.has_successor(task, Link::Payload) && !was_retried(task)
+        };
+        self.has_rerun() && self.unserved_tasks().any(is_left_behind)
     }
 
     fn has_similar_attempt(&self, index: usize) -> bool {

@@ -46,7 +46,9 @@ impl Judge<'_> {
     /// Why two tasks with an effect each may be one task, duplicated.
     pub(super) fn doubt_if_coarser(&self) -> Option<Doubt> {
         self.effective_tasks().nth(1)?;
-        if self.effective_tasks().any(|task| self.may_share_effect_with_retry(task)) || self.has_retry_on_other_route()
+        if self.effective_tasks().any(|task| self.may_share_effect_with_retry(task))
+            || self.has_retry_on_other_route()
+            || self.has_request_between_attempts()
         {
             return Some(Doubt::PossibleRetry);
         }
@@ -63,6 +65,26 @@ impl Judge<'_> {
             .map(|task| &self.ledger.tasks.all[task])
             .filter(|task| task.identity.is_named_by_user());
         named.any(|task| !requests.insert((task.identity.name, task.identity.payload.stable)) && task.follows_failure)
+    }
+
+    /// Whether a request went to another route with the same payload, after one failed attempt at a task and before the next.
+    ///
+    /// It may be the retry. The next attempt is then a rerun, and its success only makes the task look acknowledged.
+    fn has_request_between_attempts(&self) -> bool {
+        let tasks = &self.ledger.tasks;
+        let mut last_calls = HashMap::new();
+        for task in self.effective_tasks().map(|task| &tasks.all[task]) {
+            let identity = &task.identity;
+            let request = |key| Fingerprint::of((identity.caller, identity.payload.stable, key));
+            let is_open = |key| last_calls.get(&request(key)).is_some_and(|last| *last > task.first_call);
+            if task.follows_failure && (is_open(None) || is_open(identity.key)) {
+                return true;
+            }
+            // A client that keeps a task's key would have used it on the other route too.
+            let kept_key = identity.key.filter(|_| tasks.calls[task.last_call].has_same_key);
+            last_calls.insert(request(kept_key), task.last_call);
+        }
+        false
     }
 
     pub(super) fn effective_tasks(&self) -> impl Iterator<Item = usize> {

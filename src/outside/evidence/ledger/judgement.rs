@@ -2,7 +2,7 @@
 
 use std::collections::HashSet;
 
-use super::coverage::Coverage;
+use super::coverage::{Coverage, creates_object};
 use super::links::{Link, Links};
 use super::{Counting, Delivery, Ledger, Relation};
 use crate::evidence::{Assessment, Doubt, Expectation, Fingerprint, Outcome, Remark, Source, estimate};
@@ -342,6 +342,9 @@ impl<'a> Judge<'a> {
         }) {
             return true;
         }
+        if self.may_credit_replay_to_read() {
+            return true;
+        }
         let rivals: HashSet<usize> = repeats().map(|repeat| repeat.task).collect();
         let rival_operations: HashSet<Fingerprint> = rivals.iter().map(|task| ledger.operation(*task)).collect();
         ledger.accounts.iter().enumerate().filter(|(_, account)| account.is_guessed).any(|(task, account)| {
@@ -351,5 +354,20 @@ impl<'a> Judge<'a> {
             (is_unconfirmed && rivals.iter().any(|rival| *rival != task))
                 || (may_not_write && rival_operations.iter().any(|rival| *rival != operation))
         })
+    }
+
+    /// Whether a request that shows no sign of writing was credited with an effect, while the service sent another
+    /// operation's replay. A defective service may write again as it replays.
+    fn may_credit_replay_to_read(&self) -> bool {
+        let ledger = self.ledger;
+        let replays = ledger.deliveries.iter().filter(|it| it.overlaps && it.response.outcome == Outcome::Replay);
+        let batches: HashSet<_> = replays.map(|replay| replay.batch).collect();
+        let may_be_read = |delivery: &Delivery| {
+            ledger.tasks.all[delivery.task].identity.deduplication_key().is_none()
+                && delivery.response.outcome == Outcome::Success
+                && !creates_object(delivery)
+                && !ledger.attribution.proven_writers.contains(&ledger.operation(delivery.task))
+        };
+        ledger.deliveries.iter().any(|it| it.effects > 0 && batches.contains(&it.batch) && may_be_read(it))
     }
 }
