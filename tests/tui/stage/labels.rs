@@ -255,3 +255,15 @@ fn long_values_are_shortened_visibly() {
     let large = Stage::of(&own(serde_json::json!([]), 125_000_000, "lost-ack".into()), SIZE);
     assert_eq!(large.ledger()[0], "ch_1 $1,250,000 00:02", "{}", large.screen);
 }
+
+#[test]
+fn an_operation_id_also_gives_way_beside_times_with_hours() {
+    let file = r#"{"strategy": {"key": "none", "timeout": "1s",
+            "transport": {"timeout": "1ms", "retries": 1, "backoff": "0s", "repeatsKey": false}},
+        "fault": [], "others": [{"startsAt": "1s", "task": {"id": "task-44", "tool": "pay", "args": {"n": 1}}},
+            {"startsAt": "86400s", "task": {"id": "task-43", "tool": "pay", "args": {"n": 2}}}]}"#;
+    let mut app = at_end(&Scenario::from_json(file).expect("a scenario"));
+    app.set_clock(retryscope::model::Time::from_ms(1_001));
+    let entries = Stage::of(&app, (60, 18)).agent();
+    assert!(entries.iter().any(|entry| entry == "…44 SDK timeout"), "{entries:#?}");
+}

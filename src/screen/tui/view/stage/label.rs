@@ -16,8 +16,8 @@ pub(super) struct Label {
 struct Field {
     /// Alternative texts, longest first.
     forms: Vec<String>,
-    /// Replaces the forms, but only if a required field would otherwise be cut.
-    last_resort: Option<String>,
+    /// Longest first. One replaces the forms, but only if a required field would otherwise be cut.
+    last_resorts: Vec<String>,
     style: Style,
     /// 0 for a field that is always shown. Of the others, lower ranks get their room first.
     rank: u8,
@@ -42,7 +42,7 @@ impl Label {
     pub(super) fn with_styled(mut self, rank: u8, style: Style, forms: impl IntoIterator<Item: Into<String>>) -> Self {
         let forms: Vec<String> = forms.into_iter().map(Into::into).filter(|form| !form.is_empty()).collect();
         if !forms.is_empty() {
-            self.fields.push(Field { forms, last_resort: None, style, rank });
+            self.fields.push(Field { forms, last_resorts: Vec::new(), style, rank });
         }
         self
     }
@@ -50,7 +50,7 @@ impl Label {
     /// Gives the latest field a form that is used only to keep the required fields whole. Later fields give way first.
     pub(super) fn or_as_last_resort(mut self, text: impl Into<String>) -> Self {
         if let Some(field) = self.fields.last_mut() {
-            field.last_resort = Some(text.into());
+            field.last_resorts.push(text.into());
         }
         self
     }
@@ -72,10 +72,10 @@ impl Label {
     pub(super) fn fit(mut self, columns: u16) -> LineBuilder {
         let columns = usize::from(columns);
         for index in (0..self.fields.len()).rev() {
-            if self.required_columns() > columns
-                && let Some(text) = self.fields[index].last_resort.take()
-            {
-                self.fields[index].forms = vec![text];
+            for text in std::mem::take(&mut self.fields[index].last_resorts) {
+                if self.required_columns() > columns {
+                    self.fields[index].forms = vec![text];
+                }
             }
         }
         let (chosen, spare) = self.choose(columns);

@@ -12,8 +12,8 @@ use crate::tui::wording::operation_of;
 const FULL_NAMES_FROM: u16 = 34;
 /// The fewest and the most columns of an operation ID.
 const ID_COLUMNS: std::ops::RangeInclusive<usize> = 7..=24;
-/// The columns of an operation ID that has to make room for the words after it.
-const ID_ENDING_COLUMNS: usize = 4;
+/// The columns of an operation ID that has to make room for the words after it, most first.
+const ID_ENDING_COLUMNS: [usize; 3] = [4, 3, 2];
 
 impl Stage<'_> {
     /// Starts a label with the name of its agent, if there are several. The name is the same in every column, except that
@@ -25,8 +25,9 @@ impl Stage<'_> {
         let number = format!("#{}", agent.index() + 1);
         match self.operation_name(agent) {
             Some(id) => {
-                let ending = self.distinct_id(agent, ID_ENDING_COLUMNS).unwrap_or(number);
-                self.label().with(StyleRole::Text, [id]).or_as_last_resort(ending)
+                let ending = |room| self.distinct_id(agent, room).unwrap_or_else(|| number.clone());
+                let label = self.label().with(StyleRole::Text, [id]);
+                ID_ENDING_COLUMNS.into_iter().map(ending).fold(label, Label::or_as_last_resort)
             }
             None if self.has_full_agent_names() => self.label().with(StyleRole::Text, [format!("{agent}:")]),
             None => self.label().with(StyleRole::Text, [number]),
