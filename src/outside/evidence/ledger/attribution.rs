@@ -147,7 +147,7 @@ impl Ledger {
     /// Assigns all remaining effects and closes the batch.
     fn distribute(&mut self) {
         while self.attribution.unassigned > 0 {
-            let candidate = self.best_candidate();
+            let candidate = self.lone_bulk_write().or_else(|| self.best_candidate());
             if candidate.is_none() && self.attribution.batch_start == self.deliveries.len() {
                 self.remarks.insert(Remark::UnexplainedEffect);
             }
@@ -160,6 +160,16 @@ impl Ledger {
         }
         self.attribution.batch_start = self.deliveries.len();
         self.attribution.is_mixed = false;
+    }
+
+    /// The only delivery of this batch, if it took effect and requests are known to write several rows. Under a stated
+    /// total, its further rows must not be credited to an earlier task, or they would hide that task's loss.
+    fn lone_bulk_write(&self) -> Option<DeliveryId> {
+        let Attribution { batch_start, is_asynchronous, .. } = self.attribution;
+        let [only] = &self.deliveries[batch_start..] else { return None };
+        let is_stated = matches!(self.expectation, Some(Expectation::Stated(_)));
+        let is_bulk = only.effects > 0 && self.doubts.contains(&Doubt::SeveralEffects);
+        (is_stated && is_bulk && !is_asynchronous).then_some(batch_start)
     }
 
     fn best_candidate(&mut self) -> Option<DeliveryId> {

@@ -243,6 +243,10 @@ impl Judge<'_> {
         };
         let has_rerun = self.has_rerun() || self.has_copy_with_effect() || self.has_effective_fallback();
         let has_resent_task = (0..self.ledger.accounts.len()).any(was_resent);
+        let mut keys = HashSet::new();
+        let key_of = |task: usize| Link::CallerAndKey.of(&self.ledger.tasks.all[task].identity);
+        let has_constant_key = self.effective_tasks().filter_map(key_of).any(|key| !keys.insert(key));
+        let has_shared_object = self.ledger.deliveries.iter().any(|delivery| delivery.relation == Relation::Foreign);
         let is_lost = |task: usize| {
             let may_be_miscounted = self.deliveries(task).any(|delivery| {
                 (delivery.overlaps || delivery.response.outcome == Outcome::Accepted) && delivery.may_hide_effect()
@@ -250,8 +254,13 @@ impl Judge<'_> {
             // If two requests with an effect are nearly identical, the client does not reword its retries.
             let is_no_attempt = has_rerun
                 || (has_resent_task && !self.ledger.tasks.reuses_key(task))
-                || !self.may_be_reworded_attempt(task);
-            !may_be_miscounted && is_candidate(task) && !self.has_similar_attempt(task) && is_no_attempt
+                || !self.may_be_reworded_attempt(task, has_constant_key);
+            // A deduplicated retry would have received the id of the first attempt's object.
+            let has_own_object = !has_shared_object
+                && self
+                    .deliveries(task)
+                    .any(|it| it.response.outcome == Outcome::Success && it.response.identified_body().is_some());
+            !may_be_miscounted && is_candidate(task) && !self.has_similar_attempt(task, has_own_object) && is_no_attempt
         };
         self.ledger.has_refused_write() || self.unserved_tasks().any(is_lost)
     }
@@ -282,13 +291,14 @@ impl Judge<'_> {
         self.has_rerun() && self.unserved_tasks().any(is_left_behind)
     }
 
-    fn has_similar_attempt(&self, index: usize) -> bool {
+    fn has_similar_attempt(&self, index: usize, has_own_object: bool) -> bool {
         let task = &self.ledger.tasks.all[index];
-        let earlier = [Link::Key, Link::KeyOnAnyRoute, Link::Name, Link::CallerAndPayload];
+        let earlier = [Link::Key, Link::KeyOnAnyRoute, Link::Name];
         let later = [Link::Payload, Link::KeyOnAnyRoute];
         self.effective_steps.contains(&task.identity.step())
             || (!task.is_acknowledged() && later.into_iter().any(|link| self.links.has_successor(index, link)))
             || earlier.into_iter().any(|link| self.links.has_unseen_effect(index, link))
+            || (!has_own_object && self.links.has_unseen_effect(index, Link::CallerAndPayload))
     }
 
     /// Whether each effect came under a key of its own, so that the client has no constant key.
@@ -303,13 +313,15 @@ impl Judge<'_> {
         self.ledger.deliveries.iter().any(|it| it.response.outcome == Outcome::Accepted && is_second(it))
     }
 
-    fn may_be_reworded_attempt(&self, index: usize) -> bool {
+    fn may_be_reworded_attempt(&self, index: usize, has_constant_key: bool) -> bool {
         let tasks = &self.ledger.tasks.all;
         let follows_failure = index.checked_sub(1).is_some_and(|before| !tasks[before].is_acknowledged());
         let is_replayed = self.deliveries(index).any(|delivery| delivery.relation == Relation::Foreign)
             || (self.ledger.tasks.reuses_key(index) && tasks[index].is_acknowledged());
+        // A key under which several requests took effect links a request only to a failure just before it.
+        let is_linked_by_key = !has_constant_key || tasks[index].follows_failure_under_key;
         (!tasks[index].is_acknowledged() && self.links.may_have_been_retried(index))
-            || self.links.has_unseen_effect(index, Link::CallerAndKey)
+            || (is_linked_by_key && self.links.has_unseen_effect(index, Link::CallerAndKey))
             || (tasks[index].identity.name.is_none() && (follows_failure || is_replayed))
     }
 }
