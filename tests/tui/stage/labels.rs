@@ -267,3 +267,13 @@ fn an_operation_id_also_gives_way_beside_times_with_hours() {
     let entries = Stage::of(&app, (60, 18)).agent();
     assert!(entries.iter().any(|entry| entry == "…44 SDK timeout"), "{entries:#?}");
 }
+
+#[test]
+fn a_time_with_hours_gives_way_to_the_words_of_a_ledger_entry() {
+    let file = r#"{"strategy": {"key": "none", "verify": "look-alike", "timeout": "3600s", "backoff": "0s"},
+        "fault": [{"lookup": 1, "response": "lose"}], "contract": {"keys": "required"}, "network": {"latency": "1ms"}}"#;
+    let mut app = at_end(&Scenario::from_json(file).expect("a scenario"));
+    app.set_clock(retryscope::model::Time::from_ms(3_600_003));
+    let stage = Stage::of(&app, (70, 18));
+    assert!(stage.screen.contains("refused …:00.003"), "{}", stage.screen);
+}

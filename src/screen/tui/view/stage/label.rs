@@ -97,7 +97,7 @@ impl Label {
     }
 
     /// The width of the required fields in their shortest forms, with a space between them.
-    fn required_columns(&self) -> usize {
+    pub(super) fn required_columns(&self) -> usize {
         let shortest = self.fields.iter().filter(|field| field.rank == 0).filter_map(|field| field.forms.last());
         shortest.map(|text| width(text) + 1).sum::<usize>().saturating_sub(1)
     }

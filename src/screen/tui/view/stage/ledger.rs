@@ -12,6 +12,7 @@ use crate::lesson::Pane;
 use crate::model::Time;
 use crate::model::contract::StoredOutcomes;
 use crate::model::number::counted;
+use crate::model::text::width;
 use crate::trace::world::Charge;
 use crate::trace::{ChargeId, EventKind, Expiry, Key, MessageId, Payload};
 use crate::tui::theme::{Glyph, StyleRole};
@@ -29,15 +30,18 @@ impl Stage<'_> {
         let column = self.columns.ledger_text();
         for (index, row) in self.rows() {
             let Some(label) = self.ledger_label(row) else { continue };
+            let label = self.numbered(label, index, Pane::Ledger);
             let line = self.line_of(column, index);
             let mut room = line.width;
             if let Some(time) = self.own_time(row) {
                 let right = self.times_right();
-                let x = right.saturating_sub(extent(time.len())).max(line.x);
+                let is_too_long = label.required_columns() + 1 + time.len() > usize::from(right.saturating_sub(line.x));
+                let time = if is_too_long && !is_effect(row) { self.without_hours(time) } else { time };
+                let x = right.saturating_sub(extent(width(&time))).max(line.x);
                 put(frame, (x, line.y), &time, right.saturating_sub(x).into(), appearance.style(StyleRole::Dim));
                 room = (x - line.x).saturating_sub(1);
             }
-            let words = self.numbered(label, index, Pane::Ledger).fit(room).line();
+            let words = label.fit(room).line();
             write(frame, Rect { width: room, ..line }, &words);
             if self.is_flagged(row) {
                 let inside = self.columns.ledger_inside();
@@ -45,6 +49,14 @@ impl Stage<'_> {
                 frame.buffer_mut().set_style(Rect { x: inside.x, width: inside.width, ..line }, style);
                 self.restore_number(frame, line, &words, index);
             }
+        }
+    }
+
+    /// Shortens a time with hours to its seconds, as in `…:00.003`. The axis shows the rest.
+    fn without_hours(&self, time: String) -> String {
+        match time.split(':').nth(2) {
+            Some(seconds) => format!("{}:{seconds}", self.scene.appearance.glyph(Glyph::Ellipsis)),
+            None => time,
         }
     }
 
@@ -235,4 +247,13 @@ impl Stage<'_> {
             _ => label,
         }
     }
+}
+
+/// An effect keeps its whole time, and shortens its other fields instead.
+const fn is_effect(row: &Row) -> bool {
+    let Some(Cell { entry, .. }) = row.ledger else { return false };
+    matches!(
+        entry,
+        LedgerEntry::Event(EventKind::Stood { .. } | EventKind::Committed { .. }) | LedgerEntry::Duplicate(_)
+    )
 }
