@@ -6,7 +6,7 @@ use crate::model::json;
 use crate::model::number::{counted, thousands};
 use crate::model::text::reason;
 
-/// The most spans and events that one import keeps. A call with arguments counts as several.
+/// The most spans and events that one import keeps. A tool call counts as several.
 pub const RECORDS_MAX: usize = 1_200_000;
 /// A span or an event takes about 1 kB of memory. So do this many bytes of arguments, once a finding has copied them.
 const ARGUMENT_BYTES_PER_RECORD: usize = 512;
@@ -14,6 +14,8 @@ const ARGUMENT_BYTES_PER_RECORD: usize = 512;
 /// conversation of its own.
 pub(super) const CALL_WEIGHT: usize = 2;
 pub(super) const RUN_WEIGHT: usize = 4;
+/// What a request's own attributes take besides their text, in bytes of arguments.
+pub(super) const ATTRIBUTES_OVERHEAD_BYTES: usize = 320;
 /// The most bytes of arguments that one import keeps.
 const TEXT_BYTES_MAX: usize = 512 << 20;
 /// The largest file that is read without `--trace`, in bytes.

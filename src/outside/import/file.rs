@@ -6,7 +6,7 @@ use std::ops::Range;
 
 use serde_json::{Map, Value};
 
-use super::error::{CALL_WEIGHT, ImportError, Usage};
+use super::error::{ImportError, Usage};
 use super::format::Format;
 use super::input::decode::decode;
 use super::input::kind::RecordKind;
@@ -142,9 +142,7 @@ impl FileSink<'_> {
         }
         record.unify_spelling(self.options);
         let span = Span::new(&record, SpanSource { format, file: self.file, line }, self.options, &mut self.strings);
-        let text_bytes = span.stored_bytes();
-        let records = if format == Format::Har || text_bytes > 0 { CALL_WEIGHT } else { 1 };
-        self.usage.add(Usage { records, text_bytes })?;
+        self.usage.add(span.usage())?;
         self.contents.spans.push(span);
         Ok(())
     }
@@ -242,7 +240,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_har_entry_and_a_span_with_arguments_count_as_two_records() {
+    fn a_har_entry_and_a_tool_span_count_as_two_records() {
         let span = |attributes: Value| json!({"traceId": "1", "spanId": "2", "name": "pay", "startTimeUnixNano": "1", "attributes": attributes});
         let tool = json!({"gen_ai.operation.name": "execute_tool", "gen_ai.tool.call.arguments": r#"{"cents":1}"#});
         let entry = json!({
@@ -257,5 +255,16 @@ mod tests {
             assert_eq!(result.err().map(|failure| failure.error.to_string()), None);
             assert_eq!(usage.records, records, "{log}");
         }
+    }
+
+    #[test]
+    fn a_million_spans_fit_if_every_fourth_is_a_request_with_attributes() {
+        let attributes = json!({"http.request.method": "POST", "url.full": "http://shop.test/", "app.region": "north"});
+        let log = json!({"traceId": "1", "spanId": "2", "kind": 3, "startTimeUnixNano": "1", "attributes": attributes});
+        let mut request = Usage::default();
+        assert!(read(log.to_string().as_bytes(), 0, &Options::default(), &mut request).is_ok());
+        let times = |count| Usage { records: request.records * count, text_bytes: request.text_bytes * count };
+        assert!(Usage { records: 750_000, text_bytes: 0 }.add(times(255_000)).is_ok());
+        assert!(Usage::default().add(times(750_000)).is_err());
     }
 }

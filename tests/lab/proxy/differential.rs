@@ -20,10 +20,10 @@ use super::*;
 
 const DEFAULT_CASES: u64 = 800;
 /// Rare combinations beyond the quick sample, for which a simpler rule gives a wrong verdict.
-const HARD_SEEDS: [u64; 30] = [
+const HARD_SEEDS: [u64; 31] = [
     3_547, 3_792, 5_368, 5_694, 6_061, 6_081, 6_642, 6_974, 7_541, 7_569, 13_708, 13_733, 16_192, 16_459, 16_491,
     18_284, 20_805, 101_046, 104_733, 108_632, 109_079, 112_632, 114_838, 114_861, 115_385, 116_790, 116_793, 210_648,
-    219_101, 220_309,
+    219_101, 220_309, 300_397,
 ];
 const THREADS: usize = 4;
 

@@ -360,7 +360,8 @@ impl<'a> Judge<'a> {
     /// operation's replay. A defective service may write again as it replays.
     fn may_credit_replay_to_read(&self) -> bool {
         let ledger = self.ledger;
-        let replays = ledger.deliveries.iter().filter(|it| it.overlaps && it.response.outcome == Outcome::Replay);
+        let is_replay = |it: &&Delivery| it.response.outcome == Outcome::Replay || it.relation == Relation::Repeat;
+        let replays = ledger.deliveries.iter().filter(|it| it.overlaps).filter(is_replay);
         let batches: HashSet<_> = replays.map(|replay| replay.batch).collect();
         let may_be_read = |delivery: &Delivery| {
             ledger.tasks.all[delivery.task].identity.deduplication_key().is_none()

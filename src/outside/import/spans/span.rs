@@ -4,9 +4,10 @@ use std::collections::{HashSet, VecDeque};
 use std::sync::Arc;
 
 use super::record::{Kind, SpanId, SpanRecord};
-use super::request::Request;
+use super::request::{Protocol, Request};
 use super::sql::{self, Boundary, Statement};
 use crate::evidence::{Fingerprint, spelling};
+use crate::import::error::{ATTRIBUTES_OVERHEAD_BYTES, CALL_WEIGHT, Usage};
 use crate::import::failure;
 use crate::import::format::Format;
 use crate::import::limit::{Limit, Reached};
@@ -136,8 +137,16 @@ impl Span {
         self.parent.is_none()
     }
 
-    pub(in crate::import) fn stored_bytes(&self) -> usize {
-        self.request().and_then(|request| request.arguments.as_ref()).map_or(0, |arguments| arguments.stored_bytes())
+    /// What the span counts towards the limits of an import.
+    pub(in crate::import) fn usage(&self) -> Usage {
+        let arguments = self.request().and_then(|request| request.arguments.as_ref());
+        let text_bytes = arguments.map_or(0, |arguments| arguments.stored_bytes());
+        let is_tool = self.request().is_some_and(|request| request.protocol == Protocol::Tool);
+        if self.format == Format::Har || is_tool {
+            Usage { records: CALL_WEIGHT, text_bytes }
+        } else {
+            Usage { records: 1, text_bytes: text_bytes + arguments.map_or(0, |_| ATTRIBUTES_OVERHEAD_BYTES) }
+        }
     }
 
     pub(super) fn request(&self) -> Option<&Request> {
