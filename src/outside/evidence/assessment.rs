@@ -75,6 +75,11 @@ pub enum Doubt {
         to_string = "The service rejected a signed request whose Host header the lab had replaced. Pass --keep-host."
     )]
     HostRewritten,
+    #[strum(
+        to_string = "The total is as expected, but one write succeeded without changing the count, and a repeat of \
+        another may have made up for it. Test one task per run."
+    )]
+    HiddenLoss,
 }
 
 /// An assumption or explanation that leaves the verdict known.

@@ -21,6 +21,7 @@ mod attribution;
 mod coverage;
 mod expectation;
 mod groupings;
+mod hidden_loss;
 mod judgement;
 mod links;
 mod responses;

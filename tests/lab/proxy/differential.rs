@@ -13,17 +13,18 @@ use std::sync::atomic::AtomicUsize;
 use retryscope::trace::Report;
 use retryscope_outside::internal::lab::set_at_most_once;
 
-use self::case::{Case, Change, Defect, Difference, Habit, Intent, KeyPolicy, Worker};
+use self::case::{Case, Change, Defect, Habit, Intent, KeyPolicy, Worker};
 use self::service::Service;
 use super::at_most_once::keeps_promise;
 use super::*;
 
 const DEFAULT_CASES: u64 = 800;
 /// Rare combinations beyond the quick sample, for which a simpler rule gives a wrong verdict.
-const HARD_SEEDS: [u64; 31] = [
+const HARD_SEEDS: [u64; 42] = [
     3_547, 3_792, 5_368, 5_694, 6_061, 6_081, 6_642, 6_974, 7_541, 7_569, 13_708, 13_733, 16_192, 16_459, 16_491,
     18_284, 20_805, 101_046, 104_733, 108_632, 109_079, 112_632, 114_838, 114_861, 115_385, 116_790, 116_793, 210_648,
-    219_101, 220_309, 300_397,
+    219_101, 220_309, 300_397, 306_164, 306_829, 311_733, 314_020, 319_122, 323_575, 336_194, 343_454, 366_149,
+    368_345, 385_804,
 ];
 const THREADS: usize = 4;
 
@@ -81,6 +82,29 @@ impl Comparison {
         self.effects.iter().copied().map(Verdict::of).max().expect("a task")
     }
 
+    /// Whether the evidence is known to have two readings, and the option that the lab names gives the right verdict.
+    fn is_settled_by_advice(&self) -> bool {
+        let Self { case, summary: RunSummary { doubts, .. }, .. } = self;
+        // Without a key, these may be two tasks that share a name, of which the first was lost.
+        let is_reworded =
+            case.key_policy == KeyPolicy::None && matches!(case.change, Change::Field("note" | "wording"));
+        // The copy of a request may still be running when the next one arrives.
+        let has_running_copy =
+            matches!(case.fault, "redelivery" | "concurrent") && doubts.contains(&Doubt::Attribution);
+        // The service deduplicates by a field that the lab was not told about.
+        let has_unknown_name = case.has_unique_orders && case.key_option.is_none() && !case.is_ordinary();
+        let names = |option| doubts.iter().any(|doubt| doubt.to_string().contains(option));
+        let advised = if (is_reworded || has_running_copy) && case.intent != Intent::Stated && names("--expect") {
+            Case { intent: Intent::Stated, ..*case }
+        } else if has_unknown_name && names("--key") {
+            Case { key_option: Some("order"), ..*case }
+        } else {
+            return false;
+        };
+        let second = Self::of(advised, None);
+        second.summary.result.verdict.is_some() && second.violation().is_none()
+    }
+
     fn violation(&self) -> Option<&'static str> {
         let Self { case, effects, summary: RunSummary { result, doubts, .. } } = self;
         let is_synchronous = case.count.is_some() && case.worker == Worker::Synchronous;
@@ -90,28 +114,21 @@ impl Comparison {
             && !(case.key_policy == KeyPolicy::Constant && case.is_concurrent)
             && matches!(case.habit, Habit::None | Habit::Searches)
             && !matches!(case.change, Change::SessionCookie | Change::Route)
-            && !(case.key_policy == KeyPolicy::PerAttempt && matches!(case.change, Change::Clock | Change::Field(_)))
-            // Without a key, these may be two tasks that share a name, of which the first was lost.
-            && !(case.key_policy == KeyPolicy::None && matches!(case.change, Change::Field("note" | "wording")))
-            // The copy of a request may still be running when the next one arrives.
-            && !(matches!(case.fault, "redelivery" | "concurrent") && doubts.contains(&Doubt::Attribution));
-        // One user's lost task and another's rerun look like a new login and two identical tasks.
-        let has_lost_user = matches!(case.difference, Difference::User(_))
-            && case.habit == Habit::Reruns
-            && effects.contains(&0)
-            && doubts.contains(&Doubt::IdenticalTasks);
+            && !(case.key_policy == KeyPolicy::PerAttempt && matches!(case.change, Change::Clock | Change::Field(_)));
+        // The total is right, so the lab may only be able to doubt it. The run fails either way.
+        let has_offsetting_effects = effects.contains(&0) && effects.iter().sum::<u32>() as usize == case.tasks;
         // A task that the lab refused is nobody's failure.
         let is_refused = doubts.contains(&Doubt::Refused) && case.habit == Habit::SendsOversized;
         let is_decidable = is_synchronous
             && !is_refused
-            && !has_lost_user
+            && !has_offsetting_effects
             && (case.intent == Intent::Stated || is_named || case.is_ordinary());
         match result.verdict {
             _ if result.trouble.is_some() => Some("error"),
             Some(Verdict::ExactlyOnce) if self.truth() != Verdict::ExactlyOnce => Some("false pass"),
             Some(Verdict::Duplicate) if self.truth() != Verdict::Duplicate => Some("false duplicate"),
             Some(Verdict::Missing) if !effects.contains(&0) => Some("false missing"),
-            None if is_decidable => Some("needless unknown"),
+            None if is_decidable && !self.is_settled_by_advice() => Some("needless unknown"),
             // The fault of an ordinary client must reach its write.
             Some(Verdict::ExactlyOnce)
                 if is_synchronous

@@ -184,6 +184,40 @@ fn deduplicated_rewordings_are_no_lost_tasks() {
     assert_eq!(finish_expecting(&service.lab).result.verdict, PASS);
 }
 
+/// The service repeats the first order and drops the last, which differs from the others only in free text.
+#[test]
+fn a_success_without_an_effect_is_not_taken_for_a_retry_that_it_only_resembles() {
+    for (key, verdict) in [(None, None), (Some("description"), DUPLICATE)] {
+        let mut options = expecting(3);
+        options.key = key.map(str::to_owned);
+        let service = Counted::open("lost-ack", options, |_, rows| {
+            rows.extend((rows.len() < 3).then(String::new));
+            (201, json!({ "ok": true }))
+        });
+        for (index, name) in ["ann", "ann", "bob", "cat"].into_iter().enumerate() {
+            let body = json!({ "item": "book", "description": name, "timestamp": format!("try{index}") });
+            service.post("/orders", &format!("idempotency-key: k{index}\r\n"), &body);
+        }
+        let summary = finish_expecting(&service.lab);
+        assert_eq!(summary.result.verdict, verdict, "{}", summary.text(None));
+        assert!(key.is_some() || summary.doubts == [Doubt::IdenticalTasks]);
+    }
+}
+
+/// The service drops the first order, and repeats the second although its key is the same.
+#[test]
+fn a_repeats_effect_that_is_credited_to_a_dropped_write_is_no_pass() {
+    let service = Counted::open("none", expecting(2), |request, rows| {
+        rows.extend((request.headers["idempotency-key"] == "lamp").then(String::new));
+        (201, json!({ "ok": true }))
+    });
+    for item in ["book", "lamp", "lamp"] {
+        service.post("/orders", &format!("idempotency-key: {item}\r\n"), &json!({ "item": item }));
+    }
+    let summary = finish_expecting(&service.lab);
+    assert_eq!((summary.result.verdict, summary.doubts), (None, vec![Doubt::HiddenLoss]));
+}
+
 #[test]
 fn a_dry_run_does_not_take_the_fault_for_the_real_write() {
     for (first, untested) in [(json!({ "item": "pen", "dry_run": true }), 1), (json!({ "item": "a pen" }), 0)] {

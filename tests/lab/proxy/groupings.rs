@@ -314,3 +314,35 @@ fn a_retry_under_one_key_may_be_signed_anew_in_its_query() {
     }
     assert_eq!(finish(&service.lab).result.verdict, PASS);
 }
+
+/// Two orders overlap, and the count rises by one. It rises again when the first order is retried under a new key or login.
+/// If the service dropped the second order, both effects are the first one's.
+#[test]
+fn an_overlapping_attempt_that_its_retry_cannot_deduplicate_is_no_pass() {
+    use retryscope::evidence::{Counting, Identity, Ledger, Outcome, Response, caller};
+
+    let order = |number: &str| Identity::new("POST /orders", &json!({ "order": number })).with_name(Some(number));
+    let logged_in = |token| order("1").with_caller(caller([("authorization", token)]));
+    let keyed = |key| order("1").with_key(Some(key));
+    for [attempt, retry] in [["a", "b"].map(keyed), ["Bearer a", "Bearer b"].map(logged_in)] {
+        let success = Response::new(Outcome::Success);
+        let mut ledger = Ledger::new(Counting::Total);
+        ledger.record_count(0);
+        // An earlier order shows that the route writes.
+        for identity in [order("0"), attempt, order("2")] {
+            ledger.add_call(&identity);
+        }
+        let earlier = ledger.start_delivery(0);
+        ledger.finish_delivery(earlier, success, Some(1));
+        let [first, second] = [1, 2].map(|call| ledger.start_delivery(call));
+        ledger.finish_delivery(second, success, Some(2));
+        ledger.finish_delivery(first, success, Some(2));
+        (0..3).for_each(|call| ledger.end_call(call, call != 1));
+        ledger.add_call(&retry);
+        let last = ledger.start_delivery(3);
+        ledger.finish_delivery(last, success, Some(3));
+        ledger.end_call(3, true);
+        let assessment = ledger.assess();
+        assert_eq!((assessment.verdict, assessment.doubts), (None, [Doubt::Attribution].into()));
+    }
+}

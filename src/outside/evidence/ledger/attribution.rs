@@ -245,6 +245,11 @@ impl Ledger {
 }
 
 impl Delivery {
+    /// Whether it succeeded, and its response is neither marked as a replay nor equal to an earlier one.
+    pub(super) fn claims_own_effect(&self) -> bool {
+        self.response.outcome == Outcome::Success && !matches!(self.relation, Relation::Repeat | Relation::Foreign)
+    }
+
     /// Whether it has no known effect, and its response does not rule one out.
     pub(super) fn may_hide_effect(&self) -> bool {
         self.effects == 0 && !matches!(self.response.outcome, Outcome::Replay | Outcome::Rejected | Outcome::Interim)

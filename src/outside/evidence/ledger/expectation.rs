@@ -24,10 +24,16 @@ impl Judge<'_> {
             }
             let may_be_identical =
                 matches!(expectation, Expectation::Stated(2..)) && !self.has_unexplained_repeat(false);
-            if !is_weak
-                && (assessment.verdict.is_none()
-                    || (assessment.verdict == Some(Verdict::Duplicate) && may_be_identical))
-            {
+            let needs_count = match assessment.verdict {
+                None => true,
+                Some(Verdict::Duplicate) => may_be_identical,
+                // If the total is right, the request that got another's response may be no task of its own.
+                Some(Verdict::Missing) => total == intended && assessment.remarks.contains(&Remark::ForeignReplay),
+                Some(Verdict::ExactlyOnce) => false,
+            };
+            if !is_weak && needs_count {
+                assessment.missing = 0;
+                assessment.remarks.remove(&Remark::ForeignReplay);
                 assessment.doubts = [Doubt::Uncounted].into();
                 assessment.verdict = None;
             }
@@ -58,7 +64,10 @@ impl Judge<'_> {
         // The failed call's task looks acknowledged if the next, identical task was taken for its retry.
         let follows_failure = |task: usize| self.ledger.tasks.all[task].follows_failure_under_key;
         let may_be_retry = |task| {
-            has_key_per_effect && (follows_failure(task) || self.links.has_unseen_effect(task, Link::CallerAndKey))
+            let is_linked_by_key = follows_failure(task) || self.links.has_unseen_effect(task, Link::CallerAndKey);
+            // No reused key explains this replay, so the service has recognised the request by its content.
+            let is_recognised = self.has_outcome(task, Outcome::Replay) && !self.ledger.tasks.shares_key(task);
+            (has_key_per_effect && is_linked_by_key) || (is_recognised && !self.has_named_task)
         };
         assessment.effective = total.min(intended);
         assessment.missing = 0;
@@ -84,6 +93,11 @@ impl Judge<'_> {
         } else if may_have_surplus && self.has_lost_task(may_be_retry) {
             // Either identical tasks and a reworded retry, or a duplicate and a task that was lost to a reused key.
             assessment.doubts.insert(Doubt::IdenticalTasks);
+            None
+        } else if intended > 1
+            && let Some(doubt) = self.doubt_about_hidden_loss(may_have_surplus)
+        {
+            assessment.doubts.insert(doubt);
             None
         } else {
             Some(Verdict::ExactlyOnce)
@@ -112,9 +126,12 @@ impl Judge<'_> {
             Doubt::UncountedWrite | Doubt::Refused => !is_stated,
             Doubt::Unsettled => !(is_total_reached && self.ledger.is_settled),
             Doubt::StaleKey => !is_total_reached,
-            Doubt::Uncounted | Doubt::CountFell | Doubt::IdenticalTasks | Doubt::SlowCount | Doubt::HostRewritten => {
-                true
-            }
+            Doubt::Uncounted
+            | Doubt::CountFell
+            | Doubt::IdenticalTasks
+            | Doubt::HiddenLoss
+            | Doubt::SlowCount
+            | Doubt::HostRewritten => true,
         }
     }
 
@@ -224,7 +241,7 @@ impl Judge<'_> {
     }
 
     /// The tasks that may write, but had no effect.
-    fn unserved_tasks(&self) -> impl Iterator<Item = usize> {
+    pub(super) fn unserved_tasks(&self) -> impl Iterator<Item = usize> {
         let without_effect = (0..self.ledger.accounts.len()).filter(|task| self.ledger.accounts[*task].effects == 0);
         without_effect.filter(|task| match self.explain_absence(*task) {
             Absence::Retried => false,

@@ -33,7 +33,7 @@ pub(super) struct Judge<'a> {
     /// Whether any success was not a replay, so that a replay may stem from this run.
     has_original_response: bool,
     has_untested_rival: bool,
-    has_named_task: bool,
+    pub has_named_task: bool,
     /// The operations that no fault touched, if the service writes late and no response says which request does.
     unfaulted_operations: HashSet<Fingerprint>,
 }
@@ -186,7 +186,7 @@ impl<'a> Judge<'a> {
         self.ledger.deliveries_of(task)
     }
 
-    fn has_outcome(&self, task: usize, outcome: Outcome) -> bool {
+    pub(super) fn has_outcome(&self, task: usize, outcome: Outcome) -> bool {
         self.deliveries(task).any(|delivery| delivery.response.outcome == outcome)
     }
 
@@ -290,6 +290,8 @@ impl<'a> Judge<'a> {
             if shares_key { Absence::Swallowed } else { Absence::Missing }
         } else if (shares_key || is_foreign) && !self.ledger.writers.is_empty() {
             self.doubt_about_replay(task).map_or(Absence::Swallowed, Absence::Unknown)
+        } else if is_only_replayed && self.effective_steps.contains(&self.ledger.tasks.all[task].identity.step()) {
+            Absence::Unknown(Doubt::PossibleRepeat)
         } else if is_only_replayed && !(shares_key && self.has_original_response) {
             Absence::Unknown(Doubt::StaleKey)
         } else {
@@ -328,7 +330,7 @@ impl<'a> Judge<'a> {
     }
 
     /// Whether an effect that was guessed to be one task's first could be another task's second.
-    fn may_be_misattributed(&self) -> bool {
+    pub(super) fn may_be_misattributed(&self) -> bool {
         let ledger = self.ledger;
         let is_open_repeat = |delivery: &&Delivery| {
             let has_effect = ledger.accounts[delivery.task].effects > 0;
@@ -337,12 +339,13 @@ impl<'a> Judge<'a> {
         let repeats = || ledger.deliveries.iter().filter(is_open_repeat);
         // Nothing suggests that such a repeat was deduplicated, so it may make up for another task's lost write.
         if repeats().any(|repeat| {
-            let is_unkeyed = !ledger.tasks.calls[repeat.call].has_same_key;
-            repeat.overlaps && is_unkeyed && repeat.response.outcome == Outcome::Success
+            let call = &ledger.tasks.calls[repeat.call];
+            let has_effective_key = call.key.is_some_and(|key| ledger.effective_keys.contains(&(repeat.task, key)));
+            repeat.overlaps && !(call.has_same_key && has_effective_key) && repeat.response.outcome == Outcome::Success
         }) {
             return true;
         }
-        if self.may_credit_replay_to_read() {
+        if self.may_credit_replay_to_read() || self.has_uncredited_attempt() {
             return true;
         }
         let rivals: HashSet<usize> = repeats().map(|repeat| repeat.task).collect();
@@ -353,6 +356,21 @@ impl<'a> Judge<'a> {
             let may_not_write = !ledger.attribution.proven_writers.contains(&operation);
             (is_unconfirmed && rivals.iter().any(|rival| *rival != task))
                 || (may_not_write && rival_operations.iter().any(|rival| *rival != operation))
+        })
+    }
+
+    /// Whether an attempt under other credentials overlapped with another task, and nothing suggests that the service
+    /// deduplicated it. Its effect may have been credited to that task.
+    fn has_uncredited_attempt(&self) -> bool {
+        let Ledger { tasks, accounts, .. } = self.ledger;
+        (0..accounts.len()).filter(|task| accounts[*task].effects == 0).any(|task| {
+            let looks_new = |delivery: &Delivery| {
+                let has_own_id = delivery.response.identified_body().is_some();
+                delivery.overlaps
+                    && delivery.claims_own_effect()
+                    && (has_own_id || tasks.all[task].identity.key.is_none())
+            };
+            self.deliveries(task).any(looks_new) && matches!(self.explain_absence(task), Absence::Retried)
         })
     }
 

@@ -312,6 +312,10 @@ const fn unknown(doubt: Option<Doubt>) -> (&'static str, &'static str) {
         Some(Doubt::IdenticalTasks) => {
             ("A repeated request may be a retry or an identical task.", "Pass --key with a field that names the task.")
         }
+        Some(Doubt::HiddenLoss) => (
+            "The service may have dropped one write and repeated another, which a total cannot show.",
+            "Let the client carry out one task per run, and lower --expect to match.",
+        ),
         Some(Doubt::StaleKey) => (
             "The service remembers the request from an earlier run.",
             "Include the value of RETRYSCOPE_RUN in keys and ids.",
