@@ -5,7 +5,7 @@ use std::collections::{BTreeSet, HashSet};
 use serde_json::{Map, Value};
 
 use super::payload::{self, Fingerprint, Fingerprints};
-use super::{fields, spelling, words};
+use super::{fields, json_size, spelling, words};
 use crate::model::json::plain;
 
 /// Longer arguments are compared in full, but kept in shortened form.
@@ -121,7 +121,13 @@ impl Arguments {
     }
 
     pub(crate) fn stored_bytes(&self) -> usize {
-        self.json.text.len() + self.identity.as_ref().map_or(0, |identity| identity.text.len())
+        let identity_bytes = self.identity.as_ref().map_or(0, |identity| identity.text.len());
+        self.json.text.len() + identity_bytes + size_of_val(&*self.labels)
+    }
+
+    /// About how much memory the result of [`Self::to_map`] takes besides its text.
+    pub(crate) fn tree_bytes(&self) -> usize {
+        json_size::tree_bytes(self.json.text.as_bytes())
     }
 
     /// Whether [`Self::may_be_reworded_as`] sees only the start of each long value.

@@ -15,19 +15,35 @@ pub(crate) fn is_too_large(json: &[u8]) -> bool {
     if json.len() <= SAFE_BYTES {
         return false;
     }
-    let mut objects = 0;
-    let mut values = 1;
-    let mut rest = json;
-    while let Some((byte, after)) = rest.split_first() {
-        rest = if *byte == b'"' { after_string(after) } else { after };
-        objects += usize::from(*byte == b'{');
-        // Each further value follows one of these.
-        values += usize::from(matches!(byte, b'{' | b'[' | b','));
-        if objects > OBJECTS_MAX || values > VALUES_MAX {
-            return true;
+    let Size { objects, values } = Size::of(json);
+    objects > OBJECTS_MAX || values > VALUES_MAX
+}
+
+/// About how much memory a JSON text takes once it is parsed, not counting the contents of its strings.
+pub(crate) fn tree_bytes(json: &[u8]) -> usize {
+    const OBJECT_BYTES: usize = 640;
+    const VALUE_BYTES: usize = 160;
+    let Size { objects, values } = Size::of(json);
+    objects * OBJECT_BYTES + values * VALUE_BYTES
+}
+
+struct Size {
+    objects: usize,
+    values: usize,
+}
+
+impl Size {
+    fn of(json: &[u8]) -> Self {
+        let mut size = Self { objects: 0, values: 1 };
+        let mut rest = json;
+        while let Some((byte, after)) = rest.split_first() {
+            rest = if *byte == b'"' { after_string(after) } else { after };
+            size.objects += usize::from(*byte == b'{');
+            // Each further value follows one of these.
+            size.values += usize::from(matches!(byte, b'{' | b'[' | b','));
         }
+        size
     }
-    false
 }
 
 /// The text after the quote that closes a string.

@@ -9,8 +9,9 @@ use super::limit::{self, Limit, Reached};
 use super::options::Options;
 use super::propose::{self, Proposal};
 use super::task::{Call, Task};
-use super::{prepare, run, secrets};
+use super::{memory, prepare, run, secrets};
 use crate::model::Text;
+use crate::model::number::thousands;
 use crate::trace::Trace;
 
 #[derive(Debug)]
@@ -78,7 +79,7 @@ impl Summary {
 #[derive(Debug)]
 #[non_exhaustive]
 pub struct Analysis {
-    /// The worst first.
+    /// The worst first. If they do not all fit in memory, a warning says so, and only the summary counts the rest.
     pub findings: Vec<Finding>,
     pub summary: Summary,
     /// Parts of the logs that were ignored. Safe to print.
@@ -164,8 +165,23 @@ impl AnalysisBuilder {
         }
     }
 
+    fn drop_unlisted_findings(&mut self, budget_bytes: usize) {
+        let listed = memory::findings_that_fit(self.flagged.iter().map(|(_, task)| task), budget_bytes);
+        if listed < self.flagged.len() {
+            self.warnings.push(format!(
+                "Only the worst {} of {} findings are listed, to limit memory. The summary counts them all. To see the \
+                 others, split the log.",
+                thousands(listed as u64),
+                thousands(self.flagged.len() as u64),
+            ));
+            self.flagged.truncate(listed);
+            self.flagged.shrink_to_fit();
+        }
+    }
+
     pub(super) fn finish(mut self, mut files: Vec<SourceFile>, options: &Options) -> Analysis {
         self.flagged.sort_by_key(|(kind, task)| (Reverse(*kind), Reverse(task.effects()), task.file));
+        self.drop_unlisted_findings(memory::FINDINGS_BYTES_MAX);
         let (kinds, mut tasks): (Vec<FindingKind>, Vec<Task>) = self.flagged.into_iter().unzip();
         if tasks.is_empty() {
             tasks.extend(self.most_notable);
@@ -193,6 +209,38 @@ impl AnalysisBuilder {
             tasks,
             is_masked: !options.show_secrets,
             files,
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::Arc;
+
+    use serde_json::{Map, Value, json};
+
+    use super::*;
+    use crate::evidence::arguments::Arguments;
+    use crate::import::format::Format;
+    use crate::import::task::Delivery;
+
+    fn duplicate(argument: &Value) -> Task {
+        let arguments = Arguments::from_payload(Map::from_iter([("rows".to_owned(), argument.clone())]));
+        let deliveries = vec![Delivery { effects: vec![0], ..Delivery::default() }];
+        let call = Call { arguments: Some(Arc::new(arguments)), deliveries, ..Call::default() };
+        Task::new(Format::EventLog, "create".into(), vec![call; 2])
+    }
+
+    #[test]
+    fn findings_that_do_not_fit_in_memory_are_counted_but_not_listed() {
+        let rows = json!(vec![json!({"n": 1}); 1_000]);
+        // The same bytes are far smaller as one string than as parsed objects.
+        for (argument, listed) in [(rows.to_string().into(), 5), (rows, 1)] {
+            let mut builder = AnalysisBuilder::default();
+            (0..5).for_each(|_| builder.add(duplicate(&argument)));
+            builder.drop_unlisted_findings(1 << 20);
+            assert_eq!((builder.flagged.len(), builder.summary.duplicates), (listed, 5));
+            assert_eq!(builder.warnings.concat().starts_with("Only the worst 1 of 5 findings"), listed == 1);
         }
     }
 }

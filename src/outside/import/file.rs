@@ -6,13 +6,14 @@ use std::ops::Range;
 
 use serde_json::{Map, Value};
 
-use super::error::{ImportError, Usage};
+use super::error::ImportError;
 use super::format::Format;
 use super::input::decode::decode;
 use super::input::kind::RecordKind;
 use super::input::time::LATEST_NS;
 use super::input::unsupported;
 use super::input::walk::{Leftovers, Place, Sink, walk};
+use super::memory::Usage;
 use super::options::Options;
 use super::readers::events::EventLog;
 use super::readers::{har, jaeger, otlp, zipkin};
@@ -250,10 +251,44 @@ mod tests {
             "response": {"status": 200},
         });
         for (log, records) in [(span(json!({})), 1), (span(tool), 2), (json!({"log": {"entries": [entry]}}), 2)] {
-            let mut usage = Usage::default();
-            let result = read(log.to_string().as_bytes(), 0, &Options::default(), &mut usage);
-            assert_eq!(result.err().map(|failure| failure.error.to_string()), None);
-            assert_eq!(usage.records, records, "{log}");
+            assert_eq!(usage_of(&log).records, records, "{log}");
+        }
+    }
+
+    fn usage_of(log: &Value) -> Usage {
+        let mut usage = Usage::default();
+        read(log.to_string().as_bytes(), 0, &Options::default(), &mut usage).expect("a valid log");
+        usage
+    }
+
+    fn tool_use(name: &str, input: &Value) -> Value {
+        json!({"role": "assistant", "content": [{"type": "tool_use", "id": "1", "name": name, "input": input}]})
+    }
+
+    #[test]
+    fn a_long_text_counts_wherever_it_is_kept() {
+        let long = "z".repeat(5_000);
+        let span = |name: &str| {
+            let attributes = json!({"http.request.method": "POST", name: long});
+            json!({"traceId": "1", "spanId": "2", "kind": 3, "startTimeUnixNano": "1", "attributes": attributes})
+        };
+        for (place, log) in [
+            ("path", span("url.path")),
+            ("span's key", span("idempotency_key")),
+            ("call id", json!({"event": "sent", "at": 0, "call": long})),
+            ("event's key", json!({"event": "sent", "at": 0, "call": "a", "key": long})),
+            ("tool's key", tool_use("pay", &json!({"idempotency_key": long}))),
+            ("error", json!({"id": "1", "run_type": "tool", "name": "pay", "error": long})),
+        ] {
+            assert!(usage_of(&log).text_bytes > 4_800, "{place}");
+        }
+    }
+
+    #[test]
+    fn a_conversation_and_each_write_of_a_command_count_as_two_records() {
+        for (writes, records) in [(1, 4), (3, 8)] {
+            let command: Vec<String> = (0..writes).map(|number| format!("curl -d a=1 shop.test/{number}")).collect();
+            assert_eq!(usage_of(&tool_use("Bash", &json!({"command": command.join("; ")}))).records, records);
         }
     }
 
@@ -261,10 +296,9 @@ mod tests {
     fn a_million_spans_fit_if_every_fourth_is_a_request_with_attributes() {
         let attributes = json!({"http.request.method": "POST", "url.full": "http://shop.test/", "app.region": "north"});
         let log = json!({"traceId": "1", "spanId": "2", "kind": 3, "startTimeUnixNano": "1", "attributes": attributes});
-        let mut request = Usage::default();
-        assert!(read(log.to_string().as_bytes(), 0, &Options::default(), &mut request).is_ok());
+        let request = usage_of(&log);
         let times = |count| Usage { records: request.records * count, text_bytes: request.text_bytes * count };
         assert!(Usage { records: 750_000, text_bytes: 0 }.add(times(255_000)).is_ok());
-        assert!(Usage::default().add(times(750_000)).is_err());
+        assert!(Usage::default().add(times(1_200_000)).is_err());
     }
 }

@@ -17,7 +17,7 @@ use crate::model::text::fit;
 use crate::trace::Report;
 
 /// How many calls, changes and checks a finding lists.
-const LISTED_MAX: usize = 20;
+pub(super) const LISTED_MAX: usize = 20;
 
 /// The least severe first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, strum::Display)]

@@ -6,9 +6,10 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use super::analysis::{Analysis, AnalysisBuilder, SourceFile};
-use super::error::{ImportError, Usage};
+use super::error::ImportError;
 use super::file::{self, FileContents, ReadError};
 use super::format::Format;
+use super::memory::Usage;
 use super::options::Options;
 use super::readers::record;
 use super::spans::{self, span::Span};

@@ -21,12 +21,12 @@ pub(super) use self::copies::Owners;
 use self::runs::Runs;
 pub(super) use self::sessions::join_retries;
 use self::unread::UnreadCalls;
-use super::error::{CALL_WEIGHT, Usage};
 use super::failure::command::Output;
 use super::format::Format;
 use super::input::time;
 use super::input::walk::Place;
 use super::limit::Reached;
+use super::memory::Usage;
 use super::options::Options;
 use super::task::Task;
 use crate::evidence::Fingerprint;
@@ -134,6 +134,8 @@ pub(super) struct Transcripts {
 impl Transcripts {
     /// Reads a message or log line. Returns how much of it is kept.
     pub(super) fn add_message(&mut self, record: Map<String, Value>, place: Place<'_>, options: &Options) -> Usage {
+        /// The entries of one line in `seen_lines` and `line_positions`.
+        const LINE_INDEX_BYTES: usize = 64;
         let record = messages::unwrap_progress(Value::Object(record));
         let parsed = codex::parse(&record).or_else(|| copilot::parse(&record)).or_else(|| responses::parse(&record));
         let parsed = parsed.or_else(|| messages::parse(&record));
@@ -147,6 +149,7 @@ impl Transcripts {
         if uuid.is_some_and(|uuid| !self.seen_lines.insert(Fingerprint::of((uuid, &record["message"])))) {
             return Usage::default();
         }
+        let known_conversations = self.conversations.len();
         let position = self.position(&record, place);
         self.line_positions.extend(uuid.map(|uuid| (Fingerprint::of(uuid), position)));
         let time = time::any_timestamp(&record["timestamp"]);
@@ -156,13 +159,17 @@ impl Transcripts {
             uuid: uuid.map(|uuid| Fingerprint::of((uuid, time))),
             is_in_session: self.session(&record).is_some(),
         };
-        let calls = entries.iter().filter(|entry| matches!(entry, Entry::Call(_))).count();
         let conversation = &mut self.conversations[position];
-        let bytes_before = conversation.stored_bytes;
+        let before = if position < known_conversations { conversation.usage } else { Usage::default() };
         for entry in entries {
             conversation.add(entry, stamp, format, options);
         }
-        Usage { records: calls * CALL_WEIGHT, text_bytes: conversation.stored_bytes - bytes_before }
+        let after = conversation.usage;
+        let index_bytes = if uuid.is_some() { LINE_INDEX_BYTES } else { 0 };
+        Usage {
+            records: after.records - before.records,
+            text_bytes: after.text_bytes - before.text_bytes + index_bytes,
+        }
     }
 
     /// Takes an object with a member that no reader was given.

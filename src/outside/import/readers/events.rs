@@ -16,6 +16,7 @@ use crate::import::format::Format;
 use crate::import::input::item::{Item, invalid, keyword, missing};
 use crate::import::input::time::TIMESTAMP_EXAMPLE;
 use crate::import::limit;
+use crate::import::memory;
 use crate::import::options::Options;
 use crate::import::task::{Call, Delivery, End, Key, Outcome, Task, TimedReport, split_into_tasks};
 use crate::import::tool::Payload;
@@ -119,7 +120,7 @@ impl EventLog {
         self.events.len()
     }
 
-    /// Adds an event, and returns the size of its arguments in bytes.
+    /// Adds an event, and returns how many bytes of text it keeps.
     pub(in crate::import) fn add(
         &mut self,
         members: Map<String, Value>,
@@ -130,7 +131,9 @@ impl EventLog {
             return Ok(0);
         }
         let event = Event::parse(Item(members), line, options)?;
-        let bytes = event.payload.arguments.as_ref().map_or(0, |arguments| arguments.stored_bytes());
+        let names = [&event.call, &event.task, event.payload.key.text().unwrap_or_default()];
+        let bytes = memory::name_bytes(names)
+            + event.payload.arguments.as_ref().map_or(0, |arguments| arguments.stored_bytes());
         self.events.push(event);
         Ok(bytes)
     }

@@ -7,10 +7,10 @@ use super::record::{Kind, SpanId, SpanRecord};
 use super::request::{Protocol, Request};
 use super::sql::{self, Boundary, Statement};
 use crate::evidence::{Fingerprint, spelling};
-use crate::import::error::{ATTRIBUTES_OVERHEAD_BYTES, CALL_WEIGHT, Usage};
 use crate::import::failure;
 use crate::import::format::Format;
 use crate::import::limit::{Limit, Reached};
+use crate::import::memory::{self, CALL_WEIGHT, Usage};
 use crate::import::options::Options;
 use crate::import::pattern::Pattern;
 use crate::import::task::Outcome;
@@ -139,14 +139,18 @@ impl Span {
 
     /// What the span counts towards the limits of an import.
     pub(in crate::import) fn usage(&self) -> Usage {
-        let arguments = self.request().and_then(|request| request.arguments.as_ref());
-        let text_bytes = arguments.map_or(0, |arguments| arguments.stored_bytes());
-        let is_tool = self.request().is_some_and(|request| request.protocol == Protocol::Tool);
-        if self.format == Format::Har || is_tool {
-            Usage { records: CALL_WEIGHT, text_bytes }
-        } else {
-            Usage { records: 1, text_bytes: text_bytes + arguments.map_or(0, |_| ATTRIBUTES_OVERHEAD_BYTES) }
+        let mut usage = Usage { records: if self.format == Format::Har { CALL_WEIGHT } else { 1 }, text_bytes: 0 };
+        let mut request_names = [""; 3];
+        if let Some(request) = self.request() {
+            if request.protocol == Protocol::Tool {
+                usage.records = CALL_WEIGHT;
+            }
+            usage.text_bytes += request.arguments.as_ref().map_or(0, |arguments| arguments.stored_bytes());
+            usage.text_bytes += request.result.as_deref().map_or(0, str::len);
+            request_names = [&request.operation, &request.target, request.key.text().unwrap_or_default()];
         }
+        usage.text_bytes += memory::name_bytes(request_names.into_iter().chain([&*self.trace, &*self.service]));
+        usage
     }
 
     pub(super) fn request(&self) -> Option<&Request> {

@@ -16,6 +16,7 @@ use crate::import::access::{self, Access};
 use crate::import::failure::{self, Receipt, command::Step};
 use crate::import::format::Format;
 use crate::import::limit::Limit;
+use crate::import::memory::{self, CALL_WEIGHT, CONVERSATION_WEIGHT, Usage};
 use crate::import::options::Options;
 use crate::import::task::{Call, End, Found, Lookup, Outcome, excerpt};
 use crate::import::tool::{ToolKind, ToolUse, ToolUses, identified_result, named_arguments};
@@ -42,8 +43,8 @@ pub(super) struct Conversation {
     orphaned_results: usize,
     /// How many calls name no tool, and so cannot be matched with a retry.
     nameless_calls: usize,
-    /// The size of the arguments that are kept.
-    pub stored_bytes: usize,
+    /// What it counts towards the limits of an import. This never decreases.
+    pub usage: Usage,
     /// Counts entries. A call's times are steps until its task turns out to have timestamps.
     step: u64,
     turn: usize,
@@ -118,7 +119,7 @@ impl Conversation {
             limits: Vec::new(),
             orphaned_results: 0,
             nameless_calls: 0,
-            stored_bytes: 0,
+            usage: Usage { records: CONVERSATION_WEIGHT, text_bytes: memory::name_bytes([id]) },
             step: 0,
             turn: 0,
             undo_count: 0,
@@ -142,7 +143,7 @@ impl Conversation {
         self.is_in_session |= stamp.is_in_session;
         match entry {
             Entry::User => self.turn += 1,
-            Entry::Assistant(text) => self.last_messages.extend(excerpt(&text).map(|text| (self.turn, text))),
+            Entry::Assistant(text) => self.set_last_message(&text),
             Entry::Call(call) if call.may_be_logged && self.open.contains_key(&call.id) => {}
             // A session may log an earlier call again, with its id.
             Entry::Call(call) if call.identity(stamp).is_some_and(|identity| !self.known_calls.insert(identity)) => {}
@@ -156,7 +157,16 @@ impl Conversation {
         }
     }
 
+    fn set_last_message(&mut self, text: &str) {
+        let Some(message) = excerpt(text) else { return };
+        let bytes = message.len() + size_of::<(usize, Box<str>)>();
+        let replaced = self.last_messages.insert(self.turn, message);
+        self.usage.text_bytes += bytes.saturating_sub(replaced.map_or(0, |message| message.len()));
+    }
+
     fn add_call(&mut self, mut call: ToolCall, stamp: Stamp, format: Format, options: &Options) -> Pending {
+        self.usage.records += CALL_WEIGHT;
+        self.usage.text_bytes += memory::name_bytes([call.id.as_str()]);
         self.identities.push(call.identity(stamp));
         crate::evidence::spelling::unify_in_place(&mut call.name);
         self.nameless_calls += usize::from(call.name.is_empty());
@@ -178,6 +188,7 @@ impl Conversation {
             self.command_steps.push(self.step);
         }
         if uses[0].access == Access::Read && !is_matched {
+            self.usage.text_bytes += memory::name_bytes([uses[0].operation.as_str()]);
             let operation = uses[0].operation.as_str().into();
             let lookup = Lookup { at: self.step, operation, by_key: false, found: Found::Unknown };
             let arguments = uses[0].step.as_ref().and(uses[0].payload.arguments.as_ref());
@@ -194,6 +205,8 @@ impl Conversation {
         }
         self.last_messages.remove(&self.turn);
         let first = self.writes.len();
+        // Each write of a command line takes as much memory as a call of its own.
+        self.usage.records += CALL_WEIGHT * (uses.len() - 1);
         for tool in uses {
             self.add_write(tool, stamp, format);
         }
@@ -201,7 +214,8 @@ impl Conversation {
     }
 
     fn add_write(&mut self, tool: ToolUse, stamp: Stamp, format: Format) {
-        self.stored_bytes += tool.payload.arguments.as_ref().map_or(0, |arguments| arguments.stored_bytes());
+        self.usage.text_bytes += memory::name_bytes([&tool.operation, tool.payload.key.text().unwrap_or_default()]);
+        self.usage.text_bytes += tool.payload.arguments.as_ref().map_or(0, |arguments| arguments.stored_bytes());
         let number = self.identities.len() - 1;
         let operation: Arc<str> = tool.operation.into();
         self.latest_calls.insert(Arc::clone(&operation), number);
@@ -284,6 +298,7 @@ impl Conversation {
             let outcome = write.outcome(result);
             write.call.end = Some(End { at: self.step, outcome });
             write.call.result = excerpt(&result.text);
+            self.usage.text_bytes += write.call.result.as_deref().map_or(0, str::len);
             if outcome.is_success() {
                 let text = if write.command.is_some() { result.output().printed() } else { &result.text };
                 let response = identified_result(&result.text);

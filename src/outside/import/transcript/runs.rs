@@ -9,10 +9,10 @@ use super::conversation::Conversation;
 use super::{Entry, Stamp, unread};
 use crate::evidence::words;
 use crate::import::access::{self, Access};
-use crate::import::error::{RUN_WEIGHT, Usage};
 use crate::import::format::Format;
 use crate::import::input::item::keyword;
 use crate::import::input::time;
+use crate::import::memory::{self, RUN_WEIGHT, Usage};
 use crate::import::options::Options;
 use crate::import::tool::named_arguments;
 
@@ -115,7 +115,10 @@ impl Runs {
             (_, Some(output)) => run.output = JsonText::of(&output),
         }
         run.update(&mut record);
-        let mut usage = Usage { records: RUN_WEIGHT, text_bytes: run.input.0.len() + run.output.0.len() };
+        let names = [&record["id"], &run.name, &run.trace].into_iter().filter_map(Value::as_str);
+        let error_bytes = run.error.to_string().len();
+        let text_bytes = run.input.0.len() + run.output.0.len() + error_bytes + memory::name_bytes(names);
+        let mut usage = Usage { records: RUN_WEIGHT, text_bytes };
         let trace = if run.trace.is_null() { record["id"].clone() } else { run.trace.clone() };
         if let Some(Value::Array(children)) = record.get_mut("child_runs").map(Value::take) {
             for mut child in children.into_iter().filter(Value::is_object) {

@@ -1,0 +1,100 @@
+//! Keeps an import below 2 GB, by limiting what is read and how many findings are listed.
+//!
+//! The sizes here are estimates. `benches/import_memory.py` checks them against the real program at its limits.
+
+use super::error::ImportError;
+use super::finding::LISTED_MAX;
+use super::task::{Call, Task};
+
+/// The most spans and events that one import keeps. A tool call counts as several.
+pub const RECORDS_MAX: usize = 1_200_000;
+/// The most bytes of arguments and other text that one import keeps.
+pub(super) const TEXT_BYTES_MAX: usize = 512 << 20;
+/// This much text counts as one more record.
+const TEXT_BYTES_PER_RECORD: usize = 512;
+/// The size of a record includes this many bytes of its ids, path and key.
+const INCLUDED_NAME_BYTES: usize = 160;
+/// How many records stand for a tool call or a HAR entry.
+pub(super) const CALL_WEIGHT: usize = 2;
+/// The same for a conversation, without its calls.
+pub(super) const CONVERSATION_WEIGHT: usize = 2;
+/// The same for a run of Langfuse or `LangSmith`, which may need a conversation of its own.
+pub(super) const RUN_WEIGHT: usize = 4;
+/// The most memory that the listed findings and their output may take.
+pub(super) const FINDINGS_BYTES_MAX: usize = 512 << 20;
+
+/// How much an import keeps in memory.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct Usage {
+    pub records: usize,
+    pub text_bytes: usize,
+}
+
+impl Usage {
+    pub(super) const fn add(&mut self, more: Self) -> Result<(), ImportError> {
+        self.records += more.records;
+        self.text_bytes += more.text_bytes;
+        if self.records + self.text_bytes / TEXT_BYTES_PER_RECORD > RECORDS_MAX || self.text_bytes > TEXT_BYTES_MAX {
+            Err(ImportError::TooManyRecords)
+        } else {
+            Ok(())
+        }
+    }
+}
+
+/// How many bytes of one record's ids, path and key count as text.
+pub(super) fn name_bytes<'a>(names: impl IntoIterator<Item = &'a str>) -> usize {
+    names.into_iter().map(str::len).sum::<usize>().saturating_sub(INCLUDED_NAME_BYTES)
+}
+
+/// How many of these tasks, from the first on, can be listed as findings. The first always is.
+pub(super) fn findings_that_fit<'a>(tasks: impl Iterator<Item = &'a Task>, budget_bytes: usize) -> usize {
+    let mut used = 0;
+    let mut count = 0;
+    for task in tasks {
+        if used > budget_bytes {
+            break;
+        }
+        used += finding_bytes(task);
+        count += 1;
+    }
+    count
+}
+
+/// A finding can be a hundred times larger than its lines in the log, because it holds their arguments as parsed JSON.
+fn finding_bytes(task: &Task) -> usize {
+    const TASK_BYTES: usize = 3_000;
+    const CALL_BYTES: usize = 1_000;
+    /// A text is in the task, in its masked form, in the finding, and in an output buffer that may be half empty.
+    const TEXT_COPIES: usize = 5;
+    let text_bytes =
+        |texts: &[Option<&str>]| TEXT_COPIES * texts.iter().flatten().map(|text| text.len()).sum::<usize>();
+    let call_bytes = |call: &Call| {
+        let arguments = call.arguments.as_ref().map_or(0, |it| it.tree_bytes() + TEXT_COPIES * it.stored_bytes());
+        CALL_BYTES + arguments + text_bytes(&[call.key.text(), call.result.as_deref()])
+    };
+    TASK_BYTES
+        + text_bytes(&[Some(&task.operation), task.trace.as_deref(), task.last_message.as_deref()])
+        + task.calls.iter().take(LISTED_MAX).map(call_bytes).sum::<usize>()
+        + task.lookups.iter().map(|lookup| text_bytes(&[Some(&lookup.operation)])).sum::<usize>()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_first_record_beyond_a_limit_is_refused() {
+        let of = |records, text_bytes| Usage { records, text_bytes };
+        for (at_limit, one_more) in [
+            (of(1_200_000, 0), of(1, 0)),
+            (of(1, 512 << 20), of(0, 1)),
+            (of(1_000_000, 200_000 * 512), of(1, 0)),
+            (of(1_000_000, 200_000 * 512), of(0, 512)),
+        ] {
+            let mut usage = Usage::default();
+            usage.add(at_limit).unwrap();
+            assert!(usage.add(one_more).unwrap_err().to_string().contains("the limit of 1,200,000"));
+        }
+    }
+}
