@@ -8,7 +8,9 @@ mod memory;
 mod observer;
 
 use std::collections::HashSet;
-use std::hash::{DefaultHasher, Hash, Hasher as _};
+use std::hash::BuildHasher as _;
+
+use foldhash::quality::FixedState;
 
 use self::memory::Memory;
 use self::observer::{Checked, Observer, Response, Status};
@@ -339,9 +341,7 @@ fn explore(world: &World, path: &mut Vec<Event>, visited: &mut HashSet<u64>) -> 
         let mut next = world.clone();
         next.apply(event).map_err(|problem| format!("{problem}: {path:?}"))?;
         next.normalise();
-        let mut hasher = DefaultHasher::new();
-        next.hash(&mut hasher);
-        if !next.events().is_empty() && visited.insert(hasher.finish()) {
+        if !next.events().is_empty() && visited.insert(FixedState::default().hash_one(&next)) {
             explore(&next, path, visited)?;
         }
         path.pop();
