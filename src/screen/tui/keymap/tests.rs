@@ -179,8 +179,19 @@ fn markdown_table<'a>(title: &str, rows: impl Iterator<Item = (&'a str, &'a str)
     table
 }
 
+/// The screens that a speaker uses. The help lists the keys of the others.
+const TALK_CONTEXTS: [Context; 7] = [
+    Context::Anywhere,
+    Context::Lesson,
+    Context::Question,
+    Context::AudienceQuestions,
+    Context::Clock,
+    Context::Run,
+    Context::Summary,
+];
+
 #[test]
-fn the_docs_list_every_key() {
+fn the_docs_list_every_key_of_a_talk() {
     const START: &str = "<!-- keys: kept current by src/screen/tui/keymap/tests.rs -->";
     let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/reference/keys.md");
     let page = std::fs::read_to_string(path).unwrap();
@@ -190,9 +201,8 @@ fn the_docs_list_every_key() {
     let uses: Vec<String> = ALTERNATIVES.iter().map(|(_, alternative)| format!("use `{alternative}`")).collect();
     let alternatives = ALTERNATIVES.iter().zip(&uses).map(|((key, _), advice)| (*key, advice.as_str()));
     expected += &markdown_table("if your keyboard lacks", alternatives);
-    for context in Context::VARIANTS {
+    for context in &TALK_CONTEXTS {
         let rows = BINDINGS.iter().filter(|binding| binding.contexts.contains(context));
-        let rows = rows.filter(|binding| *context != Context::Recorded || !binding.action.reruns());
         expected += &markdown_table(context.into_str(), rows.map(|binding| (binding.keys, binding.help)));
     }
     if std::env::var_os("UPDATE_README").is_some() {
