@@ -1,4 +1,4 @@
-"""Imports logs of many shapes at growing sizes, and fails if one exhausts 2 GB before it is refused. Needs Linux.
+"""Imports logs of many shapes just below the limits, and fails if one exhausts 2 GB. Needs Linux.
 
 Usage: import_memory.py PROGRAM [SHAPE...]
 
@@ -18,8 +18,8 @@ from functools import partial
 from typing import Any
 
 ADDRESS_SPACE_BYTES = 2_048_000_000
-# The share of the refused log that is imported. The rest allows for the pipe and for the program's read buffer.
-FILL = 0.98
+# The pipe and the program's buffers hold less than this when the program refuses a log.
+UNREAD_BYTES = 4 << 20
 # Stands for the task's number in a template. It has no leading zero, so that it can be part of a JSON number.
 TASK = "10000000"
 TIMEOUT = "Error: the request timed out"
@@ -80,10 +80,12 @@ def runs(attempt: int, error: str) -> list[Record]:
 ORDER = {"order_id": TASK}
 ROWS = {**ORDER, "rows": [{"n": row} for row in range(100)]}
 REQUESTS = [f"curl -d order={TASK} shop.test/{name}" for name in "abcdefgh"]
+PATH = f"http://shop.test/customers/{TASK * 4}/orders"
 LONG = TASK + "z" * 2000
 SHAPES: dict[str, Callable[[int], list[Record]]] = {
     "spans": partial(http_spans, attributes={}),
     "spans-one-attribute": partial(http_spans, attributes={"order.id": TASK}),
+    "spans-some-attributes": partial(http_spans, attributes={"order.id": TASK, "url.full": PATH, "a.id": 1, "b.id": 2}),
     "spans-many-attributes": partial(http_spans, attributes={f"a{index}.id": 1 for index in range(40)}),
     "spans-long-paths": partial(http_spans, attributes={"url.full": f"http://shop.test/{LONG}"}),
     "spans-long-errors": partial(http_spans, attributes={}, error=f"{TIMEOUT} {'遅' * 240}"),
@@ -109,10 +111,8 @@ class Result:
     errors: str
 
 
-def run(program: str, shape: str, tasks: Iterable[int]) -> Result:
+def run(program: str, template: bytes, tasks: Iterable[int]) -> Result:
     """Pipes tasks to `import` until they end, or until it stops reading."""
-    records = [*SHAPES[shape](0), *SHAPES[shape](1)]
-    template = "".join(json.dumps(record, ensure_ascii=False) + "\n" for record in records).encode()
     with tempfile.TemporaryFile("w+") as errors:
         command = [program, "import", "-", "--format", "json"]
         child = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.DEVNULL, stderr=errors, bufsize=0)
@@ -133,11 +133,13 @@ def run(program: str, shape: str, tasks: Iterable[int]) -> Result:
 
 def fits(program: str, shape: str) -> bool:
     """Finds the limit with an endless log, and then imports a log just below it."""
-    endless = run(program, shape, itertools.count())
+    records = [*SHAPES[shape](0), *SHAPES[shape](1)]
+    template = "".join(json.dumps(record, ensure_ascii=False) + "\n" for record in records).encode()
+    endless = run(program, template, itertools.count())
     if endless.status != 2 or "split the log" not in endless.errors:
         print(f"{shape} was not refused: {endless}")
         return False
-    full = run(program, shape, range(int(endless.tasks * FILL)))
+    full = run(program, template, range(endless.tasks - UNREAD_BYTES // len(template)))
     problem = "" if full.status == 0 else f"  status {full.status}: {full.errors}"
     print(f"{shape:<26}{2 * full.tasks:>10,} calls{full.peak_bytes // 1_000_000:>7,} MB{problem}", flush=True)
     return full.status == 0
