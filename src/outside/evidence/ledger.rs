@@ -107,6 +107,8 @@ struct Account {
     is_guessed: bool,
     /// Whether the service reported success when an effect had been counted.
     is_confirmed: bool,
+    /// Whether the service reported success, and the next count showed no effect of this task.
+    has_empty_success: bool,
 }
 
 /// The tasks and effects of one run. Time and memory are proportional to the number of calls.

@@ -157,6 +157,8 @@ impl Ledger {
         }
         for delivery in &mut self.deliveries[self.attribution.batch_start..] {
             delivery.overlaps = self.attribution.is_mixed;
+            let account = &mut self.accounts[delivery.task];
+            account.has_empty_success |= account.effects == 0 && delivery.response.outcome == Outcome::Success;
         }
         self.attribution.batch_start = self.deliveries.len();
         self.attribution.is_mixed = false;

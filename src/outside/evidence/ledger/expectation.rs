@@ -217,7 +217,7 @@ impl Judge<'_> {
         all.iter().filter(|other| other.identity.essence() == all[task].identity.essence()).nth(1).is_some()
     }
 
-    fn has_task_served_twice(&self) -> bool {
+    pub(super) fn has_task_served_twice(&self) -> bool {
         let effective_deliveries = |task| self.deliveries(task).filter(|delivery| delivery.effects > 0).count();
         (0..self.ledger.accounts.len()).any(|task| effective_deliveries(task) > 1)
     }

@@ -9,15 +9,15 @@
 
 use std::collections::HashSet;
 
-use super::Delivery;
 use super::judgement::Judge;
-use crate::evidence::{Doubt, Outcome};
+use super::{Delivery, Ledger};
+use crate::evidence::Doubt;
 
 impl Judge<'_> {
     /// Why the total may be right by coincidence. `may_have_surplus` says whether a task may have taken effect twice.
     pub(super) fn doubt_about_hidden_loss(&self, may_have_surplus: bool) -> Option<Doubt> {
         let may_hide_repeat = self.may_be_misattributed();
-        if may_hide_repeat && self.has_late_credit() {
+        if (may_hide_repeat || self.has_task_served_twice()) && self.has_late_credit() {
             return Some(Doubt::HiddenLoss);
         }
         if !(may_have_surplus || may_hide_repeat) || !self.has_unexplained_success() {
@@ -29,11 +29,8 @@ impl Judge<'_> {
     /// Whether a task succeeded without changing the count, and got its effect only by a later guess, although nothing
     /// else suggests that the service writes after it responds.
     fn has_late_credit(&self) -> bool {
-        let is_credited_late = |task: usize| {
-            !self.ledger.accounts[task].is_confirmed
-                && self.deliveries(task).any(|it| it.effects > 0 && it.response.outcome == Outcome::Success)
-        };
-        !self.ledger.attribution.is_asynchronous && self.effective_tasks().any(is_credited_late)
+        let Ledger { attribution, accounts, .. } = self.ledger;
+        !attribution.is_asynchronous && accounts.iter().any(|account| account.has_empty_success && account.is_guessed)
     }
 
     /// Whether a write succeeded without an effect, and nothing shows that the service deduplicated it.
