@@ -75,10 +75,8 @@ pub enum Doubt {
         to_string = "The service rejected a signed request whose Host header the lab had replaced. Pass --keep-host."
     )]
     HostRewritten,
-    #[strum(
-        to_string = "The total is as expected, but one write succeeded without changing the count, and a repeat of \
-        another may have made up for it. Test one task per run."
-    )]
+    #[strum(to_string = "The total is as expected, but one write did not change the count, and a repeat of \
+        another may have made up for it. Test one task per run.")]
     HiddenLoss,
 }
 

@@ -7,11 +7,11 @@
 //! Only a key, a name or the service's own response can show that a request was deduplicated. It is not enough that the
 //! request resembles another.
 
-use std::collections::HashSet;
+use std::collections::{HashMap, HashSet};
 
 use super::judgement::Judge;
-use super::{Delivery, Ledger};
-use crate::evidence::Doubt;
+use super::{Delivery, Ledger, Relation};
+use crate::evidence::{Doubt, Outcome};
 
 impl Judge<'_> {
     /// Why the total may be right by coincidence. `may_have_surplus` says whether a task may have taken effect twice.
@@ -20,7 +20,10 @@ impl Judge<'_> {
         if (may_hide_repeat || self.has_task_served_twice()) && self.has_late_credit() {
             return Some(Doubt::HiddenLoss);
         }
-        if !(may_have_surplus || may_hide_repeat) || !self.has_unexplained_success() {
+        // A failed write may be an attempt whose retry took effect. That is no explanation if the effect is only a guess.
+        let may_be_lost =
+            |task| may_hide_repeat || (may_have_surplus && self.deliveries(task).any(Delivery::claims_own_effect));
+        if !self.unexplained_tasks().any(may_be_lost) {
             return None;
         }
         Some(if self.has_named_task { Doubt::HiddenLoss } else { Doubt::IdenticalTasks })
@@ -33,16 +36,55 @@ impl Judge<'_> {
         !attribution.is_asynchronous && accounts.iter().any(|account| account.has_empty_success && account.is_guessed)
     }
 
-    /// Whether a write succeeded without an effect, and nothing shows that the service deduplicated it.
-    fn has_unexplained_success(&self) -> bool {
+    /// The writes without an effect that no key, name or response links to a task with an effect.
+    fn unexplained_tasks(&self) -> impl Iterator<Item = usize> {
         let tasks = &self.ledger.tasks.all;
         let effective = || self.effective_tasks().map(|task| &tasks[task].identity);
-        let keys: HashSet<_> = effective().filter_map(|identity| identity.key).collect();
+        let mut tasks_per_key: HashMap<_, usize> = HashMap::new();
+        for key in effective().filter_map(|identity| identity.key) {
+            *tasks_per_key.entry(key).or_default() += 1;
+        }
         let names: HashSet<_> = effective().filter(|it| it.is_named_by_user()).map(|identity| identity.name).collect();
-        self.unserved_tasks().any(|task| {
-            let identity = &tasks[task].identity;
-            let is_linked = names.contains(&identity.name) || identity.key.is_some_and(|key| keys.contains(&key));
-            !is_linked && self.deliveries(task).any(Delivery::claims_own_effect)
+        self.unserved_tasks().filter(move |task| {
+            let identity = &tasks[*task].identity;
+            // A key under which several tasks took effect identifies none of them.
+            let has_known_key = identity.key.is_some_and(|key| tasks_per_key.get(&key) == Some(&1));
+            let is_replayed = self.has_outcome(*task, Outcome::Replay)
+                || self.deliveries(*task).any(|delivery| delivery.relation == Relation::Foreign);
+            !has_known_key && !names.contains(&identity.name) && !is_replayed
         })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+    use crate::evidence::{Counting, Expectation, Identity, Response};
+
+    /// Two orders share a key. Two copies of the first take effect, and its reworded retry gets an unmarked replay. The
+    /// second is rejected. All of this overlaps, so the ledger credits one of the effects to the retry.
+    #[test]
+    fn a_guessed_effect_does_not_explain_a_rejected_write() {
+        let mut ledger = Ledger::new(Counting::Total);
+        ledger.expect(Some(Expectation::Stated(2)));
+        ledger.record_count(0);
+        let order = |item| Identity::new("POST /orders", &json!({ "item": item })).with_key(Some("k"));
+        ledger.add_call(&order("book"));
+        ledger.add_call(&order("lamp"));
+        let [first, copy, second] = [0, 0, 1].map(|call| ledger.start_delivery(call));
+        ledger.finish_delivery(first, Response::new(Outcome::Ambiguous), Some(2));
+        ledger.finish_delivery(second, Response::new(Outcome::Rejected), Some(2));
+        ledger.end_call(0, false);
+        ledger.reject_call(1);
+        ledger.add_call(&order("one book"));
+        let retry = ledger.start_delivery(2);
+        for delivery in [copy, retry] {
+            ledger.finish_delivery(delivery, Response::new(Outcome::Success), Some(2));
+        }
+        ledger.end_call(2, true);
+        let assessment = ledger.assess();
+        assert_eq!((assessment.verdict, assessment.doubts), (None, [Doubt::IdenticalTasks].into()));
     }
 }
