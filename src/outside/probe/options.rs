@@ -76,7 +76,7 @@ pub struct Options {
     pub count_headers: Vec<String>,
     /// Wait this long for asynchronous effects
     ///
-    /// By default, twice as long as the first effect took to appear.
+    /// By default, twice as long as the slowest effect so far took.
     #[arg(long, value_name = "TIME", requires = "counter", help_heading = COUNTING)]
     pub settle: Option<SimDuration>,
 
