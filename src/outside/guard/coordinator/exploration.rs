@@ -9,6 +9,7 @@ mod observer;
 
 use std::collections::HashSet;
 use std::hash::BuildHasher as _;
+use std::sync::LazyLock;
 
 use foldhash::quality::FixedState;
 
@@ -23,6 +24,11 @@ use crate::guard::store::{Table as _, Update};
 const CLIENT_TIMEOUT: i64 = 20 * SECOND;
 const OPERATIONS: [&str; 2] = ["first", "reworded"];
 const RESOLUTIONS: [Resolution; 2] = [Resolution::Applied, Resolution::NotApplied];
+
+/// Made once, because every explored crash starts a guard, and hashing its environment is slow without optimisation.
+static ENVIRONMENTS: LazyLock<[Environment; 2]> = LazyLock::new(|| {
+    ["staging", "production"].map(|database| Environment::new([("DATABASE".into(), database.into())], 0))
+});
 
 #[derive(Clone, Copy, Debug)]
 enum Event {
@@ -117,8 +123,7 @@ struct World {
 impl Setup {
     fn start_guard(self, process: ProcessId) -> Coordinator<usize> {
         let directory = if self.has_two_directories { process % 2 } else { 0 };
-        let database = if self.has_two_environments && process % 2 == 1 { "production" } else { "staging" };
-        let environment = Environment::new([("DATABASE".into(), database.into())], 0);
+        let environment = ENVIRONMENTS[usize::from(self.has_two_environments && process % 2 == 1)];
         let client = Client { process, directory, environment };
         let Self { policy, trusts_late_replies, .. } = self;
         Coordinator::new(Settings { client, policy, client_timeout: CLIENT_TIMEOUT, trusts_late_replies })
