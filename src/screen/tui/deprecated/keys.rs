@@ -13,7 +13,7 @@ pub use super::context::KeyContext as Place;
 use super::context::KeyContext;
 use crate::tui::keymap::{self, BINDINGS};
 
-#[deprecated(note = "key bindings are private; docs/reference/keys.md lists them")]
+#[deprecated(note = "key bindings are private; `?` lists them on each screen")]
 #[derive(Clone, Copy, Debug)]
 pub struct Binding {
     /// The contexts in which it applies.
@@ -27,11 +27,11 @@ pub struct Binding {
 }
 
 /// Conventions that hold on every screen.
-#[deprecated(note = "key bindings are private; docs/reference/keys.md lists them")]
+#[deprecated(note = "key bindings are private; `?` lists them on each screen")]
 pub const RULES: &[(&str, &str)] = keymap::CONVENTIONS;
 
 /// Every binding, with one row for each of its contexts.
-#[deprecated(note = "key bindings are private; docs/reference/keys.md lists them")]
+#[deprecated(note = "key bindings are private; `?` lists them on each screen")]
 pub const TABLE: &[Binding] = ROWS.0.split_at(ROWS.1).0;
 
 /// Room for two contexts per binding, on average. Too little room fails to compile.
@@ -59,7 +59,7 @@ static ROWS: ([Binding; CAPACITY], usize) = {
 };
 
 /// The bindings that apply in a context, in display order.
-#[deprecated(note = "key bindings are private; docs/reference/keys.md lists them")]
+#[deprecated(note = "key bindings are private; `?` lists them on each screen")]
 pub fn at(context: KeyContext) -> impl Iterator<Item = &'static Binding> {
     let scopes = context.current().scopes().filter_map(KeyContext::released);
     scopes.flat_map(|scope| TABLE.iter().filter(move |binding| binding.places == [scope]))

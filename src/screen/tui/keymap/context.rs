@@ -1,6 +1,6 @@
 //! The contexts in which keys are bound.
 
-/// The context of a key press. The names and their order are the headings of `docs/reference/keys.md`.
+/// The context of a key press. Its name is a heading above its keys.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, strum::IntoStaticStr, strum::VariantArray)]
 #[strum(const_into_str)]
 pub(in crate::tui) enum Context {

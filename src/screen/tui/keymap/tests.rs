@@ -149,7 +149,6 @@ const OPPOSITES: &[(&str, &str)] = &[
     ("right", "left"),
     ("down", "up"),
     ("faster", "slower"),
-    ("finer", "coarser"),
     ("add", "remove"),
 ];
 
