@@ -40,11 +40,11 @@ class Cluster:
         holder.bind(("127.0.0.1", 0))
         return holder.getsockname()[1]
 
-    def spawn(self, *command):
+    def spawn(self, *command, stop=signal.SIGKILL):
+        """SIGKILL is the default because a shell's background job ignores SIGQUIT unless it installs a handler."""
         process = subprocess.Popen(command, cwd=self.folder, stdout=self.log, stderr=self.log, **ACCOUNT)
         self.stack.callback(process.wait)
-        # This is an immediate shutdown, in which PostgreSQL also ends its children and frees its shared memory.
-        self.stack.callback(process.send_signal, signal.SIGQUIT)
+        self.stack.callback(process.send_signal, stop)
         return process
 
     def output(self):
@@ -66,7 +66,8 @@ class Cluster:
         options = [f"--{setting}" for setting in [*settings, "fsync=off", "shared_buffers=8MB"]]
         # After a kill, the server refuses to start until the last old process has gone.
         for _ in range(100):
-            self.server = self.spawn("postgres", "-D", "data", *options)
+            # On SIGQUIT, PostgreSQL shuts down at once, but still ends its children and frees its shared memory.
+            self.server = self.spawn("postgres", "-D", "data", *options, stop=signal.SIGQUIT)
             if self.wait_for(self.url, self.server):
                 return
             time.sleep(0.1)
