@@ -127,8 +127,8 @@ def start(stack: contextlib.ExitStack, command: list[str], user: str | None = No
         port = int(reserved.getsockname()[1])
     quiet = subprocess.DEVNULL
     process = stack.enter_context(subprocess.Popen([*command, str(port)], user=user, stdout=quiet, stderr=quiet))
-    # After SIGTERM, PostgreSQL would wait for its clients.
-    stack.callback(process.send_signal, signal.SIGINT)
+    # After SIGTERM, PostgreSQL would wait for its clients. In a shell's background job, Python ignores SIGINT.
+    stack.callback(process.send_signal, signal.SIGINT if command[0] == "postgres" else signal.SIGTERM)
     while process.poll() is None:
         with contextlib.suppress(OSError), socket.create_connection((HOST, port)):
             return port
