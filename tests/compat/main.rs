@@ -20,11 +20,12 @@ const THIRD: &str = "4187fa44";
 const FOURTH: &str = "c1799591";
 const FIFTH: &str = "6debba20";
 const SIXTH: &str = "761dcb7d";
-const RELEASES: [&str; 6] = [FIRST, SECOND, THIRD, FOURTH, FIFTH, SIXTH];
+const SEVENTH: &str = "fc4156b8";
+const RELEASES: [&str; 7] = [FIRST, SECOND, THIRD, FOURTH, FIFTH, SIXTH, SEVENTH];
 /// The releases that have the lab, challenges and saved progress.
-const SINCE_SECOND: [&str; 5] = [SECOND, THIRD, FOURTH, FIFTH, SIXTH];
+const SINCE_SECOND: [&str; 6] = [SECOND, THIRD, FOURTH, FIFTH, SIXTH, SEVENTH];
 /// The releases that have the probe.
-const SINCE_THIRD: [&str; 4] = [THIRD, FOURTH, FIFTH, SIXTH];
+const SINCE_THIRD: [&str; 5] = [THIRD, FOURTH, FIFTH, SIXTH, SEVENTH];
 
 fn fixtures(release: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/compat").join(release)

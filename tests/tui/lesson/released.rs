@@ -13,7 +13,7 @@ use super::{each_page, present, start};
 use crate::paint::{SIZE, find, paint, press, sampled, text, words};
 use crate::sizes::APPEARANCES;
 
-const RELEASES: [&str; 6] = ["bb32724", "7bc0d075", "4187fa44", "c1799591", "6debba20", "761dcb7d"];
+const RELEASES: [&str; 7] = ["bb32724", "7bc0d075", "4187fa44", "c1799591", "6debba20", "761dcb7d", "fc4156b8"];
 const TITLES: [(Pane, &str); 4] =
     [(Pane::Agent, "Agent "), (Pane::Wire, "In flight"), (Pane::Ledger, "Ledger "), (Pane::Ladder, "Timeline")];
 
