@@ -1,5 +1,6 @@
 //! Items that retryscope's own crates and tests share. They are not part of the API, and can change in any release.
 
+pub mod circumstance;
 pub mod fix;
 pub mod lesson;
 pub mod live;

@@ -18,7 +18,7 @@ pub(crate) mod rewording;
 pub(crate) mod staging;
 mod style;
 mod talk;
-mod template;
+pub(crate) mod template;
 
 use serde::de::IgnoredAny;
 use serde::{Deserialize, Deserializer};

@@ -45,8 +45,10 @@ pub fn find(run: &Scenario) -> Option<RunFix> {
     let mut candidates = Vec::new();
     if run.contract.stores_keys() {
         candidates.push(with_keys.clone());
-        if run.contract.retention.limit().is_some() {
-            candidates.push([with_keys.clone(), client(&[ClientChange::RetrySooner])].concat());
+        if let Some(retention) = run.contract.retention.limit() {
+            for change in [ClientChange::RetrySooner, client::stop_before_expiry(run, retention)] {
+                candidates.push([with_keys.clone(), client(&[change])].concat());
+            }
         }
     } else {
         candidates.push(client(&client::without_keys(run)));

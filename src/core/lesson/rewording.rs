@@ -60,7 +60,7 @@ impl Rewording {
 }
 
 /// Only an argument's name tells prose from a date, an address or a query, which a model has to repeat exactly.
-fn is_free_text(name: &str, text: &str) -> bool {
+pub(crate) fn is_free_text(name: &str, text: &str) -> bool {
     text.contains(' ') && (ends_with_any(name, &MESSAGES) || ends_with_any(name, &HEADINGS))
 }
 

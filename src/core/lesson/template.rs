@@ -7,6 +7,7 @@ mod placeholders;
 
 use std::borrow::Cow;
 
+pub(crate) use placeholders::next_id;
 use placeholders::{Filling, Placeholders, placeholders};
 use serde_json::Value;
 

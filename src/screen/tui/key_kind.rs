@@ -1,5 +1,7 @@
 //! Tells a pinned key from a hashed one. Both are intent keys, and only a strategy's `drift` makes the difference.
 
+pub(super) use retryscope_core::internal::circumstance::is_hashed;
+
 use crate::model::Strategy;
 use crate::model::strategy::KeyPolicy;
 
@@ -11,9 +13,4 @@ pub(super) fn rewords(strategy: &Strategy) -> bool {
 /// Whether the strategy resends its first key with its first arguments.
 pub(super) fn is_pinned(strategy: &Strategy) -> bool {
     strategy.key == KeyPolicy::PerIntent && !is_hashed(strategy) && !rewords(strategy)
-}
-
-/// Whether the strategy computes its key again from the arguments of every call.
-pub(super) fn is_hashed(strategy: &Strategy) -> bool {
-    strategy.key == KeyPolicy::PerIntent && strategy.drift.as_ref().is_some_and(|drift| drift.key_follows)
 }

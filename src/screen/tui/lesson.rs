@@ -86,7 +86,7 @@ impl LessonState {
     /// Retells the built-in lesson about `task`. Any other lesson stays as it is, and so does the built-in one if the
     /// task is too large for a lesson.
     pub(super) fn adopt_task(&mut self, task: &Task) {
-        if self.source == Source::File || *task == Task::default() {
+        if self.source == Source::File || *task == Task::default() || *task == self.lesson.beats[0].scenario.task {
             return;
         }
         let Ok(adapted) = Talk::about(task) else { return };

@@ -14,6 +14,8 @@ pub(super) enum ClientChange {
     ResendArguments,
     RepeatKeyInSdk,
     RetrySooner,
+    /// Allows only this many attempts, because the key could expire before another arrives.
+    StopBeforeExpiry(Attempts),
     DropKey,
     SendOnce,
     TurnOffSdk,
@@ -60,6 +62,18 @@ pub(super) fn without_keys(run: &Scenario) -> Vec<ClientChange> {
         changes[0] = EscalateAtEnd;
     }
     lacking(run, changes)
+}
+
+/// The change that keeps every attempt within the lifetime of the key, even if each one times out.
+pub(super) fn stop_before_expiry(run: &Scenario, retention: SimDuration) -> ClientChange {
+    let Strategy { timeout, backoff, max_attempts, .. } = run.strategy;
+    let mut elapsed = SimDuration::ZERO;
+    let is_in_time = |retry: &u32| {
+        elapsed = elapsed + timeout + backoff.pause(*retry, |_, longest| longest);
+        elapsed < retention
+    };
+    let retries = (0..max_attempts.get() - 1).take_while(is_in_time).count();
+    ClientChange::StopBeforeExpiry(Attempts::nearest(1 + retries))
 }
 
 /// The changes that remove every source of a false report, except the report after the last attempt.
@@ -121,6 +135,10 @@ impl ClientChange {
                 }
             }
             Self::RetrySooner => strategy.backoff = Backoff::fixed(SHORT_BACKOFF),
+            Self::StopBeforeExpiry(attempts) => {
+                strategy.max_attempts = strategy.max_attempts.min(attempts);
+                strategy.on_exhausted = OnExhausted::Escalate;
+            }
             Self::DropKey => strategy.key = KeyPolicy::None,
             Self::SendOnce => {
                 strategy.max_attempts = Attempts::new(1);
@@ -162,6 +180,10 @@ impl ClientChange {
             Self::RepeatKeyInSdk => "Make the SDK's retries send the same key.",
             Self::RetrySooner => {
                 return format!("Back off for only {}, so that the key has not expired.", SHORT_BACKOFF.human());
+            }
+            Self::StopBeforeExpiry(_) => {
+                let kept = run.contract.retention.limit().unwrap_or_default().human();
+                return format!("Stop retrying before the key expires, after {kept}, and let a person decide.");
             }
             Self::DropKey => "Send no key, because this service refuses it.",
             Self::SendOnce => return format!("Send once. {}", recipe::STEPS[3]),

@@ -71,7 +71,7 @@ fn words(text: &str) -> Filling {
 fn vocabulary(task: &Task) -> Placeholders {
     let effect = task.effect();
     vec![
-        ("task", Filling::Task(task.clone())),
+        ("task", Filling::Task(Task { id: operation_id(task), ..task.clone() })),
         ("earlier entry", Filling::Args(task.args.clone())),
         ("call", words(&tool_call(task))),
         ("noun", words(&effect.noun)),
@@ -136,7 +136,7 @@ fn rewording(task: &Task) -> Placeholders {
     let quoted = |text: &str, columns| format!("\"{}\"", fit(text.trim(), columns, "…"));
     let argument = |text: &str| words(&format!("{name}: {}", quoted(text, WORDING_COLUMNS)));
     vec![
-        ("task with free text", Filling::Task(with_free_text(task))),
+        ("task with free text", Filling::Task(Task { id: operation_id(task), ..with_free_text(task) })),
         ("reworded args", Filling::Args(patch(&rewording.retry))),
         ("reworded field", words(&name)),
         ("first argument", argument(&rewording.first)),
@@ -162,7 +162,7 @@ fn short_id(id: &Name) -> String {
 }
 
 /// The ID of the operation after this one: `invoice-8` after `invoice-7`, and `renewal-2` after `renewal`.
-fn next_id(id: &Name) -> Name {
+pub(crate) fn next_id(id: &Name) -> Name {
     let stem = id.trim_end_matches(|c: char| c.is_ascii_digit());
     let digits = &id[stem.len()..];
     let next = match digits.parse::<u32>() {

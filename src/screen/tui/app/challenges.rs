@@ -25,7 +25,7 @@ impl App {
 
     pub(super) fn toggle_challenges(&mut self) {
         self.close_challenge();
-        let task = self.own_task().clone();
+        let task = self.own_task();
         self.analysis.challenges.adopt_task(&task);
         self.toggle(Screen::Challenges);
     }

@@ -9,7 +9,7 @@ use std::time::Duration;
 use retryscope_core::internal::lesson::quiz_about;
 
 use super::{App, Medium, Mode, Overlay, Screen, StatusMessage, SuspendedLesson};
-use crate::lesson::Slide;
+use crate::lesson::{Slide, Talk};
 use crate::model::{Task, Text};
 use crate::tui::choice::StepDirection;
 use crate::tui::keymap::Action;
@@ -142,10 +142,13 @@ impl App {
 
     /// The task for the quiz and the challenges: that of the lesson's first page or, until the lesson has begun, that of
     /// the user's own scenario.
-    pub(super) fn own_task(&self) -> &Task {
+    pub(super) fn own_task(&self) -> Task {
         let lesson = self.main_lesson();
         let own = self.history.first().map_or(&self.grid, |before| &before.grid);
-        if lesson.begun || own.seen.is_some() { &lesson.lesson.beats[0].scenario.task } else { &own.base.task }
+        let task =
+            if lesson.begun || own.seen.is_some() { &lesson.lesson.beats[0].scenario.task } else { &own.base.task };
+        // The built-in lesson only gives the default task another ID.
+        if *task == Talk::built_in().lesson.beats[0].scenario.task { Task::default() } else { task.clone() }
     }
 
     /// The lesson whose chapters the menu lists, even while a quiz has taken its place.
@@ -174,7 +177,7 @@ impl App {
 
     /// Starts a quiz in place of the lesson.
     pub(super) fn open_quiz(&mut self) {
-        let quiz = LessonState::quiz(quiz_about(self.own_task()));
+        let quiz = LessonState::quiz(quiz_about(&self.own_task()));
         let was_open = self.lesson().is_some() || self.history.iter().any(|before| before.over_page);
         if !was_open && self.suspended_lesson.is_none() {
             self.close_challenge();
