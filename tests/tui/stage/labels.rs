@@ -159,23 +159,23 @@ fn a_changed_call_gives_the_model_and_the_harness_a_row_each() {
     };
     assert_snapshot!(["none", "per-intent"].map(agent).join("\n\n"), @r#"
     model writes a call with
-    amountCents: $49.00
+    amount: $49.00
     harness sends it no key
     waits 30 s
     model reads "Error: timed out"
     model retries with a change
-    amountCents: $51.00
+    amount: $51.00
     harness sends it no key
     ✓ completed
     believes: one charge
 
     model writes a call with
-    amountCents: $49.00
+    amount: $49.00
     harness sends it key 8daa
     waits 30 s
     model reads "Error: timed out"
     model retries with a change
-    amountCents: $51.00
+    amount: $51.00
     harness sends it key 8daa
     ! same key, other args
     attempt 3 key 8daa

@@ -13,6 +13,13 @@
 //!
 //! [`diagram`] lays out the rows. `agent`, `ledger` and `messages` put them into words, and the rest draws them.
 //! [`narrow`] draws several runs side by side from the same rows.
+//!
+//! # The model's words
+//!
+//! To show that the model rewords its retry, give the scene a [`Staging`](crate::lesson::Staging) whose `model` has one
+//! text for each attempt, such as `description: "March invoice"` and `description: "Bill for March"`. Pass the same
+//! texts for every strategy. If the strategy pins its key, the stage draws its saved [`record`]. Any other strategy
+//! sends the new words only if its scenario has them as `drift`.
 
 mod agent;
 mod arrows;
@@ -28,13 +35,14 @@ mod model;
 mod names;
 pub(super) mod narrow;
 mod numbers;
+mod record;
 mod timers;
 
 use std::ops::Range;
 
 pub(super) use agent::key_name;
 use columns::Columns;
-use diagram::{Diagram, Fit, Request, Row, RowKind};
+use diagram::{Diagram, Fit, Request, Row, RowKind, Script};
 use ratatui::Frame;
 use ratatui::layout::{Position, Rect};
 
@@ -42,7 +50,7 @@ use super::Scene;
 use super::lines::{extent, replacing, write};
 use crate::lesson::Pane;
 use crate::model::Time;
-use crate::tui::key_kind::rewords;
+use crate::tui::key_kind::{is_pinned, rewords};
 
 /// The smallest area that shows anything useful.
 const COLUMNS_MIN: u16 = 40;
@@ -50,6 +58,9 @@ const ROWS_MIN: u16 = 4;
 
 /// The rows that stay free below the clock when the stage scrolls: one for a remark, and one for a timer.
 const ROWS_AHEAD: usize = 2;
+
+/// The rows of a run with a record and a lost response. A lower stage leaves out where the operation ID comes from.
+const ROWS_WITH_RECORD: usize = 12;
 
 pub(super) struct Stage<'a> {
     scene: &'a Scene<'a>,
@@ -65,13 +76,15 @@ impl<'a> Stage<'a> {
     pub(super) fn new(area: Rect, scene: &'a Scene<'a>) -> Self {
         let height = usize::from(area.height.saturating_sub(2));
         let is_finished_picture = scene.future || !scene.causes.is_empty();
+        let script = Script { names_operation: height >= ROWS_WITH_RECORD, ..script(scene) };
         let fit = match scene.page_end {
+            // The rows stay in place from the page that saves the record to the page that finds it.
+            _ if script.has_record => Fit::Until(scene.until),
             Some(end) => Fit::Until(end),
             None if is_finished_picture => Fit::Until(scene.until),
             None => Fit::UsualRun,
         };
-        let scripted_calls = scene.staging.model.len();
-        let request = Request { trace: scene.trace, until: scene.until, fit, scripted_calls, is_narrow: false };
+        let request = Request { trace: scene.trace, until: scene.until, fit, script, is_narrow: false };
         let centre = scene.centre.or(scene.marked.map(|id| scene.trace.message(id).sent_at));
         let diagram = Diagram::fitted(request, height, centre.unwrap_or(scene.world.at));
         let wanted_bottom = match centre {
@@ -80,9 +93,14 @@ impl<'a> Stage<'a> {
         };
         let top = wanted_bottom.min(rows_in_use(&diagram, scene)).saturating_sub(height);
         let gutter = gutter::width(&diagram, scene, area.width);
-        let has_wording =
-            scripted_calls > 0 || scene.trace.agents().any(|agent| rewords(scene.trace.strategy_of(agent)));
-        let columns = if has_wording { Columns::for_wording(area, gutter) } else { Columns::new(area, gutter) };
+        let has_wording = script.calls > 0 || scene.trace.agents().any(|agent| rewords(scene.trace.strategy_of(agent)));
+        let columns = if script.has_record {
+            Columns::for_record(area, gutter)
+        } else if has_wording {
+            Columns::for_wording(area, gutter)
+        } else {
+            Columns::new(area, gutter)
+        };
         Self::showing(diagram, top, columns, scene)
     }
 
@@ -148,7 +166,9 @@ impl<'a> Stage<'a> {
     fn draw_agent(&self, frame: &mut Frame<'_>) {
         let column = self.columns.agent_text();
         for (index, row) in self.rows() {
-            if let Some(label) = self.agent_label(row) {
+            if let Some(label) = self.agent_label(row)
+                && !self.draw_record_row(frame, index, row, &label)
+            {
                 let label = self.numbered(label, index, Pane::Agent);
                 write(frame, self.line_of(column, index), &label.fit(column.width).line());
             }
@@ -175,6 +195,12 @@ impl<'a> Stage<'a> {
             }
         }
     }
+}
+
+fn script(scene: &Scene<'_>) -> Script {
+    let calls = scene.staging.model.len();
+    let is_pinned = scene.trace.observed().is_none() && is_pinned(&scene.trace.scenario().strategy);
+    Script { calls, has_record: calls > 1 && is_pinned, names_operation: false }
 }
 
 /// The rows beyond which the stage does not scroll. A live run, or a part of a long one, has no such end.

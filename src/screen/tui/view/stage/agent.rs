@@ -10,7 +10,6 @@ use crate::model::key::fingerprint;
 use crate::model::text::width;
 use crate::model::{AgentId, Time};
 use crate::trace::{Belief, EventKind, Key, MessageId, Notice, Payload, Report, Response, Trace};
-use crate::tui::key_kind::is_pinned;
 use crate::tui::theme::{Glyph, StyleRole};
 use crate::tui::view::lines::{approximately, time_left};
 use crate::tui::view::outcome::reported;
@@ -94,8 +93,10 @@ impl Stage<'_> {
             AgentEntry::Call { attempt, .. } => self.model_label(label, agent, attempt),
             AgentEntry::Wording { attempt, args } => self.wording_label(agent, attempt, args),
             AgentEntry::Arguments { args, previous } => self.arguments_label(agent, args, previous),
+            AgentEntry::Record(row) => self.record_label(agent, row),
+            AgentEntry::Attempt { origin: Origin::Record(args), .. } => self.saved_arguments_label(agent, args),
             AgentEntry::Attempt { number, key, origin } => {
-                self.with_operation(self.attempt_label(label, agent, number, key, origin), agent)
+                self.with_operation(self.attempt_label(label, number, key, origin), agent)
             }
             AgentEntry::Sent(id) => self.sent_label(label, id),
             AgentEntry::Received(id) => self.received_label(label, id),
@@ -109,8 +110,7 @@ impl Stage<'_> {
         })
     }
 
-    fn attempt_label(&self, label: Label, agent: AgentId, number: u32, key: Option<Key>, origin: Origin) -> Label {
-        let is_pinning = self.model_retries_after(agent, number) && is_pinned(self.scene.trace.strategy_of(agent));
+    fn attempt_label(&self, label: Label, number: u32, key: Option<Key>, origin: Origin) -> Label {
         let label = match origin {
             // Nothing says that a real client has a model.
             _ if origin == Origin::Unstated || self.scene.trace.observed().is_some() => label.with(
@@ -119,9 +119,6 @@ impl Stage<'_> {
             ),
             Origin::SavedCall => {
                 label.with(StyleRole::Title, ["harness"]).with_optional(2, StyleRole::Text, ["resends"])
-            }
-            _ if is_pinning => {
-                label.with(StyleRole::Title, ["harness"]).with_optional(2, StyleRole::Text, ["pins and sends", "pins"])
             }
             _ => label.with(StyleRole::Title, ["harness"]).with_optional(2, StyleRole::Text, ["sends it"]),
         };

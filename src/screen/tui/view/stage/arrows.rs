@@ -47,7 +47,8 @@ impl Stage<'_> {
             let label_area = Rect { x: label_x, width: line.right() - label_x, ..line };
             let row = self.diagram.rows.get(index);
             let has_arrow = row.is_some_and(|row| self.draw_horizontal(frame, line, label_area, index, row));
-            if !has_arrow && let Some(label) = self.remark(index, row, &passing) {
+            let remark = || row.and_then(|row| self.unsent_mark(row)).or_else(|| self.remark(index, row, &passing));
+            if !has_arrow && let Some(label) = remark() {
                 write(frame, label_area, &label.whole_or_nothing().fit(label_area.width).line());
             }
             let turning = row.and_then(|row| row.wire).and_then(|wire| self.lane_of(wire)).filter(|_| has_arrow);

@@ -23,6 +23,10 @@ const TITLE_COLUMNS: u16 = 13;
 const WORDING_COLUMNS: u16 = 34;
 const BESIDE_WORDING_MIN: u16 = 38;
 
+/// The least that the other two columns get beside a record, and the Agent column's share of a wide stage, in 32nds.
+const BESIDE_RECORD_MIN: u16 = 27;
+const RECORD_SHARE: u16 = 14;
+
 /// The areas include the borders.
 #[derive(Clone, Copy, Debug)]
 pub(in crate::tui::view) struct Columns {
@@ -48,7 +52,21 @@ impl Columns {
         if usual.agent.width >= WORDING_COLUMNS || rest.width < WORDING_COLUMNS + BESIDE_WORDING_MIN {
             return usual;
         }
-        let [agent, rest] = split(rest, WORDING_COLUMNS);
+        Self::with_agent(area, rest, WORDING_COLUMNS)
+    }
+
+    /// The columns for a run with a saved record, which says more than the other two columns do.
+    pub(super) fn for_record(area: Rect, gutter_columns: u16) -> Self {
+        let usual = Self::new(area, gutter_columns);
+        let [_, rest] = split(area, gutter_columns);
+        let wanted = (rest.width * RECORD_SHARE / 32).max(WORDING_COLUMNS);
+        let agent_columns = wanted.min(rest.width.saturating_sub(BESIDE_RECORD_MIN));
+        if agent_columns <= usual.agent.width { usual } else { Self::with_agent(area, rest, agent_columns) }
+    }
+
+    /// Divides `columns`, which is the area without its time axis.
+    fn with_agent(area: Rect, columns: Rect, agent_columns: u16) -> Self {
+        let [agent, rest] = split(columns, agent_columns);
         let [in_flight, ledger] = split(rest, rest.width * 14 / 32);
         Self { area, agent, in_flight, ledger }
     }

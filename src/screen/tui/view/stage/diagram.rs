@@ -121,6 +121,7 @@ pub(super) enum AgentEntry {
         key: Option<Key>,
         origin: Origin,
     },
+    Record(RecordRow),
     /// A message that starts no attempt: a lookup, an SDK's retry or a cancellation.
     Sent(MessageId),
     Received(MessageId),
@@ -138,6 +139,21 @@ pub(super) enum Origin {
     Call,
     /// It sends the first call's arguments again, whatever the call above says. They stand in the row below.
     SavedCall,
+    /// It sends these arguments from the record of a pinned key. Its row is the middle of that record.
+    Record(ArgsId),
+}
+
+/// The rows around an attempt that sends the record of a pinned key, from the top.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum RecordRow {
+    /// That the application supplies the operation ID.
+    OperationId,
+    /// What the model writes for this attempt.
+    Call { attempt: u32 },
+    /// `is_new` if the harness saves the record, and does not find it.
+    Top { key: Key, is_new: bool },
+    /// It shares the next row if that has no other entry of an agent.
+    Bottom { is_new: bool },
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -186,10 +202,20 @@ pub(super) struct Request<'a> {
     /// Later events are left out.
     pub(super) until: Time,
     pub(super) fit: Fit,
-    /// The number of the first agent's attempts that get a row for the model's call in any case.
-    pub(super) scripted_calls: usize,
+    pub(super) script: Script,
     /// Whether it is one of several narrow runs. Every request then lands on a row of its own, and so does every remark.
     pub(super) is_narrow: bool,
+}
+
+/// What the rows show of the first agent's model, beyond what the trace records.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Script {
+    /// The number of attempts that get a row for the model's call in any case.
+    pub(super) calls: usize,
+    /// Whether those attempts send the record of a pinned key.
+    pub(super) has_record: bool,
+    /// Whether the first record has a row for the source of its operation ID.
+    pub(super) names_operation: bool,
 }
 
 /// What the spacing of the rows is chosen for.
@@ -298,6 +324,13 @@ impl Diagram {
             earlier.effects += usize::from(matches!(ledger, Some(LedgerEntry::Event(EventKind::Committed { .. }))));
         }
         Some(earlier)
+    }
+}
+
+impl AgentEntry {
+    /// Whether it only completes the row above, so that the time of its own row says nothing about it.
+    pub(super) const fn is_end_of_record(self) -> bool {
+        matches!(self, Self::Record(RecordRow::Bottom { .. }))
     }
 }
 

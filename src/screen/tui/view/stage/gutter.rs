@@ -78,7 +78,7 @@ impl Stage<'_> {
     pub(super) fn is_visible(&self, row: &Row) -> bool {
         let has_ledger_entry =
             row.ledger.is_some() && (row.kind != RowKind::Remark || self.ledger_label(row).is_some());
-        (row.agent.is_some() && self.shows(Pane::Agent))
+        (row.agent.is_some_and(|cell| !cell.entry.is_end_of_record()) && self.shows(Pane::Agent))
             || (row.wire.is_some() && self.shows(Pane::Wire))
             || (has_ledger_entry && self.shows(Pane::Ledger))
     }

@@ -9,7 +9,7 @@
 //! │ description: "Bill for March"  │
 //! ```
 //!
-//! The words come from the lesson page's *script*, which has one text for each attempt, or else from the strategy's
+//! The words come from the scene's *script*, which has one text for each attempt, or else from the strategy's
 //! `drift`.
 
 use serde_json::Value;
@@ -29,8 +29,8 @@ const MODEL: &str = "model";
 const MARKED_FROM: u16 = 33;
 
 impl Stage<'_> {
-    /// The page's script, which is about the first agent.
-    fn script(&self, agent: AgentId) -> &[Text] {
+    /// The scene's script, which is about the first agent.
+    pub(super) fn script(&self, agent: AgentId) -> &[Text] {
         if agent.index() == 0 { &self.scene.staging.model } else { &[] }
     }
 
@@ -64,6 +64,31 @@ impl Stage<'_> {
         label.with(StyleRole::Title, [MODEL]).with_optional(1, StyleRole::Text, forms.iter().copied())
     }
 
+    /// Whether the script has other words for this attempt than for the first.
+    pub(super) fn is_reworded(&self, agent: AgentId, attempt: u32) -> bool {
+        let script = self.script(agent);
+        script.get(attempt as usize - 1).is_some_and(|words| *words != script[0])
+    }
+
+    /// The forms of the script's words for an attempt, without the name of their argument.
+    pub(super) fn scripted_value(&self, agent: AgentId, attempt: u32) -> Vec<String> {
+        let script = self.script(agent);
+        let Some(words) = script.get(attempt as usize - 1) else { return Vec::new() };
+        let other = script.iter().find(|other| *other != words).map(|other| name_and_value(other).1);
+        distinct(self.scene.appearance, name_and_value(words).1, other)
+    }
+
+    /// The model's call in one row, such as `model writes "March invoice"`. The verb gives way to the words.
+    pub(super) fn written_label(&self, agent: AgentId, attempt: u32) -> Label {
+        let label = self.label_of(agent).with(StyleRole::Title, [MODEL]);
+        let room = usize::from(self.columns.agent_text().width).saturating_sub(label.required_columns() + 1);
+        let forms = self.scripted_value(agent, attempt);
+        let words = forms.iter().find(|form| width(form) <= room).or(forms.last());
+        let is_reworded = self.is_reworded(agent, attempt);
+        let verbs: &[&str] = if is_reworded { &["rewords it as", "writes"] } else { &["writes"] };
+        label.with_optional(1, StyleRole::Text, verbs.iter().copied()).with(role(is_reworded), words)
+    }
+
     pub(super) fn wording_label(&self, agent: AgentId, attempt: u32, args: ArgsId) -> Label {
         let trace = self.scene.trace;
         let appearance = self.scene.appearance;
@@ -83,11 +108,12 @@ impl Stage<'_> {
         let changed = drift.map(|(name, changed)| {
             let value = trace.args(args).map().get(name);
             let other = if value == Some(changed) { original.map().get(name) } else { Some(changed) };
-            let name = Text::new(name);
-            let Some(value) = value else { return vec![format!("no {name} yet"), format!("no {name}")] };
-            let own_text = quoted(&name, &near_difference(value, other));
-            let other_text = other.map(|other| quoted(&name, &near_difference(other, Some(value))));
-            argument_forms(appearance, (Some(&name), &own_text), other_text.as_deref())
+            // An amount is shown as money, and no longer in cents.
+            let title = Text::new(if name == "amountCents" { "amount" } else { name });
+            let Some(value) = value else { return vec![format!("no {title} yet"), format!("no {title}")] };
+            let own_text = quoted(name, &near_difference(value, other));
+            let other_text = other.map(|other| quoted(name, &near_difference(other, Some(value))));
+            argument_forms(appearance, (Some(&title), &own_text), other_text.as_deref())
         });
         let ranks = std::iter::once(0).chain(std::iter::repeat(1));
         let fields = changed.take(FIELDS_MAX).zip(ranks);
@@ -122,14 +148,11 @@ fn name_and_value(words: &str) -> (Option<&str>, &str) {
     }
 }
 
-/// The forms of `name: value`. The value is shortened first, and then the name is left out.
+/// The forms of `name: value`. The name is left out before the value is shortened, because the words are the point.
 fn argument_forms(appearance: Appearance, (name, value): (Option<&str>, &str), other: Option<&str>) -> Vec<String> {
-    /// A shorter piece of a value says less than the whole value without its name.
-    const NAMED_VALUE_MIN: usize = 15;
     let values = distinct(appearance, value, other);
-    let telling = values.iter().filter(|form| *form == value || width(form) >= NAMED_VALUE_MIN);
-    let named: Vec<String> = telling.filter_map(|value| Some(format!("{}: {value}", name?))).collect();
-    [named, values].concat()
+    let named = name.zip(values.first()).map(|(name, value)| format!("{name}: {value}"));
+    named.into_iter().chain(values).collect()
 }
 
 /// Of a long string, only the part around its first difference from `other`. No row shows more, and every frame asks.

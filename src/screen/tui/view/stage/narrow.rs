@@ -15,6 +15,15 @@
 //! ```
 //!
 //! An arrow lands on the row of its arrival, so no entry needs a time of its own.
+//!
+//! A run takes the model's words from its scene's `staging.model`, as [the stage](super) does. A reworded retry then has
+//! two more rows: that the model rewords, and which words the harness sends.
+//!
+//! ```text
+//! 00:31  │ ≠ rewords      ││ ≠ rewords      │
+//!        │   new words    ││   old words    │
+//!        │ ●─╮ key 77e0   ││ ●─╮ key 8daa   │
+//! ```
 
 mod rows;
 mod words;
@@ -25,9 +34,9 @@ use retryscope_core::internal::outcome;
 
 use super::columns::Columns;
 use super::diagram::{Aligned, RowKind};
-use super::{ROWS_AHEAD, Stage, gutter};
+use super::{ROWS_AHEAD, Stage, gutter, script};
 use crate::model::text::width;
-use crate::trace::{OutcomeKind, Trace};
+use crate::trace::OutcomeKind;
 use crate::tui::theme::StyleRole;
 use crate::tui::theme::symbols::UP;
 use crate::tui::view::Scene;
@@ -66,8 +75,8 @@ pub(in crate::tui::view) fn draw(frame: &mut Frame<'_>, area: Rect, runs: &[Run<
     if height == 0 {
         return;
     }
-    let traces: Vec<&Trace> = runs.iter().map(|run| run.scene.trace).collect();
-    let Aligned { axis, runs: diagrams } = Aligned::fitted(&traces, height, longest.world.at);
+    let scripted: Vec<_> = runs.iter().map(|run| (run.scene.trace, script(&run.scene))).collect();
+    let Aligned { axis, runs: diagrams } = Aligned::fitted(&scripted, height, longest.world.at);
     let end = if axis.continues { usize::MAX } else { axis.rows.len() };
     let top = (axis.front(longest.world.at) + ROWS_AHEAD.min(height / 4)).min(end).saturating_sub(height);
     let gutter_columns = gutter::width(&axis, longest, area.width);

@@ -5,7 +5,7 @@ use std::ops::RangeInclusive;
 
 use super::builder::Builder;
 use super::spacing::{Spacing, longest_pause};
-use super::{Activity, AgentEntry, Diagram, Fit, LedgerEntry, Request, Row, RowKind, Wire, window};
+use super::{Activity, AgentEntry, Diagram, Fit, LedgerEntry, Request, Row, RowKind, Script, Wire, window};
 use crate::model::{SimDuration, Time};
 use crate::trace::{Payload, Trace};
 use crate::tui::clock::events_until;
@@ -23,19 +23,22 @@ pub(in crate::tui::view::stage) struct Aligned {
 type Heights = BTreeMap<Time, usize>;
 
 /// Which rows are kept. The least important are left out before the runs have to scroll.
-#[derive(Clone, Copy, PartialEq, Eq)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Detail {
     All,
     /// Without the prompt responses that nobody reads.
     WithoutUnread,
     /// Also without the remarks below ledger entries.
-    Least,
+    WithoutRemarks,
+    /// Also without the row in which the model rewords. The next row still says which words are sent.
+    Bare,
 }
 
 impl Aligned {
     /// The most spacious diagrams that fit in `height` rows. Of long runs, only the part around `now` is laid out.
-    pub(in crate::tui::view::stage) fn fitted(traces: &[&Trace], height: usize, now: Time) -> Self {
-        let own: Vec<Diagram> = traces.iter().map(|trace| own_diagram(trace, height, now)).collect();
+    pub(in crate::tui::view::stage) fn fitted(runs: &[(&Trace, Script)], height: usize, now: Time) -> Self {
+        let traces: Vec<&Trace> = runs.iter().map(|(trace, _)| *trace).collect();
+        let own: Vec<Diagram> = runs.iter().map(|(trace, script)| own_diagram(trace, *script, height, now)).collect();
         let period = common_period(&own);
         let pause = traces.iter().map(|trace| longest_pause(trace)).max().unwrap_or_default();
         let select = |detail| {
@@ -45,11 +48,12 @@ impl Aligned {
         };
         let fits = |heights: &Heights, spacing| axis(heights, spacing, pause).len() <= height;
         let is_whole = own.iter().all(|diagram| diagram.earlier.is_none() && !diagram.continues);
-        let details = [Detail::All, Detail::WithoutUnread, Detail::Least].into_iter().filter(|_| is_whole);
+        let details =
+            [Detail::All, Detail::WithoutUnread, Detail::WithoutRemarks, Detail::Bare].into_iter().filter(|_| is_whole);
         let fitting = details.map(select).find(|(heights, _)| fits(heights, Spacing::COMPACT));
         let spacing =
             fitting.as_ref().map_or(Spacing::COMPACT, |(heights, _)| Spacing::widest(|spacing| fits(heights, spacing)));
-        let (heights, shown) = fitting.unwrap_or_else(|| select(Detail::Least));
+        let (heights, shown) = fitting.unwrap_or_else(|| select(Detail::Bare));
         let axis = Diagram {
             rows: axis(&heights, spacing, pause),
             spacing,
@@ -62,8 +66,8 @@ impl Aligned {
     }
 }
 
-fn own_diagram(trace: &Trace, height: usize, now: Time) -> Diagram {
-    let request = Request { trace, until: trace.end(), fit: Fit::UsualRun, scripted_calls: 0, is_narrow: true };
+fn own_diagram(trace: &Trace, script: Script, height: usize, now: Time) -> Diagram {
+    let request = Request { trace, until: trace.end(), fit: Fit::UsualRun, script, is_narrow: true };
     let events = trace.event_count();
     let reach = EVENTS_PER_ROW * height.max(1);
     let mut range = 0..events;
@@ -87,14 +91,14 @@ fn common_period(diagrams: &[Diagram]) -> RangeInclusive<Time> {
 fn shown_rows(trace: &Trace, diagram: &Diagram, period: &RangeInclusive<Time>, detail: Detail) -> Vec<usize> {
     let is_shown = |row: &Row| match (row.agent.map(|cell| cell.entry), row.wire, row.ledger.map(|cell| cell.entry)) {
         _ if !row.has_time() || !period.contains(&row.at) => false,
-        (Some(AgentEntry::Call { .. } | AgentEntry::Arguments { .. } | AgentEntry::Wording { .. }), ..)
-        | (.., Some(LedgerEntry::KeyOf(_))) => false,
+        (.., Some(LedgerEntry::KeyOf(_))) => false,
+        (Some(AgentEntry::Call { .. }), ..) => detail != Detail::Bare,
         // The ledger's side has already given the lookup's result.
         (Some(AgentEntry::Received(id)), Some(Wire::Whole(_)), _) => {
             !matches!(trace.message(id).payload, Payload::Finding { .. })
         }
         (None, Some(Wire::Whole(id)), _) if diagram.ignored.contains(&id) => detail == Detail::All,
-        _ => row.kind != RowKind::Remark || detail != Detail::Least,
+        _ => row.kind != RowKind::Remark || detail < Detail::WithoutRemarks,
     };
     (0..diagram.rows.len()).filter(|index| is_shown(&diagram.rows[*index])).collect()
 }

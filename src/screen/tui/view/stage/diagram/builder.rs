@@ -8,10 +8,10 @@ use std::ops::Range;
 use rows::Rows;
 
 use super::spacing::Spacing;
-use super::{Activity, AgentEntry, Cell, Diagram, Earlier, LedgerEntry, Origin, Request};
+use super::{Activity, AgentEntry, Cell, Diagram, Earlier, LedgerEntry, Origin, RecordRow, Request};
 use crate::model::{AgentId, ArgsId, SimDuration, Time};
 use crate::trace::event::any_event;
-use crate::trace::{Event, EventKind, Message, MessageId, Payload, Report, Response, Snapshot, Trace, world};
+use crate::trace::{Event, EventKind, Key, Message, MessageId, Payload, Report, Response, Snapshot, Trace, world};
 use crate::tui::key_kind::rewords;
 
 pub(super) struct Builder<'a> {
@@ -159,7 +159,7 @@ impl<'a> Builder<'a> {
         let Event { at, agent, what: EventKind::AttemptStarted { attempt: number, key, .. } } = start else {
             return;
         };
-        let origin = args.map_or(Origin::Unstated, |args| self.add_call(start, number, args));
+        let origin = args.map_or(Origin::Unstated, |args| self.add_call(start, number, key, args));
         let cell = Cell { at, agent, entry: AgentEntry::Attempt { number, key, origin } };
         if origin == Origin::Unstated {
             self.rows.push_action(cell);
@@ -173,21 +173,35 @@ impl<'a> Builder<'a> {
     }
 
     /// Gives the call behind an attempt a row, if it is part of the story.
-    fn add_call(&mut self, Event { at, agent, .. }: Event, attempt: u32, args: ArgsId) -> Origin {
+    fn add_call(&mut self, Event { at, agent, .. }: Event, attempt: u32, key: Option<Key>, args: ArgsId) -> Origin {
         let previous = self.last_args[agent.index()].replace(args);
-        let is_scripted = agent.index() == 0 && (1..=self.request.scripted_calls).contains(&(attempt as usize));
+        let is_scripted = agent.index() == 0 && (1..=self.request.script.calls).contains(&(attempt as usize));
         let can_change = self.trace.observed().is_some() || rewords(self.trace.strategy_of(agent));
         let is_new = previous != Some(args);
         if !(is_scripted || (can_change && is_new)) {
             return Origin::Unstated;
         }
-        self.rows.push_action(Cell { at, agent, entry: AgentEntry::Call { attempt, args, previous } });
-        if self.trace.observed().is_none() {
-            self.rows.continue_action(Cell { at, agent, entry: AgentEntry::Wording { attempt, args } });
-        } else if self.trace.args(args).map().keys().any(|name| name != "tool") {
-            self.rows.continue_action(Cell { at, agent, entry: AgentEntry::Arguments { args, previous } });
+        let cell = |entry| Cell { at, agent, entry };
+        let Request { script, is_narrow, .. } = self.request;
+        // A narrow run has room only for a simulated model's retry.
+        if is_narrow && (attempt == 1 || self.trace.observed().is_some()) {
+            return Origin::Unstated;
         }
-        if is_new { Origin::Call } else { Origin::SavedCall }
+        if let Some(key) = key.filter(|_| is_scripted && script.has_record && !is_narrow) {
+            let is_new = previous.is_none();
+            let source = (is_new && script.names_operation).then_some(RecordRow::OperationId);
+            let rows = source.into_iter().chain([RecordRow::Call { attempt }, RecordRow::Top { key, is_new }]);
+            self.rows.push_actions(rows.map(|row| cell(AgentEntry::Record(row))));
+            return Origin::Record(args);
+        }
+
+        self.rows.push_action(cell(AgentEntry::Call { attempt, args, previous }));
+        if self.trace.observed().is_none() {
+            self.rows.continue_action(cell(AgentEntry::Wording { attempt, args }));
+        } else if self.trace.args(args).map().keys().any(|name| name != "tool") {
+            self.rows.continue_action(cell(AgentEntry::Arguments { args, previous }));
+        }
+        if is_new || is_narrow { Origin::Call } else { Origin::SavedCall }
     }
 
     fn arrive(&mut self, at: Time, id: MessageId, is_awaited: bool) {
@@ -219,7 +233,7 @@ impl<'a> Builder<'a> {
             self.rows.push_agent(own);
         }
         // A page about the model's retry needs its rows for that.
-        if self.request.scripted_calls < 2 {
+        if self.request.script.calls < 2 {
             self.rows.remark_on_agent(Cell { entry: AgentEntry::Belief, ..own });
         }
         self.rows.set_activity(Activity::Idle);

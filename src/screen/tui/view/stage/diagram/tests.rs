@@ -49,7 +49,7 @@ prop_compose! {
 }
 
 fn request(trace: &Trace) -> Request<'_> {
-    Request { trace, until: trace.end(), fit: Fit::Until(trace.end()), scripted_calls: 0, is_narrow: false }
+    Request { trace, until: trace.end(), fit: Fit::Until(trace.end()), script: Script::default(), is_narrow: false }
 }
 
 fn diagrams(trace: &Trace) -> impl Iterator<Item = Diagram> {
@@ -124,6 +124,23 @@ proptest! {
             }
             sizes.sort_unstable();
             prop_assert!(sizes.is_sorted_by_key(|(_, rows)| *rows), "{sizes:?}");
+        }
+    }
+
+    #[test]
+    fn a_record_is_three_adjacent_rows_and_hides_no_wait(trace in trace()) {
+        let script = Script { calls: 2, has_record: true, names_operation: true };
+        for spacing in Spacing::ALL {
+            let diagram = Builder::build(Request { script, ..request(&trace) }, spacing, 0..trace.event_count());
+            let entry = |index: usize| diagram.rows[index].agent.map(|cell| cell.entry);
+            for index in 0..diagram.rows.len() {
+                if matches!(entry(index), Some(AgentEntry::Record(RecordRow::Top { .. }))) {
+                    let is_sent = matches!(entry(index + 1), Some(AgentEntry::Attempt { origin: Origin::Record(_), .. }));
+                    prop_assert!(is_sent && entry(index + 2).is_some_and(AgentEntry::is_end_of_record));
+                    let is_labelled = matches!(diagram.rows[index + 2].kind, RowKind::Wait(wait) if wait.is_labelled);
+                    prop_assert!(!is_labelled);
+                }
+            }
         }
     }
 

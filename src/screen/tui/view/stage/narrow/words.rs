@@ -1,8 +1,12 @@
 //! The words of a narrow run: the stage's own, in their shortest forms.
 
+use std::cmp::Reverse;
+
 use super::super::Stage;
 use super::super::diagram::{AgentEntry, LedgerEntry, Row};
 use super::super::label::Label;
+use crate::model::text::width;
+use crate::model::{AgentId, ArgsId};
 use crate::trace::{EventKind, Key, Message, Payload, Report, Response};
 use crate::tui::theme::symbols::LEFT;
 use crate::tui::theme::{Glyph, StyleRole};
@@ -34,6 +38,15 @@ impl Stage<'_> {
             return Some(simple(Glyph::Lost, StyleRole::Lost, &forms.each_ref().map(String::as_str)));
         }
         Some(match (row.agent.map(|cell| cell.entry), message) {
+            (Some(AgentEntry::Call { attempt, .. }), _) => {
+                let forms: &[&str] = match self.script(agent).get(attempt as usize - 1) {
+                    Some(_) if self.is_reworded(agent, attempt) => &["model rewords", "rewords"],
+                    Some(_) => return Some(simple(Glyph::More, StyleRole::Title, &["model retries", "retries"])),
+                    None => &["model changes it", "changes"],
+                };
+                simple(Glyph::Differs, StyleRole::Title, forms)
+            }
+            (Some(AgentEntry::Wording { attempt, args }), _) => self.sent_words(label, agent, attempt, args),
             (Some(AgentEntry::Attempt { key, .. }), _) => self.sending(label, message, key),
             (Some(AgentEntry::Sent(_)) | None, Some(sent)) if sent.is_outbound() => match sent.payload {
                 Payload::Request { copy_of: Some(_), .. } => simple(Glyph::More, StyleRole::Late, &["copy"]),
@@ -50,6 +63,23 @@ impl Stage<'_> {
             }
             _ => return None,
         })
+    }
+
+    /// Whether a retry sends the model's new words, or those of the first attempt.
+    fn sent_words(&self, label: Label, agent: AgentId, attempt: u32, args: ArgsId) -> Words {
+        let trace = self.scene.trace;
+        let is_new = *trace.args(args) != trace.task_of(agent).args;
+        let (role, verb, age) =
+            if is_new { (StyleRole::Title, "sends", "new") } else { (StyleRole::Other, "resends", "old") };
+        let words = self.scripted_value(agent, if is_new { attempt } else { 1 });
+        let mut forms = Vec::new();
+        if let Some(whole) = words.first() {
+            forms.extend([format!("{verb} {whole}"), format!("{verb} {age} words"), format!("{age} words")]);
+        }
+        forms.extend([format!("{age} args"), age.to_owned()]);
+        // A short quotation can be narrower than its description.
+        forms.sort_by_key(|form| Reverse(width(form)));
+        Words { symbol: " ", role, label: label.with(role, forms) }
     }
 
     fn sending(&self, mut label: Label, request: Option<&Message>, key: Option<Key>) -> Words {

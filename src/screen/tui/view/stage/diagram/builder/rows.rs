@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::super::spacing::{Spacing, longest_pause};
-use super::super::{Activity, AgentEntry, Cell, Diagram, Lane, LedgerEntry, Request, Row, RowKind, Wire};
+use super::super::{Activity, AgentEntry, Cell, Diagram, Lane, LedgerEntry, RecordRow, Request, Row, RowKind, Wire};
 use crate::model::{SimDuration, Time};
 use crate::trace::{Message, MessageId, Trace};
 
@@ -69,6 +69,7 @@ impl<'a> Rows<'a> {
         }
         self.flush_ledger_remark();
         self.flush_agent_remark();
+        self.flush_end_of_record();
         self.diagram.rows.extend([Row::empty(self.latest, RowKind::Filler)].repeat(self.spacing.margin));
         self.diagram
     }
@@ -78,6 +79,14 @@ impl<'a> Rows<'a> {
     /// Adds a row from which the agent may go on to send a message.
     pub(super) fn push_action(&mut self, cell: Cell<AgentEntry>) {
         self.push(Row { agent: Some(cell), ..Row::empty(cell.at, RowKind::Event) }, self.spacing.before_action);
+    }
+
+    /// Adds the adjacent rows of one action.
+    pub(super) fn push_actions(&mut self, mut cells: impl Iterator<Item = Cell<AgentEntry>>) {
+        if let Some(first) = cells.next() {
+            self.push_action(first);
+        }
+        cells.for_each(|cell| self.continue_action(cell));
     }
 
     /// Adds a row directly below the last one.
@@ -275,6 +284,12 @@ impl<'a> Rows<'a> {
             Some(remark) if self.may_share(&row, remark) => row.ledger = self.ledger_remark.take(),
             _ => self.flush_ledger_remark(),
         }
+        let is_labelled_wait = matches!(row.kind, RowKind::Wait(wait) if wait.is_labelled);
+        if row.agent.is_none() && !is_labelled_wait {
+            row.agent = self.end_of_record();
+        } else {
+            self.flush_end_of_record();
+        }
         match self.agent_remark {
             Some(remark) if row.agent.is_none() && (!row.has_time() || row.at == remark.at) => {
                 row.agent = self.agent_remark.take();
@@ -296,9 +311,26 @@ impl<'a> Rows<'a> {
         }
     }
 
+    /// The bottom of the record, if the last row is its middle.
+    fn end_of_record(&self) -> Option<Cell<AgentEntry>> {
+        let [top, middle] = self.diagram.rows.last_chunk()?.map(|row| row.agent);
+        let AgentEntry::Record(RecordRow::Top { is_new, .. }) = top?.entry else { return None };
+        Some(Cell { entry: AgentEntry::Record(RecordRow::Bottom { is_new }), ..middle? })
+    }
+
+    fn flush_end_of_record(&mut self) {
+        if let Some(bottom) = self.end_of_record() {
+            self.diagram.rows.push(Row { agent: Some(bottom), ..Row::empty(self.latest, RowKind::Filler) });
+        }
+    }
+
     fn flush_ledger_remark(&mut self) {
         if let Some(remark) = self.ledger_remark.take() {
-            self.diagram.rows.push(Row { ledger: Some(remark), ..Row::empty(remark.at, RowKind::Remark) });
+            self.diagram.rows.push(Row {
+                agent: self.end_of_record(),
+                ledger: Some(remark),
+                ..Row::empty(remark.at, RowKind::Remark)
+            });
         }
     }
 
