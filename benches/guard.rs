@@ -1,7 +1,6 @@
 //! What the guard adds to a call, compared in one run with a direct connection and with bare `SQLite` commits.
 //!
-//! Targets: a write adds at most 1.2 times two durable commits, a read adds at most 0.2 ms, and memory is flat over
-//! 100,000 calls. `cargo test --bench guard` runs a small version.
+//! It also shows whether memory stays flat over 100,000 calls. `cargo test --bench guard` runs a small version.
 
 use std::io::{self, BufRead as _, BufReader, Write as _};
 use std::path::{Path, PathBuf};

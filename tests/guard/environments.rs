@@ -88,6 +88,21 @@ fn an_identity_runs_once_in_all_environments_and_is_shared_in_one() {
 }
 
 #[test]
+fn a_person_is_not_asked_again_about_an_identity_from_another_place() {
+    let options = ["--identity", "send=to"];
+    let setup = Setup::new();
+    setup.start_for("before", &options).completes("send", &mail("hi"), &failure("502 Bad Gateway"));
+    setup.resolve("--applied");
+    for mut guard in [setup.start_for("after", &options), setup.start_in("project", &options)] {
+        for _ in 0..2 {
+            let reply = guard.intercepted("send", &mail("hello"));
+            assert_error(&reply, &["Tell the user that it is done"]);
+            assert!(!format!("{reply} {}", guard.log_line()).contains("resolve"), "{reply}");
+        }
+    }
+}
+
+#[test]
 fn a_key_moves_to_another_environment_once_but_a_late_result_does_not() {
     let setup = Setup::new();
     let [mut before, mut after] = two_databases(&setup, &[]);

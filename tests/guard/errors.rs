@@ -147,32 +147,14 @@ fn a_result_without_its_declared_output_is_unknown() {
 }
 
 #[test]
-fn a_guessed_timeout_costs_one_warning_in_all() {
-    for (first, second) in [("hi", "hello"), ("hello", "hi")] {
+fn null_is_a_result_if_the_schema_allows_it() {
+    let mut null = success("null");
+    null["structuredContent"] = Value::Null;
+    for (tool, result, is_success) in [("pop", &null, true), ("pop", &success("null"), false), ("log", &null, false)] {
         let setup = Setup::new();
         let mut guard = setup.start(&[]);
-        guard.completes("send", &mail("hi"), &success("Closed issue #12: Login timed out"));
-        assert_eq!(setup.unresolved().len(), 0);
-        assert_error(&guard.intercepted("send", &mail(first)), &["reads like a timeout", "Login timed out", ONCE]);
-        for text in [first, second] {
-            guard.completes("send", &mail(text), &success("sent"));
-        }
-    }
-}
-
-#[test]
-fn an_error_that_hides_its_cause_costs_one_warning_in_all() {
-    for error in ["Error executing tool send", "mcp-remote: Error POSTing to endpoint: "] {
-        for (first, second) in [("hi", "hello"), ("hello", "hi")] {
-            let setup = Setup::new();
-            let mut guard = setup.start(&[]);
-            guard.completes("send", &mail("hi"), &failure(error));
-            assert_eq!(setup.unresolved().len(), 0);
-            assert_error(&guard.intercepted("send", &mail(first)), &["hides its cause", ONCE]);
-            for text in [first, second] {
-                guard.completes("send", &mail(text), &success("sent"));
-            }
-        }
+        guard.completes(tool, &json!({}), result);
+        assert_eq!(guard.forwards(tool, &json!({})), is_success, "{tool} {result}");
     }
 }
 

@@ -306,6 +306,7 @@ pub(crate) fn tools() -> Value {
         { "name": "report", "inputSchema": plain, "outputSchema": { "type": "object", "required": ["id"] } },
         { "name": "log", "inputSchema": plain, "outputSchema": { "type": "object" } },
         { "name": "note", "inputSchema": plain, "outputSchema": wrapped },
+        { "name": "pop", "inputSchema": plain, "outputSchema": { "type": ["string", "null"] } },
         { "name": "read", "inputSchema": plain, "annotations": { "readOnlyHint": true } },
         { "name": "set", "inputSchema": plain, "annotations": { "idempotentHint": true } },
     ] })

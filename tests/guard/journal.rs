@@ -8,7 +8,7 @@ use std::process::Command;
 use rusqlite::Connection;
 use serde_json::json;
 
-use crate::harness::{Guard, Setup, assert_error, failure, mail, success};
+use crate::harness::{Guard, Setup, assert_error, assert_replay, failure, mail, success};
 
 /// Leaves a closed journal with one unknown call.
 fn with_unknown_call() -> Setup {
@@ -256,6 +256,42 @@ fn a_version_3_journal_is_upgraded_whole() {
     guard.completes("send", &mail("rejected"), &success("sent"));
     guard.exchange("tasks/result", &json!({ "taskId": "t" }), &success("sent"));
     assert_eq!(setup.unresolved().len(), 3);
+}
+
+/// Release fc4156b8 wrote the fixture in the directory `/` with only the variable `PATH`, with a call in each state, and
+/// was then killed. Never regenerate it.
+#[test]
+fn a_version_4_journal_opens_unchanged() {
+    const CALLS: &str = "SELECT json_array(id, server, server_name, tool, operation, identity, key, directory, state, \
+        is_strict, started_at, task, sender, send, is_resent, overdue_at, waiter, attempt, deadline, was_abandoned, \
+        seen_at, held_until, replay_until, environment_salt, environment_hash, inputs, has_failed_key, task_expires_at, \
+        was_shown, warnings, relevant_until, expires_at, arguments, response) FROM calls";
+    let setup = with_fixture("journal-fc4156b8.db");
+    let postpone = "UPDATE calls SET replay_until = 1 << 62 WHERE replay_until IS NOT NULL";
+    assert_eq!(Connection::open(setup.journal()).unwrap().execute(postpone, []), Ok(1));
+    let before = query(&setup, CALLS);
+    assert_eq!(query(&setup, "SELECT DISTINCT state FROM calls").len(), 13);
+    let listed: Vec<_> = setup.unresolved().iter().map(|call| call["id"].clone()).collect();
+    assert_eq!(listed, ["1", "2", "10", "12"]);
+    assert_eq!(query(&setup, CALLS), before);
+    assert_eq!(query(&setup, FORMAT), query(&with_unknown_call(), FORMAT));
+
+    let mut program = setup.program();
+    program.current_dir("/").env_clear().env("PATH", "/usr/bin:/bin").arg("--journal").arg(setup.journal());
+    let mut guard = Guard::spawn(program, &["--identity", "order=to"], "server").listed();
+    assert_replay(&guard.intercepted("send", &mail("unseen")), "sent");
+    assert_replay(&guard.intercepted("order", &mail("reworded")), "ordered");
+    for text in ["ambiguous", "running", "task"] {
+        assert_error(&guard.intercepted("send", &mail(text)), &["unknown: escalate"]);
+    }
+    // Other calls have had a warning about each of these.
+    for (text, words) in [("hidden", "hides its cause"), ("guessed", "like a timeout"), ("stopped", "was stopped")] {
+        assert_error(&guard.intercepted("send", &mail(text)), &[words]);
+    }
+    for (amount, key) in [(2, "input"), (3, "not applied")] {
+        assert_eq!(guard.completes("pay", &json!({ "amount": amount }), &success("paid"))["idempotency_key"], key);
+    }
+    guard.completes("send", &mail("hidden"), &success("sent"));
 }
 
 /// The fixture was written by the first release of the guard. Never regenerate it.

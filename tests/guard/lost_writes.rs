@@ -195,6 +195,37 @@ fn a_result_is_shared_only_with_a_call_that_has_the_same_answers() {
 }
 
 #[test]
+fn a_confirmed_call_is_shared_with_a_retry_that_starts_without_the_answers() {
+    let confirmed =
+        json!({ "name": "send", "inputResponses": { "sure": { "action": "accept" } }, "requestState": "1" });
+    for is_running in [true, false] {
+        let setup = Setup::new();
+        let mut guard = setup.start(&[]);
+        let first = guard.request("tools/call", &confirmed);
+        let request = guard.server_receives();
+        guard.cancel(first);
+        let early_retry = is_running.then(|| guard.call("send", &json!({})));
+        guard.assert_quiet();
+        guard.respond(&request, &success("sent"));
+        let retry = early_retry.unwrap_or_else(|| guard.call("send", &json!({})));
+        assert_replay(&guard.result_of(retry), "sent");
+    }
+}
+
+#[test]
+fn a_resend_that_is_confirmed_again_gets_the_result_only_for_the_same_answer() {
+    let answering = |action: &str, state: &str| json!({ "name": "pay", "inputResponses": { "sure": { "action": action } }, "requestState": state });
+    for (action, is_shared) in [("accept", true), ("decline", false)] {
+        let setup = Setup::new();
+        let mut guard = setup.start(&["--trust-keys"]);
+        guard.exchange("tools/call", &answering("accept", "1"), &failure("timed out"));
+        guard.completes("pay", &json!({}), &json!({ "resultType": "input_required", "requestState": "2" }));
+        let reply = guard.exchange("tools/call", &answering(action, "2"), &success("paid"));
+        assert_eq!(reply == success("paid"), is_shared, "{reply}");
+    }
+}
+
+#[test]
 fn a_call_that_may_not_share_a_rejection_is_sent_when_the_first_has_ended() {
     let setup = Setup::new();
     let mut guard = setup.start(&[]);

@@ -16,3 +16,4 @@ mod questions;
 mod retries;
 mod tasks;
 mod transport;
+mod warnings;

@@ -170,3 +170,13 @@ fn tasks_with_one_id_in_two_environments_end_separately() {
     setup.start_for("restarted", &[]).exchange("tasks/result", &json!({ "taskId": "t" }), &success("sent"));
     assert_eq!(setup.unresolved().len(), 0);
 }
+
+#[test]
+fn the_resend_of_a_cancelled_task_is_answered_at_once() {
+    let setup = Setup::new();
+    let mut guard = setup.start(&["--identity", "pay=amount", "--trust-keys", "--client-timeout", "1h"]);
+    let payment = json!({ "amount": 5 });
+    let first = guard.completes("pay", &payment, &handle("t"));
+    guard.exchange("tasks/cancel", &json!({ "taskId": "t" }), &json!({}));
+    assert_eq!(guard.completes("pay", &payment, &success("paid")), first);
+}

@@ -5,6 +5,7 @@ mod sharing;
 #[cfg(test)]
 mod tests;
 
+pub(super) use self::sharing::input_digests;
 use self::sharing::may_share;
 use super::record::{CallId, Client, REPLAY_PERIOD, Record, State, Timestamp};
 
@@ -18,7 +19,7 @@ pub(super) struct Call {
     pub(super) operation: String,
     /// The digest of the `--identity` arguments.
     pub(super) identity: Option<String>,
-    /// The digest of the answers to the server's requests for input.
+    /// The answers to the server's requests for input. See [`input_digests`].
     pub(super) inputs: Option<String>,
     /// The client's key or else `new_key`, as JSON. `None` if the tool takes no key.
     pub(super) key: Option<String>,
@@ -105,10 +106,14 @@ pub(super) struct Doubt {
 pub(super) enum Release {
     /// The client has had one warning.
     Warning,
+    /// The client has had another warning, because this one comes after its presumed timeout.
+    NextWarning,
     /// The earlier call has ended.
     End,
     /// A person has resolved the earlier call.
     Resolution,
+    /// There is none. The operation may run only once, and a person has confirmed that it did.
+    Never,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -128,6 +133,8 @@ pub(super) struct Case<'a> {
     pub(super) policy: Policy,
     /// Whether there is time to wait for the end of another call.
     pub(super) can_wait: bool,
+    /// The earlier call that this request has been waiting for, if it is decided a second time.
+    pub(super) bound_to: Option<CallId>,
 }
 
 impl Case<'_> {
@@ -195,9 +202,11 @@ impl Case<'_> {
             State::Running if !is_foreign => Some(Decision::Join(record.id, Sharing::allowed_if(may_share))),
             // The stored response of a task is its handle.
             State::Task if may_share => Some(Decision::Replay(record.id)),
-            // While the result is on its way to the client, the client may have it already.
+            // While the result is on its way to the client, the client may have it already. But a request must not
+            // wait for its own reply.
             state if state.has_result() && may_share && needs_result => {
-                Some(if earlier.is_awaited { Decision::Wait } else { Decision::Replay(record.id) })
+                let is_being_delivered = earlier.is_awaited && self.bound_to != Some(record.id);
+                Some(if is_being_delivered { Decision::Wait } else { Decision::Replay(record.id) })
             }
             _ => None,
         }
@@ -208,12 +217,14 @@ impl Case<'_> {
         let record = &earlier.record;
         let relation = self.relation(earlier).filter(|_| earlier.state.may_have_effect())?;
         let is_repeat = relation != Relation::SameTool;
-        let is_in_doubt = self.is_in_doubt(earlier);
+        let is_in_doubt = self.is_in_doubt(earlier, is_repeat);
         let breaks_identity = is_repeat && self.call.identity.is_some();
         // A result that was on its way to a client in another environment is no concern of this one.
         let is_unseen_or_held = if self.has_seen(record) { self.is_held(record) } else { !self.is_foreign(record) };
         let needs_warning = is_in_doubt || (relation == Relation::SameOperation && is_unseen_or_held);
-        let release = if breaks_identity || (is_in_doubt && self.policy.is_strict && earlier.state != State::Applied) {
+        let release = if breaks_identity && earlier.state == State::Applied {
+            Release::Never
+        } else if breaks_identity || (is_in_doubt && self.policy.is_strict && earlier.state != State::Applied) {
             Release::Resolution
         } else if relation == Relation::SameOperation && earlier.is_running(self.call.arrived_at) {
             Release::End
@@ -243,12 +254,15 @@ impl Case<'_> {
     }
 
     /// Whether the client had a reason to retry `earlier`, other than its result, when it made the call.
-    fn is_in_doubt(&self, earlier: &Earlier) -> bool {
+    fn is_in_doubt(&self, earlier: &Earlier, is_repeat: bool) -> bool {
         let record = &earlier.record;
+        if earlier.state.is_suspect() {
+            // A response that was never delivered has no time limit.
+            return is_repeat || record.held_until.is_none() || self.is_held(record);
+        }
+
         let gave_up = record.was_abandoned || (!earlier.is_awaited && record.seen_at.is_none());
-        matches!(earlier.state, State::Unknown | State::Stopped)
-            || earlier.state.is_suspect()
-            || (gave_up && !self.has_seen(record))
+        matches!(earlier.state, State::Unknown | State::Stopped) || (gave_up && !self.has_seen(record))
     }
 
     fn has_seen(&self, record: &Record) -> bool {

@@ -22,7 +22,8 @@ pub(super) const SECOND: i64 = 1_000_000;
 pub(super) const NEVER: Timestamp = Timestamp::MAX;
 /// How long a finished call stays, for a cancellation that crosses its result and for requests in other processes.
 pub(super) const BRIEF_RETENTION: i64 = 10 * SECOND;
-/// How long the same operation is withheld once after an ordinary error or a late reply.
+/// How long the same operation is withheld once after an ordinary error or a late reply, and another call to the tool
+/// after a suspect response.
 pub(super) const HOLD_PERIOD: i64 = 600 * SECOND;
 /// How long the result of a call that has ended may be shared, counted from its first send.
 pub(super) const REPLAY_PERIOD: i64 = 600 * SECOND;
@@ -69,7 +70,7 @@ impl State {
         matches!(self, Self::Succeeded | Self::Accepted | Self::Failed | Self::Applied)
     }
 
-    /// Whether the response may stand for a timeout, without saying so. That costs one warning, and needs no person.
+    /// Whether the response may stand for a timeout, without saying so. That costs a warning, and needs no person.
     pub(super) const fn is_suspect(self) -> bool {
         matches!(self, Self::GuessedTimeout | Self::HiddenCause)
     }
@@ -105,6 +106,9 @@ pub(super) struct Warning {
     pub(super) directory: Option<DirectoryId>,
     /// Whether the withheld call was the same operation.
     pub(super) is_repeat: bool,
+    /// Whether the withheld call came from another environment than the record's. Earlier releases did not store this.
+    #[serde(default)]
+    pub(super) is_foreign: bool,
     pub(super) at: Timestamp,
 }
 
@@ -118,7 +122,7 @@ pub(super) struct Record {
     pub(super) operation: String,
     /// The digest of the `--identity` arguments.
     pub(super) identity: Option<String>,
-    /// The digest of the answers to the server's requests for input.
+    /// The digests of the answers to the server's requests for input.
     pub(super) inputs: Option<String>,
     /// The first call's idempotency key, as JSON.
     pub(super) key: Option<String>,
@@ -154,7 +158,8 @@ pub(super) struct Record {
     pub(super) was_abandoned: bool,
     /// When the result reached the client.
     pub(super) seen_at: Option<Timestamp>,
-    /// Until when the same operation is withheld once, although the result was seen.
+    /// Until when the same operation is withheld once, although the result was seen. After a suspect response, which
+    /// never counts as seen, it is the time until which other calls to the tool are withheld once.
     pub(super) held_until: Option<Timestamp>,
     /// Until when the result may answer a retry. `None` once another write has been sent or has ended, because that
     /// write may have undone this one.
@@ -213,20 +218,25 @@ impl Record {
 
     /// Whether `client` had a warning about this call by the time `by`.
     ///
-    /// Only the warning about a repeat covers a repeat, except that a suspect response costs one warning in all.
+    /// Only the warning about a repeat covers a repeat. Otherwise any other call could use up the retry's warning.
     pub(super) fn has_warned(&self, client: Client, is_repeat: bool, by: Timestamp) -> bool {
-        // Some clients start a process for each call. But while the caller's own is alive, no other speaks for it.
-        let is_same_client = |warning: &Warning| {
-            if client.process == self.waiter {
-                warning.process == client.process
-            } else {
-                warning.directory.is_none_or(|directory| directory == client.directory)
-            }
-        };
-        let is_repeat = is_repeat && !self.state.is_suspect();
         // A warning from before the call was inherited from an earlier poll, and says nothing about other calls.
         let covers = |warning: &Warning| if is_repeat { warning.is_repeat } else { warning.at >= self.started_at };
-        self.warnings.iter().any(|warning| warning.at <= by && covers(warning) && is_same_client(warning))
+        self.warnings_to(client).any(|warning| warning.at <= by && covers(&warning))
+    }
+
+    /// The warnings that `client` is presumed to have read.
+    ///
+    /// Some clients start a process for each call, and some change a variable each time. But no other process speaks for
+    /// the one that made this call, and no other environment for the one in which it was made.
+    pub(super) fn warnings_to(&self, client: Client) -> impl Iterator<Item = Warning> {
+        self.warnings.iter().copied().filter(move |warning| {
+            if client.process == self.waiter {
+                return warning.process == client.process;
+            }
+            let has_same_directory = warning.directory.is_none_or(|directory| directory == client.directory);
+            has_same_directory && !(warning.is_foreign && self.has_environment(&client.environment))
+        })
     }
 
     /// Whether it can block calls until it finishes or a person resolves it.
@@ -247,7 +257,11 @@ impl Record {
 
     /// A call that arrives later is unaffected by this one, unless its identity is equal.
     pub(super) fn relevant_until(&self) -> Timestamp {
-        if self.state == State::Rejected { 0 } else { self.held_until.or(self.seen_at).unwrap_or(NEVER) }
+        match self.state {
+            State::Rejected => 0,
+            state if state.is_suspect() => NEVER,
+            _ => self.held_until.or(self.seen_at).unwrap_or(NEVER),
+        }
     }
 
     /// When to delete the record, if it last changed at `now`.

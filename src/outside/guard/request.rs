@@ -10,7 +10,7 @@ use serde_json::value::RawValue;
 use serde_json::{Value, json};
 use sha2::{Digest as _, Sha256};
 
-use super::decision::Call;
+use super::decision::{Call, input_digests};
 use super::options::Options;
 use super::record::{Timestamp, now};
 use super::tools::{KeyArgument, Tool};
@@ -105,12 +105,13 @@ impl ToolRequest {
 
 const TASKS_EXTENSION: &str = "io.modelcontextprotocol/tasks";
 
-/// The digest of the client's answers to requests for input, or `None` if there are none. `requestState` counts too,
+/// The digests of the client's answers to requests for input, or `None` if there are none. `requestState` counts too,
 /// because a server keeps the answers of earlier rounds there.
 fn inputs(params: &BTreeMap<String, &str>) -> Option<String> {
     let read = |name: &str| params.get(name).map(|text| canonical(text)).filter(|text| text != "null" && text != "{}");
     let parts = [read("inputResponses"), read("requestState")];
-    parts.iter().any(Option::is_some).then(|| digest(&json!(parts).to_string()))
+    let digests = || input_digests(&digest(&json!(parts).to_string()), &digest(&json!(parts[0]).to_string()));
+    parts.iter().any(Option::is_some).then(digests)
 }
 
 /// `None` if the call has none of the arguments. A model may write an id as `42` or as `"42"`.

@@ -70,10 +70,10 @@ fn read_result(result: &Value, content: Content<'_>, output_schema: Option<&Valu
     let reading = content.read_result(result);
     let Some(output_schema) = output_schema.filter(|_| !is_error) else { return reading };
     // The client's SDK throws if the structured content is missing or breaks the schema, so the model sees an error.
-    let structured = &result["structuredContent"];
-    match schema::fits(structured, output_schema) {
-        Ok(true) if !structured.is_null() => reading,
-        Ok(_) => reading.max(Rule::InvalidOutput.into()),
+    // `null` is a value like any other (MCP 2026-07-28).
+    match result.get("structuredContent").map_or(Ok(false), |structured| schema::fits(structured, output_schema)) {
+        Ok(true) => reading,
+        Ok(false) => reading.max(Rule::InvalidOutput.into()),
         Err(schema::OverLimit) => reading.max(Reading::from(Rule::OverLimit).guessed_if(true)),
     }
 }

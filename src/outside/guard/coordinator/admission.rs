@@ -10,7 +10,7 @@
 use super::{Answer, Binding, Content, Obstacle, Pending, Role, Settings};
 use crate::guard::decision::{Call, Case, Decision, Doubt, Earlier, Relation, Release, Sharing};
 use crate::guard::error::JournalError;
-use crate::guard::record::{CallId, REPLAY_PERIOD, Record, State, Timestamp};
+use crate::guard::record::{CallId, REPLAY_PERIOD, Record, State, Timestamp, Warning};
 use crate::guard::store::{Payload, Result, Table, Target};
 
 /// How many earlier calls a warning quotes. It lists the ids of the others.
@@ -90,7 +90,8 @@ impl<M> Admission<'_, M> {
         // A request is resent at most once. Otherwise a response that settles nothing would start a loop.
         policy.trust_keys &= self.request.binding.is_none_or(|binding| binding.role != Role::FormerSender);
         let can_wait = self.now < call.arrived_at + self.settings.wait_max();
-        Case { call, client: self.settings.client, policy, can_wait }
+        let bound_to = self.request.binding.map(|binding| binding.ticket.call);
+        Case { call, client: self.settings.client, policy, can_wait, bound_to }
     }
 
     /// Sends the request as a new write. `continued` and `polled` are described in [`Decision::Forward`].
@@ -100,7 +101,8 @@ impl<M> Admission<'_, M> {
         let mut record = self.new_record();
         if let Some(polled) = polled {
             // The warning about the first poll covers the later ones, for as long as their results are pending.
-            record.warnings = polled.record.warnings.iter().filter(|warning| warning.is_repeat).copied().collect();
+            let read = polled.record.warnings_to(client).filter(|warning| warning.is_repeat);
+            record.warnings = read.map(|warning| Warning { is_foreign: false, ..warning }).collect();
         }
         let mut reuses_record = false;
         if let Some(Earlier { record: first, .. }) = continued {
@@ -176,7 +178,13 @@ impl<M> Admission<'_, M> {
     fn replay(&mut self, earlier: &Earlier) -> Result<Step> {
         let binding = self.join(earlier, Sharing::Allowed)?;
         let response = self.table.payload(earlier.record.id)?.response;
-        Ok(Step::Reply(Answer::Replay(binding.citation(), response), binding.content(earlier.state)))
+        let was_sent =
+            self.request.binding.is_some_and(|it| it.role == Role::FormerSender && it.ticket == binding.ticket);
+        let answer = match response {
+            Some(response) if was_sent => Answer::Response(response),
+            response => Answer::Replay(binding.citation(), response),
+        };
+        Ok(Step::Reply(answer, binding.content(earlier.state)))
     }
 
     /// Answers that the same operation is unknown, and that a person must resolve it.
@@ -189,8 +197,12 @@ impl<M> Admission<'_, M> {
 
     /// Answers with a warning about the calls that the request may repeat, from the latest.
     fn withhold(&mut self, doubts: Vec<Doubt>, earlier: &[Earlier]) -> Result<Step> {
+        let is_late = self.now >= self.request.deadline;
         let mut obstacles = Vec::new();
-        for doubt in doubts.iter().rev().copied() {
+        for mut doubt in doubts.iter().rev().copied() {
+            if is_late && doubt.release == Release::Warning {
+                doubt.release = Release::NextWarning;
+            }
             let mut obstacle = self.obstacle(doubt, find(earlier, doubt.call)?);
             if obstacles.len() < QUOTED_CALLS_MAX && doubt.relation != Relation::OtherDirectory {
                 self.quote(&mut obstacle)?;

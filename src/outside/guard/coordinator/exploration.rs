@@ -15,8 +15,8 @@ use foldhash::quality::FixedState;
 
 use self::memory::Memory;
 use self::observer::{Checked, Observer, Response, Status};
-use super::{Action, Coordinator, Reason, Role, Settings, Ticket};
-use crate::guard::decision::{Call, Policy};
+use super::{Action, Answer, Coordinator, Reason, Role, Settings, Ticket};
+use crate::guard::decision::{Call, Policy, Release};
 use crate::guard::environment::Environment;
 use crate::guard::record::{Change, Client, NEVER, Outcome, ProcessId, Resolution, SECOND, State, Timestamp};
 use crate::guard::store::{Table as _, Update};
@@ -85,10 +85,20 @@ struct Setup {
     has_two_environments: bool,
     /// Whether the server's timeouts are guesses instead of reported errors. Both together would take too long.
     has_guesses: bool,
-    /// A deliberate fault: the journal forgets that another write has followed a call.
-    ignores_later_writes: bool,
-    /// A deliberate fault: it only forgets that another write has ended.
-    ignores_ended_writes: bool,
+    defect: Option<Defect>,
+}
+
+/// A deliberate fault in the guard, which the exploration must find.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+enum Defect {
+    /// The journal forgets that another write has followed a call.
+    IgnoresLaterWrites,
+    /// It only forgets that another write has ended.
+    IgnoresEndedWrites,
+    CountsWarningToOtherCall,
+    CountsForeignWarning,
+    CountsLateWarning,
+    ForgetsWarnings,
 }
 
 /// A send without a response.
@@ -133,7 +143,7 @@ impl Setup {
 impl World {
     /// The guards follow `actual`, and are held to the promises of `promised`.
     fn new(promised: Setup, actual: Setup) -> Self {
-        let memory = Memory { alive: [0, 1], ignores_later_writes: actual.ignores_later_writes, ..Memory::default() };
+        let memory = Memory { alive: [0, 1], defect: actual.defect, ..Memory::default() };
         let guards = memory.alive.map(|process| actual.start_guard(process));
         let observer = Observer::new(promised);
         Self { setup: actual, observer, memory, guards, now: 0, has_paused: false, flights: vec![], question: None }
@@ -302,9 +312,11 @@ impl World {
             Response::AmbiguousError => Outcome::Unknown,
         };
         let text = self.observer.respond(write, response);
-        self.memory.ignores_later_writes |= self.setup.ignores_ended_writes;
+        if self.setup.defect == Some(Defect::IgnoresEndedWrites) {
+            self.memory.defect = Some(Defect::IgnoresLaterWrites);
+        }
         let actions = self.guards[guard].finish(&mut self.memory, ticket, outcome, Some(&text), self.now);
-        self.memory.ignores_later_writes = self.setup.ignores_later_writes;
+        self.memory.defect = self.setup.defect;
         (guard, actions)
     }
 
@@ -324,9 +336,13 @@ impl World {
                     let write = self.observer.execute(message, ticket.call, key)?;
                     self.flights.push(Flight { guard, ticket, write, is_resend: write < earlier_writes });
                 }
-                Action::Reply { message, answer, receipt } => {
+                Action::Reply { message, answer, mut receipt } => {
                     self.observer.reply(message, &answer)?;
+                    if self.setup.defect == Some(Defect::CountsLateWarning) && matches!(answer, Answer::Withheld(_)) {
+                        receipt.deadline = NEVER;
+                    }
                     self.guards[guard].confirm(&mut self.memory, receipt, self.now);
+                    self.check_way_through(message, &answer)?;
                     if let Some(obstacle) = answer.open_question().filter(|_| self.question.is_none()) {
                         let subject = Ticket { call: obstacle.doubt.call, send: obstacle.earlier.record.send };
                         let write = self.observer.writes.iter().rposition(|write| write.call == subject.call).unwrap();
@@ -334,6 +350,37 @@ impl World {
                     }
                 }
             }
+        }
+        Ok(())
+    }
+
+    /// A client that reads a warning and repeats its call gets through as the warning says, even if it was late.
+    fn check_way_through(&self, request: usize, answer: &Answer) -> Checked {
+        let Answer::Withheld(obstacles) = answer else { return Ok(()) };
+        let all_need = |release| obstacles.iter().all(|obstacle| obstacle.doubt.release == release);
+        let repeats = match [Release::Warning, Release::NextWarning].map(all_need) {
+            [true, _] => 1,
+            [_, true] => 2,
+            _ => return Ok(()),
+        };
+
+        let request = &self.observer.requests[request];
+        let mut guard = self.guards[request.guard].clone();
+        let mut memory = self.memory.clone();
+        let call = Call { operation: OPERATIONS[request.operation].into(), arrived_at: self.now, ..Call::default() };
+        let mut warned: Vec<_> = obstacles.iter().map(|obstacle| obstacle.doubt.call).collect();
+        for left in (0..repeats).rev() {
+            let Some(Action::Reply { answer: Answer::Withheld(again), receipt, .. }) =
+                guard.submit(&mut memory, "repeat".into(), 0, call.clone(), self.now)
+            else {
+                return Ok(());
+            };
+            // A call that was made while the first request waited may be a new reason for a warning.
+            warned.retain(|call| again.iter().any(|obstacle| obstacle.doubt.call == *call));
+            if left == 0 && !warned.is_empty() {
+                return Err("a client was withheld again after it had read the warning");
+            }
+            guard.confirm(&mut memory, receipt, self.now);
         }
         Ok(())
     }
@@ -366,8 +413,7 @@ const DEFAULT: Setup = Setup {
     has_two_directories: false,
     has_two_environments: false,
     has_guesses: false,
-    ignores_later_writes: false,
-    ignores_ended_writes: false,
+    defect: None,
 };
 const WITH_TIMEOUT: Setup = Setup { trusts_late_replies: false, ..DEFAULT };
 const TRUSTING: Setup = Setup { policy: Policy { trust_keys: true, is_strict: false }, ..DEFAULT };
@@ -437,8 +483,8 @@ fn the_exploration_finds_a_guard_that_is_weaker_than_its_promises() {
 
 #[test]
 fn the_exploration_finds_a_guard_that_replays_a_result_after_another_write() {
-    for faulty in [Setup { ignores_later_writes: true, ..DEFAULT }, Setup { ignores_ended_writes: true, ..DEFAULT }] {
-        let mut world = World::new(DEFAULT, faulty);
+    for defect in [Defect::IgnoresLaterWrites, Defect::IgnoresEndedWrites] {
+        let mut world = World::new(DEFAULT, Setup { defect: Some(defect), ..DEFAULT });
         // Starting with "set on" and "set off" only shortens the search.
         for operation in [0, 1] {
             world.apply(Event::Call { guard: 0, operation }).unwrap();
@@ -459,4 +505,42 @@ fn the_exploration_finds_a_guard_that_takes_two_environments_for_one() {
     world.apply(Event::Respond { flight: 0, response: Response::Success }).unwrap();
     let loss = world.apply(Event::Poll { guard: 1 }).unwrap_err();
     assert!(loss.starts_with("a write was lost"), "{loss}");
+}
+
+/// Each start leads to a warning that the retry must not be able to rely on. Some need a fourth call or a restart.
+#[test]
+fn a_warning_is_used_up_only_by_the_retry_that_it_protects() {
+    let call = |guard, operation| Event::Call { guard, operation };
+    let respond = |flight, response| Event::Respond { flight, response };
+    let guessed = [call(0, 0), respond(0, Response::GuessedTimeout)];
+    let stopped_before_restart = [call(0, 0), Event::Stop { request: 0 }, Event::Crash { guard: 0 }];
+    let joined_too_long = [
+        call(0, 0),
+        call(0, 1),
+        respond(1, Response::Success),
+        call(0, 0),
+        Event::Cancel { request: 0 },
+        Event::Timeout,
+    ];
+    let two_environments = Setup { guards: 2, has_two_environments: true, ..DEFAULT };
+    for (setup, start, defect, problem) in [
+        (
+            Setup { has_guesses: true, ..DEFAULT },
+            &guessed[..],
+            Defect::CountsWarningToOtherCall,
+            "an operation was repeated",
+        ),
+        (two_environments, &stopped_before_restart, Defect::CountsForeignWarning, "an operation was repeated"),
+        (Setup { calls: 4, ..DEFAULT }, &joined_too_long, Defect::CountsLateWarning, "an operation was repeated"),
+        (DEFAULT, &guessed, Defect::ForgetsWarnings, "a client was withheld again"),
+    ] {
+        let explore_with = |defect| {
+            let mut world = World::new(setup, Setup { defect, ..setup });
+            start.iter().try_for_each(|event| world.apply(*event))?;
+            explore(&world, &mut start.to_vec(), &mut HashSet::new())
+        };
+        explore_with(None).unwrap();
+        let found = explore_with(Some(defect)).unwrap_err();
+        assert!(found.starts_with(problem) || found.starts_with("a possible retry"), "{defect:?}: {found}");
+    }
 }

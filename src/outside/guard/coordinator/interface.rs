@@ -1,7 +1,7 @@
 //! What the coordinator takes and returns.
 
 use crate::guard::decision::{Doubt, Earlier, Policy, Relation, Release};
-use crate::guard::record::{CallId, Change, Client, NEVER, Outcome, SECOND, State, Timestamp, Warning};
+use crate::guard::record::{CallId, Change, Client, NEVER, Outcome, SECOND, State, Timestamp};
 use crate::guard::store::{Payload, Target, Update};
 
 /// A response is overdue this many client timeouts after the client stopped waiting, and never sooner than the minimum.
@@ -139,14 +139,15 @@ impl Receipt {
     pub(super) fn delivery(&self, client: Client, at: Timestamp) -> Vec<Update> {
         let warn = |doubt: &Doubt| {
             let is_repeat = doubt.relation != Relation::SameTool;
-            let warning = Warning { process: client.process, directory: Some(client.directory), is_repeat, at };
-            Update::of_call(doubt.call, Change::Warn(warning))
+            Update::of_call(doubt.call, Change::Warn { client, is_repeat, at })
         };
         match &self.content {
             Content::Nothing => Vec::new(),
             &Content::Result { ref target, attempt, state } => {
                 vec![Update::new(target.clone(), Change::Deliver { attempt, state, is_late: at >= self.deadline, at })]
             }
+            // Nobody may be reading. A client that is still there gets the warning again, at once, if it repeats the call.
+            Content::Warning(_) if at >= self.deadline => Vec::new(),
             // A call that had to wait for the end of another still gets the warning that shows the result.
             Content::Warning(doubts) => doubts.iter().filter(|doubt| doubt.release != Release::End).map(warn).collect(),
         }

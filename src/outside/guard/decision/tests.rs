@@ -63,7 +63,7 @@ fn withhold(relation: Relation) -> Decision {
 
 fn decide(operation: &str, client: Client, policy: Policy, earlier: &Earlier) -> Decision {
     let call = Call { operation: operation.into(), key: Some("2".into()), arrived_at: NOW, ..Call::default() };
-    Case { call: &call, client, policy, can_wait: true }.decide(std::slice::from_ref(earlier))
+    Case { call: &call, client, policy, can_wait: true, bound_to: None }.decide(std::slice::from_ref(earlier))
 }
 
 #[test]
@@ -101,7 +101,9 @@ fn decisions_follow_the_published_table() {
             abroad(),
         ),
         (with(unseen(State::Succeeded), |it| it.was_shown = true), repeat(), repeat(), other(), abroad()),
-        (with(unseen(State::Succeeded), |it| it.inputs = Some("yes".into())), repeat(), repeat(), other(), abroad()),
+        (with(unseen(State::Succeeded), |it| it.inputs = Some("yes".into())), Replay(7), Replay(7), other(), abroad()),
+        (with(unseen(State::HiddenCause), |it| it.held_until = Some(NOW + 1)), repeat(), repeat(), other(), abroad()),
+        (with(unseen(State::HiddenCause), |it| it.held_until = Some(NOW)), repeat(), repeat(), FORWARD, abroad()),
         (unseen(State::HiddenCause), repeat(), repeat(), other(), abroad()),
         (unseen(State::GuessedTimeout), repeat(), repeat(), other(), abroad()),
         (unseen(State::Stopped), repeat(), repeat(), other(), abroad()),
@@ -151,12 +153,16 @@ fn another_environment_gets_every_refusal_and_warning_but_no_result() {
 
 #[test]
 fn a_warning_counts_only_for_later_calls_of_the_warned_client() {
-    let own = Warning { process: client().process, directory: Some(client().directory), is_repeat: false, at: 50 };
+    let Client { process, directory, .. } = client();
+    let own = Warning { process, directory: Some(directory), is_repeat: false, is_foreign: false, at: 50 };
+    let foreign = Warning { process: 2, is_repeat: true, is_foreign: true, ..own };
     let restarted = Client { process: 3, ..client() };
     for (warning, operation, client, policy, is_forwarded) in [
         (own, "other", client(), DEFAULT, true),
         (own, "other", restarted, DEFAULT, true),
         (own, "other", client(), STRICT, false),
+        (foreign, "same", restarted, DEFAULT, false),
+        (foreign, "same", Client { process: 3, ..client_of("changed again") }, DEFAULT, true),
         (own, "same", client(), DEFAULT, false),
         (Warning { is_repeat: true, ..own }, "same", client(), DEFAULT, true),
         (Warning { is_repeat: true, ..own }, "other", client(), DEFAULT, true),

@@ -1,6 +1,6 @@
 //! Every way in which a record can change after its call was sent.
 
-use super::{DirectoryId, HOLD_PERIOD, NEVER, ProcessId, Record, Resolution, State, Timestamp, Warning};
+use super::{Client, DirectoryId, HOLD_PERIOD, NEVER, ProcessId, Record, Resolution, State, Timestamp, Warning};
 
 /// A client with a process for each call adds one with each call. Losing the oldest can only cause another warning.
 const WARNINGS_MAX: usize = 16;
@@ -78,7 +78,12 @@ pub(in crate::guard) enum Change {
         is_late: bool,
         at: Timestamp,
     },
-    Warn(Warning),
+    /// A warning about the call reached `client` while it waited. `is_repeat` says that it withheld the same operation.
+    Warn {
+        client: Client,
+        is_repeat: bool,
+        at: Timestamp,
+    },
     /// A write to the same server has succeeded.
     LaterWrite {
         directory: Option<DirectoryId>,
@@ -119,7 +124,7 @@ impl Record {
             Change::Deliver { attempt, state, is_late, at } if is_latest(attempt) && self.state != State::Task => {
                 self.deliver(state, is_late, at);
             }
-            Change::Warn(warning) => self.warn(warning),
+            Change::Warn { client, is_repeat, at } => self.warn(client, is_repeat, at),
             Change::LaterWrite { directory, sent_at } if self.is_released_by(directory, sent_at) => {
                 self.held_until = None;
             }
@@ -161,11 +166,8 @@ impl Record {
             self.task = Some(id.clone());
             self.set_task_lifetime(*lifetime);
         }
-        match self.state {
-            State::Accepted => {}
-            // Any warning about a suspect response covers a repeat, so only those that show this one may count.
-            state if state.is_suspect() => self.warnings.clear(),
-            _ => self.warnings.retain(|warning| !warning.is_repeat),
+        if self.state != State::Accepted {
+            self.warnings.retain(|warning| !warning.is_repeat);
         }
         self.seen_at = None;
         self.held_until = None;
@@ -201,10 +203,15 @@ impl Record {
             self.seen_at = Some(at);
             let leaves_doubt = is_late || matches!(self.state, State::Failed | State::Accepted);
             self.held_until = leaves_doubt.then_some(at + HOLD_PERIOD);
+        } else if self.state.is_suspect() && state == self.state {
+            self.held_until = Some(at + HOLD_PERIOD);
         }
     }
 
-    fn warn(&mut self, warning: Warning) {
+    fn warn(&mut self, client: Client, is_repeat: bool, at: Timestamp) {
+        let is_foreign = !self.has_environment(&client.environment);
+        let warning = Warning { process: client.process, directory: Some(client.directory), is_repeat, is_foreign, at };
+
         let is_same = |other: &Warning| (other.process, other.is_repeat) == (warning.process, warning.is_repeat);
         if !self.warnings.iter().any(is_same) {
             if self.warnings.len() == WARNINGS_MAX {

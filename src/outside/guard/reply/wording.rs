@@ -68,37 +68,38 @@ pub(super) fn withheld(obstacles: &[Obstacle], journal: &Path) -> String {
     if obstacles.len() > LISTED_CALLS_MAX {
         _ = writeln!(text, "There are {} more such calls.", obstacles.len() - LISTED_CALLS_MAX);
     }
-    match blocking(obstacles) {
-        Some(call) => {
-            _ = write!(
-                text,
-                "Do not send it again. Ask the user to check each earlier call, and then to run: {}. Do not run that \
-                command yourself.",
-                resolve_command(call, journal)
-            );
-        }
-        None if awaited(obstacles).is_some() => text.push_str(
-            "It is not sent while the earlier call is running. Wait for that call to end, or tell the user.",
-        ),
-        None if is_repeat => text.push_str(
-            "If doing this twice would do harm, tell the user instead. Otherwise call the tool again, and it will be sent.",
-        ),
-        None => text.push_str(
-            "If this call would do the same thing a second time, tell the user instead. Otherwise call the tool again, \
-            and it will be sent.",
-        ),
+    text + &next_step(obstacles, is_repeat, journal)
+}
+
+fn next_step(obstacles: &[Obstacle], is_repeat: bool, journal: &Path) -> String {
+    if released_by(obstacles, Release::Never).is_some() {
+        return "Do not send it again, because it may run only once. Tell the user that it is done.".to_owned();
     }
-    text
+    if let Some(call) = released_by(obstacles, Release::Resolution) {
+        return format!(
+            "Do not send it again. Ask the user to check each earlier call, and then to run: {}. Do not run that command \
+            yourself.",
+            resolve_command(call, journal)
+        );
+    }
+    if released_by(obstacles, Release::End).is_some() {
+        return "It is not sent while the earlier call is running. Wait for that call to end, or tell the user."
+            .to_owned();
+    }
+
+    let risk =
+        if is_repeat { "doing this twice would do harm" } else { "this call would do the same thing a second time" };
+    let way = if released_by(obstacles, Release::NextWarning).is_some() {
+        "call the tool again. This warning comes after a long wait, so you will get it once more before the call is sent"
+    } else {
+        "call the tool again, and it will be sent"
+    };
+    format!("If {risk}, tell the user instead. Otherwise {way}.")
 }
 
-/// The call that a person must resolve.
-fn blocking(obstacles: &[Obstacle]) -> Option<CallId> {
-    obstacles.iter().map(|it| it.doubt).find(|doubt| doubt.release == Release::Resolution).map(|doubt| doubt.call)
-}
-
-/// The call that must end first.
-fn awaited(obstacles: &[Obstacle]) -> Option<CallId> {
-    obstacles.iter().map(|it| it.doubt).find(|doubt| doubt.release == Release::End).map(|doubt| doubt.call)
+/// The latest call that holds back the new one until this event.
+fn released_by(obstacles: &[Obstacle], release: Release) -> Option<CallId> {
+    obstacles.iter().map(|it| it.doubt).find(|doubt| doubt.release == release).map(|doubt| doubt.call)
 }
 
 fn describe(Obstacle { doubt, earlier, is_foreign, payload }: &Obstacle) -> String {
@@ -171,13 +172,15 @@ pub(in crate::guard) fn log_line(answer: &Answer, tool: &str, journal: &Path) ->
         Answer::Response(_) | Answer::Joined(..) | Answer::Replay(..) => return None,
         Answer::NoResponse(call) => needs_person("no response from", call.call),
         Answer::Refused(obstacle) => needs_person("refused", obstacle.doubt.call),
-        Answer::Withheld(obstacles) => match (blocking(obstacles), awaited(obstacles)) {
-            (Some(call), _) => needs_person("withheld", call),
-            (None, Some(call)) => format!("withheld {tool}: call {call} is still running"),
-            (None, None) => {
-                format!("withheld {tool} once: call {} may have taken effect", obstacles.first()?.doubt.call)
+        Answer::Withheld(obstacles) => {
+            let releases = [Release::Never, Release::Resolution, Release::End];
+            match releases.map(|release| released_by(obstacles, release)) {
+                [Some(call), ..] => format!("withheld {tool}: call {call} took effect, as a person confirmed"),
+                [_, Some(call), _] => needs_person("withheld", call),
+                [.., Some(call)] => format!("withheld {tool}: call {call} is still running"),
+                _ => format!("withheld {tool} once: call {} may have taken effect", obstacles.first()?.doubt.call),
             }
-        },
+        }
         Answer::Expired => format!("refused {tool}: the same call has ended in another session"),
         Answer::Unavailable(reason) => format!("refused {tool}: {}: {reason}", shown(journal)),
     })

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use super::Defect;
 use crate::guard::decision::Call;
 use crate::guard::record::{CallId, ProcessId, Record};
 use crate::guard::store::{Durability, Payload, Result, Store, Table, Target};
@@ -10,7 +11,7 @@ use crate::guard::store::{Durability, Payload, Result, Store, Table, Target};
 pub(super) struct Memory {
     pub(super) calls: BTreeMap<CallId, (Record, Payload)>,
     pub(super) alive: [ProcessId; 2],
-    pub(super) ignores_later_writes: bool,
+    pub(super) defect: Option<Defect>,
 }
 
 impl Store for Memory {
@@ -45,7 +46,16 @@ impl Table for Memory {
     }
 
     fn save(&mut self, record: &Record) -> Result<()> {
-        self.calls.get_mut(&record.id).unwrap().0 = record.clone();
+        let mut record = record.clone();
+        for warning in &mut record.warnings {
+            warning.is_repeat |= self.defect == Some(Defect::CountsWarningToOtherCall);
+            warning.is_foreign &= self.defect != Some(Defect::CountsForeignWarning);
+        }
+        if self.defect == Some(Defect::ForgetsWarnings) {
+            record.warnings.clear();
+        }
+        let (stored, _) = self.calls.get_mut(&record.id).unwrap();
+        *stored = record;
         Ok(())
     }
 
@@ -60,7 +70,7 @@ impl Table for Memory {
 
     fn supersede_all_but(&mut self, own: Option<CallId>) -> Result<()> {
         for (record, _) in self.calls.values_mut() {
-            if Some(record.id) != own && !self.ignores_later_writes {
+            if Some(record.id) != own && self.defect != Some(Defect::IgnoresLaterWrites) {
                 record.replay_until = None;
             }
         }

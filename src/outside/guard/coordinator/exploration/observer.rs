@@ -38,7 +38,7 @@ struct Knowledge {
     /// It has a reason to retry them.
     doubts: Writes,
     warnings: Writes,
-    /// The warning was about a repeat of the same operation.
+    /// The warning answered a repeat of the same operation.
     repeat_warnings: Writes,
 }
 
@@ -163,7 +163,8 @@ impl Observer {
         self.stale |= self.select(|write| write.call != call);
     }
 
-    /// Clients count as one user, but a warning only informs its own directory.
+    /// Clients count as one user. But a warning only informs its own directory, and one in another environment does not
+    /// protect the retry of a write in that write's own environment.
     fn knowledge(&self, guard: usize) -> Knowledge {
         let mut known = Knowledge::default();
         for Request { learned, guard: other, .. } in &self.requests {
@@ -171,8 +172,10 @@ impl Observer {
             known.errors |= learned.errors;
             known.doubts |= learned.doubts;
             if self.directory(*other) == self.directory(guard) {
-                known.warnings |= learned.warnings;
-                known.repeat_warnings |= learned.repeat_warnings;
+                let is_foreign = self.environment(*other) != self.environment(guard);
+                let covered = if is_foreign { self.foreign_writes(guard) } else { Writes::MAX };
+                known.warnings |= learned.warnings & covered;
+                known.repeat_warnings |= learned.repeat_warnings & covered;
             }
         }
         known
@@ -305,11 +308,11 @@ impl Observer {
                 request.learned = lesson;
                 request.status = Status::JustAnswered;
             }
-            // The guard cannot tell this client from a patient one.
+            // The guard cannot tell this client from a patient one, so a result holds the retry. A warning is lost.
             Status::TimedOut if self.promised.trusts_late_replies => {
                 let errors = lesson.errors | lesson.results;
-                request.learned =
-                    Knowledge { errors, results: 0, doubts: request.learned.doubts | lesson.doubts, ..lesson };
+                let doubts = request.learned.doubts | lesson.doubts;
+                request.learned = Knowledge { errors, doubts, ..Knowledge::default() };
             }
             _ => {}
         }
@@ -373,10 +376,11 @@ impl Observer {
             }
             Answer::Replay(call, None) => learned.results = self.writes_of(call.call),
             Answer::Withheld(obstacles) => {
+                let repeated = self.select(|write| write.operation == self.requests[request].operation);
                 for obstacle in obstacles {
                     let writes = self.writes_of(obstacle.doubt.call);
                     learned.warnings |= writes;
-                    learned.repeat_warnings |= if obstacle.doubt.relation == Relation::SameTool { 0 } else { writes };
+                    learned.repeat_warnings |= writes & repeated;
                 }
             }
             _ => learned.doubts = own,
@@ -417,8 +421,8 @@ impl Observer {
         if unknown & local & same & self.running & unresolved & !self.stopped != 0 {
             return Err("an operation was repeated while it was still running");
         }
-        let after_warning = ((known.errors | self.stopped | self.stale | foreign) & known.repeat_warnings)
-            | (self.guessed & known.warnings);
+        // A warning is used up only by the retry that it protects: the same operation, whose client read the warning.
+        let after_warning = (known.errors | self.stopped | self.stale | self.guessed | foreign) & known.repeat_warnings;
         let may_repeat = (after_warning | (known.errors & self.superseded)) & can_be_excused;
         if unknown & local & same & !may_repeat != 0 {
             return Err("an operation was repeated although the client did not know its outcome");
