@@ -10,6 +10,7 @@
 //!   Word lists and similarity may raise a doubt, but never remove one.
 //! - [`estimate`] bounds the effects of one task from its responses.
 //! - [`Ledger`] follows a whole run: it groups calls into tasks, attributes counted effects, and gives an [`Assessment`].
+//! - `secrets` masks credentials before they are shown or saved.
 //! - `history` groups the calls of a finished log, which may hold a day of unrelated traffic, into tasks.
 
 pub(crate) mod arguments;
@@ -24,6 +25,7 @@ mod outline;
 pub mod payload;
 pub(crate) mod reader;
 mod response;
+pub(crate) mod secrets;
 pub(crate) mod spelling;
 mod tasks;
 pub(crate) mod words;

@@ -10,6 +10,7 @@ mod error;
 pub(crate) mod form;
 pub(crate) mod key;
 pub(crate) mod listener;
+pub(crate) mod multipart;
 pub(crate) mod reference;
 pub(crate) mod sse;
 mod syntax;

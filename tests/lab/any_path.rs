@@ -9,7 +9,7 @@ use retryscope::trace::Verdict;
 
 use crate::sockets::{charges, exchange, request, setup};
 
-fn open(fault: &str, change: impl FnOnce(&mut Options)) -> Lab {
+pub(crate) fn open(fault: &str, change: impl FnOnce(&mut Options)) -> Lab {
     let mut options = Options::default();
     options.any_path = Some(String::new());
     change(&mut options);

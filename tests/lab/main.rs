@@ -6,8 +6,11 @@ mod command;
 #[path = "../core/effort.rs"]
 mod effort;
 mod gateway;
+mod key_place;
 mod mcp;
 mod proxy;
+mod retry_body;
 mod scripted;
+mod secrets;
 mod service;
 mod sockets;

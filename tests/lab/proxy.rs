@@ -2,6 +2,7 @@
 
 mod aim;
 mod at_most_once;
+mod causes;
 mod cli;
 mod counting;
 mod differential;

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::{ArgAction, ArgGroup, Args, ValueEnum};
-use retryscope_outside::internal::lab::{set_at_most_once, set_default_contract, set_default_match};
+use retryscope_outside::internal::lab::{mask_command, set_at_most_once, set_default_contract, set_default_match};
 
 use super::mcp::McpOptions;
 use crate::cli::input;
@@ -375,7 +375,7 @@ impl LabOptions {
 
     /// The client's command line, safe to print.
     pub(super) fn client_command(&self) -> String {
-        let words = self.session.client.iter().map(|word| Text::new(&word.to_string_lossy()).to_string());
-        words.collect::<Vec<_>>().join(" ")
+        let words = self.session.client.iter().map(|word| word.to_string_lossy().into_owned()).collect();
+        mask_command(words).iter().map(|word| Text::new(word).to_string()).collect::<Vec<_>>().join(" ")
     }
 }

@@ -91,6 +91,25 @@ impl Identity {
         Self { caller: Some(customer), name: self.name.or(Some(TaskName::Customer(customer))), ..self }
     }
 
+    /// `None` unless both requests have the field that `--key` names.
+    pub(crate) fn has_same_name(&self, other: &Self) -> Option<bool> {
+        Some(self.name? == other.name?)
+    }
+
+    /// `None` unless both requests have an idempotency key.
+    pub(crate) fn has_same_key(&self, other: &Self) -> Option<bool> {
+        Some(self.key? == other.key?)
+    }
+
+    pub(crate) fn has_same_payload(&self, other: &Self) -> bool {
+        self.payload.exact == other.payload.exact
+    }
+
+    /// Whether the payloads differ at most in volatile fields, and in either free text or clock readings.
+    pub(crate) fn resembles(&self, other: &Self) -> bool {
+        self.payload.essential == other.payload.essential || self.outline.content == other.outline.content
+    }
+
     pub(super) const fn is_named_by_user(&self) -> bool {
         matches!(self.name, Some(TaskName::Field(_)))
     }

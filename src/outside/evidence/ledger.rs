@@ -223,9 +223,24 @@ impl Ledger {
     /// Records that a fault touched a call.
     pub fn mark_tested(&mut self, call: usize) {
         // A fault in a round that only asks for input or credentials has not tested the write.
-        if self.reached_handler.get(&call) != Some(&false) {
+        if self.reached_handler.get(&call) != Some(&false) || self.was_overtaken_by_retry(call) {
             self.tasks.all[self.tasks.calls[call].task].is_tested = true;
         }
+    }
+
+    /// Whether a call was rejected after its own retry had taken effect, as a service with a unique field does.
+    fn was_overtaken_by_retry(&self, call: usize) -> bool {
+        let task = self.tasks.calls[call].task;
+        let mut deliveries = self.accounts[task].deliveries.iter().map(|id| (*id, &self.deliveries[*id]));
+        let Some((arrival, late)) = deliveries.find(|(_, delivery)| delivery.call == call) else { return false };
+        let is_challenge =
+            late.response.outcome == Outcome::Interim || matches!(late.response.status, Some(401 | 403 | 407 | 429));
+
+        // A retry with a new clock reading is a task of its own.
+        let step = self.tasks.all[task].identity.step();
+        let next = self.tasks.all.get(task + 1).filter(|next| next.identity.step() == step).map(|_| task + 1);
+        let mut effects = [task].into_iter().chain(next).filter_map(|task| self.accounts[task].first_effect);
+        !is_challenge && effects.any(|id| id < arrival && self.deliveries[id].call > call)
     }
 
     /// Records that the user's settling time has passed, so that no further effects are expected.

@@ -27,7 +27,13 @@ impl Default for RequestBuffer {
 
 impl RequestBuffer {
     /// Reads a body, which may pause for up to [`BODY_TIMEOUT`] at a time. Dropping the permit frees its space.
-    pub(crate) async fn read(&self, mut body: Incoming) -> Result<(Bytes, OwnedSemaphorePermit), ApiError> {
+    ///
+    /// `on_progress` gets the number of bytes so far.
+    pub(crate) async fn read(
+        &self,
+        mut body: Incoming,
+        mut on_progress: impl FnMut(usize),
+    ) -> Result<(Bytes, OwnedSemaphorePermit), ApiError> {
         let stalled = |_| {
             let message = format!("the request body paused for more than {} s", BODY_TIMEOUT.as_secs());
             ApiError::other(StatusCode::REQUEST_TIMEOUT, message)
@@ -50,6 +56,7 @@ impl RequestBuffer {
             }
             space.merge(self.reserve(length.div_ceil(KIB).saturating_sub(space.num_permits())).await?);
             bytes.extend_from_slice(data);
+            on_progress(length);
         }
         Ok((bytes.into(), space))
     }

@@ -4,7 +4,7 @@ mod call;
 
 use std::sync::Arc;
 
-pub(super) use self::call::{Call, Delivery, End, Key, Outcome, WriteKind, excerpt, is_redacted, is_success};
+pub(super) use self::call::{Call, Delivery, End, Key, Outcome, WriteKind, excerpt, is_success};
 use super::access::Access;
 use super::format::Format;
 use super::tool::ToolKind;

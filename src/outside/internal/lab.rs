@@ -1,8 +1,12 @@
 //! The parts of the lab that only the `lab` command uses.
 
+use serde_json::Value;
+
+use crate::evidence::secrets::Masker;
 use crate::lab::engine::Engine;
 use crate::lab::options::Options;
 use crate::lab::summary::RunSummary;
+use crate::model::json::plain;
 
 /// Sets `--at-most-once`.
 pub const fn set_at_most_once(options: &mut Options, is_set: bool) {
@@ -37,4 +41,11 @@ pub fn start_fault_free_run(engine: &Engine) {
 /// Settles a run that [`needs_fault_free_run`] with the result of that run.
 pub fn apply_fault_free_run(run: &mut RunSummary, fault_free: &RunSummary) {
     run.apply_fault_free_run(fault_free);
+}
+
+/// A command line without its secrets.
+pub fn mask_command(words: Vec<String>) -> Vec<String> {
+    let mut words = Value::from(words);
+    Masker::default().value(&mut words, false);
+    words.as_array().into_iter().flatten().map(plain).collect()
 }

@@ -2,11 +2,15 @@
 
 mod aim;
 mod at_most_once;
+mod attempts;
 pub(super) mod call;
 mod deprecated;
 mod diagnostics;
 mod ending;
+pub(super) mod key;
+mod masking;
 mod reach;
+mod retry_body;
 mod state;
 pub(super) mod suite;
 mod upstream;
@@ -20,10 +24,12 @@ use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::{Notify, oneshot};
 
 pub(super) use self::at_most_once::Violation;
+pub(super) use self::attempts::Attempt;
 use self::call::Call;
 pub use self::deprecated::aliases::*;
 pub use self::diagnostics::InvalidRequests;
 pub(super) use self::reach::{Baseline, Shortfall};
+pub(super) use self::retry_body::RetryBody;
 use self::state::State;
 use self::suite::Suite;
 pub(crate) use self::upstream::LAND_TIMEOUT;
@@ -192,6 +198,12 @@ impl Engine {
             state.end_call(call, false);
             state.live.cancel(call);
         });
+    }
+
+    /// A charge of the mock payment API, with the secrets that the trace lacks.
+    pub(crate) fn find_charge(&self, select: impl FnOnce(&Live) -> Option<ChargeId>) -> Option<Charge> {
+        let state = self.lock();
+        state.charge(select(&state.live)?)
     }
 
     /// Refuses further confirmations of a payment intent. Returns false if it is already charged.

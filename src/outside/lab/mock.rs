@@ -48,20 +48,28 @@ impl Mock {
             return any_path.handle(request).await;
         }
         let (head, body) = request.into_parts();
+        let mut attempt = self.engine.begin_attempt(&head);
         let request = match http::read_body(body, BODY_BYTES_MAX).await {
             Ok(body) => Request::from_parts(head, body),
             Err(error) => {
+                // The refusal below reports a body that did not arrive in full.
+                attempt.ignore();
                 note_rejected(&self.engine, &head.method, &error, Purpose::Charge);
                 return Ok(into_reply(http::closing(body_error(head.uri.path(), &error))));
             }
         };
+        if request.uri().path() == mcp::http::PATH {
+            attempt.ignore();
+            return mcp::http::handle(&self.mcp, &request).await;
+        }
+
+        attempt.set_body(request.body(), request.method() == Method::POST);
         let response = match request.uri().path() {
-            mcp::http::PATH => return mcp::http::handle(&self.mcp, &request).await,
             "/" if matches!(*request.method(), Method::GET | Method::HEAD) => Some(page()),
             path if ErrorFormat::of(path) == ErrorFormat::Stripe => self.stripe.handle(&request).await,
             _ => plain::handle(&self.engine, &request).await,
         };
-        response.map(into_reply).ok_or_else(reset)
+        attempt.end(response.map(into_reply).ok_or_else(reset))
     }
 }
 

@@ -24,7 +24,7 @@ use self::http::HttpProxy;
 use self::mcp::http::{HttpCounter, McpProxy};
 use self::meter::Meter;
 use super::config::upstream::{Pattern, Upstream};
-use super::engine::{Engine, LAND_TIMEOUT};
+use super::engine::{Attempt, Engine, LAND_TIMEOUT};
 use super::error_format::ErrorFormat;
 use crate::count::Counter;
 use crate::http::buffer::RequestBuffer;
@@ -82,7 +82,15 @@ impl Proxy {
             }
             return Ok(self.mcp.watch(&head, self.forwarder.pass(&head, body).await?));
         }
-        let request = match self.buffer.read(body).await {
+        let mut attempt = self.forwarder.engine.begin_attempt(&head);
+        let reply = self.hold(head, body, &mut attempt).await;
+        attempt.end(reply)
+    }
+
+    /// Buffers a request whose route matches, and passes it to the proxy for its protocol.
+    async fn hold(&self, head: Parts, body: Incoming, attempt: &mut Attempt) -> io::Result<Reply> {
+        let format = ErrorFormat::of(head.uri.path());
+        let request = match self.buffer.read(body, |bytes| attempt.set_progress(bytes)).await {
             Ok((body, space)) => HeldRequest { head, body, _space: space },
             Err(error) => {
                 self.forwarder.engine.drop_write(&error.message);
@@ -92,8 +100,10 @@ impl Proxy {
         let decoded = encoding::decode(&request.head.headers, &request.body).unwrap_or_else(|| request.body.clone());
         let is_matched = self.patterns_for(&request.head).any(|pattern| pattern.matches_body(&decoded));
         if let Some(message) = self.mcp.recognize(&request.head, &decoded) {
+            attempt.ignore();
             return mcp::http::handle(&self.mcp, request, message, is_matched).await;
         }
+        attempt.set_body(&request.body, is_matched);
         if !is_matched {
             return self.forwarder.pass(&request.head, Full::new(request.body)).await;
         }

@@ -1,6 +1,7 @@
 //! A run's result, its text and its record.
 
 mod advice;
+mod basis;
 pub mod event_log;
 mod problem;
 pub mod result;

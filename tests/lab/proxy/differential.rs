@@ -20,11 +20,11 @@ use super::*;
 
 const DEFAULT_CASES: u64 = 800;
 /// Rare combinations beyond the quick sample, for which a simpler rule gives a wrong verdict.
-const HARD_SEEDS: [u64; 43] = [
+const HARD_SEEDS: [u64; 44] = [
     3_547, 3_792, 5_368, 5_694, 6_061, 6_081, 6_642, 6_974, 7_541, 7_569, 13_708, 13_733, 16_192, 16_459, 16_491,
     18_284, 20_805, 101_046, 104_733, 108_632, 109_079, 112_632, 114_838, 114_861, 115_385, 116_790, 116_793, 210_648,
     219_101, 220_309, 300_397, 306_164, 306_829, 311_733, 314_020, 319_122, 323_575, 336_194, 343_454, 366_149,
-    368_345, 385_804, 594_858,
+    368_345, 385_804, 594_858, 810_389,
 ];
 const THREADS: usize = 4;
 
@@ -119,7 +119,15 @@ impl Comparison {
         let has_offsetting_effects = effects.contains(&0) && effects.iter().sum::<u32>() as usize == case.tasks;
         // A task that the lab refused is nobody's failure.
         let is_refused = doubts.contains(&Doubt::Refused) && case.habit == Habit::SendsOversized;
+        // Under a key that concurrent tasks share, a rejected retry in new words looks like a lost task of its own.
+        let may_be_lost_task = case.is_concurrent
+            && case.key_policy == KeyPolicy::Constant
+            && case.change != Change::Nothing
+            && matches!(case.defect, Defect::FailsAfterWrite(_))
+            && case.key_option.is_none()
+            && doubts == &[Doubt::IdenticalTasks];
         let is_decidable = is_synchronous
+            && !may_be_lost_task
             && !is_refused
             && !has_offsetting_effects
             && (case.intent == Intent::Stated || is_named || case.is_ordinary());

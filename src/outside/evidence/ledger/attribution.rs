@@ -11,6 +11,8 @@ use crate::evidence::{Doubt, Expectation, Fingerprint, Outcome, Remark};
 
 /// The most effects taken from one count. A total that jumps further is no row count.
 const GROWTH_MAX: u64 = 10_000;
+/// The usual sizes of a page, other than multiples of five.
+const PAGE_SIZES: [u64; 8] = [12, 16, 24, 32, 48, 64, 128, 256];
 
 #[derive(Debug, Default)]
 pub(super) struct Attribution {
@@ -64,6 +66,21 @@ impl Ledger {
 
     pub const fn has_baseline(&self) -> bool {
         self.attribution.total.is_some()
+    }
+
+    /// The count, if it is a usual page size and did not grow for a write that the service confirmed.
+    pub(crate) fn full_page(&self) -> Option<u64> {
+        let is_page_size = |total: &u64| *total > 0 && (total.is_multiple_of(5) || PAGE_SIZES.contains(total));
+        let total = self.attribution.total.filter(is_page_size)?;
+        // A login succeeds without an effect too. That explains nothing if the write after it failed.
+        let is_acknowledged = self.is_fully_acknowledged();
+        let is_uncounted_write = |delivery: &Delivery| {
+            let names_object = delivery.response.status == Some(201) || delivery.response.identified_body().is_some();
+            delivery.claims_own_effect()
+                && self.accounts[delivery.task].effects == 0
+                && (names_object || is_acknowledged)
+        };
+        self.deliveries.iter().any(is_uncounted_write).then_some(total)
     }
 
     /// Whether a delivery may still take effect, so that the final count should wait.

@@ -63,7 +63,12 @@ impl Judge<'_> {
         let has_key_per_effect = self.has_key_per_effect();
         // The failed call's task looks acknowledged if the next, identical task was taken for its retry.
         let follows_failure = |task: usize| self.ledger.tasks.all[task].follows_failure_under_key;
+        // If tasks run side by side, a retry need not come right after the failure that caused it.
+        let concurrent_failure = self.first_concurrent_failure();
         let may_be_retry = |task| {
+            if !self.has_named_task && concurrent_failure.is_some_and(|failed| failed < task) {
+                return true;
+            }
             let is_linked_by_key = follows_failure(task) || self.links.has_unseen_effect(task, Link::CallerAndKey);
             // No reused key explains this replay, so the service has recognised the request by its content.
             let is_recognised = self.has_outcome(task, Outcome::Replay) && !self.ledger.tasks.shares_key(task);
@@ -102,6 +107,12 @@ impl Judge<'_> {
         } else {
             Some(Verdict::ExactlyOnce)
         };
+    }
+
+    /// The first task that took effect without its client learning of it, while another task was running.
+    fn first_concurrent_failure(&self) -> Option<usize> {
+        let has_failed = |task: &usize| !self.ledger.tasks.all[*task].is_acknowledged();
+        self.effective_tasks().filter(has_failed).find(|task| self.deliveries(*task).any(|delivery| delivery.overlaps))
     }
 
     /// Whether the total may include requests that write nothing. Without a count, every success looks like an effect.

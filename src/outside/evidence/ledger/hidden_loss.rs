@@ -87,4 +87,27 @@ mod tests {
         let assessment = ledger.assess();
         assert_eq!((assessment.verdict, assessment.doubts), (None, [Doubt::IdenticalTasks].into()));
     }
+
+    /// Two orders run side by side under one key, and both take effect once. The first gets a 500, and the second then
+    /// succeeds. The first one's reworded retry is rejected, which looks like a lost task of its own.
+    #[test]
+    fn the_retry_of_a_concurrent_task_is_not_taken_for_a_lost_task() {
+        let mut ledger = Ledger::new(Counting::Total);
+        ledger.expect(Some(Expectation::Stated(2)));
+        ledger.record_count(0);
+        let order = |item| Identity::new("POST /orders", &json!({ "item": item })).with_key(Some("k"));
+        ledger.add_call(&order("book"));
+        ledger.add_call(&order("lamp"));
+        let [first, second] = [0, 1].map(|call| ledger.start_delivery(call));
+        ledger.finish_delivery(first, Response::new(Outcome::Ambiguous), Some(2));
+        ledger.end_call(0, false);
+        ledger.finish_delivery(second, Response::new(Outcome::Success), Some(2));
+        ledger.end_call(1, true);
+        ledger.add_call(&order("one book"));
+        let retry = ledger.start_delivery(2);
+        ledger.finish_delivery(retry, Response::new(Outcome::Rejected), Some(2));
+        ledger.reject_call(2);
+        let assessment = ledger.assess();
+        assert_eq!((assessment.verdict, assessment.doubts), (None, [Doubt::IdenticalTasks].into()));
+    }
 }

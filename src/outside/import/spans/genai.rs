@@ -8,7 +8,7 @@
 use serde_json::{Map, Value};
 
 use super::record::SpanRecord;
-use crate::import::task::is_redacted;
+use crate::evidence::secrets::is_redacted;
 use crate::import::tool::named_arguments;
 use crate::import::transcript::content;
 

@@ -6,6 +6,7 @@ use serde_json::{Map, Value};
 
 use crate::evidence::arguments::Arguments;
 use crate::evidence::history::{Link, LoggedCall, Origin};
+use crate::evidence::secrets::is_redacted;
 use crate::evidence::{self, Fingerprint, Source};
 use crate::import::failure;
 
@@ -127,14 +128,6 @@ impl Key {
             self.clone_from(other);
         }
     }
-}
-
-/// Whether a value is a placeholder such as `[REDACTED]`, `<filtered>` or `****`.
-pub(in crate::import) fn is_redacted(text: &str) -> bool {
-    const WORDS: [&str; 7] = ["redacted", "filtered", "masked", "hidden", "removed", "scrubbed", "sanitized"];
-    let word = text.trim_matches(|letter: char| !letter.is_alphanumeric());
-    let is_masked = text.contains("***") || (word.len() != 1 && word.chars().all(|letter| "xX".contains(letter)));
-    is_masked || WORDS.iter().any(|placeholder| word.eq_ignore_ascii_case(placeholder))
 }
 
 /// One arrival of a call at the service.

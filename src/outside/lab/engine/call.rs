@@ -3,14 +3,15 @@
 use std::time::SystemTime;
 
 use hyper::body::Bytes;
-use hyper::header::{CONTENT_TYPE, HeaderMap};
+use hyper::header::HeaderMap;
 use hyper::http::request::Parts;
-use memchr::memmem;
 use serde_json::{Map, Value};
 
-use crate::evidence::{self, Identity, fields, payload};
+use super::key::{FoundKey, KeyRule, KeySources};
+use crate::evidence::{self, Identity, fields, payload, secrets};
 use crate::http::client::header_pairs;
 use crate::http::key::{take_key, truncate_key};
+use crate::http::multipart::Multipart;
 use crate::http::{encoding, form};
 use crate::model::json;
 use crate::model::key::fingerprint;
@@ -28,6 +29,10 @@ pub(crate) struct Call {
     pub identity: Identity,
     /// Whether `key` only holds the value of `--key`, for the trace.
     pub is_key_a_name: bool,
+    /// Whether that value is a credential, as with `--key Authorization`.
+    pub is_key_secret: bool,
+    /// The key with its place, even if it does not count there. The mock payment API records this itself.
+    pub found_key: Option<FoundKey>,
 }
 
 impl Call {
@@ -35,26 +40,42 @@ impl Call {
     pub(crate) fn upstream(
         route: &str,
         label: &str,
-        mut payload: Value,
+        payload: Value,
         headers: &HeaderMap,
         key_name: Option<&str>,
     ) -> Self {
+        Self::new(route, label, payload, headers, key_name, &KeyRule::of_option(key_name))
+    }
+
+    /// An HTTP request to a real service, or to the mock of `--any-path`. A vendor's rule overrides that of `--key`.
+    pub(crate) fn http(head: &Parts, body: &Bytes, key_name: Option<&str>, vendor: Option<KeyRule>) -> Self {
+        let route = format!("{} {}", head.method, head.uri.path_and_query().map_or("/", |path| path.as_str()));
+        let payload = read_payload(&decoded(&head.headers, body), &head.headers, key_name);
+        let rule = vendor.unwrap_or_else(|| KeyRule::of_option(key_name));
+        Self::new(&route, "body", payload, &head.headers, key_name, &rule)
+    }
+
+    fn new(
+        route: &str,
+        label: &str,
+        mut payload: Value,
+        headers: &HeaderMap,
+        key_name: Option<&str>,
+        rule: &KeyRule,
+    ) -> Self {
         let query = route.split_once('?').and_then(|(_, query)| form::read(query).ok());
         let query = query.map_or(Value::Null, Value::Object);
-        let header = |matches: &dyn Fn(&str) -> bool| {
-            let found = header_pairs(headers).find(|(name, value)| matches(name) && !value.is_empty());
-            found.map(|(_, value)| value.trim_matches('"').to_owned())
-        };
-        let key = header(&fields::is_key).or_else(|| [&payload, &query].into_iter().find_map(payload::find_key));
-        let name = key_name.and_then(|wanted| {
-            header(&|name| name.eq_ignore_ascii_case(wanted))
-                .or_else(|| [&payload, &query].into_iter().find_map(|fields| payload::find_field(fields, wanted)))
-        });
+        let sources = KeySources { headers, payload: &payload, query: &query };
+        let found_key = rule.find(sources);
+        let name = key_name.and_then(|name| sources.task_name(name));
+
+        // A misplaced key protects nothing, but it still shows which requests belong together.
+        let any_key = found_key.as_ref().map(|key| key.value.as_str());
         let now_unix_s = SystemTime::UNIX_EPOCH.elapsed().ok().map(|since| since.as_secs());
-        let identity = Identity::sent_at(&without_attempt_parameters(route, key.is_some()), &payload, now_unix_s)
+        let identity = Identity::sent_at(&without_attempt_parameters(route, any_key.is_some()), &payload, now_unix_s)
             .with_action(action(headers, &payload, &query))
             .with_caller(evidence::caller(header_pairs(headers)))
-            .with_key(key.as_deref())
+            .with_key(any_key)
             .with_name(name.as_deref());
 
         take_key(&mut payload, &fields::is_key);
@@ -64,17 +85,18 @@ impl Call {
             args.insert(label.to_owned(), displayable(payload));
         }
         let args = Args::new(args).expect("only `customer` and `amountCents` are validated");
-        let is_key_a_name = key.is_none();
-        Self { key: key.or(name).as_deref().map(truncate_key), args, identity, is_key_a_name }
-    }
 
-    /// An HTTP request to a real service.
-    pub(crate) fn http(head: &Parts, body: &Bytes, key_name: Option<&str>) -> Self {
-        let route = format!("{} {}", head.method, head.uri.path_and_query().map_or("/", |path| path.as_str()));
-        let body = encoding::decode(&head.headers, body).unwrap_or_else(|| body.clone());
-        let content_type = head.headers.get(CONTENT_TYPE).and_then(|value| value.to_str().ok()).unwrap_or_default();
-        Self::upstream(&route, "body", read_payload(&body, content_type, key_name), &head.headers, key_name)
+        let counted_key = found_key.as_ref().filter(|key| key.belongs_in.is_none()).map(|key| key.value.as_str());
+        let is_key_a_name = counted_key.is_none();
+        let is_key_secret = is_key_a_name && key_name.is_some_and(secrets::is_secret);
+        let key = counted_key.or(name.as_deref()).map(truncate_key);
+        Self { key, args, identity, is_key_a_name, is_key_secret, found_key }
     }
+}
+
+/// A body without its compression, if that can be removed.
+pub(super) fn decoded(headers: &HeaderMap, body: &Bytes) -> Bytes {
+    encoding::decode(headers, body).unwrap_or_else(|| body.clone())
 }
 
 /// The operation of a request in AWS's JSON or query protocol, or in SOAP, which put all operations on one route.
@@ -83,7 +105,7 @@ fn action<'a>(headers: &'a HeaderMap, payload: &'a Value, query: &'a Value) -> O
     header_action(headers).or_else(|| in_fields(payload)).or_else(|| in_fields(query))
 }
 
-fn header_action(headers: &HeaderMap) -> Option<&str> {
+pub(super) fn header_action(headers: &HeaderMap) -> Option<&str> {
     ["x-amz-target", "soapaction"].into_iter().find_map(|name| headers.get(name)?.to_str().ok())
 }
 
@@ -102,13 +124,12 @@ fn without_attempt_parameters(route: &str, has_key: bool) -> String {
 }
 
 /// Reads JSON, a form or the `key_name` element of XML. Anything else is reduced to a fingerprint.
-fn read_payload(body: &[u8], content_type: &str, key_name: Option<&str>) -> Value {
+pub(super) fn read_payload(body: &[u8], headers: &HeaderMap, key_name: Option<&str>) -> Value {
     if body.is_empty() {
         return Value::Null;
     }
-    if let Some(start) = content_type.to_ascii_lowercase().find("boundary=") {
-        let boundary = content_type[start + "boundary=".len()..].split(';').next().unwrap_or_default();
-        return read_multipart(body, boundary.trim_matches('"'));
+    if let Some(multipart) = Multipart::read(headers, body) {
+        return read_multipart(&multipart).unwrap_or_else(|| digest(body));
     }
     let read_text = || {
         let text = std::str::from_utf8(body).ok()?;
@@ -135,23 +156,17 @@ fn read_form(text: &str) -> Option<Value> {
 }
 
 /// The parts of a multipart body by name. The boundary is random, so it must not affect identity.
-fn read_multipart(body: &[u8], boundary: &str) -> Value {
-    let delimiter = format!("--{boundary}");
-    let starts: Vec<usize> = memmem::find_iter(body, &delimiter).collect();
-    let ends = starts.iter().skip(1).copied().chain([body.len()]);
-    let mut parts = Map::new();
-    for (index, part) in starts.iter().zip(ends).map(|(start, end)| &body[start + delimiter.len()..end]).enumerate() {
-        let Some(head_bytes) = memmem::find(part, b"\r\n\r\n") else { continue };
-        let head = String::from_utf8_lossy(&part[..head_bytes]);
-        let name = head.split_once(" name=").and_then(|(_, rest)| rest.split([';', '\r']).next());
-        let name = name.map(|name| name.trim_matches('"')).filter(|name| !parts.contains_key(*name));
-        let value = match std::str::from_utf8(&part[head_bytes + 4..]) {
-            Ok(text) if !head.contains("filename=") => text.trim_end_matches("\r\n").into(),
-            _ => digest(part),
+fn read_multipart(multipart: &Multipart<'_>) -> Option<Value> {
+    let mut fields = Map::new();
+    for (index, part) in multipart.parts.iter().enumerate() {
+        let name = part.name().filter(|name| !fields.contains_key(*name));
+        let value = match std::str::from_utf8(part.content) {
+            Ok(text) if !part.is_file() => text.trim_end_matches("\r\n").into(),
+            _ => digest(part.whole),
         };
-        parts.insert(name.map_or_else(|| index.to_string(), str::to_owned), value);
+        fields.insert(name.map_or_else(|| index.to_string(), str::to_owned), value);
     }
-    if parts.is_empty() { digest(body) } else { parts.into() }
+    (!fields.is_empty()).then(|| fields.into())
 }
 
 /// The text of the first element with this local name.

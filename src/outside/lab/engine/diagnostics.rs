@@ -7,6 +7,7 @@ use serde::Serialize;
 
 use super::Engine;
 use super::state::State;
+use crate::evidence::secrets::mask_text;
 use crate::evidence::{Doubt, Ledger};
 use crate::http::ApiError;
 use crate::model::Text;
@@ -83,7 +84,7 @@ impl Engine {
         let Diagnostics { invalid, unmatched_writes, .. } = &state.current.diagnostics;
         let has_other_request = invalid.requests > 0 || *unmatched_writes > 0 || state.has_unmatched_request();
         if state.live.calls() + state.live.lookups() == 0 && !has_other_request {
-            state.current.diagnostics.start_error = Some(error.clone());
+            state.current.diagnostics.start_error = Some(mask_text(&error));
             state.record_error(error);
         }
     }
@@ -94,11 +95,11 @@ impl Engine {
 
     /// Sets or clears a connection problem. It becomes an error if the run ends with it.
     pub fn set_connection_error(&self, error: Option<String>) {
-        self.lock().current.diagnostics.connection_error = error;
+        self.lock().current.diagnostics.connection_error = error.as_deref().map(mask_text);
     }
 
     pub(crate) fn set_count_error(&self, error: Option<String>) {
-        self.lock().current.diagnostics.count_error = error;
+        self.lock().current.diagnostics.count_error = error.as_deref().map(mask_text);
     }
 
     /// The run's latest error, or else a current problem with the upstream.
@@ -110,7 +111,7 @@ impl Engine {
     /// Lists a request that the lab could not read. In front of a real service, the run can then pass only by `--expect`.
     pub(crate) fn note_refused(&self, why: &str) {
         let mut state = self.lock();
-        state.current.diagnostics.invalid.add(1, why);
+        state.current.diagnostics.invalid.add(1, &mask_text(why));
         if state.upstream.is_some() {
             state.ledger().map(Ledger::record_dropped_write);
         }
@@ -169,7 +170,8 @@ impl Engine {
 }
 
 impl State {
-    fn record_error(&mut self, error: String) {
+    fn record_error(&mut self, mut error: String) {
+        error = mask_text(&error);
         self.live.warn(&format!("{}.", capital(&error)));
         self.current.diagnostics.error = Some(error);
     }

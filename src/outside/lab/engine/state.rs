@@ -10,8 +10,11 @@ use retryscope_core::internal::live::fail_at_gateway;
 use tokio::sync::oneshot;
 
 use super::aim::{self, Aim, WriteEvidence};
+use super::attempts::Attempts;
 use super::call::Call;
 use super::diagnostics::Diagnostics;
+use super::key::KeyPlaces;
+use super::masking::Secrets;
 use super::reach::{Baseline, is_delayed};
 use super::upstream::{Forwarded, LONG_QUIET, UpstreamLink};
 use super::verdict::Evidence;
@@ -20,8 +23,8 @@ use crate::evidence::{Counting, Expectation, Fingerprint, Ledger};
 use crate::lab::config::faults::{gateway_status, with_overlapping_copies};
 use crate::lab::config::options::Options;
 use crate::model::{AgentId, SimDuration, Time};
-use crate::sim::live::{Full, Live, Outgoing};
-use crate::trace::{MessageId, Report, Response};
+use crate::sim::live::{Charge, Full, Live, Outgoing};
+use crate::trace::{ChargeId, MessageId, Refusal, Report, Response};
 
 #[expect(clippy::struct_excessive_bools, reason = "independent facts, not states")]
 pub(super) struct State {
@@ -84,6 +87,11 @@ pub(super) struct RunState {
     pub diagnostics: Diagnostics,
     /// Whether the client has called an MCP tool.
     pub has_tool_call: bool,
+    pub key_places: KeyPlaces,
+    /// The latest refusal of a key by the mock's contract.
+    pub key_refusal: Option<Refusal>,
+    pub attempts: Attempts,
+    secrets: Secrets,
 }
 
 /// A client that waits for a response.
@@ -189,19 +197,23 @@ impl State {
         self.live.report_so_far().is_some_and(|(_, report)| report != Report::Completed)
     }
 
-    pub(super) fn add_call(&mut self, call: Call, hooks: CallHooks, respond: Responder) -> Result<Ticket, Full> {
+    pub(super) fn add_call(&mut self, mut call: Call, hooks: CallHooks, respond: Responder) -> Result<Ticket, Full> {
         let gateway =
             if self.live.is_armed() { self.armed_gateway } else { gateway_status(&self.setup.scenario.fault) };
         let mut waiter = Waiter { respond, hooks, sent_at: self.live.now(), gateway };
-        let key = call.key.as_deref();
         if self.current.is_closed {
             return Err(Full);
         }
-        if !self.live.accepts(key) {
+        let masking = self.mask(&mut call);
+        let key = call.key.as_deref();
+        if masking.is_err() || !self.live.accepts(key) {
             self.ledger().map(Ledger::record_dropped_write);
             return Err(Full);
         }
         self.start_clock();
+        if let Some(found) = call.found_key {
+            self.current.key_places.add(found);
+        }
         let write_evidence = self.write_evidence();
         if write_evidence == WriteEvidence::None && !call.identity.is_declared_write() {
             self.current.undeclared_kinds.insert(call.identity.kind());
@@ -218,6 +230,19 @@ impl State {
         self.current.forwarders.extend(waiter.hooks.work.take().map(|forward| (call, forward)));
         self.current.calls.insert(call, waiter);
         Ok(ticket)
+    }
+
+    fn mask(&mut self, call: &mut Call) -> Result<(), Full> {
+        if self.write_evidence() == WriteEvidence::Known {
+            return self.current.secrets.mask_payment(call);
+        }
+        self.current.secrets.mask_call(call);
+        Ok(())
+    }
+
+    /// A charge as the mock returns it to its client.
+    pub(super) fn charge(&self, id: ChargeId) -> Option<Charge> {
+        self.live.charge(id).map(|charge| self.current.secrets.restore(charge))
     }
 
     /// Records how a call ended for its client. Only the first ending counts.
@@ -239,8 +264,8 @@ impl State {
             match outgoing {
                 Outgoing::Answer { call, answer, .. } => self.respond(call, answer),
                 Outgoing::Found { lookup, found, .. } => {
-                    let charges = |ids: Vec<_>| ids.into_iter().filter_map(|id| self.live.charge(id)).collect();
                     if let Some(respond) = self.current.lookups.remove(&lookup) {
+                        let charges = |ids: Vec<_>| ids.into_iter().filter_map(|id| self.charge(id)).collect();
                         _ = respond.send(found.map(|found| (found.count, charges(found.first))));
                     }
                 }
@@ -291,15 +316,19 @@ impl State {
         // A response after the client has finished acknowledges nothing, even if the connection is still open.
         self.end_call(call, matches!(answer, Response::Success { .. }) && !self.current.is_closed);
         let Some(waiter) = self.current.calls.remove(&call) else { return };
-        if matches!(answer, Response::Success { .. }) {
-            self.current.aim.record_success();
+        match answer {
+            Response::Success { .. } => self.current.aim.record_success(),
+            Response::Refused(
+                refusal @ (Refusal::KeyMissing | Refusal::KeyReused | Refusal::KeyNotTaken | Refusal::AlreadyUsed),
+            ) => self.current.key_refusal = Some(refusal),
+            _ => {}
         }
         if !self.current.is_closed && is_delayed(&self.live, call) {
             self.current.outlasted_delays.insert(call, self.live.now().since(waiter.sent_at));
         }
         let charge = match answer {
             Response::Broken { .. } => return,
-            Response::Success { charge: Some(charge), .. } => self.live.charge(charge),
+            Response::Success { charge: Some(charge), .. } => self.charge(charge),
             _ => None,
         };
         _ = waiter.respond.send(Ok((answer, charge)));

@@ -4,7 +4,9 @@ use std::num::NonZeroU32;
 use std::time::Duration;
 
 use super::at_most_once::Violation;
+use super::key::KeyPlaces;
 use super::reach::{Baseline, Shortfall};
+use super::retry_body::RetryBody;
 use super::state::State;
 use super::{Engine, Setup};
 use crate::evidence::{Assessment, Expectation, Ledger};
@@ -15,7 +17,7 @@ use crate::model::number::counted;
 use crate::model::text::{capital, fit};
 use crate::model::{SimDuration, Text, Time};
 use crate::sim::live::Live;
-use crate::trace::{Report, Verdict};
+use crate::trace::{Refusal, Report, Verdict};
 
 /// How many tasks a warning names.
 const TASKS_SHOWN: usize = 5;
@@ -28,7 +30,6 @@ pub(in crate::lab) const TRY_RESET: &str = "The client did not resend after a ti
     connection reset, which --lost reset tests.";
 pub(in crate::lab) const NEVER_RETRIED: &str = "The client never retried. The lab's URL starts with http://, so retries \
     that are configured only for https:// do not apply here. Check that the client has none.";
-const KEYS_HONOURED: &str = "The mock deduplicated by an idempotency key. Check that the real API honours that key.";
 
 #[derive(Default)]
 pub(super) struct Evidence {
@@ -68,6 +69,13 @@ pub(crate) struct Judgement {
     /// Whether the client did not report completed, and no run shows that it does so without a fault.
     pub lacks_fault_free_run: bool,
     pub baseline: Baseline,
+    pub key_places: KeyPlaces,
+    /// The latest refusal of a key by the mock's contract.
+    pub key_refusal: Option<Refusal>,
+    /// `None` if no retry over HTTP was seen.
+    pub retry_body: Option<RetryBody>,
+    /// The count, if it seems to be stuck at the size of a page.
+    pub full_page: Option<u64>,
 }
 
 impl Engine {
@@ -109,6 +117,7 @@ impl State {
             self.live.warn(&warning);
             self.live.mark_unknown();
         }
+        let has_lost_body = matches!(self.current.attempts.retry_body(), Some(RetryBody::Lost(_)));
         let Some(evidence) = &mut self.evidence else { return self.live.finish(horizon) };
         self.live.finish_with(horizon, |live| {
             let judgement = evidence.judge(live, &self.setup, options);
@@ -126,7 +135,8 @@ impl State {
             }
             // A trace that lacks the duplicate must not read as a pass.
             let hides_duplicate = is_duplicate && (!shows_duplicate || live.dropped_events() > 0);
-            if !doubts.is_empty() || hides_duplicate {
+            let hides_lost_body = has_lost_body && *verdict == Some(Verdict::ExactlyOnce);
+            if !doubts.is_empty() || hides_duplicate || hides_lost_body {
                 live.mark_unknown();
             }
             evidence.conclusion = Some(judgement);
@@ -168,7 +178,27 @@ impl State {
         warnings.extend(suggests_reset.then(|| TRY_RESET.to_owned()));
         warnings.extend(may_need_https.then(|| NEVER_RETRIED.to_owned()));
         warnings.extend(judgement.has_several_kinds.then(|| SEVERAL_KINDS.to_owned()));
-        warnings.extend((options.any_path.is_some() && self.live.replays() > 0).then(|| KEYS_HONOURED.to_owned()));
+        self.with_requests(judgement, options)
+    }
+
+    /// Adds where the keys were, and what became of the bodies in retries.
+    fn with_requests(&self, mut judgement: Judgement, options: &Options) -> Judgement {
+        judgement.key_places = self.current.key_places.clone();
+        judgement.key_refusal = self.current.key_refusal;
+        judgement.warnings.extend(judgement.key_places.misplacement(judgement.is_mcp));
+        if options.any_path.is_some() && self.live.replays() > 0 {
+            let places = judgement.key_places.describe(false).join(" and ");
+            judgement.warnings.push(format!(
+                "The mock deduplicated by the idempotency key in {places}. Check that the real API honours that key there."
+            ));
+        }
+
+        judgement.retry_body = self.current.attempts.retry_body();
+        if let Some(RetryBody::Lost(loss)) = &judgement.retry_body {
+            judgement.warnings.push(format!("{}.", capital(&loss.reason())));
+            // The number of effects is right, but one of them may not be what the client intended.
+            judgement.assessment.verdict.take_if(|verdict| *verdict == Verdict::ExactlyOnce);
+        }
         judgement
     }
 }
@@ -230,6 +260,10 @@ impl Evidence {
             has_skipped_write: false,
             lacks_fault_free_run: false,
             baseline: Baseline::default(),
+            key_places: KeyPlaces::default(),
+            key_refusal: None,
+            retry_body: None,
+            full_page: self.ledger.full_page(),
         }
     }
 }

@@ -7,10 +7,11 @@ use hyper::http::request::Parts;
 use hyper::{Method, Request, Response};
 use serde_json::json;
 
+use super::key::KeyLocation;
 use crate::http::buffer::RequestBuffer;
 use crate::http::{ApiError, BufferedResponse, Reply, closing, encoding, into_reply, reset, set_header};
 use crate::lab::engine::call::Call;
-use crate::lab::engine::{CallHooks, Engine};
+use crate::lab::engine::{Attempt, CallHooks, Engine};
 use crate::lab::error_format::{ErrorFormat, mark_replayed};
 use crate::trace::{self, ChargeId};
 
@@ -30,14 +31,22 @@ impl AnyPath {
     /// An error resets the connection.
     pub(super) async fn handle(&self, request: Request<Incoming>) -> io::Result<Reply> {
         let (head, body) = request.into_parts();
-        let (body, space) = match self.buffer.read(body).await {
+        let mut attempt = self.engine.begin_attempt(&head);
+        let reply = self.respond(&head, body, &mut attempt).await;
+        attempt.end(reply)
+    }
+
+    async fn respond(&self, head: &Parts, body: Incoming, attempt: &mut Attempt) -> io::Result<Reply> {
+        let (body, space) = match self.buffer.read(body, |bytes| attempt.set_progress(bytes)).await {
             Ok(read) => read,
             Err(error) => {
                 self.engine.drop_write(&error.message);
                 return Ok(into_reply(closing(ErrorFormat::Problem.error(&error))));
             }
         };
-        let Some(call) = self.call(&head, &body) else { return Ok(into_reply(self.success(None))) };
+        let call = self.call(head, &body);
+        attempt.set_body(&body, call.is_some());
+        let Some(call) = call else { return Ok(into_reply(self.success(None))) };
         drop((body, space));
         let response = match self.engine.submit(call, CallHooks::default()).await {
             Ok(Some((trace::Response::Success { charge, replayed }, _))) => {
@@ -74,7 +83,8 @@ impl AnyPath {
             self.engine.record_unmatched();
             return None;
         }
-        let mut call = Call::http(head, body, options.key.as_deref());
+        let vendor = KeyLocation::of_vendor(&self.engine.setup().scenario.contract).map(KeyLocation::rule);
+        let mut call = Call::http(head, body, options.key.as_deref(), vendor);
         call.identity = call.identity.with_declared_write(!patterns.is_empty());
         // The mock would deduplicate by it, which the vendor does not.
         if call.is_key_a_name {

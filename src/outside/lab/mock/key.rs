@@ -7,11 +7,12 @@ use hyper::header::HeaderMap;
 use serde::Deserialize;
 use serde_json::{Map, Value};
 
-use crate::http::key::{KEY, KEY_BYTES_MAX};
+use crate::http::key::KEY_BYTES_MAX;
 use crate::http::{ApiError, BufferedRequest, form};
+use crate::lab::engine::key::{KeyPlace, KeyRule};
 use crate::model::Contract;
 
-const STANDARD_HEADER: &str = "Idempotency-Key";
+pub(super) const STANDARD_HEADER: &str = "Idempotency-Key";
 
 /// Where a service looks for the key. It ignores every other place.
 #[derive(Deserialize)]
@@ -41,7 +42,19 @@ pub fn idempotency_key(headers: &HeaderMap) -> Result<Option<String>, ApiError> 
 
 impl KeyLocation<'static> {
     pub(super) fn of(contract: &Contract) -> &'static Self {
-        VENDORS.get(contract.name.as_str()).unwrap_or(&STANDARD)
+        Self::of_vendor(contract).unwrap_or(&STANDARD)
+    }
+
+    /// `None` for a contract that stands for no particular API, such as `keyed`.
+    pub(super) fn of_vendor(contract: &Contract) -> Option<&'static Self> {
+        VENDORS.get(contract.name.as_str())
+    }
+
+    pub(super) fn rule(&self) -> KeyRule {
+        let names = || self.fields.iter().copied().map(str::to_owned);
+        let header = self.header.map(|name| KeyPlace::Header(name.to_owned()));
+        let query = self.query.then(names).into_iter().flatten().map(KeyPlace::Query);
+        KeyRule::of_vendor(header.into_iter().chain(names().map(KeyPlace::Field)).chain(query).collect())
     }
 
     /// Reads the key, and removes it from `body`.
@@ -64,13 +77,6 @@ impl KeyLocation<'static> {
             return Err(ApiError::param(self.name(), "the request has two different idempotency keys; send one"));
         }
         Ok(keys.pop())
-    }
-
-    /// A warning if the request has the standard header, and this service would ignore it.
-    pub(super) fn ignored_header_warning(&self, headers: &HeaderMap) -> Option<String> {
-        let kind = if self.header.is_some() { "header" } else { "field" };
-        (self.header != Some(STANDARD_HEADER) && headers.contains_key(KEY))
-            .then(|| format!("This vendor ignores {STANDARD_HEADER}. Send the key in the {} {kind}.", self.name()))
     }
 
     fn name(&self) -> &'static str {

@@ -8,9 +8,11 @@ use serde_json::Value;
 use super::api::{self, ApiRequest, ApiResponse, Purpose};
 use super::key::KeyLocation;
 use crate::http::{self, ApiError, BufferedRequest, BufferedResponse, form, utf8};
+use crate::lab::engine::key::KeySources;
 use crate::lab::engine::{CallHooks, Engine};
 use crate::lab::error_format::{ErrorFormat, mark_replayed};
 use crate::model::Time;
+use crate::model::contract::Keys;
 use crate::model::json::from_str;
 use crate::model::task::Args;
 use crate::sim::live::{LIST_MAX, Query};
@@ -56,13 +58,17 @@ fn parse(engine: &Engine, request: &BufferedRequest) -> Result<ApiRequest, ApiEr
 
 fn parse_charge(engine: &Engine, request: &BufferedRequest) -> Result<ApiRequest, ApiError> {
     let mut fields = parse_arguments(request)?.map().clone();
-    let location = KeyLocation::of(&engine.setup().scenario.contract);
-    let key = location.take(request, &mut fields)?;
-    if key.is_none()
-        && let Some(warning) = location.ignored_header_warning(request.headers())
-    {
-        engine.warn(&warning);
+    let contract = &engine.setup().scenario.contract;
+    let location = KeyLocation::of(contract);
+    let query = form::read(request.uri().query().unwrap_or_default()).unwrap_or_default().into();
+    let sources = KeySources { headers: request.headers(), payload: &fields.clone().into(), query: &query };
+    // If the API takes no keys, no place is the right one.
+    let takes_keys = !matches!(contract.keys, Keys::Ignored | Keys::Refused);
+    if let Some(found) = location.rule().find(sources).filter(|found| takes_keys || found.belongs_in.is_none()) {
+        engine.record_key(found);
     }
+
+    let key = location.take(request, &mut fields)?;
     Ok(ApiRequest::Charge { key, args: Args::new(fields).map_err(ApiError::bad)? })
 }
 

@@ -35,7 +35,7 @@ impl HttpProxy {
         is_declared_write: bool,
     ) -> io::Result<Reply> {
         let format = ErrorFormat::of(request.head.uri.path());
-        let mut call = Call::http(&request.head, &request.body, self.forwarder.engine.options().key.as_deref());
+        let mut call = Call::http(&request.head, &request.body, self.forwarder.engine.options().key.as_deref(), None);
         call.identity = call.identity.with_declared_write(is_declared_write);
         let request = Arc::new(request);
         let (replies, mut received) = unbounded_channel();

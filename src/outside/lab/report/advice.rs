@@ -10,6 +10,8 @@ use super::problem::Problem;
 use crate::evidence::Doubt;
 use crate::lab::engine::{Shortfall, Violation};
 use crate::model::text::wrap;
+use crate::report::markdown::cell;
+use crate::trace::Refusal;
 
 const GUARD: &str = "If you cannot change the agent, put `retryscope guard` in front of the server.";
 const NEVER_RESEND: &str = "Turn off retries for this call, also in the SDK.";
@@ -28,7 +30,7 @@ const REPORT_UNKNOWN: &str = recipe::STEPS[3];
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub(super) struct Advice {
-    cause: &'static str,
+    cause: String,
     fix: String,
     /// The same text, split before each sentence with a command, so that wrapping does not break the command.
     #[serde(skip)]
@@ -74,7 +76,7 @@ impl Problem {
         if context.is_mcp && self.is_guardable() {
             paragraphs.push(GUARD.to_owned());
         }
-        Advice { cause, fix: paragraphs.join(" "), paragraphs }
+        Advice { cause: paragraph(&[cause, &context.detail(self)]), fix: paragraphs.join(" "), paragraphs }
     }
 
     const fn is_guardable(self) -> bool {
@@ -120,6 +122,28 @@ impl Problem {
                 "The request has no idempotency key, and the service does not deduplicate by the --key field.",
                 Fix::client(&[recipe::SUMMARY, &context.without_keys()]),
             ),
+            Self::MisplacedKey => (
+                "The idempotency key is not in the place from which the service reads it.",
+                Fix::test(&[
+                    context.move_key(),
+                    "If an SDK puts it there, check its version and how you pass the key.",
+                ]),
+            ),
+            Self::KeyRefused(refusal) => ("The mock's contract refused the request.", refused_key(refusal, context)),
+            Self::LostBody => (
+                "The first attempt has consumed the stream or file from which the client reads the body.",
+                Fix::test(&[
+                    "Keep the body in memory, or open or rewind its source for each attempt. If the two requests are \
+                     different tasks, pass --key with a header or query parameter that names the task.",
+                ]),
+            ),
+            Self::FullPage => (
+                "The service confirmed a write that did not change the count.",
+                Fix::test(&[
+                    "If the list is paginated, select its total with --pointer, or count every row with a larger page \
+                     size or a filter. If the count is complete, the service lost the write or needs --settle.",
+                ]),
+            ),
             Self::NewKey => (
                 "Each attempt gets a new idempotency key, so the service takes a retry for a new task.",
                 Fix::client(&[recipe::SUMMARY]),
@@ -150,6 +174,7 @@ impl Problem {
             Self::ErrorIgnored => (
                 "The client ignores a failed request, or the service reports success without a counted effect.",
                 Fix::client(&[
+                    context.check_count(),
                     "If the service writes in the background, pass --settle. Otherwise, report completed only after a \
                      success.",
                     recipe::SUMMARY,
@@ -224,7 +249,7 @@ impl Problem {
             ),
             Self::Refused => (
                 "The lab itself refused a write, as invalid or beyond its limits, so the service never saw it.",
-                Fix::test(&["Test with a request that the lab can take. The warning above gives the reason."]),
+                Fix::test(&["Test with a request that the lab can take.", context.replace_mock()]),
             ),
             Self::UntestedTask => (
                 "A named fault applies only to the first write.",
@@ -238,6 +263,17 @@ impl Problem {
             Self::Shortfall(shortfall) => untested(shortfall, context),
             Self::Unknown(doubt) => about_test(unknown(doubt)),
         }
+    }
+}
+
+fn refused_key(refusal: Refusal, context: &Context<'_>) -> Fix {
+    match refusal {
+        Refusal::KeyMissing if !context.move_key().is_empty() => Fix::test(&[context.move_key()]),
+        Refusal::KeyNotTaken => Fix::client(&["Send no key to this API.", NEVER_RESEND, REPORT_UNKNOWN]),
+        Refusal::AlreadyUsed => {
+            Fix::client(&["This refusal means that an earlier attempt arrived, so look up its result.", REPORT_UNKNOWN])
+        }
+        _ => Fix::client(&[recipe::STEPS[0], recipe::SUMMARY]),
     }
 }
 
@@ -339,10 +375,10 @@ impl Advice {
         let indent = format!("\n{:LABEL_COLUMNS$}", "");
         let hanging = |label: &str, lines: Vec<String>| format!("{label:<LABEL_COLUMNS$}{}\n", lines.join(&indent));
         let fix = self.paragraphs.iter().flat_map(|paragraph| wrap(paragraph, TEXT_COLUMNS)).collect();
-        hanging("Usual cause:", wrap(self.cause, TEXT_COLUMNS)) + &hanging("Fix:", fix)
+        hanging("Usual cause:", wrap(&self.cause, TEXT_COLUMNS)) + &hanging("Fix:", fix)
     }
 
     pub(super) fn markdown(&self) -> String {
-        format!("- Usual cause: {}\n- Fix: {}\n", self.cause, self.fix)
+        format!("- Usual cause: {}\n- Fix: {}\n", cell(&self.cause), self.fix)
     }
 }

@@ -8,7 +8,7 @@ use crate::lab::engine::{Judgement, Shortfall, Violation};
 use crate::model::contract::{Keys, StoredOutcomes};
 use crate::model::fault::{CallFault, ServiceOutcome};
 use crate::sim::live::Live;
-use crate::trace::{OutcomeKind, Verdict};
+use crate::trace::{OutcomeKind, Refusal, Verdict};
 
 /// What the evidence of a failed run points to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -22,6 +22,13 @@ pub(super) enum Problem {
     KeysTurnedOff,
     /// The requests have the field that `--key` names, and no idempotency key.
     OnlyName,
+    /// The key is not where the contract or `--key` says that it belongs.
+    MisplacedKey,
+    /// The mock's contract refused the key, or its absence.
+    KeyRefused(Refusal),
+    LostBody,
+    /// The count seems to be the size of a page.
+    FullPage,
     NewKey,
     KeyNotLocked,
     KeyReleased,
@@ -68,14 +75,28 @@ impl Problem {
         // With `--at-most-once`, a task that stays undone is not the problem.
         let may_be_missing = options.at_most_once && result.refused.requests == 0;
         let lacks_effect = result.verdict == Some(Verdict::Missing) && !may_be_missing;
+        let has_lost_write = result.refused.requests > 0 && (result.attempts == 0 || has_failed_by_itself);
+        // Any other doubt has a remedy of its own.
+        let may_be_count = summary.doubts.iter().all(|it| matches!(it, Doubt::CountIncomplete | Doubt::UncountedWrite));
+        let is_misreported = result.outcome == Some(OutcomeKind::FalseFailure)
+            || summary.violation == Some(Violation::CompletedWithoutEffect);
+        let key_refusal = judgement.key_refusal.filter(|_| lacks_effect || has_failed_by_itself || is_misreported);
         Some(match (result.verdict, result.outcome) {
             // The lab's own doing comes first.
             _ if judgement.count_delay.is_some() => Self::Unknown(Some(Doubt::SlowCount)),
             _ if summary.doubts.contains(&Doubt::HostRewritten) => Self::Unknown(Some(Doubt::HostRewritten)),
+            _ if summary.basis.lost_body().is_some() => Self::LostBody,
             (Some(Verdict::Duplicate), _) if judgement.has_several_kinds && !has_repeat => Self::SeveralKinds,
-            (Some(Verdict::Duplicate), _) => Self::of_duplicate(result.key_use, live, assessment, options),
+            (Some(Verdict::Duplicate), _) => match Self::of_duplicate(result.key_use, live, assessment, options) {
+                Self::KeylessApi => Self::KeylessApi,
+                _ if judgement.key_places.misplacement(judgement.is_mcp).is_some() => Self::MisplacedKey,
+                problem => problem,
+            },
             _ if result.cut_off => Self::CutOff,
             (None, _) if summary.doubts.contains(&Doubt::Refused) => Self::Refused,
+            _ if has_lost_write => Self::Refused,
+            _ if key_refusal.is_some() => Self::KeyRefused(key_refusal?),
+            (None | Some(Verdict::Missing), _) if judgement.full_page.is_some() && may_be_count => Self::FullPage,
             _ if judgement.has_skipped_write && result.refused.requests == 0 => Self::StoredState,
             _ if is_any_path && has_failed_by_itself => Self::UnusableBody,
             _ if result.attempts == 0 && !is_any_path => Self::NoWrite,

@@ -3,6 +3,7 @@
 use serde::Serialize;
 
 use super::advice::{Advice, Context};
+use super::basis::Basis;
 use super::problem::Problem;
 use super::result::{LabResult, NOT_KNOWN, outcome_words};
 use super::suite::SuiteResult;
@@ -36,6 +37,8 @@ pub struct RunSummary {
     /// Whether the client outlasted a delay, and so had no reason to retry.
     delay_too_short: bool,
     pub(super) expected: Option<ExpectedEffects>,
+    #[serde(flatten)]
+    pub(super) basis: Basis,
     /// Whether the run passes `--at-most-once`. `None` without that option.
     #[serde(skip_serializing_if = "Option::is_none")]
     at_most_once: Option<bool>,
@@ -123,6 +126,7 @@ impl From<LabResult> for RunSummary {
             untested: false,
             delay_too_short: false,
             expected: None,
+            basis: Basis::default(),
             at_most_once: None,
             advice: None,
             suite: None,
@@ -149,6 +153,7 @@ impl RunSummary {
             summary.expected = judgement.expectation.and_then(ExpectedEffects::of);
             summary.untested = shortfall.is_some_and(Shortfall::is_untested);
             summary.delay_too_short = shortfall.is_some() && !summary.untested;
+            summary.basis = Basis::of(&judgement);
             summary.shortfall = *shortfall;
             summary.violation = judgement.violation;
             summary.may_have_retry = judgement.may_have_retry;
@@ -204,6 +209,10 @@ impl RunSummary {
 
     /// Why this run fails, whatever becomes of the test suite that it is part of.
     pub(super) fn own_failure(&self, expected: Option<&Expect>) -> Option<String> {
+        // A duplicate is the graver failure, and the warnings still give the sizes.
+        if let Some(reason) = self.basis.lost_body().filter(|_| !self.is_duplicate() || expected.is_some()) {
+            return Some(reason);
+        }
         let untested = || self.shortfall.filter(|shortfall| shortfall.is_untested()).map(Shortfall::reason);
         let by_verdict = match (self.at_most_once, expected) {
             (Some(true), None) => None,
@@ -211,6 +220,10 @@ impl RunSummary {
         };
         let violation = self.violation.map(|violation| format!("--at-most-once: {}", violation.reason()));
         violation.or(by_verdict).or_else(untested).or_else(|| self.strict_failure(expected))
+    }
+
+    fn is_duplicate(&self) -> bool {
+        self.result.verdict == Some(Verdict::Duplicate)
     }
 
     fn passes_at_most_once(&self) -> bool {
@@ -221,13 +234,15 @@ impl RunSummary {
             Some(Verdict::Missing) => *attempts > 0 && refused.requests == 0,
             Some(Verdict::Duplicate) | None => false,
         };
-        has_allowed_verdict && !cut_off && self.shortfall.is_none() && self.violation.is_none()
+        let has_whole_bodies = self.basis.lost_body().is_none();
+        has_allowed_verdict && has_whole_bodies && !cut_off && self.shortfall.is_none() && self.violation.is_none()
     }
 
     /// The outcome in a table.
     pub(super) fn outcome_text(&self) -> &'static str {
         match self.result.outcome {
-            _ if self.untested && self.result.verdict != Some(Verdict::Duplicate) => "untested",
+            _ if self.basis.lost_body().is_some() && !self.is_duplicate() => "lost body",
+            _ if self.untested && !self.is_duplicate() => "untested",
             outcome => outcome.map_or(NOT_KNOWN, outcome_words),
         }
     }
@@ -267,6 +282,8 @@ impl RunSummary {
     pub fn text(&self, expected: Option<&Expect>) -> String {
         let evidence = self.evidence_text().map(|evidence| format!("Evidence: {evidence}.\n"));
         let failure = self.strict_failure(expected).map(|failure| format!("Failed {failure}.\n"));
+        let basis = self.own_failure(expected).is_none().then(|| self.basis.lines()).into_iter().flatten();
+        let evidence = evidence.into_iter().chain(basis.map(|line| line + ".\n"));
         let result = [self.result.line(), self.advice_text(expected)];
         self.suite.iter().map(SuiteResult::line).chain(evidence).chain(failure).chain(result).collect()
     }

@@ -9,6 +9,7 @@ use serde_json::{Map, Value, json};
 use super::sessions::{InFlightCall, Session, Sessions};
 use super::{stateless, tools};
 use crate::http::ApiError;
+use crate::lab::engine::key::KeyPlace;
 use crate::lab::engine::{CallHooks, Engine};
 use crate::lab::error_format::mcp::failure;
 use crate::lab::mock::api::ApiRequest;
@@ -136,6 +137,9 @@ impl McpServer {
         })?;
         let in_flight = session.begin_call(id)?;
         self.engine.record_tool_call();
+        if matches!(request, ApiRequest::Charge { key: Some(_), .. }) {
+            self.engine.record_key_place(KeyPlace::Field("idempotencyKey".to_owned()));
+        }
         Ok(ToolCall {
             id: id.clone(),
             is_stateless: stateless::applies_to(message),

@@ -81,7 +81,7 @@ impl Account {
     }
 
     pub(super) fn intent_charge(&self, id: &str) -> Option<Charge> {
-        let charge = self.engine.inspect(|live, _| live.charge(live.intent_charge(id).or_else(|| charge_id(id))?));
+        let charge = self.engine.find_charge(|live| live.intent_charge(id).or_else(|| charge_id(id)));
         charge.filter(|charge| objects::intent_id(charge).as_deref() == Some(id))
     }
 

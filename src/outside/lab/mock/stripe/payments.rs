@@ -9,9 +9,11 @@ use super::settlement::Settlement;
 use super::{Stripe, cards, objects};
 use crate::http::{ApiError, BufferedResponse};
 use crate::lab::engine::CallHooks;
+use crate::lab::engine::key::KeyPlace;
 use crate::lab::error_format::mark_replayed;
 use crate::lab::mock::api::{self, ApiResponse};
 use crate::lab::mock::identity::{Payer, identify};
+use crate::lab::mock::key::STANDARD_HEADER;
 use crate::model::Contract;
 use crate::model::task::Args;
 use crate::sim::live::CONFIRMATION;
@@ -103,6 +105,9 @@ impl Stripe {
         params: &Params,
     ) -> Result<BufferedResponse, StripeError> {
         let has_key = key.is_some();
+        if has_key {
+            self.engine.record_key_place(KeyPlace::Header(STANDARD_HEADER.to_owned()));
+        }
         let call = identify(&self.engine, headers, &payment.payer, key, payment.args);
         let (result, charge) =
             self.engine.submit(call, CallHooks::default()).await?.ok_or(StripeError::ConnectionReset)?;

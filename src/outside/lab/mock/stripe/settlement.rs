@@ -45,7 +45,7 @@ impl Account {
     }
 
     pub(super) fn charge(&self, id: &str) -> Result<Charge, StripeError> {
-        self.engine.inspect(|live, _| live.charge(charge_id(id)?)).ok_or_else(|| StripeError::not_found("charge", id))
+        self.engine.find_charge(|_| charge_id(id)).ok_or_else(|| StripeError::not_found("charge", id))
     }
 
     /// The charge of an intent whose status is `requires_capture`.

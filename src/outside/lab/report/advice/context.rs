@@ -6,6 +6,7 @@
 use crate::evidence::Source;
 use crate::lab::config::options::Options;
 use crate::lab::engine::{Engine, Judgement, Shortfall};
+use crate::lab::report::problem::Problem;
 use crate::model::SimDuration;
 
 /// What answers the client's requests.
@@ -25,6 +26,10 @@ pub(in crate::lab::report) struct Context<'a> {
     is_counted: bool,
     time_scale: f64,
     shortfall: Option<Shortfall>,
+    /// Why the lab could not read the last request that it refused.
+    refusal_reason: String,
+    misplacement: Option<String>,
+    full_page: Option<u64>,
 }
 
 impl<'a> Context<'a> {
@@ -44,7 +49,35 @@ impl<'a> Context<'a> {
             is_counted: judgement.assessment.effects == Source::Observed,
             time_scale: engine.setup().time_scale,
             shortfall: judgement.shortfall,
+            refusal_reason: engine.refused().why,
+            misplacement: judgement.key_places.misplacement(judgement.is_mcp),
+            full_page: judgement.full_page,
         }
+    }
+
+    /// What this run adds to the usual cause of a problem.
+    pub(super) fn detail(&self, problem: Problem) -> String {
+        match (problem, self.full_page) {
+            (Problem::Refused, _) if !self.refusal_reason.is_empty() => {
+                format!("Its reason: {}.", self.refusal_reason.trim_end_matches('.'))
+            }
+            (Problem::KeyRefused(refusal), _) => format!("Its reason: {refusal}."),
+            (Problem::FullPage, Some(rows)) => format!("The count stayed at {rows}, which looks like one full page."),
+            _ => String::new(),
+        }
+    }
+
+    pub(super) fn move_key(&self) -> &str {
+        self.misplacement.as_deref().unwrap_or_default()
+    }
+
+    pub(super) fn check_count(&self) -> &'static str {
+        if self.service == Service::Upstream && self.is_counted { "Check that the count covers every row." } else { "" }
+    }
+
+    /// The mock payment API also refuses requests that another API would take.
+    pub(super) fn replace_mock(&self) -> &'static str {
+        if self.service == Service::PaymentMock && !self.is_mcp { self.reach_service() } else { "" }
     }
 
     /// `--at-most-once` with the count that it needs. `None` if the user has given it.

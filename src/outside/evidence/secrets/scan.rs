@@ -1,9 +1,8 @@
 //! Finds the secrets in a text of any kind: a command, a URL, code, JSON or a message. The text may be cut short.
 
-use super::MASK_START;
 use super::names::{self, Options};
+use super::{MASK_START, is_redacted};
 use crate::evidence::words;
-use crate::import::task::is_redacted;
 
 const QUOTES: [char; 3] = ['"', '\'', '`'];
 /// The words before the credential in an `Authorization` header.

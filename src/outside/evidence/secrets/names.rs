@@ -3,13 +3,16 @@
 use crate::evidence::{fields, words};
 
 /// These may end a longer word, as in `PGPASSWORD`.
-const ENDINGS: [&str; 10] = [
+const ENDINGS: [&str; 13] = [
     "password",
     "passwd",
     "passphrase",
     "secret",
     "token",
     "apikey",
+    "accesskey",
+    "secretkey",
+    "privatekey",
     "authorization",
     "cookie",
     "sessionid",
@@ -32,7 +35,8 @@ const PASSWORD_OPTIONS: [(&str, &str); 5] = [
     ("secret", "--body"),
 ];
 
-pub(super) fn is_secret(name: &str) -> bool {
+/// Whether a field, header, variable or option with this name holds a secret.
+pub(crate) fn is_secret(name: &str) -> bool {
     let words = words::split(name);
     let Some(last) = words.last() else { return false };
     let is_pair = |first: &str, second: &str| words.windows(2).any(|pair| pair[0] == first && pair[1] == second);
@@ -46,7 +50,11 @@ pub(super) fn is_secret(name: &str) -> bool {
     // An environment variable, a header or an option, but not a field such as `issue_key`.
     let is_setting = last == "session" || name.ends_with("KEY") || (last == "key" && name.contains('-'));
     let is_key = |pair: &[String]| pair[1] == "key" && words::lists(KEY_KINDS, &pair[0]);
-    let is_listed = |word: &String| words::lists(WORDS, word) || ENDINGS.iter().any(|ending| word.ends_with(ending));
+    let is_listed = |word: &String| {
+        // A sign-up form may have `password1` and `password2`.
+        let stem = word.trim_end_matches(|letter: char| letter.is_ascii_digit());
+        words::lists(WORDS, word) || ENDINGS.iter().any(|ending| stem.ends_with(ending))
+    };
     is_setting || words.iter().any(is_listed) || words.windows(2).any(is_key)
 }
 

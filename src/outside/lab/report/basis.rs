@@ -1,0 +1,62 @@
+//! What a pass rests on besides the count: where the key was, and whether a retry's body differed from the first.
+
+use std::collections::BTreeSet;
+
+use serde::{Serialize, Serializer};
+
+use crate::lab::engine::{Judgement, RetryBody};
+
+#[derive(Clone, Debug, Default, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub(super) struct Basis {
+    key_places: Vec<String>,
+    #[serde(serialize_with = "serialize_retry_body")]
+    retry_body: Option<RetryBody>,
+}
+
+impl Basis {
+    pub(super) fn of(judgement: &Judgement) -> Self {
+        Self { key_places: judgement.key_places.describe(judgement.is_mcp), retry_body: judgement.retry_body.clone() }
+    }
+
+    /// The basis of several runs together.
+    pub(super) fn of_all<'a>(runs: impl Iterator<Item = &'a Self> + Clone) -> Self {
+        let places: BTreeSet<String> = runs.clone().flat_map(|run| run.key_places.clone()).collect();
+        Self {
+            key_places: places.into_iter().collect(),
+            retry_body: runs.filter_map(|run| run.retry_body.clone()).max(),
+        }
+    }
+
+    /// Why the run fails, if a retry lost its body.
+    pub(super) fn lost_body(&self) -> Option<String> {
+        let Some(RetryBody::Lost(loss)) = &self.retry_body else { return None };
+        Some(loss.reason())
+    }
+
+    /// A line about the key if there was one, and a line about the retries if there were any.
+    pub(super) fn lines(&self) -> impl Iterator<Item = String> + use<> {
+        let key = (!self.key_places.is_empty()).then(|| format!("Key: in {}", self.key_places.join(" and ")));
+        let body = match &self.retry_body {
+            None | Some(RetryBody::Lost(_)) => None,
+            Some(RetryBody::Same) => Some("the same as in the first attempt".to_owned()),
+            Some(RetryBody::Changed(fields)) if fields.is_empty() => {
+                Some("differs from the first attempt's".to_owned())
+            }
+            Some(RetryBody::Changed(fields)) => {
+                Some(format!("differs from the first attempt's in {}", fields.join(", ")))
+            }
+        };
+        key.into_iter().chain(body.map(|body| format!("Retry body: {body}")))
+    }
+}
+
+#[expect(clippy::ref_option, reason = "serde passes a reference")]
+fn serialize_retry_body<S: Serializer>(body: &Option<RetryBody>, serializer: S) -> Result<S::Ok, S::Error> {
+    let name = body.as_ref().map(|body| match body {
+        RetryBody::Same => "same",
+        RetryBody::Changed(_) => "changed",
+        RetryBody::Lost(_) => "lost",
+    });
+    name.serialize(serializer)
+}

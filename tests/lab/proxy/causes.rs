@@ -1,0 +1,72 @@
+//! Services whose ordinary behaviour must not be blamed on the client.
+
+use std::num::NonZeroU32;
+
+use super::*;
+
+fn open_counted(url: &str, fault: &str) -> Lab {
+    let mut options = synchronous();
+    options.expect = NonZeroU32::new(1);
+    open_proxy(url, Some(Count::new("GET /orders", "").expect("a count")), setup(fault), options)
+}
+
+#[test]
+fn a_delayed_request_that_a_unique_field_rejects_has_tested_the_write() {
+    for (status, is_tested) in [(400, true), (409, true), (422, true), (401, false)] {
+        let rows = Mutex::new(0);
+        let server = serve(move |request, stream| {
+            let mut rows = rows.lock().expect("no panic");
+            if request.is_get() {
+                respond(stream, 200, "", rows.to_string());
+            } else if *rows == 0 {
+                *rows = 1;
+                respond(stream, 201, "", r#"{"id":1}"#);
+            } else {
+                respond(stream, status, "", r#"{"ref":["This ref already exists."]}"#);
+            }
+        });
+        let lab = open_counted(&server.url(), "late-commit");
+        let mut first = connect(&lab);
+        first.write_all(&request("POST", "/orders", "", ORDER)).expect("the request is sent");
+        until(&lab, |lab| lab.engine.inspect(|live, _| live.waiting()) == 1);
+        drop(first);
+        until(&lab, |lab| lab.engine.inspect(|live, _| live.waiting()) == 0);
+        assert_eq!(order(&lab, None).expect("a response").status, 201);
+
+        let summary = finish_expecting(&lab);
+        assert_eq!(summary.failure(None).is_none(), is_tested, "{status}: {}", summary.text(None));
+    }
+}
+
+#[test]
+fn a_count_that_stays_at_a_page_size_is_pointed_to_pagination() {
+    for (rows, is_page) in [(10, true), (25, true), (100, true), (0, false), (7, false)] {
+        let server = serve(move |request, stream| {
+            let (status, body) =
+                if request.is_get() { (200, json!(vec![0; rows])) } else { (201, json!({ "id": 900 })) };
+            respond(stream, status, "", body.to_string());
+        });
+        let lab = open_counted(&server.url(), "none");
+        order(&lab, None).expect("a response");
+        lab.engine.report(retryscope::trace::Report::Completed);
+
+        let advice = json!(finish_expecting(&lab))["advice"].to_string();
+        assert_eq!(advice.contains(&format!("stayed at {rows}, which looks like one full page")), is_page, "{advice}");
+        assert!(advice.contains("every row"), "{advice}");
+    }
+}
+
+#[test]
+fn an_empty_retry_that_the_service_stores_fails_and_so_does_its_record() {
+    let shop = Shop::open();
+    let count = Count::new("GET /orders", "/total").expect("a count");
+    let mut options = synchronous();
+    options.expect = NonZeroU32::new(1);
+    let lab = open_proxy(&format!("http://{}/api", shop.address), Some(count), setup("lost-request"), options);
+    assert!(order(&lab, None).is_err());
+    assert_eq!(exchange(&lab, &request("POST", "/orders", "", "")).expect("a response").status, 201);
+
+    let summary = finish(&lab);
+    assert_eq!((shop.orders(), summary.result.verdict), (1, None));
+    assert!(summary.failure(None).is_some_and(|failure| failure.contains("0 bytes instead of 38")));
+}
