@@ -70,3 +70,16 @@ fn an_empty_retry_that_the_service_stores_fails_and_so_does_its_record() {
     assert_eq!((shop.orders(), summary.result.verdict), (1, None));
     assert!(summary.failure(None).is_some_and(|failure| failure.contains("0 bytes instead of 38")));
 }
+
+#[test]
+fn an_empty_request_has_lost_its_body_only_after_a_status_that_invites_a_resend() {
+    for (status, is_lost) in [(401, true), (429, true), (503, true), (400, false), (402, false), (413, false)] {
+        let server = serve(move |request, stream| {
+            respond(stream, if request.body.is_empty() { 200 } else { status }, "", "{}");
+        });
+        let lab = open_proxy(&server.url(), None, setup("none"), synchronous());
+        assert_eq!(order(&lab, None).expect("a response").status, status);
+        exchange(&lab, &request("POST", "/orders", "", "")).expect("a response");
+        assert_eq!(json!(lab.engine.settle())["retryBody"] == "lost", is_lost, "{status}");
+    }
+}

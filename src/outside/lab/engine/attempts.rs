@@ -25,7 +25,7 @@ enum Status {
     /// The client has a reason to send it again.
     Failed,
     Succeeded,
-    /// It needs no retry: it is no write, it was called invalid, or a retry has succeeded.
+    /// It needs no retry: it is no write, it was refused for its content, or a retry has succeeded.
     Settled,
 }
 
@@ -199,10 +199,11 @@ impl Drop for Attempt {
             }
             Stage::Received { id } => {
                 let status = match response {
-                    Some(..400) => Status::Succeeded,
-                    // The client has to change such a request, and may well shorten it.
-                    Some(400 | 404..=406 | 410..=417 | 422) => Status::Settled,
-                    _ => Status::Failed,
+                    Some(..=399) => Status::Succeeded,
+                    // After these, a client sends the same body again, perhaps with new credentials.
+                    None | Some(401 | 403 | 407..=409 | 423 | 425 | 429 | 500..) => Status::Failed,
+                    // Any other refusal, such as a declined card, calls for a changed request, which may be shorter.
+                    Some(_) => Status::Settled,
                 };
                 self.update(|attempts, hints| attempts.end(*id, status, hints));
             }

@@ -95,11 +95,11 @@ impl Engine {
 
     /// Sets or clears a connection problem. It becomes an error if the run ends with it.
     pub fn set_connection_error(&self, error: Option<String>) {
-        self.lock().current.diagnostics.connection_error = error.as_deref().map(mask_text);
+        self.lock().current.diagnostics.connection_error = error.map(|error| mask_text(&error));
     }
 
     pub(crate) fn set_count_error(&self, error: Option<String>) {
-        self.lock().current.diagnostics.count_error = error.as_deref().map(mask_text);
+        self.lock().current.diagnostics.count_error = error.map(|error| mask_text(&error));
     }
 
     /// The run's latest error, or else a current problem with the upstream.
