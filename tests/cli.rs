@@ -1200,3 +1200,44 @@ fn files_that_are_printed_into_a_pipe_are_ascii() {
         assert!(stdout_of(args).is_ascii(), "{args:?}");
     }
 }
+
+#[test]
+fn check_fails_on_a_request_beyond_the_default_horizon_and_warns_beyond_a_stated_one() {
+    let check = |more: Value, strict: bool| {
+        let fault = json!([{ "call": 1, "request": { "copies": 2, "apart": "25h" } }]);
+        let mut scenario = json!({ "strategy": "pinned-intent-key", "contract": "stripe-v1", "fault": fault });
+        scenario.as_object_mut().unwrap().extend(more.as_object().unwrap().clone());
+        let path = file("beyond-horizon", "late.json", scenario.to_string());
+        let (status, out, err) = capture(program().arg("check").args(strict.then_some("--strict")).arg(path));
+        let advice = "would cause a duplicate. Set \"horizon\": \"25h\"";
+        (status, out.contains(advice), err.contains(advice))
+    };
+    assert_eq!(check(json!({}), false), (1, true, false));
+    for stated in [json!({ "horizon": "1h" }), json!({ "horizon": "2h" }), json!({ "expect": { "outcome": "right" } })]
+    {
+        assert_eq!(check(stated.clone(), false), (0, false, true), "{stated}");
+        assert_eq!(check(stated.clone(), true), (1, true, true), "{stated}");
+    }
+    assert_eq!(check(json!({ "horizon": "25h" }), false), (1, false, false), "the duplicate itself");
+    assert_eq!(check(json!({ "contract": "keyed" }), true), (0, false, false), "a replay changes nothing");
+}
+
+#[test]
+fn a_generated_lesson_has_the_authors_rewording_and_no_warnings() {
+    let nouns = [("purchase order", "placed"), ("international wire order", "counter-acknowledged"), ("W", "x")];
+    for (noun, done) in nouns {
+        let effect = json!({ "noun": noun, "plural": noun, "verb": "places", "done": done });
+        let args = json!({ "supplierAccountName": "Initech", "quantity": 40, "memo": "Chairs for Berlin" });
+        let task = json!({ "id": "requisition-2026-0000042-abc", "tool": "order", "args": args, "effect": effect });
+        let own = json!({ "task": task, "strategy": { "drift": { "args": { "memo": "Seating, Berlin office" } } } });
+        let own = file("own-rewording", "task.json", own.to_string());
+        let lesson = stdout_of(["lesson", "new", "--full", "--scenario", own.to_str().unwrap()]);
+        assert!(lesson.contains("Seating, Berlin office") && !lesson.contains("Berlin: chairs"), "{lesson}");
+        assert!(lesson.contains("What if the quantity changes?") && lesson.contains("\"quantity\": 80"), "{lesson}");
+        stdout_of(["lesson", "check", file("own-rewording", "lesson.json", lesson).to_str().unwrap()]);
+    }
+    let amount = json!({ "strategy": { "drift": { "args": { "amountCents": 1 } } }, "task": Scenario::presets().next().unwrap().task });
+    let amount = file("own-rewording", "amount.json", amount.to_string());
+    let (status, _, err) = run(["lesson", "new", "--full", "--scenario", amount.to_str().unwrap()]);
+    assert!(status == 0 && err.contains("strategy.drift.args.amountCents"), "{err}");
+}

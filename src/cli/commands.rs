@@ -3,7 +3,10 @@
 use std::io::{self, BufWriter};
 use std::path::{Path, PathBuf};
 
-use retryscope_outside::internal::{check_advice, summary_json, write_check_json, write_run_json};
+use retryscope_core::internal::caveat;
+use retryscope_outside::internal::{
+    CheckOptions, check_advice, check_file, summary_json, write_check_json, write_run_json,
+};
 use serde_json::{Map, Value};
 
 use super::input;
@@ -59,7 +62,8 @@ pub fn summary(sets: &SetOptions, own: Scenario, format: SummaryFormat) -> Resul
 pub fn run(which: &Which, format: Format) -> Result<u8, Failure> {
     let run = which.run()?;
     let file = which.file().map(|(file, _)| file);
-    run.all_warnings().iter().for_each(|warning| warn(&input::of(file, warning)));
+    let late = caveat::late_request(&run).map(|late| late.sentences().join(" "));
+    run.all_warnings().iter().chain(&late).for_each(|warning| warn(&input::of(file, warning)));
     match format {
         Format::Text => print(&report::story::text(&run))?,
         Format::Json => written(write_run_json(&run, BufWriter::new(io::stdout().lock())))?,
@@ -70,7 +74,10 @@ pub fn run(which: &Which, format: Format) -> Result<u8, Failure> {
 /// `check`: prints one line per scenario or record, and fails unless each meets its expectations. With `strict`,
 /// warnings fail too. If any file is unreadable, reports all such files and gives no verdict.
 pub fn check(files: &[PathBuf], strict: bool, format: CiFormat) -> Result<u8, Failure> {
-    let all = input::all(files, |file| Ok(CheckResult::of(input::shown(file), input::record_or_run(file)?, strict)))?;
+    let all = input::all(files, |file| {
+        let input::FileRun { run, states_horizon } = input::record_or_run(file)?;
+        Ok(check_file(input::shown(file), run, CheckOptions { strict, states_horizon }))
+    })?;
     for checked in &all {
         checked.warnings.iter().for_each(|warning| warn(&format!("{}: {warning}", checked.file)));
     }

@@ -161,14 +161,28 @@ pub fn record(file: &Path) -> Result<Trace, String> {
     record_from(file, open_text(file)?)
 }
 
+/// The run of a file that `check` reads.
+pub(super) struct FileRun {
+    pub(super) run: Trace,
+    pub(super) states_horizon: bool,
+}
+
 /// Reads a record, or runs a scenario. The file is opened only once, so it may be a pipe.
-pub(super) fn record_or_run(file: &Path) -> Result<Trace, String> {
+pub(super) fn record_or_run(file: &Path) -> Result<FileRun, String> {
     let mut from = open_text(file)?;
     let mut head = Vec::new();
     from.by_ref().take(BYTES_MAX as u64).read_to_end(&mut head).map_err(|error| unreadable(file, &error))?;
     let is_record = kinds_of(head.as_slice()).first() == Some(&Kind::Record);
     let from = Cursor::new(head).chain(from);
-    if is_record { record_from(file, from) } else { run_text(file, &text_from(file, from)?) }
+    if is_record {
+        // A record has every setting, whether or not anyone chose it.
+        let run = record_from(file, from)?;
+        return Ok(FileRun { states_horizon: run.scenario().horizon != Scenario::HORIZON, run });
+    }
+    let text = text_from(file, from)?;
+    let run = run_text(file, &text)?;
+    let horizon = json::Document::parse(&text).ok().and_then(|document| document.read_at("horizon").ok());
+    Ok(FileRun { run, states_horizon: matches!(horizon, Some(serde_json::Value::String(_))) })
 }
 
 /// Reads a recorded run from `lines`. `file` names it in errors.

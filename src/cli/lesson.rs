@@ -3,15 +3,16 @@
 use std::path::{Path, PathBuf};
 
 use clap::Subcommand;
-use retryscope_core::internal::lesson::idle_marks;
+use retryscope_core::internal::lesson::{OwnLesson, full_text_with_drift, idle_marks};
 use serde::Deserialize;
+use serde_json::{Map, Value};
 
 use super::examples;
 use super::input::{self, Kind};
 use super::output::{Failure, print, print_json_file, warn, with_lf};
 use crate::lesson;
 use crate::model::by_name::present;
-use crate::model::{Task, json};
+use crate::model::{Task, Text, json};
 
 #[derive(Debug, Subcommand)]
 pub(super) enum LessonSubcommand {
@@ -46,7 +47,12 @@ pub(super) fn run(command: &LessonSubcommand) -> Result<u8, Failure> {
 /// The built-in lesson, about the task of a scenario file if there is one.
 fn full_text(scenario: Option<&Path>) -> Result<String, String> {
     let Some(file) = scenario else { return Ok(lesson::full_text(&Task::default())) };
-    let text = lesson::full_text(&task(file)?);
+    let scenario = input::text(file)?;
+    let OwnLesson { text, unused } = full_text_with_drift(&task(file, &scenario)?, &drift(file, &scenario)?);
+    for name in unused {
+        let problem = "the lesson rewords one text of the task, and does not use this change";
+        warn(&format!("{}: strategy.drift.args.{}: {problem}", input::shown(file), Text::new(&name)));
+    }
     match lesson::from_str(&text) {
         Ok(_) => Ok(text),
         Err(errors) => {
@@ -57,20 +63,34 @@ fn full_text(scenario: Option<&Path>) -> Result<String, String> {
 }
 
 /// The task of a scenario file. The other fields are not needed, so a file may omit them.
-fn task(file: &Path) -> Result<Task, String> {
+fn task(file: &Path, text: &str) -> Result<Task, String> {
     #[derive(Deserialize)]
     struct WithTask {
         #[serde(default, deserialize_with = "present")]
         task: Option<Task>,
     }
-    let text = input::text(file)?;
-    let read = json::Document::parse(&text).map_err(json::Errors::from).and_then(|document| document.read());
+    let read = json::Document::parse(text).map_err(json::Errors::from).and_then(|document| document.read());
     match read {
         Ok(WithTask { task: Some(task) }) => Ok(task),
         // A whole scenario has the default task. Anything else gets the errors of a scenario file.
-        Ok(WithTask { task: None }) => input::scenario_in(file, &text).map(|scenario| scenario.task),
+        Ok(WithTask { task: None }) => input::scenario_in(file, text).map(|scenario| scenario.task),
         Err(errors) => Err(input::in_a(Kind::Scenario, file, errors)),
     }
+}
+
+/// The arguments that the strategy of a scenario file changes in a retry. The strategy needs no other field.
+fn drift(file: &Path, text: &str) -> Result<Map<String, Value>, String> {
+    let read = json::Document::parse(text).map_err(json::Errors::from).and_then(|document| {
+        let has_drift = document.read::<Value>()?.pointer("/strategy/drift").is_some_and(|drift| !drift.is_null());
+        if has_drift { document.read_at::<Drift>("strategy.drift").map(|drift| drift.args) } else { Ok(Map::new()) }
+    });
+    read.map_err(|errors| input::in_a(Kind::Scenario, file, errors))
+}
+
+/// The part of a strategy's `drift` that a lesson uses.
+#[derive(Deserialize)]
+struct Drift {
+    args: Map<String, Value>,
 }
 
 /// `lesson check`: fails on errors. Advice on style is only a warning.

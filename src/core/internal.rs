@@ -1,12 +1,15 @@
 //! Items that retryscope's own crates and tests share. They are not part of the API, and can change in any release.
 
+pub mod caveat;
 pub mod circumstance;
 pub mod fix;
 pub mod lesson;
 pub mod live;
+pub mod names;
 pub mod outcome;
 pub mod recipe;
 
+pub use crate::model::currency::Currency;
 use crate::trace::world::Charge;
 use crate::trace::{Trace, cause};
 

@@ -7,6 +7,7 @@
 mod args;
 pub mod by_name;
 pub mod contract;
+pub(crate) mod currency;
 mod deprecated;
 pub mod draw;
 pub mod effect;

@@ -19,6 +19,20 @@ pub fn summary_json(
     crate::report::json::summary_within(runs, key_reuse, bytes_max)
 }
 
+/// What `check` needs to know besides the run.
+#[derive(Clone, Copy, Debug)]
+pub struct CheckOptions {
+    /// Whether warnings are failures.
+    pub strict: bool,
+    /// Whether the file has a `horizon`, even if that is the default.
+    pub states_horizon: bool,
+}
+
+/// Checks the run of a file.
+pub fn check_file(file: crate::model::Text, run: crate::trace::Trace, options: CheckOptions) -> CheckResult {
+    CheckResult::of_file(file, run, options)
+}
+
 /// Writes one line of `retryscope check --format json` piece by piece, and flushes `out`.
 pub fn write_check_json(checked: &CheckResult, file: &str, out: impl std::io::Write) -> std::io::Result<()> {
     checked.write_json(file, out)

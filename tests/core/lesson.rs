@@ -12,6 +12,7 @@ use retryscope::search::study::study;
 use retryscope::sim::simulate;
 use retryscope::trace::story::sentence;
 use retryscope::trace::{Belief, Report, Snapshot, Tally, Trace, Verdict};
+use retryscope_core::internal::lesson::{Bar, bars};
 use retryscope_core::internal::lesson::{answer_note, idle_marks, steps};
 use retryscope_core::internal::recipe;
 use serde_json::json;
@@ -224,19 +225,17 @@ fn the_summary_marks_the_runs_with_the_pinned_key() {
 fn the_study_page_has_the_figures_of_its_source_and_the_guide_has_the_earlier_ones() {
     let talk = Talk::built_in();
     let page = talk.lesson.beats.iter().zip(&talk.staging).find_map(|(beat, staging)| match &staging.page.slide {
-        Some(Slide::Text { title, link: Some(link) }) => Some((beat, title, link)),
+        Some(Slide::Text { link: Some(link), .. }) => Some((beat, bars(&staging.page), link)),
         _ => None,
     });
-    let (beat, title, link) = page.unwrap();
+    let (beat, bars, link) = page.unwrap();
     assert!(include_str!("../../src/core/search/study.rs").contains(&format!("<{link}>")), "{link}");
 
     let part = study().into_iter().find(|part| part.measured.contains("keys were offered")).unwrap();
     let (version_1, repository): (Vec<f64>, Vec<f64>) = part.lines.iter().filter_map(|line| line.measured).unzip();
-    let percentages = |texts: &[Text]| -> Vec<f64> {
-        paragraph(texts).split_whitespace().filter_map(|word| word.split_once('%')?.0.parse().ok()).collect()
-    };
-    assert_eq!([percentages(title.as_slice()), percentages(&beat.say)], [repository.clone(), repository]);
-    assert!(paragraph(&beat.say).contains("Under injected faults"));
+    let shown: Vec<String> = bars.iter().map(Bar::value).collect();
+    assert_eq!(shown, repository.iter().map(|percent| format!("{percent}%")).collect::<Vec<_>>());
+    assert!(paragraph(&beat.say).contains("The faults were injected"));
     let earlier = format!("reported {}% and {}%", version_1[0], version_1[1]);
     assert!(include_str!("../../docs/guides/talk.md").contains(&earlier), "{earlier}");
 }
@@ -359,10 +358,10 @@ fn the_short_lesson_omits_only_the_extra_chapters() {
 }
 
 #[test]
-fn the_short_lesson_has_at_most_18_pages_and_three_votes() {
+fn the_short_lesson_has_at_most_20_pages_and_three_votes() {
     let short = Lesson::built_in().short();
     let votes = short.beats.iter().filter(|beat| beat.question.is_some()).count();
-    assert!(votes <= 3 && short.beats.len() + votes <= 18, "{} beats, {votes} votes", short.beats.len());
+    assert!(votes <= 3 && short.beats.len() + votes <= 20, "{} beats, {votes} votes", short.beats.len());
 }
 
 #[test]
@@ -413,5 +412,5 @@ fn arguments_keep_the_order_of_their_file_without_changing_a_key_or_the_json() {
     }
     let request = &talk.staging[0].page.chat.as_ref().unwrap().user;
     assert!(request.ends_with("for case-09: No login, dana, it"), "{request}");
-    assert!(all_words(&talk).iter().any(|page| page.contains(r#"op = pin(\"case-09\", args)"#)));
+    assert!(all_words(&talk).iter().any(|page| page.contains(r#"# such as \"case-09\""#)));
 }

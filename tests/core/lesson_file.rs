@@ -195,7 +195,11 @@ fn slides_and_staging_are_checked() {
     };
     let question = &lesson()["chapters"][0]["beats"][1]["question"];
     for (beat, finding) in [
-        (json!({ "screen": "text" }), ": found an empty text page, allowed: at least one of title, say and link"),
+        (
+            json!({ "screen": "text", "bars": vec![json!({ "label": "A", "percent": 1 }); 5] }),
+            ".bars: found 5 bars, allowed: at most 4",
+        ),
+        (json!({ "screen": "text" }), ": found an empty text page, allowed: at least one of title, say, link and bars"),
         (json!({ "screen": "text", "link": " " }), ".link: found no words, allowed: text"),
         (json!({ "screen": "text", "say": vec!["One."; 21] }), ".say: found 21 paragraphs, allowed: at most 20"),
         (

@@ -2,6 +2,7 @@
 
 mod advice;
 mod cases;
+mod caveats;
 mod challenges;
 mod code;
 mod compare;

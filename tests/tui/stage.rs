@@ -3,8 +3,10 @@
 mod entries;
 mod labels;
 mod motion;
+mod names;
 mod properties;
 mod reader;
+mod record;
 mod seeking;
 mod truth;
 

@@ -61,7 +61,7 @@ fn an_outage_is_named_and_each_number_stands_on_its_own_entry() {
     };
     let mut app = finished(r#"{"strategy": "naive-retry", "fault": "outage"}"#);
     press(&mut app, "w");
-    assert!(screen(&app).contains("The service was down when request 1 arrived."), "{}", screen(&app));
+    assert!(screen(&app).contains("The service was unavailable when request 1 arrived."), "{}", screen(&app));
     assert!(numbered(&mut app, "1").starts_with("! unavailable"));
     assert!(numbered(&mut app, "3").starts_with("× failed"));
 

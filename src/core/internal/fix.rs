@@ -13,10 +13,11 @@ mod service;
 use client::ClientChange;
 use service::ServiceChange;
 
+use super::caveat;
 use crate::model::by_name::Preset as _;
-use crate::model::{Scenario, Strategy, Text};
+use crate::model::{Scenario, SimDuration, Strategy, Text, Time};
 use crate::sim::simulate;
-use crate::trace::OutcomeKind;
+use crate::trace::{Event, EventKind, OutcomeKind, Refusal, Trace};
 
 /// Changes after which a run is right, or ends in an honest unknown.
 #[derive(Clone, Debug)]
@@ -81,7 +82,41 @@ fn without(changes: &[Change], unwanted: Change) -> Vec<Change> {
 }
 
 fn corrects(run: &Scenario, changes: &[Change]) -> bool {
-    simulate(&applied(run, changes)).is_ok_and(|run| run.worst() <= OutcomeKind::HonestUnknown)
+    is_at_worst(&applied(run, changes), OutcomeKind::HonestUnknown)
+}
+
+/// A request that is still in flight at the horizon counts too.
+fn is_at_worst(scenario: &Scenario, limit: OutcomeKind) -> bool {
+    simulate(scenario).is_ok_and(|run| {
+        let in_the_end = caveat::late_request(&run).map_or(Some(run.worst()), |late| late.outcome);
+        run.worst() <= limit && in_the_end.is_some_and(|kind| kind <= limit)
+    })
+}
+
+/// Whether the run would be right if the client waited longer, with or without the client's part of `changes`.
+fn patience_is_enough(run: &Scenario, changes: &[Change]) -> bool {
+    let Ok(duration) = simulate(run).map(|run| run.end().since(Time::ZERO)) else { return false };
+    let own: Vec<Change> = changes.iter().copied().filter(|change| matches!(change, Change::Client(_))).collect();
+    let with_timeout = |mut scenario: Scenario, timeout: SimDuration| {
+        let others = scenario.others.iter_mut().filter_map(|other| other.strategy.as_mut());
+        for strategy in std::iter::once(&mut scenario.strategy).chain(others) {
+            strategy.timeout = strategy.timeout.max(timeout);
+        }
+        scenario
+    };
+    let timeouts = [run.strategy.timeout + run.strategy.timeout, duration].map(|timeout| timeout.min(SimDuration::MAX));
+    let mut patient = timeouts
+        .into_iter()
+        .flat_map(|timeout| [with_timeout(run.clone(), timeout), with_timeout(applied(run, &own), timeout)]);
+    patient.any(|scenario| is_at_worst(&scenario, OutcomeKind::Right))
+}
+
+/// Whether a run failed, truthfully, only because the service insists on a key or takes none. That has a fix too.
+pub fn fails_over_key(trace: &Trace) -> bool {
+    let is_about_key = |event: &Event| {
+        matches!(event.what, EventKind::Refused { refusal: Refusal::KeyMissing | Refusal::KeyNotTaken, .. })
+    };
+    trace.worst() == OutcomeKind::HonestFailure && trace.events().iter().any(is_about_key)
 }
 
 fn describe(run: &Scenario, changes: &[Change]) -> RunFix {
@@ -97,7 +132,9 @@ fn describe(run: &Scenario, changes: &[Change]) -> RunFix {
         Change::Service(change) => change.sentence(&run.contract),
     };
     let changes_service = changes.iter().any(|change| matches!(change, Change::Service(_)));
-    let condition = if changes_service {
+    let condition = if changes_service && patience_is_enough(run, changes) {
+        "A longer timeout helps only until a request is slower still."
+    } else if changes_service {
         "The client cannot fix this alone."
     } else if run.contract.stores_keys() {
         "The service must honour the key."

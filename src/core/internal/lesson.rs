@@ -5,8 +5,9 @@ pub use crate::lesson::check::idle_marks;
 pub use crate::lesson::retelling::quiz_about;
 use crate::lesson::retelling::retell;
 use crate::lesson::rewording::Rewording;
-pub use crate::lesson::staging::Step;
-use crate::lesson::{BeatStaging, Code, Listing};
+pub use crate::lesson::staging::{Bar, Step};
+pub use crate::lesson::template::{OwnLesson, full_text_with_drift};
+use crate::lesson::{BeatStaging, Code, Listing, Staging};
 use crate::model::{SimDuration, Task, Text};
 
 /// The numbered steps of a page's code, in order. Generated code has none.
@@ -15,6 +16,11 @@ pub fn steps(code: &Code) -> &[Step] {
         Code::Own(Listing { steps, .. }) => steps,
         Code::Harness | Code::Service => &[],
     }
+}
+
+/// The bar chart of a text slide. Empty if it has none.
+pub fn bars(page: &Staging) -> &[Bar] {
+    &page.bars
 }
 
 /// The presenter note of a beat's answer page, if it has its own.

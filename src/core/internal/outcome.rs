@@ -3,6 +3,7 @@
 //! For example, a run that charged once and reported "failed" has the outcome `FalseFailure`. It is judged `Wrong`,
 //! and a screen says "done, but reported failed".
 
+use super::caveat;
 use crate::trace::{OutcomeKind, Trace, Verdict};
 
 /// How good an outcome is, from best to worst.
@@ -26,10 +27,11 @@ impl Judgement {
     }
 }
 
-/// The worst outcome of any agent. `None` if a recording shows too little to judge the run.
+/// The worst outcome of any agent. `None` if a recording shows too little to judge the run, or if the run has a
+/// [`caveat`].
 pub fn of_run(trace: &Trace) -> Option<OutcomeKind> {
     match trace.incomplete_outcome() {
-        None => Some(trace.worst()),
+        None => caveat::of_run(trace).is_none().then(|| trace.worst()),
         // A duplicate is wrong, whatever the client reported.
         Some(_) => (trace.verdict() == Verdict::Duplicate).then_some(OutcomeKind::LoudDuplicate),
     }

@@ -3,6 +3,7 @@
 use std::sync::LazyLock;
 
 use crate::lesson::{Code, Listing, Talk};
+use crate::model::Text;
 
 /// The recipe in full.
 pub const STEPS: [&str; 4] = [
@@ -30,7 +31,13 @@ pub fn outline() -> &'static Listing {
             Some(Code::Own(listing)) if is_recipe(&listing) => Some(listing),
             _ => None,
         });
-        listing.expect("the built-in lesson has a page for the recipe")
+        let mut listing = listing.expect("the built-in lesson has a page for the recipe");
+        // It is shown for any task, so a blank line replaces the comment with the lesson's example, an amount.
+        if let Some(index) = listing.lines.iter().position(|line| line.trim_start().starts_with('#')) {
+            listing.lines[index] = Text::new("");
+            listing.lines.swap(index, index + 1);
+        }
+        listing
     });
     &OUTLINE
 }

@@ -4,6 +4,7 @@ use serde::Deserialize;
 use strum::Display;
 
 use super::moment::Moment;
+use super::staging::Bar;
 use super::{Chat, Choice, Code, MarkedRun, Pane, Roles, Versus, View, count};
 use crate::model::by_name::present;
 use crate::model::{Scenario, SimDuration, Task, Text};
@@ -80,6 +81,8 @@ pub(super) struct Beat {
     pub(super) link: Option<Text>,
     #[serde(default, deserialize_with = "present")]
     pub(super) roles: Option<Roles>,
+    #[serde(default)]
+    pub(super) bars: Vec<Bar>,
 }
 
 #[derive(Clone, Copy, Default, PartialEq, Eq, Deserialize, Display)]

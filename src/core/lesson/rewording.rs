@@ -38,13 +38,17 @@ pub(crate) struct Rewording {
 impl Rewording {
     /// Varies the task's longest free text. A task without any gets a description.
     pub(crate) fn of(task: &Task, is_payment: bool) -> Self {
-        let noun = task.effect().noun.split_whitespace().next_back().unwrap_or_default();
-        let texts = task.args.map().iter().filter_map(|(name, value)| Some((name, value.as_str()?.trim())));
-        let free_texts = texts.clone().filter(|(name, text)| is_free_text(name, text));
-        if let Some((name, text)) = free_texts.max_by_key(|(_, text)| text.len()) {
-            return Self { name: name.clone(), first: text.to_owned(), retry: reworded(name, text, noun) };
-        }
-        let values = texts.filter(|(_, text)| !text.is_empty());
+        let free_texts = texts(task).filter(|(name, text)| is_free_text(name, text));
+        let Some((name, text)) = free_texts.max_by_key(|(_, text)| text.len()) else {
+            return Self::added(task, is_payment);
+        };
+        Self { name: name.clone(), first: text.to_owned(), retry: reworded(name, text, last_word(&task.effect().noun)) }
+    }
+
+    /// Two wordings of a description that the task lacks.
+    fn added(task: &Task, is_payment: bool) -> Self {
+        let noun = last_word(&task.effect().noun);
+        let values = texts(task).filter(|(name, text)| !text.is_empty() && *name != "currency");
         let (first, retry) = match values.min_by_key(|(name, _)| !ends_with_any(name, &["name", "title"])) {
             _ if is_payment => ("March invoice".to_owned(), "Bill for March".to_owned()),
             Some((_, subject)) => (format!("{subject} {noun}"), format!("{} for {subject}", capital(noun))),
@@ -53,10 +57,35 @@ impl Rewording {
         Self { name: "description".to_owned(), first, retry }
     }
 
+    /// The longest text that an author's `drift` changes. Another customer or currency is no rewording.
+    pub(crate) fn in_drift(task: &Task, drift: &Map<String, Value>) -> Option<Self> {
+        let rewording = |(name, retry): (&String, &Value)| {
+            let first = match task.args.map().get(name) {
+                Some(first) => first.as_str()?.to_owned(),
+                None => Self::added(task, task.args.customer().is_some() && task.args.amount_cents().is_some()).first,
+            };
+            let retry = retry.as_str()?.to_owned();
+            let is_text = !["customer", "currency", "amountCents"].contains(&name.as_str());
+            let is_usable = is_text && first != retry && !first.trim().is_empty() && !retry.trim().is_empty();
+            is_usable.then(|| Self { name: name.clone(), first, retry })
+        };
+        drift.iter().filter_map(rewording).max_by_key(|rewording| rewording.retry.len())
+    }
+
     /// The change to the arguments that sets this one to `text`.
     pub(crate) fn patch(&self, text: &str) -> Map<String, Value> {
         Map::from_iter([(self.name.clone(), Value::from(text))])
     }
+}
+
+/// The arguments that are strings.
+fn texts(task: &Task) -> impl Iterator<Item = (&String, &str)> {
+    task.args.map().iter().filter_map(|(name, value)| Some((name, value.as_str()?.trim())))
+}
+
+/// `order` for `purchase order`.
+pub(super) fn last_word(words: &str) -> &str {
+    words.split_whitespace().next_back().unwrap_or_default()
 }
 
 /// Only an argument's name tells prose from a date, an address or a query, which a model has to repeat exactly.
@@ -77,7 +106,7 @@ fn reworded(name: &str, text: &str, noun: &str) -> String {
             return format!("Hello! {text}");
         }
         let label = if ends_with_any(name, &["subject"]) { "Regarding".to_owned() } else { capital(noun) };
-        as_noun_phrase(text).unwrap_or_else(|| format!("{label}: {text}"))
+        as_noun_phrase(text).or_else(|| with_parts_swapped(text)).unwrap_or_else(|| format!("{label}: {text}"))
     })
 }
 
@@ -95,6 +124,19 @@ fn with_sentences_swapped(text: &str) -> Option<String> {
     are_sentences.then(|| format!("{} {first}.", capital(second)))
 }
 
+/// `Chairs for the Berlin office` becomes `Berlin office: chairs`.
+fn with_parts_swapped(heading: &str) -> Option<String> {
+    let (subject, detail) = [" for ", ", ", " - "].into_iter().find_map(|joint| heading.split_once(joint))?;
+    let detail = detail.strip_prefix("the ").unwrap_or(detail).trim_end_matches('.');
+    let is_reordered = !detail.is_empty() && !subject.is_empty() && !detail.starts_with(subject);
+    is_reordered.then(|| format!("{}: {}", capital(detail), within_sentence(subject)))
+}
+
+/// The text without its capital, unless it may be a name or an acronym.
+fn within_sentence(text: &str) -> String {
+    if text.chars().skip(1).any(char::is_uppercase) { text.to_owned() } else { text.to_lowercase() }
+}
+
 /// `Printer is jammed` becomes `Jammed printer`, and `Invoice for March` becomes `March invoice`.
 fn as_noun_phrase(heading: &str) -> Option<String> {
     let words: Vec<&str> = heading.split_whitespace().collect();
@@ -105,7 +147,6 @@ fn as_noun_phrase(heading: &str) -> Option<String> {
         [noun, "for", purpose] => (noun, &[][..], purpose),
         _ => return None,
     };
-    let is_acronym = noun.chars().skip(1).any(char::is_uppercase);
-    let noun = if is_acronym { noun.to_owned() } else { noun.to_lowercase() };
+    let noun = within_sentence(noun);
     Some([&[&*capital(modifier), &noun], details].concat().join(" "))
 }

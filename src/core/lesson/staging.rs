@@ -16,7 +16,8 @@ pub struct Staging {
     pub focus: Vec<Pane>,
     /// The columns whose contents are replaced by a question mark.
     pub hide: Vec<Pane>,
-    /// The model's words for each attempt, which the Agent column shows above the harness's request.
+    /// The model's words for each attempt, which the Agent column shows above the harness's request. With two or more,
+    /// it also shows the record that a pinned key saves.
     pub model: Vec<Text>,
     /// A second run, shown below the page's own.
     pub versus: Option<Versus>,
@@ -28,6 +29,36 @@ pub struct Staging {
     pub chat: Option<Chat>,
     /// A slide that replaces the run screen.
     pub slide: Option<Slide>,
+    /// The bar chart of a text slide.
+    pub(crate) bars: Vec<Bar>,
+}
+
+/// One bar of a chart.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Bar {
+    /// What it measures.
+    pub label: Text,
+    /// Its value, in thousandths of a percent.
+    #[serde(rename = "percent", deserialize_with = "thousandths")]
+    pub thousandths: u32,
+}
+
+impl Bar {
+    /// Its value in words, such as `0.3%`.
+    pub fn value(&self) -> String {
+        format!("{}%", f64::from(self.thousandths) / 1_000.0)
+    }
+}
+
+#[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "the range is checked")]
+fn thousandths<'de, D: Deserializer<'de>>(deserializer: D) -> Result<u32, D::Error> {
+    let percent = f64::deserialize(deserializer)?;
+    if percent == 0.0 || (0.001..=100.0).contains(&percent) {
+        Ok((percent * 1_000.0).round() as u32)
+    } else {
+        Err(serde::de::Error::custom(format!("found {percent}, allowed: 0, or a number from 0.001 to 100")))
+    }
 }
 
 /// The presentation of a beat's pages.

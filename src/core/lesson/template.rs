@@ -9,9 +9,10 @@ use std::borrow::Cow;
 
 pub(crate) use placeholders::next_id;
 use placeholders::{Filling, Placeholders, placeholders};
-use serde_json::Value;
+use serde_json::{Map, Value};
 
 use super::Finding;
+use super::rewording::Rewording;
 use crate::model::Task;
 use crate::model::json::{Document, Errors};
 use crate::model::text::is_hidden;
@@ -20,7 +21,24 @@ const TEMPLATE: &str = include_str!("../assets/lesson.json");
 
 /// The file of the built-in lesson, with `task` in every run, sentence and question.
 pub fn full_text(task: &Task) -> String {
-    fill(TEMPLATE, &placeholders(task), printable).expect("every placeholder of the built-in lesson has a value")
+    full_text_with_drift(task, &Map::new()).text
+}
+
+/// The built-in lesson about an author's task and rewording.
+#[derive(Clone, Debug)]
+pub struct OwnLesson {
+    /// The lesson file.
+    pub text: String,
+    /// The names of the changed arguments that the lesson does not use.
+    pub unused: Vec<String>,
+}
+
+/// Like [`full_text`], but the model rewords its retry as the `args` of a strategy's `drift` say, if they change a text.
+pub fn full_text_with_drift(task: &Task, drift: &Map<String, Value>) -> OwnLesson {
+    let own = Rewording::in_drift(task, drift);
+    let unused = drift.keys().filter(|name| own.as_ref().is_none_or(|own| own.name != **name)).cloned().collect();
+    let text = fill(TEMPLATE, &placeholders(task, own), printable);
+    OwnLesson { text: text.expect("every placeholder of the built-in lesson has a value"), unused }
 }
 
 /// The text of a lesson file. If the file is the template, or a copy of it, the default task is filled in. Every line
@@ -28,7 +46,11 @@ pub fn full_text(task: &Task) -> String {
 pub(super) fn expanded(text: &str) -> Result<Cow<'_, str>, Errors> {
     const TASK: &str = "{{task}}";
     let is_template = text.contains(TASK) && Document::parse(text)?.read_at::<Value>("task")? == TASK;
-    if is_template { fill(text, &placeholders(&Task::default()), compact).map(Cow::Owned) } else { Ok(text.into()) }
+    if is_template {
+        fill(text, &placeholders(&Task::default(), None), compact).map(Cow::Owned)
+    } else {
+        Ok(text.into())
+    }
 }
 
 /// Replaces each placeholder in one pass, so that braces in a value stay as they are. An object is written by

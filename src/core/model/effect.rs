@@ -10,6 +10,7 @@ use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::Value;
 
 use super::args::{Args, money};
+use super::currency::Currency;
 use super::number::thousands;
 use super::text::{Text, capital, fit};
 use grammar::{article, infinitive, replace_phrases};
@@ -153,7 +154,7 @@ impl Effect {
             [] => args.names().filter(|name| *name != "tool").take(SHOWN_MAX).collect(),
             shows => shows.iter().map(|name| &**name).filter(|name| map.contains_key(*name)).collect(),
         };
-        names.iter().map(|name| Self::part(name, &map[*name])).collect()
+        names.iter().map(|name| Self::part(name, args)).collect()
     }
 
     /// The displayed arguments as a sentence suffix, such as `: acme, $49.00`. Empty if there are none.
@@ -162,7 +163,7 @@ impl Effect {
         if shown.is_empty() { shown } else { format!(": {shown}") }
     }
 
-    /// One argument, sanitised but not truncated.
+    /// One argument, sanitised but not truncated. An amount is in dollars, because its currency is another argument.
     pub fn whole(name: &str, value: &Value) -> String {
         match (name, value) {
             ("amountCents", Value::Number(cents)) => money(cents.as_u64().unwrap_or_default()),
@@ -172,10 +173,11 @@ impl Effect {
     }
 
     /// The start of an argument. Every frame asks for it, so a long argument is not read to its end.
-    fn part(name: &str, value: &Value) -> String {
-        let text = match value {
-            Value::Number(_) => Self::whole(name, value),
-            _ => excerpt::start(value, SHOWN_COLUMNS),
+    fn part(name: &str, args: &Args) -> String {
+        let text = match (&args.map()[name], args.amount_cents()) {
+            (_, Some(amount)) if name == "amountCents" => Currency::of(args).format(amount),
+            (value @ Value::Number(_), _) => Self::whole(name, value),
+            (value, _) => excerpt::start(value, SHOWN_COLUMNS),
         };
         fit(&text, SHOWN_COLUMNS, "...")
     }

@@ -66,7 +66,10 @@ pub fn who(trace: &Trace, event: &Event) -> Actor {
 
 /// Narrates an event. With several agents, it has a prefix such as `[agent 2]`.
 pub fn sentence(trace: &Trace, event: &Event) -> String {
-    let text = plain(trace, event);
+    with_agent(trace, event, plain(trace, event))
+}
+
+fn with_agent(trace: &Trace, event: &Event, text: String) -> String {
     let speaks_of_agent = !matches!(event.what, EventKind::Stood { .. } | EventKind::Ended { .. });
     if trace.agents().len() > 1 && speaks_of_agent { format!("[{}] {text}", event.agent) } else { text }
 }

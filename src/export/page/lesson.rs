@@ -1,6 +1,6 @@
 //! A whole lesson, with a section for each of its pages and for each run of its summaries.
 
-use retryscope_core::internal::lesson::steps;
+use retryscope_core::internal::lesson::{Bar, bars, steps};
 use retryscope_core::internal::recipe;
 use retryscope_screen::internal::{advanced_heading, offers_next_steps};
 
@@ -76,7 +76,7 @@ fn section(app: &mut App, recording: &mut Recording) -> Element {
     let kind = match (lesson.page().kind, app.slide()) {
         (PageKind::Question, _) => "question",
         (PageKind::Answer, _) => "answer",
-        (_, Some(Slide::Text { .. })) => "title",
+        (_, Some(Slide::Text { .. })) if bars(lesson.staging()).is_empty() => "title",
         _ => "plain",
     };
     let section = element("section")
@@ -140,6 +140,9 @@ fn place(lesson: &LessonState) -> String {
 fn figure(app: &App) -> Option<Element> {
     let lesson = app.lesson_state();
     match app.slide() {
+        Some(Slide::Text { title, link }) if !bars(lesson.staging()).is_empty() => {
+            Some(chart(title.as_deref(), bars(lesson.staging()), lesson.narration(), link.as_deref()))
+        }
         Some(Slide::Text { title, link }) => Some(text_slide(title.as_deref(), lesson.narration(), link.as_deref())),
         Some(Slide::Diagram(roles)) => Some(checklist(roles)),
         _ => {
@@ -156,6 +159,26 @@ fn text_slide(title: Option<&str>, sentences: &[Text], link: Option<&str>) -> El
         .children(sentences.iter().map(|sentence| element("p").prose(sentence)))
         .children(link.map(link::paragraph));
     element("div").class("slide").child(words).children(link.and_then(link::qr_code))
+}
+
+fn chart(title: Option<&str>, bars: &[Bar], sentences: &[Text], link: Option<&str>) -> Element {
+    let longest = bars.iter().map(|bar| bar.thousandths).max().unwrap_or(0).max(1);
+    // The page's security policy allows no inline styles, so the lengths are attributes of a drawing.
+    let entry = |bar: &Bar| {
+        let length = element("rect").attribute("width", bar.thousandths).attribute("height", 1);
+        let drawing = element("svg")
+            .attribute("viewBox", format!("0 0 {longest} 1"))
+            .attribute("preserveAspectRatio", "none")
+            .attribute("aria-hidden", "true");
+        let value = element("dd").child(element("b").text(bar.value())).child(drawing.child(length));
+        element("div").child(element("dt").prose(&bar.label)).child(value)
+    };
+    element("div")
+        .class("chart")
+        .children(title.map(|title| element("h3").prose(title)))
+        .child(element("dl").children(bars.iter().map(entry)))
+        .children(sentences.iter().map(|sentence| element("p").prose(sentence)))
+        .children(link.map(link::paragraph))
 }
 
 fn checklist(roles: &Roles) -> Element {

@@ -1,5 +1,7 @@
 //! The summary as a table: the ledger and the reported status for every strategy under every fault.
 
+use retryscope_core::internal::caveat;
+
 use crate::export::markup::{Element, element};
 use crate::model::Fault;
 use crate::trace::{OutcomeKind, Report};
@@ -30,7 +32,9 @@ pub(super) fn table(grid: &Grid, is_marked: impl Fn(Cell) -> bool, link: impl Fn
 /// `× 2 charges, reported: completed`.
 fn outcome(content: Element, grid: &Grid, cell: Cell) -> Element {
     let Some((tally, kind)) = grid.outcome(cell) else { return content.class("other").text("too long") };
+    let has_caveat = grid.run(cell).is_some_and(|run| caveat::of_run(run).is_some());
     let (class, mark) = match kind {
+        _ if has_caveat => ("other", "?"),
         OutcomeKind::Right => ("good", "✓"),
         OutcomeKind::HonestUnknown => ("other", "?"),
         OutcomeKind::HonestFailure | OutcomeKind::FalseFailure => ("other", "!"),

@@ -1,5 +1,6 @@
 //! The output of `retryscope check`: whether each run meets its expectations.
 
+use retryscope_core::internal::caveat;
 use serde::Serialize;
 
 #[expect(deprecated, reason = "keeps the released path")]
@@ -7,7 +8,8 @@ pub use super::deprecated::Checked;
 use super::json::{self, RunJson};
 use super::junit::{Case, Found, suite};
 use super::{fix, shown};
-use crate::model::Text;
+use crate::internal::CheckOptions;
+use crate::model::{Scenario, Text};
 use crate::search::fix::is_wrong;
 use crate::trace::judgement::AgentResult;
 use crate::trace::{OutcomeKind, Trace, record};
@@ -25,7 +27,15 @@ pub struct CheckResult {
 
 impl CheckResult {
     /// Checks a run. With `strict`, warnings are failures.
-    pub fn of(file: Text, mut run: Trace, strict: bool) -> Self {
+    ///
+    /// A request that is still in flight at the horizon fails the check if it would change the verdict. It is only a
+    /// warning if the scenario has an `expect`, or another horizon than the default.
+    pub fn of(file: Text, run: Trace, strict: bool) -> Self {
+        let states_horizon = run.scenario().horizon != Scenario::HORIZON;
+        Self::of_file(file, run, CheckOptions { strict, states_horizon })
+    }
+
+    pub(crate) fn of_file(file: Text, mut run: Trace, CheckOptions { strict, states_horizon }: CheckOptions) -> Self {
         let mut why = Vec::new();
         if !record::is_complete(&run) {
             why.push("the record stops before the end of the run".to_owned());
@@ -33,6 +43,14 @@ impl CheckResult {
         }
         why.extend(run.unmet_expectations());
         let mut warnings = run.all_warnings();
+        if let Some(late) = caveat::late_request(&run) {
+            let problem = late.sentences().join(" ");
+            if states_horizon || run.scenario().expect.is_some() {
+                warnings.push(problem);
+            } else {
+                why.push(problem.trim_end_matches('.').to_owned());
+            }
+        }
         if let Some(observed) = run.observed() {
             // The notes name the option that would settle an unknown verdict.
             if run.unknown_verdict_reason().is_some() {

@@ -13,6 +13,7 @@ use crate::trace::judgement::AgentResult;
 use crate::trace::story::Actor;
 use crate::trace::world::Charge;
 use crate::trace::{Event, OutcomeKind, Trace, Verdict};
+use retryscope_core::internal::caveat;
 
 /// The settings, the events and the result.
 pub fn text(run: &Trace) -> String {
@@ -77,8 +78,16 @@ fn ending(out: &mut impl Write, run: &Trace) -> fmt::Result {
         return writeln!(out, "Verdict: not known.");
     }
     let (each, one) = if run.has_more_tasks() { ("each", "a") } else { ("the", "the") };
+    let altered = caveat::other_arguments(run).map(|id| run.task_of(run.ledger()[id.index()].agent));
+    let is_altered = |id: &Name| altered.is_some_and(|task| task.id == *id);
     for task in &tasks {
         let meaning = match task.verdict() {
+            Verdict::ExactlyOnce if caveat::late_request(run).is_some() => {
+                format!("{each} task took effect once so far")
+            }
+            Verdict::ExactlyOnce if is_altered(task.id) => {
+                format!("{each} task took effect once, but with other arguments")
+            }
             Verdict::ExactlyOnce => format!("{each} task took effect once, as intended"),
             Verdict::Duplicate => {
                 format!("{one} task took effect {} times instead of once", task.charges)

@@ -1,5 +1,7 @@
 //! The text of the Details screen: a run's fault, settings and outcome, each said once.
 
+use retryscope_core::internal::caveat;
+
 use super::key_kind::{is_hashed, is_pinned};
 use super::wording;
 use crate::model::key::intent_key;
@@ -66,6 +68,9 @@ fn sentence(clause: &str) -> String {
 fn outcome(trace: &Trace) -> String {
     if let Some(reason) = trace.incomplete_outcome() {
         return sentence(&reason);
+    }
+    if let Some(caveat) = caveat::of_run(trace) {
+        return caveat.sentences(trace).join(" ");
     }
     let scenario = trace.scenario();
     let ledger = scenario.task.effect().counted_each(&trace.tally().charged_each(scenario));

@@ -103,9 +103,11 @@ pub(super) fn replace_non_ascii(frame: &mut Frame<'_>, appearance: Appearance) {
     if !appearance.ascii {
         return;
     }
-    for (symbol, glyph) in [("\u{d7}", Glyph::Times), ("\u{2026}", Glyph::Ellipsis)] {
+    let glyphs = [("\u{d7}", appearance.glyph(Glyph::Times)), ("\u{2026}", appearance.glyph(Glyph::Ellipsis))];
+    let currencies = [("\u{20ac}", "E"), ("\u{a3}", "L"), ("\u{a5}", "Y")];
+    for (symbol, fallback) in glyphs.into_iter().chain(currencies) {
         let cells = frame.buffer_mut().content.iter_mut().filter(|cell| cell.symbol() == symbol);
-        cells.for_each(|cell| _ = cell.set_symbol(appearance.glyph(glyph)));
+        cells.for_each(|cell| _ = cell.set_symbol(fallback));
     }
 }
 

@@ -2,6 +2,7 @@
 
 mod fix;
 
+use retryscope_core::internal::fix::fails_over_key;
 use retryscope_core::internal::outcome::Judgement;
 
 use super::causes::{Explanation, History, Place};
@@ -97,7 +98,9 @@ impl Why {
 
     fn fix(&self, trace: &Trace) -> Option<fix::Fix> {
         let world = Snapshot::at(trace, self.opened_at);
-        self.wrong?;
+        if self.wrong.is_none() && !(world.ended && fails_over_key(trace)) {
+            return None;
+        }
         fix::find(History { trace, world: &world }, self.duplicate())
     }
 

@@ -1,15 +1,20 @@
 //! Plain terms for outcomes, settings and fault plans, shared by the screens around the lesson.
 
-use retryscope_core::internal::outcome;
+use retryscope_core::internal::{caveat, outcome};
 
 use crate::model::strategy::{KeyPolicy, Verify};
-use crate::model::{AgentId, Contract, Fault, FaultPlan, Scenario};
+use crate::model::{AgentId, Contract, Fault, FaultPlan, Scenario, Strategy};
 use crate::search::Bounds;
 use crate::trace::{Message, OutcomeKind, Trace};
 
 /// What happened to the task, and what the agent reported.
 pub(super) const fn outcome(kind: OutcomeKind) -> &'static str {
     outcome::words(kind).phrase
+}
+
+/// The outcome of a whole run, or its caveat.
+pub(super) fn outcome_of(trace: &Trace) -> &'static str {
+    caveat::of_run(trace).map_or(outcome(trace.worst()), |caveat| caveat.labels()[0])
 }
 
 /// The name of a service. `keyed` is a name for files and options, which the lesson does not teach.
@@ -67,6 +72,17 @@ pub(super) fn short_strategy_name(title: &str) -> String {
         [first, "key", "per", _] | [first, "intent", "key"] => format!("{first} key"),
         _ => title.to_owned(),
     }
+}
+
+/// Each strategy's title and short name. One that would read like an earlier one is called `own pinned key`.
+pub(super) fn strategy_names(strategies: &[Strategy]) -> Vec<[String; 2]> {
+    let mut names: Vec<[String; 2]> = Vec::new();
+    for strategy in strategies {
+        let own = [strategy.title(), short_strategy_name(&strategy.title())];
+        let is_taken = names.iter().flatten().any(|earlier| own.contains(earlier));
+        names.push(if is_taken { own.map(|name| format!("own {name}")) } else { own });
+    }
+    names
 }
 
 /// `the agent`. If there are several, `the invoice-8 agent` or `agent 2`.

@@ -13,10 +13,11 @@ use crate::paint::{SIZE, opened, paint, press, press_in_vain, press_unchecked, s
 #[test]
 fn turning_back_retraces_every_page() {
     // Only the hint and the footer change once a question has been revealed.
-    let differs = |line: &&str| {
-        ["to predict", "Already revealed", "→ next", "← back", "This is the"].iter().any(|part| line.contains(part))
+    let differs = |line: &&str| ["→ next", "← back", "This is the"].iter().any(|part| line.contains(part));
+    let picture = |app: &App| {
+        let shown = screen(app).replace(" Already revealed. Press Home twice to start over.", "");
+        shown.lines().filter(|line| !differs(line)).collect::<Vec<_>>().join("\n")
     };
-    let picture = |app: &App| screen(app).lines().filter(|line| !differs(line)).collect::<Vec<_>>().join("\n");
     let mut app = lesson();
     let mut pictures = vec![picture(&app)];
     while !app.lesson_state().is_at_end() {

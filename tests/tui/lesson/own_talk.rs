@@ -142,13 +142,17 @@ fn the_rewording_of_an_sms_is_visible_and_no_field_is_cut_to_a_stub() {
             for size in [SIZE, (120, 40)].into_iter().filter(|_| is_reworded) {
                 let stage = Stage::of(app, size);
                 let agent = stage.agent();
-                let calls: Vec<&String> = agent.iter().filter(|entry| entry.contains("body: \"")).collect();
-                assert!(agent.concat().contains("model reads \"Error: timed out\""), "{}", stage.screen);
-                // A pinned key resends the first words.
-                assert!(calls.get(2).is_none_or(|resent| *resent == calls[0]), "{}", stage.screen);
-                let [first, retry, ..] = calls[..] else { panic!("{}", stage.screen) };
-                let start = |call: &str| call.trim_start_matches(['≠', ' ']).trim_end_matches(['…', '"']).to_owned();
-                assert!(!first.starts_with(&start(retry)) && !retry.starts_with(&start(first)), "{}", stage.screen);
+                let (errors, others): (Vec<_>, Vec<_>) =
+                    agent.iter().partition(|entry| entry.contains("reads \"Error"));
+                assert_eq!(errors.len(), 1, "{}", stage.screen);
+                let quoted = others.iter().filter_map(|entry| entry.split_once('"')?.1.split(['"', '…']).next());
+                let (first, retry) = match quoted.collect::<Vec<_>>()[..] {
+                    [first, retry] => (first, retry),
+                    // A pinned key resends the words that it saved.
+                    [first, saved, retry, resent] if saved == resent && body.starts_with(saved) => (first, retry),
+                    _ => panic!("{}", stage.screen),
+                };
+                assert!(!first.starts_with(retry) && !retry.starts_with(first), "{}", stage.screen);
                 let entries = [agent.clone(), stage.ledger()].concat();
                 let cut = entries.iter().filter_map(|entry| entry.split_once('…')?.0.split_once(' '));
                 assert!(cut.into_iter().all(|(_, kept)| kept.chars().count() >= 6), "{}", stage.screen);

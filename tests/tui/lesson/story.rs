@@ -278,14 +278,52 @@ fn both_lengths_have_an_api_without_keys_and_end_with_the_recipe_and_the_summary
 }
 
 #[test]
-fn the_page_that_pins_the_key_shows_the_resent_words_under_a_green_banner() {
-    let app = page_where(|lesson| &*lesson.beat().title == "Pin the key");
-    for size in [SIZE, (120, 40)] {
-        let stage = Stage::of(&app, size);
-        let agent = stage.agent();
-        let words: Vec<&str> = agent.iter().filter_map(|entry| Some(entry.split_once("description: ")?.1)).collect();
-        assert_eq!(words, ["\"March invoice\"", "\"Bill for March\"", "\"March invoice\""], "{}", stage.screen);
-        let has_banner = stage.screen.lines().skip(stage.bottom.into()).any(|row| row.contains('█'));
-        assert_eq!(has_banner, size != SIZE, "{}", stage.screen);
+fn the_key_is_saved_on_one_page_and_resent_on_the_next_under_a_green_banner() {
+    let mut app = page_where(|lesson| &*lesson.beat().title == "Pin the key");
+    let resent = ["March invoice", "March invoice", "Bill for March", "March invoice"];
+    for (wordings, is_fixed) in [(&["March invoice"; 2][..], false), (&resent[..], true)] {
+        for size in [SIZE, (120, 40)] {
+            let stage = Stage::of(&app, size);
+            let agent = stage.agent();
+            let calls = agent.iter().filter(|entry| !entry.contains("Error"));
+            let words: Vec<&str> = calls.filter_map(|entry| entry.split('"').nth(1)).collect();
+            assert_eq!(words, wordings, "{}", stage.screen);
+            assert!(agent[0].starts_with("your app supplies") && agent[0].ends_with("invoice-7"), "{}", stage.screen);
+            assert_eq!(stage.screen.contains("not sent"), is_fixed, "{}", stage.screen);
+            let has_banner = stage.screen.lines().skip(stage.bottom.into()).any(|row| row.contains('█'));
+            assert_eq!(has_banner, is_fixed && size != SIZE, "{}", stage.screen);
+        }
+        forward(&mut app);
+    }
+}
+
+#[test]
+fn the_short_lesson_has_20_pages_and_shows_the_pinned_key_under_a_late_request() {
+    let mut app = start(LessonState::built_in_short());
+    assert_eq!(app.lesson_state().progress().1, 20);
+    super::turn_until(&mut app, |lesson| {
+        let run = &lesson.beat().scenario;
+        (&*run.strategy.name, &*run.fault.name) == ("pinned-intent-key", "late-commit")
+    });
+    assert!(!app.lesson_state().is_advanced());
+}
+
+#[test]
+fn the_study_has_two_bars_to_scale_above_its_source() {
+    let app = page_where(|lesson| &*lesson.beat().title == "Keys work");
+    for size in SIZES {
+        let shown = text(&paint(&app, size));
+        let rows: Vec<&str> = shown.lines().collect();
+        let row_of = |part: &str| rows.iter().position(|row| row.contains(part)).unwrap_or_else(|| panic!("{shown}"));
+        let halves = |label: &str| {
+            let bar =
+                rows[row_of(label) + 1..].iter().find_map(|row| row.split_whitespace().next()).unwrap_or_default();
+            2 * bar.matches('█').count() + bar.matches('▌').count()
+        };
+        let [long, short] = ["took no key", "took a key"].map(halves);
+        // To the nearest half of a column.
+        assert!(long > usize::from(size.0) && (230 * short).abs_diff(3 * long) <= 115, "{long} {short}\n{shown}");
+        assert!(row_of("took a key") < row_of("injected") && row_of("injected") < row_of("limbo-bench"), "{shown}");
+        assert!(shown.contains("23%") && shown.contains("0.3%"), "{shown}");
     }
 }

@@ -57,8 +57,8 @@ fn the_ledger_shows_each_decision_and_what_became_of_each_key() {
 
     ch_1 acme $49.00 00:02
     saves key 8daa
-    ! same key, other args 00:33
-    ! same key, other args 00:38
+    ! refused: other args 00:33
+    ! refused: other args 00:38
     ");
 }
 
@@ -177,9 +177,9 @@ fn a_changed_call_gives_the_model_and_the_harness_a_row_each() {
     model retries with a change
     amount: $51.00
     harness sends it key 8daa
-    ! same key, other args
+    ! refused: other args
     attempt 3 key 8daa
-    ! same key, other args
+    ! refused: other args
     × failed
     cannot know the outcome
     "#);

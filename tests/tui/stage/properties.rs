@@ -68,8 +68,8 @@ static VOCABULARY: LazyLock<BTreeSet<String>> = LazyLock::new(|| {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/screen/tui/view/stage");
     let literal = Regex::new(r#""[^"\n]*""#).expect("a pattern");
     let mut vocabulary = BTreeSet::new();
-    for file in ["agent.rs", "arrows.rs", "calls.rs", "effect.rs", "ledger.rs", "messages.rs", "model.rs", "timers.rs"]
-    {
+    let own = ["agent.rs", "arrows.rs", "calls.rs", "effect.rs", "ledger.rs", "messages.rs", "model.rs", "timers.rs"];
+    for file in own.into_iter().chain(["../../../../core/internal/names.rs"]) {
         let source = std::fs::read_to_string(folder.join(file)).expect("a source file");
         vocabulary.extend(literal.find_iter(&source).flat_map(|found| words(found.as_str())).map(str::to_owned));
     }

@@ -5,7 +5,7 @@ use proptest::strategy::Strategy as _;
 use retryscope::model::by_name::Preset as _;
 use retryscope::model::{Contract, Fault, Scenario, Strategy, gallery};
 use retryscope::sim::simulate;
-use retryscope::trace::OutcomeKind;
+use retryscope::trace::{Event, EventKind, OutcomeKind, Refusal};
 use retryscope::tui::view::caption_text;
 use serde_json::{Value, json};
 
@@ -47,7 +47,11 @@ fn follow_in_client(fix: &str, strategy: &mut Value) {
         (says("Send no key"), "/key", json!("none")),
         (says("Send once"), "/maxAttempts", json!(1)),
         (says("Send once") || says("After the last attempt, report unknown"), "/onExhausted", json!("escalate")),
-        (says("Stop if refused") && strategy["onRefused"] == "retry", "/onRefused", json!("fail")),
+        (
+            says("Stop if the key or the arguments are refused") && strategy["onRefused"] == "retry",
+            "/onRefused",
+            json!("fail"),
+        ),
         (says("Report a refusal") && strategy["onRefused"] == "completed", "/onRefused", json!("fail")),
         (
             says("If the lookup fails") && strategy["verify"] == "by-key" && guesses(&strategy["onUnverified"]),
@@ -95,13 +99,19 @@ fn followed(scenario: &Scenario, fix: &str) -> (Vec<Strategy>, Contract) {
     (strategies.collect(), serde_json::from_value(contract).expect("a contract"))
 }
 
-/// Returns whether the run is wrong, and so has a fix.
+/// Returns whether the run has a fix.
 fn assert_fix_is_true(scenario: &Scenario) -> bool {
     let mut app = at_end(scenario);
     let is_wrong = !app.trace().worst().is_honest();
     press_unchecked(&mut app, "w");
     let fix = app.analysis.why.as_ref().expect("an explanation").said.clone();
-    assert_eq!(fix.is_some(), is_wrong, "{}", screen(&app));
+    // A failure is honest but needless if the service only wants a key, or wants none.
+    let is_about_key = |event: &Event| {
+        matches!(event.what, EventKind::Refused { refusal: Refusal::KeyMissing | Refusal::KeyNotTaken, .. })
+    };
+    let is_needless =
+        app.trace().worst() == OutcomeKind::HonestFailure && app.trace().events().iter().any(is_about_key);
+    assert_eq!(fix.is_some(), is_wrong || is_needless, "{}", screen(&app));
     let Some(fix) = fix else { return false };
     let shown = words(&text(&paint(&app, (80, 24))));
     assert!(fix.lines().take(2).all(|line| shown.contains(line)), "{fix}\n{}", screen(&app));
@@ -161,9 +171,9 @@ fn an_agent_that_has_a_key_is_not_told_to_pin_one() {
 }
 
 #[test]
-fn a_refused_copy_is_not_mistaken_for_its_request() {
+fn a_copy_that_gets_a_conflict_is_not_mistaken_for_its_request() {
     let mut app = at_end(&case("25"));
     press(&mut app, "w Enter End");
     let caption = caption_text(&app).1;
-    assert!(caption.contains("refused request 1 (copy"), "{caption}");
+    assert!(caption.contains("Request 1 (copy) got a conflict"), "{caption}");
 }

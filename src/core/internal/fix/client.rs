@@ -194,7 +194,7 @@ impl ClientChange {
             Self::DropLookupByKey => "Drop the lookup by key.",
             Self::StopGuessing { guess, instead } => return stop_guessing(run, guess, instead),
             Self::EscalateFailedLookup => "If the lookup fails, report unknown.",
-            Self::StopIfRefused => "Stop if refused.",
+            Self::StopIfRefused => "Stop if the key or the arguments are refused.",
             Self::ReportRefusal => "Report a refusal as \"failed\".",
             Self::EscalateAtEnd => "After the last attempt, report unknown.",
         }

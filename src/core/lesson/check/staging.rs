@@ -11,6 +11,7 @@ const CODE_LINES_MAX: usize = 200;
 /// A step's number is one digit.
 const STEPS_MAX: usize = 9;
 const TEXT_PARAGRAPHS_MAX: usize = 20;
+const BARS_MAX: usize = 4;
 
 impl Resolver {
     pub(super) fn staging(&mut self, path: &str, chapter: &ChapterOutline, beat: &Beat) -> BeatStaging {
@@ -50,6 +51,7 @@ impl Resolver {
             code: beat.code.clone(),
             chat: beat.chat.clone(),
             slide: self.slide(path, beat),
+            bars: beat.bars.clone(),
         };
         let answer = beat.question.as_ref().map_or_else(Staging::default, |question| {
             let reveal = &question.reveal;
@@ -100,6 +102,7 @@ impl Resolver {
             ("question", beat.question.is_some() && beat.screen.is_slide(), "run"),
             ("code", beat.code.is_some() && !is_run && !is_on(ScreenName::Code), "run or code"),
             ("title", beat.title.is_some() && !is_on(ScreenName::Text), "text"),
+            ("bars", !beat.bars.is_empty() && !is_on(ScreenName::Text), "text"),
             ("link", beat.link.is_some() && !is_run && !is_on(ScreenName::Text), "run or text"),
             ("roles", beat.roles.is_some() && !is_on(ScreenName::Diagram), "diagram"),
         ] {
@@ -138,8 +141,15 @@ impl Resolver {
 
     fn check_text_page(&mut self, path: &str, beat: &Beat) {
         let paragraphs = beat.say.as_deref().unwrap_or_default();
-        if beat.title.is_none() && beat.link.is_none() && paragraphs.is_empty() {
-            self.error(path, "found an empty text page, allowed: at least one of title, say and link");
+        if beat.title.is_none() && beat.link.is_none() && paragraphs.is_empty() && beat.bars.is_empty() {
+            self.error(path, "found an empty text page, allowed: at least one of title, say, link and bars");
+        }
+        if beat.bars.len() > BARS_MAX {
+            return self
+                .error(format!("{path}.bars"), format!("found {} bars, allowed: at most {BARS_MAX}", beat.bars.len()));
+        }
+        for (n, bar) in beat.bars.iter().enumerate() {
+            self.check_text(format!("{path}.bars[{n}].label"), &bar.label, limits::OPTION);
         }
         if paragraphs.len() > TEXT_PARAGRAPHS_MAX {
             let message = format!("found {} paragraphs, allowed: at most {TEXT_PARAGRAPHS_MAX}", paragraphs.len());
@@ -155,7 +165,8 @@ impl Resolver {
         }
         let texts = beat.title.iter().chain(paragraphs).chain(&beat.link);
         let limit = limits::TEXT_PAGE;
-        let rows: usize = texts.map(|text| limit.rows_of(text)).sum();
+        // A bar has a row for its label.
+        let rows = texts.map(|text| limit.rows_of(text)).sum::<usize>() + 2 * beat.bars.len();
         if rows > limit.rows {
             let message = format!("{rows} lines of {} columns, but only {} fit", limit.columns, limit.rows);
             self.warnings.push(Finding::at_path(path, format!("{message}; it may be truncated")));

@@ -5,10 +5,10 @@ use serde::{Serialize, Serializer};
 use serde_json::{Map, Value};
 
 use crate::internal::recipe;
-use crate::lesson::rewording::Rewording;
+use crate::lesson::rewording::{Rewording, last_word};
 use crate::model::task::{Args, Name};
 use crate::model::text::{capital, fit, width};
-use crate::model::{Effect, Task, Text};
+use crate::model::{Task, Text};
 
 /// The width of the arguments in a sentence.
 const SENTENCE_COLUMNS: usize = 56;
@@ -16,13 +16,13 @@ const SENTENCE_COLUMNS: usize = 56;
 const REQUEST_COLUMNS: usize = 88;
 /// The width of the model's words in the widest Agent column.
 const WORDING_COLUMNS: usize = 44;
-/// The width of a quotation or an ID in a sentence.
-const QUOTE_COLUMNS: usize = 24;
+/// The width of an ID in a sentence.
+const ID_COLUMNS: usize = 24;
 /// The width to which the name of a customer or an argument is cut.
 const VALUE_MIN: usize = 16;
-
-/// What the model sends if it changes an argument that matters, and that is no number.
-const OTHER_VALUE: &str = "another value";
+/// The width of a noun or a verb in a sentence, and of an argument's name in the title of a chapter.
+const WORD_COLUMNS: usize = 14;
+const FIELD_COLUMNS: usize = 13;
 
 /// What a placeholder stands for.
 #[derive(Serialize)]
@@ -55,12 +55,26 @@ fn task_as_written<S: Serializer>(task: &Task, serializer: S) -> Result<S::Ok, S
 
 pub(super) type Placeholders = Vec<(&'static str, Filling)>;
 
-pub(super) fn placeholders(task: &Task) -> Placeholders {
+/// Without a rewording of the author's `own`, the task gets a generated one.
+pub(super) fn placeholders(task: &Task, own: Option<Rewording>) -> Placeholders {
     let steps = ["step 1", "step 2", "step 3", "step 4"].into_iter().zip(recipe::STEPS.map(words)).collect();
-    [vocabulary(task), story(task), rewording(task), operations(task), material_change(task), steps]
-        .into_iter()
-        .flatten()
-        .collect()
+    let varied = &own.unwrap_or_else(|| Rewording::of(task, payer(task).is_some()));
+    [
+        vocabulary(task),
+        story(task),
+        rewording(task, varied),
+        operations(task, varied),
+        material_change(task, varied),
+        steps,
+    ]
+    .into_iter()
+    .flatten()
+    .collect()
+}
+
+/// A word of the task's vocabulary, short enough for every sentence: `shipping label request` becomes `request`.
+fn brief(words: &str) -> String {
+    fit(if width(words) <= WORD_COLUMNS { words } else { last_word(words) }, WORD_COLUMNS, "…")
 }
 
 /// A user's text as part of a sentence, in which backticks would start or end highlighting.
@@ -74,10 +88,10 @@ fn vocabulary(task: &Task) -> Placeholders {
         ("task", Filling::Task(Task { id: operation_id(task), ..task.clone() })),
         ("earlier entry", Filling::Args(task.args.clone())),
         ("call", words(&tool_call(task))),
-        ("noun", words(&effect.noun)),
-        ("nouns", words(&effect.plural)),
+        ("noun", words(&brief(&effect.noun))),
+        ("nouns", words(&brief(&effect.plural))),
         ("a noun", words(&effect.one())),
-        ("made", words(effect.made())),
+        ("made", words(&brief(effect.made()))),
         ("Done", words(&capital(&effect.done))),
         ("id 1", words(&effect.id(1))),
     ]
@@ -86,7 +100,7 @@ fn vocabulary(task: &Task) -> Placeholders {
 /// The phrases that a payment has its own words for.
 fn story(task: &Task) -> Placeholders {
     let effect = task.effect();
-    let Effect { noun, plural, .. } = effect;
+    let [noun, plural, made] = [&*effect.noun, &*effect.plural, effect.made()].map(brief);
     let shown = effect.shown(&task.args);
     let id = short_id(&operation_id(task));
     let phrases = if let Some(customer) = payer(task) {
@@ -102,8 +116,8 @@ fn story(task: &Task) -> Placeholders {
         let room = REQUEST_COLUMNS.saturating_sub(width(&request) + 2).max(VALUE_MIN);
         [
             if shown.is_empty() { request + "." } else { format!("{request}: {}", listed(&shown, room)) },
-            format!("Done! The {noun} was {}.", effect.made()),
-            format!("{} {}", capital(plural), effect.made()),
+            format!("Done! The {noun} was {made}."),
+            format!("{} {made}", capital(&plural)),
             format!("there are two {plural}"),
         ]
     };
@@ -129,25 +143,23 @@ fn tool_call(task: &Task) -> String {
 }
 
 /// The task in two wordings, for the pages on which the model retries.
-fn rewording(task: &Task) -> Placeholders {
-    let rewording = Rewording::of(task, payer(task).is_some());
+fn rewording(task: &Task, rewording: &Rewording) -> Placeholders {
     let patch = |text: &str| Args::new(rewording.patch(text)).expect("free text is neither customer nor amount");
     let name = fit(&rewording.name, VALUE_MIN, "…");
     let quoted = |text: &str, columns| format!("\"{}\"", fit(text.trim(), columns, "…"));
     let argument = |text: &str| words(&format!("{name}: {}", quoted(text, WORDING_COLUMNS)));
     vec![
-        ("task with free text", Filling::Task(Task { id: operation_id(task), ..with_free_text(task) })),
+        ("task with free text", Filling::Task(Task { id: operation_id(task), ..with_free_text(task, rewording) })),
         ("reworded args", Filling::Args(patch(&rewording.retry))),
         ("reworded field", words(&name)),
         ("first argument", argument(&rewording.first)),
         ("reworded argument", argument(&rewording.retry)),
-        ("reworded words", words(&quoted(&rewording.retry, QUOTE_COLUMNS))),
+        ("reworded words", words(&quoted(&rewording.retry, WORDING_COLUMNS))),
     ]
 }
 
 /// The task with the argument that the model rewords, which it may have lacked.
-fn with_free_text(task: &Task) -> Task {
-    let rewording = Rewording::of(task, payer(task).is_some());
+fn with_free_text(task: &Task, rewording: &Rewording) -> Task {
     let args = task.args.patched(&rewording.patch(&rewording.first)).expect("free text is neither customer nor amount");
     Task { args, ..task.clone() }
 }
@@ -158,49 +170,79 @@ fn operation_id(task: &Task) -> Name {
 }
 
 fn short_id(id: &Name) -> String {
-    fit(id, QUOTE_COLUMNS, "…")
+    fit(id, ID_COLUMNS, "…")
 }
 
-/// The ID of the operation after this one: `invoice-8` after `invoice-7`, and `renewal-2` after `renewal`.
-pub(crate) fn next_id(id: &Name) -> Name {
-    let stem = id.trim_end_matches(|c: char| c.is_ascii_digit());
-    let digits = &id[stem.len()..];
-    let next = match digits.parse::<u32>() {
+/// The name after this one: `invoice-8` after `invoice-7`, and `renewal-2` after `renewal`.
+fn successor(name: &str) -> String {
+    let stem = name.trim_end_matches(|c: char| c.is_ascii_digit());
+    let digits = &name[stem.len()..];
+    match digits.parse::<u32>() {
         Ok(number) => format!("{stem}{:01$}", u64::from(number) + 1, digits.len()),
-        Err(_) => format!("{id}-2"),
-    };
-    Name::new(&next).or_else(|_| Name::new("next-operation")).expect("a short name")
+        Err(_) => format!("{name}-2"),
+    }
+}
+
+pub(crate) fn next_id(id: &Name) -> Name {
+    Name::new(&successor(id)).or_else(|_| Name::new("next-operation")).expect("a short name")
 }
 
 /// The task under its operation ID, and a second operation with the same arguments.
-fn operations(task: &Task) -> Placeholders {
+fn operations(task: &Task, rewording: &Rewording) -> Placeholders {
     let first = operation_id(task);
     let second = next_id(&first);
     vec![
         ("job", words(if *task == Task::default() { "invoice" } else { "operation" })),
         ("operation ID", words(&short_id(&first))),
         ("second ID", words(&short_id(&second))),
-        ("operation", Filling::Task(Task { id: first, ..with_free_text(task) })),
-        ("second operation", Filling::Task(Task { id: second, ..with_free_text(task) })),
+        ("operation", Filling::Task(Task { id: first, ..with_free_text(task, rewording) })),
+        ("second operation", Filling::Task(Task { id: second, ..with_free_text(task, rewording) })),
     ]
 }
 
 /// The task with another value for an argument that matters, such as the amount.
-fn material_change(task: &Task) -> Placeholders {
-    let (field, name, value) = if let Some(cents) = task.args.amount_cents() {
+fn material_change(task: &Task, rewording: &Rewording) -> Placeholders {
+    let (name, value) = changed_argument(task, &rewording.name);
+    let field = if name == "amountCents" { "amount".to_owned() } else { field_in_words(name) };
+    let fields = if payer(task).is_some() { format!("{field} or customer") } else { field.clone() };
+    let change = Map::from_iter([(name.to_owned(), value)]);
+    let change = Args::new(change).expect("a customer stays a string, and an amount in range");
+    vec![
+        ("material field", words(&field)),
+        ("material fields", words(&fields)),
+        ("changed args", Filling::Args(change)),
+    ]
+}
+
+/// The amount, or else a number, or else the first argument that the model does not reword, with a plausible new value.
+fn changed_argument<'a>(task: &'a Task, reworded: &str) -> (&'a str, Value) {
+    if let Some(cents) = task.args.amount_cents() {
         let other = if cents + 5_000 <= Args::AMOUNT_MAX { cents + 5_000 } else { cents - 5_000 };
-        ("amount".to_owned(), "amountCents".to_owned(), Value::from(other))
-    } else {
-        let reworded = Rewording::of(task, false).name;
-        let name = task.args.names().find(|name| *name != reworded).unwrap_or("target");
-        let other = match task.args.map().get(name) {
-            Some(Value::Number(number)) => Value::from(if number.as_u64() == Some(1) { 2 } else { 1 }),
-            Some(Value::Bool(value)) => Value::from(!value),
-            Some(value) if value == OTHER_VALUE => Value::from("a third value"),
-            _ => Value::from(OTHER_VALUE),
-        };
-        (fit(&task.effect().noun, VALUE_MIN, "…"), name.to_owned(), other)
+        return ("amountCents", other.into());
+    }
+    let args = task.args.map();
+    let names = task.args.names().filter(|name| *name != reworded);
+    let name = names.min_by_key(|name| !args[*name].is_number()).unwrap_or("target");
+    let other = match args.get(name) {
+        Some(Value::Number(number)) => number.as_u64().and_then(|n| n.checked_mul(2)).map_or(1, |n| n.max(1)).into(),
+        Some(Value::Bool(value)) => (!value).into(),
+        Some(Value::String(text)) => match text.split_once('@') {
+            Some((user, domain)) => format!("{}@{domain}", successor(user)).into(),
+            None => successor(text).into(),
+        },
+        Some(Value::Array(items)) if !items.is_empty() => items[1..].into(),
+        _ => "other".into(),
     };
-    let change = Args::new(Map::from_iter([(name, value)])).expect("a customer stays a string, and an amount in range");
-    vec![("material field", words(&field)), ("changed args", Filling::Args(change))]
+    (name, other)
+}
+
+/// An argument's name as a noun: `unit price` for `unitPrice`.
+fn field_in_words(name: &str) -> String {
+    let spaced = |c: char| if c.is_uppercase() { format!(" {}", c.to_lowercase()) } else { c.to_string() };
+    let words: String = name.replace(['_', '-'], " ").chars().map(spaced).collect();
+    match words.trim() {
+        "to" | "cc" => "recipient".to_owned(),
+        words if (3..=FIELD_COLUMNS).contains(&width(words)) && !words.contains("  ") => words.to_owned(),
+        _ => "content".to_owned(),
+    }
 }

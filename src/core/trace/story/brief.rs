@@ -1,7 +1,9 @@
 //! Short narration: a few words for an event, and a headline for an instant.
 
-use super::sentence;
+use super::{sentence, with_agent};
+use crate::internal::names::{self, NO_CONNECTION, REFUSED};
 use crate::model::Time;
+use crate::model::text::capital;
 use crate::trace::{Delivery, Event, EventKind, Message, Payload, Response, Trace};
 
 /// A short predicate to follow a run's name, as in `naive retry times out`.
@@ -84,13 +86,36 @@ const fn weight(event: &Event) -> u8 {
     }
 }
 
+/// The sentence for an event that [`sentence`] calls "refused", although the screens have another name for it. That
+/// wording is part of the JSON output, and so it stays.
+fn with_screen_names(trace: &Trace, event: &Event) -> Option<String> {
+    let message = trace.message(event.what.message()?);
+    let label = trace.message_label(message.answers().unwrap_or(message.id));
+    let text = match (event.what, message.payload) {
+        (EventKind::Refused { refusal, .. }, _) if names::of_refusal(refusal).long != REFUSED.long => {
+            format!("The service answers {label} with \"{}\": {refusal}.", names::of_refusal(refusal).long)
+        }
+        (EventKind::Arrived(_), Payload::Response { answer: Response::Refused(refusal), .. })
+            if names::of_refusal(refusal).long != REFUSED.long =>
+        {
+            format!("The agent learns that {}.", names::refusal_clause(refusal, &label))
+        }
+        (
+            EventKind::Sent(_) | EventKind::Arrived(_),
+            Payload::Response { answer: Response::Broken { refused: true }, .. },
+        ) => format!("{} gets {}.", capital(&label), NO_CONNECTION.long),
+        _ => return None,
+    };
+    Some(with_agent(trace, event, text))
+}
+
 /// Narrates the most important event at an instant.
 pub fn headline(trace: &Trace, at: Time) -> String {
     let fresh = trace.events_at(at);
     let Some(main_event) = fresh.iter().max_by_key(|event| weight(event)) else {
         return "Nothing new happens.".to_owned();
     };
-    let mut text = sentence(trace, main_event);
+    let mut text = with_screen_names(trace, main_event).unwrap_or_else(|| sentence(trace, main_event));
     // A lost response belongs with the charge that it would have confirmed.
     let lost =
         fresh.iter().find(|event| matches!(event.what, EventKind::Sent(Message { delivery: Delivery::Lost, .. })));

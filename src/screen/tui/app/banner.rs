@@ -71,6 +71,10 @@ impl App {
             PageKind::Question | PageKind::Answer => now,
             // The page's words already state what its own moment shows.
             PageKind::Text if !is_ledger_hidden && is_due(self.page_time()) => now,
+            // A page that stops before the model's retry has the same rows as the next, which shows it.
+            PageKind::Text if lesson.staging().model.len() > 1 && self.page_time() < self.trace().end() => {
+                Banner::Reserved
+            }
             PageKind::Text | PageKind::Results => Banner::Absent,
         }
     }

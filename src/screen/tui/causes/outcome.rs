@@ -1,5 +1,7 @@
 //! Why a run without a duplicate ended as it did.
 
+use retryscope_core::internal::caveat;
+
 use super::{CAUSES_MAX, Cause, Explanation, History, Place};
 use crate::model::text::capital;
 use crate::model::{AgentId, Time};
@@ -23,6 +25,10 @@ impl<'a> History<'a> {
         let Some((agent, kind)) = worst.filter(|_| self.world.ended) else {
             return Explanation::of("Nothing is wrong with the ledger so far.".to_owned());
         };
+        if let Some(caveat) = caveat::of_run(trace) {
+            let [headline, detail] = caveat.sentences(trace);
+            return Explanation { headline, detail, causes: Vec::new() };
+        }
         let mut requests = Vec::from_iter(self.first_request(agent, kind));
         requests.extend(self.last_request(agent).filter(|last| requests.iter().all(|first| first.id != last.id)));
         let mut causes: Vec<Cause> =

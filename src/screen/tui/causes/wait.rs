@@ -1,8 +1,10 @@
 //! Why a request brought its agent no success.
 
+use retryscope_core::internal::names::{NO_CONNECTION, RESET, UNAVAILABLE, refusal_clause};
+
 use super::{Cause, History, Place};
 use crate::model::Time;
-use crate::trace::{Event, EventKind, Message, Payload, Refusal, Response};
+use crate::trace::{Event, EventKind, Message, Payload, Response};
 use crate::tui::wording::{agent_name, message_name};
 
 /// What stood between a request and a successful response.
@@ -69,10 +71,12 @@ impl<'a> History<'a> {
             Response::Error { replayed: true } => format!("the service replayed a stored error for {name}"),
             Response::Error { .. } if committed => format!("the service ran {name} but returned an error"),
             Response::Error { .. } => format!("the service returned an error for {name}"),
-            Response::Broken { refused: true } => format!("the connection for {name} was refused"),
-            Response::Broken { refused: false } => format!("the connection for {name} was reset"),
-            Response::Refused(_) if self.met_outage(to) => format!("the service was down when {name} arrived"),
-            Response::Refused(refusal) => format!("the service refused {name}{}", reason(refusal)),
+            Response::Broken { refused: true } => format!("{name} got {}", NO_CONNECTION.long),
+            Response::Broken { refused: false } => format!("the connection for {name} was {}", RESET.long),
+            Response::Refused(_) if self.met_outage(to) => {
+                format!("the service was {} when {name} arrived", UNAVAILABLE.long)
+            }
+            Response::Refused(refusal) => refusal_clause(refusal, &name),
         };
         // A recording may show only the response, and not what the service did.
         let is_in_ledger =
@@ -125,19 +129,5 @@ impl<'a> History<'a> {
             Some(_) => format!("{name} was delayed"),
         };
         Some((message.sent_at, Place::Arrow(message.id), clause))
-    }
-}
-
-/// The words that complete "the service refused request 1".
-const fn reason(refusal: Refusal) -> &'static str {
-    match refusal {
-        Refusal::KeyReused => " for reusing a key with other arguments",
-        Refusal::KeyMissing => " for having no key",
-        Refusal::KeyNotTaken => " for having a key",
-        Refusal::InProgress => " while the key was still in use",
-        Refusal::AlreadyUsed => " for a key that was already used",
-        Refusal::Unavailable => " while it was unavailable",
-        Refusal::RateLimited { .. } => " under its rate limit",
-        Refusal::Status { .. } => "",
     }
 }

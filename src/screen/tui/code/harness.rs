@@ -1,5 +1,9 @@
 //! A strategy as pseudocode, generated from its data, and the line that is executing at a given time.
 
+use retryscope_core::internal::names::{
+    CONFLICT, Names, RATE_LIMITED, REFUSED, RESET, SERVER_ERROR, SUCCESS, UNAVAILABLE,
+};
+
 use super::Statement;
 use crate::model::strategy::{KeyPolicy, OnExhausted, Reaction, SuccessCache, Verify};
 use crate::model::text::fit;
@@ -27,6 +31,9 @@ pub(super) enum Step {
     Exhausted,
 }
 
+/// The most columns of a condition that has the long names of its responses.
+const CONDITION_COLUMNS: usize = 32;
+const TIMEOUT: Names = Names { explained: &[], long: "timeout", short: "timeout" };
 /// The most columns of an operation ID in the code.
 const ID_COLUMNS: usize = 24;
 
@@ -54,9 +61,8 @@ pub(super) fn listing(strategy: &Strategy, scenario: &Scenario) -> Vec<Statement
     }
     add(Step::Call, &call(strategy));
     for reaction in [Reaction::Completed, Reaction::Fail, Reaction::Escalate] {
-        let conditions = conditions(strategy, reaction);
-        if !conditions.is_empty() {
-            add(step_of(reaction), &format!("if {}: {}", conditions.join(" or "), statement(reaction)));
+        if let Some(condition) = condition(strategy, reaction) {
+            add(step_of(reaction), &format!("if {condition}: {}", statement(reaction)));
         }
     }
     add(Step::Backoff, &sleep(strategy));
@@ -106,14 +112,24 @@ fn call(strategy: &Strategy) -> String {
 }
 
 fn sleep(strategy: &Strategy) -> String {
-    let mut arguments = vec![strategy.backoff.human().replace(' ', "")];
+    let mut arguments = vec![strategy.backoff.human()];
     if strategy.verify != Verify::None && strategy.verify_after > SimDuration::ZERO {
         arguments.push(format!("until {} after the call", strategy.verify_after.human()));
     }
     if strategy.verify != Verify::None && strategy.verify_knows_lag {
         arguments.push("plus read lag".to_owned());
     }
-    format!("sleep({})", arguments.join(", "))
+    format!("sleep({})", with_joined_units(&arguments.join(", ")))
+}
+
+/// Writes durations as code does: `up to 30 s` becomes `up to 30s`.
+fn with_joined_units(text: &str) -> String {
+    let mut joined = String::new();
+    for word in text.split(' ') {
+        let is_unit = ["ms", "s", "min", "h"].contains(&word.trim_end_matches(','));
+        joined.extend([if is_unit || joined.is_empty() { "" } else { " " }, word]);
+    }
+    joined
 }
 
 const fn lookup_query(verify: Verify) -> Option<&'static str> {
@@ -126,17 +142,21 @@ const fn lookup_query(verify: Verify) -> Option<&'static str> {
 }
 
 /// The results of a call that lead to `reaction`.
-fn conditions(strategy: &Strategy, reaction: Reaction) -> Vec<&'static str> {
+fn condition(strategy: &Strategy, reaction: Reaction) -> Option<String> {
     let rules = [
-        ("success", Reaction::Completed),
-        ("refused", strategy.on_refused),
-        ("timeout", strategy.on_timeout),
-        ("500", strategy.on_server_error),
-        ("reset", strategy.on_reset),
-        ("409", strategy.on_conflict),
-        ("429/503", strategy.on_unavailable),
+        (SUCCESS, Reaction::Completed),
+        (REFUSED, strategy.on_refused),
+        (TIMEOUT, strategy.on_timeout),
+        (SERVER_ERROR, strategy.on_server_error),
+        (RESET, strategy.on_reset),
+        (CONFLICT, strategy.on_conflict),
+        (UNAVAILABLE, strategy.on_unavailable),
+        (RATE_LIMITED, strategy.on_unavailable),
     ];
-    rules.into_iter().filter(|(_, rule)| *rule == reaction).map(|(condition, _)| condition).collect()
+    let results = rules.into_iter().filter(|(_, rule)| *rule == reaction).map(|(names, _)| (names.long, names.short));
+    let (long, short): (Vec<_>, Vec<_>) = results.unzip();
+    let condition = long.join(" or ");
+    (!long.is_empty()).then(|| if condition.len() <= CONDITION_COLUMNS { condition } else { short.join(" or ") })
 }
 
 const fn statement(reaction: Reaction) -> &'static str {
@@ -158,15 +178,27 @@ const fn step_of(reaction: Reaction) -> Step {
     }
 }
 
-/// The line that the first agent is executing, or returned from. `None` while it is not running.
+/// The line that the first agent is executing, or returned from. `None` while it is not running. If the cache has
+/// swallowed another agent's operation since, it is that line.
 pub(super) fn current_step(trace: &Trace, world: &Snapshot<'_>) -> Option<Step> {
     match world.doing_of(AgentId::default()) {
         Activity::Nothing | Activity::Down { .. } => None,
         Activity::Attempting(_) => Some(Step::Call),
         Activity::Pausing { .. } => Some(Step::Backoff),
         Activity::LookingUp(_) => Some(Step::Verify),
+        Activity::Reported if has_skipped_an_operation(trace, world) => Some(Step::Cache),
         Activity::Reported => return_step(trace, world),
     }
+}
+
+/// Whether an agent with this code has reported a cached success for an operation that never took effect.
+pub(super) fn has_skipped_an_operation(trace: &Trace, world: &Snapshot<'_>) -> bool {
+    let is_skipped = |agent: AgentId| {
+        let mut at_report = world.report_of(agent).into_iter().flat_map(|(at, _)| trace.events_at(at));
+        world.charged_for(agent) == 0
+            && at_report.any(|event| event.agent == agent && event.what == EventKind::Remembered)
+    };
+    trace.agents().any(|agent| is_skipped(agent) && *trace.strategy_of(agent) == trace.scenario().strategy)
 }
 
 fn return_step(trace: &Trace, world: &Snapshot<'_>) -> Option<Step> {

@@ -2,7 +2,7 @@
 
 use std::sync::LazyLock;
 
-use retryscope_core::internal::lesson::{answer_note, steps};
+use retryscope_core::internal::lesson::{answer_note, bars, steps};
 
 use super::{LessonState, Page, PageKind};
 use crate::lesson::{Code, Slide, Staging, View};
@@ -55,7 +55,8 @@ impl LessonState {
         texts.extend(staging.code.iter().flat_map(steps).map(|step| step.text.clone()));
         match (&staging.slide, &staging.code) {
             (Some(Slide::Text { title, link }), _) => {
-                texts.splice(..0, title.clone());
+                let values = bars(staging).iter().map(|bar| Text::new(&format!("{}: {}.", bar.label, bar.value())));
+                texts.splice(..0, title.clone().into_iter().chain(values));
                 texts.extend(link.clone());
             }
             (Some(Slide::Diagram(roles)), _) => {

@@ -2,7 +2,7 @@
 
 use super::Scene;
 use super::lines::{self, sentences, time_left, wrap};
-use super::outcome::outcome_style;
+use super::outcome::{WITH_CAVEAT, outcome_style};
 use super::stage::key_name;
 use crate::model::text::capital;
 use crate::model::{AgentId, Time};
@@ -30,7 +30,8 @@ pub(super) fn of(scene: &Scene<'_>) -> Caption {
     let (role, text) = if world.ended && trace.incomplete_outcome().is_none() {
         let Explanation { headline, detail, .. } = history.explain();
         let is_about_keys = world.is_duplicate() && !scene.mentions_keys;
-        (outcome_style(trace.worst()).role, vec![headline, if is_about_keys { String::new() } else { detail }])
+        let style = if scene.caveat().is_some() { WITH_CAVEAT } else { outcome_style(trace.worst()) };
+        (style.role, vec![headline, if is_about_keys { String::new() } else { detail }])
     } else if world.ended && !world.is_duplicate() {
         (StyleRole::Unknown, vec![history.explain().headline, event(scene)])
     } else if let Some(agent) = turned_wrong(scene) {

@@ -13,13 +13,14 @@
 use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::text::Line;
+use retryscope_core::internal::Currency;
 
 use super::letters::{self, QUARTER};
 use super::lines::{LineBuilder, beside, extent, lower, wrapped, write_all};
 use super::stage::columns::{Columns, draw_question_mark};
 use super::{Scene, status};
 use crate::lesson::Chat;
-use crate::model::task::money;
+use crate::model::text::width;
 use crate::trace::world::Charge;
 use crate::tui::theme::StyleRole;
 
@@ -78,7 +79,7 @@ fn entry(scene: &Scene<'_>, charge: &Charge, area: Rect) -> Block {
         beside(time, indent, role, &text, columns)
     };
     lines.truncate(ENTRY_ROWS_MAX + if is_stacked { 2 } else { 0 });
-    Block { lines, figure: args.amount_cents().map(|cents| (money(cents), role)) }
+    Block { lines, figure: args.amount_cents().map(|cents| (Currency::of(args).format(cents), role)) }
 }
 
 /// Draws blocks in the middle of an area, with their figures and blank lines between them as room allows.
@@ -91,14 +92,14 @@ fn draw_blocks(frame: &mut Frame<'_>, area: Rect, scene: &Scene<'_>, blocks: &[B
     let figure_rows = figures.clone().count() * usize::from(QUARTER.height);
     let has_figures = !scene.appearance.ascii
         && rows + figure_rows <= area.height.into()
-        && figures.all(|(text, _)| extent(text.len()) * QUARTER.width <= area.width);
+        && figures.all(|(text, _)| letters::is_supported(text) && extent(width(text)) * QUARTER.width <= area.width);
     rows += if has_figures { figure_rows } else { 0 };
     let mut rest = lower(area, usize::from(area.height).saturating_sub(rows) / 2);
     for block in blocks {
         write_all(frame, rest, &block.lines);
         rest = lower(rest, block.lines.len());
         if let Some((text, role)) = block.figure.as_ref().filter(|_| has_figures) {
-            let left = Rect { width: extent(text.len()) * QUARTER.width, ..rest };
+            let left = Rect { width: extent(width(text)) * QUARTER.width, ..rest };
             letters::draw_centered(frame, left, scene.appearance, QUARTER, text, scene.appearance.style(*role));
             rest = lower(rest, QUARTER.height.into());
         }

@@ -126,9 +126,13 @@ fn which_go_wrong(runs: &[Judged<'_>], all: &str, once: &str) -> String {
             count => Some(format!("{count} report \"{report}\"")),
         });
     let honest: Vec<String> = honest.collect();
+    let failures = runs.iter().filter(|run| run.kind == OutcomeKind::HonestFailure).count();
     match wrong[..] {
         [] if runs.is_empty() => "no run can be judged".to_owned(),
         [] if honest.is_empty() => format!("all {all} end with {once}"),
+        // An honest failure is not wrong, but its label says that something is missing.
+        [] if failures == runs.len() => format!("all {all} fail to do the task, and report that"),
+        [] if failures > 0 => format!("no run has a duplicate, but {}", listed(&honest)),
         [] => format!("none of the {all} goes wrong, but {}", listed(&honest)),
         [only] => format!("run {} goes wrong", only.number),
         _ if wrong.len() == runs.len() => format!("all {all} go wrong"),

@@ -154,7 +154,7 @@ fn draw_panel(frame: &mut Frame<'_>, area: Rect, app: &App, edit: &Edit, open: O
 fn outcome(app: &App, columns: usize) -> String {
     let trace = app.trace();
     let ledger = charged(trace);
-    let outcome = wording::outcome(trace.worst());
+    let outcome = wording::outcome_of(trace);
     let texts = [format!("These settings end in {ledger}: {outcome}."), format!("{ledger}: {outcome}.")];
     best_fit(app.appearance(), &texts, columns)
 }

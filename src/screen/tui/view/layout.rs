@@ -144,7 +144,7 @@ fn usual_top_rows(screen: Rect, app: &App) -> u16 {
             if is_tall_lesson(screen, app) {
                 10
             } else if app.lesson().is_some() {
-                7
+                9
             } else {
                 8
             }

@@ -13,6 +13,9 @@ pub(super) const FULL: Size = Size::new(8, 8);
 /// The size of a letter with four pixels per cell.
 pub(super) const QUARTER: Size = Size::new(4, 4);
 
+/// The font lacks this sign. Each byte is a row, with its leftmost pixel in the lowest bit.
+const EURO: [u8; 8] = [0x3c, 0x66, 0x1f, 0x06, 0x1f, 0x66, 0x3c, 0x00];
+
 /// Draws one line of block letters, clipped to the area.
 pub(super) fn draw_centered(
     frame: &mut Frame<'_>,
@@ -49,6 +52,9 @@ pub(super) fn is_supported(text: &str) -> bool {
 }
 
 fn bitmap(character: char) -> Option<[u8; 8]> {
+    if character == '\u{20ac}' {
+        return Some(EURO);
+    }
     // The font's slashed zero reads as an 8 from a distance.
     let character = if character == '0' { 'O' } else { character };
     BASIC_FONTS.get(character).or_else(|| LATIN_FONTS.get(character)).or_else(|| GREEK_FONTS.get(character))

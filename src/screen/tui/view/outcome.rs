@@ -3,9 +3,11 @@
 use std::fmt::Display;
 
 use ratatui::style::{Modifier, Style};
+use retryscope_core::internal::Currency;
 use retryscope_core::internal::outcome::Judgement;
 
 use super::lines::LineBuilder;
+use crate::model::task::Args;
 use crate::trace::{Belief, OutcomeKind, Report, Trace};
 use crate::tui::theme::{Appearance, Glyph, StyleRole, Theme};
 
@@ -14,6 +16,9 @@ pub(super) struct OutcomeStyle {
     pub(super) role: StyleRole,
     pub(super) glyph: Glyph,
 }
+
+/// A run with a [caveat](retryscope_core::internal::caveat) gets this in place of its outcome's style.
+pub(super) const WITH_CAVEAT: OutcomeStyle = OutcomeStyle { role: StyleRole::Unknown, glyph: Glyph::Unsure };
 
 /// An outcome looks the same on every screen.
 pub(super) const fn outcome_style(kind: OutcomeKind) -> OutcomeStyle {
@@ -45,6 +50,12 @@ pub(super) fn bar(appearance: Appearance, role: StyleRole, is_wrong: bool) -> St
 pub(super) fn outcome_label(appearance: Appearance, kind: OutcomeKind, text: impl Display) -> LineBuilder {
     let OutcomeStyle { role, glyph } = outcome_style(kind);
     LineBuilder::new(appearance).glyph(role, glyph).text(role, format!(" {text}"))
+}
+
+/// The mark of an effect on the Timeline: the sign of its currency, if it has an amount and the terminal has that sign.
+pub(super) fn effect_symbol(appearance: Appearance, args: &Args) -> &'static str {
+    let sign = args.amount_cents().and_then(|_| Currency::of(args).sign());
+    sign.filter(|sign| sign.is_ascii() || !appearance.ascii).unwrap_or(appearance.glyph(Glyph::Fresh))
 }
 
 /// The final count for each task.

@@ -2,6 +2,7 @@
 
 use std::sync::LazyLock;
 
+use retryscope_core::internal::caveat::{self, Caveat};
 use retryscope_core::internal::outcome;
 
 use crate::lesson::{Pane, Staging};
@@ -114,6 +115,11 @@ impl<'a> Scene<'a> {
     /// The run's outcome, once the clock has reached its end.
     pub(super) fn outcome(&self) -> Option<OutcomeKind> {
         if self.world.ended { outcome::of_run(self.trace) } else { None }
+    }
+
+    /// What the counts hide, once the clock has reached the run's end.
+    pub(super) fn caveat(&self) -> Option<Caveat> {
+        if self.world.ended { caveat::of_run(self.trace) } else { None }
     }
 
     /// The verdict on a task with this many charges, if it is already known to be a failure.

@@ -9,7 +9,7 @@ use ratatui::layout::{Position, Rect};
 
 use super::Scene;
 use super::lines::{extent, put};
-use super::outcome::reported;
+use super::outcome::{effect_symbol, reported};
 use super::pane::fill;
 use crate::lesson::Pane;
 use crate::model::{SimDuration, TICK, Time};
@@ -145,7 +145,6 @@ fn effect_mark(scene: &Scene<'_>, from: Time, until: Time) -> Option<Mark> {
     if charge.at < from || charge.nth == 0 || scene.staging.hide.contains(&Pane::Ledger) {
         return None;
     }
-    let has_amount = scene.trace.args_of(charge).amount_cents().is_some();
-    let symbol = if has_amount { "$" } else { scene.appearance.glyph(Glyph::Fresh) };
+    let symbol = effect_symbol(scene.appearance, scene.trace.args_of(charge));
     Some(Mark { weight: 5, symbol, role: if charge.nth > 1 { StyleRole::Alarm } else { StyleRole::Good } })
 }

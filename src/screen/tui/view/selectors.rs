@@ -53,10 +53,11 @@ pub(super) fn cell_at(area: Rect, app: &App, position: Position) -> Option<Cell>
 fn items(area: Rect, app: &App) -> Vec<Item> {
     let (Some(first_row), Some(last_row)) = (area.rows().next(), area.rows().nth(1)) else { return Vec::new() };
     let grid = app.grid();
-    let strategies = grid.strategies.iter().enumerate().map(|(index, strategy)| Choice {
+    let strategies = wording::strategy_names(&grid.strategies).into_iter().enumerate();
+    let strategies = strategies.map(|(index, [name, short_name])| Choice {
         shortcut: if index < 9 { format!("{} ", index + 1) } else { String::new() },
-        name: strategy.title(),
-        short_name: wording::short_strategy_name(&strategy.title()),
+        name,
+        short_name,
         opens: Cell { strategy: index, ..grid.chosen },
     });
     let faults = grid.faults.iter().enumerate().map(|(index, fault)| Choice {

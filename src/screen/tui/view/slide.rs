@@ -1,5 +1,6 @@
-//! The pages of a lesson that show no run: text, code and the checklist.
+//! The pages of a lesson that show no run: text, charts, code and the checklist.
 
+mod chart;
 mod checklist;
 mod listing;
 mod text;
@@ -8,7 +9,7 @@ pub(super) use listing::Listing;
 use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::text::Line;
-use retryscope_core::internal::lesson::steps;
+use retryscope_core::internal::lesson::{Bar, bars, steps};
 pub(super) use text::link_lines;
 
 use super::lines::{columns_in, cut, extent, lower, paragraph};
@@ -25,9 +26,11 @@ const NOTICE_ROWS: usize = 3;
 const SLIDE_MIN: u16 = 12;
 
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, slide: &Slide) {
+    let bars = bars(app.lesson_state().staging());
     let status = match slide {
         _ if app.is_kiosk() => chrome::clock(app),
         // Large type is a picture, which a screen reader cannot read.
+        _ if !bars.is_empty() => bars.iter().map(Bar::value).collect::<Vec<_>>().join(", "),
         Slide::Text { title: Some(title), .. } => cut(app.appearance(), title, usize::from(area.width / 2)),
         _ => String::new(),
     };
@@ -40,9 +43,13 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, slide: &Slide) 
             let mut heading = TextBlock::for_screen(area.height);
             heading.add(Priority::Low, [Line::default()]);
             lesson::add_headline(&mut heading, app, columns_in(body));
-            heading.fit(body.height / 9);
+            heading.fit(body.height / if bars.is_empty() { 9 } else { 7 });
             let rest = draw_text(frame, body, &heading);
-            text::draw(frame, rest, app, title.as_deref(), link.as_deref());
+            if bars.is_empty() {
+                text::draw(frame, rest, app, title.as_deref(), link.as_deref());
+            } else {
+                chart::draw(frame, rest, app, bars, title.as_deref(), link.as_deref());
+            }
         }
         Slide::Diagram(roles) => {
             let area = draw_narration(frame, body, app, body.height * 3 / 4);

@@ -3,16 +3,15 @@
 use ratatui::Frame;
 use ratatui::layout::{Rect, Size};
 use ratatui::style::Style;
-use retryscope_core::internal::outcome;
+use retryscope_core::internal::{Currency, outcome};
 
 use super::letters::{self, FULL, QUARTER};
 use super::lines::{best_fit, centered, extent, join_values, lower};
-use super::outcome::{bar, outcome_style, reported};
+use super::outcome::{WITH_CAVEAT, bar, outcome_style, reported};
 use super::run::NARROW;
 use super::stage::columns::Columns;
 use super::{Scene, layout, pane};
 use crate::lesson::Pane;
-use crate::model::task::money;
 use crate::model::text::width;
 use crate::trace::{OutcomeKind, Report};
 use crate::tui::theme::{Appearance, Glyph, StyleRole};
@@ -120,7 +119,7 @@ fn ledger(scene: &Scene<'_>) -> Status {
     let counted = scene.counted();
     let total_count = scene.trace.scenario().task.effect().counted(world.charged());
     let number = world.charged().to_string();
-    let totalled = total(scene).map(|cents| format!("Ledger: {counted}, {}", money(cents)));
+    let totalled = total(scene).map(|total| format!("Ledger: {counted}, {total}"));
     let short_total = totalled.as_ref().map(|text| text.trim_end_matches(".00").to_owned());
     let plain = [format!("Ledger: {counted}"), counted.clone(), number.clone()];
     let mut texts: Vec<String> = totalled.into_iter().chain(short_total).chain(plain).collect();
@@ -135,8 +134,16 @@ fn ledger(scene: &Scene<'_>) -> Status {
             let tasks = scene.trace.scenario().tasks();
             let affected = tasks.iter().zip(&counts).filter(|(_, count)| scene.wrong(**count) == Some(verdict));
             let names = affected.map(|(task, _)| task.id.to_string()).collect::<Vec<_>>().join(", ");
-            texts.splice(..0, [&counted, &total_count].map(|counted| format!("Ledger: {counted}, {names} {problem}")));
+            let counts = [format!("Ledger: {counted}, "), format!("Ledger: {total_count}, "), "Ledger: ".to_owned()];
+            // A count alone would not say which operation went wrong.
+            let starts = counts.into_iter().chain([String::new()]);
+            texts.splice(..0, starts.map(|start| format!("{start}{names} {problem}")));
         }
+    } else if let Some(caveat) = scene.caveat() {
+        role = WITH_CAVEAT.role;
+        let [long, short] = caveat.labels();
+        let labelled = |label| [format!("Ledger: {counted}, {label}"), format!("{counted}, {label}")];
+        texts = [labelled(long), labelled(short), [format!("{number}, {short}"), short.to_owned()]].concat();
     } else if let earlier @ 1.. = world.ledger.len() - world.charged() {
         texts.insert(0, format!("Ledger: {counted}, {earlier} pre-existing"));
     }
@@ -148,11 +155,13 @@ fn ledger(scene: &Scene<'_>) -> Status {
     Status { texts, figures, role, is_filled, is_wrong: role == StyleRole::Bad }
 }
 
-/// The sum of the amounts charged so far, if every charge has one.
-fn total(scene: &Scene<'_>) -> Option<u64> {
+/// The sum of the amounts charged so far, if every charge has one in the same currency.
+fn total(scene: &Scene<'_>) -> Option<String> {
     let charges = &scene.world.ledger[scene.world.ledger.len() - scene.world.charged()..];
-    let mut sums = charges
-        .chunk_by(|one, next| one.args == next.args)
-        .map(|same| scene.trace.args_of(&same[0]).amount_cents()?.checked_mul(same.len() as u64));
-    sums.try_fold(0_u64, |total, sum| total.checked_add(sum?)).filter(|_| !charges.is_empty())
+    let currency = Currency::of(scene.trace.args_of(charges.first()?));
+    let mut sums = charges.chunk_by(|one, next| one.args == next.args).map(|same| {
+        let args = scene.trace.args_of(&same[0]);
+        args.amount_cents().filter(|_| Currency::of(args) == currency)?.checked_mul(same.len() as u64)
+    });
+    sums.try_fold(0_u64, |total, sum| total.checked_add(sum?)).map(|total| currency.format(total))
 }

@@ -63,6 +63,9 @@ fn text(scene: &Scene<'_>, why: &Why, explanation: &Explanation, columns: usize)
     let headline = if explanation.causes.is_empty() { explanation.headline.clone() } else { question(scene, why) };
     text.add(Priority::Required, lesson::headline(appearance, &headline, columns));
     text.add_space();
+    if explanation.causes.is_empty() && scene.caveat().is_some() {
+        text.add(Priority::Required, indented(appearance, &explanation.detail, columns));
+    }
     for (index, cause) in explanation.causes.iter().enumerate() {
         let is_selected = index == why.link;
         let number =

@@ -15,6 +15,7 @@ use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::style::{Modifier, Style};
 use ratatui::text::Line;
+use retryscope_core::internal::caveat;
 
 use crate::model::number::counted;
 use crate::model::text::width;
@@ -28,7 +29,7 @@ use crate::tui::view::chrome;
 use crate::tui::view::lines::{
     self, LineBuilder, columns_in, diff_option, extent, flow, join_values, paragraph, percent, put, replacing, wrapped,
 };
-use crate::tui::view::outcome::{OutcomeStyle, charged, filled, outcome_label, outcome_style};
+use crate::tui::view::outcome::{OutcomeStyle, WITH_CAVEAT, charged, filled, outcome_label, outcome_style};
 use crate::tui::wording;
 
 /// Where the shares start in the legend.
@@ -287,13 +288,17 @@ fn describe_cell(
     };
     let settings = format!("Selected: {}, {}", setting(&map.x, heat.cursor.0), setting(&map.y, heat.cursor.1));
     let kind = run.worst();
-    let results = [result_sentence(run), format!("{}: {}.", charged(run), wording::outcome(kind))];
-    vec![
-        Line::styled(settings, appearance.style(StyleRole::Text)),
-        outcome_label(appearance, kind, "")
-            .text(StyleRole::Text, lines::best_fit(appearance, &results, columns - 2))
-            .line(),
-    ]
+    let results = [result_sentence(run), format!("{}: {}.", charged(run), wording::outcome_of(run))];
+    let result = match caveat::of_run(run) {
+        Some(_) => lines::LineBuilder::new(appearance).glyph(WITH_CAVEAT.role, WITH_CAVEAT.glyph).cut(
+            StyleRole::Text,
+            &format!(" {}", results[1]),
+            columns,
+        ),
+        None => outcome_label(appearance, kind, "")
+            .text(StyleRole::Text, lines::best_fit(appearance, &results, columns - 2)),
+    };
+    vec![Line::styled(settings, appearance.style(StyleRole::Text)), result.line()]
 }
 
 /// A run's counts and report as a sentence.

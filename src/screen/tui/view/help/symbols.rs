@@ -4,7 +4,7 @@ use super::{Entry, Group};
 use crate::trace::{OutcomeKind, Trace};
 use crate::tui::theme::symbols::{DOWN, RIGHT, Stroke, UP};
 use crate::tui::theme::{Appearance, Glyph, StyleRole};
-use crate::tui::view::outcome::outcome_style;
+use crate::tui::view::outcome::{effect_symbol, outcome_style};
 use crate::tui::wording;
 
 fn group<'a>(heading: &'static str, symbols: impl IntoIterator<Item = (StyleRole, &'a str, &'a str)>) -> Group {
@@ -18,8 +18,7 @@ fn group<'a>(heading: &'static str, symbols: impl IntoIterator<Item = (StyleRole
 
 pub(super) fn timeline(appearance: Appearance, trace: &Trace) -> Group {
     let glyph = |glyph| appearance.glyph(glyph);
-    let has_amount = trace.scenario().task.args.amount_cents().is_some();
-    let effect = if has_amount { "$" } else { glyph(Glyph::Fresh) };
+    let effect = effect_symbol(appearance, &trace.scenario().task.args);
     let symbols = [
         (StyleRole::Request, glyph(Glyph::OnItsWay), "an attempt starts"),
         (StyleRole::Unknown, glyph(Glyph::TimedOut), "it times out"),
@@ -47,7 +46,7 @@ pub(super) fn stage(appearance: Appearance, trace: &Trace) -> Group {
         (StyleRole::Other, "key 8daa", "an idempotency key"),
         (StyleRole::Good, &effect_id, "a ledger entry"),
         (StyleRole::Lost, glyph(Glyph::Down), "the service is down"),
-        (StyleRole::Bad, glyph(Glyph::Trouble), "refused, or an error"),
+        (StyleRole::Bad, glyph(Glyph::Trouble), "any response but a success"),
         (StyleRole::Bad, glyph(Glyph::Crashed), "a crash"),
         (StyleRole::Title, glyph(Glyph::Resumed), "a restart"),
         (StyleRole::Title, glyph(Glyph::More), "SDK retry, or a skipped call"),

@@ -29,6 +29,9 @@ pub(super) fn ask(text: &mut TextBlock, app: &App, question: &ResolvedQuestion, 
     let lesson = app.lesson_state();
     let selected = if lesson.room { lesson.poll().choice } else { lesson.poll().picked };
     add_sentences(text, app, &lesson.beat().say, StyleRole::Text, columns);
+    if !lesson.beat().say.is_empty() {
+        text.add_space();
+    }
     add_point(text, appearance, &question.ask, columns);
     text.add_space();
     for (index, option) in question.options.iter().enumerate() {
@@ -111,7 +114,8 @@ fn instructions(app: &App, options: usize) -> String {
         (Some(_), true) => "Enter continues. You can change answers until the end.".to_owned(),
         (None, true) => format!("Press 1-{options} to answer. Results come at the end."),
         (Some(_), false) => "Press Enter to see what happens.".to_owned(),
-        (None, false) => format!("Press 1-{options} to predict, then Enter to watch. v: show of hands."),
+        // The key bar says how to answer.
+        (None, false) => String::new(),
     }
 }
 

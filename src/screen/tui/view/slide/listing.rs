@@ -105,6 +105,9 @@ impl<'a> Listing<'a> {
         if lines.len() > area.height.into() {
             lines.retain(is_code);
         }
+        if lines.len() > area.height.into() {
+            lines.retain(|line| !line.to_string().trim_start().starts_with("# "));
+        }
         if self.steps.is_empty() || lines.len() > area.height.into() {
             code::draw(frame, area, self.appearance, self.code);
         } else {

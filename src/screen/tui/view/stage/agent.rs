@@ -1,15 +1,15 @@
 //! The words of the Agent column. It shows only what the agent can know.
 
 use ratatui::style::Style;
+use retryscope_core::internal::names;
 
 use super::Stage;
 use super::diagram::{Activity, AgentEntry, Cell, Origin, Row, RowKind, Wait, longest_pause};
 use super::label::Label;
-use super::messages::refusal_words;
 use crate::model::key::fingerprint;
 use crate::model::text::width;
 use crate::model::{AgentId, Time};
-use crate::trace::{Belief, EventKind, Key, MessageId, Notice, Payload, Report, Response, Trace};
+use crate::trace::{Belief, EventKind, Key, MessageId, Payload, Report, Response, Trace};
 use crate::tui::theme::{Glyph, StyleRole};
 use crate::tui::view::lines::{approximately, time_left};
 use crate::tui::view::outcome::reported;
@@ -145,7 +145,12 @@ impl Stage<'_> {
             }
             Payload::Lookup { .. } => {
                 let noun = &trace.task_of(message.agent).effect().noun;
-                label.with(StyleRole::Title, [&*format!("looks for the {noun}"), "looks it up", "lookup", "read"])
+                label.with(
+                    StyleRole::Title,
+                    [&*format!("looks for the {noun}"), "looks it up"]
+                        .into_iter()
+                        .chain(names::of_message(message.payload).forms()),
+                )
             }
             _ => label.with(StyleRole::Title, ["cancels"]),
         }
@@ -153,25 +158,22 @@ impl Stage<'_> {
 
     fn received_label(&self, label: Label, id: MessageId) -> Label {
         let trace = self.scene.trace;
-        let trouble = |label: Label, forms: &[&str]| {
-            label.with(StyleRole::Lost, self.with_glyph(Glyph::Trouble, forms.iter().copied()))
-        };
-        match trace.message(id).payload {
-            Payload::Response { answer, .. } => match answer {
-                Response::Success { .. } => label.with(StyleRole::Good, self.with_glyph(Glyph::Done, ["success"])),
-                Response::Refused(refusal) => trouble(label, refusal_words(refusal)),
-                Response::Error { .. } => trouble(label, &["error: outcome unknown", "error: unknown", "error"]),
-                Response::Broken { refused: true } => trouble(label, &["cannot connect", "refused"]),
-                Response::Broken { .. } => trouble(label, &["disconnected: outcome unknown", "disconnected", "reset"]),
-            },
+        let payload = trace.message(id).payload;
+        let names = names::of_message(payload);
+        match payload {
+            Payload::Response { answer: Response::Success { .. }, .. } => {
+                label.with(StyleRole::Good, self.with_glyph(Glyph::Done, names.forms()))
+            }
+            Payload::Response { .. } | Payload::LookupFailed { .. } => {
+                label.with(StyleRole::Lost, self.with_glyph(Glyph::Trouble, names.forms()))
+            }
             Payload::Finding { found: Some(charge), more, .. } => {
-                let found = format!("found {}", trace.effect_id(charge));
+                let found = format!("{} {}", names.long, trace.effect_id(charge));
                 label.with(StyleRole::Good, [found]).with_optional(1, StyleRole::Good, more.then_some("and more"))
             }
-            Payload::Finding { found: None, .. } => label.with(StyleRole::Text, ["not found"]),
-            Payload::LookupFailed { .. } => trouble(label, &["the lookup failed", "failed"]),
-            Payload::Notice { notice: Notice::Progress, .. } => label.with(StyleRole::Text, ["keeps waiting", "waits"]),
-            Payload::Request { .. } | Payload::Lookup { .. } | Payload::Notice { .. } => label,
+            Payload::Finding { found: None, .. } => label.with(StyleRole::Text, [names.long]),
+            Payload::Notice { .. } => label.with(StyleRole::Text, names.forms()),
+            Payload::Request { .. } | Payload::Lookup { .. } => label,
         }
     }
 

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use retryscope_core::internal::Currency;
 use serde_json::Value;
 
 use super::Stage;
@@ -69,7 +70,7 @@ fn changes(previous: &Args, args: &Args) -> Vec<Change> {
 
 /// The arguments by name, with those of an object listed one by one.
 fn flattened(args: &Args) -> BTreeMap<String, String> {
-    let field = |name: &str, value| (Text::new(name).to_string(), quoted(name, value));
+    let field = |name: &str, value| (Text::new(name).to_string(), quoted(name, value, args));
     let mut fields = BTreeMap::new();
     for (name, value) in args.map() {
         match value {
@@ -85,7 +86,11 @@ fn flattened(args: &Args) -> BTreeMap<String, String> {
     fields
 }
 
-pub(super) fn quoted(name: &str, value: &Value) -> String {
+/// A value as the stage shows it. An amount is in the currency of `call`.
+pub(super) fn quoted(name: &str, value: &Value, call: &Args) -> String {
+    if let Some(amount) = value.as_u64().filter(|_| name == "amountCents") {
+        return Currency::of(call).format(amount);
+    }
     let text = Effect::whole(name, value);
     if value.is_string() { format!("\"{text}\"") } else { text }
 }

@@ -19,6 +19,9 @@ const PADDED_FROM: u16 = 30;
 /// The columns that a title takes on a top border.
 const TITLE_COLUMNS: u16 = 13;
 
+/// The columns that the Agent and the Ledger get together before In flight takes its larger share.
+const SIDES_COLUMNS: u16 = 64;
+
 /// The width of an Agent column that holds `model reads "Error: timed out"`, and what the other two then need.
 const WORDING_COLUMNS: u16 = 34;
 const BESIDE_WORDING_MIN: u16 = 38;
@@ -39,7 +42,9 @@ pub(in crate::tui::view) struct Columns {
 impl Columns {
     pub(in crate::tui::view) fn new(area: Rect, gutter_columns: u16) -> Self {
         let [_, rest] = split(area, gutter_columns);
-        let in_flight_columns = if rest.width < 90 { rest.width * 9 / 32 } else { rest.width * 10 / 32 };
+        // In flight gets its larger share gradually, so that a wider stage never narrows the other two columns.
+        let in_flight_columns =
+            rest.width.saturating_sub(SIDES_COLUMNS).clamp(rest.width * 9 / 32, rest.width * 10 / 32);
         let [agent, rest] = split(rest, (rest.width - in_flight_columns) / 2);
         let [in_flight, ledger] = split(rest, in_flight_columns);
         Self { area, agent, in_flight, ledger }

@@ -2,12 +2,12 @@
 
 use ratatui::Frame;
 use ratatui::layout::Rect;
+use retryscope_core::internal::names::{self, SERVER_ERROR};
 
 use super::Stage;
 use super::diagram::{Cell, LedgerEntry, Row, Wire};
 use super::gutter::whole_seconds;
 use super::label::Label;
-use super::messages::refusal_words;
 use crate::lesson::Pane;
 use crate::model::Time;
 use crate::model::contract::StoredOutcomes;
@@ -184,7 +184,7 @@ impl Stage<'_> {
             EventKind::Replayed { charge: None, request } => {
                 trouble(self.label_with_key(request), Glyph::Trouble, &["replays a false success", "empty replay"])
             }
-            EventKind::Refused { refusal, .. } => trouble(label, Glyph::Trouble, refusal_words(refusal)),
+            EventKind::Refused { refusal, .. } => trouble(label, Glyph::Trouble, &names::of_refusal(refusal).forms()),
             EventKind::Began { request, .. } => match self.key_of(request).filter(|_| trace.knows_contract()) {
                 Some(key) if contract.locks_keys() => self
                     .with_chip(label.with(StyleRole::Text, ["claims"]), 1, key)
@@ -205,9 +205,15 @@ impl Stage<'_> {
                 let is_stored =
                     trace.knows_contract() && contract.stores_keys() && contract.stores == StoredOutcomes::Everything;
                 let stored = (is_stored && self.key_of(request).is_some()).then_some("stored");
-                trouble(label, Glyph::Trouble, &["server error", "error"]).with_optional(1, StyleRole::Text, stored)
+                trouble(label, Glyph::Trouble, &[SERVER_ERROR.long, SERVER_ERROR.short]).with_optional(
+                    1,
+                    StyleRole::Text,
+                    stored,
+                )
             }
-            EventKind::ReadFailed { .. } => trouble(label, Glyph::Trouble, &["the read fails", "error"]),
+            EventKind::ReadFailed { lookup, .. } => {
+                trouble(label, Glyph::Trouble, &names::of_message(Payload::LookupFailed { to: lookup }).forms())
+            }
             EventKind::ServiceCrashed { request, key_recorded } => {
                 let state = if key_recorded { "(key saved)" } else { "(key unsaved)" };
                 trouble(label, Glyph::Crashed, &["crashes"]).with_optional(

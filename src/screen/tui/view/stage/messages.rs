@@ -1,31 +1,22 @@
-//! The words and colours of messages.
+//! The labels and colours of arrows. The names in them come from [`names`].
+
+use retryscope_core::internal::names::{self, Names};
 
 use super::Stage;
 use super::agent::key_name;
 use super::diagram::Wire;
 use super::label::Label;
-use crate::trace::{Message, Notice, Payload, Refusal, Response, Trace};
+use crate::trace::{Message, Payload, Response, Trace};
 use crate::tui::theme::StyleRole;
 
-/// The reason for a refusal, longest first.
-pub(super) const fn refusal_words(refusal: Refusal) -> &'static [&'static str] {
-    match refusal {
-        Refusal::KeyReused => &["refused: same key, other arguments", "same key, other args", "refused"],
-        Refusal::KeyMissing => &["refused: a key is required", "key required", "refused"],
-        Refusal::KeyNotTaken => &["refused: keys not accepted", "no keys accepted", "refused"],
-        Refusal::InProgress => &["refused: still in progress", "still in progress", "busy"],
-        Refusal::AlreadyUsed => &["refused: key already used", "key already used", "key used"],
-        Refusal::Unavailable => &["unavailable", "503"],
-        Refusal::RateLimited { .. } => &["rate limited", "429"],
-        Refusal::Status { .. } => &["refused"],
-    }
-}
-
 /// The name of a request or a lookup, and its abbreviations. None of them fits another message of the same agent.
-fn names(trace: &Trace, message: &Message) -> Vec<String> {
+fn numbered_names(trace: &Trace, message: &Message) -> Vec<String> {
     let name = trace.message_label(message.id);
     let Some(rest) = name.strip_prefix("request ") else {
-        return vec![name, format!("read {}", trace.message_number(message.id))];
+        return vec![
+            name,
+            format!("{} {}", names::of_message(message.payload).short, trace.message_number(message.id)),
+        ];
     };
     let mut forms = vec![name.clone(), format!("req {rest}")];
     if rest.contains('(') {
@@ -96,26 +87,25 @@ impl Stage<'_> {
             ];
         }
         let effect = trace.task_of(message.agent).effect();
-        let words = |forms: &[&str]| forms.iter().map(|form| (*form).to_owned()).collect();
+        let Names { long, short, .. } = names::of_message(message.payload);
         match message.payload {
-            Payload::Request { .. } | Payload::Lookup { .. } => names(trace, message),
+            Payload::Request { .. } | Payload::Lookup { .. } => numbered_names(trace, message),
             Payload::Response { answer: Response::Success { charge: Some(charge), replayed }, .. } => {
                 let id = trace.effect_id(charge);
                 let done = if replayed { "already done" } else { &effect.done };
                 vec![format!("{done}: {id}"), done.to_owned(), id]
             }
-            Payload::Response { answer: Response::Success { .. }, .. } => words(&["success", "ok"]),
-            Payload::Response { answer: Response::Broken { refused }, .. } => {
-                words(if refused { &["connection refused", "refused"] } else { &["connection reset", "reset"] })
-            }
-            Payload::Response { answer, .. } => {
+            Payload::Response { answer: Response::Success { .. }, .. } => vec![long.to_owned(), "ok".to_owned()],
+            Payload::Response { answer, .. } if answer.status().is_some() => {
                 let status = answer.status().unwrap_or_default();
-                vec![format!("error {status}"), status.to_string()]
+                vec![format!("{status} {long}"), long.to_owned(), status.to_string()]
             }
-            Payload::Finding { found: Some(_), .. } => words(&["a match", "match"]),
-            Payload::Finding { found: None, .. } => words(&["no match", "none"]),
-            Payload::Notice { notice: Notice::Cancel, .. } => words(&["cancellation", "cancel"]),
-            Payload::LookupFailed { .. } | Payload::Notice { .. } => words(&[message.word()]),
+            Payload::Response { .. }
+            | Payload::Finding { .. }
+            | Payload::LookupFailed { .. }
+            | Payload::Notice { .. } => {
+                vec![long.to_owned(), short.to_owned()]
+            }
         }
     }
 }

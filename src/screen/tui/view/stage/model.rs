@@ -111,8 +111,8 @@ impl Stage<'_> {
             // An amount is shown as money, and no longer in cents.
             let title = Text::new(if name == "amountCents" { "amount" } else { name });
             let Some(value) = value else { return vec![format!("no {title} yet"), format!("no {title}")] };
-            let own_text = quoted(name, &near_difference(value, other));
-            let other_text = other.map(|other| quoted(name, &near_difference(other, Some(value))));
+            let own_text = quoted(name, &near_difference(value, other), trace.args(args));
+            let other_text = other.map(|other| quoted(name, &near_difference(other, Some(value)), original));
             argument_forms(appearance, (Some(&title), &own_text), other_text.as_deref())
         });
         let ranks = std::iter::once(0).chain(std::iter::repeat(1));

@@ -42,7 +42,7 @@ use crate::tui::theme::symbols::UP;
 use crate::tui::view::Scene;
 use crate::tui::view::layout::split;
 use crate::tui::view::lines::{approximately, best_fit, centered, extent, lower, put};
-use crate::tui::view::outcome::{OutcomeStyle, bar, is_wrong, outcome_style};
+use crate::tui::view::outcome::{OutcomeStyle, WITH_CAVEAT, bar, is_wrong, outcome_style};
 use crate::tui::view::pane::{Border, fill};
 
 /// The width of a run, with its borders.
@@ -150,6 +150,17 @@ fn draw_count(frame: &mut Frame<'_>, row: Rect, scene: &Scene<'_>) {
             texts.splice(..0, labelled);
         }
         texts = texts.iter().map(|text| format!("{} {text}", appearance.glyph(glyph))).collect();
+    }
+    if let Some(caveat) = scene.caveat() {
+        style = appearance.style(WITH_CAVEAT.role);
+        let [long, short] = caveat.labels();
+        let forms = [
+            format!("{}: {long}", texts[0]),
+            format!("{}: {short}", texts[0]),
+            short.to_owned(),
+            world.charged().to_string(),
+        ];
+        texts = forms.map(|text| format!("{} {text}", appearance.glyph(WITH_CAVEAT.glyph))).into();
     }
     // Adjacent bars of one colour would merge.
     let row = row.inner(Margin::new(1, 0));

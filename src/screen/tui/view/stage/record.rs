@@ -3,14 +3,14 @@
 //! ```text
 //! │ your app supplies ID invoice-7 │
 //! │ model writes "March invoice"   │
-//! │ ┏ harness saves ━━━ key 25d8 ┓ │
+//! │ ┏━ harness saves ━━ key 25d8 ┓ │
 //! │ ┃ acme  $49  "March invoice" ┃ ├── request 1 ──▶
-//! │ ┗━━━━━━━━━━ under invoice-7 ━┛ │ × response lost
+//! │ ┗━ under invoice-7 ━━━━━━━━━━┛ │ × response lost
 //! │ model reads "Error: timed out" │
 //! │ model writes "Bill for March"  │ ◀ not sent
-//! │ ┏ harness resends ━ key 25d8 ┓ │
+//! │ ┏━ harness resends  key 25d8 ┓ │
 //! │ ┃ acme  $49  "March invoice" ┃ ├── request 2 ──▶
-//! │ ┗━━━━ found under invoice-7 ━┛ │
+//! │ ┗━ found under invoice-7 ━━━━┛ │
 //! ```
 
 use ratatui::Frame;
@@ -24,6 +24,7 @@ use crate::model::text::width;
 use crate::model::{AgentId, ArgsId};
 use crate::tui::theme::symbols::{DOWN, LEFT, RIGHT, Stroke, UP};
 use crate::tui::theme::{Glyph, StyleRole};
+use crate::tui::view::layout::split;
 use crate::tui::view::lines::{LineBuilder, extent, put, tail, write};
 use crate::tui::view::pane::fill;
 
@@ -56,7 +57,7 @@ impl Stage<'_> {
                 } else {
                     &["found in its database, under", "found under", "under"]
                 };
-                label.with_optional(1, StyleRole::Text, places.iter().copied()).with(StyleRole::Title, [id])
+                label.with(StyleRole::Text, places.iter().map(|place| format!("{place} {id}")).chain([id.clone()]))
             }
         }
     }
@@ -100,6 +101,8 @@ impl Stage<'_> {
         let line = Rect { width: line.width.min(COLUMNS_MAX), ..line };
         let inside = line.inner(Margin::new(1, 0));
         let room = inside.width.saturating_sub(2);
+        // A piece of line after the corner keeps the frame recognisable.
+        let [_, on_edge] = split(inside, 1);
         let padded = |words: LineBuilder| {
             LineBuilder::new(appearance).text(StyleRole::Text, " ").append(words).text(StyleRole::Text, " ").line()
         };
@@ -107,9 +110,9 @@ impl Stage<'_> {
             Some(AgentEntry::Record(RecordRow::Top { key, .. })) => {
                 self.draw_record_edge(frame, line, DOWN);
                 let shortest_title = extent(label.required_columns());
-                let chip = self.with_chip(self.label(), 1, key).fit(room.saturating_sub(shortest_title));
+                let chip = self.with_chip(self.label(), 1, key).fit(room.saturating_sub(shortest_title + 1));
                 let chip_columns = extent(chip.width());
-                write(frame, inside, &padded(label.clone().fit(room - chip_columns)));
+                write(frame, on_edge, &padded(label.clone().fit(room.saturating_sub(chip_columns + 1))));
                 write(frame, Rect { x: inside.right() - chip_columns, width: chip_columns, ..inside }, &chip.line());
             }
             Some(AgentEntry::Attempt { origin: Origin::Record(_), .. }) => {
@@ -120,7 +123,7 @@ impl Stage<'_> {
             }
             Some(AgentEntry::Record(RecordRow::Bottom { .. })) => {
                 self.draw_record_edge(frame, line, UP);
-                write(frame, inside, &padded(label.clone().fit(room)));
+                write(frame, on_edge, &padded(label.clone().fit(room.saturating_sub(1))));
             }
             _ => return false,
         }
@@ -144,7 +147,7 @@ impl Stage<'_> {
         };
         let is_shown = at <= self.scene.revealed() && self.shows(Pane::Agent) && self.is_reworded(agent, attempt);
         let arrow = self.scene.appearance.arrowhead(LEFT);
-        let forms = [format!("{arrow} new words: not sent"), format!("{arrow} not sent"), "not sent".to_owned()];
-        is_shown.then(|| self.label().with(StyleRole::Title, forms))
+        let forms = [format!("{arrow} new words: not sent "), format!("{arrow} not sent "), "not sent".to_owned()];
+        is_shown.then(|| self.label().with_styled(0, self.scene.appearance.filled(StyleRole::Title), forms))
     }
 }

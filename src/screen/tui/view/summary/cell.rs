@@ -2,6 +2,7 @@
 
 use ratatui::Frame;
 use ratatui::layout::Rect;
+use retryscope_core::internal::caveat::{self, Caveat};
 use retryscope_core::internal::outcome::words;
 
 use crate::trace::{OutcomeKind, Report};
@@ -10,7 +11,7 @@ use crate::tui::grid::Cell;
 use crate::tui::theme::{StyleRole, Theme};
 use crate::tui::view::letters::{self, QUARTER};
 use crate::tui::view::lines::{best_fit, centered, extent, join_values, lower};
-use crate::tui::view::outcome::{is_wrong, outcome_style};
+use crate::tui::view::outcome::{WITH_CAVEAT, is_wrong, outcome_style};
 use crate::tui::view::{layout, pane};
 
 /// The width that the text keeps next to a count in block letters.
@@ -22,10 +23,11 @@ pub(super) fn draw(frame: &mut Frame<'_>, mut area: Rect, app: &App, cell: Cell)
         return centered(frame, area, "too long", appearance.style(StyleRole::Bad));
     };
     let scenario = &app.grid().base;
-    let outcome = outcome_style(kind);
+    let caveat = app.grid().run(cell).and_then(|run| caveat::of_run(run));
+    let outcome = if caveat.is_some() { WITH_CAVEAT } else { outcome_style(kind) };
     let counts = tally.charged_each(scenario);
     let number = counts.iter().map(u32::to_string).collect::<Vec<_>>().join("/");
-    let labels = words(kind).labels;
+    let labels = caveat.map_or(words(kind).labels, Caveat::labels);
     // Without colours, the fill is all that sets a wrong outcome apart.
     let is_alarm = outcome.role == StyleRole::Bad || (appearance.theme == Theme::Mono && is_wrong(kind));
     let style = |role| appearance.style(if is_alarm { StyleRole::Alarm } else { role });
@@ -44,7 +46,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, mut area: Rect, app: &App, cell: Cell)
     let counted = scenario.task.effect().counted_each(&counts);
     let mut ledger = vec![format!("{glyph} {counted}"), format!("{glyph}{counted}"), format!("{glyph} {number}")];
     let has_verdict_row = area.height >= 3 && area.height % 2 == 1;
-    if kind != OutcomeKind::Right && !has_verdict_row {
+    if (kind != OutcomeKind::Right || caveat.is_some()) && !has_verdict_row {
         ledger.splice(..0, labels.map(|word| format!("{glyph} {counted}: {word}")));
     }
     let describe = |report: &Option<Report>| report.map_or_else(|| "nothing".to_owned(), |report| report.to_string());

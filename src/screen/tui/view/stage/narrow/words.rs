@@ -2,6 +2,8 @@
 
 use std::cmp::Reverse;
 
+use retryscope_core::internal::names::{self, SERVER_ERROR};
+
 use super::super::Stage;
 use super::super::diagram::{AgentEntry, LedgerEntry, Row};
 use super::super::label::Label;
@@ -49,9 +51,11 @@ impl Stage<'_> {
             (Some(AgentEntry::Wording { attempt, args }), _) => self.sent_words(label, agent, attempt, args),
             (Some(AgentEntry::Attempt { key, .. }), _) => self.sending(label, message, key),
             (Some(AgentEntry::Sent(_)) | None, Some(sent)) if sent.is_outbound() => match sent.payload {
-                Payload::Request { copy_of: Some(_), .. } => simple(Glyph::More, StyleRole::Late, &["copy"]),
+                Payload::Request { copy_of: Some(_), .. } => {
+                    simple(Glyph::More, StyleRole::Late, &names::of_message(sent.payload).forms())
+                }
                 Payload::Request { key, .. } => self.sending(label, message, key),
-                _ => simple(Glyph::OnItsWay, StyleRole::Request, &[sent.word()]),
+                _ => simple(Glyph::OnItsWay, StyleRole::Request, &names::of_message(sent.payload).forms()),
             },
             (Some(AgentEntry::Received(_)), Some(received)) => self.receiving(label, received),
             (Some(AgentEntry::Event(event)), _) => {
@@ -100,16 +104,15 @@ impl Stage<'_> {
     }
 
     fn receiving(&self, label: Label, message: &Message) -> Words {
-        let (role, word) = match message.payload {
-            Payload::Response { answer: Response::Success { .. }, .. } => (StyleRole::Good, "success"),
-            Payload::Response { answer: Response::Refused(_), .. } => (StyleRole::Lost, "refused"),
-            Payload::Response { answer: Response::Broken { .. }, .. } => (StyleRole::Lost, "reset"),
-            Payload::Response { .. } | Payload::LookupFailed { .. } => (StyleRole::Lost, "error"),
-            Payload::Finding { found: Some(_), .. } => (StyleRole::Good, "found"),
-            Payload::Finding { .. } => (StyleRole::Text, "not found"),
-            _ => (StyleRole::Text, message.word()),
+        let role = match message.payload {
+            Payload::Response { answer: Response::Success { .. }, .. } | Payload::Finding { found: Some(_), .. } => {
+                StyleRole::Good
+            }
+            Payload::Response { .. } | Payload::LookupFailed { .. } => StyleRole::Lost,
+            _ => StyleRole::Text,
         };
-        Words { symbol: self.scene.appearance.arrowhead(LEFT), role, label: label.with(role, [word]) }
+        let label = label.with(role, names::of_message(message.payload).forms());
+        Words { symbol: self.scene.appearance.arrowhead(LEFT), role, label }
     }
 
     /// The ledger's side of a row.
@@ -132,7 +135,9 @@ impl Stage<'_> {
             Some(LedgerEntry::Event(EventKind::Replayed { charge: None, .. })) => {
                 label.with(StyleRole::Lost, ["empty replay", "empty"])
             }
-            Some(LedgerEntry::Event(EventKind::Failed { .. })) => label.with(StyleRole::Lost, ["error"]),
+            Some(LedgerEntry::Event(EventKind::Failed { .. })) => {
+                label.with(StyleRole::Lost, [SERVER_ERROR.long, SERVER_ERROR.short])
+            }
             Some(LedgerEntry::Duplicate(_)) => {
                 let cross = self.scene.appearance.glyph(Glyph::Failed);
                 label.with(StyleRole::Alarm, ["DUPLICATE", cross])

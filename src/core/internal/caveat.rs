@@ -1,0 +1,137 @@
+//! What the counts of a simulated run hide. A run with a caveat is never simply called right.
+//!
+//! For example, a copy of a request is due after 25 hours, when its key has expired. The run ends an hour after the
+//! report, with one charge. With a horizon of 25 hours it has two, so it has a [`LateRequest`].
+
+use serde_json::Value;
+
+use super::outcome::{Judgement, words};
+use crate::model::task::{Args, payee};
+use crate::model::{Effect, Scenario, SimDuration, Time};
+use crate::sim::simulate;
+use crate::trace::{ChargeId, EventKind, Message, OutcomeKind, Payload, Trace};
+
+/// Longer than any chain of delays in a scenario, and too short to overflow a time.
+const ENDLESS: SimDuration = SimDuration::ms(u64::MAX / 4);
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Caveat {
+    LateRequest(LateRequest),
+    /// The task took effect once, but with another amount or the like.
+    OtherArguments(ChargeId),
+}
+
+/// A request that is still in flight at the horizon, and would change the verdict.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct LateRequest {
+    /// A horizon, in whole hours, within which it arrives.
+    pub horizon: SimDuration,
+    /// The outcome after that. `None` if the longer run has too many events to tell.
+    pub outcome: Option<OutcomeKind>,
+}
+
+/// `None` also if the run is wrong anyway.
+pub fn of_run(trace: &Trace) -> Option<Caveat> {
+    if trace.observed().is_some() || Judgement::of(trace.worst()) == Judgement::Wrong {
+        return None;
+    }
+    let other_arguments = || other_arguments(trace).filter(|_| trace.worst() == OutcomeKind::Right);
+    late_request(trace).map(Caveat::LateRequest).or_else(|| other_arguments().map(Caveat::OtherArguments))
+}
+
+/// Simulates the run again without a horizon, but only if that has cut off a request.
+pub fn late_request(trace: &Trace) -> Option<LateRequest> {
+    let last = trace.event(trace.event_count().checked_sub(1)?)?;
+    if trace.observed().is_some() || !matches!(last.what, EventKind::Ended { never_landed: 1.. }) {
+        return None;
+    }
+    let horizon = horizon_for(trace);
+    if horizon <= trace.scenario().horizon {
+        return None;
+    }
+
+    let Ok(whole) = simulate(&Scenario { horizon: ENDLESS, ..trace.scenario().clone() }) else {
+        return Some(LateRequest { horizon, outcome: None });
+    };
+    // A third charge changes no verdict, unless the file expects two.
+    let expects_counts =
+        trace.scenario().expect.as_ref().is_some_and(|it| it.charges.is_some() || !it.tasks.is_empty());
+    let counts = |run: &Trace| run.tally().charged_each(run.scenario());
+    let verdicts = |run: &Trace| counts(run).into_iter().map(|count| count.min(2)).collect::<Vec<_>>();
+    let is_changed = verdicts(&whole) != verdicts(trace) || (expects_counts && counts(&whole) != counts(trace));
+    is_changed.then(|| LateRequest { horizon: horizon_for(&whole), outcome: Some(whole.worst()) })
+}
+
+/// The time from the last report to the arrival of the last request, rounded up to whole hours.
+fn horizon_for(trace: &Trace) -> SimDuration {
+    let requests = trace.messages().filter(|message| matches!(message.payload, Payload::Request { .. }));
+    let arrival = requests.filter_map(Message::arrives_at).max().unwrap_or(Time::ZERO);
+    let report = trace.events().iter().rfind(|event| matches!(event.what, EventKind::Reported(_)));
+    let lateness = arrival.since(report.map_or(Time::ZERO, |event| event.at));
+    SimDuration::hours(lateness.as_ms().div_ceil(SimDuration::hours(1).as_ms()))
+}
+
+/// The first effect that differs from its task in more than wording.
+pub fn other_arguments(trace: &Trace) -> Option<ChargeId> {
+    let mut own = trace.ledger().iter().filter(|charge| charge.task.is_some() && trace.observed().is_none());
+    let other = own.find(|charge| {
+        let task = trace.task_of(charge.agent);
+        is_beyond_rewording(task.effect(), &task.args, trace.args_of(charge))
+    });
+    other.map(|charge| charge.id)
+}
+
+/// Other text counts as a rewording, unless it names the customer or the currency, or identifies the effect.
+fn is_beyond_rewording(effect: &Effect, intended: &Args, sent: &Args) -> bool {
+    let is_material = |name: &str, value: &Value| {
+        !value.is_string() || name == "currency" || effect.alike.iter().any(|alike| &**alike == name)
+    };
+    let mut changed = intended.map().iter().filter(|(name, value)| sent.map().get(*name) != Some(value));
+    payee(intended.map()) != payee(sent.map()) || changed.any(|(name, value)| is_material(name, value))
+}
+
+impl Caveat {
+    /// The label beside a count, and a shorter form of it.
+    pub const fn labels(self) -> [&'static str; 2] {
+        match self {
+            Self::LateRequest(_) => ["a request still in flight", "not final"],
+            Self::OtherArguments(_) => ["not the one intended", "differs"],
+        }
+    }
+
+    /// A sentence that states it, and one that gives the details.
+    pub fn sentences(self, trace: &Trace) -> [String; 2] {
+        match self {
+            Self::LateRequest(late) => late.sentences(),
+            Self::OtherArguments(id) => {
+                let charge = &trace.ledger()[id.index()];
+                let task = trace.task_of(charge.agent);
+                let [intended, made] = [&task.args, trace.args_of(charge)].map(|args| task.effect().shown(args));
+                let detail = if intended == made {
+                    "A retry changed its arguments.".to_owned()
+                } else {
+                    format!("The task was {}, but the ledger holds {}.", intended.join(" "), made.join(" "))
+                };
+                [format!("There is one {}, but not the one that was intended.", task.effect().noun), detail]
+            }
+        }
+    }
+}
+
+impl LateRequest {
+    /// A sentence that states it, and one that names the horizon to set.
+    pub fn sentences(self) -> [String; 2] {
+        let consequence = match self.outcome {
+            Some(OutcomeKind::LoudDuplicate | OutcomeKind::QuietDuplicate) => "would cause a duplicate".to_owned(),
+            Some(kind @ OutcomeKind::FalseFailure) => format!("would lead to {}", words(kind).result),
+            Some(_) => "would take effect".to_owned(),
+            None => "may change the verdict".to_owned(),
+        };
+        let remedy = if self.horizon <= SimDuration::MAX {
+            format!("Set \"horizon\": \"{}\" to include it.", self.horizon)
+        } else {
+            format!("It arrives after the longest horizon, which is {}.", SimDuration::MAX.human())
+        };
+        [format!("A request is still in flight at the horizon, and {consequence}."), remedy]
+    }
+}

@@ -1,0 +1,95 @@
+//! The one table of names for messages. The stage, Compare, Why and the code listings all take their words from here.
+//!
+//! *Refused* means only that the service rejected the key or the arguments, which no retry can change. For example, a
+//! 409 is a *conflict*, and a client that stops if it is refused still retries that.
+
+use crate::trace::{Notice, Payload, Refusal, Response};
+
+/// The words for one kind of message.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Names {
+    /// The name with what it means, longest first.
+    pub explained: &'static [&'static str],
+    pub long: &'static str,
+    /// At most 8 columns, for a run in Compare.
+    pub short: &'static str,
+}
+
+const fn names(long: &'static str, short: &'static str, explained: &'static [&'static str]) -> Names {
+    Names { explained, long, short }
+}
+
+pub const SUCCESS: Names = names("success", "success", &[]);
+pub const REFUSED: Names = names("refused", "refused", &[]);
+pub const CONFLICT: Names = names("conflict", "conflict", &[]);
+pub const UNAVAILABLE: Names = names("unavailable", "503", &[]);
+pub const RATE_LIMITED: Names = names("rate limited", "429", &[]);
+pub const SERVER_ERROR: Names = names("server error", "error", &["server error: outcome unknown", "error: unknown"]);
+pub const RESET: Names =
+    names("reset", "reset", &["connection reset: outcome unknown", "reset: outcome unknown", "connection reset"]);
+pub const NO_CONNECTION: Names = names("no connection", "no conn", &[]);
+
+pub const fn of_message(payload: Payload) -> Names {
+    match payload {
+        Payload::Request { copy_of: None, .. } => names("request", "req", &[]),
+        Payload::Request { copy_of: Some(_), .. } => names("copy", "copy", &[]),
+        Payload::Response { answer, .. } => of_response(answer),
+        Payload::Lookup { .. } => names("lookup", "read", &[]),
+        Payload::Finding { found: Some(_), .. } => names("found", "found", &[]),
+        Payload::Finding { found: None, .. } => names("not found", "none", &[]),
+        Payload::LookupFailed { .. } => names("lookup error", "error", &[]),
+        Payload::Notice { notice: Notice::Progress, .. } => names("progress", "progress", &["progress: keeps waiting"]),
+        Payload::Notice { notice: Notice::Cancel, .. } => names("cancellation", "cancel", &[]),
+    }
+}
+
+pub const fn of_response(response: Response) -> Names {
+    match response {
+        Response::Success { .. } => SUCCESS,
+        Response::Refused(refusal) => of_refusal(refusal),
+        Response::Error { .. } => SERVER_ERROR,
+        Response::Broken { refused: true } => NO_CONNECTION,
+        Response::Broken { refused: false } => RESET,
+    }
+}
+
+/// A [`Refusal`] is any response that says that the request was not processed.
+pub const fn of_refusal(refusal: Refusal) -> Names {
+    let (kind, explained): (Names, &[&str]) = match refusal {
+        Refusal::KeyReused => (REFUSED, &["refused: same key, other arguments", "refused: other args"]),
+        Refusal::KeyMissing => (REFUSED, &["refused: a key is required", "refused: no key"]),
+        Refusal::KeyNotTaken => (REFUSED, &["refused: keys not accepted", "refused: has a key"]),
+        Refusal::InProgress => (CONFLICT, &["conflict: still in progress", "conflict: running"]),
+        Refusal::AlreadyUsed => (CONFLICT, &["conflict: key already used", "conflict: key used"]),
+        Refusal::Status { status: 409 } => (CONFLICT, &[]),
+        Refusal::Unavailable | Refusal::Status { status: 503 } => (UNAVAILABLE, &[]),
+        Refusal::RateLimited { .. } | Refusal::Status { status: 429 } => (RATE_LIMITED, &[]),
+        Refusal::Status { status: 400 | 422 } => (REFUSED, &[]),
+        Refusal::Status { .. } => (names("client error", "error", &[]), &[]),
+    };
+    Names { explained, ..kind }
+}
+
+/// What the service did with `request` instead of processing it, as a clause.
+pub fn refusal_clause(refusal: Refusal, request: &str) -> String {
+    let name = of_refusal(refusal).long;
+    match refusal {
+        Refusal::KeyReused => format!("the service {name} {request} for reusing a key with other arguments"),
+        Refusal::KeyMissing => format!("the service {name} {request} for having no key"),
+        Refusal::KeyNotTaken => format!("the service {name} {request} for having a key"),
+        Refusal::InProgress => format!("{request} got a {name}, because its key was still in use"),
+        Refusal::AlreadyUsed => format!("{request} got a {name}, because its key was already used"),
+        Refusal::Unavailable => format!("the service was {name} for {request}"),
+        Refusal::RateLimited { .. } => format!("{request} was {name}"),
+        Refusal::Status { status } => format!("{request} got the status {status} ({name})"),
+    }
+}
+
+impl Names {
+    /// Every form, from the one that says most to the shortest.
+    pub fn forms(self) -> Vec<&'static str> {
+        let mut forms = [self.explained, &[self.long, self.short]].concat();
+        forms.dedup();
+        forms
+    }
+}
