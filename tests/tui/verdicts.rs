@@ -68,7 +68,7 @@ fn a_headline_counts_a_false_report_as_wrong_and_an_honest_one_as_not_wrong() {
         (case("11"), "c", "Under the same fault, 4 of the 5 runs go wrong."),
         (case("11"), "c c", "the fault of run 5."),
         (run("escalate-at-once", "none"), "c c", r#"None of the 4 runs goes wrong, but 2 report "unknown"."#),
-        (outage, "c", r#"none of the 4 runs goes wrong, but 1 reports "unknown" and 3 report "failed"."#),
+        (outage, "c", r#"no run has a duplicate, but 1 reports "unknown" and 3 report "failed"."#),
     ] {
         let mut app = at_end(&scenario);
         press(&mut app, keys);

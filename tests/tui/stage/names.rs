@@ -75,7 +75,7 @@ fn compare_does_not_play_down_runs_that_all_fail() {
     press(&mut app, "c c");
     press_unchecked(&mut app, "End");
     let shown = text(&paint(&app, SIZE));
-    assert!(shown.contains("All 4 runs fail to do the task") && shown.matches("MISSING").count() == 4, "{shown}");
+    assert!(shown.contains("All 4 runs fail to do the task") && shown.matches("- no charge").count() == 4, "{shown}");
 }
 
 #[test]
