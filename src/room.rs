@@ -74,7 +74,13 @@ impl Room {
 
 impl tui::Ballot for Room {
     fn ask(&mut self, question: Option<Question>) {
-        self.ballot.lock().open_question = question;
+        self.ask_with_premise(question, Vec::new());
+    }
+
+    fn ask_with_premise(&mut self, question: Option<Question>, premise: Vec<String>) {
+        let mut ballot = self.ballot.lock();
+        ballot.open_question = question;
+        ballot.premise = premise;
     }
 
     fn reveal(&mut self, answer: Option<Reveal>) {
@@ -170,8 +176,8 @@ fn question_response(ballot: &mut Ballot, device: Option<Device>, from: IpAddr) 
     ballot.note_visit(device, from);
     let asked = ballot.open_question.as_ref().map(|asked| {
         let mine = ballot.vote_of(asked.number, device);
-        json!({ "question": asked.number, "ask": asked.ask, "options": asked.options, "second": asked.is_second,
-            "mine": mine })
+        json!({ "question": asked.number, "premise": ballot.premise, "ask": asked.ask, "options": asked.options,
+            "second": asked.is_second, "mine": mine })
     });
     crate::lab::api::json(StatusCode::OK, &asked.unwrap_or_else(|| between_questions(ballot, device)))
 }
@@ -191,11 +197,15 @@ fn result(ballot: &Ballot, device: Device) -> Value {
         let slide = json!({ "title": title, "text": text, "link": link, "code": code, "marked": marked });
         return json!({ "question": null, "slide": slide });
     }
-    let Some(Reveal { rounds, ask, options, right, .. }) = &ballot.revealed else { return json!({ "question": null }) };
+    let Some(Reveal { rounds, premise, ask, options, right, .. }) = &ballot.revealed else {
+        return json!({ "question": null });
+    };
     let mine = rounds.iter().rev().find_map(|round| ballot.vote_of(*round, device));
     let why = options.get(mine.unwrap_or(*right)).map(|option| &option.why);
     let options: Vec<&str> = options.iter().map(|option| option.text.as_str()).collect();
-    json!({ "question": null, "result": { "ask": ask, "options": options, "right": right, "mine": mine, "why": why } })
+    let result =
+        json!({ "premise": premise, "ask": ask, "options": options, "right": right, "mine": mine, "why": why });
+    json!({ "question": null, "result": result })
 }
 
 /// The body of `POST /vote`.

@@ -195,7 +195,8 @@ function openSection(section, { isAnimated = false } = {}) {
   isAnswerPending = plays && section.classList.contains("answer");
   showSection();
   if (plays) playFrom(0);
-  else seek(Infinity);
+  // A run of the summary opens at its start, so that the reader can predict it.
+  else seek(section.classList.contains("cell-run") ? 0 : Infinity);
   if (pages.length > 0) scrollTo(0, 0);
   followCell(previous);
   try {

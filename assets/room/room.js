@@ -1,10 +1,10 @@
 "use strict";
 
 /**
- * @typedef {{ask: string, options: string[], right: number, mine: ?number, why: string}} Result
+ * @typedef {{premise: string[], ask: string, options: string[], right: number, mine: ?number, why: string}} Result
  * @typedef {{title: ?string, text: string[], link: ?string, code: string[], marked: number[]}} Slide
- * @typedef {{question: ?number, ask?: string, options?: string[], second?: boolean, mine?: ?number, result?: Result, slide?: Slide,
- *   lesson?: "preparing" | "ready"}} State
+ * @typedef {{question: ?number, premise?: string[], ask?: string, options?: string[], second?: boolean, mine?: ?number,
+ *   result?: Result, slide?: Slide, lesson?: "preparing" | "ready"}} State
  */
 
 /** @type {(id: string) => HTMLElement} */
@@ -32,6 +32,7 @@ function render(state) {
     myVote = undefined;
     byId("count").hidden = !state.second;
     byId("slide").replaceChildren();
+    byId("premise").replaceChildren(...((state.result ?? state).premise ?? []).map(paragraphOf));
     if (state.result) renderResult(state.result);
     else if (state.question === null) renderPause(state);
     else renderQuestion(state.question, state);
@@ -39,6 +40,15 @@ function render(state) {
     renderOffer(state);
   }
   if (state.question !== null && state.mine !== myVote) select(state.mine ?? null);
+}
+
+/** @param {string} sentence Its `backticks` mark code. */
+function paragraphOf(sentence) {
+  const parts = sentence.split("`");
+  const paragraph = document.createElement("p");
+  paragraph.append(...(parts.length % 2 ? parts : [sentence])
+    .map((part, n) => Object.assign(document.createElement(n % 2 ? "code" : "span"), { textContent: part })));
+  return paragraph;
 }
 
 /** @param {State} state */
@@ -61,7 +71,7 @@ function renderQuestion(question, { ask = "", options = [] }) {
   byId("options").replaceChildren(...options.map((text, n) => {
     const button = document.createElement("button");
     button.type = "button";
-    button.textContent = `${n + 1}  ${text}`;
+    button.textContent = text;
     button.addEventListener("click", () => vote(question, n));
     return button;
   }));
@@ -72,12 +82,7 @@ function renderSlide({ title, text, link, code, marked }) {
   /** @type {(tag: string, content: string, into?: Element) => HTMLElement} */
   const add = (tag, content, into = byId("slide")) => into.appendChild(Object.assign(document.createElement(tag), { textContent: content }));
   byId("ask").textContent = title ?? "On the screen";
-  for (const sentence of text) {
-    // `Backticks` mark code.
-    const parts = sentence.split("`");
-    const paragraph = add("p", "");
-    (parts.length % 2 ? parts : [sentence]).forEach((part, n) => add(n % 2 ? "code" : "span", part, paragraph));
-  }
+  byId("slide").append(...text.map(paragraphOf));
   if (code.length) {
     const listing = Object.assign(add("pre", ""), { tabIndex: 0 });
     code.forEach((line, n) => add("div", line || " ", listing).classList.toggle("marked", marked.includes(n)));
@@ -106,7 +111,7 @@ function renderResult({ ask, options, right, mine, why }) {
 function select(option) {
   myVote = option;
   [...byId("options").children].forEach((button, n) => button.setAttribute("aria-pressed", String(n === option)));
-  const vote = option === null ? "Choose one." : `You voted for ${option + 1}.`;
+  const vote = option === null ? "Choose one." : `You voted for \u201c${byId("options").children[option].textContent}\u201d.`;
   setStatus(`${vote} You can change your vote until the answer is shown.`);
 }
 
@@ -137,7 +142,7 @@ async function vote(question, option, started = (generation += 1)) {
     } else if (response.status === 403) {
       rejoin();
     } else if (response.status === 429) {
-      setStatus(`One moment. Retrying your vote for ${option + 1}.`);
+      setStatus("One moment. Retrying your vote.");
       setTimeout(() => started === generation && vote(question, option, started), 1000 + Math.random() * 1000);
     } else {
       setStatus((await response.json()).said);

@@ -1,8 +1,10 @@
 //! `retryscope challenge`: play challenges, check challenge files, and manage saved progress.
 
+use std::fmt::Write as _;
 use std::path::PathBuf;
 
 use clap::{Args, Subcommand};
+use retryscope_core::internal::challenge::HEADINGS;
 
 #[expect(deprecated, reason = "keeps the released paths")]
 pub use super::deprecated::challenge::{ChallengeCommand, ChallengeOptions, open};
@@ -71,16 +73,25 @@ pub(super) fn run(options: &ChallengeArgs) -> Result<u8, Failure> {
     let mut challenges = Challenges::new(own, progress);
     challenges.is_kept = !options.no_save;
     if !on_a_terminal() {
-        let line = |(challenge, done): (&Challenge, Option<bool>)| {
-            let done = done.map_or("", |at_par| if at_par { " (done, optimal)" } else { " (done)" });
-            format!("{}: {}{done}\n  {}\n", challenge.kind.word(), challenge.name, challenge.ask)
-        };
-        return print(&challenges.each().map(line).collect::<String>()).map(|()| 0);
+        return print(&list(&challenges, !options.files.is_empty())).map(|()| 0);
     }
     let first = Scenario::new(Strategy::presets()[0].clone(), Fault::presets()[0].clone());
     let mut app = around(&first, appearance(&options.display))?;
     app.show_challenges(challenges);
     terminal::run(exporting(app), &options.display)
+}
+
+/// The numbered challenges with their instructions. The built-in ones have headings.
+fn list(challenges: &Challenges, is_own: bool) -> String {
+    let mut text = String::new();
+    for (index, (challenge, done)) in challenges.each().enumerate() {
+        if let Some((_, heading)) = HEADINGS.iter().find(|(first, _)| *first == index && !is_own) {
+            _ = writeln!(text, "{}{heading}", if index > 0 { "\n" } else { "" });
+        }
+        let done = done.map_or("", |at_par| if at_par { " (done, optimal)" } else { " (done)" });
+        _ = writeln!(text, "{}. {}: {}{done}\n  {}", index + 1, challenge.kind.word(), challenge.name, challenge.ask);
+    }
+    text
 }
 
 /// Creates the TUI on a run, with the built-in lesson available.

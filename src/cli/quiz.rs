@@ -55,7 +55,7 @@ pub(super) enum QuizSubcommand {
     },
 }
 
-/// Two sets of the same questions about different runs.
+/// Two forms that test the same six misconceptions, with different details.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum Form {
     /// The pre-test
@@ -76,7 +76,10 @@ impl Form {
 
 pub(super) fn run(options: &QuizArgs) -> Result<u8, Failure> {
     if let Some(QuizSubcommand::Compare { before, after }) = &options.command {
-        return print(&comparison(&read(before)?, &read(after)?)).map(|()| 0);
+        let (before, after) = (read(before)?, read(after)?);
+        let is_same_quiz = before.topics() == after.topics();
+        let text = if is_same_quiz { comparison(&before, &after) } else { separately(&before, &after) };
+        return print(&text).map(|()| 0);
     }
     let quiz = lesson::from_str(options.form.text()).map_err(|errors| errors.to_string())?;
     let title = quiz.title.clone();
@@ -136,7 +139,8 @@ fn printed_stage(app: &App) -> Vec<String> {
 /// The columns and rows of a printed stage.
 const HANDOUT_SIZE: (u16, u16) = (77, 17);
 
-/// Former and current topic titles. Results are matched by title, and saved files may have either.
+/// The topics of the previous set of questions, which were renamed once. Results are matched by title, and saved files
+/// may have either.
 const RENAMED_TOPICS: [(&str, &str); 6] = [
     ("What silence tells", "Timeouts"),
     ("What a look-up tells", "Lookups"),
@@ -162,11 +166,40 @@ fn read(file: &Path) -> Result<QuizResults, String> {
     Ok(results)
 }
 
+fn share(right: u32, of: u32) -> Option<f64> {
+    (of > 0).then(|| f64::from(right) / f64::from(of))
+}
+
+fn total_share(results: &QuizResults) -> Option<f64> {
+    share(results.right_answers(), results.possible_answers())
+}
+
+fn percent(share: Option<f64>) -> String {
+    share.map_or("-".to_owned(), |share| format!("{:.0} %", share * 100.0))
+}
+
+fn topic_columns(results: &QuizResults) -> usize {
+    results.items.iter().map(|item| width(&item.about)).max().unwrap_or(0).max(6)
+}
+
+/// The results of two different sets of questions, each in its own table.
+fn separately(before: &QuizResults, after: &QuizResults) -> String {
+    let columns = topic_columns(before).max(topic_columns(after));
+    let mut text = "These results come from different sets of questions, so they cannot be compared.\n".to_owned();
+    for (heading, results) in [("before", before), ("after", after)] {
+        _ = writeln!(text, "\n{:columns$}  {heading:>6}", "");
+        for item in &results.items {
+            let right = percent(share(item.right, results.participants()));
+            _ = writeln!(text, "{:columns$}  {right:>6}", item.about.as_str());
+        }
+        _ = writeln!(text, "{:columns$}  {:>6}", "Total", percent(total_share(results)));
+    }
+    text
+}
+
 /// The share of right answers before and after, and Hake's normalized gain (doi.org/10.1119/1.18809).
 fn comparison(before: &QuizResults, after: &QuizResults) -> String {
-    let share = |right: u32, of: u32| (of > 0).then(|| f64::from(right) / f64::from(of));
-    let percent = |share: Option<f64>| share.map_or("-".to_owned(), |share| format!("{:.0} %", share * 100.0));
-    let columns = before.items.iter().map(|item| width(&item.about)).max().unwrap_or(0).max(6);
+    let columns = topic_columns(before);
     let mut text = format!("{:columns$}  before   after\n", "");
     for item in &before.items {
         let then = after.items.iter().find(|other| other.about == item.about);
@@ -174,9 +207,8 @@ fn comparison(before: &QuizResults, after: &QuizResults) -> String {
         let is = then.and_then(|then| share(then.right, after.participants()));
         _ = writeln!(text, "{:columns$}  {:>6}  {:>6}", item.about.as_str(), percent(was), percent(is));
     }
-    let all = |results: &QuizResults| share(results.right_answers(), results.possible_answers());
-    let was = all(before);
-    let is = all(after);
+    let was = total_share(before);
+    let is = total_share(after);
     _ = writeln!(text, "{:columns$}  {:>6}  {:>6}", "Total", percent(was), percent(is));
     match (was, is) {
         (Some(was), Some(is)) if was < 1.0 && is >= was => {

@@ -31,6 +31,13 @@ impl QuizResults {
         self.items.iter().map(|item| item.answered).max().unwrap_or(0)
     }
 
+    /// The topics in alphabetical order. They identify the set of questions.
+    pub(super) fn topics(&self) -> Vec<&str> {
+        let mut topics: Vec<&str> = self.items.iter().map(|item| item.about.as_str()).collect();
+        topics.sort_unstable();
+        topics
+    }
+
     pub(super) fn right_answers(&self) -> u32 {
         self.items.iter().fold(0, |sum, item| item.right.saturating_add(sum))
     }
@@ -55,11 +62,10 @@ pub(super) fn save(app: &App) -> Result<String, String> {
         }
     });
     let results = QuizResults { title: lesson.lesson.title.clone(), items: items.collect() };
+    // Starting the quiz again and paging through it must not erase what the room answered.
+    if results.participants() == 0 && path.exists() {
+        return Ok(format!("There are no new answers, so {} is unchanged.", input::shown(path)));
+    }
     write_atomically(path, &pretty(&results)).map_err(|error| save::problem(path, &error))?;
-    Ok(format!(
-        "{} of {} answers are right. Saved to {}. The next page shows each answer.",
-        results.right_answers(),
-        results.possible_answers(),
-        input::shown(path)
-    ))
+    Ok(format!("Saved to {}.", input::shown(path)))
 }

@@ -6,9 +6,10 @@
 mod changes;
 pub mod checklist;
 mod deprecated;
-mod questionnaire;
+pub(crate) mod questionnaire;
 mod remedy;
 mod rewording;
+mod send_once;
 mod text;
 
 use std::sync::atomic::AtomicBool;
@@ -35,7 +36,8 @@ pub struct Advice {
     pub now: SweepResult,
     /// The smallest fix.
     pub mend: Remedy,
-    /// The least harmful policy, if the client cannot become safe on its own.
+    /// The policy for today, if the client cannot become safe on its own. For a service without keys, it sends once.
+    /// Otherwise it is the least harmful one.
     pub meanwhile: Option<Fix>,
 }
 
@@ -102,7 +104,11 @@ pub fn advise(scenario: &Scenario, stop: &AtomicBool) -> Advice {
         advice.mend = remedy::find(scenario, stop);
     }
     if !advice.is_recommendation_safe() {
-        advice.meanwhile = remedy::least_harmful(scenario, stop);
+        advice.meanwhile = if scenario.contract.stores_keys() {
+            remedy::least_harmful(scenario, stop)
+        } else {
+            Some(send_once::policy(scenario, stop))
+        };
     }
     advice
 }
@@ -127,12 +133,30 @@ impl Advice {
         safety::failure_behind(&for_search(&self.scenario), &self.now)
     }
 
-    /// The best scenario the user can have today: the fix if it is entirely client-side, otherwise the least harmful
-    /// policy against the unchanged service.
+    /// The best scenario the user can have today: the fix if it is entirely client-side, otherwise the policy of
+    /// [`Self::meanwhile`] against the unchanged service.
     pub fn recommended(&self) -> Scenario {
+        if self.sends_once() {
+            return for_search(&send_once::scenario(&self.scenario));
+        }
         let (scenario, fix) = self.achievable();
         let strategy = fix.map_or(&scenario.strategy, |fix| &fix.strategy);
         Scenario { strategy: strategy.clone(), ..for_search(scenario) }
+    }
+
+    /// Whether the advice for today is to send once, because the service takes no keys.
+    pub(crate) fn sends_once(&self) -> bool {
+        self.meanwhile.is_some() && !self.scenario.contract.stores_keys()
+    }
+
+    /// The steps that lead to [`Self::meanwhile`].
+    fn steps_for_today(&self) -> Vec<String> {
+        match &self.meanwhile {
+            Some(_) if self.sends_once() => send_once::steps(&self.scenario),
+            Some(fix) if fix.strategy.max_attempts.get() == 1 => changes::without_resending(&self.scenario, fix),
+            Some(fix) => changes(&self.scenario, fix),
+            None => Vec::new(),
+        }
     }
 
     fn achievable(&self) -> (&Scenario, Option<&Fix>) {

@@ -8,13 +8,13 @@
 //!
 //! `docs/reference/challenges.md` describes the file format.
 
+pub(crate) mod built_in;
 mod deprecated;
 mod judge;
 
 use serde::{Deserialize, Serialize};
 
 use crate::lesson::limits::{Limit, text_error};
-use crate::model::gallery::files;
 use crate::model::json::{self, Error, Errors};
 use crate::model::number::WholeNumber;
 use crate::model::{Fault, FaultPlan, Scenario, Text};
@@ -71,13 +71,6 @@ const fn two() -> WholeNumber<1, 3> {
     WholeNumber::new(2)
 }
 
-/// The built-in challenges, easiest first.
-const BUILT_IN: [(&str, &str); 14] = files! { "challenges":
-    "01-naive-retry" "02-verify-then-retry" "03-new-key-each-time" "04-after-the-report" "05-one-key"
-    "06-fix-naive-retry" "07-one-success" "08-crash" "09-stale-reads" "10-key-expiry"
-    "11-hidden-retries" "12-no-retries" "13-two-agents" "14-survive-two-faults"
-};
-
 /// The template that `challenge new` prints.
 pub const STARTER: &str = include_str!("assets/challenge-starter.json");
 
@@ -89,8 +82,9 @@ impl Challenge {
     /// The JSON Schema of a challenge file.
     pub const SCHEMA: &str = include_str!("assets/challenge.schema.json");
 
+    /// The challenges that follow the talk, and then the others.
     pub fn built_in() -> Vec<Self> {
-        BUILT_IN.iter().map(|(_, text)| Self::from_json(text).expect("a shipped challenge")).collect()
+        built_in::ALL.clone()
     }
 
     /// Parses and validates a challenge file.
@@ -138,7 +132,8 @@ impl Challenge {
             Kind::Mend => self.scenario.fault.clone(),
             Kind::Break | Kind::Read => Fault { name: Text::new("yours"), plan: FaultPlan::default() },
         };
-        Scenario { fault, name: self.name.clone(), about: None, expect: None, ..self.scenario.clone() }
+        let start = Scenario { fault, name: self.name.clone(), about: None, expect: None, ..self.scenario.clone() };
+        built_in::reworded(self, &start)
     }
 
     /// Which part of the scenario may be changed, as a JSON pointer.

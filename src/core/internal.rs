@@ -1,6 +1,8 @@
 //! Items that retryscope's own crates and tests share. They are not part of the API, and can change in any release.
 
+pub mod advise;
 pub mod caveat;
+pub mod challenge;
 pub mod circumstance;
 pub mod fix;
 pub mod lesson;

@@ -173,7 +173,7 @@ pub const fn starter() -> &'static str {
     include_str!("assets/lesson-starter.json")
 }
 
-/// The lesson files of the quiz: the pre-test, and the post-test with the same questions about other runs.
+/// The lesson files of the quiz: the pre-test, and the post-test that sets the same traps with other details.
 pub const fn quizzes() -> [&'static str; 2] {
     [include_str!("assets/quiz-a.json"), include_str!("assets/quiz-b.json")]
 }

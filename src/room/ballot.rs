@@ -66,6 +66,8 @@ const IDLE_TIMEOUT: Duration = Duration::from_secs(60);
 #[derive(Debug, Default)]
 pub(super) struct Ballot {
     pub(super) open_question: Option<Question>,
+    /// The sentences that set the open question up.
+    pub(super) premise: Vec<String>,
     pub(super) revealed: Option<Reveal>,
     pub(super) slide: Option<Slide>,
     pub(super) handout: Handout,

@@ -61,6 +61,7 @@ async function checkRunOpens(name, lesson) {
   await lesson.keyboard.press('End');
   await lesson.locator('.shown .outcomes a.bad').first().tap();
   await lesson.waitForSelector('.shown .return');
+  await lesson.keyboard.press('End');
   check(`${name} opens a run`, (await stageText(lesson)).includes('2 charges'), await stageText(lesson));
   await lesson.close();
 }

@@ -12,8 +12,10 @@ async function cleared() {
     await status('Keep this page open');
     press(RIGHT); // closes the join screen
     await status('Choose one.');
+    check('the premise is shown', (await page.innerText('#premise')).includes('timed out'), await page.innerText('main'));
+    await audit('a question with its premise', page);
     await page.tap('#options button');
-    await status('You voted for 1.');
+    await status(`You voted for \u201c${await page.textContent('#options button')}\u201d.`);
     press(HOME + HOME);
     await status('Choose one.');
   } catch (error) {

@@ -44,6 +44,8 @@ async function everyCell(address, size, runs) {
     const name = `cell ${n} at ${size.width} px`;
     await openCell(page, n);
     same(`${name}: its run`, await page.textContent('.shown h2'), `${strategy.replaceAll('-', ' ')} under ${fault}`);
+    same(`${name}: it opens at its start`, await clock(page), '00:00');
+    await page.keyboard.press('End');
     check(`${name}: the run ends as the cell says`, (await stageText(page)).includes(`${charges} charge`), await stageText(page));
     await page.keyboard.press('Home');
     check(`${name}: it starts with an empty ledger`, !(await stageText(page)).includes('ch_1'), await stageText(page));
@@ -91,6 +93,13 @@ async function keysAndHistory(address) {
   await cell.focus();
   await page.keyboard.press('Enter');
   await page.waitForSelector('.shown .return');
+  const ring = await page.$eval('.shown .return span', (label) => ({ style: getComputedStyle(label).outlineStyle, bottom: label.getBoundingClientRect().bottom + 3 }));
+  const title = await page.$eval('.shown h2', (heading) => {
+    const range = document.createRange();
+    range.selectNodeContents(heading);
+    return range.getBoundingClientRect().top;
+  });
+  check('the focus ring ends above the title', ring.style === 'solid' && ring.bottom <= title, [ring, title]);
   for (const key of ['End', 'PageDown', ']', '1', 'f', 'Home', 'PageUp', 'ArrowLeft', '[']) await page.keyboard.press(key);
   same('the keys of a run stay within it', `#${await shownId(page)}`, link);
   same('Esc leads back', await leaveRun(page, () => page.keyboard.press('Escape')), summary);

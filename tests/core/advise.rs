@@ -12,7 +12,7 @@ use retryscope::report;
 use retryscope::search::fix::{Fix, NEVER, is_unsafe};
 use retryscope::search::{Bounds, Exploration, Forbid};
 use retryscope::sim::simulate;
-use retryscope::trace::OutcomeKind;
+use retryscope::trace::{OutcomeKind, Payload};
 use retryscope::tui::app::{App, Screen};
 use retryscope::tui::keys::{Action, Direction};
 use retryscope::tui::lesson::LessonState;
@@ -32,6 +32,11 @@ fn answered(scenario: &Scenario, question: &str, answer: &str) -> Scenario {
     let asked = questions().into_iter().find(|asked| asked.id == question).expect("a question");
     let given = asked.answers.iter().find(|given| given.id == answer).expect("an answer");
     given.apply(scenario).expect("a valid answer")
+}
+
+/// The index of the first item of the checklist that has these words.
+fn position(advice: &advise::Advice, words: &str) -> Option<usize> {
+    checklist::of(advice).iter().position(|item| item.contains(words))
 }
 
 #[test]
@@ -235,7 +240,7 @@ fn a_policy_that_is_always_refused_is_not_safe() {
     assert_ne!(simulate(&advice.recommended()).expect("a short run").tally().charges, 0, "{}", advice.fix_summary());
     // The output warns that the CI check will fail.
     let text = report::advise::text(&summary(&[("keys", "no"), ("above", "restart")]), "mine.json");
-    assert!(text.ends_with("is wrong even without a fault.\n"), "{text}");
+    assert!(text.ends_with("`retryscope explore mine.json` fails until the service has changed.\n"), "{text}");
 }
 
 #[test]
@@ -270,7 +275,7 @@ fn a_service_side_fix_comes_with_an_interim_client_policy() {
         let advice = advise(&answered(&default_scenario(contract.clone()), "client-key", "per-attempt"), &NEVER);
         let Remedy::Answers { answers, scenario, mend: fix } = &advice.mend else { panic!("{}", advice.fix_summary()) };
         assert!(
-            answers.len() == 1 && answers[0].is_of_service() && checklist::of(&advice)[0].contains(todo),
+            answers.len() == 1 && answers[0].is_of_service() && position(&advice, todo) > Some(0),
             "{}",
             advice.fix_summary()
         );
@@ -282,7 +287,7 @@ fn a_service_side_fix_comes_with_an_interim_client_policy() {
         assert!(least.swept.wrongs > 0 && least.swept.wrongs < advice.now.wrongs, "{}", advice.fix_summary());
         assert_eq!((&advice.recommended().contract, &advice.recommended().strategy), (&contract, &least.strategy));
         assert!(!advice.is_recommendation_safe());
-        assert!(advice.fix_summary().contains("Do not retry."), "{}", advice.fix_summary());
+        assert_eq!(least.strategy.max_attempts.get(), 1, "{}", advice.fix_summary());
         assert!(checklist::of(&advice).iter().all(|item| !item.contains("within 6 h")), "30 min are kept");
         // The simplest counterexample is shown.
         assert_eq!(
@@ -361,7 +366,7 @@ fn key_settings_of_a_service_without_keys_do_not_hide_the_fix() {
     let scenario = default_scenario(Contract::preset("github-create-issue").expect("a preset"));
     let scenario = answered(&answered(&scenario, "kept", "30m"), "running", "both");
     let advice = advise(&scenario, &NEVER);
-    assert!(checklist::of(&advice)[0].contains("to support idempotency keys"), "{}", advice.fix_summary());
+    assert!(position(&advice, "to support idempotency keys").is_some(), "{}", advice.fix_summary());
     assert_eq!(
         advice.recommended().contract.retention,
         scenario.contract.retention,
@@ -375,8 +380,9 @@ fn a_fix_can_need_two_service_changes() {
     let advice = advise(&scenario, &NEVER);
     let summary = advice.fix_summary();
     let items = checklist::of(&advice);
-    assert!(items[0].contains("to claim the key") && items[1].contains("to keep keys for 6 hours"), "{summary}");
-    assert!(summary.contains(&items[..2].join(" ")) && !advice.is_recommendation_safe(), "{summary}");
+    let first = position(&advice, "to claim the key").expect("a request to the service");
+    assert!(items[first + 1].contains("to keep keys for 6 hours"), "{summary}");
+    assert!(summary.contains(&items[first..first + 2].join(" ")) && !advice.is_recommendation_safe(), "{summary}");
 }
 
 #[test]
@@ -390,7 +396,7 @@ fn a_slow_service_calls_for_a_longer_timeout_or_escalation() {
     let lock = Retention::For(SimDuration::secs(30));
     let advice = advise(&Scenario { contract: Contract { lock, ..slow.contract.clone() }, ..slow }, &NEVER);
     let summary = advice.fix_summary();
-    assert!(summary.contains("Do not retry.") && !summary.contains("Until then"), "{summary}");
+    assert!(summary.contains("Do not retry.") && !summary.contains("Only after"), "{summary}");
 }
 
 #[test]
@@ -498,7 +504,7 @@ fn the_printed_advice_has_a_checklist_a_counterexample_and_a_working_ci_command(
         "--format",
         "markdown",
     ]);
-    assert!(text.contains("This check fails until the service has changed"), "{text}");
+    assert!(text.contains("` fails until the service has changed"), "{text}");
     // The order of the answers does not matter.
     let answers = ["--answer", "looks=by-key", "--answer", "client-key=per-intent", "--answer", "tries=three-asks"];
     let (json, _, status) = retryscope(&[&["advise", "--format", "json"], &answers[..]].concat());
@@ -578,6 +584,10 @@ fn the_screen_lists_every_choice_of_the_current_question() {
     let mut app = opened("naive-retry", "none");
     app.update(Some(Action::Advise));
     app.finish_tasks();
+    assert!(!Picture::of(&app, (200, 55)).text().contains("Not safe"), "nothing has been answered");
+    for action in [Action::Nth(5), Action::Open, Action::Nth(0)] {
+        app.update(Some(action));
+    }
     for question in questions() {
         for size in [(60, 18), (80, 24), (200, 55)] {
             let screen = Picture::of(&app, size).text();
@@ -644,4 +654,67 @@ fn every_command_that_recommends_a_fix_leads_to_the_starter() {
     let lost = ["explore", "--outcomes", "response-lost", "--strategy", "naive-retry"];
     let (text, ..) = retryscope(&[&lost[..], &["--contract", "github-create-issue"]].concat());
     assert!(text.contains("Send once.") && !text.contains("Pin the key"), "{text}");
+}
+
+/// Every valid combination of the answers to these questions.
+fn combinations(start: Scenario, ids: &[&str]) -> Vec<Scenario> {
+    let asked = questions().into_iter().filter(|question| ids.contains(&question.id.as_str()));
+    asked.fold(vec![start], |scenarios, question| {
+        let answers = |scenario| question.answers.iter().filter_map(move |answer| answer.apply(scenario).ok());
+        scenarios.iter().flat_map(answers).collect()
+    })
+}
+
+#[test]
+fn the_steps_for_today_never_resend_to_a_service_without_keys() {
+    let keyless = answered(&default_scenario(Contract::default()), "keys", "no");
+    let all = combinations(keyless, &["lookup", "client-key", "looks", "tries", "waits", "above"]);
+    assert!(all.len() > 3_000, "{}", all.len());
+    // The search for the service's part is slow, and the policy for today does not depend on its result.
+    let stopped = std::sync::atomic::AtomicBool::new(true);
+    let step = if std::env::var_os("RETRYSCOPE_THOROUGH").is_some() { 7 } else { 67 };
+    for scenario in all.iter().step_by(step) {
+        let advice = advise::Advice { mend: Remedy::None, ..advise::judge(scenario, &stopped) };
+        let policy = Fix { strategy: scenario.strategy.clone(), swept: advice.now.clone() };
+        let advice = advise::Advice { meanwhile: Some(policy), ..advice };
+        let steps = checklist::of(&advice);
+        assert!(steps[0].starts_with("Save the call") && steps[1].starts_with("Send once."), "{steps:?}");
+        assert!(steps.iter().all(|step| !step.contains("esend") && !step.contains("Pin the key")), "{steps:?}");
+        let turns_off_sdk = steps.iter().any(|step| step == "Turn off the SDK's retries.");
+        assert_eq!(turns_off_sdk, scenario.strategy.transport.is_some(), "{steps:?}");
+        for fault in ["none", "lost-ack", "late-commit", "lost-request", "error-after", "unavailable"] {
+            let fault = Fault::preset(fault).expect("a fault");
+            let run = simulate(&Scenario { fault, ..advice.recommended() }).expect("a short run");
+            let requests = run.messages().filter(|message| matches!(message.payload, Payload::Request { .. }));
+            assert_eq!((requests.count(), run.worst().is_honest()), (1, true), "{:?}", run.scenario());
+        }
+    }
+}
+
+#[test]
+fn advice_leads_with_the_clients_steps_and_resends_only_after_the_service_has_changed() {
+    for answers in [
+        &[("keys", "no")][..],
+        &[("keys", "no"), ("client-key", "per-intent"), ("above", "queue")],
+        &[("keys", "no"), ("looks", "alike"), ("above", "restart")],
+        &[("kept", "30m")],
+        &[("running", "both")],
+    ] {
+        let start = default_scenario(Contract::default());
+        let advice = advise(&answers.iter().fold(start, |of, (ask, answer)| answered(&of, ask, answer)), &NEVER);
+        let summary = advice.fix_summary();
+        let (today, later) = summary.split_once("Ask the service owner").expect("a request to the service");
+        assert!(today.contains("let a person decide") && !today.contains("esend"), "{summary}");
+        assert!(later.contains("Only after the service has changed:"), "{summary}");
+        assert_eq!(advice.meanwhile.as_ref().map(|today| &today.strategy), Some(&advice.recommended().strategy));
+        assert_eq!((advice.recommended().strategy.max_attempts.get(), position(&advice, "esend")), (1, None));
+    }
+}
+
+#[test]
+fn the_checklist_says_pin_the_key_once() {
+    for scenario in combinations(default_scenario(Contract::default()), &["client-key"]) {
+        let items = checklist::of(&advise(&scenario, &NEVER));
+        assert_eq!(items.join(" ").matches("Pin the key").count(), 1, "{items:?}");
+    }
 }

@@ -2,15 +2,20 @@
 
 use std::process::Command;
 
+use crossterm::event::KeyCode;
+use ratatui::Terminal;
+use ratatui::backend::TestBackend;
 use retryscope::lesson::{self, Lesson, ResolvedBeat, ResolvedQuestion};
 use retryscope::model::text::width;
 use retryscope::sim::simulate;
-use retryscope::trace::{Belief, Report, Snapshot};
+use retryscope::trace::{OutcomeKind, Snapshot};
 use retryscope::tui::app::{App, SaveRequest};
 use retryscope::tui::keys::{Action, KeyContext};
 use retryscope::tui::lesson::{LessonState, PageKind};
 use retryscope::tui::picture::Picture;
+use retryscope::tui::runtime::Runtime;
 use retryscope::tui::theme::Appearance;
+use retryscope::tui::{ControlFlow, Program as _};
 use serde_json::json;
 
 /// A named guessing rule, which returns whether it guesses a question correctly.
@@ -24,18 +29,32 @@ fn question(beat: &ResolvedBeat) -> &ResolvedQuestion {
     beat.question.as_ref().expect("a question")
 }
 
-/// Memorizing the answers of form A, or their positions, does not help with form B.
+/// For each question in both forms: a word of the option that states the misconception, and one of the right option.
+const TRAPS: [[(&str, &str); 2]; 6] = [
+    [("Failed", "Unknown"); 2],
+    [("Nothing: the lookup", "second charge"), ("Nothing: the lookup", "Both requests")],
+    [("replays", "new work"), ("stored response", "second time")],
+    [("its hash", "first arguments"), ("hashed", "original call")],
+    [("arguments", "invoice's ID"), ("arguments", "order's ID")],
+    [("same key", "person"), ("first key", "person")],
+];
+
+/// Memorizing the positions of form A does not help with form B.
 #[test]
-fn both_forms_ask_the_same_questions_with_different_right_answers() {
+fn a_misconception_loses_the_same_point_in_both_forms() {
     let [a, b] = [0, 1].map(|n| form(n).beats);
     assert_eq!((a.len(), b.len()), (6, 6));
-    for (one, other) in a.iter().zip(&b) {
+    for ((one, other), traps) in a.iter().zip(&b).zip(TRAPS) {
         assert_eq!((&one.title, &question(one).ask), (&other.title, &question(other).ask));
-        assert_ne!(one.scenario, other.scenario, "{}", one.title);
-        let right = |beat: &ResolvedBeat| question(beat).options[question(beat).right].text.clone();
-        assert!(question(other).options.iter().all(|option| !option.right || option.text != right(one)));
-        assert_ne!((question(one).right, right(one)), (question(other).right, right(other)));
+        assert_ne!(one.say, other.say, "{}", one.title);
         assert_ne!(question(one).right, question(other).right, "{}: the place is another", one.title);
+        for (beat, (tempting, right)) in [one, other].into_iter().zip(traps) {
+            let marks = |word| -> Vec<bool> {
+                let options = question(beat).options.iter();
+                options.filter(|option| option.text.contains(word)).map(|option| option.right).collect()
+            };
+            assert_eq!((marks(tempting), marks(right)), (vec![false], vec![true]), "{}", beat.title);
+        }
     }
 }
 
@@ -48,15 +67,13 @@ fn no_guessing_rule_gets_more_than_two_of_six() {
             let sizes = (0..question.options.len()).map(|option| clue * i64::try_from(size(question, option)).unwrap());
             sizes.max() == Some(clue * i64::try_from(size(question, question.right)).unwrap())
         };
-        let rules: [Rule<'_>; 7] = [
+        let rules: [Rule<'_>; 6] = [
             ("the longest", &|beat| is_most(question(beat), 1)),
             ("the shortest", &|beat| is_most(question(beat), -1)),
             ("neither", &|beat| !is_most(question(beat), 1) && !is_most(question(beat), -1)),
             ("the first", &|beat| question(beat).right == 0),
             ("the second", &|beat| question(beat).right == 1),
             ("the last", &|beat| question(beat).right + 1 == question(beat).options.len()),
-            // Always predicting a duplicate.
-            ("the worst", &|beat| is_about_charges(beat) && charges(beat) > 1),
         ];
         for (name, is_right) in rules {
             let found = beats.iter().filter(|beat| is_right(beat)).count();
@@ -65,45 +82,85 @@ fn no_guessing_rule_gets_more_than_two_of_six() {
     }
 }
 
-fn charges(beat: &ResolvedBeat) -> usize {
-    simulate(&beat.scenario).expect("a short run").ledger().len()
-}
-
-fn is_about_charges(beat: &ResolvedBeat) -> bool {
-    ["How many charges", "What will the service do"].iter().any(|ask| question(beat).ask.starts_with(ask))
+#[test]
+fn each_answer_page_simulates_the_harm_of_its_misconception() {
+    use OutcomeKind::{FalseSuccess, HonestUnknown, QuietDuplicate};
+    let twice = (QuietDuplicate, 2);
+    for n in 0..2 {
+        let ending = |beat: &ResolvedBeat| {
+            let run = simulate(question(beat).reveal_run.as_ref().unwrap_or(&beat.scenario)).expect("a short run");
+            (run.worst(), Snapshot::at(&run, question(beat).reveal_at).ledger.len())
+        };
+        let endings: Vec<_> = form(n).beats.iter().map(ending).collect();
+        assert_eq!(endings, [(HonestUnknown, 1), twice, twice, twice, (FalseSuccess, 1), twice], "form {n}");
+    }
 }
 
 #[test]
-fn the_right_answers_agree_with_the_simulator() {
-    let [a, b] = [0, 1].map(|n| form(n).beats);
-    // In question 1, each form's right answer is the other form's run, and the agent cannot tell them apart.
-    let view = |beat: &ResolvedBeat| {
-        let trace = simulate(&beat.scenario).expect("a short run");
-        let world = Snapshot::at(&trace, beat.at);
-        (world.belief(), world.ledger.len())
-    };
-    assert_eq!([view(&a[0]), view(&b[0])], [(Belief::Unknown, 1), (Belief::Unknown, 0)]);
-    for (beat, other) in [(&a[0], &b[0]), (&b[0], &a[0])] {
-        assert_eq!((question(beat).reveal_run.as_ref(), question(beat).reveal_at), (Some(&other.scenario), other.at));
-    }
-    for beat in a.iter().chain(&b).skip(1).filter(|beat| beat.title != a[0].title) {
-        let trace = simulate(&beat.scenario).expect("a short run");
-        let end = Snapshot::at(&trace, trace.end());
-        let report = end.report_of(trace.agents().next().expect("an agent")).map(|(_, report)| report);
-        let right = if question(beat).ask.starts_with("How many") {
-            ["None", "One", "Two"][charges(beat)]
-        } else if is_about_charges(beat) {
-            ["", "Replay ch_1", "Create ch_2"][charges(beat)]
-        } else {
-            match report {
-                Some(Report::Completed) => "completed",
-                Some(Report::UnknownEscalate) => "unknown",
-                _ => "failed",
+fn no_picture_gives_its_answer_away() {
+    for n in 0..2 {
+        let mut app = App::with_lesson(LessonState::quiz(form(n)), Appearance::default()).expect("short runs");
+        let clues: [&[&str]; 6] = [
+            &["ch_1", "unknown"],
+            &["delayed", "01:30"],
+            &["ch_2", "attempt 2"],
+            &["ch_2", "resends"],
+            &["invoice-8"],
+            &["ch_1", "ignores"],
+        ];
+        for clues in clues {
+            for size in [(60, 18), (80, 24), (120, 40)] {
+                let shown = Picture::of(&app, size).text();
+                assert!(clues.iter().all(|clue| !shown.contains(clue)), "{shown}");
             }
-        };
-        let matching = question(beat).options.iter().filter(|option| option.text.starts_with(right));
-        assert_eq!(matching.map(|option| option.right).collect::<Vec<_>>(), [true], "{}: {right}", beat.title);
+            app.update(Some(Action::PageForward));
+        }
     }
+}
+
+/// A quiz whose file can or cannot be written, on its results page.
+fn finished_quiz(saves: bool) -> Runtime {
+    let mut app = App::with_lesson(LessonState::quiz(form(0)), Appearance::default()).expect("short runs");
+    app.analysis.quiz_out = Some("before.json".into());
+    let mut runtime = if saves {
+        Runtime::new(app, |_, _| Ok("Saved to before.json.".to_owned()))
+    } else {
+        Runtime::new(app, |_, _| Err("The disk is full.".to_owned()))
+    };
+    runtime.key(KeyCode::Char('v').into());
+    for code in [KeyCode::Char('1'), KeyCode::Right].repeat(6) {
+        runtime.key(code.into());
+    }
+    runtime
+}
+
+#[test]
+fn the_results_stay_on_screen_and_every_message_says_what_is_saved() {
+    let shown = |runtime: &Runtime| -> String {
+        let mut terminal = Terminal::new(TestBackend::new(60, 18)).expect("a terminal");
+        terminal.draw(|frame| runtime.draw(frame)).expect("a frame");
+        terminal.backend().to_string()
+    };
+    let quit = |runtime: &mut Runtime| runtime.key(KeyCode::Char('q').into());
+    for (saves, message) in [(true, "Saved to before.json."), (false, "The disk is full.")] {
+        let runtime = finished_quiz(saves);
+        let page = shown(&runtime);
+        assert!(page.contains(message) && page.contains("The room got 33 % right."), "{page}");
+        assert_eq!(page.matches(" of 1 right").count(), 6, "{page}");
+    }
+    let mut saved = finished_quiz(true);
+    quit(&mut saved);
+    assert!(!shown(&saved).contains("discard"), "{}", shown(&saved));
+
+    let mut failed = finished_quiz(false);
+    assert_eq!(quit(&mut failed), ControlFlow::Continue);
+    assert!(shown(&failed).contains("discard all answers"), "{}", shown(&failed));
+
+    let mut changed = finished_quiz(true);
+    for code in [KeyCode::Left, KeyCode::Char('2'), KeyCode::Char('q')] {
+        changed.key(code.into());
+    }
+    assert!(shown(&changed).contains("The latest answers are not saved."), "{}", shown(&changed));
 }
 
 #[test]
@@ -228,10 +285,19 @@ fn the_quiz_prints_as_a_handout_and_results_can_be_compared() {
         "What the same key does",
         "What to say in the end",
     ];
+    let renamed =
+        ["Timeouts", "Lookups", "A new key per attempt", "A single success", "A pinned key", "Reported status"];
+    let old = save("old.json", &former, 1);
+    let (output, ..) = retryscope(&["quiz", "compare", &old, &save("renamed.json", &renamed, 2)]);
+    assert_eq!(output.matches("50 %   100 %").count(), 7, "{output}");
+    // Another set of questions gives no gain, even if the sets share some.
     let quiz = form(1);
     let current: Vec<&str> = quiz.beats.iter().map(|beat| beat.title.as_str()).collect();
-    let (output, ..) = retryscope(&["quiz", "compare", &save("old.json", &former, 1), &save("new.json", &current, 2)]);
-    assert_eq!(output.matches("50 %   100 %").count(), 7, "{output}");
+    for topics in [&current[..], &renamed[..5]] {
+        let (output, _, status) = retryscope(&["quiz", "compare", &old, &save("new.json", topics, 2)]);
+        assert!(status == Some(0) && output.contains("different sets of questions"), "{output}");
+        assert!(!output.contains("gain") && !output.contains("fell") && output.contains(topics[0]), "{output}");
+    }
     let wrong = file("wrong.json", [11, 2]);
     let (_, err, status) = retryscope(&["quiz", "compare", &before, &wrong]);
     let matching = "items[0].right: found 11, allowed: at most 10, the number who answered (line 1, ";

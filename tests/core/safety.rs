@@ -180,7 +180,9 @@ fn a_prevention_does_not_keep_a_key_that_a_crash_loses() {
 
 #[test]
 fn a_fix_it_challenge_needs_a_key_that_survives_a_crash() {
-    let challenge = &Challenge::built_in()[5];
+    let built_in = Challenge::built_in().into_iter().find(|challenge| &*challenge.name == "Fix naive retry");
+    // A user's own challenge has no rewording.
+    let challenge = Challenge { name: retryscope::model::Text::new("Mine"), ..built_in.expect("a challenge") };
     let grade = |strategy: &Value| {
         challenge.judge_all(&Scenario { strategy: read(&file(strategy)).strategy, ..challenge.start() })
     };

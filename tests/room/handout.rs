@@ -194,3 +194,31 @@ fn two_hundred_downloads_lose_no_vote_and_do_not_stall_the_talk() {
         assert!(rest.split_once("\r\n\r\n").is_some_and(|(_, body)| body == file));
     }
 }
+
+#[test]
+fn the_page_that_ends_a_talk_announces_the_file() {
+    let announces = |session: &Session| {
+        let sizes = [(60, 18), (80, 24), (120, 40)];
+        sizes.map(|(columns, rows)| super::screen(&session.app, columns, rows).contains("offers this lesson as a file"))
+    };
+    for lesson in [LessonState::built_in(), own_lesson(&[text_page("Hello"), text_page("Thanks")])] {
+        let mut session = Session::new(lesson);
+        assert_eq!(announces(&session), [false; 3]);
+        session.press(Action::End);
+        assert_eq!(announces(&session), [true; 3]);
+    }
+}
+
+#[test]
+fn a_phone_gets_the_premise_with_each_question_and_its_result() {
+    let quiz = retryscope::lesson::from_str(retryscope::lesson::quizzes()[0]).expect("a quiz");
+    let mut session = Session::new(LessonState::quiz(quiz.clone()));
+    for beat in &quiz.beats {
+        assert_eq!(session.state()["premise"], json!(beat.say));
+        session.press(Action::PageForward);
+    }
+    assert_eq!(session.state(), json!({ "question": null }));
+    session.press(Action::PageForward);
+    session.app.update(None);
+    assert_eq!(session.state()["result"]["premise"], json!(quiz.beats[0].say));
+}

@@ -56,3 +56,29 @@ fn a_contradictory_answer_is_skipped_without_field_names() {
     let shown = flat(&mut app, (80, 24));
     assert!(shown.contains("contradicts your other answers") && !shown.contains("strategy."), "{shown}");
 }
+
+#[test]
+fn a_service_without_keys_gets_no_question_about_keys_and_is_told_to_send_once() {
+    let mut app = opened();
+    press(&mut app, "1 y ← Enter");
+    let shown = flat(&mut app, (80, 24));
+    assert!(shown.contains("question 2 of 6") && shown.contains("Can a client look up"), "{shown}");
+    assert!(
+        !shown.contains("Key retention") && !shown.contains("Client key") && !shown.contains("Not safe"),
+        "{shown}"
+    );
+    // Without a lookup, the client's use of one is no question either.
+    press(&mut app, "→ → Enter");
+    assert!(flat(&mut app, (80, 24)).contains("question 3 of 5"), "{}", screen(&app));
+    press(&mut app, "Enter Enter Enter");
+    for size in SIZES {
+        let shown = flat(&mut app, size);
+        let today = shown.split("Only after the service has changed").next().expect("a first part");
+        assert!(
+            today.contains("so send once") && today.contains("operation ID") && !today.contains("esend"),
+            "{shown}"
+        );
+    }
+    press(&mut app, "Enter");
+    assert!(flat(&mut app, (80, 24)).contains("only once the service takes keys"), "{}", screen(&app));
+}

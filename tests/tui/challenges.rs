@@ -8,12 +8,13 @@ use retryscope::search::explore::every_plan;
 use retryscope::sim::alternatives::alternatives;
 use retryscope::sim::simulate;
 use retryscope::trace::Message;
-use retryscope::tui::app::{SaveRequest, Screen, StatusMessage};
+use retryscope::tui::app::{App, SaveRequest, Screen, StatusMessage};
 use retryscope::tui::challenges::{Challenges, Progress};
 use retryscope::tui::keys::KeyContext;
 use retryscope::tui::theme::Appearance;
+use retryscope_core::internal::circumstance::hashed_key;
 
-use crate::paint::{app, paint, press, press_in_vain, screen, text};
+use crate::paint::{app, paint, press, press_in_vain, screen, text, words};
 
 fn challenge(name: &str) -> Challenge {
     Challenge::built_in().into_iter().find(|challenge| &*challenge.name == name).expect("a challenge")
@@ -95,7 +96,7 @@ fn a_run_is_graded_by_its_outcome() {
     assert!(many.score.is_none() && many.told.contains("2 faults, and the limit is 1"), "{}", many.told);
     assert!(one.judge_all(&one.start()).told.contains("1 fault can break it"));
     // The feedback on an unbreakable strategy states the search bounds.
-    let certified = challenge("One key for one order");
+    let certified = challenge("Test the pinned key");
     let certified = certified.judge_all(&certified.start());
     assert!(certified.at_par && certified.told.contains("at most 2 calls and 2 faults"), "{}", certified.told);
 }
@@ -107,6 +108,9 @@ fn a_policy_is_graded_under_every_plan_against_the_best_score() {
     assert!(wrong.score.is_none() && wrong.counterexample.is_some(), "{}", wrong.told);
     let mut better = fix_it.start();
     better.strategy.key = retryscope::model::strategy::KeyPolicy::PerIntent;
+    // With one key, the new words would be refused.
+    assert!(fix_it.judge_all(&better).counterexample.is_some());
+    better.strategy.drift = None;
     let guessing = fix_it.judge_all(&better);
     assert!(guessing.score.is_none() && guessing.told.contains("the outcome is unknown"), "{}", guessing.told);
     better.strategy.on_exhausted = retryscope::model::strategy::OnExhausted::Escalate;
@@ -314,15 +318,15 @@ fn an_incorrect_policy_is_shown_under_its_counterexample() {
     let mut app = app("naive-retry", "none", Appearance::default());
     app.show_challenges(Challenges::new(all, Progress::default()));
     press(&mut app, "Enter =");
-    assert!(screen(&app).contains("Not solved. Example: on call 1,") && !app.trace().worst().is_honest());
+    assert!(screen(&app).contains("Not solved. Response 1 was lost") && !app.trace().worst().is_honest());
     // A pinned key is not enough while the code ends in "failed".
-    press(&mut app, "→ → Enter");
+    press(&mut app, "→ → → Enter");
     assert!(screen(&app).contains("Not solved. If every attempt times out"), "{}", screen(&app));
     press(&mut app, "↓ ↓ ↓ →");
     assert!(screen(&app).contains("return \"unknown"), "{}", screen(&app));
     assert!(screen(&app).contains("Not submitted yet. Press Enter"), "{}", screen(&app));
     press(&mut app, "Enter");
-    let shown = crate::paint::words(&screen(&app));
+    let shown = words(&screen(&app));
     assert!(shown.contains("Solved!") && shown.contains("Not tested:"), "{}", screen(&app));
     assert_eq!(app.take_save(), Some(SaveRequest::Progress));
 }
@@ -330,27 +334,31 @@ fn an_incorrect_policy_is_shown_under_its_counterexample() {
 #[test]
 fn a_fix_it_challenge_shows_code_values_and_how_to_submit() {
     let mut app = app("naive-retry", "none", Appearance::default());
-    press(&mut app, "j 6 Enter → →");
+    press(&mut app, "j 9 Enter → → →");
     assert_snapshot!("fix-it-80x24", screen(&app));
     for size in [(60, 18), (80, 24), (120, 40), (200, 55)] {
         let shown = text(&paint(&app, size));
-        for expected in
-            ["op = pin(\"task-42\", args)", "for attempt in", "return \"failed\"", "new each attempt", "Enter submit"]
-        {
+        let keys = if size.0 < 80 { "new key  hashed key" } else { "new each attempt  hashed key" };
+        for expected in ["op = pin(\"invoice-7\", args)", "for attempt in", "return \"failed\"", keys, "Enter submit"] {
             assert!(shown.contains(expected), "{expected}\n{shown}");
         }
         assert!(!shown.contains("memo") && !shown.contains("drift"), "{shown}");
     }
     press(&mut app, "Tab");
     assert!(screen(&app).contains("Lookup before a retry") && screen(&app).contains("= submit"), "{}", screen(&app));
-    press(&mut app, "Tab u u ↓ → →");
+    assert!(!screen(&app).contains("per-intent") && !screen(&app).contains("  escalate"), "{}", screen(&app));
+    press(&mut app, "Tab u u u ↓ → →");
     assert!(screen(&app).contains("A lookup by key needs a key"), "{}", screen(&app));
 }
 
 #[test]
 fn the_offered_settings_reach_the_best_solution() {
-    for (name, keys) in [("Fix naive retry", "→ → ↓ ↓ ← ↓ →"), ("Survive two faults", "↓ ↓ → →")]
-    {
+    for (name, keys) in [
+        ("Fix a reworded retry", "→ → → ↓ ↓ ←"),
+        ("Fix it without keys", "↓ ↓ ← ← ↓ →"),
+        ("Fix naive retry", "→ → → ↓ ↓ ← ↓ →"),
+        ("Survive two faults", "↓ ↓ → →"),
+    ] {
         let mut app = app("naive-retry", "none", Appearance::default());
         app.show_challenges(Challenges::new(vec![challenge(name)], Progress::default()));
         press(&mut app, &format!("Enter {keys} Enter"));
@@ -472,7 +480,8 @@ fn progress_saved_under_the_former_titles_still_counts() {
         "Two agents, one key",
         "Mend it for two faults",
     ];
-    for (n, title) in titles.into_iter().enumerate() {
+    // The three challenges after the first three are newer than these titles.
+    for (n, title) in (0..3).chain(6..).zip(titles) {
         let challenges = Challenges::new(Vec::new(), Progress::from([(title.to_owned(), true)]));
         assert_eq!(challenges.each().position(|(_, solved)| solved.is_some()), Some(n), "{title}");
     }
@@ -493,4 +502,75 @@ fn style_problems_are_warnings_and_the_challenge_still_opens() {
     assert!(screen(&app).contains("name name"));
     press(&mut app, "Enter");
     assert!(screen(&app).contains("word word"));
+}
+
+fn with_list(keys: &str) -> App {
+    let mut app = app("naive-retry", "none", Appearance::default());
+    press(&mut app, &format!("j {keys}"));
+    app
+}
+
+#[test]
+fn a_solved_challenge_shows_its_duplicate_and_its_own_cause() {
+    let (late, lost, copied) = ("↓ ↓ ↓ ↓ Enter", "→ ↓ Enter", "↓ ↓ ↓ ↓ ↓ Enter");
+    for (number, fault, cause, is_best) in [
+        (1, late, "Request 1 took 90 s to arrive", false),
+        (1, lost, "Response 1 was lost", true),
+        (1, copied, "delivered request 1 twice", true),
+        (2, late, "The lookup ran before request 1 arrived", true),
+        (3, late, "The retry had a new key", false),
+        (3, lost, "The retry had a new key", true),
+        (4, lost, "their hash gave the retry a new key", true),
+    ] {
+        let app = with_list(&format!("{} Enter {fault}", "↓ ".repeat(number - 1)));
+        for size in [(60, 18), (80, 24), (120, 40), (200, 55)] {
+            let shown = words(&text(&paint(&app, size)));
+            assert!(["Solved!", cause, "ch_2", "DUPLICATE"].iter().all(|part| shown.contains(part)), "{shown}");
+        }
+        assert_eq!(
+            app.challenges().each().nth(number - 1).and_then(|(_, mark)| mark),
+            Some(is_best),
+            "{number} {fault}"
+        );
+    }
+}
+
+#[test]
+fn the_hashed_key_fails_every_built_in_fix_with_that_run_on_screen() {
+    for challenge in Challenge::built_in().iter().filter(|challenge| challenge.kind == Kind::Mend) {
+        let grade = challenge.judge_all(&Scenario { strategy: hashed_key(), ..challenge.start() });
+        assert!(grade.score.is_none() && grade.counterexample.is_some(), "{}: {}", challenge.name, grade.told);
+    }
+    let app = with_list("5 Enter → → Enter");
+    for size in [(60, 18), (80, 24), (120, 40)] {
+        let shown = words(&text(&paint(&app, size)));
+        let parts = ["Not solved.", "[hashed key]", "Bill for March", "ch_2"];
+        assert!(parts.iter().all(|part| shown.contains(part)), "{shown}");
+    }
+    let shown = words(&screen(&with_list("5 Enter → → → Enter")));
+    assert!(shown.contains("Solved!") && !shown.contains("reworded retries"), "{shown}");
+}
+
+#[test]
+fn only_sending_once_fixes_an_agent_whose_service_takes_no_keys() {
+    for keys in ["→ → → ↓ ↓ ↓ →", "↓ → ↓ ↓ →", "↓ ↓ ← ←"] {
+        let app = with_list(&format!("6 Enter {keys} Enter"));
+        assert!(screen(&app).contains("Not solved.") && !app.trace().worst().is_honest(), "{}", screen(&app));
+    }
+    let shown = words(&screen(&with_list("6 Enter ↓ ↓ ← ← ↓ → Enter")));
+    assert!(shown.contains("Solved!") && shown.contains("Not tested: redelivery"), "{shown}");
+}
+
+#[test]
+fn a_users_own_challenge_is_graded_without_the_built_in_rules() {
+    let released = |name: &str| {
+        let path = format!("{}/tests/compat/fc4156b8/files/challenges/{name}.json", env!("CARGO_MANIFEST_DIR"));
+        Challenge::from_json(&std::fs::read_to_string(path).expect("a fixture")).expect("a challenge")
+    };
+    let fix = released("06-fix-naive-retry");
+    assert!(fix.judge_all(&Scenario { strategy: hashed_key(), ..fix.start() }).score.is_some());
+    let naive = released("01-naive-retry");
+    assert!(naive.judge_all(&with_plan(&naive, r#""late-commit""#)).at_par);
+    let keyless = Challenge { name: retryscope::model::Text::new("Mine"), ..challenge("Fix it without keys") };
+    assert_eq!(keyless.par(), None, "no client survives a redelivery");
 }

@@ -40,6 +40,15 @@ pub fn changes(scenario: &Scenario, fix: &Fix) -> Vec<String> {
     changes
 }
 
+/// The changes of a fix that makes a single attempt, which must not tell anyone to resend.
+pub(super) fn without_resending(scenario: &Scenario, fix: &Fix) -> Vec<String> {
+    let mut changes = changes(scenario, fix);
+    for change in changes.iter_mut().filter(|change| **change == pin_the_key()) {
+        "Pin the key: save it and the first arguments before sending".clone_into(change);
+    }
+    changes
+}
+
 fn pin_the_key() -> String {
     recipe::SUMMARY.trim_end_matches('.').to_owned()
 }

@@ -7,28 +7,28 @@ use crate::model::contract::{InProgress, ReadPath, Repeat};
 use crate::model::strategy::{KeyPolicy, Verify};
 
 pub fn of(advice: &Advice) -> Vec<String> {
-    let mut items = Vec::new();
+    // The client's steps that are safe only after the service has changed are left out, because nobody should tick
+    // them off today.
+    let mut items = advice.steps_for_today();
     match &advice.mend {
         Remedy::Policy(fix) => items.extend(super::changes(&advice.scenario, fix)),
+        Remedy::Answers { answers, scenario, .. } if super::needs_service_change(answers) => {
+            let requests: Vec<Answer> = answers.iter().filter(|answer| answer.is_of_service()).cloned().collect();
+            items.extend(super::text::todo(&requests, scenario));
+        }
         Remedy::Answers { answers, scenario, mend: fix } => {
             items.extend(super::text::todo(answers, scenario));
-            if !super::needs_service_change(answers) {
-                items.extend(super::changes(scenario, fix));
-            }
+            items.extend(super::changes(scenario, fix));
         }
         Remedy::Unneeded | Remedy::None => {}
     }
-    // Steps that help while the service is unchanged.
-    if let Some(fix) = &advice.meanwhile {
-        let until = if matches!(advice.mend, Remedy::None) { "" } else { "Until then: " };
-        items.extend(super::changes(&advice.scenario, fix).into_iter().map(|change| format!("{until}{change}")));
-    }
-    items.extend(precautions(advice));
+    let fix_pins_key = items.iter().any(|item| item.starts_with("Pin the key"));
+    items.extend(precautions(advice, fix_pins_key));
     items
 }
 
 /// General precautions, each with the condition under which it applies.
-fn precautions(advice: &Advice) -> Vec<String> {
+fn precautions(advice: &Advice, fix_pins_key: bool) -> Vec<String> {
     let scenario = advice.recommended();
     let Scenario { contract, strategy, .. } = &scenario;
     let sends_key = contract.stores_keys() && strategy.key != KeyPolicy::None;
@@ -42,7 +42,11 @@ fn precautions(advice: &Advice) -> Vec<String> {
     // Do not repeat advice on SDK retries that the fix already gives.
     let fix_covers_sdk = advice.scenario.strategy.transport.is_some()
         || matches!(&advice.mend, Remedy::Answers { answers, .. } if answers.iter().any(Answer::is_of_transport));
-    let pin_first = format!("{} {}", recipe::STEPS[0], recipe::STEPS[1]);
+    let pin_first = if fix_pins_key {
+        format!("{} Save the key and the arguments under that ID, before sending.", recipe::STEPS[0])
+    } else {
+        format!("{} {}", recipe::STEPS[0], recipe::STEPS[1])
+    };
     let expiry = match contract.retention.limit() {
         Some(limit) => format!("Stop resending within {} of the first request, before the key expires.", limit.human()),
         None => "Find out how long the service keeps a key, and stop resending before it expires.".to_owned(),

@@ -8,13 +8,16 @@ use serde_json::{Value, json};
 
 use super::rewording;
 use crate::model::by_name::Preset;
-use crate::model::strategy::KeyPolicy;
+use crate::model::contract::{Keys, ReadPath};
+use crate::model::strategy::{KeyPolicy, Verify};
 use crate::model::{Contract, Fault, FaultPlan, Scenario, SimDuration, Strategy, Text, json};
 
 /// The IDs of the questions that have wording of their own.
 pub(super) const CLIENT_KEY: &str = "client-key";
 pub(super) const LOOKUP: &str = "looks";
 pub(super) const ATTEMPTS: &str = "tries";
+/// The IDs of the questions on what the service does with a key.
+const KEY_HANDLING: [&str; 3] = ["kept", "repeat", "running"];
 
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -39,6 +42,18 @@ pub struct Answer {
 
 pub fn questions() -> Vec<Question> {
     serde_json::from_str(include_str!("../assets/advise.json")).expect("the questions are read in a test")
+}
+
+/// Whether the earlier answers leave a reason to ask this question.
+pub fn is_relevant(question: &Question, scenario: &Scenario) -> bool {
+    let Scenario { contract, strategy, .. } = scenario;
+    match question.id.as_str() {
+        id if KEY_HANDLING.contains(&id) => contract.stores_keys(),
+        CLIENT_KEY => contract.keys != Keys::Ignored,
+        // A client may be known to try a lookup that its service does not have.
+        LOOKUP => contract.reads.path != ReadPath::None || strategy.verify != Verify::None,
+        _ => true,
+    }
 }
 
 /// The client and service of a run, without its fault and expectations.

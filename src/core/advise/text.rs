@@ -3,9 +3,9 @@
 use super::rewording::RewordedRetry;
 use super::{Advice, Answer, Remedy, bounds, changes, for_search, needs_service_change};
 use crate::internal::outcome;
-use crate::model::Scenario;
 use crate::model::number::{counted, thousands};
-use crate::model::strategy::KeyPolicy;
+use crate::model::strategy::{KeyPolicy, Verify};
+use crate::model::{Scenario, Strategy};
 use crate::search::fix::{Fix, SweepResult};
 use crate::search::safety::{self, Trigger};
 
@@ -48,27 +48,53 @@ impl Advice {
     /// The fix as short lines. The first one sums it up, and each step starts with `- `, as in a Markdown list.
     pub fn fix_lines(&self) -> Vec<String> {
         let needs = |changes: &[String]| format!("Your client needs {}:", counted(changes.len(), "change"));
-        let mut lines = match &self.mend {
+        match &self.mend {
             Remedy::Unneeded => vec!["No changes are needed.".to_owned()],
-            Remedy::None => vec!["No safe policy was found, even with two other answers changed.".to_owned()],
+            Remedy::None => {
+                let none = "No safe policy was found, even with two other answers changed.".to_owned();
+                [self.lines_for_today(), vec![none]].concat()
+            }
             Remedy::Policy(fix) => {
                 let changes = changes(&self.scenario, fix);
                 steps(&needs(&changes), changes, &self.scenario, fix)
             }
+            Remedy::Answers { answers, scenario, mend: fix } if needs_service_change(answers) => {
+                [self.lines_for_today(), self.lines_for_service(answers, scenario, fix)].concat()
+            }
             Remedy::Answers { answers, scenario, mend: fix } => {
                 let changes = [todo(answers, scenario), changes(scenario, fix)].concat();
-                let heading = if needs_service_change(answers) {
-                    "The client cannot fix this alone:".to_owned()
-                } else {
-                    needs(&changes)
-                };
-                steps(&heading, changes, scenario, fix)
+                steps(&needs(&changes), changes, scenario, fix)
             }
-        };
-        if let Some(best) = &self.meanwhile {
-            let heading = if matches!(self.mend, Remedy::None) { "To limit the damage:" } else { "Until then:" };
-            lines.extend(steps(heading, changes(&self.scenario, best), &self.scenario, best));
         }
+    }
+
+    /// What the client can do while the service is unchanged.
+    fn lines_for_today(&self) -> Vec<String> {
+        let Some(today) = &self.meanwhile else { return Vec::new() };
+        let heading = if self.sends_once() {
+            "Your service takes no keys, so send once:"
+        } else {
+            "Your client can limit the damage today:"
+        };
+        steps(heading, self.steps_for_today(), &self.recommended(), today)
+    }
+
+    /// What to ask of the service, and the client's changes that are safe only afterwards.
+    fn lines_for_service(&self, answers: &[Answer], changed: &Scenario, fix: &Fix) -> Vec<String> {
+        let (requests, own): (Vec<Answer>, Vec<Answer>) = answers.iter().cloned().partition(Answer::is_of_service);
+        let mut lines = vec!["The client cannot fix the rest alone:".to_owned()];
+        lines.extend(todo(&requests, changed).iter().map(|request| format!("- {request}")));
+
+        // By then, the client has today's policy. The answers in `own` cover its timeout and its restarts, and it need
+        // not turn the SDK's retries on again.
+        let today = self.meanwhile.as_ref().map_or(&changed.strategy, |today| &today.strategy);
+        let Strategy { crash, timeout, transport, on_unverified, .. } = fix.strategy.clone();
+        let transport = today.transport.clone().or(transport);
+        let on_unverified = if fix.strategy.verify == Verify::None { on_unverified } else { today.on_unverified };
+        let strategy = Strategy { crash, timeout, transport, on_unverified, ..today.clone() };
+        let by_then = Scenario { strategy, ..changed.clone() };
+        let later = [todo(&own, changed), changes(&by_then, fix)].concat();
+        lines.extend(steps("Only after the service has changed:", later, changed, fix));
         lines
     }
 }

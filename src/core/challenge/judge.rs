@@ -1,11 +1,11 @@
 //! Grades a solution: a run by its outcome, and a policy or a claim by a bounded exhaustive search.
 
-use super::{Challenge, Kind};
+use super::{Challenge, Kind, built_in};
 use crate::internal::outcome;
 use crate::model::number::{counted, thousands};
 use crate::model::strategy::{KeyPolicy, OnExhausted};
 use crate::model::{FaultPlan, Scenario, Strategy, Text};
-use crate::search::bounds::{Bounds, Forbid};
+use crate::search::bounds::{Bounds, FaultKind, Forbid};
 use crate::search::fix::{NEVER, SweepResult, all_right, is_unsafe, is_wrong, sweep};
 use crate::search::safety::{ExtraRuns, Failure, Trigger};
 use crate::sim::simulate;
@@ -46,7 +46,11 @@ impl Challenge {
     /// The bounds of the search that grades a policy or a claim.
     pub fn search_bounds(&self) -> Bounds {
         let others = u32::try_from(self.scenario.others.len()).unwrap_or(0);
-        Bounds { calls: CALLS + others, faults: self.faults.get(), ..Bounds::default() }
+        let mut bounds = Bounds { calls: CALLS + others, faults: self.faults.get(), ..Bounds::default() };
+        if built_in::is_fix_without_keys(self) {
+            bounds.kinds.retain(|kind| *kind != FaultKind::Copied);
+        }
+        bounds
     }
 
     /// The outcomes that count as broken. A fixed policy must also avoid false failures. Escalating is always
@@ -74,6 +78,10 @@ impl Challenge {
         let par = self.par_of_faults().unwrap_or(faults);
         let feedback = if faults > par { format!("{feedback} It can be done with {par}.") } else { feedback };
         let score = Some(Score { escalations: 0, cost: faults });
+        if built_in::has_needless_delay(self, trace.scenario()) {
+            let told = format!("{feedback} For the best mark, do it without a late request.");
+            return Some(Grade { score, at_par: false, told, counterexample: None });
+        }
         Some(Grade { score, at_par: faults <= par, told: feedback, counterexample: None })
     }
 
@@ -85,7 +93,7 @@ impl Challenge {
     /// The fewest faults that solve the challenge. `None` if no plan within the bounds does.
     pub fn par_of_faults(&self) -> Option<u32> {
         match self.kind {
-            Kind::Break => self.swept(&self.scenario).wrong.and_then(|(plan, _)| u32::try_from(plan.len()).ok()),
+            Kind::Break => self.swept(&self.start()).wrong.and_then(|(plan, _)| u32::try_from(plan.len()).ok()),
             Kind::Read => u32::try_from(self.scenario.fault.plan.len()).ok(),
             Kind::Mend => None,
         }
@@ -93,6 +101,7 @@ impl Challenge {
 
     /// Searches every plan to grade a fixed policy, or the claim that nothing breaks a strategy.
     pub fn judge_all(&self, scenario: &Scenario) -> Grade {
+        let scenario = &built_in::reworded(self, scenario);
         // A run that already meets the goal needs no search.
         if let Some(grade) = simulate(scenario).ok().and_then(|trace| self.judge_run(&trace)) {
             return grade;
@@ -150,12 +159,9 @@ impl Challenge {
         }
         let score = Score::of(swept);
         let par = self.par().unwrap_or(score).min(score);
-        let describe = |score: Score| {
-            format!("{} and at most {}", counted(score.escalations, "escalation"), counted(score.cost, "call"))
-        };
-        let mut feedback = vec![format!("Correct in all {} runs, with {}.", thousands(swept.plans), describe(score))];
+        let mut feedback = vec![format!("Correct in all {} runs. It {}.", thousands(swept.plans), score.describe())];
         if par < score {
-            feedback.push(format!("The best solution has {}.", describe(par)));
+            feedback.push(format!("The best solution {}.", par.describe()));
         }
         if let Some(failure) = failure {
             feedback.push(format!("But if every attempt fails, it ends in {}.", harm(failure.counterexample.kind)));
@@ -172,6 +178,10 @@ impl Challenge {
     pub fn par(&self) -> Option<Score> {
         let mut right = all_right(&self.scenario, &self.search_bounds(), self.forbidden(), &NEVER);
         right.retain(|policy| ends_honestly(&policy.strategy));
+        // A lookup would ask a person less often, but it can find another operation's effect.
+        if built_in::is_fix_without_keys(self) {
+            right.retain(|policy| !policy.strategy.verify.looks_alike());
+        }
         right.sort_by_key(|policy| Score::of(&policy.swept));
         let best = right.into_iter().find(|policy| {
             let scenario = Scenario { strategy: policy.strategy.clone(), ..self.scenario.clone() };
@@ -202,6 +212,15 @@ const fn is_crash(failure: &Failure) -> bool {
 impl Score {
     const fn of(swept: &SweepResult) -> Self {
         Self { escalations: swept.escalations, cost: swept.calls }
+    }
+
+    /// The score of a policy, as the predicate of a sentence.
+    fn describe(self) -> String {
+        let asks = match self.escalations {
+            0 => "never asks a person".to_owned(),
+            runs => format!("asks a person in {}", counted(runs, "run")),
+        };
+        format!("{asks}, and makes at most {}", counted(self.cost, "call"))
     }
 }
 

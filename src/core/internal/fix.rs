@@ -61,6 +61,16 @@ pub fn find(run: &Scenario) -> Option<RunFix> {
     Some(describe(run, &changes))
 }
 
+/// The scenario in which every agent follows the recipe for a service without keys, and the sentences for those changes
+/// that go beyond saving the call and sending it once.
+pub(crate) fn sending_once(run: &Scenario) -> (Scenario, Vec<String>) {
+    use ClientChange::{EscalateAtEnd, RecordCall, SendOnce};
+    let changes = client::without_keys(run);
+    let further = changes.iter().filter(|change| !matches!(change, SendOnce | RecordCall | EscalateAtEnd));
+    let sentences = further.map(|change| change.sentence(run)).collect();
+    (applied(run, &changes.into_iter().map(Change::Client).collect::<Vec<_>>()), sentences)
+}
+
 /// Adds every change to the service, and then takes back those that this run does not need.
 fn with_service_changes(run: &Scenario, mut changes: Vec<Change>) -> Option<Vec<Change>> {
     let service: Vec<Change> = service::lacking(&run.contract).map(Change::Service).collect();

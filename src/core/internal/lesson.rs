@@ -1,9 +1,8 @@
 //! The parts of lessons that the screen, the exports and the command line share.
 
-use crate::challenge::Challenge;
+pub use crate::challenge::built_in::challenge_about;
 pub use crate::lesson::check::idle_marks;
 pub use crate::lesson::retelling::quiz_about;
-use crate::lesson::retelling::retell;
 use crate::lesson::rewording::Rewording;
 pub use crate::lesson::staging::{Bar, Step};
 pub use crate::lesson::template::{OwnLesson, full_text_with_drift};
@@ -31,15 +30,6 @@ pub const fn answer_note(beat: &BeatStaging) -> Option<&Text> {
 /// The time that the speaker plans for a beat's whole chapter.
 pub const fn chapter_duration(beat: &BeatStaging) -> Option<SimDuration> {
     beat.chapter_duration
-}
-
-/// A built-in challenge, with `task` in its scenario and its texts.
-pub fn challenge_about(mut challenge: Challenge, task: &Task) -> Challenge {
-    if *task != challenge.scenario.task {
-        challenge.scenario.task = task.clone();
-        retell([&mut challenge.name, &mut challenge.ask].into_iter().chain(&mut challenge.hints), task.effect());
-    }
-    challenge
 }
 
 /// The name of the argument that the lesson's model rewords, and its value in the retry.

@@ -1,38 +1,24 @@
 //! The built-in quiz and challenges about a speaker's own task.
 //!
-//! Their files are about the default payment, in words that [`Effect::reword`] can exchange.
+//! The quiz has the placeholders of the built-in lesson. The challenges are about a payment, in words that
+//! [`Effect::reword`] can exchange.
 
-use super::{Lesson, ResolvedBeat, from_str, quizzes};
+use super::template::filled;
+use super::{Talk, quizzes};
 use crate::model::{Effect, Task, Text};
 
 /// Phrases that only suit a payment, and their general forms.
-const PAYMENT_PHRASES: [(&str, &str); 4] = [
+const PAYMENT_PHRASES: [(&str, &str); 3] = [
     ("Make acme pay twice", "Cause a second charge"),
     ("make acme pay twice", "cause a second charge"),
     ("acme still pay twice", "there still be two charges"),
-    ("purchase", "operation"),
 ];
 
-/// The quiz that the menu opens, with `task` in every run and sentence.
-pub fn quiz_about(task: &Task) -> Lesson {
+/// The quiz that the menu opens, with `task` in every run and sentence. A task that is too large for a lesson gets the
+/// default one.
+pub fn quiz_about(task: &Task) -> Talk {
     let [pre_test, _] = quizzes();
-    let mut quiz = from_str(pre_test).expect("the built-in quiz is valid");
-    for beat in &mut quiz.beats {
-        retell_beat(beat, task);
-    }
-    quiz
-}
-
-fn retell_beat(beat: &mut ResolvedBeat, task: &Task) {
-    let effect = task.effect();
-    beat.scenario.task = task.clone();
-    retell(&mut beat.say, effect);
-    let Some(question) = &mut beat.question else { return };
-    if let Some(run) = &mut question.reveal_run {
-        run.task = task.clone();
-    }
-    retell([&mut question.ask].into_iter().chain(&mut question.reveal_say), effect);
-    retell(question.options.iter_mut().flat_map(|option| [&mut option.text, &mut option.why]), effect);
+    Talk::from_json(&filled(pre_test, task)).or_else(|_| Talk::from_json(pre_test)).expect("the built-in quiz is valid")
 }
 
 pub(crate) fn retell<'a>(texts: impl IntoIterator<Item = &'a mut Text>, effect: &Effect) {

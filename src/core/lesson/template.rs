@@ -41,6 +41,11 @@ pub fn full_text_with_drift(task: &Task, drift: &Map<String, Value>) -> OwnLesso
     OwnLesson { text: text.expect("every placeholder of the built-in lesson has a value"), unused }
 }
 
+/// A built-in file, with `task` in its placeholders.
+pub(super) fn filled(template: &str, task: &Task) -> String {
+    fill(template, &placeholders(task, None), printable).expect("every placeholder of a built-in file has a value")
+}
+
 /// The text of a lesson file. If the file is the template, or a copy of it, the default task is filled in. Every line
 /// keeps its number, so that errors point to the right place.
 pub(super) fn expanded(text: &str) -> Result<Cow<'_, str>, Errors> {

@@ -48,7 +48,8 @@ impl Summaries {
         }
         let Some(run) = grid.run(cell) else { return };
         let Ok(section) = runs::section(film, run, &run.title(), self.ascii) else { return };
-        let back = element("a").class("return").attribute("href", format!("#{page}")).text("Back to the summary");
+        let label = element("span").text("Back to the summary");
+        let back = element("a").class("return").attribute("href", format!("#{page}")).child(label);
         self.sections.push(section.attribute("id", section_id(self.sections.len())).class("cell-run").child(back));
         self.scenarios.push(scenario);
     }

@@ -2,6 +2,7 @@
 
 use std::fmt::{self, Write};
 
+use retryscope_core::internal::advise::{is_relevant, recipe_condition};
 use retryscope_core::internal::recipe;
 use serde_json::{Value, json};
 
@@ -44,6 +45,9 @@ pub fn text(advice: &Advice, file: &str) -> String {
         for item in checklist::of(advice) {
             writeln!(out, "[ ] {item}")?;
         }
+        if let Some(condition) = recipe_condition(advice) {
+            writeln!(out, "\n{condition}")?;
+        }
         writeln!(out, "\n{OUTLINE}")?;
         for line in &recipe::outline().lines {
             writeln!(out, "{}", format!("  {line}").trim_end())?;
@@ -67,7 +71,7 @@ pub fn markdown(advice: &Advice, file: &str) -> String {
         for item in checklist::of(advice) {
             writeln!(out, "- [ ] {item}")?;
         }
-        recipe_section(out)?;
+        recipe_section(out, advice)?;
         writeln!(out, "\n## Current setup\n\n| Question | Answer |\n|---|---|")?;
         for (ask, answer) in answers(&advice.scenario) {
             writeln!(out, "| {} | {} |", super::markdown::cell(&ask), super::markdown::cell(&answer))?;
@@ -82,8 +86,11 @@ pub fn markdown(advice: &Advice, file: &str) -> String {
     })
 }
 
-fn recipe_section(out: &mut impl Write) -> fmt::Result {
+fn recipe_section(out: &mut impl Write, advice: &Advice) -> fmt::Result {
     writeln!(out, "\n## The recipe\n")?;
+    if let Some(condition) = recipe_condition(advice) {
+        writeln!(out, "{condition}\n")?;
+    }
     for (step, number) in recipe::STEPS.iter().zip(1..) {
         writeln!(out, "{number}. {step}")?;
     }
@@ -119,10 +126,11 @@ fn task(advice: &Advice) -> String {
     format!("{tool} against {}", service(&advice.scenario.contract.name))
 }
 
-/// Each question with its current answer.
+/// Each relevant question with its current answer.
 fn answers(scenario: &Scenario) -> Vec<(String, String)> {
     let effect = scenario.task.effect();
-    questions().iter().map(|question| (effect.reword(&question.ask), question.answer_text(scenario))).collect()
+    let relevant = questions().into_iter().filter(|question| is_relevant(question, scenario));
+    relevant.map(|question| (effect.reword(&question.ask), question.answer_text(scenario))).collect()
 }
 
 /// The advice as JSON. `assumed` means that the user gave no answers.

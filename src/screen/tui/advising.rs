@@ -1,9 +1,12 @@
 //! The state of the advice screen: the current answers and their background assessment.
 
+use retryscope_core::internal::advise::is_relevant;
+
 use super::choice::{StepDirection, wrapping_step};
 use super::grid::named_contracts;
 use super::maps::work::Task;
-use crate::advise::{self, Advice, Question};
+use crate::advise::{self, Advice, Answer, Question};
+use crate::model::by_name::Preset as _;
 use crate::model::contract::Retention;
 use crate::model::{Contract, Scenario};
 use crate::sim::simulate;
@@ -32,6 +35,7 @@ enum RetentionAnswer {
 
 #[derive(Debug)]
 pub struct AdviceState {
+    /// The questions that the answers so far have left relevant.
     pub questions: Vec<Question>,
     pub cursor: usize,
     /// The open run that prefilled the answers.
@@ -51,6 +55,8 @@ pub struct AdviceState {
     applied: Option<Advice>,
     page: Page,
     retention: RetentionAnswer,
+    /// Whether the user has said anything about their own client. Until then, a verdict would be about a preset.
+    knows_client: bool,
 }
 
 #[derive(Clone, Debug)]
@@ -70,7 +76,8 @@ impl Assessment {
 impl AdviceState {
     pub fn new(scenario: Scenario) -> Self {
         Self {
-            questions: advise::questions(),
+            questions: advise::questions().into_iter().filter(|question| is_relevant(question, &scenario)).collect(),
+            knows_client: scenario.strategy.known_as().is_none(),
             cursor: 0,
             run: scenario.clone(),
             service: scenario.contract.clone(),
@@ -129,6 +136,10 @@ impl AdviceState {
     /// The advice for the checklist. Applying a fix only previews it, so the checklist still lists it as work to do.
     pub fn advice_to_save(&self) -> Option<&Advice> {
         self.applied.as_ref().or_else(|| self.completed_advice())
+    }
+
+    pub(super) const fn knows_client(&self) -> bool {
+        self.knows_client
     }
 
     pub(super) const fn is_preview(&self) -> bool {
@@ -213,9 +224,14 @@ impl AdviceState {
 
     fn accept_answer(&mut self) {
         self.refused = None;
+        self.knows_client |= self.asks_about_client();
         if self.question().id == RETENTION {
             self.retention = RetentionAnswer::Given;
         }
+    }
+
+    fn asks_about_client(&self) -> bool {
+        !self.question().answers.iter().any(Answer::is_of_service)
     }
 
     /// Selects the next or previous valid answer to the current question.
@@ -235,6 +251,7 @@ impl AdviceState {
             if advise::is_same_service(&scenario.contract, &self.service) {
                 scenario.contract.clone_from(&self.service);
             }
+            self.knows_client |= self.asks_about_client();
             self.set_answers(scenario);
             break;
         }
@@ -251,6 +268,7 @@ impl AdviceState {
     }
 
     pub fn request_fix(&mut self) {
+        self.knows_client = true;
         if self.page == Page::Questions {
             self.page = Page::Advice;
         }
@@ -278,9 +296,18 @@ impl AdviceState {
     }
 
     fn set_answers(&mut self, scenario: Scenario) {
-        let cursor = self.cursor;
-        let run = self.run.clone();
-        let service = self.service.clone();
-        *self = Self { cursor, run, service, retention: self.retention, ..Self::new(scenario) };
+        // The open question stays in the list, even if its own answer has made it pointless.
+        let open = self.question().id.clone();
+        let mut questions = advise::questions();
+        questions.retain(|question| question.id == open || is_relevant(question, &scenario));
+        *self = Self {
+            cursor: questions.iter().position(|question| question.id == open).unwrap_or(0),
+            questions,
+            run: self.run.clone(),
+            service: self.service.clone(),
+            retention: self.retention,
+            knows_client: self.knows_client,
+            ..Self::new(scenario)
+        };
     }
 }

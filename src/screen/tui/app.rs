@@ -58,6 +58,7 @@ pub struct App {
     /// Whether previews show future events, dimmed. The run screen, Compare and What if never do.
     pub future: bool,
     lesson: LessonState,
+    quiz_save: lesson::QuizSave,
     /// The lesson, while a quiz from the menu has taken its place.
     suspended_lesson: Option<Box<SuspendedLesson>>,
     mode: Mode,
@@ -208,6 +209,7 @@ impl App {
             look: appearance,
             future: true,
             lesson,
+            quiz_save: lesson::QuizSave::default(),
             suspended_lesson: None,
             mode: Mode::Free,
             run: RunState::default(),

@@ -29,6 +29,8 @@ pub struct Question {
 pub struct Reveal {
     /// The [`Question::number`] of the first and the second round.
     pub rounds: [u32; 2],
+    /// The sentences that set the question up.
+    pub premise: Vec<String>,
     pub ask: String,
     pub options: Vec<Choice>,
     /// The index of the right option.
@@ -78,6 +80,11 @@ pub trait Ballot: Debug {
     /// Opens a question for voting; `None` closes it.
     fn ask(&mut self, question: Option<Question>);
 
+    /// Like [`Self::ask`], with the sentences that set the question up.
+    fn ask_with_premise(&mut self, question: Option<Question>, _premise: Vec<String>) {
+        self.ask(question);
+    }
+
     /// Shows voters their result, or withdraws it.
     fn reveal(&mut self, _answer: Option<Reveal>) {}
 
@@ -126,6 +133,7 @@ impl Phones {
         let question = if is_visible { lesson.beat().question.as_ref() } else { None };
         self.ballot.reveal(question.map(|question| Reveal {
             rounds: [0, 1].map(|round| round_number(lesson.page().beat, round)),
+            premise: premise(lesson),
             ask: question.ask.to_string(),
             options: question.options.clone(),
             right: question.right,
@@ -147,7 +155,7 @@ impl Phones {
         // Close the question before reading the votes, so that every accepted vote is counted.
         if self.asked != asked {
             self.asked.clone_from(&asked);
-            self.ballot.ask(asked);
+            self.ballot.ask_with_premise(asked, premise(lesson));
         }
         self.ballot.show(if is_shown { Slide::of(lesson) } else { None });
         // A lesson without a summary ends on its last page.
@@ -157,6 +165,10 @@ impl Phones {
         lesson.take_votes(|beat, count, options| self.ballot.votes(round_number(beat, count), options));
         self.most_of_one_address = self.ballot.most_of_one_address(round_number(page.beat, count));
     }
+}
+
+fn premise(lesson: &LessonState) -> Vec<String> {
+    lesson.beat().say.iter().map(ToString::to_string).collect()
 }
 
 fn round_number(beat: usize, round: usize) -> u32 {

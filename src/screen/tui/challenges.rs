@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use retryscope_core::internal::challenge::HEADINGS;
 use retryscope_core::internal::lesson::challenge_about;
 
 use crate::challenge::{Challenge, Grade, Kind};
@@ -18,7 +19,9 @@ pub type Progress = BTreeMap<String, bool>;
 /// Built-in challenges whose progress key differs from their title. Saved files use these keys, so they must not change.
 const PROGRESS_KEYS: &[(&str, &str)] = &[
     ("Break naive retry", "One answer too few"),
-    ("Break verify then retry", "It looks first"),
+    ("Break the lookup", "It looks first"),
+    ("Break the new key", "A new key each time"),
+    ("Test the pinned key", "One key for one order"),
     ("Fix naive retry", "Mend the naive retry"),
     ("One try, two charges", "Two charges, one success"),
     ("A crash loses the key", "A crash in between"),
@@ -83,7 +86,7 @@ impl Challenges {
 
     /// Retells the built-in challenges about `task`. A user's own keep their tasks.
     pub(super) fn adopt_task(&mut self, task: &Task) {
-        if !self.is_own && self.all[0].scenario.task != *task {
+        if !self.is_own {
             self.all = Challenge::built_in().into_iter().map(|challenge| challenge_about(challenge, task)).collect();
         }
     }
@@ -97,6 +100,11 @@ impl Challenges {
     /// Each challenge with its status: `None` if unsolved, otherwise whether the solution was optimal.
     pub fn each(&self) -> impl ExactSizeIterator<Item = (&Challenge, Option<bool>)> {
         self.all.iter().zip(&self.progress_keys).map(|(challenge, key)| (challenge, self.progress.get(key).copied()))
+    }
+
+    /// The heading above the challenge with this index, if one starts there.
+    pub(super) fn heading_above(&self, index: usize) -> Option<&'static str> {
+        HEADINGS.iter().find(|(first, _)| *first == index && !self.is_own).map(|(_, heading)| *heading)
     }
 
     pub fn chosen(&self) -> &Challenge {

@@ -1,9 +1,12 @@
 //! The settings that a fix-it challenge offers: those from which the best solution is built.
 
+use retryscope_core::internal::challenge::{reworded, rewording};
+use retryscope_core::internal::circumstance::{hashed_key, is_hashed};
 use retryscope_core::internal::recipe;
 
 use super::choice::StepDirection;
 use super::wording;
+use crate::challenge::Challenge;
 use crate::model::strategy::{Attempts, KeyPolicy, OnExhausted, Verify};
 use crate::model::{Scenario, Strategy};
 
@@ -18,6 +21,7 @@ pub(super) enum Setting {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Value {
     Key(KeyPolicy),
+    HashedKey,
     Lookup(Verify),
     Attempts(Attempts),
     Exhausted(OnExhausted),
@@ -35,8 +39,9 @@ impl Setting {
         }
     }
 
-    pub(super) const fn value_in(self, strategy: &Strategy) -> Value {
+    pub(super) fn value_in(self, strategy: &Strategy) -> Value {
         match self {
+            Self::Key if is_hashed(strategy) => Value::HashedKey,
             Self::Key => Value::Key(strategy.key),
             Self::Lookup => Value::Lookup(strategy.verify),
             Self::Attempts => Value::Attempts(strategy.max_attempts),
@@ -45,14 +50,20 @@ impl Setting {
     }
 
     /// The usual values, followed by any others that the challenge starts with or the player has entered.
-    pub(super) fn values(self, start: &Strategy, current: &Strategy) -> Vec<Value> {
+    pub(super) fn values(self, challenge: &Challenge, current: &Strategy) -> Vec<Value> {
         let mut values = match self {
+            // Without a rewording, a hashed key would pass for a fix.
+            Self::Key if rewording(challenge).is_some() => {
+                let [none, new, pinned] =
+                    [KeyPolicy::None, KeyPolicy::PerAttempt, KeyPolicy::PerIntent].map(Value::Key);
+                vec![none, new, Value::HashedKey, pinned]
+            }
             Self::Key => [KeyPolicy::None, KeyPolicy::PerAttempt, KeyPolicy::PerIntent].map(Value::Key).to_vec(),
             Self::Lookup => [Verify::None, Verify::LookAlike, Verify::ByKey].map(Value::Lookup).to_vec(),
             Self::Attempts => [1, 2, 3].map(Attempts::new).map(Value::Attempts).to_vec(),
             Self::Exhausted => [OnExhausted::Failed, OnExhausted::Escalate].map(Value::Exhausted).to_vec(),
         };
-        for value in [self.value_in(start), self.value_in(current)] {
+        for value in [self.value_in(&challenge.scenario.strategy), self.value_in(current)] {
             if !values.contains(&value) {
                 values.push(value);
             }
@@ -61,18 +72,29 @@ impl Setting {
     }
 
     /// The scenario with the neighbouring value of this setting, which may be invalid. `None` at the end of the list.
-    pub(super) fn step(self, start: &Strategy, scenario: &Scenario, way: StepDirection) -> Option<Scenario> {
-        let values = self.values(start, &scenario.strategy);
+    pub(super) fn step(self, challenge: &Challenge, scenario: &Scenario, way: StepDirection) -> Option<Scenario> {
+        let values = self.values(challenge, &scenario.strategy);
         let index = values.iter().position(|value| *value == self.value_in(&scenario.strategy))?;
         let next = if way == StepDirection::Forward { index + 1 } else { index.checked_sub(1)? };
         let mut changed = scenario.clone();
         match *values.get(next)? {
-            Value::Key(key) => changed.strategy.key = key,
+            Value::Key(key) => {
+                // What a rewording does depends on the key, so it is applied anew.
+                if is_hashed(&changed.strategy) || rewording(challenge).is_some() {
+                    changed.strategy.drift = None;
+                }
+                changed.strategy.key = key;
+            }
+            Value::HashedKey => {
+                let start = &challenge.scenario.strategy;
+                changed.strategy.key = KeyPolicy::PerIntent;
+                changed.strategy.drift = if is_hashed(start) { start.drift.clone() } else { hashed_key().drift };
+            }
             Value::Lookup(verify) => changed.strategy.verify = verify,
             Value::Attempts(attempts) => changed.strategy.max_attempts = attempts,
             Value::Exhausted(report) => changed.strategy.on_exhausted = report,
         }
-        Some(changed)
+        Some(reworded(challenge, &changed))
     }
 }
 
@@ -80,6 +102,7 @@ impl Value {
     pub(super) fn label(self) -> String {
         match self {
             Self::Key(key) => wording::key(key).to_owned(),
+            Self::HashedKey => "hashed key".to_owned(),
             Self::Lookup(verify) => wording::lookup(verify).to_owned(),
             Self::Attempts(attempts) => attempts.to_string(),
             Self::Exhausted(OnExhausted::Failed) => "report failed".to_owned(),
@@ -88,11 +111,17 @@ impl Value {
         }
     }
 
+    /// The label for a narrow terminal.
+    pub(super) fn short_label(self) -> String {
+        if self == Self::Key(KeyPolicy::PerAttempt) { "new key".to_owned() } else { self.label() }
+    }
+
     /// One sentence, in terms of the built-in task.
     pub(super) const fn explanation(self) -> &'static str {
         match self {
             Self::Key(KeyPolicy::PerIntent) => recipe::SUMMARY,
             Self::Key(key) => key.describe(),
+            Self::HashedKey => "The harness computes the key from the arguments of each call.",
             Self::Lookup(Verify::None) => "The agent retries without checking the ledger.",
             Self::Lookup(Verify::ByKey) => "Before a retry, the agent looks up the charge by its key.",
             Self::Lookup(_) => "Before a retry, the agent looks for a charge with the same arguments.",

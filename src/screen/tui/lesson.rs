@@ -9,7 +9,7 @@ mod staging;
 
 use std::ops::Range;
 
-use crate::lesson::{BeatStaging, Lesson, ResolvedBeat, ResolvedQuestion, Talk};
+use crate::lesson::{BeatStaging, Lesson, ResolvedBeat, ResolvedQuestion, Talk, quizzes};
 use crate::model::{Task, Text};
 
 pub use poll::{Poll, Score};
@@ -149,9 +149,15 @@ impl LessonState {
 
     /// Opens a lesson as a quiz: all questions first, then the results, then each answer.
     pub fn quiz(lesson: Lesson) -> Self {
-        let mut lesson = Self::new(lesson);
-        lesson.lay_out_quiz(PageKind::Question);
-        lesson
+        // A `Lesson` has no staging. Without it, the pictures of a built-in form would show the answers.
+        let mut forms = quizzes().into_iter().filter_map(|form| Talk::from_json(form).ok());
+        Self::quiz_of_talk(forms.find(|form| form.lesson == lesson).unwrap_or_else(|| lesson.into()))
+    }
+
+    pub(super) fn quiz_of_talk(talk: Talk) -> Self {
+        let mut quiz = Self { staging: talk.staging, ..Self::new(talk.lesson) };
+        quiz.lay_out_quiz(PageKind::Question);
+        quiz
     }
 
     /// Builds the pages of one quiz phase: questions then results, or results then answers.
@@ -166,6 +172,12 @@ impl LessonState {
     /// Whether this is a quiz whose answers are still hidden.
     pub fn is_quiz(&self) -> bool {
         self.pages.last().is_some_and(|page| page.kind == PageKind::Results)
+    }
+
+    /// Whether this page ends a talk with phones, which then get the lesson as a file. A quiz is never offered.
+    pub(super) fn offers_handout(&self) -> bool {
+        let is_ending = !self.is_advanced() && (self.offers_next_steps() || self.is_at_end());
+        self.phones && is_ending && self.pages.iter().all(|page| page.kind != PageKind::Results)
     }
 
     /// Each question with its beat and its poll.

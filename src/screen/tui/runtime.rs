@@ -66,7 +66,11 @@ impl Runtime {
     fn save(&mut self) {
         if let Some(save) = self.app.take_save() {
             let result = (self.export)(&self.app, save);
-            self.app.show_save_result(result);
+            if save == SaveRequest::Quiz {
+                self.app.record_quiz_save(result);
+            } else {
+                self.app.show_save_result(result);
+            }
         }
     }
 

@@ -1,5 +1,7 @@
 //! Actions in the list of challenges and in an open challenge.
 
+use retryscope_core::internal::challenge::reworded;
+
 use super::{Analysis, App, SaveRequest, Screen};
 use crate::model::strategy::Verify;
 use crate::tui::challenges::Challenges;
@@ -79,8 +81,7 @@ impl App {
 
     fn change_setting(&mut self, way: StepDirection) {
         let Analysis { challenges, edit: Some(edit), .. } = &mut self.analysis else { return };
-        let start = &challenges.chosen().scenario.strategy;
-        let Some(changed) = challenges.fix_it_setting().step(start, edit.scenario(), way) else { return };
+        let Some(changed) = challenges.fix_it_setting().step(challenges.chosen(), edit.scenario(), way) else { return };
         match changed.check() {
             Ok(()) => {
                 edit.replace(changed);
@@ -129,6 +130,8 @@ impl App {
     fn judge_all(&mut self) {
         let judged = self.challenges().chosen().judge_all(self.trace().scenario());
         if let (Some(plan), Some(edit)) = (judged.counterexample.clone(), &mut self.analysis.edit) {
+            // The player may have removed the rewording in the field editor, but the grade includes it.
+            edit.replace(reworded(self.analysis.challenges.chosen(), edit.scenario()));
             edit.show_under(plan);
             self.show_edited();
         }

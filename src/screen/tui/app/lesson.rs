@@ -3,10 +3,13 @@
 mod final_pane;
 mod playback;
 mod questions;
+mod unsaved;
 
 use std::time::Duration;
 
 use retryscope_core::internal::lesson::quiz_about;
+
+pub(super) use unsaved::QuizSave;
 
 use super::{App, Medium, Mode, Overlay, Screen, StatusMessage, SuspendedLesson};
 use crate::lesson::{Slide, Talk};
@@ -177,7 +180,7 @@ impl App {
 
     /// Starts a quiz in place of the lesson.
     pub(super) fn open_quiz(&mut self) {
-        let quiz = LessonState::quiz(quiz_about(&self.own_task()));
+        let quiz = LessonState::quiz_of_talk(quiz_about(&self.own_task()));
         let was_open = self.lesson().is_some() || self.history.iter().any(|before| before.over_page);
         if !was_open && self.suspended_lesson.is_none() {
             self.close_challenge();
@@ -265,23 +268,15 @@ impl App {
         self.lesson().is_some_and(|lesson| lesson.locked)
     }
 
-    /// Whether quitting would end a room or discard quiz answers.
-    fn loses_answers(&self) -> bool {
-        let lesson = &self.lesson;
-        let phones = &self.analysis.phones;
-        let counts = lesson.room || (lesson.is_quiz() && lesson.page().kind == PageKind::Question);
-        phones.as_ref().is_some_and(|phones| phones.ballot.joined() > 0)
-            || (counts && lesson.items().any(|(.., poll)| !poll.is_unanswered()))
-    }
-
     /// Asks for confirmation if quitting would lose answers. Returns whether it asked.
     pub(super) fn confirms_quit(&mut self) -> bool {
-        if self.pending_confirmation.take().is_some() || !self.loses_answers() {
+        if self.pending_confirmation.take().is_some() {
             return false;
         }
+        let Some(warning) = self.quit_warning_about_answers() else { return false };
         self.pending_confirmation = Some(Action::Quit);
         self.overlay = None;
-        self.told = Some(StatusMessage::Elsewhere("Press q again to quit and discard all answers.".to_owned()));
+        self.told = Some(StatusMessage::Elsewhere(warning.to_owned()));
         true
     }
 

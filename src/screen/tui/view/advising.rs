@@ -32,7 +32,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
     match advising.page() {
         Page::Questions => questions::draw(frame, body, appearance, advising),
         Page::Advice => result::draw_advice(frame, body, appearance, advising),
-        Page::Recipe => result::draw_recipe(frame, body, appearance),
+        Page::Recipe => result::draw_recipe(frame, body, appearance, advising),
     }
 }
 

@@ -1,28 +1,35 @@
 //! The list of challenges, and the status and instructions of an open one.
 //!
 //! ```text
-//! ─ Challenges ──────────────────────────── 3 of 14 solved ─
+//! ─ Challenges ──────────────────────────── 3 of 17 solved ─
 //!  Break a strategy, fix one, or work out what went wrong.
-//! ▸✓ Break naive retry          Break naive retry
-//!    Break verify then retry    This agent retries after …
+//!  From the talk                Break naive retry
+//! ▸✓  1 Break naive retry
+//!     2 Break the lookup        This agent retries after …
 //! ```
+
+pub(super) mod result;
 
 use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::text::Line;
+use retryscope_core::internal::challenge::rewording;
 
 use super::lines::{self, LineBuilder, columns_in};
 use super::outcome::charged;
 use super::{chrome, list, preview};
 use crate::challenge::{Challenge, Kind, facts};
+use crate::model::text::width;
 use crate::sim::simulate;
 use crate::trace::Trace;
 use crate::tui::app::App;
-use crate::tui::challenges::OpenChallenge;
+use crate::tui::challenges::{Challenges, OpenChallenge};
 use crate::tui::theme::{Appearance, Glyph, StyleRole};
 
 /// The rows that the list and the description need more than the headline needs air.
 const ROWS_MIN: usize = 14;
+/// The width of the longest name of a kind of challenge.
+const KIND_COLUMNS: usize = 8;
 
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
     let appearance = app.appearance();
@@ -36,20 +43,44 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
     let headline = lines::best_fit(appearance, &headlines, columns_in(body) - 2);
     let body = chrome::headline(frame, body, appearance, &headline, ROWS_MIN);
     let [left, right] = chrome::list_and_description(frame, body, appearance);
-    list::draw(frame, left, appearance, (challenges.choice, all.len()), |n, room| {
-        let (challenge, done) = all[n];
-        let words = match done {
-            Some(true) => LineBuilder::new(appearance).glyph(StyleRole::Good, Glyph::Done),
-            Some(false) => LineBuilder::new(appearance).glyph(StyleRole::Good, Glyph::Fresh),
-            None => LineBuilder::new(appearance).text(StyleRole::Text, " "),
-        };
-        let kind = challenge.kind.word();
-        let words = words.cut(StyleRole::Text, &format!(" {}", challenge.name), room.saturating_sub(kind.len() + 1));
-        words.pad_to(room.saturating_sub(kind.len())).text(StyleRole::Dim, kind)
-    });
+    draw_list(frame, left, appearance, challenges);
     let chosen = challenges.chosen();
     let lines = description(appearance, chosen, columns_in(right), right.height.into());
     preview::below(frame, right, appearance, &lines, simulate(&chosen.start()).ok().as_ref());
+}
+
+enum Row<'a> {
+    Heading(&'static str),
+    Challenge { index: usize, challenge: &'a Challenge, done: Option<bool> },
+}
+
+fn draw_list(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, challenges: &Challenges) {
+    let mut rows = Vec::new();
+    for (index, (challenge, done)) in challenges.each().enumerate() {
+        rows.extend(challenges.heading_above(index).map(Row::Heading));
+        rows.push(Row::Challenge { index, challenge, done });
+    }
+    let is_selected = |row: &Row<'_>| matches!(row, Row::Challenge { index, .. } if *index == challenges.choice);
+    let selected = rows.iter().position(is_selected).unwrap_or(0);
+    let name_columns = challenges.each().map(|(challenge, _)| width(&challenge.name)).max().unwrap_or(0);
+
+    list::draw(frame, area, appearance, (selected, rows.len()), |n, room| {
+        let words = LineBuilder::new(appearance);
+        let (index, challenge, done) = match rows[n] {
+            Row::Heading(heading) => return words.text(StyleRole::Title, heading),
+            Row::Challenge { index, challenge, done } => (index, challenge, done),
+        };
+        let words = match done {
+            Some(true) => words.glyph(StyleRole::Good, Glyph::Done),
+            Some(false) => words.glyph(StyleRole::Good, Glyph::Fresh),
+            None => words.text(StyleRole::Text, " "),
+        };
+        let words = words.text(StyleRole::Key, format!("{:>3} ", index + 1));
+        let has_kinds = words.width() + name_columns + 1 + KIND_COLUMNS <= room;
+        let words = words.cut(StyleRole::Text, &challenge.name, room);
+        let kind = challenge.kind.word();
+        if has_kinds { words.pad_to(room - kind.len()).text(StyleRole::Dim, kind) } else { words }
+    });
 }
 
 /// The task and its rules, with blank lines if there is room.
@@ -61,6 +92,9 @@ fn description(appearance: Appearance, challenge: &Challenge, columns: usize, ro
     };
     let rules = match challenge.kind {
         Kind::Break | Kind::Read => format!("You may inject {faults}."),
+        Kind::Mend if rewording(challenge).is_some() => {
+            format!("Your fix is tested with {faults} per run, and a model that rewords its retries.")
+        }
         Kind::Mend => format!("Your fix is tested with {faults} per run."),
     };
     let mut parts = vec![wrap(StyleRole::Title, &challenge.name), wrap(StyleRole::Text, &challenge.ask)];

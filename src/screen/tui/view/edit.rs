@@ -11,11 +11,13 @@ use super::preview;
 use super::{Scene, chrome, fault_picker, list, run};
 use crate::challenge::{Challenge, facts};
 use crate::model::number::counted;
+use crate::model::strategy::KeyPolicy;
 use crate::model::text::Text;
 use crate::tui::app::App;
 use crate::tui::challenges::OpenChallenge;
 use crate::tui::edit::{Edit, Row, RowKind, shown};
-use crate::tui::theme::{Appearance, StyleRole};
+use crate::tui::key_kind::{is_hashed, rewords};
+use crate::tui::theme::StyleRole;
 use crate::tui::wording;
 
 /// The width from which the fields and the stage are side by side.
@@ -46,6 +48,12 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
         None => format!("Editor  {}", run::name(app.appearance(), app.trace())),
     };
     let middle = chrome::page(frame, area, app, &title, &format!("{changes}{}", chrome::clock(app)));
+    if let Some((grade, picker)) = open.and_then(|(_, open)| open.judged.as_ref()).zip(picker)
+        && grade.score.is_some()
+        && !app.trace().worst().is_honest()
+    {
+        return super::challenges::result::draw_solved(frame, middle, app, grade, picker);
+    }
     let headline =
         open.map_or_else(|| outcome(app, columns_in(middle) - 2), |(challenge, _)| challenge.ask.to_string());
     let middle = chrome::headline(frame, middle, app.appearance(), &headline, ROWS_MIN - usize::from(open.is_some()));
@@ -70,7 +78,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
     match picker {
         Some(picker) => fault_picker::draw(frame, fields, app, picker),
         None => list::draw(frame, fields, app.appearance(), (edit.cursor, edit.rows().len()), |n, room| {
-            field(app.appearance(), edit, &edit.rows()[n], n == edit.cursor, room)
+            field(app, edit, &edit.rows()[n], n == edit.cursor, room)
         }),
     }
     draw_panel(frame, panel, app, edit, open);
@@ -79,7 +87,8 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
     preview::draw_current(frame, stage, &scene);
 }
 
-fn field(appearance: Appearance, edit: &Edit, row: &Row, chosen: bool, columns: usize) -> LineBuilder {
+fn field(app: &App, edit: &Edit, row: &Row, chosen: bool, columns: usize) -> LineBuilder {
+    let appearance = app.appearance();
     let indent = " ".repeat(1 + 2 * row.depth);
     let label = format!("{indent}{}", Text::new(&labels::of(row)));
     let label_columns = LABEL.min(columns * 3 / 5);
@@ -104,6 +113,7 @@ fn field(appearance: Appearance, edit: &Edit, row: &Row, chosen: bool, columns: 
         (None, Some(default)) => (StyleRole::Dim, shown(default)),
         (None, None) => (StyleRole::Dim, "none".to_owned()),
     };
+    let value = if app.challenges().open.is_some() { in_lesson_words(value, edit) } else { value };
     // Values from a file may contain control characters.
     let words = words.cut(role, &Text::new(&labels::in_text(&value)), columns.saturating_sub(1));
     match edit.original_value(row) {
@@ -116,6 +126,19 @@ fn field(appearance: Appearance, edit: &Edit, row: &Row, chosen: bool, columns: 
                 columns.saturating_sub(2),
             )
         }
+    }
+}
+
+/// A challenge's player knows the lesson, but not the values of a scenario file.
+fn in_lesson_words(value: String, edit: &Edit) -> String {
+    let strategy = &edit.scenario().strategy;
+    match value.as_str() {
+        "per-intent" if is_hashed(strategy) => "hashed key".to_owned(),
+        "per-intent" if rewords(strategy) => "same key, new words".to_owned(),
+        "per-intent" => wording::key(KeyPolicy::PerIntent).to_owned(),
+        "per-attempt" => wording::key(KeyPolicy::PerAttempt).to_owned(),
+        "escalate" => "ask a person".to_owned(),
+        _ => value,
     }
 }
 

@@ -13,15 +13,17 @@
 use ratatui::Frame;
 use ratatui::layout::{Constraint, Layout, Rect};
 use ratatui::text::Line;
+use retryscope_core::internal::challenge::{is_fix_without_keys, untested};
 use retryscope_core::internal::recipe;
 
+use super::challenges::result;
 use super::lines::{LineBuilder, columns_in, extent, indented, lower, paragraph, styled, wrap_to_rows, write_all};
-use super::{Scene, challenges, chrome, code, preview, run};
+use super::{Scene, challenges, chrome, code, run};
 use crate::challenge::Challenge;
 use crate::tui::app::App;
 use crate::tui::challenges::OpenChallenge;
 use crate::tui::code::CodeView;
-use crate::tui::fix_it::Setting;
+use crate::tui::fix_it::{Setting, Value};
 use crate::tui::theme::{Glyph, StyleRole};
 use crate::tui::wording;
 
@@ -32,11 +34,16 @@ const WIDE: u16 = 116;
 const ROWS_MIN: usize = 19;
 /// The fewest rows of a stage and its heading.
 const STAGE_MIN: u16 = 7;
+/// The rows of a stage on which the model retries, with its status.
+const COUNTEREXAMPLE_ROWS: usize = 14;
 
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
     let Some((challenge, open)) = app.challenges().opened() else { return };
     let title = format!("Challenge  {}", challenge.name);
     let body = chrome::page(frame, area, app, &title, &run::status(app, area.width));
+    if open.judged.as_ref().is_some_and(|grade| grade.counterexample.is_some()) {
+        return draw_counterexample(frame, body, app, challenge);
+    }
     let body = chrome::headline(frame, body, app.appearance(), &challenge.ask, ROWS_MIN);
     let scene = Scene::of(app, app.trace());
     let listing = CodeView::harness(scene.trace, &scene.world, None);
@@ -57,8 +64,19 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
     if rest.height >= STAGE_MIN {
         let heading = format!("This run: {}", wording::faults(&app.trace().scenario().fault.plan));
         chrome::rule(frame, Rect { height: 1, ..rest }, app.appearance(), &[(0, &heading)], Glyph::TeeUp);
-        preview::draw_current(frame, lower(rest, 1), &scene);
+        result::draw_run(frame, lower(rest, 1), app, challenge);
     }
+}
+
+/// The run that breaks a submitted fix takes the place of the code, until a setting changes.
+fn draw_counterexample(frame: &mut Frame<'_>, area: Rect, app: &App, challenge: &Challenge) {
+    let rest = result::draw_cause(frame, area, app, "Not solved.");
+    let mut settings = Setting::ALL.to_vec();
+    if usize::from(rest.height) < settings.len() + COUNTEREXAMPLE_ROWS {
+        settings = vec![app.challenges().fix_it_setting()];
+    }
+    write_all(frame, rest, settings.iter().map(|setting| row(app, challenge, *setting, usize::from(area.width))));
+    result::draw_run(frame, lower(rest, settings.len()), app, challenge);
 }
 
 /// Draws the settings and the status. Each has a fixed height, so that the code stays in place. Returns the
@@ -92,17 +110,21 @@ fn row(app: &App, challenge: &Challenge, setting: Setting, columns: usize) -> Li
     let strategy = &app.trace().scenario().strategy;
     let is_selected = setting == app.challenges().fix_it_setting();
     let current = setting.value_in(strategy);
-    let values = setting.values(&challenge.scenario.strategy, strategy);
-    let fits = VALUE_COLUMN + values.iter().map(|value| value.label().len() + 2).sum::<usize>() <= columns;
+    let values = setting.values(challenge, strategy);
+    let fits_with = |label: fn(Value) -> String| {
+        VALUE_COLUMN + values.iter().map(|value| label(*value).len() + 2).sum::<usize>() <= columns
+    };
+    let fits = fits_with(Value::short_label);
+    let label = if fits && !fits_with(Value::label) { Value::short_label } else { Value::label };
     let mut line =
         LineBuilder::list_row(appearance, is_selected).text(StyleRole::Text, setting.name()).pad_to(VALUE_COLUMN);
     for (index, value) in values.iter().enumerate() {
         if *value == current {
             let style = if is_selected { appearance.filled(StyleRole::Key) } else { appearance.style(StyleRole::Key) };
             let position = if fits { String::new() } else { format!(" {} of {}", index + 1, values.len()) };
-            line = line.styled_text(format!("[{}]", value.label()), style).text(StyleRole::Dim, position);
+            line = line.styled_text(format!("[{}]", label(*value)), style).text(StyleRole::Dim, position);
         } else if fits {
-            line = line.text(StyleRole::Text, format!(" {} ", value.label()));
+            line = line.text(StyleRole::Text, format!(" {} ", label(*value)));
         }
     }
     line.line()
@@ -119,11 +141,13 @@ fn status(app: &App, challenge: &Challenge, open: &OpenChallenge) -> (StyleRole,
     };
     if grade.score.is_some() {
         let done = app.appearance().glyph(Glyph::Done);
-        let not_tested = wording::not_tested(&challenge.search_bounds(), app.trace().scenario());
-        let next = format!("For real code, run {}.", recipe::COMMAND);
+        let not_tested = format!("Not tested: {}.", untested(challenge, app.trace().scenario()));
+        let next = if is_fix_without_keys(challenge) {
+            "Save the call under its operation ID, so that no repeat is sent.".to_owned()
+        } else {
+            format!("For real code, run {}.", recipe::COMMAND)
+        };
         return (StyleRole::Good, format!("{done} Solved! {} {not_tested} {next}", grade.told));
     }
-    let Some(plan) = &grade.counterexample else { return (StyleRole::Bad, format!("Not solved. {}", grade.told)) };
-    let outcome = wording::outcome(app.trace().worst());
-    (StyleRole::Bad, format!("Not solved. Example: {}. Result: {outcome}.", wording::faults(plan)))
+    (StyleRole::Bad, format!("Not solved. {}", grade.told))
 }

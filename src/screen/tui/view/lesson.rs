@@ -16,7 +16,7 @@ use crate::model::Text;
 use crate::model::text::width;
 use crate::tui::app::{App, Medium};
 use crate::tui::keymap::{self, Context};
-use crate::tui::lesson::{Link, PageKind};
+use crate::tui::lesson::{LessonState, Link, PageKind};
 use crate::tui::theme::{Appearance, StyleRole};
 
 /// The most rows of a note on the audience's screen. The presenter's terminal shows all of it.
@@ -29,6 +29,7 @@ pub(super) fn page(text: &mut TextBlock, app: &App, scene: &Scene<'_>, columns: 
         (PageKind::Results, _) => score::quiz_results(text, app, columns),
         (PageKind::Answer, Some(question)) if !app.is_playing_answer() => {
             question::reveal(text, app, question, columns);
+            text.add(Priority::Required, handout_notice(app, columns));
         }
         (PageKind::Question | PageKind::Answer, Some(question)) => question::ask(text, app, question, columns),
         _ => {
@@ -107,6 +108,7 @@ pub(super) fn ending(text: &mut TextBlock, app: &App, columns: usize, links: Pri
     }
     if lesson.is_at_end() {
         text.add(Priority::Required, score(app.appearance(), lesson, columns));
+        text.add(Priority::Required, handout_notice(app, columns));
         text.add_space();
     }
     for Link { key, label, .. } in lesson.links() {
@@ -118,6 +120,14 @@ pub(super) fn ending(text: &mut TextBlock, app: &App, columns: usize, links: Pri
             None => {}
         }
     }
+}
+
+/// Tells a room that it can save the lesson, which the voting page offers from the summary or the last page on.
+pub(super) fn handout_notice(app: &App, columns: usize) -> Vec<Line<'static>> {
+    if !app.lesson().is_some_and(LessonState::offers_handout) {
+        return Vec::new();
+    }
+    lines::wrapped(app.appearance(), StyleRole::Key, "The voting page now offers this lesson as a file.", columns)
 }
 
 /// Draws the narration at the top of an area and returns the rest.

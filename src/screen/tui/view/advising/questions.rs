@@ -53,7 +53,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, ad
     let rest = lower(rest, list_rows);
     let rest = lower(rest, usize::from(verdict.len() < rest.height.into()));
     let shown = advising.search().latest.as_ref().and_then(|assessment| assessment.shown.as_ref());
-    preview::below(frame, rest, appearance, &verdict, shown);
+    preview::below(frame, rest, appearance, &verdict, if advising.knows_client() { shown } else { None });
 }
 
 fn choices(appearance: Appearance, question: &Question, scenario: &Scenario, columns: usize) -> Vec<Line<'static>> {
@@ -77,6 +77,9 @@ fn verdict(appearance: Appearance, advising: &AdviceState, columns: usize) -> Ve
             StyleRole::Late,
             "A key only protects you until it expires. Choose an answer, then press Enter.",
         );
+    }
+    if !advising.knows_client() {
+        return wrapped(StyleRole::Text, "A verdict appears when you answer the questions about your client.");
     }
     let Some(assessment) = &advising.search().latest else { return super::progress(appearance, advising, columns) };
     let first = if assessment.advice.is_safe() { StyleRole::Good } else { StyleRole::Bad };

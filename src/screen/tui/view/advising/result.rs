@@ -12,10 +12,11 @@
 use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::text::Line;
+use retryscope_core::internal::advise::recipe_condition;
 use retryscope_core::internal::lesson::{Step, steps};
 use retryscope_core::internal::recipe;
 
-use crate::advise::Advice;
+use crate::advise::{Advice, Remedy};
 use crate::lesson::Code;
 use crate::tui::advising::AdviceState;
 use crate::tui::code::CodeView;
@@ -44,9 +45,11 @@ pub(super) fn draw_advice(frame: &mut Frame<'_>, area: Rect, appearance: Appeara
     let room = usize::from(rest.height).saturating_sub(next.len());
     let rest = lower(paragraph(frame, rest, &joined(&sentences, paragraphs, room)), 1);
     let code_rows = outline.lines.iter().filter(|line| !line.text.is_empty()).count();
-    if listing.boxed_rows() + 3 <= rest.height {
+    // The recipe's steps resend, so they need their condition above them.
+    let is_unconditional = recipe_condition(advice).is_none();
+    if is_unconditional && listing.boxed_rows() + 3 <= rest.height {
         draw_listing(frame, rest, appearance, &listing);
-    } else if code_rows + next.len() < rest.height.into() {
+    } else if is_unconditional && code_rows + next.len() < rest.height.into() {
         let mut outline = outline.clone();
         outline.lines.retain(|line| !line.text.is_empty());
         code::draw(frame, lines::indented(Rect { height: extent(code_rows + 1), ..rest }), appearance, &outline);
@@ -56,10 +59,11 @@ pub(super) fn draw_advice(frame: &mut Frame<'_>, area: Rect, appearance: Appeara
     }
 }
 
-pub(super) fn draw_recipe(frame: &mut Frame<'_>, area: Rect, appearance: Appearance) {
+pub(super) fn draw_recipe(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, advising: &AdviceState) {
+    let headline = advising.completed_advice().and_then(recipe_condition).unwrap_or(RECIPE_HEADLINE);
     let (outline, steps) = outline();
     let listing = Listing::new(appearance, &outline, &steps, area.width);
-    let rest = chrome::headline(frame, area, appearance, RECIPE_HEADLINE, usize::from(listing.boxed_rows()) + 2);
+    let rest = chrome::headline(frame, area, appearance, headline, usize::from(listing.boxed_rows()) + 2);
     draw_listing(frame, rest, appearance, &listing);
 }
 
@@ -87,6 +91,10 @@ fn last_rows(area: Rect, rows: usize) -> Rect {
 fn sentences(advice: &Advice) -> (String, Vec<String>) {
     let mut lines = advice.fix_lines();
     let headline = format!("{}.", lines.remove(0).trim_end_matches([':', '.']));
+    // The evidence for a fix that waits for the service would crowd out what can be done today.
+    if advice.meanwhile.is_some() && matches!(advice.mend, Remedy::Answers { .. }) {
+        lines.truncate(lines.iter().rposition(|line| is_change(line)).map_or(0, |last| last + 1));
+    }
     (headline, if advice.is_safe() { advice.verdict_lines() } else { lines })
 }
 

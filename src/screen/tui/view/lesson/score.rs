@@ -2,11 +2,15 @@
 
 use ratatui::text::Line;
 
+use crate::lesson::ResolvedQuestion;
+use crate::model::text::width;
 use crate::tui::app::App;
-use crate::tui::lesson::{LessonState, Score};
+use crate::tui::lesson::{LessonState, Poll, Score};
 use crate::tui::theme::{Appearance, Glyph, StyleRole};
 use crate::tui::view::lines::{LineBuilder, cut, styled, wrapped};
 use crate::tui::view::text_block::{Priority, TextBlock};
+
+const BAR_MAX: usize = 30;
 
 /// The score of the user or the room. Empty unless most questions were answered.
 pub(in crate::tui::view) fn lines(appearance: Appearance, lesson: &LessonState, columns: usize) -> Vec<Line<'static>> {
@@ -17,22 +21,63 @@ pub(in crate::tui::view) fn lines(appearance: Appearance, lesson: &LessonState, 
     styled(appearance, StyleRole::Text, lines).collect()
 }
 
-/// Adds the score, and each question's topic with its result.
+/// Adds the score, each question's topic with its result, and whether they were saved.
 pub(super) fn quiz_results(text: &mut TextBlock, app: &App, columns: usize) {
+    let appearance = app.appearance();
     let lesson = app.lesson_state();
-    let heading = format!("{} The next page shows each answer.", sentences(&lesson.score()).join(" "));
-    text.add(Priority::Required, wrapped(app.appearance(), StyleRole::Title, &heading, columns));
+    text.add(Priority::Required, [Line::default()]);
+    super::add_point(text, appearance, &quiz_score(lesson), columns);
+    text.add(Priority::Required, [Line::default()]);
+    let topic_columns = lesson.items().map(|(beat, ..)| width(&beat.title)).max().unwrap_or(0).min(columns / 2);
     for (beat, question, poll) in lesson.items() {
-        let correct = poll.counted().nth(question.right).map_or(0, |votes| votes[0]);
-        let (role, glyph, result) = match poll.picked {
-            _ if lesson.room => (StyleRole::Text, Glyph::Dot, format!("{correct} of {} right", lesson.participants())),
-            Some(picked) if picked == question.right => (StyleRole::Good, Glyph::Done, "right".to_owned()),
-            Some(_) => (StyleRole::Bad, Glyph::Failed, "wrong".to_owned()),
-            None => (StyleRole::Dim, Glyph::Dot, "not answered".to_owned()),
+        let topic = LineBuilder::new(appearance).cut(StyleRole::Text, &beat.title, topic_columns);
+        let topic = topic.pad_to(topic_columns + 2);
+        let row = if lesson.room {
+            with_share(topic, right_votes(question, poll), lesson.participants(), columns)
+        } else {
+            let (role, glyph, result) = match poll.picked {
+                Some(picked) if picked == question.right => (StyleRole::Good, Glyph::Done, " right"),
+                Some(_) => (StyleRole::Bad, Glyph::Failed, " wrong"),
+                None => (StyleRole::Dim, Glyph::Dot, " not answered"),
+            };
+            topic.glyph(role, glyph).text(role, result)
         };
-        let words = LineBuilder::new(app.appearance()).glyph(role, glyph).text(role, format!(" {result}: "));
-        text.add(Priority::Required, [words.cut(StyleRole::Text, &beat.title, columns).line()]);
+        text.add(Priority::Required, [row.line()]);
     }
+
+    text.add(Priority::Required, [Line::default()]);
+    match app.quiz_save_outcome() {
+        Some(Ok(saved)) => text.add(Priority::Required, wrapped(appearance, StyleRole::Good, saved, columns)),
+        Some(Err(problem)) => text.add(Priority::Required, wrapped(appearance, StyleRole::Bad, problem, columns)),
+        None => {}
+    }
+    text.add(Priority::Required, wrapped(appearance, StyleRole::Text, "The next page shows each answer.", columns));
+}
+
+/// As in a results file, a missing vote counts as wrong, and only the first round counts.
+fn quiz_score(lesson: &LessonState) -> String {
+    if !lesson.room {
+        let score = sentences(&lesson.score());
+        return score.into_iter().next().unwrap_or_else(|| "No question was answered.".to_owned());
+    }
+    let right: u32 = lesson.items().map(|(_, question, poll)| right_votes(question, poll)).sum();
+    let possible: u32 = lesson.items().map(|_| lesson.participants()).sum();
+    if possible == 0 {
+        return "Nobody voted.".to_owned();
+    }
+    format!("The room got {:.0} % right.", f64::from(right) / f64::from(possible) * 100.0)
+}
+
+fn right_votes(question: &ResolvedQuestion, poll: &Poll) -> u32 {
+    poll.counted().nth(question.right).map_or(0, |votes| votes[0].into())
+}
+
+/// Appends a bar, if there is room, and the count.
+fn with_share(topic: LineBuilder, right: u32, all: u32, columns: usize) -> LineBuilder {
+    let count = format!(" {right:>digits$} of {all} right", digits = all.to_string().len());
+    let length = columns.saturating_sub(topic.width() + count.len()).min(BAR_MAX);
+    let permille = (u64::from(right) * 1_000).checked_div(all.into()).unwrap_or(0);
+    topic.bar(StyleRole::Good, length, permille, Glyph::Bar, Glyph::Dot).text(StyleRole::Text, count)
 }
 
 fn sentences(score: &Score) -> Vec<String> {

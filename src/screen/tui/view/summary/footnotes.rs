@@ -35,6 +35,7 @@ pub(super) fn text(app: &App, columns: usize, screen_rows: u16) -> TextBlock {
         let score = lesson::score(appearance, app.lesson_state(), columns);
         text.add(if app.lesson().is_some() { Priority::Required } else { Priority::Low }, score);
         add_fix(&mut text, app, columns);
+        text.add(Priority::Required, lesson::handout_notice(app, columns));
     }
     if !grid.has_own_contract() {
         let rows = if screen_rows < TALL { 4 } else { 8 };

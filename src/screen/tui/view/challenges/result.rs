@@ -1,0 +1,74 @@
+//! A graded run that went wrong: the solution of a challenge, or the counterexample to a fix. Its cause replaces the
+//! instructions, and the stage gets every row that is left.
+//!
+//! ```text
+//!  ✓ Solved! The response was lost, so the agent retried.        headline
+//!  Without a key, the service could not spot the repeat.         the rest of the cause
+//!  request 1  ✓ loses its response                               the player's controls
+//!        ╭ Agent ──────╮   In flight   ╭ Ledger ──────╮          the stage
+//! ```
+
+use ratatui::Frame;
+use ratatui::layout::Rect;
+use retryscope_core::internal::challenge::rewording;
+
+use crate::challenge::{Challenge, Grade};
+use crate::lesson::Staging;
+use crate::trace::Snapshot;
+use crate::tui::app::App;
+use crate::tui::causes::History;
+use crate::tui::key_kind::is_pinned;
+use crate::tui::theme::{Glyph, StyleRole};
+use crate::tui::view::lines::{LineBuilder, columns_in, lower, paragraph, wrapped, write};
+use crate::tui::view::{Scene, chrome, preview};
+use crate::tui::what_if::WhatIf;
+
+/// The rows that the controls and the stage need more than the headline needs air.
+const ROWS_MIN: usize = 22;
+
+/// Draws the verdict with the cause of the run on screen, and returns the remaining area.
+pub(in crate::tui::view) fn draw_cause(frame: &mut Frame<'_>, area: Rect, app: &App, verdict: &str) -> Rect {
+    let trace = app.trace();
+    let cause = History { trace, world: &Snapshot::at(trace, trace.end()) }.explain();
+    let rest = chrome::headline(frame, area, app.appearance(), &format!("{verdict} {}", cause.headline), ROWS_MIN);
+    paragraph(frame, rest, &wrapped(app.appearance(), StyleRole::Text, &cause.detail, columns_in(area)))
+}
+
+/// Draws a challenge that the player's faults have solved. The list of faults shrinks to its selected row.
+pub(in crate::tui::view) fn draw_solved(frame: &mut Frame<'_>, area: Rect, app: &App, grade: &Grade, picker: &WhatIf) {
+    let appearance = app.appearance();
+    let rest = draw_cause(frame, area, app, &format!("{} Solved!", appearance.glyph(Glyph::Done)));
+    let (role, next) = if grade.at_par {
+        (StyleRole::Good, "Press Esc for the next challenge.")
+    } else {
+        (StyleRole::Late, grade.told.as_str())
+    };
+    let mut rest = paragraph(frame, rest, &wrapped(appearance, role, next, columns_in(area)));
+
+    if let Some((message, fault)) = picker.in_flight().zip(picker.chosen()) {
+        let mark = if fault.is_present() { appearance.glyph(Glyph::Done) } else { " " };
+        let choice = format!(" {mark} {} {} ", app.trace().message_label(message.id), fault.words);
+        write(
+            frame,
+            rest,
+            &LineBuilder::list_row(appearance, true).cut(StyleRole::Cursor, &choice, columns_in(area)).line(),
+        );
+        rest = lower(rest, 1);
+    }
+    draw_run(frame, rest, app, app.challenges().chosen());
+}
+
+/// Draws the finished run. If it does not fit, the part with its last duplicate is in view.
+pub(in crate::tui::view) fn draw_run(frame: &mut Frame<'_>, area: Rect, app: &App, challenge: &Challenge) {
+    let trace = app.trace();
+    let mut staging = Staging::default();
+    // A pinned key never sends the new words, so its run does not have them.
+    if let Some(rewording) = rewording(challenge)
+        && is_pinned(&trace.scenario().strategy)
+    {
+        staging.model = rewording.model_rows();
+    }
+    let scene = Scene::whole(app.appearance(), trace);
+    let centre = scene.world.ledger.iter().rfind(|charge| charge.nth > 1).map(|duplicate| duplicate.at);
+    preview::draw_current(frame, area, &Scene { centre, staging: &staging, ..scene });
+}
