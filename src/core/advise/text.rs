@@ -91,7 +91,7 @@ impl Advice {
         let Strategy { crash, timeout, transport, on_unverified, .. } = fix.strategy.clone();
         let transport = today.transport.clone().or(transport);
         let on_unverified = if fix.strategy.verify == Verify::None { on_unverified } else { today.on_unverified };
-        let strategy = Strategy { crash, timeout, transport, on_unverified, ..today.clone() };
+        let strategy = Strategy { timeout, on_unverified, transport, crash, ..today.clone() };
         let by_then = Scenario { strategy, ..changed.clone() };
         let later = [todo(&own, changed), changes(&by_then, fix)].concat();
         lines.extend(steps("Only after the service has changed:", later, changed, fix));
