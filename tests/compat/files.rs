@@ -33,9 +33,8 @@ fn saved_progress_marks_the_same_challenge_as_done() {
     for release in SINCE_SECOND {
         let state = fixtures(release).join("files/state");
         let list = stdout_of(program(release).arg("challenge").env("XDG_STATE_HOME", state));
-        let done: Vec<usize> =
-            list.lines().enumerate().filter(|(_, line)| line.contains("(done")).map(|(n, _)| n).collect();
-        assert_eq!(done, [0], "{list}");
+        let done: Vec<&str> = list.lines().filter(|line| line.contains("(done")).collect();
+        assert_eq!(done, ["1. break it: Break naive retry (done, optimal)"], "{list}");
     }
 }
 

@@ -49,7 +49,7 @@ const SCREENS: [&str; 21] = [
     "e ← ← 2",
     "i",
     "j Enter",
-    "j 6 Enter Enter",
+    "j 9 Enter Enter",
     "y",
 ];
 
@@ -95,7 +95,7 @@ fn every_screen_states_its_point_in_a_headline() {
         ("o", "It happens:"),
         ("j", "Break a strategy, fix one,"),
         ("j Enter", "Make acme pay twice."),
-        ("j 6 Enter", "Change the strategy"),
+        ("j 9 Enter", "Change the strategy"),
         ("i", "2 charges: duplicate, reported completed."),
         ("e ← ←", "fault combinations end in a duplicate"),
         ("e ← ← 2", "depends on the client timeout and the commit delay."),

@@ -17,6 +17,7 @@ use ratatui::text::Line;
 use crate::advise::Question;
 use crate::model::Scenario;
 use crate::model::text::width;
+use crate::sim::simulate;
 use crate::tui::advising::AdviceState;
 use crate::tui::theme::{Appearance, StyleRole};
 use crate::tui::view::lines::{self, LineBuilder, columns_in, extent, lower, paragraph};
@@ -52,8 +53,13 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, ad
     });
     let rest = lower(rest, list_rows);
     let rest = lower(rest, usize::from(verdict.len() < rest.height.into()));
-    let shown = advising.search().latest.as_ref().and_then(|assessment| assessment.shown.as_ref());
-    preview::below(frame, rest, appearance, &verdict, if advising.knows_client() { shown } else { None });
+    if advising.knows_client() {
+        let shown = advising.search().latest.as_ref().and_then(|assessment| assessment.shown.as_ref());
+        preview::below(frame, rest, appearance, &verdict, shown);
+    } else {
+        // A counterexample would be a verdict too, so the run has no fault.
+        preview::below(frame, rest, appearance, &verdict, simulate(scenario).ok().as_ref());
+    }
 }
 
 fn choices(appearance: Appearance, question: &Question, scenario: &Scenario, columns: usize) -> Vec<Line<'static>> {
