@@ -96,7 +96,7 @@ pub(super) fn run(options: &QuizArgs) -> Result<u8, Failure> {
     // Create and discard the file now, so that an unwritable path fails before anyone answers.
     options.out.as_deref().map(Out::create).transpose()?;
     app.analysis.quiz_out.clone_from(&options.out);
-    terminal::run(exporting(app), &options.display)
+    terminal::run_walkthrough(exporting(app), &options.display)
 }
 
 /// The quiz as printable text, with the stage for each question.

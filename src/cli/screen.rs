@@ -10,7 +10,7 @@ pub use super::deprecated::parser::open;
 use super::import::{self, ImportArgs};
 use super::input::Kind;
 use super::output::{Failure, print};
-use super::terminal::{appearance, exporting, on_a_terminal, run};
+use super::terminal::{appearance, exporting, on_a_terminal, run, run_walkthrough};
 use super::values::{Format, LookOptions, SetOptions, SummaryFormat, Which};
 use super::{commands, input, room};
 use crate::model::{Scenario, Time};
@@ -133,7 +133,7 @@ pub(super) fn walkthrough(args: &WalkthroughArgs) -> Result<u8, Failure> {
         }
         _ => runtime,
     };
-    run(runtime, &args.display)
+    run_walkthrough(runtime, &args.display)
 }
 
 /// Opens the presenter notes, or prints them without a terminal.

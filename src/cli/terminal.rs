@@ -10,12 +10,12 @@ use retryscope_screen::internal::{self as screen, ThemeChoice};
 use super::output::Failure;
 use super::values::LookOptions;
 use super::{challenge_progress, progress, quick_save, quiz_results};
-use crate::tui::Program;
 use crate::tui::advising::AdviceState;
 use crate::tui::app::{App, SaveRequest, Screen};
 use crate::tui::challenges::Challenges;
 use crate::tui::runtime::Runtime;
 use crate::tui::theme::{Appearance, Theme};
+use crate::tui::{self, Program};
 
 /// Connects the TUI to the file system, so that it can export runs and save progress.
 pub(super) fn exporting(mut app: App) -> Runtime {
@@ -36,9 +36,18 @@ pub(super) fn exporting(mut app: App) -> Runtime {
 
 /// Runs a TUI and returns its exit status.
 pub(super) fn run(mut program: impl Program, options: &LookOptions) -> Result<u8, Failure> {
+    run_with(options, |choice| screen::run(&mut program, choice))
+}
+
+/// Runs the TUI that can show a lesson, and returns its exit status.
+pub(super) fn run_walkthrough(mut runtime: Runtime, options: &LookOptions) -> Result<u8, Failure> {
+    run_with(options, |choice| screen::run_walkthrough(&mut runtime, choice))
+}
+
+fn run_with(options: &LookOptions, run: impl FnOnce(ThemeChoice) -> Result<u8, tui::Error>) -> Result<u8, Failure> {
     progress::share(None).map_err(Failure::Screen)?;
     let choice = if options.theme.is_some() { ThemeChoice::Fixed } else { ThemeChoice::Automatic };
-    screen::run(&mut program, choice).map_err(|error| Failure::Screen(error.to_string()))
+    run(choice).map_err(|error| Failure::Screen(error.to_string()))
 }
 
 pub(super) fn appearance(options: &LookOptions) -> Appearance {

@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 
 use crate::tui::ballot::Phones;
+use crate::tui::runtime::Runtime;
 use crate::tui::{self, Program};
 
 /// Whether the terminal's background may change the theme that a program starts with.
@@ -17,7 +18,12 @@ pub enum ThemeChoice {
 
 /// Like [`tui::run`], with a choice of what a light terminal does to the theme.
 pub fn run(program: &mut impl Program, choice: ThemeChoice) -> Result<u8, tui::Error> {
-    tui::run_with(program, choice)
+    tui::run_with(program, choice, |_| None)
+}
+
+/// Like [`run`], for the walkthrough, in which a page turn draws the whole screen again.
+pub fn run_walkthrough(runtime: &mut Runtime, choice: ThemeChoice) -> Result<u8, tui::Error> {
+    tui::run_with(runtime, choice, Runtime::lesson_page)
 }
 
 /// A flag that is set whenever the talk that `phones` follow is on its summary. The caller may clear it.

@@ -62,6 +62,8 @@ const WAKE_MIN: Duration = Duration::from_millis(10);
 /// The most that a late frame catches up, so that an animation does not jump after a suspend or a stall.
 const LATE_MAX: Duration = Duration::from_millis(500);
 
+type PageOf<P> = fn(&P) -> Option<lesson::Page>;
+
 /// A full-screen program driven by [`run`].
 pub trait Program {
     /// Renders the current state. Not called while the terminal has zero size.
@@ -134,17 +136,19 @@ fn cannot(what: &'static str) -> impl Fn(io::Error) -> Error {
 /// Call this once, from the main thread, shortly before the process exits: the signal handlers stay installed. A closed
 /// terminal counts as `SIGHUP`. On a panic, the terminal is restored before the message is printed.
 pub fn run(program: &mut impl Program) -> Result<u8, Error> {
-    run_with(program, ThemeChoice::Fixed)
+    run_with(program, ThemeChoice::Fixed, |_| None)
 }
 
 /// Like [`run`], with a choice of what a light terminal does to the theme.
-pub(crate) fn run_with(program: &mut impl Program, choice: ThemeChoice) -> Result<u8, Error> {
+///
+/// `page_of` gives the lesson page on screen. Each new page is drawn in full, which repairs a terminal that was cleared.
+pub(crate) fn run_with<P: Program>(program: &mut P, choice: ThemeChoice, page_of: PageOf<P>) -> Result<u8, Error> {
     let inbox = Inbox::open().map_err(cannot(START))?;
     terminal::restore_on_panic();
     let opened = Screen::open().and_then(|screen| inbox.read_keys().map(|()| screen));
     let queried = Instant::now();
     let ended = opened.map_err(cannot(SET_UP)).and_then(|mut screen| {
-        let status = event_loop(program, &mut screen, &inbox, choice)?;
+        let status = event_loop(program, &mut screen, &inbox, choice, page_of)?;
         thread::sleep(QUERY_TIMEOUT.saturating_sub(queried.elapsed()));
         Ok(status)
     });
@@ -159,19 +163,25 @@ fn status_after(signal: i32) -> u8 {
 }
 
 /// Draws, waits and dispatches messages until the program exits.
-fn event_loop(
-    program: &mut impl Program,
+fn event_loop<P: Program>(
+    program: &mut P,
     screen: &mut Screen,
     inbox: &Inbox,
     choice: ThemeChoice,
+    page_of: PageOf<P>,
 ) -> Result<u8, Error> {
     // The time of the last `advance`, while an animation is running.
     let mut since: Option<Instant> = None;
     let mut last_size = None;
+    let mut last_page = None;
     loop {
         let size = terminal::size().map_err(cannot(WRITE))?;
         if last_size.replace(size) != Some(size) {
             program.resized(size);
+        }
+        let page = page_of(program);
+        if std::mem::replace(&mut last_page, page) != page {
+            screen.repaint();
         }
         screen.capture_mouse(program.wants_mouse()).map_err(cannot(WRITE))?;
         screen.draw(size, |frame| program.draw(frame)).map_err(cannot(WRITE))?;

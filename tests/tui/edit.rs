@@ -93,7 +93,18 @@ fn an_invalid_typed_value_is_rejected_with_the_allowed_range() {
     // Letters are text while typing, and commands again afterwards.
     go_to(&mut app, "name");
     press(&mut app, "Enter q s Enter");
-    assert_eq!((row(&app).1, app.screen), ("naive-retry-editedqs".into(), Screen::Edit));
+    assert_eq!((row(&app).1, app.screen), ("qs".into(), Screen::Edit));
+}
+
+#[test]
+fn typing_replaces_the_old_value_and_backspace_edits_it() {
+    for (keys, value) in [("Enter 1 2 0 s", "2m"), ("1 2 0 s", "2m"), ("Enter Back m", "30m"), ("Enter", "30s")] {
+        let mut app = crate::paint::app("naive-retry", "late-commit", Appearance::default());
+        press(&mut app, "i");
+        go_to(&mut app, "timeout");
+        press(&mut app, &format!("{keys} Enter"));
+        assert_eq!(app.trace().scenario().strategy.timeout, value.parse().expect("a duration"), "{keys}");
+    }
 }
 
 #[test]

@@ -16,7 +16,7 @@ fn an_unbound_key_shows_a_hint() {
     for (there, key, shown) in [
         ("o", "p", "p does nothing here; on the run screen: next service contract"),
         ("o", "w", "w does nothing here; on the run screen: explain the outcome"),
-        ("c Home", "x", "x does nothing here; on the run screen: open or close What if"),
+        ("c Home", "x", "x does nothing here; on the run screen: ask a what-if question"),
         ("c Home", "r", "r does nothing here; in the lab: reset the ledger"),
     ] {
         press(&mut app, there);

@@ -7,6 +7,7 @@ mod final_pane;
 mod navigation;
 mod own_talk;
 mod pages;
+mod place;
 mod playback;
 mod released;
 mod schedule;

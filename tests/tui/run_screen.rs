@@ -65,12 +65,12 @@ fn the_core_controls_are_visible_at_every_width() {
     for columns in sampled(60..=200, 5) {
         let buffer = paint(&app, (columns, 18));
         let footer = row(&buffer, 17);
-        for label in ["tick", "play", "1-4 strategy", "f fault", "s summary", "? help", "q quit"] {
+        for label in ["tick", "play", "x what if", "c compare", "s summary", "? help", "q quit"] {
             assert!(footer.contains(label), "{columns}: {footer}");
         }
         let strategies = row(&buffer, 1);
         assert!(strategies.contains("[2 verify then retry]") && strategies.contains("4 pin"), "{strategies}");
-        assert!(row(&buffer, 2).contains("none  lost-ack [late-commit] redelivery"));
+        assert!(row(&buffer, 2).contains("Fault  f  none  lost-ack [late-commit] redelivery"));
     }
 }
 

@@ -165,7 +165,7 @@ fn what_if_simulates_only_the_selected_message() {
     let mut app = open(&scenario, Appearance::default());
     app.set_clock(Time::from_ms(15_000));
     paint(&app, (120, 40));
-    press(&mut app, "x");
+    press(&mut app, "x Tab");
     let what_if = app.analysis.what_if.as_mut().expect("it is open");
     assert!(what_if.messages.len() > 500, "{}", what_if.messages.len());
     // Tab will select the last original request, which has the most alternatives.

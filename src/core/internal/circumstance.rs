@@ -11,6 +11,7 @@ pub use question::{Change, Obstacle, Question};
 pub use rewording::Rewording;
 
 use crate::lesson::template::next_id;
+use crate::model::by_name::Preset;
 use crate::model::contract::{Keys, Retention, StoredOutcomes};
 use crate::model::fault::{Call, MessageDelivery, ServiceOutcome};
 use crate::model::number::WholeNumber;
@@ -59,8 +60,24 @@ pub fn apply(scenario: &Scenario, circumstances: &[Circumstance]) -> Scenario {
     if changed != *scenario {
         // The expectation describes the run without them.
         changed.expect = None;
+        drop_preset_names(&mut changed);
     }
     changed
+}
+
+/// A changed preset must not pass for the original in a saved file. Screens still show a strategy's usual title.
+fn drop_preset_names(scenario: &mut Scenario) {
+    fn is_changed_preset<T: Preset>(value: &T) -> bool {
+        T::named(value.name()).is_some_and(|preset| preset != *value)
+    }
+
+    for strategy in strategies(scenario).filter(|strategy| is_changed_preset(&**strategy)) {
+        let title = strategy.title();
+        strategy.name = Text::new(&if title == *strategy.name { format!("changed {title}") } else { title });
+    }
+    if is_changed_preset(&scenario.contract) {
+        scenario.contract.name = Text::new(&format!("{}-changed", scenario.contract.name));
+    }
 }
 
 /// The circumstances that a scenario states as part of its strategy, although they could happen to any other.

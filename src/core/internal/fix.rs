@@ -47,9 +47,8 @@ pub fn find(run: &Scenario) -> Option<RunFix> {
     if run.contract.stores_keys() {
         candidates.push(with_keys.clone());
         if let Some(retention) = run.contract.retention.limit() {
-            for change in [ClientChange::RetrySooner, client::stop_before_expiry(run, retention)] {
-                candidates.push([with_keys.clone(), client(&[change])].concat());
-            }
+            candidates.push([with_keys.clone(), client(&[ClientChange::RetrySooner])].concat());
+            candidates.push(client(&client::with_expiring_keys(run, retention)));
         }
     } else {
         candidates.push(client(&client::without_keys(run)));

@@ -10,6 +10,7 @@ mod edit;
 mod escape;
 mod explore;
 mod files;
+mod layer;
 mod lesson;
 mod menu;
 mod navigation;
@@ -18,8 +19,10 @@ mod overlays;
 mod refusal;
 mod run;
 mod summary;
+mod talk_summary;
 mod timing;
 mod type_size;
+mod what_if;
 
 use std::time::Duration;
 
@@ -32,7 +35,7 @@ use super::lesson::{LessonState, PageKind};
 use super::live::Live;
 use super::maps::{Evidence, Tab};
 use super::theme::Appearance;
-use super::what_if::WhatIf;
+use super::what_if::{QuestionList, WhatIf};
 use crate::model::{Scenario, Time};
 use crate::sim::{TooManyEvents, simulate};
 use crate::trace::Trace;
@@ -40,11 +43,14 @@ use crate::trace::Trace;
 pub use crate::tui::deprecated::app::{Save, Told};
 pub use analysis::Analysis;
 pub(super) use banner::Banner;
+pub(super) use layer::Layer;
 pub(super) use run::Click;
 use run::RunState;
+use talk_summary::Table;
 pub(super) use type_size::TypeSize;
 
 #[derive(Debug)]
+#[expect(clippy::struct_excessive_bools, reason = "the flags are independent")]
 pub struct App {
     grid: Grid,
     at: Time,
@@ -52,8 +58,13 @@ pub struct App {
     pub screen: Screen,
     pub overlay: Option<Overlay>,
     pub(super) modal: Option<Modal>,
+    /// The state of the other screens, and the phones of a room.
     pub analysis: Analysis,
+    /// The questions of What if. If `analysis.what_if` is set, its message is shown instead.
+    question_list: Option<QuestionList>,
+    /// The state of Search and Map, with the terminal's size, which sets their resolution.
     pub evidence: Evidence,
+    /// The theme and the character set.
     pub look: Appearance,
     /// Whether previews show future events, dimmed. The run screen, Compare and What if never do.
     pub future: bool,
@@ -61,6 +72,10 @@ pub struct App {
     quiz_save: lesson::QuizSave,
     /// The lesson, while a quiz from the menu has taken its place.
     suspended_lesson: Option<Box<SuspendedLesson>>,
+    /// Whether the program started with the lesson. The summary then always shows the lesson's own runs.
+    is_talk: bool,
+    /// The index of the page from whose summary a prepared question was opened, if that is not the summary's own page.
+    page_before_questions: Option<usize>,
     mode: Mode,
     run: RunState,
     pub notes: bool,
@@ -73,6 +88,7 @@ pub struct App {
     /// A destructive action that waits for a second key press as confirmation.
     pending_confirmation: Option<Action>,
     pub medium: Medium,
+    /// The message that is shown until the next key press.
     pub told: Option<StatusMessage>,
     /// Whether the last saved version of the scenario file is invalid.
     pub file_is_wrong: bool,
@@ -104,12 +120,26 @@ pub(super) enum Opener {
 struct HistoryEntry {
     /// Whether the screen was opened from a lesson page, which resumes when it closes.
     over_page: bool,
+    undoes: Undo,
     screen: Screen,
     what_if: Option<WhatIf>,
+    question_list: Option<QuestionList>,
+    opened_from: Option<Table>,
     grid: Grid,
     at: Time,
     future: bool,
     clock_before_jump: Option<Time>,
+}
+
+/// The step that Esc takes back by returning to a history entry.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Undo {
+    /// Opening a screen, or a run from a list.
+    Screen,
+    /// A question of What if.
+    Question,
+    /// Replacing the explored runs with those of the talk's summary.
+    Summary,
 }
 
 /// A request to write a file. The runtime performs it, because the state does no I/O.
@@ -205,12 +235,15 @@ impl App {
             overlay: None,
             modal: None,
             analysis: Analysis::default(),
+            question_list: None,
             evidence: Evidence::default(),
             look: appearance,
             future: true,
             lesson,
             quiz_save: lesson::QuizSave::default(),
             suspended_lesson: None,
+            is_talk: false,
+            page_before_questions: None,
             mode: Mode::Free,
             run: RunState::default(),
             notes: false,
@@ -236,6 +269,7 @@ impl App {
     pub fn with_lesson(lesson: LessonState, appearance: Appearance) -> Result<Self, TooManyEvents> {
         let mut app = Self::new(&lesson.beat().scenario.clone(), lesson, appearance)?;
         app.mode = Mode::Lesson;
+        app.is_talk = true;
         app.resume();
         Ok(app)
     }
@@ -263,38 +297,6 @@ impl App {
         }
     }
 
-    /// Whether an overlay or a modal screen hides the current screen.
-    pub(super) const fn is_covered(&self) -> bool {
-        self.overlay.is_some() || self.modal.is_some()
-    }
-
-    /// The context whose keys the footer and the help list.
-    pub(super) fn context(&self) -> Context {
-        match (self.lesson(), self.screen) {
-            _ if matches!(self.modal, Some(Modal::Menu { .. })) => Context::Menu,
-            _ if matches!(self.modal, Some(Modal::Questions { .. })) => Context::AudienceQuestions,
-            _ if matches!(self.overlay, Some(Overlay::Details(_))) => Context::Details,
-            (Some(lesson), _) if lesson.page().kind == PageKind::Question => Context::Question,
-            (Some(lesson), _) if lesson.offers_next_steps() => Context::Summary,
-            (Some(_), _) => Context::Lesson,
-            (None, Screen::Run) if self.live.is_some() => Context::Live,
-            (None, Screen::Run) if self.is_observed() => Context::Recorded,
-            (None, Screen::Run) => Context::Run,
-            (None, Screen::Summary) => Context::Summary,
-            (None, Screen::Cases) => Context::Cases,
-            (None, Screen::Why) => Context::Why,
-            (None, Screen::WhatIf) => Context::WhatIf,
-            (None, Screen::Compare) => Context::Compare,
-            (None, Screen::Evidence) => self.tab_context(),
-            (None, Screen::Edit) if self.challenges().fault_picker().is_some() => Context::FaultPicker,
-            (None, Screen::Edit) if self.challenges().shows_fix_it() => Context::FixIt,
-            (None, Screen::Edit) if self.edit().is_some_and(|edit| edit.typed.is_some()) => Context::Typing,
-            (None, Screen::Edit) => Context::Edit,
-            (None, Screen::Challenges) => Context::Challenges,
-            (None, Screen::Advice) => Context::Advice,
-        }
-    }
-
     /// The number of items that the digit keys select from.
     pub fn selectable_count(&self) -> usize {
         let Analysis { why, what_if, compare, .. } = &self.analysis;
@@ -304,7 +306,9 @@ impl App {
             Context::AudienceQuestions => Some(self.lesson.advanced_chapters().len()),
             Context::Search | Context::Map => Some(Tab::SHOWN.len()),
             Context::Why => why.as_ref().map(|why| why.links.len()),
-            Context::WhatIf => what_if.as_ref().map(WhatIf::listed),
+            Context::WhatIf => {
+                what_if.as_ref().map(WhatIf::listed).or(self.question_list().map(|list| list.answers.len()))
+            }
             Context::Compare => compare.as_ref().map(|compare| compare.runs.rows.len()),
             Context::Cases => Some(self.analysis.cases.listed().count()),
             Context::Challenges => Some(self.challenges().each().len()),

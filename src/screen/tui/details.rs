@@ -2,6 +2,7 @@
 
 use retryscope_core::internal::caveat;
 
+use super::grid::Grid;
 use super::key_kind::{is_hashed, is_pinned};
 use super::wording;
 use crate::model::key::intent_key;
@@ -27,6 +28,17 @@ pub(super) fn headline(trace: &Trace) -> String {
         return format!("The goal: exactly one {} per task.", task.effect().one());
     }
     format!("The task: {}, exactly once.", task.effect().asked(&task.args))
+}
+
+/// Names the circumstances in force, in place of the warnings that they cause.
+pub(super) fn name_circumstances(paragraphs: &mut Vec<Paragraph>, grid: &Grid, run: &Trace) {
+    let circumstances = wording::circumstances(grid);
+    if let Some(warnings) = grid.warnings_without_circumstances(run) {
+        paragraphs.retain(|(heading, text)| *heading != "Warning" || warnings.contains(text));
+    }
+    if !circumstances.is_empty() {
+        paragraphs.insert(0, ("What if", sentence(&wording::listed(&circumstances))));
+    }
 }
 
 pub(super) fn paragraphs(trace: &Trace, disclosure: Disclosure) -> Vec<Paragraph> {

@@ -40,6 +40,8 @@ pub struct Edit {
     rows: Vec<Row>,
     pub cursor: usize,
     pub typed: Option<String>,
+    /// Whether `typed` is still the old value, which the next character replaces.
+    pub(super) is_selected: bool,
     pub refused: Option<String>,
 }
 
@@ -53,7 +55,18 @@ impl Edit {
         let first = scenario.to_expanded_json();
         let rows = rows_of(&first, part);
         let history = vec![scenario.clone()];
-        Self { part, first, history, now: 0, custom_values: Vec::new(), rows, cursor: 0, typed: None, refused: None }
+        Self {
+            part,
+            first,
+            history,
+            now: 0,
+            custom_values: Vec::new(),
+            rows,
+            cursor: 0,
+            typed: None,
+            is_selected: false,
+            refused: None,
+        }
     }
 
     pub fn scenario(&self) -> &Scenario {
@@ -119,11 +132,12 @@ impl Edit {
         self.apply_result(found);
     }
 
-    /// Starts text input with the current value, unless that is an object.
+    /// Starts text input with the current value, unless that is an object. Typing replaces it, and Backspace edits it.
     pub fn start_typing(&mut self) {
         let row = self.row();
         let now = row.value.as_ref().or(row.default.as_ref());
         self.typed = Some(now.filter(|now| !now.is_object()).map(shown).unwrap_or_default());
+        self.is_selected = true;
     }
 
     /// Applies the typed text and returns whether it is valid. Invalid text stays for correction.

@@ -1,6 +1,11 @@
 //! The grid of runs: every strategy under every fault.
 
+mod circumstances;
+
 use std::sync::{Arc, OnceLock};
+
+pub(super) use circumstances::Circumstances;
+use retryscope_core::internal::circumstance::is_hashed;
 
 use super::clock;
 use crate::model::by_name::Preset;
@@ -52,6 +57,7 @@ pub struct Grid {
     pub seen: Option<Arc<Trace>>,
     /// Whether the current run is the recorded one, `seen`.
     pub shows_seen: bool,
+    circumstances: Circumstances,
     outcomes: Vec<Option<(Tally, OutcomeKind)>>,
     /// Full traces, simulated on first use.
     runs: Vec<OnceLock<Option<Arc<Trace>>>>,
@@ -62,19 +68,24 @@ pub struct Grid {
 impl Grid {
     /// The standard grid around `own`, which is selected.
     pub fn new(own: Scenario) -> Self {
-        Self::of(own.clone(), Sets::default(), [own.clone(), own])
+        Self::in_circumstances(own, Circumstances::default())
     }
 
     /// The standard grid around an edited scenario.
+    #[expect(clippy::needless_pass_by_value, reason = "a released signature")]
     pub fn edited(&self, edited: Scenario) -> Self {
         let [opened, _] = &self.own;
-        Self::of(edited.clone(), Sets::default(), [opened.clone(), edited])
+        let (edited, circumstances) = self.separate_exactly(&edited);
+        Self::of(edited.clone(), Sets::default(), [opened.clone(), edited], circumstances)
     }
 
     /// The standard grid around an existing run.
     pub fn around(run: Trace) -> Self {
-        let mut grid = Self::new(run.scenario().clone());
-        if run.observed().is_some() {
+        let is_recorded = run.observed().is_some();
+        let circumstances =
+            if is_recorded { Circumstances::default() } else { Circumstances::found_in(run.scenario()) };
+        let mut grid = Self::in_circumstances(run.scenario().clone(), circumstances);
+        if is_recorded {
             grid.seen = Some(Arc::new(run));
             grid.shows_seen = true;
         } else {
@@ -85,7 +96,7 @@ impl Grid {
     }
 
     /// Builds the grid with `base` selected, and computes every cell's outcome.
-    fn of(base: Scenario, sets: Sets, own: [Scenario; 2]) -> Self {
+    fn of(base: Scenario, sets: Sets, own: [Scenario; 2], circumstances: Circumstances) -> Self {
         let mut strategies = sets.strategies.clone();
         let mut faults = sets.faults.clone();
         if sets.every_strategy {
@@ -98,8 +109,13 @@ impl Grid {
                 find_or_push(&mut faults, fault);
             }
         }
+        if !own.iter().map(|own| &own.strategy).chain(&strategies).any(is_hashed) {
+            strategies.extend(circumstances.added_strategy());
+        }
         for own in &own {
-            find_or_push(&mut strategies, &own.strategy);
+            if circumstances.admit(&own.strategy) {
+                find_or_push(&mut strategies, &own.strategy);
+            }
             find_or_push(&mut faults, &own.fault);
         }
         let chosen = Cell {
@@ -117,6 +133,7 @@ impl Grid {
             choice: chosen,
             seen: None,
             shows_seen: false,
+            circumstances,
             outcomes: Vec::new(),
             runs: vec![OnceLock::new(); all],
             clock: [Time::ZERO; 2],
@@ -147,8 +164,9 @@ impl Grid {
 
     /// This grid with another contract or other sets. The selection is kept if possible.
     pub fn with(&self, contract: Contract, sets: Sets) -> Self {
-        let grid = Self::of(Scenario { contract, ..self.scenario(self.chosen) }, sets, self.own.clone());
-        let Scenario { strategy, fault, .. } = self.scenario(self.choice);
+        let base = Scenario { contract, ..self.plain(self.chosen) };
+        let grid = Self::of(base, sets, self.own.clone(), self.circumstances.clone());
+        let Scenario { strategy, fault, .. } = self.plain(self.choice);
         let choice = Cell {
             strategy: grid.strategies.iter().position(|other| *other == strategy).unwrap_or(grid.chosen.strategy),
             fault: grid.faults.iter().position(|other| *other == fault).unwrap_or(grid.chosen.fault),
@@ -195,12 +213,25 @@ impl Grid {
         cell.fault * self.strategies.len() + cell.strategy
     }
 
+    /// A cell's scenario, in the circumstances that are in force.
     pub fn scenario(&self, cell: Cell) -> Scenario {
-        Scenario {
-            strategy: self.strategies[cell.strategy].clone(),
-            fault: self.faults[cell.fault].clone(),
-            ..self.base.clone()
-        }
+        self.circumstances.apply(self.plain(cell))
+    }
+
+    /// Whether these are the runs of the standard grid around `own`, whichever of them is selected.
+    pub(super) fn has_runs_around(&self, own: &Scenario) -> bool {
+        let base = Scenario { strategy: own.strategy.clone(), fault: own.fault.clone(), ..self.base.clone() };
+        let is_listed = |other: &Scenario| {
+            (other.strategy == own.strategy || self.sets.strategies.contains(&other.strategy))
+                && (other.fault == own.fault || self.sets.faults.contains(&other.fault))
+        };
+        self.seen.is_none()
+            && self.circumstances.list().is_empty()
+            && self.sets == Sets::default()
+            && base == *own
+            && self.strategies.contains(&own.strategy)
+            && self.faults.contains(&own.fault)
+            && self.own.iter().all(is_listed)
     }
 
     pub fn has_own_contract(&self) -> bool {

@@ -27,7 +27,7 @@ pub(super) const ENTRIES: &[Entry] = &[
     entry(LEARN, "Explore", "pick a strategy and a fault", Action::PickRun),
     entry(LEARN, "Summary", "every strategy under every fault", Action::Summary),
     entry(THIS_RUN, "Why", "the causes of its outcome, and the fix", Action::Why),
-    entry(THIS_RUN, "What if", "lose, delay or repeat one message", Action::WhatIf),
+    entry(THIS_RUN, "What if", "answer the audience's questions", Action::WhatIf),
     entry(THIS_RUN, "Compare", "all strategies under the same fault", Action::Compare),
     entry(THIS_RUN, "Details", "its fault, numbers and service", Action::Details),
     entry(APPLY, "Quiz", "predict how runs end", Action::Quiz),

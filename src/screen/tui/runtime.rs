@@ -9,6 +9,7 @@ use ratatui::layout::{Position, Rect, Size};
 use retryscope_platform::input::marks_pasted_text;
 
 use super::app::{App, SaveRequest, StatusMessage};
+use super::lesson::{LessonState, Page};
 use super::presenter::{Presenter, Publication};
 use super::theme::Appearance;
 use super::{ControlFlow, Program, view};
@@ -61,6 +62,10 @@ impl Runtime {
 
     pub(super) const fn app_mut(&mut self) -> &mut App {
         &mut self.app
+    }
+
+    pub(crate) fn lesson_page(&self) -> Option<Page> {
+        self.app.lesson().map(LessonState::page)
     }
 
     fn save(&mut self) {
@@ -177,7 +182,6 @@ mod tests {
     use std::fs;
 
     use super::*;
-    use crate::tui::lesson::LessonState;
     use crate::tui::presenter::NotesFolder;
 
     #[test]

@@ -6,6 +6,7 @@ mod cases;
 mod challenges;
 mod chat;
 pub(super) mod chrome;
+mod circumstances;
 mod code;
 mod compare;
 mod comparison;
@@ -50,7 +51,7 @@ use ratatui::style::Style;
 use ratatui::text::Line;
 pub(super) use scene::Scene;
 
-use super::app::{App, Click, Modal, Overlay, Screen};
+use super::app::{App, Click, Layer, Screen};
 use super::picture::Picture;
 use super::theme::{Appearance, Glyph, StyleRole};
 
@@ -69,32 +70,35 @@ pub fn draw(frame: &mut Frame<'_>, app: &App) {
     if appearance.background() != Style::new() {
         frame.buffer_mut().set_style(area, appearance.background());
     }
-    match (app.overlay, app.modal) {
-        (Some(Overlay::Blank), _) => {}
-        _ if area.width < SIZE_MIN.0 || area.height < SIZE_MIN.1 => too_small(frame, area, appearance),
-        (Some(Overlay::Help(page)), _) => help::draw(frame, area, app, page),
-        (Some(Overlay::Details(first)), _) => details::draw(frame, area, app, first),
-        (Some(Overlay::Join), _) => join::draw(frame, area, app),
-        (None, Some(Modal::Menu { selected })) => menu::draw(frame, area, app, selected),
-        (None, Some(Modal::Questions { selected })) => questions::draw(frame, area, app, selected),
-        (None, None) => draw_screen(frame, area, app),
+    let is_too_small = area.width < SIZE_MIN.0 || area.height < SIZE_MIN.1;
+    if is_too_small && app.layer() != Layer::Blank {
+        too_small(frame, area, appearance);
+    } else {
+        draw_layer(frame, area, app, app.layer());
     }
     replace_non_ascii(frame, appearance);
 }
 
-fn draw_screen(frame: &mut Frame<'_>, area: Rect, app: &App) {
-    match app.screen {
-        Screen::Run => run::draw(frame, area, app),
-        Screen::Summary => summary::draw(frame, area, app),
-        Screen::Cases => cases::draw(frame, area, app),
-        Screen::Why => why::draw(frame, area, app),
-        Screen::WhatIf => what_if::draw(frame, area, app),
-        Screen::Compare => compare::draw(frame, area, app),
-        Screen::Evidence => explore::draw(frame, area, app),
-        Screen::Edit if app.challenges().shows_fix_it() => fix_it::draw(frame, area, app),
-        Screen::Edit => edit::draw(frame, area, app),
-        Screen::Challenges => challenges::draw(frame, area, app),
-        Screen::Advice => advising::draw(frame, area, app),
+fn draw_layer(frame: &mut Frame<'_>, area: Rect, app: &App, layer: Layer) {
+    match layer {
+        Layer::Blank => {}
+        Layer::Join => join::draw(frame, area, app),
+        Layer::Help { page } => help::draw(frame, area, app, page),
+        Layer::Details { first_paragraph } => details::draw(frame, area, app, first_paragraph),
+        Layer::Menu { selected } => menu::draw(frame, area, app, selected),
+        Layer::AudienceQuestions { selected } => questions::draw(frame, area, app, selected),
+        Layer::LessonPage | Layer::FinalPane => draw_layer(frame, area, app, app.screen_layer()),
+        Layer::Run => run::draw(frame, area, app),
+        Layer::Summary => summary::draw(frame, area, app),
+        Layer::Incidents => cases::draw(frame, area, app),
+        Layer::Why => why::draw(frame, area, app),
+        Layer::WhatIf => what_if::draw(frame, area, app),
+        Layer::Compare => compare::draw(frame, area, app),
+        Layer::SearchAndMap => explore::draw(frame, area, app),
+        Layer::Editor | Layer::FaultPicker => edit::draw(frame, area, app),
+        Layer::FixIt => fix_it::draw(frame, area, app),
+        Layer::Challenges => challenges::draw(frame, area, app),
+        Layer::Advice => advising::draw(frame, area, app),
     }
 }
 

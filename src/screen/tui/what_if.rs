@@ -1,6 +1,12 @@
-//! The state of the What if screen and of a challenge's timeline: messages and the faults that could affect them.
+//! The state of the What if screen: the audience's questions, and the faults that could affect one message. A
+//! challenge's timeline uses the second part too.
+
+mod list;
+mod reason;
 
 use std::sync::Arc;
+
+pub(super) use list::{QuestionList, Variation};
 
 use super::choice::{StepDirection, clamped_step, wrapping_step};
 use super::compare::{Row, Runs};
@@ -26,16 +32,16 @@ pub struct WhatIf {
 }
 
 impl WhatIf {
-    /// Lists the messages sent by `asked_at`. `None` if there is none.
+    /// Lists every message of the run. `None` if there is none.
     ///
-    /// It selects the oldest message in flight, or else the first that a fault hit, or else the first.
+    /// It selects the oldest message that is in flight at `asked_at`, or else the first that a fault hit, or else the first.
     pub fn new(trace: &Arc<Trace>, asked_at: Time) -> Option<Self> {
-        let messages: Vec<Message> = trace.messages().take(trace.sent_until(asked_at)).copied().collect();
+        let messages: Vec<Message> = trace.messages().copied().collect();
         let world = Snapshot::at(trace, asked_at);
         let in_flight = world.wire.first().filter(|_| !world.ended).map(|sent| sent.message.id);
-        let faulty = trace.irregular_messages().first().copied().filter(|id| id.index() < messages.len());
+        let faulty = trace.irregular_messages().first().copied();
         let selected = in_flight.or(faulty).or(messages.first().map(|message| message.id))?;
-        let mut what_if = Self::of(trace, asked_at, messages, selected.index());
+        let mut what_if = Self { asked_at, ..Self::of(trace, trace.end(), messages, selected.index()) };
         what_if.rank(trace);
         what_if.show(trace);
         Some(what_if)

@@ -2,6 +2,7 @@
 
 use retryscope_core::internal::{caveat, outcome};
 
+use super::grid::Grid;
 use crate::model::strategy::{KeyPolicy, Verify};
 use crate::model::{AgentId, Contract, Fault, FaultPlan, Scenario, Strategy};
 use crate::search::Bounds;
@@ -57,6 +58,19 @@ pub(super) fn faults(plan: &FaultPlan) -> String {
         None => entry.to_owned(),
     });
     clauses.collect::<Vec<_>>().join("; ")
+}
+
+/// The circumstances that all runs of a grid meet, each as a clause: `the agent restarts`.
+pub(super) fn circumstances(grid: &Grid) -> Vec<String> {
+    grid.circumstances().list().iter().map(|circumstance| circumstance.describe(&grid.base.task)).collect()
+}
+
+/// `a`, `a and b`, or `a, b and c`.
+pub(super) fn listed(names: &[String]) -> String {
+    match names.split_last() {
+        Some((last, others)) if !others.is_empty() => format!("{} and {last}", others.join(", ")),
+        _ => names.concat(),
+    }
 }
 
 /// The sentence that must accompany every claim that a search found nothing.

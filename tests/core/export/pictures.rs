@@ -100,6 +100,14 @@ fn question_with_votes() -> App {
     app
 }
 
+fn what_if_list() -> App {
+    let mut app = Screen::Run.open(run(&scenario("pinned-intent-key", "lost-ack")), None, Appearance::default());
+    for key in ['x', '2'] {
+        app.key(KeyCode::Char(key).into());
+    }
+    app
+}
+
 #[test]
 fn the_pictures_are_up_to_date() {
     let open =
@@ -113,6 +121,7 @@ fn the_pictures_are_up_to_date() {
         ("map", still(open(Screen::Map), SIZE, title)),
         ("compare", still(open(Screen::Compare), (120, 30), "Four strategies under a late commit")),
         ("summary", still(open(Screen::Summary), (100, 24), "The 16 runs")),
+        ("what-if", still(what_if_list(), (120, 24), "Twelve questions about one run")),
         ("question", still(question_with_votes(), (100, 30), "A question with votes")),
     ];
     for (name, right) in &pictures {

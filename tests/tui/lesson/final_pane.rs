@@ -34,7 +34,8 @@ fn the_last_page_and_the_summary_of_exploration_differ_only_in_their_title_and_k
 
 #[test]
 fn every_run_can_be_selected_stepped_through_and_left() {
-    for (index, scenario) in Scenario::presets().enumerate() {
+    for (index, mut scenario) in Scenario::presets().enumerate() {
+        scenario.task.id = retryscope::model::task::Name::new("invoice-7").expect("a name");
         let mut app = last_page();
         let cell = app.grid().cells().find(|cell| app.grid().scenario(*cell) == scenario).expect("a cell");
         press(&mut app, &format!("↑ {} {} Enter", "↓ ".repeat(cell.fault), "→ ".repeat(cell.strategy)));

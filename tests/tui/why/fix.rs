@@ -64,6 +64,11 @@ fn follow_in_client(fix: &str, strategy: &mut Value) {
             *field = value;
         }
     }
+    if let Some((_, rest)) = fix.split_once("Stop after ") {
+        let limit: u64 = rest.split(' ').next().expect("a word").replace(',', "").parse().expect("a number");
+        strategy["maxAttempts"] = json!(strategy["maxAttempts"].as_u64().expect("a number").min(limit));
+        strategy["onExhausted"] = json!("escalate");
+    }
     for sentence in fix.split('.').filter(|sentence| sentence.contains(" instead of ")) {
         let guess = if sentence.ends_with("\"failed\"") { "fail" } else { "completed" };
         for (event, field) in REACTIONS {

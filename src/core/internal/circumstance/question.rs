@@ -148,7 +148,9 @@ fn check(circumstance: &Circumstance, scenario: &Scenario, in_force: &[Circumsta
 
     let MessageLimits { calls, lookups } = MessageLimits::of(scenario);
     let is_full = scenario.others.len() + 1 == Scenario::AGENTS_MAX;
+    let changes_arguments = scenario.strategy.drift.as_ref().is_some_and(|drift| !drift.args.is_empty());
     match circumstance {
+        Circumstance::Rewording(_) if changes_arguments => return Err(Obstacle::AlreadySo),
         Circumstance::KeyExpiry(_) if !scenario.contract.stores_keys() => return Err(Obstacle::NoStoredKeys),
         Circumstance::SecondOperation(_) if is_hashed(&scenario.strategy) => return Err(Obstacle::HashIncludesId),
         Circumstance::SecondOperation(_) | Circumstance::SecondWorker(_) if is_full => return Err(Obstacle::TooLarge),

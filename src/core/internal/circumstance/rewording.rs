@@ -58,6 +58,11 @@ impl Rewording {
         self.first.iter().all(|(name, value)| task.args.map().get(name).is_none_or(|own| own == value))
     }
 
+    /// Whether the task's first call has exactly these words.
+    pub fn is_first_call_of(&self, task: &Task) -> bool {
+        self.first.iter().all(|(name, value)| task.args.map().get(name) == Some(value))
+    }
+
     /// What the model writes for each attempt, up to the reworded one, in the form of a lesson page's `model` rows.
     /// The stage needs these to show the words that a pinned key does not send.
     pub fn model_rows(&self) -> Vec<Text> {

@@ -2,6 +2,7 @@
 
 use crate::internal::recipe;
 use crate::model::contract::Keys;
+use crate::model::number::counted;
 use crate::model::strategy::{Attempts, Backoff, KeyPolicy, OnExhausted, Reaction, SuccessCache, Survival, Verify};
 use crate::model::{Scenario, SimDuration, Strategy};
 
@@ -64,8 +65,8 @@ pub(super) fn without_keys(run: &Scenario) -> Vec<ClientChange> {
     lacking(run, changes)
 }
 
-/// The change that keeps every attempt within the lifetime of the key, even if each one times out.
-pub(super) fn stop_before_expiry(run: &Scenario, retention: SimDuration) -> ClientChange {
+/// The same as [`with_keys`], with every attempt inside the lifetime of the key, even if each one times out.
+pub(super) fn with_expiring_keys(run: &Scenario, retention: SimDuration) -> Vec<ClientChange> {
     let Strategy { timeout, backoff, max_attempts, .. } = run.strategy;
     let mut elapsed = SimDuration::ZERO;
     let is_in_time = |retry: &u32| {
@@ -73,7 +74,11 @@ pub(super) fn stop_before_expiry(run: &Scenario, retention: SimDuration) -> Clie
         elapsed < retention
     };
     let retries = (0..max_attempts.get() - 1).take_while(is_in_time).count();
-    ClientChange::StopBeforeExpiry(Attempts::nearest(1 + retries))
+    let stop = ClientChange::StopBeforeExpiry(Attempts::nearest(1 + retries));
+
+    let mut stopped = run.clone();
+    stop.apply(&mut stopped.strategy);
+    [with_keys(&stopped), vec![stop]].concat()
 }
 
 /// The changes that remove every source of a false report, except the report after the last attempt.
@@ -181,9 +186,9 @@ impl ClientChange {
             Self::RetrySooner => {
                 return format!("Back off for only {}, so that the key has not expired.", SHORT_BACKOFF.human());
             }
-            Self::StopBeforeExpiry(_) => {
-                let kept = run.contract.retention.limit().unwrap_or_default().human();
-                return format!("Stop retrying before the key expires, after {kept}, and let a person decide.");
+            Self::StopBeforeExpiry(attempts) => {
+                let attempts = counted(attempts.get(), "attempt");
+                return format!("Stop after {attempts}, before the key expires, and let a person decide.");
             }
             Self::DropKey => "Send no key, because this service refuses it.",
             Self::SendOnce => return format!("Send once. {}", recipe::STEPS[3]),

@@ -1,8 +1,7 @@
-//! Actions on the Why, What if and Compare screens.
+//! Actions on the Why and Compare screens, and the clock that they share with What if.
 
 use std::cell::LazyCell;
 use std::path::PathBuf;
-use std::sync::Arc;
 
 use super::{App, Overlay, Screen};
 use crate::model::{SimDuration, Time};
@@ -64,7 +63,10 @@ impl App {
     /// The runs being compared, if any.
     pub(super) fn beside(&self) -> Option<&Runs> {
         match self.screen {
-            Screen::WhatIf => self.analysis.what_if.as_ref()?.runs.as_ref(),
+            Screen::WhatIf => match &self.analysis.what_if {
+                Some(what_if) => what_if.runs.as_ref(),
+                None => Some(&self.question_list()?.runs),
+            },
             Screen::Compare => Some(&self.analysis.compare.as_ref()?.runs),
             _ => None,
         }
@@ -88,16 +90,6 @@ impl App {
         self.screen = Screen::Why;
     }
 
-    pub(super) fn open_what_if(&mut self) {
-        self.close_analysis();
-        let Some(what_if) = WhatIf::new(self.grid.open(), self.at) else {
-            return self.notify("No message has been sent yet.");
-        };
-        self.analysis.what_if = Some(what_if);
-        self.screen = Screen::WhatIf;
-        self.jump_to_end();
-    }
-
     pub(super) fn open_compare(&mut self) {
         self.player.pause();
         self.compare(self.grid.chosen, CompareBy::Strategies);
@@ -108,7 +100,7 @@ impl App {
     }
 
     /// Moves the clock to the end of all runs on screen. Closing the screen from there restores it.
-    fn jump_to_end(&mut self) {
+    pub(super) fn jump_to_end(&mut self) {
         self.run.clock_before_jump = Some(self.at);
         self.step(self.end_on_screen());
     }
@@ -121,7 +113,7 @@ impl App {
         self.fit_clock(was_at_end);
     }
 
-    fn fit_clock(&mut self, was_at_end: bool) {
+    pub(super) fn fit_clock(&mut self, was_at_end: bool) {
         let end = self.end_on_screen();
         self.at = if was_at_end { end } else { self.at.min(end) };
     }
@@ -134,33 +126,12 @@ impl App {
             Action::Nth(link) => why.link = link,
             Action::Open => {
                 if let Some(fixed) = why.fixed_scenario(self.grid.open()) {
-                    self.open_from_here(&fixed);
+                    self.open_from_here(&self.grid.as_listed(fixed));
                     self.play();
                 }
             }
             Action::Why | Action::Close => self.return_from_analysis(),
             _ => return false,
-        }
-        true
-    }
-
-    pub(super) fn act_in_what_if(&mut self, action: Action) -> bool {
-        let was_at_end = self.at >= self.end_on_screen();
-        let Some(what_if) = &mut self.analysis.what_if else { return false };
-        match action {
-            Action::Open => {
-                if let Some(scenario) = what_if.chosen().map(|chosen| Arc::clone(&chosen.scenario)) {
-                    self.open_from_here(&scenario);
-                }
-            }
-            Action::Close | Action::WhatIf => self.return_from_analysis(),
-            _ => {
-                if !what_if.move_selection(self.grid.open(), action) {
-                    return false;
-                }
-                what_if.show(self.grid.open());
-                self.fit_clock(was_at_end);
-            }
         }
         true
     }

@@ -1,44 +1,74 @@
-//! Turns key presses into actions and routes them to the current screen.
+//! Turns key presses into actions and routes them to the active layer.
 
 use crossterm::event::{KeyCode, KeyEvent};
 
-use super::{App, Modal, Mode, Overlay, SaveRequest, Screen, StatusMessage};
+use super::{App, Layer, Mode, Overlay, SaveRequest, Screen, StatusMessage};
 use crate::model::Time;
 use crate::tui::choice::StepDirection;
 use crate::tui::keymap::{self, Action, Context};
 use crate::tui::{ControlFlow, clock};
 
 impl App {
+    /// Handles a key press, and tells the event loop how to continue.
+    pub fn key(&mut self, key: KeyEvent) -> ControlFlow {
+        self.told = None;
+        if self.handle_text_input(&key) {
+            return ControlFlow::Continue;
+        }
+
+        let context = if matches!(self.layer(), Layer::Help { .. }) { Context::Help } else { self.context() };
+        let is_listening = self.overlay.is_none() && !self.is_kiosk();
+        let is_clicker = matches!(key.code, KeyCode::PageDown | KeyCode::PageUp);
+        let resumes_lesson = is_clicker && is_listening && self.page_keys_resume();
+        let action = if resumes_lesson { Some(Action::Lesson) } else { keymap::action(context, &key) };
+
+        let flow = self.apply(action);
+        if action.is_none() && is_listening && !self.is_locked() {
+            self.told = keymap::unbound_key_hint(context, &key).map(StatusMessage::Elsewhere);
+        }
+        flow
+    }
+
     /// Applies an action, or `None` for an unbound key, and tells the event loop how to continue.
     pub(in crate::tui) fn apply(&mut self, action: Option<Action>) -> ControlFlow {
         self.told = None;
         self.analysis.edit.iter_mut().for_each(|edit| edit.refused = None);
-        let kiosk = self.kiosk.take().is_some();
+        let stops_autoplay = self.kiosk.take().is_some();
+        let action = action.map(|action| self.as_page_turn(action));
         let action = action.filter(|action| !self.is_locked() || action.works_while_locked());
         self.pending_confirmation = self.pending_confirmation.filter(|asked| action == Some(*asked));
-        if action == Some(Action::Quit) && self.confirms_quit() {
+        if action == Some(Action::Quit) && !stops_autoplay && self.confirms_quit() {
             return ControlFlow::Continue;
         }
+
         let flow = action.map_or(ControlFlow::Continue, Action::control_flow);
-        match (self.overlay, action) {
-            // A key that stops autoplay or restores a blank screen does nothing else.
-            _ if kiosk || flow != ControlFlow::Continue => {}
-            _ if self.skip_animation(action) => {}
-            (Some(Overlay::Blank | Overlay::Join), _) => self.overlay = None,
-            (Some(Overlay::Help(page)), Some(action)) => self.act_in_help(page, action),
-            (Some(Overlay::Details(first)), Some(action)) => self.act_in_details(first, action),
-            (None, Some(action)) => match self.modal {
-                Some(Modal::Menu { selected }) => self.act_in_menu(selected, action),
-                Some(Modal::Questions { selected }) => self.act_in_questions(selected, action),
-                None => self.act(action),
-            },
-            (_, None) => {}
+        // A key that stops autoplay does nothing else.
+        if !stops_autoplay && flow == ControlFlow::Continue {
+            let only_skips_animation = self.skip_animation(action);
+            if !only_skips_animation {
+                self.route(action);
+            }
         }
+
         self.update_tasks();
         self.sync_phones();
         flow
     }
 
+    /// Passes an action to the top layer.
+    fn route(&mut self, action: Option<Action>) {
+        match (self.layer(), action) {
+            (Layer::Blank | Layer::Join, _) => self.overlay = None,
+            (_, None) => {}
+            (Layer::Help { page }, Some(action)) => self.act_in_help(page, action),
+            (Layer::Details { first_paragraph }, Some(action)) => self.act_in_details(first_paragraph, action),
+            (Layer::Menu { selected }, Some(action)) => self.act_in_menu(selected, action),
+            (Layer::AudienceQuestions { selected }, Some(action)) => self.act_in_questions(selected, action),
+            (_, Some(action)) => self.act(action),
+        }
+    }
+
+    /// Applies an action to the bottom layer or, if that has no use for it, to the app as a whole.
     pub(super) fn act(&mut self, action: Action) {
         if self.page_keys_resume() && !matches!(action, Action::Blank | Action::Close | Action::Code) {
             self.mode = Mode::Free;
@@ -82,7 +112,7 @@ impl App {
             Action::Advise => self.toggle(Screen::Advice),
             Action::Edit => self.open_over_page(Screen::Edit, Self::open_edit),
             Action::Why => self.open_over_page(Screen::Why, Self::open_why),
-            Action::WhatIf => self.open_over_page(Screen::WhatIf, Self::open_what_if),
+            Action::WhatIf => self.ask_what_if(),
             Action::Compare => self.open_over_page(Screen::Compare, Self::open_compare),
             Action::Lesson => self.return_to_lesson(),
             Action::PickRun => self.open_exploration(),
@@ -113,41 +143,31 @@ impl App {
 
     /// Applies a screen-specific action. Returns whether it was handled.
     fn act_on_screen(&mut self, action: Action) -> bool {
-        match self.screen {
-            _ if self.is_on_final_pane() => self.act_on_final_pane(action),
-            // The lesson can be on any screen.
-            _ if self.lesson().is_some() => self.act_in_lesson(action),
-            Screen::Run => self.act_on_run(action),
-            Screen::Summary => self.act_in_summary(action),
-            Screen::Cases => self.act_in_cases(action),
-            Screen::Why => self.act_in_why(action),
-            Screen::WhatIf => self.act_in_what_if(action),
-            Screen::Compare => self.act_in_compare(action),
-            Screen::Evidence => self.act_in_explore(action),
-            Screen::Edit => self.act_in_challenge(action) || self.act_in_edit(action),
-            Screen::Challenges => self.act_in_challenges(action),
-            Screen::Advice => self.act_in_advice(action),
+        match self.bottom_layer() {
+            Layer::FinalPane => self.act_on_final_pane(action),
+            Layer::LessonPage => self.act_in_lesson(action),
+            Layer::Run => self.act_on_run(action),
+            Layer::Summary => self.act_in_summary(action),
+            Layer::Incidents => self.act_in_cases(action),
+            Layer::Why => self.act_in_why(action),
+            Layer::WhatIf => self.act_in_what_if(action),
+            Layer::Compare => self.act_in_compare(action),
+            Layer::SearchAndMap => self.act_in_explore(action),
+            Layer::Editor | Layer::FaultPicker | Layer::FixIt => {
+                self.act_in_challenge(action) || self.act_in_edit(action)
+            }
+            Layer::Challenges => self.act_in_challenges(action),
+            Layer::Advice => self.act_in_advice(action),
+            Layer::Blank
+            | Layer::Join
+            | Layer::Help { .. }
+            | Layer::Details { .. }
+            | Layer::Menu { .. }
+            | Layer::AudienceQuestions { .. } => false,
         }
     }
 
     pub(super) fn notify(&mut self, news: &str) {
         self.told = Some(StatusMessage::News(news.to_owned()));
-    }
-
-    pub fn key(&mut self, key: KeyEvent) -> ControlFlow {
-        self.told = None;
-        if self.handle_text_input(&key) {
-            return ControlFlow::Continue;
-        }
-        let context = if matches!(self.overlay, Some(Overlay::Help(_))) { Context::Help } else { self.context() };
-        let is_listening = self.overlay.is_none() && !self.is_kiosk();
-        let is_clicker = matches!(key.code, KeyCode::PageDown | KeyCode::PageUp);
-        let resumes_lesson = is_clicker && is_listening && self.page_keys_resume();
-        let action = if resumes_lesson { Some(Action::Lesson) } else { keymap::action(context, &key) };
-        let flow = self.apply(action);
-        if action.is_none() && is_listening && !self.is_locked() {
-            self.told = keymap::unbound_key_hint(context, &key).map(StatusMessage::Elsewhere);
-        }
-        flow
     }
 }

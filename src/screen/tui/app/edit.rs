@@ -46,6 +46,7 @@ impl App {
         let plain = !key.modifiers.intersects(KeyModifiers::CONTROL | KeyModifiers::ALT | KeyModifiers::SUPER);
         let digits = takes_digits(edit.row());
         let Some(typed) = &mut edit.typed else {
+            edit.is_selected = false;
             edit.typed = match key.code {
                 KeyCode::Char(typed) if plain && typed.is_ascii_digit() && digits => Some(typed.into()),
                 _ => None,
@@ -67,18 +68,24 @@ impl App {
                 edit.typed = None;
                 edit.refused = None;
             }
-            Some(Action::Remove) => _ = typed.pop(),
+            Some(Action::Remove) => {
+                typed.pop();
+                edit.is_selected = false;
+            }
             Some(_) => return false,
             None => {}
         }
         true
     }
 
-    /// Appends to the value being typed, up to the limit. Does nothing if no value is being typed.
+    /// Adds to the value being typed, up to the limit, or replaces the old value. Does nothing if no value is being typed.
     pub fn paste(&mut self, text: &str) {
         let Some(edit) = self.open_editor() else { return };
         let takes_any = edit.row().accepts.contains(&ValueKind::Text);
         let Some(typed) = &mut edit.typed else { return };
+        if std::mem::take(&mut edit.is_selected) {
+            typed.clear();
+        }
         for c in text.chars().filter(|c| !is_hidden(*c)) {
             if typed.len() < TYPED_MAX {
                 typed.push(if takes_any { c } else { latin(c) });

@@ -20,6 +20,10 @@ impl App {
             Context::Search | Context::Map if self.evidence.is_running() => "stop the search",
             _ => match self.screen {
                 Screen::Run if self.returns_to_summary() => return_to(Screen::Summary),
+                Screen::Run if self.takes_question_back() => "take the question back",
+                Screen::WhatIf if self.question_list.as_ref().is_some_and(|list| list.is_from_summary) => {
+                    return_to(Screen::Summary)
+                }
                 Screen::Run if self.opener == super::Opener::Findings && last.is_none() => "go back to the findings",
                 Screen::Run if !is_over_page => return_to(last?.screen),
                 Screen::Edit if self.is_challenged() => return_to(Screen::Challenges),

@@ -11,11 +11,11 @@ use retryscope_core::internal::lesson::quiz_about;
 
 pub(super) use unsaved::QuizSave;
 
-use super::{App, Medium, Mode, Overlay, Screen, StatusMessage, SuspendedLesson};
+use super::{App, Layer, Medium, Mode, Overlay, Screen, StatusMessage, SuspendedLesson, Undo};
 use crate::lesson::{Slide, Talk};
 use crate::model::{Task, Text};
 use crate::tui::choice::StepDirection;
-use crate::tui::keymap::Action;
+use crate::tui::keymap::{Action, Direction};
 use crate::tui::lesson::{LessonState, PageKind};
 use crate::tui::presenter::PresenterNotes;
 
@@ -138,6 +138,10 @@ impl App {
         } else if self.mode == Mode::Free && self.history.is_empty() {
             self.history.push(self.before(Screen::Run));
         }
+        // The runs that led to a question of the audience are of no use on another page.
+        if let Some(index) = self.history.iter().position(|before| self.is_talk && before.undoes != Undo::Screen) {
+            self.history.truncate(index);
+        }
         self.mode = Mode::Lesson;
         self.lesson.begun = true;
         self.show_page();
@@ -175,6 +179,9 @@ impl App {
     pub(super) fn open_chapter(&mut self, chapter: usize) {
         self.return_to_lesson();
         self.lesson.open_chapter(chapter);
+        if !self.lesson.is_advanced() {
+            self.page_before_questions = None;
+        }
         self.show_page();
     }
 
@@ -241,7 +248,18 @@ impl App {
         ) {
             self.show_page();
         }
+        self.keep_place_after_answer();
         true
+    }
+
+    /// Some clickers send ↓ and ↑. On a lesson page, those turn the page unless they select an answer.
+    pub(super) fn as_page_turn(&self, action: Action) -> Action {
+        let turns_page = self.layer() == Layer::LessonPage && !self.lesson.has_open_question();
+        match action {
+            Action::Move(Direction::Down) if turns_page => Action::PageForward,
+            Action::Move(Direction::Up) if turns_page => Action::PageBack,
+            _ => action,
+        }
     }
 
     /// A second consecutive press also clears the answers, which cannot be undone.
@@ -268,12 +286,21 @@ impl App {
         self.lesson().is_some_and(|lesson| lesson.locked)
     }
 
-    /// Asks for confirmation if quitting would lose answers. Returns whether it asked.
+    /// Whether quitting would lose the speaker's place: the lesson is past its first page, and not on its last.
+    fn is_mid_talk(&self) -> bool {
+        let lesson = self.main_lesson();
+        let is_on_last_page = lesson.is_at_end() && !lesson.is_advanced();
+        lesson.begun && !lesson.has_results_page() && !lesson.is_first_page() && !is_on_last_page
+    }
+
+    /// Asks for confirmation if quitting would lose answers or the speaker's place. Returns whether it asked.
     pub(super) fn confirms_quit(&mut self) -> bool {
         if self.pending_confirmation.take().is_some() {
             return false;
         }
-        let Some(warning) = self.quit_warning_about_answers() else { return false };
+        let about_place = self.is_mid_talk().then_some("Press q again to quit and lose your place in the lesson.");
+        let Some(warning) = self.quit_warning_about_answers().or(about_place) else { return false };
+
         self.pending_confirmation = Some(Action::Quit);
         self.overlay = None;
         self.told = Some(StatusMessage::Elsewhere(warning.to_owned()));

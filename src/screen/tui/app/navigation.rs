@@ -1,10 +1,10 @@
 //! Opening and closing screens and runs, and the history that Esc unwinds.
 
 use super::run::CodeSubject;
-use super::{App, HistoryEntry, Mode, Overlay, RunState, Screen, StatusMessage};
+use super::{App, HistoryEntry, Mode, Overlay, RunState, Screen, StatusMessage, Undo};
 use crate::model::{Scenario, Time};
 use crate::sim::TooManyEvents;
-use crate::tui::grid::{Cell, Grid};
+use crate::tui::grid::{Cell, Circumstances, Grid};
 
 impl App {
     pub(super) fn open_overlay(&mut self, overlay: Overlay) {
@@ -79,11 +79,6 @@ impl App {
         self.update_advice();
     }
 
-    pub(super) fn toggle_summary(&mut self) {
-        self.toggle(Screen::Summary);
-        self.grid.choice = self.grid.chosen;
-    }
-
     /// Switches to a cell's run, keeping the clock.
     pub(super) fn choose(&mut self, cell: Cell) {
         self.player.pause();
@@ -103,14 +98,14 @@ impl App {
         let cell = self.grid.cells().find(|cell| self.grid.scenario(*cell) == *scenario);
         match cell {
             Some(cell) if self.grid.has_own_contract() => self.choose(cell),
-            _ => self.open_anew(scenario),
+            _ => self.open_grid(self.grid.around_variation(scenario)),
         }
         if self.screen == Screen::Advice {
             // The questionnaire keeps its counterexample as the current run.
             before.grid = self.grid.clone();
         }
         self.history.push(before);
-        self.run.is_from_summary = false;
+        self.run.opened_from = None;
         self.step(Time::ZERO);
         self.screen = Screen::Run;
     }
@@ -120,8 +115,11 @@ impl App {
         let what_if = self.analysis.what_if.clone();
         HistoryEntry {
             over_page: false,
+            undoes: Undo::Screen,
             screen,
             what_if,
+            question_list: self.question_list.clone(),
+            opened_from: self.run.opened_from,
             grid,
             at: self.at,
             future: self.future,
@@ -135,24 +133,31 @@ impl App {
             self.resume();
             return true;
         }
-        let Some(HistoryEntry { screen, what_if, grid, at, future, clock_before_jump, .. }) = self.history.pop() else {
-            return false;
-        };
-        self.grid = grid;
+        let Some(entry) = self.history.pop() else { return false };
+
+        let screen = entry.screen;
+        self.grid = entry.grid;
         self.screen = screen;
-        self.future = future;
-        self.run.clock_before_jump = clock_before_jump;
-        self.analysis.what_if = what_if;
-        self.step(at.min(self.end_on_screen()));
+        self.future = entry.future;
+        self.run.clock_before_jump = entry.clock_before_jump;
+        self.run.opened_from = entry.opened_from;
+        self.analysis.what_if = entry.what_if;
+        self.question_list = entry.question_list;
+        self.step(entry.at.min(self.end_on_screen()));
         if screen == Screen::Why {
             self.open_why();
         }
         true
     }
 
+    /// Opens a scenario at its start. A restart or a rewording in its strategy happens to the other strategies too.
     pub(super) fn open_anew(&mut self, scenario: &Scenario) {
+        self.open_grid(Grid::in_circumstances(scenario.clone(), Circumstances::found_in(scenario)));
+    }
+
+    pub(super) fn open_grid(&mut self, grid: Grid) {
         self.run = RunState::default();
-        match self.replace_run(Grid::new(scenario.clone())) {
+        match self.replace_run(grid) {
             Ok(()) => self.at = Time::ZERO,
             Err(error) => self.told = Some(StatusMessage::Problem(format!("This run cannot be shown: {error}."))),
         }

@@ -34,7 +34,12 @@ impl App {
         } else {
             Disclosure::Fault
         };
-        details::paragraphs(self.detailed_run(), disclosure)
+        let run = self.detailed_run();
+        let mut paragraphs = details::paragraphs(run, disclosure);
+        if self.screen != Screen::Cases && self.lesson().is_none() {
+            details::name_circumstances(&mut paragraphs, &self.grid, run);
+        }
+        paragraphs
     }
 
     /// The run that the details describe: the selected one in a list, or else the current one.

@@ -4,8 +4,8 @@ use super::{Analysis, App, Screen, StatusMessage};
 use crate::tui::choice::StepDirection;
 use crate::tui::keymap::Action::{
     self, Advise, Big, Cases, Challenges, Chapter, Check, Close, Code, Compare, Count, Details, Edit, Explore,
-    ExploreTab, Finer, Hand, Hint, Kiosk, Lesson, Menu, Move, Notes, Nth, Open, PageBack, PageForward, Summary, Tab,
-    WhatIf, Why,
+    ExploreTab, Finer, Hand, Hint, Kiosk, Lesson, Menu, Move, Notes, Nth, Open, PageBack, PageForward, Summary, WhatIf,
+    Why,
 };
 use crate::tui::keymap::{Context, Direction};
 use crate::tui::lesson::{LessonState, PageKind};
@@ -28,11 +28,17 @@ impl App {
             _ if action == Action::Quiz && self.analysis.phones.is_some() => {
                 Some("The room votes on the lesson. Run retryscope quiz --room for the quiz.")
             }
+            _ if action == WhatIf && self.screen != Screen::WhatIf && self.would_reveal_answer() => {
+                Some("What if would give the answer away. It opens after the answer.")
+            }
             // A quiz from the menu can be abandoned.
             Some(_) if action == Close && self.suspended_lesson.is_some() => None,
             Some(lesson) => refused_in_lesson(lesson, action),
             None if matches!(action, PageBack | PageForward) && self.screen == Screen::Summary => {
                 (!self.lesson.begun).then_some("The lesson has not started. Press l to open it.")
+            }
+            None if action == Chapter(StepDirection::Forward) && self.screen == Screen::Summary => {
+                (!self.has_prepared_questions()).then_some("This lesson has no prepared questions.")
             }
             None if matches!(action, Chapter(_) | Action::FirstPage | Kiosk | Action::Lock) => {
                 Some("That key works in the lesson. Press l to open it.")
@@ -50,7 +56,6 @@ impl App {
                 Some("Notes and the large view work in the lesson, a run and the summary. Esc goes back.")
             }
             None if matches!(action, Move(_) | Open) => self.empty_list_reason(action),
-            None if matches!(action, Tab(_)) && self.screen == Screen::WhatIf => self.empty_list_reason(action),
             None if self.is_observed() => self.refused_for_recording(action),
             None => None,
         }
@@ -69,13 +74,13 @@ impl App {
             }
             Context::Why if matches!(action, Move(Direction::Up | Direction::Down)) => why.as_ref()?.links.len(),
             Context::Why => why.as_ref()?.duplicates().take(2).count(),
-            Context::WhatIf => what_if.as_ref()?.messages.len(),
+            Context::WhatIf => what_if.as_ref()?.listed(),
             Context::Search | Context::Map if action == Open => usize::from(self.evidence_scenario().is_some()),
             _ => return None,
         };
         match (listed, action) {
             (0, _) => Some("There is nothing to select here. Esc goes back to the run."),
-            (1, Move(Direction::Left | Direction::Right) | Tab(_)) => Some("This is the only one."),
+            (1, Move(Direction::Left | Direction::Right)) => Some("This is the only one."),
             _ => None,
         }
     }
@@ -109,7 +114,7 @@ fn refused_in_lesson(lesson: &LessonState, action: Action) -> Option<&'static st
         }
         PageBack | Chapter(StepDirection::Back) if lesson.is_first_page() => Some("This is the first page."),
         Count | Hand(_) if !lesson.room => Some("Press v to start counting hands."),
-        Nth(_) | Move(_) if lesson.is_answered() => Some("Already revealed. Press Home twice to start over."),
+        Nth(_) if lesson.is_answered() => Some("Already revealed. Press Home twice to start over."),
         // These screens would give the answer away.
         Close
         | Menu
@@ -123,7 +128,6 @@ fn refused_in_lesson(lesson: &LessonState, action: Action) -> Option<&'static st
         | Advise
         | Kiosk
         | Why
-        | WhatIf
         | Compare
         | Edit
             if lesson.is_quiz() && lesson.page().kind == PageKind::Question =>

@@ -1,6 +1,6 @@
-//! Actions on the run screen: selectors, mouse clicks, the code, and moving to and from the summary.
+//! Actions on the run screen: selectors, mouse clicks and the code.
 
-use super::{App, Mode, Screen};
+use super::{App, Screen, Table};
 use crate::model::Time;
 use crate::trace::{Snapshot, Trace};
 use crate::tui::choice::{StepDirection, wrapping_step};
@@ -23,7 +23,8 @@ pub(super) struct RunState {
     /// Whether the code is shown although the terminal has no room to spare for it.
     pub(super) shows_code: bool,
     pub(super) code: CodeSubject,
-    pub(super) is_from_summary: bool,
+    /// The summary from which the run was opened, if any.
+    pub(super) opened_from: Option<Table>,
     /// The clock before Compare or What if moved it to the end.
     pub(super) clock_before_jump: Option<Time>,
     /// The second run of a lesson page.
@@ -55,41 +56,11 @@ impl App {
                 self.show_summary();
             }
             Action::Summary => self.show_summary(),
-            Action::Close if self.returns_to_summary() => self.show_summary(),
+            Action::Close if self.returns_to_summary() => self.return_to_summary(),
             Action::Close => return self.go_back(),
             _ => return false,
         }
         true
-    }
-
-    /// Opens the summary with the current run selected. That is the lesson's page, if the run is one of its runs.
-    fn show_summary(&mut self) {
-        let selected = self.grid.chosen;
-        if self.has_runs_of_final_pane() {
-            self.mode = Mode::Left;
-            self.resume();
-        } else {
-            self.leave();
-            self.screen = Screen::Summary;
-        }
-        self.grid.choice = selected;
-        self.run.is_from_summary = false;
-    }
-
-    /// Opens the run that is selected in the summary. The clock restarts, unless that run was left midway.
-    pub(super) fn open_selected_run(&mut self) {
-        let previous = self.grid.chosen;
-        self.screen = Screen::Run;
-        self.choose(self.grid.choice);
-        if self.grid.chosen != previous || self.at >= self.end_of_run() {
-            self.step(Time::ZERO);
-        }
-        self.run.is_from_summary = true;
-    }
-
-    /// Whether Esc leads back to the summary.
-    pub(in crate::tui) const fn returns_to_summary(&self) -> bool {
-        self.run.is_from_summary
     }
 
     pub(in crate::tui) fn click(&mut self, click: Click) {

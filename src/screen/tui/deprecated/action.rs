@@ -150,6 +150,10 @@ impl App {
             _ => action.current(),
         };
         let flow = self.apply(current);
+        // The released action opens the changes to a message, which now follow the list of questions.
+        if action == Action::WhatIf && !self.is_covered() && self.screen == Screen::WhatIf {
+            self.apply(Some(keymap::Action::Tab(StepDirection::Forward)));
+        }
         if action == Action::Odds {
             self.told = Some(StatusMessage::News("For probabilities, run retryscope odds.".to_owned()));
         }

@@ -2,8 +2,11 @@
 
 use std::ops::Range;
 
+use retryscope_core::internal::circumstance::Rewording;
+
 use super::{LessonState, PageKind};
 use crate::lesson::View;
+use crate::model::Scenario;
 
 impl LessonState {
     /// The index of a chapter's first page.
@@ -27,6 +30,20 @@ impl LessonState {
         self.is_detour = self.is_advanced();
     }
 
+    /// Lets the advanced chapters follow each other, instead of returning to the summary after each.
+    pub(in crate::tui) const fn continue_in_order(&mut self) {
+        self.is_detour = false;
+    }
+
+    /// The index of the current page.
+    pub(in crate::tui) const fn index(&self) -> usize {
+        self.open
+    }
+
+    pub(in crate::tui) const fn open_page(&mut self, index: usize) {
+        self.open = index;
+    }
+
     /// Whether this is an advanced chapter that was picked from a list.
     pub(super) fn is_on_detour(&self) -> bool {
         self.is_detour && self.is_advanced()
@@ -46,6 +63,34 @@ impl LessonState {
         self.open = self.summary_index();
     }
 
+    /// Whether this is the page that [`Self::summary_page`] goes to.
+    pub(in crate::tui) fn is_on_summary_page(&self) -> bool {
+        self.open == self.summary_index()
+    }
+
+    /// The run of the main lesson's last summary, if it has one.
+    pub(in crate::tui) fn summary_scenario(&self) -> Option<&Scenario> {
+        let beat = &self.lesson.beats[self.pages[self.summary_index()].beat];
+        (beat.screen == View::Summary).then_some(&beat.scenario)
+    }
+
+    /// The words with which the lesson's model rewords a retry of the lesson's own operation, if it does.
+    pub(in crate::tui) fn rewording(&self) -> Option<Rewording> {
+        let tool = &self.beat().scenario.task.tool;
+        let mut runs = self.lesson.beats.iter().map(|beat| &beat.scenario).filter(|run| run.task.tool == *tool);
+        runs.find_map(Rewording::found_in)
+    }
+
+    /// Whether the current page is a question whose answer has not been shown.
+    pub(in crate::tui) fn has_open_question(&self) -> bool {
+        self.page().kind == PageKind::Question && !self.is_answered()
+    }
+
+    /// Whether this is a quiz, before or after its results.
+    pub(in crate::tui) fn has_results_page(&self) -> bool {
+        self.is_quiz() || self.pages[0].kind == PageKind::Results
+    }
+
     pub(super) fn summary_index(&self) -> usize {
         let main = 0..self.advanced_from.unwrap_or(self.pages.len());
         self.last_summary_in(main.clone()).unwrap_or(main.end - 1)
@@ -57,9 +102,10 @@ impl LessonState {
         self.advanced_from.map_or(all, |first| self.lesson.beats[self.pages[first].beat].chapter)..all
     }
 
-    /// Whether the next chapter is the first advanced one.
+    /// Whether the advanced chapters are listed from here: from the last main chapter, or from the summary before it.
     pub(in crate::tui) fn leads_to_advanced_chapters(&self) -> bool {
-        self.advanced_from.is_some() && self.beat().chapter + 1 == self.advanced_chapters().start
+        let is_last_chapter = self.beat().chapter + 1 == self.advanced_chapters().start;
+        self.advanced_from.is_some() && (is_last_chapter || self.is_on_summary_page())
     }
 
     /// Whether the advanced chapters are titled as questions.

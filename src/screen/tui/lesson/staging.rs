@@ -123,8 +123,7 @@ impl LessonState {
     /// Whether idempotency keys may be mentioned: once a run has had one, or if no later one has.
     pub(in crate::tui) fn has_introduced_keys(&self) -> bool {
         let first = self.lesson.beats.iter().position(|beat| beat.scenario.strategy.key != KeyPolicy::None);
-        let is_quiz = self.is_quiz() || self.pages[0].kind == PageKind::Results;
-        is_quiz || first.is_none_or(|first| first <= self.page().beat)
+        self.has_results_page() || first.is_none_or(|first| first <= self.page().beat)
     }
 
     /// The strategies of the beats so far, latest first.

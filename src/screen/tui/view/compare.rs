@@ -7,10 +7,10 @@ use ratatui::text::Line;
 use super::lines::{columns_in, lower, paragraph};
 use super::stage::narrow;
 use super::text_block::{Priority, TextBlock};
-use super::{Scene, chrome, comparison, layout, lesson, list, run, seek_bar};
+use super::{Scene, chrome, circumstances, comparison, layout, lesson, list, run, seek_bar};
 use crate::model::Time;
 use crate::trace::Trace;
-use crate::tui::app::{App, Medium};
+use crate::tui::app::{App, Medium, Screen};
 use crate::tui::compare::{Compare, CompareBy, Runs};
 use crate::tui::wording;
 
@@ -37,7 +37,10 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
     }
     let titled = shown.map(|index| {
         let name = &runs.rows[index].name;
-        let names = [name.clone(), wording::short_strategy_name(name)];
+        let short = wording::short_strategy_name(name);
+        // `4 pinned` says more than `4 pinned…`.
+        let shortest = short.strip_suffix(" key").unwrap_or(&short).to_owned();
+        let names = [name.clone(), short, shortest];
         // A lesson page has no selection.
         let number = if app.lesson().is_some() { String::new() } else { format!("{} ", index + 1) };
         (index, names.map(|name| format!("{number}{name}")).into())
@@ -68,6 +71,12 @@ pub(super) fn draw_text(frame: &mut Frame<'_>, area: Rect, app: &App, headline: 
     let sentences =
         if app.idle_time().is_some() && app.at() > Time::ZERO { hinted.collect() } else { sentences.to_vec() };
     text.add(Priority::Required, comparison::two_rows(app.appearance(), headline, &sentences, columns));
+    text.add(Priority::Required, circumstances::line(app, "In each run,", columns));
+    if app.screen == Screen::Compare
+        && app.analysis.compare.as_ref().is_some_and(|compare| compare.by == CompareBy::Strategies)
+    {
+        text.add(Priority::Required, circumstances::unshared_change(app, columns));
+    }
     text.add(Priority::Low, [Line::default()]);
     text.fit(area.height.saturating_sub(PICTURE_ROWS));
     paragraph(frame, area, &text.lines().cloned().collect::<Vec<_>>())

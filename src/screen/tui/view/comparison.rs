@@ -13,7 +13,7 @@ use crate::trace::OutcomeKind;
 use crate::tui::app::App;
 use crate::tui::compare::{Compare, CompareBy, Row, Runs};
 use crate::tui::theme::{Appearance, StyleRole};
-use crate::tui::wording;
+use crate::tui::wording::{self, listed};
 
 /// The most runs that a headline names.
 const NAMED_MAX: usize = 3;
@@ -138,14 +138,6 @@ fn which_go_wrong(runs: &[Judged<'_>], all: &str, once: &str) -> String {
         _ if wrong.len() == runs.len() => format!("all {all} go wrong"),
         _ if wrong.len() <= NAMED_MAX => format!("runs {} go wrong", numbers(&wrong)),
         _ => format!("{} of the {all} go wrong", wrong.len()),
-    }
-}
-
-/// `a`, `a and b`, or `a, b and c`.
-fn listed(names: &[String]) -> String {
-    match names.split_last() {
-        Some((last, others)) if !others.is_empty() => format!("{} and {last}", others.join(", ")),
-        _ => names.concat(),
     }
 }
 

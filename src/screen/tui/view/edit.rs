@@ -100,7 +100,9 @@ fn field(app: &App, edit: &Edit, row: &Row, chosen: bool, columns: usize) -> Lin
     let words = LineBuilder::new(appearance).cut(role, &label, label_columns).pad_to(label_columns + 1);
     if chosen && let Some(typed) = &edit.typed {
         let typed = tail(typed, columns.saturating_sub(words.width() + 1));
-        return words.text(StyleRole::Title, format!("{typed}_"));
+        let style =
+            if edit.is_selected { appearance.filled(StyleRole::Title) } else { appearance.style(StyleRole::Title) };
+        return words.styled_text(typed.to_owned(), style).text(StyleRole::Title, "_");
     }
     let (role, value) = match (&row.value, &row.default) {
         _ if row.kind == RowKind::Addition => (StyleRole::Dim, String::new()),

@@ -94,13 +94,16 @@ fn entries(app: &App, screen: Rect) -> Vec<Entry> {
 
 fn label(app: &App, context: Context, binding: &Binding) -> Option<&'static str> {
     match (binding.action, context) {
-        (Action::Lock, _) if app.is_locked() => Some("unlock"),
+        (Action::Lock, _) => app.is_locked().then_some("unlock"),
+        (Action::Tab(Forward), Context::WhatIf) if app.question_list().is_some() => Some("messages"),
         // Only one of the two keys between the menu's lists leads anywhere.
         (Action::Move(Direction::Left), Context::Menu) => app.is_on_chapters().then_some("screens"),
         (Action::Move(Direction::Right), Context::Menu) if app.is_on_chapters() => None,
         (Action::Chapter(_), _) => match app.lesson() {
             Some(lesson) if lesson.leads_to_advanced_chapters() && lesson.has_audience_questions() => binding.footer,
             Some(lesson) if lesson.leads_to_advanced_chapters() => binding.footer.and(Some("advanced")),
+            None if app.lesson_state().has_audience_questions() => binding.footer,
+            None => binding.footer.and(Some("advanced")),
             _ => None,
         },
         // Outside the lesson, Esc is the way back.
@@ -112,6 +115,7 @@ fn label(app: &App, context: Context, binding: &Binding) -> Option<&'static str>
         (Action::Move(_) | Action::Contract(_), Context::Advice) if app.shows_advice() => None,
         (Action::Check, Context::Advice) if app.shows_advice() => Some("apply"),
         (Action::Close, Context::Typing) => Some("cancel"),
+        (Action::Close, Context::Run) if app.takes_question_back() => Some("undo"),
         (Action::Close, Context::Run | Context::Recorded | Context::Live) => {
             app.returns_to_findings().then_some("findings")
         }
@@ -136,11 +140,13 @@ fn is_offered(app: &App, context: Context, action: Action, screen: Rect) -> bool
 fn rank(app: &App, context: Context, binding: &Binding) -> Rank {
     use Context::{Anywhere, Clock, Edit, FaultPicker, FixIt, Lesson, Live, Question, Recorded, Run};
     match (binding.action, context) {
-        (Action::Help | Action::Quit | Action::Close, _) => Rank::Exit,
-        (Action::Lock, _) if app.is_locked() => Rank::Exit,
+        (Action::Help | Action::Quit | Action::Close | Action::Lock, _) => Rank::Exit,
+        // The selectors show the keys for the strategy and the fault, so those give way.
         (Action::Tick(_) | Action::Play, Run | Recorded)
-        | (Action::Tick(_), Context::Compare | Context::WhatIf)
-        | (Action::Nth(_) | Action::Fault(_) | Action::Summary, Run)
+        | (Action::Tick(_), Context::Compare)
+        | (Action::Move(_) | Action::Open | Action::Tab(_), Context::WhatIf)
+        | (Action::WhatIf | Action::Compare | Action::Summary, Run)
+        | (Action::WhatIf, Lesson | Context::Summary)
         | (Action::PageForward | Action::PageBack | Action::Nth(_), Lesson | Question)
         | (Action::Tick(_) | Action::Chapter(_), Lesson)
         | (Action::Move(_) | Action::Open | Action::PageBack | Action::Chapter(_), Context::Summary)
@@ -149,8 +155,7 @@ fn rank(app: &App, context: Context, binding: &Binding) -> Rank {
         // The way back from a question of the audience.
         (Action::Summary, Lesson | Question) if app.lesson_state().is_advanced() => Rank::Core,
         (Action::Menu, Run | Recorded | Lesson | Question) => Rank::Menu,
-        (Action::Menu, _) => Rank::Screen,
-        (Action::Lock, _) => Rank::Extra,
+        (Action::Menu, _) | (Action::Tick(_), Context::WhatIf) => Rank::Screen,
         _ if binding.contexts == [Anywhere] || (binding.contexts[0] == Clock && !matches!(context, Run | Live)) => {
             Rank::Extra
         }

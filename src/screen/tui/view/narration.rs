@@ -109,6 +109,9 @@ fn hint(app: &App, is_alone: bool) -> Option<String> {
         at if at >= app.end_of_run() => {
             format!("This is the end of the run. {right} opens the summary, and w explains it.")
         }
+        _ if app.takes_question_back() => {
+            format!("{right} steps the clock. x adds a question, and Esc takes this one back.")
+        }
         _ if app.returns_to_summary() => format!("{right} steps the clock. Esc returns to the summary."),
         _ if app.lesson_state().begun => format!("{right} steps the clock, and l returns to the lesson."),
         Time::ZERO => format!("{right} steps the clock, and ] jumps to the next event."),
@@ -118,7 +121,7 @@ fn hint(app: &App, is_alone: bool) -> Option<String> {
 
 /// The first warning about the scenario.
 fn warning(app: &App, columns: usize, rows: usize) -> Vec<Line<'static>> {
-    let warnings = app.trace().warnings();
+    let warnings = app.grid().warnings_without_circumstances(app.trace()).unwrap_or_else(|| app.trace().warnings());
     let Some((first, others)) = warnings.split_first() else { return Vec::new() };
     let count = if others.is_empty() { String::new() } else { format!(" (d: {} more)", others.len()) };
     let text = format!("Warning{count}: {first}");

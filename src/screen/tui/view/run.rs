@@ -58,7 +58,7 @@ fn compose(area: Rect, app: &App, scene: &Scene<'_>) -> Composition {
     let mut text = narration::text(app, scene, columns, area.height);
     let notes: Vec<_> = lesson::notes(app, columns_in(layout::content(area)), lesson::NOTE_ROWS).collect();
     let has_selectors = app.medium == Medium::Terminal && !app.is_observed() && app.lesson().is_none();
-    let selector_rows = if has_selectors { selectors::ROWS } else { 0 };
+    let selector_rows = if has_selectors { selectors::rows(app) } else { 0 };
     let text_rows = usize::from(selector_rows) + text.required_rows();
     let layout = RunLayout::new(area, app, Demand { text_rows, note_rows: notes.len(), code: code_size });
     // The selectors use the margins too, because four strategies need all of 80 columns.
@@ -151,7 +151,9 @@ pub(super) fn status(app: &App, columns: u16) -> String {
 
 /// `service: stripe-v1`, unless the contract is the default or unknown.
 pub(super) fn contract_label(app: &App, columns: u16) -> Option<String> {
-    let contract = &app.trace().scenario().contract;
+    // The circumstances are named separately.
+    let has_circumstances = !app.grid().circumstances().list().is_empty();
+    let contract = if has_circumstances { &app.grid().base.contract } else { &app.trace().scenario().contract };
     // A lesson describes its service in its own words.
     if app.lesson().is_some() || !app.trace().knows_contract() || Contract::known().first() == Some(contract) {
         return None;

@@ -55,6 +55,8 @@ impl<'a> Scene<'a> {
         let until = if app.live.is_some() { app.end_of_run() } else { trace.end() };
         let is_question =
             lesson.is_some_and(|lesson| matches!(lesson.page().kind, PageKind::Question | PageKind::Results));
+        let explored = || app.grid().circumstances().staging(trace.scenario()).unwrap_or(&PLAIN);
+        let staging = lesson.map_or_else(explored, LessonState::staging);
         Self {
             trace,
             world: Snapshot::at(trace, app.at()),
@@ -65,7 +67,7 @@ impl<'a> Scene<'a> {
             page_end: (lesson.is_some() && !app.shows_future()).then(|| app.last_time_of_page()),
             beliefs: !is_question,
             mentions_keys: lesson.is_none_or(LessonState::has_introduced_keys),
-            staging: lesson.map_or(&PLAIN, LessonState::staging),
+            staging,
             evidence: lesson.filter(|_| !app.is_playing_answer()).and_then(LessonState::pane),
             marked: None,
             causes: &[],

@@ -1,22 +1,22 @@
-//! The strategy and fault selectors.
+//! The strategy and fault selectors, and the circumstances that stay in force when either changes.
 //!
 //! ```text
 //!  Strategy  1 naive [2 verify then retry] 3 new key  4 pinned key
 //!  Fault  f  none  lost-ack [late-commit] redelivery
+//!  What if   the agent restarts
 //! ```
 
 use ratatui::Frame;
 use ratatui::layout::{Position, Rect};
 
 use super::lines::{LineBuilder, cut, extent, write};
-use super::{layout, list};
+use super::{circumstances, layout, list};
 use crate::model::text::width;
 use crate::tui::app::App;
 use crate::tui::grid::Cell;
 use crate::tui::theme::{Appearance, Glyph, StyleRole};
 use crate::tui::wording;
 
-pub(super) const ROWS: u16 = 2;
 const LABEL_COLUMNS: u16 = 10;
 const ALWAYS_LABELLED: u16 = 100;
 const NAME_MAX: usize = 28;
@@ -39,9 +39,20 @@ struct Choice {
     opens: Cell,
 }
 
+pub(super) fn rows(app: &App) -> u16 {
+    2 + u16::from(!app.grid().circumstances().list().is_empty())
+}
+
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
     for item in items(area, app) {
         write(frame, item.area, &item.words.line());
+    }
+
+    let label =
+        LineBuilder::new(app.appearance()).text(StyleRole::Text, " What if").pad_to(usize::from(LABEL_COLUMNS) + 1);
+    let clause = circumstances::clause(app, usize::from(area.width).saturating_sub(label.width() + 1));
+    if let Some((row, clause)) = area.rows().nth(2).zip(clause) {
+        write(frame, row, &label.text(StyleRole::Late, clause).line());
     }
 }
 

@@ -1,126 +1,54 @@
-//! The What if screen: other deliveries of one message, and the selected one beside the original run.
-//!
-//! ```text
-//!   If request 1 arrives on time, there is 1 charge instead of 2.
-//!  What if request 1…           ╭ This run ──────╮╭ What if ───────╮
-//! ▸arrives on time       00:00  │ ●━┓ no key     ││ ●─╮ no key     │
-//!    ✓ 1 charge          00:02  │   ┃ delayed    ││   ╰─────▶ ch_1 │
-//! ```
+//! The What if screen: the audience's questions or, behind Tab, the changes to one message.
+
+mod messages;
+mod questions;
 
 use ratatui::Frame;
 use ratatui::layout::Rect;
-use ratatui::text::Line;
 
-use super::lines::{LineBuilder, best_fit, extent, join_values, lower, write_all};
-use super::outcome::outcome_label;
 use super::pane::fill;
 use super::stage::narrow;
-use super::{chrome, compare, comparison, layout, list, run};
-use crate::model::Participants;
-use crate::sim::alternatives::Alternative;
-use crate::trace::{Report, Tally, Trace};
+use super::{Scene, chrome, layout, run};
+use crate::trace::Report;
 use crate::tui::app::App;
-use crate::tui::theme::{Appearance, Glyph, StyleRole};
-use crate::tui::what_if::{WhatIf, changes_outcome};
-use crate::tui::wording;
+use crate::tui::theme::{Glyph, StyleRole};
 
-/// The width of the list of options, as a share of the screen between these limits.
-const LIST_COLUMNS: std::ops::RangeInclusive<u16> = 26..=34;
 const TITLES: [&str; 2] = ["This run", "What if"];
 
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
-    let Some(what_if) = &app.analysis.what_if else { return };
-    let Some(runs) = &what_if.runs else { return };
     let title = format!("What if  {}", run::name(app.appearance(), app.trace()));
     let body = layout::content(chrome::page(frame, area, app, &title, &run::status(app, area.width)));
-    let is_idle = !what_if.alternatives.iter().flatten().any(|option| changes_outcome(app.trace(), option));
-    let sentence = if is_idle && what_if.messages.len() > 1 {
-        "Tab selects another message.".to_owned()
-    } else {
-        comparison::identical(app, runs)
-    };
-    let body = compare::draw_text(frame, body, app, &headline(app.trace(), what_if, is_idle), &[sentence]);
-    let [options, picture] = layout::split(body, (body.width / 3).clamp(*LIST_COLUMNS.start(), *LIST_COLUMNS.end()));
-    let [options, divider] = layout::split(options, options.width - 1);
-    draw_options(frame, options, app, what_if);
-    // Without a line, the times of the axis would read as those of the options.
-    fill(frame, divider, app.appearance().glyph(Glyph::Vertical), app.appearance().style(StyleRole::Dim));
-    let stages = runs.traces().zip(TITLES).map(|(trace, title)| narrow::Run {
-        titles: vec![title.to_owned()],
-        is_selected: false,
-        scene: compare::scene(app, trace),
-    });
-    narrow::draw(frame, picture, &stages.collect::<Vec<_>>());
-}
-
-fn selected_name(trace: &Trace, what_if: &WhatIf) -> String {
-    what_if.in_flight().map(|message| wording::message_name(trace, message)).unwrap_or_default()
-}
-
-/// What the selected option changes. `is_idle` says that none changes the outcome.
-fn headline(trace: &Trace, what_if: &WhatIf, is_idle: bool) -> String {
-    let name = selected_name(trace, what_if);
-    let option = match (&what_if.alternatives, what_if.chosen()) {
-        (Err(error), _) => return error.to_string(),
-        (Ok(_), Some(option)) if !is_idle => option,
-        (Ok(_), _) => return format!("None of these options for {name} changes the outcome."),
-    };
-    let scenario = trace.scenario();
-    let effect = scenario.task.effect();
-    let [before, after] = [trace.tally(), option.tally].map(|tally| tally.charged_each(scenario));
-    let change = match (&before[..], &after[..]) {
-        _ if !changes_outcome(trace, option) => "the outcome is the same".to_owned(),
-        _ if before == after => format!("the report is \"{}\"", reports(&option.tally, trace)),
-        ([before], [after]) => format!("the ledger holds {} instead of {before}", effect.counted(*after)),
-        _ => format!("the tasks have {}", effect.counted_each(&after)),
-    };
-    format!("If {name} {}, {change}.", option.words)
-}
-
-fn reports(tally: &Tally, trace: &Trace) -> String {
-    join_values(tally.said(trace.scenario()).into_iter().map(|report| {
-        let word = match report {
-            None => "none",
-            Some(Report::Completed) => "completed",
-            Some(Report::Failed | Report::FailedBecause(_)) => "failed",
-            Some(Report::UnknownEscalate) => "unknown",
-        };
-        word.to_owned()
-    }))
-}
-
-/// Draws each option with its outcome below it.
-fn draw_options(frame: &mut Frame<'_>, area: Rect, app: &App, what_if: &WhatIf) {
-    let Ok(options) = &what_if.alternatives else { return };
-    let appearance = app.appearance();
-    let columns = usize::from(area.width).saturating_sub(1);
-    let name = selected_name(app.trace(), what_if);
-    let ellipsis = appearance.glyph(Glyph::Ellipsis);
-    let heading = best_fit(appearance, &[format!("What if {name}{ellipsis}"), format!("{name}{ellipsis}")], columns);
-    let mut lines = vec![Line::styled(format!(" {heading}"), appearance.style(StyleRole::Title))];
-    let is_spaced = area.height > 3 * extent(options.len());
-    let each = 2 + u16::from(is_spaced);
-    for index in list::window(what_if.alternative, options.len(), lower(area, 1).height / each) {
-        let is_selected = index == what_if.alternative;
-        let style = if is_selected { appearance.filled(StyleRole::Key) } else { appearance.style(StyleRole::Text) };
-        let words = best_fit(
-            appearance,
-            &[&options[index].words, &options[index].words.replace("arrives late, after", "takes")],
-            columns - 2,
-        );
-        lines.extend(is_spaced.then(Line::default));
-        lines.push(LineBuilder::list_row(appearance, is_selected).styled_text(format!(" {words} "), style).line());
-        lines.push(outcome(appearance, app.trace(), &options[index], columns));
+    if let Some(what_if) = &app.analysis.what_if {
+        messages::draw(frame, body, app, what_if);
+    } else if let Some(list) = app.question_list() {
+        questions::draw(frame, body, app, list);
     }
-    write_all(frame, area, lines);
 }
 
-fn outcome(appearance: Appearance, trace: &Trace, option: &Alternative, columns: usize) -> Line<'static> {
-    let scenario = &option.scenario;
-    let count = scenario.task.effect().counted_each(&option.tally.charged_each(scenario));
-    let report = reports(&option.tally, trace);
-    let texts = if report == "completed" { vec![count] } else { vec![format!("{count}, {report}"), count] };
-    let text = best_fit(appearance, &texts, columns.saturating_sub(4));
-    let label = outcome_label(appearance, option.tally.worst(&Participants::new(scenario)), text);
-    LineBuilder::new(appearance).pad_to(3).append(label).line()
+/// Draws the original run and the changed one beside a list of this width, and returns the area of the list.
+/// If only one run fits, it is the last.
+fn draw_beside_list(frame: &mut Frame<'_>, area: Rect, list_columns: u16, scenes: Vec<Scene<'_>>) -> Rect {
+    let [list, picture] = layout::split(area, list_columns + 1);
+    let hidden = scenes.len().saturating_sub(narrow::capacity(picture.width).into());
+    let titled = scenes.into_iter().zip(TITLES).skip(hidden);
+    let runs: Vec<_> = titled
+        .map(|(scene, title)| narrow::Run { titles: vec![title.to_owned()], is_selected: false, scene })
+        .collect();
+    let Some(first) = runs.first() else { return area };
+
+    // Without a line, the times of the axis would read as those of the list.
+    let [list, divider] = layout::split(list, list_columns);
+    let appearance = first.scene.appearance;
+    fill(frame, divider, appearance.glyph(Glyph::Vertical), appearance.style(StyleRole::Dim));
+    narrow::draw(frame, picture, &runs);
+    list
+}
+
+const fn report_word(report: Option<Report>) -> &'static str {
+    match report {
+        None => "none",
+        Some(Report::Completed) => "completed",
+        Some(Report::Failed | Report::FailedBecause(_)) => "failed",
+        Some(Report::UnknownEscalate) => "unknown",
+    }
 }

@@ -17,7 +17,7 @@ use retryscope_core::internal::recipe;
 
 use super::lines::{self, LineBuilder, columns_in, lower, paragraph};
 use super::text_block::{Priority, TextBlock, prose};
-use super::{Scene, chrome, layout, lesson, preview, run};
+use super::{Scene, chrome, circumstances, layout, lesson, preview, run};
 use crate::trace::{OutcomeKind, Snapshot};
 use crate::tui::app::App;
 use crate::tui::causes::Explanation;
@@ -34,7 +34,9 @@ const PICTURE_ROWS_MIN: u16 = 5;
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
     let Some(why) = &app.analysis.why else { return };
     let trace = app.trace();
-    let title = format!("Why  {}", run::name(app.appearance(), trace));
+    let name = run::name(app.appearance(), trace);
+    let circumstances = circumstances::clause(app, usize::MAX).map(|clause| format!("  if {clause}"));
+    let title = format!("Why  {name}{}", circumstances.unwrap_or_default());
     let status = run::contract_label(app, area.width).unwrap_or_default();
     let body = layout::content(chrome::page(frame, area, app, &title, &status));
     let world = Snapshot::at(trace, why.opened_at);

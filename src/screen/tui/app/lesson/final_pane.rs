@@ -1,7 +1,7 @@
 //! The summary as the lesson's last page. It is the same pane that `s` opens, and also turns pages.
 
 use crate::tui::app::{App, Mode, Screen, StatusMessage};
-use crate::tui::grid::{Cell, Sets};
+use crate::tui::grid::Cell;
 use crate::tui::keymap::{Action, Direction};
 use crate::tui::lesson::LessonState;
 
@@ -11,22 +11,12 @@ impl App {
         self.lesson().is_some_and(LessonState::offers_next_steps)
     }
 
-    /// Whether the lesson was left on its last summary, and the runs are still the ones that it shows.
-    pub(in crate::tui::app) fn has_runs_of_final_pane(&self) -> bool {
-        let grid = &self.grid;
-        self.lesson.begun
-            && self.lesson.offers_next_steps()
-            && grid.seen.is_none()
-            && grid.sets == Sets::default()
-            && grid.has_own_contract()
-            && grid.own.iter().all(|own| own == self.page_scenario())
-    }
-
     /// Returns whether the action was handled.
     pub(in crate::tui::app) fn act_on_final_pane(&mut self, action: Action) -> bool {
         let Cell { strategy, fault } = self.grid.choice;
         let is_unmoved = strategy == 0 && fault == self.grid.chosen.fault;
         let is_rightmost = strategy + 1 == self.grid.strategies.len();
+        let is_lowest = fault + 1 == self.grid.faults.len();
         let has_next_page = self.lesson.next_index().is_some();
         match action {
             // Some clickers send arrows, so those turn the page until the speaker starts to select, and at the edges.
@@ -34,6 +24,8 @@ impl App {
             Action::Move(Direction::Right) if has_next_page && (is_unmoved || is_rightmost) => {
                 self.act(Action::PageForward);
             }
+            Action::Move(Direction::Up) if fault == 0 && strategy == 0 => self.act(Action::PageBack),
+            Action::Move(Direction::Down) if is_lowest && has_next_page => self.act(Action::PageForward),
             Action::Move(_) | Action::Nth(_) => return self.act_in_summary(action),
             Action::Open | Action::Close => {
                 self.leave();

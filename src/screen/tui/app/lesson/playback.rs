@@ -2,6 +2,8 @@
 
 use std::time::Duration;
 
+use retryscope_core::internal::circumstance::Circumstance;
+
 use crate::lesson::{Code, View};
 use crate::model::{Scenario, TICK, Time};
 use crate::sim::simulate;
@@ -11,6 +13,8 @@ use crate::tui::app::{App, SaveRequest, Screen, StatusMessage};
 use crate::tui::choice::StepDirection;
 use crate::tui::clock;
 use crate::tui::compare::CompareBy;
+use crate::tui::grid::{Circumstances, Grid};
+use crate::tui::key_kind::is_pinned;
 use crate::tui::keymap::Action;
 use crate::tui::lesson::PageKind;
 
@@ -137,7 +141,7 @@ impl App {
     /// Shows the current page without animation.
     pub(in crate::tui::app) fn show_page(&mut self) {
         // Reopening also resets the summary to the four strategies and four faults that the narration refers to.
-        self.open_anew(&self.page_scenario().clone());
+        self.open_grid(Grid::in_circumstances(self.page_scenario().clone(), self.page_circumstances()));
         self.step(self.page_time());
         let versus = self.lesson.staging().versus.as_ref();
         self.run.versus = versus.and_then(|versus| simulate(&versus.scenario(self.page_scenario())).ok());
@@ -157,6 +161,23 @@ impl App {
             }
             View::CompareStrategies => self.compare(self.grid.chosen, CompareBy::Strategies),
             View::CompareFaults => self.compare(self.grid.chosen, CompareBy::Faults),
+        }
+    }
+
+    /// The circumstances of the page's run, which stay in force if the speaker explores it.
+    fn page_circumstances(&self) -> Circumstances {
+        // The words of a summary or a comparison are about the strategies as its file states them.
+        if self.lesson.beat().screen != View::Run {
+            return Circumstances::default();
+        }
+        let scenario = self.page_scenario();
+        let stated = Circumstances::found_in(scenario);
+        // A pinned key's scenario has no trace of the words that it does not send.
+        let model = &self.lesson.staging().model;
+        let shows_rewording = model.iter().any(|words| *words != model[0]) && is_pinned(&scenario.strategy);
+        match self.lesson.rewording().filter(|words| shows_rewording && words.is_first_call_of(&scenario.task)) {
+            Some(rewording) => stated.and(Circumstance::Rewording(rewording)),
+            None => stated,
         }
     }
 

@@ -19,9 +19,8 @@ impl App {
             Action::Nth(index) => self.open_question(chapters.start + index),
             Action::Open | Action::PageForward => self.open_question(chapters.start + selected),
             Action::Chapter(_) => {
-                self.modal = None;
-                self.lesson.chapter_forward();
-                self.show_page();
+                self.open_question(chapters.start);
+                self.lesson.continue_in_order();
             }
             _ if action.move_selection(&mut selected, chapters.len()) => {
                 self.modal = Some(Modal::Questions { selected });
@@ -37,6 +36,26 @@ impl App {
 
     fn open_question(&mut self, chapter: usize) {
         self.modal = None;
+        if !self.lesson.is_advanced() {
+            self.page_before_questions = Some(self.lesson.index()).filter(|_| !self.lesson.is_on_summary_page());
+        }
         self.open_chapter(chapter);
+    }
+
+    /// Whether `]` lists the questions on a summary that is not the lesson's own page.
+    pub(in crate::tui) fn has_prepared_questions(&self) -> bool {
+        !self.lesson.advanced_chapters().is_empty() && !self.is_in_menu_quiz()
+    }
+
+    /// Runs after a page turn. If an answer has led back to the summary, the talk is still on the page that it was on.
+    pub(super) fn keep_place_after_answer(&mut self) {
+        if self.lesson.is_advanced() {
+            return;
+        }
+        if let Some(page) = self.page_before_questions.take().filter(|_| self.lesson.is_on_summary_page()) {
+            self.lesson.open_page(page);
+            self.show_page();
+            self.toggle_summary();
+        }
     }
 }

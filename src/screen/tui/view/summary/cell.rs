@@ -22,7 +22,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, mut area: Rect, app: &App, cell: Cell)
     let Some((tally, kind)) = app.grid().outcome(cell) else {
         return centered(frame, area, "too long", appearance.style(StyleRole::Bad));
     };
-    let scenario = &app.grid().base;
+    let scenario = &app.grid().scenario(cell);
     let caveat = app.grid().run(cell).and_then(|run| caveat::of_run(run));
     let outcome = if caveat.is_some() { WITH_CAVEAT } else { outcome_style(kind) };
     let counts = tally.charged_each(scenario);

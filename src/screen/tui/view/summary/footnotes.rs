@@ -60,7 +60,8 @@ fn add_fix(text: &mut TextBlock, app: &App, columns: usize) {
     };
     let mut with_key =
         (0..grid.strategies.len()).filter(|index| grid.strategies[*index].key == KeyPolicy::PerIntent).peekable();
-    if !grid.base.contract.stores_keys() || (with_key.peek().is_some() && with_key.all(has_duplicate)) {
+    if !grid.scenario(grid.chosen).contract.stores_keys() || (with_key.peek().is_some() && with_key.all(has_duplicate))
+    {
         let warning = "With this service, a key alone does not prevent every duplicate.";
         return text.add(Priority::High, wrapped(appearance, StyleRole::Late, warning, columns));
     }

@@ -7,9 +7,9 @@ use crate::tui::app::App;
 use crate::tui::grid::{Cell, Grid};
 use crate::tui::key_kind::is_pinned;
 use crate::tui::theme::StyleRole;
-use crate::tui::view::lesson;
 use crate::tui::view::lines::best_fit;
-use crate::tui::view::text_block::TextBlock;
+use crate::tui::view::text_block::{Priority, TextBlock};
+use crate::tui::view::{circumstances, lesson};
 
 /// The headline of the standard runs. The built-in lesson's last page has the same one.
 const ONLY_THE_PINNED_KEY: &str = "Of these four, only the pinned key survives all three faults.";
@@ -20,7 +20,8 @@ const UNLIKE_A_HASH: &str = "Unlike a hash, a pinned key also survives a reworde
 pub(super) fn add(text: &mut TextBlock, app: &App, columns: usize) {
     let appearance = app.appearance();
     if sole_survivor(app.grid()).is_none() {
-        return lesson::add_point(text, appearance, &totals(app, columns.saturating_sub(4)), columns);
+        lesson::add_point(text, appearance, &totals(app, columns.saturating_sub(4)), columns);
+        return text.add(Priority::Required, circumstances::line(app, "In each run,", columns));
     }
     lesson::add_point(text, appearance, ONLY_THE_PINNED_KEY, columns);
     text.add_space();
@@ -30,7 +31,10 @@ pub(super) fn add(text: &mut TextBlock, app: &App, columns: usize) {
 
 /// The column of the pinned key, if the table has the standard runs and no other strategy is right in all of them.
 pub(super) fn sole_survivor(grid: &Grid) -> Option<usize> {
-    if grid.strategies != Strategy::presets() || grid.faults != Fault::presets() {
+    if !grid.circumstances().list().is_empty()
+        || grid.strategies != Strategy::presets()
+        || grid.faults != Fault::presets()
+    {
         return None;
     }
     let is_right = |cell| grid.outcome(cell).is_some_and(|(_, kind)| kind == OutcomeKind::Right);

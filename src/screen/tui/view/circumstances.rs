@@ -1,0 +1,40 @@
+//! The words that name the circumstances in force, such as a restart or a reworded retry.
+
+use ratatui::text::Line;
+
+use super::lines::{LineBuilder, best_fit};
+use crate::model::text::{capital, width};
+use crate::tui::app::App;
+use crate::tui::key_kind::rewords;
+use crate::tui::theme::StyleRole;
+use crate::tui::wording;
+
+/// The circumstances as a clause that fits in `columns`. `None` if there are none.
+pub(super) fn clause(app: &App, columns: usize) -> Option<String> {
+    let all = wording::circumstances(app.grid());
+    // The newest are named first, because the audience has just asked about them.
+    let shorter = (1..all.len()).map(|older| format!("{}, and {older} more", all[older..].join(", ")));
+    let forms: Vec<String> = std::iter::once(wording::listed(&all)).chain(shorter).collect();
+    (!all.is_empty()).then(|| best_fit(app.appearance(), &forms, columns))
+}
+
+/// The sentence that begins with `start` and names the circumstances, if there are any.
+pub(super) fn line(app: &App, start: &str, columns: usize) -> Option<Line<'static>> {
+    let clause = clause(app, columns.saturating_sub(width(start) + 3))?;
+    let line = LineBuilder::new(app.appearance()).text(StyleRole::Text, format!(" {start} "));
+    Some(line.text(StyleRole::Late, clause).text(StyleRole::Text, ".").line())
+}
+
+/// The sentence for a comparison in which only some strategies change their arguments, which is no circumstance.
+pub(super) fn unshared_change(app: &App, columns: usize) -> Option<Line<'static>> {
+    let grid = app.grid();
+    let changes = |index: &usize| rewords(&grid.strategies[*index]);
+    let numbers: Vec<String> =
+        (0..grid.strategies.len()).filter(changes).map(|index| (index + 1).to_string()).collect();
+    if numbers.is_empty() || grid.circumstances().has_rewording() {
+        return None;
+    }
+    let subject = if numbers.len() == 1 { "the retry of run" } else { "the retries of runs" };
+    let sentence = capital(&format!("the arguments change only in {subject} {}.", wording::listed(&numbers)));
+    Some(LineBuilder::new(app.appearance()).cut(StyleRole::Late, &format!(" {sentence}"), columns).line())
+}

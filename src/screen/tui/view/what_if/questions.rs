@@ -1,0 +1,206 @@
+//! The audience's questions, each with its outcome, and the selected one beside the original run.
+//!
+//! ```text
+//!   If the agent restarts, the run ends with 2 charges instead of 1.
+//!   The restarted agent has forgotten request 1 and sends it again.
+//!     What if…                 Charges │      ╭ This run ───╮╭ What if ────╮
+//!  ▸1 the agent restarts       × 2     │00:00 │ ●─╮ no key  ││ ●─╮ no key  │
+//!   2 the service ignores keys ✓ 1     │00:02 │   ╰──▶ ch_1 ││   ╰──▶ ch_1 │
+//! ```
+
+use ratatui::Frame;
+use ratatui::layout::Rect;
+use ratatui::text::Line;
+use retryscope_core::internal::circumstance::{Obstacle, Question};
+
+use super::{draw_beside_list, report_word};
+use crate::model::Task;
+use crate::model::text::{capital, width};
+use crate::trace::{Report, Trace};
+use crate::tui::app::App;
+use crate::tui::theme::{Appearance, Glyph, StyleRole};
+use crate::tui::view::lines::{LineBuilder, best_fit, columns_in, cut, extent, lower, paragraph, wrap_to_rows, write};
+use crate::tui::view::outcome::{WITH_CAVEAT, outcome_label};
+use crate::tui::view::text_block::{Priority, TextBlock};
+use crate::tui::view::{Scene, circumstances, compare, lesson, list};
+use crate::tui::what_if::{QuestionList, Variation};
+
+/// The selection's marker, a digit and a space.
+const NUMBER_COLUMNS: usize = 3;
+/// The rows of the list, with its heading.
+const LIST_ROWS: u16 = 13;
+/// The rows in which the usual pair of runs fits.
+const PICTURE_ROWS: u16 = 19;
+/// Every reason gets the same rows, so that the list stays in place.
+const REASON_ROWS: usize = 2;
+const NARROW_REASON_ROWS: usize = 3;
+/// The width below which a reason may need three rows.
+const NARROW: usize = 74;
+
+/// The widths of the list's two columns.
+#[derive(Clone, Copy)]
+struct Columns {
+    question: usize,
+    outcome: usize,
+}
+
+impl Columns {
+    const WIDE: Self = Self { question: 38, outcome: 21 };
+    const MEDIUM: Self = Self { question: 38, outcome: 13 };
+    const SHORT: Self = Self { question: 25, outcome: 13 };
+
+    /// The widest list that leaves this area's runs their words.
+    const fn within(area: Rect) -> Self {
+        match area.width {
+            116.. => Self::WIDE,
+            96.. => Self::MEDIUM,
+            _ => Self::SHORT,
+        }
+    }
+
+    const fn total(self) -> usize {
+        NUMBER_COLUMNS + self.question + self.outcome
+    }
+}
+
+pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, list: &QuestionList) {
+    let body = draw_text(frame, area, app, list);
+    let columns = Columns::within(body);
+
+    let mut scenes: Vec<Scene<'_>> = list.runs.traces().map(|trace| compare::scene(app, trace)).collect();
+    if let (Some(variation), [_, changed]) = (list.variation(), &mut scenes[..])
+        && let Some(staging) = variation.circumstances.staging(&variation.scenario)
+    {
+        changed.staging = staging;
+    }
+    let list_area = draw_beside_list(frame, body, extent(columns.total()), scenes);
+    draw_list(frame, list_area, app, list, columns);
+}
+
+/// Draws the answer and its reason, and returns the rest of the area.
+fn draw_text(frame: &mut Frame<'_>, area: Rect, app: &App, list: &QuestionList) -> Rect {
+    let appearance = app.appearance();
+    let columns = columns_in(area);
+    let headline = best_fit(appearance, &headlines(app.trace(), list), columns.saturating_sub(2));
+    let rows = if columns < NARROW { NARROW_REASON_ROWS } else { REASON_ROWS };
+    let mut reason = wrap_to_rows(appearance, &list.reason, columns.saturating_sub(1), rows);
+    reason.resize(rows, String::new());
+
+    let mut text = TextBlock::default();
+    text.add_space();
+    text.add(Priority::Required, circumstances::line(app, "In both runs,", columns));
+    text.add(Priority::Required, lesson::headline(appearance, &headline, columns));
+    let style = appearance.style(StyleRole::Text);
+    text.add(Priority::Required, reason.iter().map(|line| Line::styled(format!(" {line}"), style)));
+    text.add_space();
+    text.fit(area.height.saturating_sub(PICTURE_ROWS));
+    paragraph(frame, area, &text.lines().cloned().collect::<Vec<_>>())
+}
+
+/// The selected question's answer, from the longest wording to the shortest.
+fn headlines(run: &Trace, list: &QuestionList) -> Vec<String> {
+    let clauses = list.question().clauses(&run.scenario().task);
+    let results = match &list.answers[list.selected] {
+        Ok(variation) => results(run, variation),
+        Err(Obstacle::AlreadySo | Obstacle::NoStoredKeys) => vec!["nothing changes".to_owned()],
+        Err(_) => vec!["the run cannot be shown".to_owned()],
+    };
+    let with_each_clause = |result: &String| clauses.map(|clause| format!("If {clause}, {result}."));
+    let alone = results.iter().map(|result| format!("{}.", capital(result)));
+    results.iter().flat_map(with_each_clause).chain(alone).collect()
+}
+
+/// How the changed run ends, as a long and a short clause.
+fn results(run: &Trace, variation: &Variation) -> Vec<String> {
+    let before = run.tally().charged_each(run.scenario());
+    let after = variation.tally.charged_each(&variation.scenario);
+    let count = counted(&run.scenario().task, &after);
+    let report = variation.tally.reports[0];
+    let verb = if after == [1] { "is" } else { "are" };
+    let quoted = report_word(report);
+
+    if before == after && report_word(run.tally().reports[0]) == quoted {
+        return vec![format!("the outcome is the same: {count}"), "the outcome is the same".to_owned()];
+    }
+    match (&before[..], &after[..]) {
+        _ if report != Some(Report::Completed) || before == after => {
+            vec![format!("the agent reports \"{quoted}\" after {count}"), format!("the report is \"{quoted}\"")]
+        }
+        ([before], [_]) => vec![format!("there {verb} {count} instead of {before}"), format!("there {verb} {count}")],
+        _ => vec![format!("the {} operations have {count}", after.len()), format!("there {verb} {count}")],
+    }
+}
+
+/// `2 charges`, or for two operations `2+1 charges`.
+fn counted(task: &Task, counts: &[u32]) -> String {
+    match counts {
+        [count] => task.effect().counted(*count),
+        _ => format!("{} {}", numbers(counts), task.effect().plural),
+    }
+}
+
+fn numbers(counts: &[u32]) -> String {
+    counts.iter().map(u32::to_string).collect::<Vec<_>>().join("+")
+}
+
+fn draw_list(frame: &mut Frame<'_>, area: Rect, app: &App, list: &QuestionList, columns: Columns) {
+    let appearance = app.appearance();
+    let task = &app.trace().scenario().task;
+    let heading = LineBuilder::new(appearance)
+        .pad_to(NUMBER_COLUMNS)
+        .text(StyleRole::Title, format!("What if{}", appearance.glyph(Glyph::Ellipsis)))
+        .pad_to(NUMBER_COLUMNS + columns.question)
+        .text(StyleRole::Title, cut(appearance, &capital(&task.effect().plural), columns.outcome - 1));
+    // If the rows are scarce, the headline names the question.
+    let has_heading = area.height >= LIST_ROWS;
+    if has_heading {
+        write(frame, area, &heading.line());
+    }
+
+    let rows = lower(area, has_heading.into());
+    let pitch = if rows.height >= 2 * LIST_ROWS { 2 } else { 1 };
+    let shown = list::window(list.selected, Question::ALL.len(), rows.height / pitch);
+    for (index, row) in shown.zip(lower(rows, usize::from(pitch - 1)).rows().step_by(pitch.into())) {
+        let is_selected = index == list.selected;
+        let digit = if index < 9 { format!("{} ", index + 1) } else { "  ".to_owned() };
+        let question = best_fit(appearance, &Question::ALL[index].clauses(task), columns.question - 1);
+        let padding = " ".repeat((columns.question - 1).saturating_sub(width(&question)));
+
+        let line = LineBuilder::list_row(appearance, is_selected);
+        let line = if is_selected {
+            line.styled_text(format!("{digit}{question}{padding}"), appearance.filled(StyleRole::Key))
+        } else {
+            line.text(StyleRole::Key, digit).text(StyleRole::Text, question)
+        };
+        let outcome = outcome(appearance, &list.answers[index], columns.outcome);
+        write(frame, row, &line.pad_to(NUMBER_COLUMNS + columns.question).append(outcome).line());
+    }
+}
+
+/// The count and, unless it is "completed", the report.
+fn outcome(appearance: Appearance, answer: &Result<Variation, Obstacle>, columns: usize) -> LineBuilder {
+    let variation = match answer {
+        Ok(variation) => variation,
+        Err(Obstacle::AlreadySo) => return LineBuilder::new(appearance).text(StyleRole::Dim, "already so"),
+        Err(Obstacle::NoStoredKeys) => return LineBuilder::new(appearance).text(StyleRole::Dim, "no keys"),
+        Err(_) => return LineBuilder::new(appearance).text(StyleRole::Dim, "not shown"),
+    };
+
+    let counts = variation.tally.charged_each(&variation.scenario);
+    let numbers = numbers(&counts);
+    let counted = counted(&variation.scenario.task, &counts);
+    let forms = match variation.tally.reports[0] {
+        Some(Report::Completed) => vec![counted, numbers],
+        report => {
+            let report = report_word(report);
+            vec![format!("{counted}, {report}"), format!("{numbers}, {report}"), numbers]
+        }
+    };
+    // A short list has a noun only in its heading, so that its rows are alike.
+    let skipped = usize::from(columns < Columns::WIDE.outcome);
+    let text = best_fit(appearance, &forms[skipped..], columns - 3);
+    if variation.caveat.is_none() {
+        return outcome_label(appearance, variation.kind, text);
+    }
+    LineBuilder::new(appearance).glyph(WITH_CAVEAT.role, WITH_CAVEAT.glyph).text(WITH_CAVEAT.role, format!(" {text}"))
+}

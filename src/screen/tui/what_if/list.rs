@@ -1,0 +1,92 @@
+//! The list of the audience's questions, each with the way in which the current run would end.
+
+use std::sync::Arc;
+
+use rayon::prelude::*;
+use retryscope_core::internal::caveat::{self, Caveat};
+use retryscope_core::internal::circumstance::{Change, Obstacle, Question, Rewording};
+
+use super::reason;
+use crate::model::{Participants, Scenario};
+use crate::sim::{Simulator, simulate};
+use crate::trace::{OutcomeKind, Tally};
+use crate::tui::compare::{Row, Runs};
+use crate::tui::grid::{Circumstances, Grid};
+
+#[derive(Clone, Debug)]
+pub(in crate::tui) struct QuestionList {
+    /// One for each of [`Question::ALL`].
+    pub(in crate::tui) answers: Vec<Result<Variation, Obstacle>>,
+    pub(in crate::tui) selected: usize,
+    /// The current run and, unless there is an obstacle, that of the selected question.
+    pub(in crate::tui) runs: Runs,
+    /// Why the selected question ends as it does, or why it has no run.
+    pub(in crate::tui) reason: String,
+    /// The index of the message that Tab opened first. After the last of the others, Tab returns to the list.
+    pub(in crate::tui) first_message: usize,
+    /// Whether it was opened for the run that is selected in the summary, to which Esc returns.
+    pub(in crate::tui) is_from_summary: bool,
+}
+
+/// The current run after the change that a question asks for.
+#[derive(Clone, Debug)]
+pub(in crate::tui) struct Variation {
+    pub(in crate::tui) change: Change,
+    pub(in crate::tui) scenario: Scenario,
+    pub(in crate::tui) circumstances: Circumstances,
+    pub(in crate::tui) tally: Tally,
+    pub(in crate::tui) kind: OutcomeKind,
+    /// The reason why an outcome that looks right or honest is not final.
+    pub(in crate::tui) caveat: Option<Caveat>,
+}
+
+impl QuestionList {
+    /// Counts the outcome of every question, and selects the first. Only the selected run is kept as a trace.
+    pub(in crate::tui) fn new(grid: &Grid, rewording: Option<&Rewording>) -> Self {
+        let answers = Question::ALL.par_iter().map(|question| Variation::of(grid, *question, rewording)).collect();
+        let runs = Runs::new(Vec::new(), 0);
+        let mut list =
+            Self { answers, selected: 0, runs, reason: String::new(), first_message: 0, is_from_summary: false };
+        list.select(grid, 0);
+        list
+    }
+
+    pub(in crate::tui) fn question(&self) -> Question {
+        Question::ALL[self.selected]
+    }
+
+    pub(in crate::tui) fn variation(&self) -> Option<&Variation> {
+        self.answers[self.selected].as_ref().ok()
+    }
+
+    pub(in crate::tui) fn select(&mut self, grid: &Grid, index: usize) {
+        self.selected = index;
+        let original = grid.open();
+        let mut rows = vec![Row::of("original", "the original run", original)];
+        self.reason = match &self.answers[index] {
+            Ok(variation) => {
+                let changed = Arc::new(simulate(&variation.scenario).expect("the same run was counted"));
+                rows.push(Row::of("what if", "the changed run", &changed));
+                match variation.caveat {
+                    Some(caveat) => caveat.sentences(&changed).join(" "),
+                    None => reason::of_run(self.question(), original, &changed),
+                }
+            }
+            Err(obstacle) => reason::of_obstacle(self.question(), *obstacle, original),
+        };
+        let last = rows.len() - 1;
+        self.runs = Runs::new(rows, last);
+    }
+}
+
+impl Variation {
+    fn of(grid: &Grid, question: Question, rewording: Option<&Rewording>) -> Result<Self, Obstacle> {
+        let change = question.change(grid.open(), grid.circumstances().list(), rewording)?;
+        let (scenario, circumstances) = grid.run_after(&change);
+        let tally = Simulator::default().count(&scenario).map_err(|_| Obstacle::TooLarge)?;
+        let kind = tally.worst(&Participants::new(&scenario));
+        // Only this needs a trace, and a wrong run has no caveat.
+        let caveat = if kind.is_honest() { simulate(&scenario).ok().as_ref().and_then(caveat::of_run) } else { None };
+        Ok(Self { change, scenario, circumstances, tally, kind, caveat })
+    }
+}
