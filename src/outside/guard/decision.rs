@@ -261,7 +261,9 @@ impl Case<'_> {
             return is_repeat || record.held_until.is_none() || self.is_held(record);
         }
 
-        let gave_up = record.was_abandoned || (!earlier.is_awaited && record.seen_at.is_none());
+        // A request that is withheld stops waiting, so its own wait must not promise more than its repeat will get.
+        let is_awaited = earlier.is_awaited && self.bound_to != Some(record.id);
+        let gave_up = record.was_abandoned || (!is_awaited && record.seen_at.is_none());
         matches!(earlier.state, State::Unknown | State::Stopped) || (gave_up && !self.has_seen(record))
     }
 
