@@ -23,6 +23,7 @@ pub fn run(program: &mut impl Program, choice: ThemeChoice) -> Result<u8, tui::E
 
 /// Like [`run`], for the walkthrough, in which a page turn draws the whole screen again.
 pub fn run_walkthrough(runtime: &mut Runtime, choice: ThemeChoice) -> Result<u8, tui::Error> {
+    runtime.app_mut().share_circumstances();
     tui::run_with(runtime, choice, Runtime::lesson_page)
 }
 

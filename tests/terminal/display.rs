@@ -125,7 +125,18 @@ fn extreme_sizes_do_not_crash_it() {
     session.resize(80, 24);
     session.wait_for_full_frame();
     session.send(b"q");
+    wait_for("the request for confirmation", || session.screen().contains("Press q again"));
+    session.send(b"q");
     session.assert_exit(0);
+}
+
+#[test]
+fn a_page_turn_draws_the_whole_screen_again() {
+    const CLEAR: &[u8] = b"\x1b[2J";
+    let mut session = Session::new().start();
+    let clears = session.count(CLEAR);
+    session.send(RIGHT);
+    wait_for("a frame that starts with an empty screen", || session.count(CLEAR) > clears);
 }
 
 #[test]
@@ -141,7 +152,7 @@ fn an_idle_screen_neither_wakes_nor_writes() {
         }
         if steps >= 2 {
             session.send(b"\x1b");
-            wait_for("free exploration", || session.screen().contains("1-4 strategy"));
+            wait_for("free exploration", || session.screen().contains("c compare"));
         }
         assert_idle(&session);
     });

@@ -168,9 +168,10 @@ fn what_if_simulates_only_the_selected_message() {
     press(&mut app, "x Tab");
     let what_if = app.analysis.what_if.as_mut().expect("it is open");
     assert!(what_if.messages.len() > 500, "{}", what_if.messages.len());
-    // Tab will select the last original request, which has the most alternatives.
+    // Tab will select the last original request so far, which has the most alternatives.
     let is_copy = |message: &Message| matches!(message.payload, Payload::Request { copy_of: Some(_), .. });
-    what_if.message = what_if.messages.iter().rposition(|message| !is_copy(message)).expect("a request") - 1;
+    let is_wanted = |message: &Message| !is_copy(message) && message.sent_at <= Time::from_ms(15_000);
+    what_if.message = what_if.messages.iter().rposition(is_wanted).expect("a request") - 1;
     let events = app.trace().events().len();
     let cost = counted(|| press_unchecked(&mut app, "Tab"));
     let what_if = app.analysis.what_if.as_ref().expect("it is open");

@@ -221,7 +221,16 @@ pub enum StatusMessage {
 impl App {
     /// Simulates a scenario and opens it paused at the start, without starting the lesson.
     pub fn new(scenario: &Scenario, lesson: LessonState, appearance: Appearance) -> Result<Self, TooManyEvents> {
-        Ok(Self::showing(simulate(scenario)?, lesson, appearance))
+        let mut app = Self::showing(simulate(scenario)?, lesson, appearance);
+        app.share_circumstances();
+        Ok(app)
+    }
+
+    /// Makes the scenario's restart or rewording happen to the other strategies too. An export does without that.
+    pub(crate) fn share_circumstances(&mut self) {
+        if let Some(grid) = self.grid.with_stated_circumstances().filter(|_| self.lesson().is_none()) {
+            self.grid = grid;
+        }
     }
 
     /// Opens a run paused at the start.

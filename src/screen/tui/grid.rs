@@ -81,11 +81,8 @@ impl Grid {
 
     /// The standard grid around an existing run.
     pub fn around(run: Trace) -> Self {
-        let is_recorded = run.observed().is_some();
-        let circumstances =
-            if is_recorded { Circumstances::default() } else { Circumstances::found_in(run.scenario()) };
-        let mut grid = Self::in_circumstances(run.scenario().clone(), circumstances);
-        if is_recorded {
+        let mut grid = Self::new(run.scenario().clone());
+        if run.observed().is_some() {
             grid.seen = Some(Arc::new(run));
             grid.shows_seen = true;
         } else {

@@ -60,7 +60,7 @@ impl Runtime {
         self
     }
 
-    pub(super) const fn app_mut(&mut self) -> &mut App {
+    pub(crate) const fn app_mut(&mut self) -> &mut App {
         &mut self.app
     }
 

@@ -73,7 +73,7 @@ fn q_asks_first_between_the_first_and_the_last_page() {
     for open in [lesson, with_closing_page] {
         each_page(open(), |app| {
             let (page, pages) = app.lesson_state().progress();
-            if page > 1 && page < pages {
+            if app.lesson_state().is_advanced() || (page > 1 && page < pages) {
                 press_in_vain(app, "q");
                 assert!(screen(app).contains("Press q again to quit"), "{}", screen(app));
             }

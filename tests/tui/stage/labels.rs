@@ -199,7 +199,7 @@ fn each_agent_and_task_has_its_own_outcome() {
         compared.contains("○ 1 charge for 2 operations") && compared.contains("✓ 2 for 2 operations"),
         "{compared}"
     );
-    press(&mut app, "Esc Home x");
+    press(&mut app, "Esc Home x Tab");
     let what_if = shown(&app, (120, 40));
     assert!(what_if.contains("× 2 / 0 charges"), "{what_if}");
 }

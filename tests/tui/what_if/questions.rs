@@ -188,7 +188,7 @@ fn it_opens_from_every_page_except_an_open_question_and_esc_returns_there() {
             return press_in_vain(app, "x");
         }
         let is_summary = app.screen == Screen::Summary;
-        for keys in ["x Esc", "x x", if is_summary { "x ↑ ↑ Enter Esc Esc" } else { "x ↑ ↑ Enter Esc" }] {
+        for keys in ["x Esc", "x x", if is_summary { "x 9 Enter Esc Esc" } else { "x 9 Enter Esc" }] {
             press(app, keys);
             assert_eq!(screen(app), page, "{keys}");
         }

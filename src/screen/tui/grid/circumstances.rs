@@ -49,9 +49,11 @@ impl Circumstances {
 
     /// The model's rows for a run, if they are true of it. Otherwise, the stage shows the arguments that were sent.
     pub(in crate::tui) fn staging(&self, run: &Scenario) -> Option<&Staging> {
-        let has_other_change = rewords(&run.strategy) && Rewording::found_in(run).is_none();
+        let (first, reworded) = self.staging.model.first().zip(self.staging.model.last())?;
+        // The rows are cut, so they can hide a late difference, which the arguments themselves show.
+        let are_arguments_clearer = rewords(&run.strategy) && (first == reworded || Rewording::found_in(run).is_none());
         // After a restart, the model starts again with its first words.
-        (!self.staging.model.is_empty() && !has_other_change && run.strategy.crash.is_none()).then_some(&self.staging)
+        (!are_arguments_clearer && run.strategy.crash.is_none()).then_some(&self.staging)
     }
 
     /// Whether a strategy can be shown truthfully. The simulated hash tells two operations apart, unlike a real one.
@@ -98,6 +100,14 @@ impl Grid {
     /// The standard grid around `own`, in these circumstances.
     pub(in crate::tui) fn in_circumstances(own: Scenario, circumstances: Circumstances) -> Self {
         Self::of(own.clone(), Sets::default(), [own.clone(), own], circumstances)
+    }
+
+    /// This grid with the restart or the rewording of its current strategy in force for all, if it states one.
+    pub(in crate::tui) fn with_stated_circumstances(&self) -> Option<Self> {
+        let own = self.plain(self.chosen);
+        let stated = Circumstances::found_in(&own);
+        let is_new = self.seen.is_none() && self.circumstances.list.is_empty() && !stated.list.is_empty();
+        is_new.then(|| Self::of(own, self.sets.clone(), self.own.clone(), stated))
     }
 
     pub(in crate::tui) const fn circumstances(&self) -> &Circumstances {
