@@ -37,7 +37,8 @@ impl App {
     fn open_question(&mut self, chapter: usize) {
         self.modal = None;
         if !self.lesson.is_advanced() {
-            self.page_before_questions = Some(self.lesson.index()).filter(|_| !self.lesson.is_on_summary_page());
+            let is_over_other_page = self.lesson().is_none() && !self.lesson.is_on_summary_page();
+            self.page_before_questions = is_over_other_page.then(|| self.lesson.index());
         }
         self.open_chapter(chapter);
     }
