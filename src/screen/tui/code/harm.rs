@@ -39,7 +39,7 @@ impl<'a> Repeat<'a> {
 /// The line because of which a service that honours keys could not recognise a repeat, or that skipped an operation.
 pub(super) fn of_harness(trace: &Trace, world: &Snapshot<'_>) -> Option<Flaw<harness::Step>> {
     if !world.is_duplicate() && harness::has_skipped_an_operation(trace, world) {
-        return Some(Flaw { step: harness::Step::Cache, words: "skips it" });
+        return Some(Flaw { step: harness::Step::Cache, words: "wrong" });
     }
     let repeat = Repeat::first_in(world)?;
     // The code is that of the first agent.
