@@ -2,6 +2,7 @@
 
 use std::collections::HashSet;
 use std::io::Read;
+use std::mem;
 use std::ops::Range;
 use std::sync::Arc;
 
@@ -9,12 +10,13 @@ use super::analysis::{Analysis, AnalysisBuilder, SourceFile};
 use super::error::ImportError;
 use super::file::{self, FileContents, ReadError};
 use super::format::Format;
+use super::limit::Reached;
 use super::memory::Usage;
 use super::options::Options;
 use super::readers::record;
 use super::spans::{self, span::Span};
 use super::task::Task;
-use super::transcript::{self, Owners};
+use super::transcript::{self, Owners, Transcripts};
 use crate::model::Text;
 use crate::model::number::counted;
 use crate::trace::Trace;
@@ -86,58 +88,110 @@ impl Importer {
     /// Judges every task.
     pub fn finish(self) -> Analysis {
         let Self { options, files, contents, .. } = self;
-        let mut builder = AnalysisBuilder::default();
-        let mut recordings: Vec<Recording> = Vec::new();
-        let mut transcript_tasks = Vec::new();
-        let mut limits = Vec::new();
         // With `--trace`, the conversation that has the original may not be selected.
         let compared = if options.selection.trace.is_some() { &[] } else { contents.as_slice() };
         let owners = Owners::new(compared.iter().map(|contents| &contents.transcripts));
+
+        let mut search = TaskSearch::new(&options, owners, files.len());
         for (index, (source, contents)) in files.iter().zip(contents).enumerate() {
-            let mut warnings = Vec::new();
-            let mut emit = |task| builder.add(Task { file: index, ..task });
-            source.record.iter().flat_map(|trace| record::tasks(trace, &options)).for_each(&mut emit);
-            warnings.extend(contents.events.analyze(&options, &mut emit));
-            let is_transcript = contents.transcripts.is_recognised;
-            let unread_calls = contents.transcripts.unread_calls();
-            builder.summary.rerun_commands += contents.transcripts.rerun_commands(&options);
-            let mut collect = |task| transcript_tasks.push(Task { file: index, ..task });
-            let tool_calls = contents.transcripts.analyze(index, &owners, &options, &mut limits, &mut collect);
-            if is_transcript && tool_calls == 0 && files.len() == 1 && contents.span_count == 0 {
-                warnings.push("The transcript has no tool calls.".to_owned());
-            }
-            if unread_calls > 0 {
-                warnings.push(format!("Skipped {} in a shape that is not read.", counted(unread_calls, "tool call")));
-            }
-            warnings.extend(damage_warning(&contents.damaged_lines));
-            builder.summary.unread_tool_calls += unread_calls;
-            builder.summary.damaged_lines += contents.damaged_lines.iter().map(Range::len).sum::<usize>();
-            builder.summary.transcripts += usize::from(is_transcript);
-            builder.summary.tool_calls += tool_calls;
-            builder.summary.spans += contents.span_count;
-            builder.warnings.extend(warnings.iter().map(|warning| format!("{}: {warning}", source.name)));
-            if contents.span_formats.contains(&Format::Har) {
-                let warnings = spans::analyze(contents.spans, &options, &mut limits, &mut |task| builder.add(task));
-                builder.warnings.extend(warnings);
-            } else {
-                add_to_recording(&mut recordings, contents.spans, files.len());
-            }
+            search.add_file(index, source, contents);
         }
-        for task in transcript::join_retries(transcript_tasks) {
-            builder.add(task);
-        }
-        for recording in recordings {
-            let warnings = spans::analyze(recording.spans, &options, &mut limits, &mut |task| builder.add(task));
-            builder.warnings.extend(warnings);
-        }
-        builder.limits.append(&mut limits);
-        builder.finish(files, &options)
+        search.finish().finish(files, &options)
     }
 
     /// The format of the first file, unless it is a transcript.
     pub(super) fn first_format(&self) -> Option<Format> {
         let contents = self.contents.first()?;
         contents.span_formats.first().copied().or((contents.events.len() > 0).then_some(Format::EventLog))
+    }
+}
+
+/// Finds the tasks file by file. Those that may continue in another file wait until every file has been added.
+struct TaskSearch<'a> {
+    options: &'a Options,
+    owners: Owners,
+    file_count: usize,
+    builder: AnalysisBuilder,
+    limits: Vec<Reached>,
+    /// A retry of one of these may be in another transcript.
+    transcript_tasks: Vec<Task>,
+    recordings: Vec<Recording>,
+}
+
+impl<'a> TaskSearch<'a> {
+    fn new(options: &'a Options, owners: Owners, file_count: usize) -> Self {
+        Self {
+            options,
+            owners,
+            file_count,
+            builder: AnalysisBuilder::default(),
+            limits: Vec::new(),
+            transcript_tasks: Vec::new(),
+            recordings: Vec::new(),
+        }
+    }
+
+    fn add_file(&mut self, index: usize, source: &SourceFile, contents: FileContents) {
+        let FileContents { spans, span_count, span_formats, events, transcripts, damaged_lines } = contents;
+
+        let mut add_task = |task| self.builder.add(Task { file: index, ..task });
+        source.record.iter().flat_map(|trace| record::tasks(trace, self.options)).for_each(&mut add_task);
+        let mut warnings = Vec::from_iter(events.analyze(self.options, &mut add_task));
+
+        let is_only_input = self.file_count == 1 && span_count == 0;
+        warnings.extend(self.add_transcripts(index, transcripts, is_only_input));
+
+        self.builder.summary.damaged_lines += damaged_lines.iter().map(Range::len).sum::<usize>();
+        warnings.extend(damage_warning(&damaged_lines));
+        self.builder.warnings.extend(warnings.iter().map(|warning| format!("{}: {warning}", source.name)));
+
+        self.builder.summary.spans += span_count;
+        if span_formats.contains(&Format::Har) {
+            self.analyze_spans(spans);
+        } else {
+            add_to_recording(&mut self.recordings, spans, self.file_count);
+        }
+    }
+
+    /// Returns the warnings about the file.
+    fn add_transcripts(&mut self, index: usize, transcripts: Transcripts, is_only_input: bool) -> Vec<String> {
+        let is_transcript = transcripts.is_recognised;
+        let unread_calls = transcripts.unread_calls();
+        let rerun_commands = transcripts.rerun_commands(self.options);
+        let mut collect = |task| self.transcript_tasks.push(Task { file: index, ..task });
+        let tool_calls = transcripts.analyze(index, &self.owners, self.options, &mut self.limits, &mut collect);
+
+        let summary = &mut self.builder.summary;
+        summary.transcripts += usize::from(is_transcript);
+        summary.tool_calls += tool_calls;
+        summary.unread_tool_calls += unread_calls;
+        summary.rerun_commands += rerun_commands;
+
+        let mut warnings = Vec::new();
+        if is_transcript && tool_calls == 0 && is_only_input {
+            warnings.push("The transcript has no tool calls.".to_owned());
+        }
+        if unread_calls > 0 {
+            warnings.push(format!("Skipped {} in a shape that is not read.", counted(unread_calls, "tool call")));
+        }
+        warnings
+    }
+
+    fn analyze_spans(&mut self, spans: Vec<Span>) {
+        let warnings = spans::analyze(spans, self.options, &mut self.limits, &mut |task| self.builder.add(task));
+        self.builder.warnings.extend(warnings);
+    }
+
+    /// Adds the tasks that had to wait for the other files.
+    fn finish(mut self) -> AnalysisBuilder {
+        for task in transcript::join_retries(mem::take(&mut self.transcript_tasks)) {
+            self.builder.add(task);
+        }
+        for recording in mem::take(&mut self.recordings) {
+            self.analyze_spans(recording.spans);
+        }
+        self.builder.limits.append(&mut self.limits);
+        self.builder
     }
 }
 

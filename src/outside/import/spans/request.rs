@@ -22,6 +22,8 @@ const TECHNICAL: &str = "http url net network server client user_agent db rpc gr
     sampling deployment tls enduser session w3c zone gen_ai mcp graphql";
 /// Query parameters that only defeat caches.
 const CACHE_BUSTERS: [&str; 4] = ["_", "t", "cb", "rnd"];
+/// The attributes that identify a message in a queue.
+const MESSAGE_IDS: [&str; 3] = ["messaging.message.id", "messaging.message_id", "celery.task_id"];
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Protocol {
@@ -69,32 +71,13 @@ impl Request {
     /// `is_matched` says that `--match` names the span, which overrides the guess that it only reads.
     pub(super) fn new(record: &SpanRecord, is_matched: bool, options: &Options, strings: &mut Interner) -> Self {
         let protocol = protocol(record);
-        let mut operation = record.operation();
-        let mut tool_kind = if protocol == Protocol::Http { ToolKind::Http } else { ToolKind::Other };
-        let mut limits = Vec::new();
-        let mut is_command = false;
-        let (access, payload) = if protocol == Protocol::Tool {
-            let input = record.tool_arguments();
-            let is_key_hidden = input.is_none() && options.selection.key.is_none();
-            let mut all = ToolUse::all(&operation, input.unwrap_or_default(), options);
-            limits.extend(all.limits);
-            limits.extend((all.uses.len() > 1).then_some(Limit::WritesInSpan));
-            let mut tool = all.uses.swap_remove(0);
-            is_command = tool.step.is_some();
-            if is_key_hidden {
-                tool.payload.key = Key::Unknown;
-            }
-            operation = tool.operation.into();
-            tool_kind = if record.attribute(&["mcp.method.name"]).is_some() { ToolKind::Mcp } else { tool.kind };
-            (tool.access, tool.payload)
+        let call = if protocol == Protocol::Tool {
+            CallDetails::of_tool(record, options)
         } else {
-            let input = if protocol == Protocol::Unknown { record.tool_arguments() } else { None };
-            let body = record.body.clone().or(input);
-            (
-                access(record, protocol, &operation, options),
-                body.map(|body| Payload::new(body, options)).unwrap_or_default(),
-            )
+            CallDetails::of_request(record, protocol, options)
         };
+        let CallDetails { operation, tool_kind, access, payload, is_command, mut limits } = call;
+
         let query = Payload::new(query_parameters(record), options);
         let mut key = key_attribute(record, options);
         key.merge(&payload.key);
@@ -104,45 +87,29 @@ impl Request {
             (Some(method), Some(path)) => strings.intern(&format!("{} {path}", method.to_uppercase())),
             _ => strings.intern(operation.trim_start_matches('/')),
         };
-        let query_fingerprint = query.arguments.and_then(|query| query.payload).map(|query| query.essential);
-        let outcome =
-            if record.kind.receives() { record.response_status().map(Outcome::Status) } else { record.outcome() };
-        let succeeded = outcome.is_some_and(Outcome::is_success);
-        let result = record.tool_result();
-        if access >= Access::MayWrite && result.as_ref().is_some_and(|result| result.is_too_deep) {
+
+        let ending = Ending::of(record);
+        if access >= Access::MayWrite && ending.is_too_deep {
             limits.push(Limit::ResultDepth);
         }
-        let result = result.map(|result| result.text);
-        let error = if succeeded { None } else { excerpt(&record.error_message()) };
-        let is_get = record.method().is_some_and(|method| Access::of_method(method) == Access::Read);
+        let arguments = payload.arguments.or_else(|| own_attributes(record, &key, options, &mut limits));
+
         Self {
             protocol,
             tool_kind,
             operation: strings.intern(&operation),
-            route: Fingerprint::of((
-                spelling::unified(&percent_decode_str(&target).decode_utf8().unwrap_or_else(|_| (*target).into())),
-                query_fingerprint,
-            )),
+            route: route(&target, &query),
             target,
             host: record.host().map(Fingerprint::of),
-            access: if is_matched && access == Access::Read && (!is_get || names_method(options)) {
-                Access::MayWrite
-            } else {
-                access
-            },
+            access: if is_matched { matched_access(access, record, options) } else { access },
             is_selected: true,
-            arguments: payload.arguments.or_else(|| own_attributes(record, &key, options, &mut limits)),
+            arguments,
             key,
             task_name: payload.task_name.or(query.task_name),
-            message_id: record
-                .text(&["messaging.message.id", "messaging.message_id", "celery.task_id"])
-                .map(Fingerprint::of),
-            outcome,
-            response: match &result {
-                Some(result) if succeeded => identified_result(result),
-                _ => record.response.map(Box::new),
-            },
-            result: error.or_else(|| excerpt(&result?)),
+            message_id: record.text(&MESSAGE_IDS).map(Fingerprint::of),
+            outcome: ending.outcome,
+            response: ending.response,
+            result: ending.excerpt,
             is_replay: record.is_replay(),
             is_resend: record.is_resend(),
             is_command,
@@ -170,6 +137,99 @@ impl Request {
             _ => self.target == other.target,
         }
     }
+}
+
+/// What a span asks for. A tool says that in its arguments, and any other call in its attributes and body.
+struct CallDetails {
+    operation: String,
+    tool_kind: ToolKind,
+    access: Access,
+    payload: Payload,
+    is_command: bool,
+    limits: Vec<Limit>,
+}
+
+impl CallDetails {
+    fn of_tool(record: &SpanRecord, options: &Options) -> Self {
+        let input = record.tool_arguments();
+        let is_key_hidden = input.is_none() && options.selection.key.is_none();
+        let mut all = ToolUse::all(&record.operation(), input.unwrap_or_default(), options);
+
+        // A span is one call, so only the first write of a command is judged.
+        let mut limits = Vec::from_iter(all.limits);
+        limits.extend((all.uses.len() > 1).then_some(Limit::WritesInSpan));
+        let mut tool = all.uses.swap_remove(0);
+        if is_key_hidden {
+            tool.payload.key = Key::Unknown;
+        }
+
+        Self {
+            operation: tool.operation,
+            tool_kind: if record.attribute(&["mcp.method.name"]).is_some() { ToolKind::Mcp } else { tool.kind },
+            access: tool.access,
+            payload: tool.payload,
+            is_command: tool.step.is_some(),
+            limits,
+        }
+    }
+
+    fn of_request(record: &SpanRecord, protocol: Protocol, options: &Options) -> Self {
+        let operation = record.operation();
+        let input = if protocol == Protocol::Unknown { record.tool_arguments() } else { None };
+        let body = record.body.clone().or(input);
+        Self {
+            tool_kind: if protocol == Protocol::Http { ToolKind::Http } else { ToolKind::Other },
+            access: access(record, protocol, &operation, options),
+            operation: operation.into(),
+            payload: body.map(|body| Payload::new(body, options)).unwrap_or_default(),
+            is_command: false,
+            limits: Vec::new(),
+        }
+    }
+}
+
+/// How a call ended.
+struct Ending {
+    outcome: Option<Outcome>,
+    response: Option<Box<evidence::Response>>,
+    /// The start of the error, or else of the tool's result.
+    excerpt: Option<Box<str>>,
+    /// Whether the tool's result was nested too deeply to be read.
+    is_too_deep: bool,
+}
+
+impl Ending {
+    fn of(record: &SpanRecord) -> Self {
+        let outcome =
+            if record.kind.receives() { record.response_status().map(Outcome::Status) } else { record.outcome() };
+        let has_succeeded = outcome.is_some_and(Outcome::is_success);
+        let result = record.tool_result();
+
+        let response = match &result {
+            Some(result) if has_succeeded => identified_result(&result.text),
+            _ => record.response.map(Box::new),
+        };
+        let error = if has_succeeded { None } else { excerpt(&record.error_message()) };
+        Self {
+            outcome,
+            response,
+            is_too_deep: result.as_ref().is_some_and(|result| result.is_too_deep),
+            excerpt: error.or_else(|| excerpt(&result?.text)),
+        }
+    }
+}
+
+/// The target in one spelling, with the essential parameters of the query.
+fn route(target: &str, query: &Payload) -> Fingerprint {
+    let decoded = percent_decode_str(target).decode_utf8().unwrap_or_else(|_| target.into());
+    let parameters = query.arguments.as_ref().and_then(|query| query.payload).map(|query| query.essential);
+    Fingerprint::of((spelling::unified(&decoded), parameters))
+}
+
+/// The access of a span that `--match` names. It may write, unless it is a `GET` that the pattern does not ask for.
+fn matched_access(guess: Access, record: &SpanRecord, options: &Options) -> Access {
+    let is_get = record.method().is_some_and(|method| Access::of_method(method) == Access::Read);
+    if guess == Access::Read && (!is_get || names_method(options)) { Access::MayWrite } else { guess }
 }
 
 /// Whether `--match` asks for `GET` requests explicitly. Otherwise they stay lookups.
