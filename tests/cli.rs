@@ -526,6 +526,14 @@ fn help_has_examples_and_goes_to_standard_output() {
 }
 
 #[test]
+fn help_has_no_single_quotes_because_cmd_cannot_read_them() {
+    for command in ["guard", "import", "lab", "probe"] {
+        let help = stdout_of([command, "--help"]).replace("'-h'", "");
+        assert!(!help.contains(" '"), "{help}");
+    }
+}
+
+#[test]
 fn the_expect_examples_in_help_pass() {
     let help = capture(program().args(["check", "--help"]).env("COLUMNS", "110")).1;
     let examples: Vec<&str> = help.lines().filter(|line| line.trim_start().starts_with("\"expect\"")).collect();

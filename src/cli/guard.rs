@@ -38,7 +38,7 @@ pub(super) struct GuardArgs {
     ///
     /// The default is retryscope/guard.db below `$XDG_STATE_HOME`, or else below ~/.local/state (%LOCALAPPDATA% on
     /// Windows).
-    #[arg(long, value_name = "FILE", global = true)]
+    #[arg(long, value_name = "FILE", global = true, display_order = 100)]
     journal: Option<PathBuf>,
     #[command(flatten)]
     options: Options,

@@ -63,8 +63,6 @@ pub struct SetOptions {
 #[derive(Clone, Debug, Args)]
 pub struct Which {
     /// Scenario or recorded run
-    ///
-    /// Without a subcommand, this can also be a log, a lesson or a challenge.
     #[arg(value_name = "FILE", conflicts_with_all = ["strategy", "fault", "contract", "scenario", "open"])]
     pub file: Option<PathBuf>,
     /// Retry strategy [default: verify-then-retry]

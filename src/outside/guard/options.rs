@@ -41,7 +41,7 @@ pub struct Options {
     /// other values are always forwarded. May be repeated for other tools.
     #[arg(long = "identity", value_name = "TOOL=ARG,...", value_parser = identity)]
     identities: Vec<Identity>,
-    /// Do not guard tools that match, such as 'get_*'
+    /// Do not guard tools that match, such as "get_*"
     ///
     /// For read tools without `readOnlyHint`. May be repeated.
     #[arg(long = "read-tool", value_name = "PATTERN", value_parser = NonEmptyStringValueParser::new())]

@@ -9,13 +9,13 @@ use crate::model::text::fits;
 #[derive(Args, Clone, Debug, Default)]
 #[command(next_help_heading = "Selection")]
 pub struct Selection {
-    /// Only these calls: 'POST /orders*', a name, or attribute=value
+    /// Only these calls: "POST /orders*", a name, or attribute=value
     #[arg(long = "match", value_name = "PATTERN")]
     pub calls: Vec<Pattern>,
-    /// The spans that count as effects, such as 'INSERT orders'
+    /// The spans that count as effects, such as "INSERT orders"
     #[arg(long = "effect", value_name = "PATTERN")]
     pub effects: Vec<Pattern>,
-    /// The field that holds the idempotency key, or 'none'
+    /// The field that holds the idempotency key, or "none"
     #[arg(long = "key-attribute", value_name = "NAME")]
     pub key: Option<String>,
     /// Only this trace, conversation, task or agent number
