@@ -20,11 +20,11 @@ use super::*;
 
 const DEFAULT_CASES: u64 = 800;
 /// Rare combinations beyond the quick sample, for which a simpler rule gives a wrong verdict.
-const HARD_SEEDS: [u64; 44] = [
+const HARD_SEEDS: [u64; 43] = [
     3_547, 3_792, 5_368, 5_694, 6_061, 6_081, 6_642, 6_974, 7_541, 7_569, 13_708, 13_733, 16_192, 16_459, 16_491,
     18_284, 20_805, 101_046, 104_733, 108_632, 109_079, 112_632, 114_838, 114_861, 115_385, 116_790, 116_793, 210_648,
     219_101, 220_309, 300_397, 306_164, 306_829, 311_733, 314_020, 319_122, 323_575, 336_194, 343_454, 366_149,
-    368_345, 385_804, 594_858, 810_389,
+    368_345, 385_804, 594_858,
 ];
 const THREADS: usize = 4;
 
@@ -222,5 +222,21 @@ fn rare_combinations_agree_too() {
     for seed in HARD_SEEDS {
         let comparison = Comparison::run(seed);
         assert_eq!(comparison.violation(), None, "{:?}\n{}", comparison.case, comparison.summary.result.line());
+    }
+}
+
+/// Concurrent tasks share a key, and one fails after its write. The order of their requests varies from run to run.
+#[test]
+fn a_rejected_retry_of_a_concurrent_task_is_right_or_names_the_option_that_settles_it() {
+    let case = Case::generate(810_389);
+    for _ in 0..crate::effort::count(100) {
+        let plain = Comparison::of(case, None);
+        let names_key = plain.summary.doubts.iter().any(|doubt| doubt.to_string().contains("Pass --key"));
+        assert_eq!(plain.violation(), None, "{}", plain.summary.text(None));
+        assert!(plain.summary.result.verdict.is_some() || names_key, "{}", plain.summary.text(None));
+
+        let named = Comparison::of(Case { key_option: Some("order"), ..case }, None);
+        assert_eq!(named.violation(), None, "{}", named.summary.text(None));
+        assert!(named.summary.result.verdict.is_some(), "{:?}\n{}", named.effects, named.summary.text(None));
     }
 }

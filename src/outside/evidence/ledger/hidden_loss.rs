@@ -61,7 +61,8 @@ mod tests {
     use serde_json::json;
 
     use super::*;
-    use crate::evidence::{Counting, Expectation, Identity, Response};
+    use crate::evidence::{Assessment, Counting, Expectation, Identity, Response};
+    use crate::trace::Verdict;
 
     /// Two orders share a key. Two copies of the first take effect, and its reworded retry gets an unmarked replay. The
     /// second is rejected. All of this overlaps, so the ledger credits one of the effects to the retry.
@@ -92,22 +93,30 @@ mod tests {
     /// succeeds. The first one's reworded retry is rejected, which looks like a lost task of its own.
     #[test]
     fn the_retry_of_a_concurrent_task_is_not_taken_for_a_lost_task() {
+        let assessment = assess_rejected_retry([None, None]);
+        assert_eq!((assessment.verdict, assessment.doubts), (None, [Doubt::IdenticalTasks].into()));
+
+        // The doubt asks for `--key`.
+        assert_eq!(assess_rejected_retry([Some("1"), Some("2")]).verdict, Some(Verdict::ExactlyOnce));
+    }
+
+    fn assess_rejected_retry([first_name, second_name]: [Option<&str>; 2]) -> Assessment {
         let mut ledger = Ledger::new(Counting::Total);
         ledger.expect(Some(Expectation::Stated(2)));
         ledger.record_count(0);
-        let order = |item| Identity::new("POST /orders", &json!({ "item": item })).with_key(Some("k"));
-        ledger.add_call(&order("book"));
-        ledger.add_call(&order("lamp"));
+        let order =
+            |item, name| Identity::new("POST /orders", &json!({ "item": item })).with_key(Some("k")).with_name(name);
+        ledger.add_call(&order("book", first_name));
+        ledger.add_call(&order("lamp", second_name));
         let [first, second] = [0, 1].map(|call| ledger.start_delivery(call));
         ledger.finish_delivery(first, Response::new(Outcome::Ambiguous), Some(2));
         ledger.end_call(0, false);
         ledger.finish_delivery(second, Response::new(Outcome::Success), Some(2));
         ledger.end_call(1, true);
-        ledger.add_call(&order("one book"));
+        ledger.add_call(&order("one book", first_name));
         let retry = ledger.start_delivery(2);
         ledger.finish_delivery(retry, Response::new(Outcome::Rejected), Some(2));
         ledger.reject_call(2);
-        let assessment = ledger.assess();
-        assert_eq!((assessment.verdict, assessment.doubts), (None, [Doubt::IdenticalTasks].into()));
+        ledger.assess()
     }
 }
