@@ -53,6 +53,7 @@ fn an_empty_or_partial_retry_fails_with_both_sizes() {
     let cut = (multipart("two", None).0, multipart("two", Some(FILE)).1[..40].to_owned());
     for (first, second, sizes) in [
         (plain(FILE), plain(""), "0 bytes instead of 20"),
+        (plain(&"a".repeat(2_000)), plain(&"a".repeat(1_000)), "1,000 bytes instead of 2,000"),
         (plain(FILE), plain("contents"), "8 bytes instead of 20"),
         (plain(FILE), plain("the file"), "8 bytes instead of 20"),
         (plain(r#"{"a":1}"#), plain("{}"), "2 bytes instead of 7"),

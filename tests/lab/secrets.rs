@@ -27,6 +27,8 @@ fn no_output_has_a_secret_from_a_request() {
         ("/login", "", r#"{"id":1735126000123456789,"login":{"password":"made-up-value"}}"#),
         ("/token", "", "grant_type=client_credentials&client_secret=made-up-value"),
         ("/signup", "", "password1=made-up-value&secretkey=x"),
+        ("/tokens", "", "card[number]=made-up-value&card[exp_year]=2030"),
+        ("/tokens", "", r#"{"creditCard":{"number":"made-up-value"}}"#),
         ("/token?client_secret=made-up-value", "", ""),
         ("/login", "content-type: multipart/form-data; boundary=b\r\n", part),
     ] {

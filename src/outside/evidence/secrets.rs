@@ -1,19 +1,25 @@
-//! Masks the credentials in what the lab and an import show and save.
+//! Masks the credentials in what the lab, the probe and an import show and save.
 //!
 //! This is best effort: a secret is recognised by the name before it, by its place in a URL or a command, or by its prefix.
+//! The probe writes its own requests, so it also declares the credentials in them: see [`Masker::strict`].
 
+mod declared;
 mod names;
 mod scan;
 
+use std::borrow::Cow;
 use std::collections::HashMap;
 
 use serde_json::Value;
 
+pub(crate) use self::declared::Declared;
 pub(crate) use self::names::is_secret;
 use super::Fingerprint;
 use crate::model::json::plain;
 
 const MASK_START: &str = "[secret-";
+/// The mask of a strict masker.
+const PLAIN_MASK: &str = "[redacted]";
 /// How many of the secrets are also masked where nothing marks them. This keeps the time linear.
 const ECHOED_MAX: usize = 64;
 /// A shorter secret is masked only in its place, because the same letters may be in any text.
@@ -21,11 +27,13 @@ const ECHO_BYTES_MIN: usize = 6;
 const CUT_ECHO_BYTES_MIN: usize = 3;
 
 /// Gives each secret a number of its own, so that two masked values are equal only if the originals are.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct Masker {
     numbers: HashMap<Fingerprint, usize>,
     /// The secrets that are also masked where nothing marks them, with their masks.
     echoed: Vec<(String, String)>,
+    /// Only a strict masker has them.
+    declared: Option<Declared>,
 }
 
 pub(crate) fn mask_text(text: &str) -> String {
@@ -41,6 +49,19 @@ pub(crate) fn is_redacted(text: &str) -> bool {
 }
 
 impl Masker {
+    /// A masker for a short excerpt, in which masking too much costs little.
+    ///
+    /// It also masks the declared secrets wherever they are, every field with a word such as `auth` anywhere in its
+    /// name, and values that look like placeholders. Each excerpt is masked by itself, so the masks have no numbers.
+    pub(crate) fn strict(declared: Declared) -> Self {
+        Self { declared: Some(declared), ..Self::default() }
+    }
+
+    /// Whether a field with this name holds a secret.
+    fn is_secret_field(&self, name: &str) -> bool {
+        if self.declared.is_some() { declared::may_be_secret(name) } else { names::is_secret(name) }
+    }
+
     /// Keeps the numbers, but no longer looks for quotations of the secrets so far.
     pub(crate) fn forget_echoes(&mut self) {
         self.echoed.clear();
@@ -49,6 +70,7 @@ impl Masker {
     /// `is_secret` says that a name marks the whole value as a secret.
     pub(crate) fn value(&mut self, value: &mut Value, is_secret: bool) {
         match value {
+            Value::String(text) if is_secret && self.declared.is_some() => *text = self.mask(text),
             Value::String(text) if is_secret => *text = self.replace(text, scan::credential(text)),
             Value::String(text) => *text = self.text(text),
             Value::Number(_) if is_secret => *value = self.mask(&plain(value)).into(),
@@ -60,7 +82,11 @@ impl Masker {
                 let labels_secret = labels.any(names::is_secret);
                 for (name, mut member) in std::mem::take(members) {
                     let is_labelled = labels_secret && name.eq_ignore_ascii_case("value");
-                    self.value(&mut member, is_secret || is_labelled || names::is_secret(&name));
+                    // The other details of a card, such as its expiry date, are no secret.
+                    if let Some(number) = member.get_mut("number").filter(|_| names::is_card(&name)) {
+                        self.value(number, true);
+                    }
+                    self.value(&mut member, is_secret || is_labelled || self.is_secret_field(&name));
                     members.insert(self.text(&name), member);
                 }
             }
@@ -87,7 +113,19 @@ impl Masker {
         }
     }
 
+    /// Masks a text that may be a form, in which a value ends only at the next `&`.
+    pub(crate) fn form(&mut self, form: &str) -> String {
+        let mask_pair = |pair: &str| match pair.split_once('=') {
+            Some((name, value)) if self.is_secret_field(name) => format!("{name}={}", self.mask(value)),
+            _ => pair.to_owned(),
+        };
+        let pairs: Vec<String> = form.split('&').map(mask_pair).collect();
+        self.text(&pairs.join("&"))
+    }
+
     pub(crate) fn text(&mut self, text: &str) -> String {
+        // Declared secrets come first, because the scanner might mask only a part of one.
+        let text = &self.mask_declared(text);
         let mut masked = self.replace(text, scan::secrets(text));
         let mut echoed: Vec<_> = self.echoed.iter().collect();
         // Masking a part first would leave the rest of a longer secret.
@@ -98,6 +136,11 @@ impl Masker {
             }
         }
         masked
+    }
+
+    /// Masks only the declared secrets.
+    pub(crate) fn mask_declared<'a>(&self, text: &'a str) -> Cow<'a, str> {
+        self.declared.as_ref().map_or(Cow::Borrowed(text), |declared| declared.replace(text, PLAIN_MASK).into())
     }
 
     /// `secrets` are slices of `text`, in order.
@@ -115,8 +158,9 @@ impl Masker {
     /// The mask for a text that is a secret as a whole.
     pub(crate) fn mask(&mut self, secret: &str) -> String {
         let next = self.numbers.len() + 1;
-        let mask = format!("{MASK_START}{}]", self.numbers.entry(Fingerprint::of(secret)).or_insert(next));
-        if self.echoed.len() < ECHOED_MAX && !self.echoed.iter().any(|(_, known)| *known == mask) {
+        let number = *self.numbers.entry(Fingerprint::of(secret)).or_insert(next);
+        let mask = if self.declared.is_some() { PLAIN_MASK.to_owned() } else { format!("{MASK_START}{number}]") };
+        if self.echoed.len() < ECHOED_MAX && !self.echoed.iter().any(|(known, _)| known == secret) {
             self.echoed.push((secret.to_owned(), mask.clone()));
         }
         mask

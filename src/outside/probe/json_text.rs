@@ -2,6 +2,7 @@
 //!
 //! Parsing a body and writing it again would turn `49.50` into `49.5`, round long integers and sort the members.
 
+use std::collections::BTreeMap;
 use std::fmt;
 use std::ops::Range;
 
@@ -37,6 +38,43 @@ pub(super) fn members(json: &str) -> Option<Vec<Member<'_>>> {
 /// The items of an array. `None` if the text is not a JSON array.
 pub(super) fn items(json: &str) -> Option<Vec<&str>> {
     Some(serde_json::from_str::<Vec<&RawValue>>(json).ok()?.into_iter().map(RawValue::get).collect())
+}
+
+/// Reads any valid JSON. Levels below `depth` become `"..."`, and a number that is out of range becomes a string.
+pub(super) fn read(json: &str, depth: usize) -> Value {
+    let Some(depth) = depth.checked_sub(1) else { return "...".into() };
+    if json.starts_with('{') {
+        members(json).iter().flatten().map(|member| (member.name(), read(member.value, depth))).collect()
+    } else if json.starts_with('[') {
+        items(json).iter().flatten().map(|item| read(item, depth)).collect()
+    } else {
+        serde_json::from_str(json).unwrap_or_else(|_| json.into())
+    }
+}
+
+/// Writes a value that was [`read`] from `original`, compactly and with its members sorted. A number that has not been
+/// replaced since keeps its spelling.
+pub(super) fn write_like(value: &Value, original: &str) -> String {
+    let is_number = original.starts_with(|first: char| first == '-' || first.is_ascii_digit());
+    match value {
+        Value::Object(fields) => {
+            let originals: BTreeMap<String, &str> =
+                members(original).iter().flatten().map(|member| (member.name(), member.value)).collect();
+            let write_field = |(name, field): (&String, &Value)| {
+                let field = write_like(field, originals.get(name).copied().unwrap_or_default());
+                format!("{}:{field}", Value::from(name.as_str()))
+            };
+            let sorted: BTreeMap<&String, &Value> = fields.iter().collect();
+            format!("{{{}}}", sorted.into_iter().map(write_field).collect::<Vec<_>>().join(","))
+        }
+        Value::Array(values) => {
+            let originals = items(original).into_iter().flatten().chain(std::iter::repeat(""));
+            let values: Vec<String> = values.iter().zip(originals).map(|(item, text)| write_like(item, text)).collect();
+            format!("[{}]", values.join(","))
+        }
+        _ if is_number && *value == read(original, 1) => original.to_owned(),
+        _ => value.to_string(),
+    }
 }
 
 /// The text of the value at a path of member names. As in most parsers, the last of several equal names counts.

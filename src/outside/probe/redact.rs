@@ -1,128 +1,95 @@
-//! Keeps credentials out of reports and records.
+//! Shortens texts and bodies for reports and records, and passes them through the shared masker.
 //!
 //! Request headers, queries and commands are never shown. Bodies are, and a service may echo a credential in one.
 
-use std::cmp::Reverse;
-
-use base64::prelude::{BASE64_STANDARD, Engine as _};
 use serde::de::IgnoredAny;
 use serde_json::Value;
 
-use super::Options;
-use super::json_text::{self, DEPTH_MAX, Member};
-use crate::evidence::fields;
+use super::{Options, json_text};
+use crate::evidence::secrets::{Declared, Masker};
 use crate::model::Text;
 
-const MASK: &str = "[redacted]";
 const EXCERPT_CHARS: usize = 400;
-/// Masking shorter values would garble ordinary text.
-const SECRET_BYTES_MIN: usize = 4;
-/// Any other header may be a credential under a name that we do not know.
-const PUBLIC_HEADERS: [&str; 5] = ["accept", "accept-encoding", "content-type", "host", "user-agent"];
+/// A part of a path such as `v2` or `2010` is too short to be a token.
+const VERSION_BYTES_MAX: usize = 4;
 
-#[derive(Default)]
 pub(super) struct Redactor {
-    /// Longest first, so that masking a part cannot leave the rest of a longer secret.
-    secrets: Vec<String>,
+    /// Each text gets a copy, so that its masks do not depend on earlier texts.
+    masker: Masker,
 }
 
 impl Redactor {
     pub(super) fn new(options: &Options) -> Self {
-        let mut redactor = Self::default();
+        let mut declared = Declared::default();
         let headers = options.headers.iter().chain(&options.other_user).chain(&options.count_headers);
         for (name, value) in headers.filter_map(|header| header.split_once(':')) {
-            if !PUBLIC_HEADERS.contains(&name.to_ascii_lowercase().as_str()) {
-                redactor.add_header(value.trim());
-            }
+            declared.add_header(name, value.trim());
         }
         for url in options.other_url.iter().chain(&options.second_url).chain(&options.count).chain([&options.url]) {
-            let query = url.split_once('?').unwrap_or_default().1;
-            form_fields(query).for_each(|(_, value)| redactor.add(value));
+            declared.add_query(url);
         }
         for body in options.data.iter().chain(&options.other_data).chain(&options.failing_data) {
-            mask_fields(&body.replace("{{unique}}", "1"), &mut |secret| redactor.add(secret));
+            let body = body.replace("{{unique}}", "1");
+            match read_json(&body) {
+                Some(json) => declared.add_json(&json, false),
+                None => declared.add_form(&body),
+            }
         }
-        options.count_command.iter().for_each(|command| redactor.add(command));
-        redactor.secrets.sort_by_key(|secret| Reverse(secret.len()));
-        redactor
+        options.count_command.iter().for_each(|command| declared.add(command));
+        Self { masker: Masker::strict(declared) }
     }
 
-    fn add_header(&mut self, value: &str) {
-        self.add(value);
-        value.split([' ', ';', ',', '=', '"']).for_each(|part| self.add(part));
-        if let Some(login) = value.strip_prefix("Basic ").and_then(|encoded| BASE64_STANDARD.decode(encoded).ok()) {
-            String::from_utf8_lossy(&login).splitn(2, ':').for_each(|part| self.add(part));
-        }
-    }
-
-    fn add(&mut self, secret: &str) {
-        if secret.len() >= SECRET_BYTES_MIN && !["true", "false"].contains(&secret) {
-            let json_escaped = secret.replace('\\', "\\\\").replace('"', "\\\"");
-            let url_encoded = secret.replace('+', "%2B").replace('/', "%2F").replace('=', "%3D");
-            let url_decoded = secret.replace("%2B", "+").replace("%2F", "/").replace("%3D", "=");
-            self.secrets.extend([secret.to_owned(), json_escaped, url_encoded, url_decoded]);
-            self.secrets.dedup();
-        }
-    }
-
-    /// A short, printable line without the known secrets.
+    /// A short, printable line without secrets.
     pub(super) fn text(&self, text: &str) -> String {
-        let masked = self.secrets.iter().fold(text.to_owned(), |text, secret| text.replace(secret, MASK));
-        let mut line = masked.split_whitespace().collect::<Vec<_>>().join(" ");
-        if let Some((end, _)) = line.char_indices().nth(EXCERPT_CHARS) {
-            line.replace_range(end.., "...");
-        }
-        Text::new(&line).to_string()
+        excerpt(&self.masker.clone().text(text))
     }
 
-    /// Like [`text`](Self::text), and also masks fields such as `client_secret`.
+    /// Like [`text`](Self::text), for the user's own endpoint. A path of plain words, such as
+    /// `/webhooks/payment-succeeded`, is its name and no token.
+    pub(super) fn route(&self, route: &str) -> String {
+        let path = route.find('/').map_or(route, |start| &route[start..]);
+        let is_word =
+            |word: &str| word.len() <= VERSION_BYTES_MAX || word.bytes().all(|byte| byte.is_ascii_lowercase());
+        if path.split(['/', '-', '_']).all(is_word) {
+            excerpt(&self.masker.mask_declared(route))
+        } else {
+            self.text(route)
+        }
+    }
+
+    /// Like [`text`](Self::text), for JSON or a form.
     pub(super) fn body(&self, body: &str) -> String {
-        self.text(&mask_fields(body, &mut |_| {}))
+        let mut masker = self.masker.clone();
+        let Some(json) = read_json(body) else { return excerpt(&masker.form(body)) };
+
+        // A secret may be quoted before the place that shows it to be one.
+        masker.value(&mut json.clone(), false);
+        let mut masked = json;
+        masker.value(&mut masked, false);
+        // A declared secret may be echoed as a number.
+        excerpt(&masker.mask_declared(&json_text::write_like(&masked, body.trim())))
     }
 }
 
-fn form_fields(form: &str) -> impl Iterator<Item = (&str, &str)> {
-    form.split('&').filter_map(|pair| pair.split_once('='))
+/// The excerpt of a body with its secrets. It is for comparisons, and must not be shown.
+pub(super) fn unmasked_excerpt(body: &str) -> String {
+    match read_json(body) {
+        Some(json) => excerpt(&json_text::write_like(&json, body.trim())),
+        None => excerpt(body),
+    }
 }
 
-/// Masks the credential fields of a JSON or form body, and passes their values to `found`.
-fn mask_fields(body: &str, found: &mut dyn FnMut(&str)) -> String {
-    if serde_json::from_str::<IgnoredAny>(body).is_ok() {
-        return mask_json(body.trim(), false, DEPTH_MAX, found);
-    }
-    let mask_pair = |pair: &str| match pair.split_once('=') {
-        Some((name, value)) if fields::is_credential(name) => {
-            found(value);
-            format!("{name}={MASK}")
-        }
-        _ => pair.to_owned(),
-    };
-    body.split('&').map(mask_pair).collect::<Vec<_>>().join("&")
+fn read_json(body: &str) -> Option<Value> {
+    serde_json::from_str::<IgnoredAny>(body).ok()?;
+    Some(json_text::read(body.trim(), json_text::DEPTH_MAX))
 }
 
-/// Writes JSON compactly, with its members sorted. Numbers keep their spelling, and deeper levels are left out.
-fn mask_json(json: &str, is_secret: bool, depth: usize, found: &mut dyn FnMut(&str)) -> String {
-    let Some(depth) = depth.checked_sub(1) else { return "...".to_owned() };
-    if let Some(mut members) = json_text::members(json) {
-        members.sort_by_cached_key(Member::name);
-        let text = |member: &Member<'_>| {
-            let name = member.name();
-            let value = mask_json(member.value, is_secret || fields::is_credential(&name), depth, found);
-            format!("{}:{value}", Value::from(name))
-        };
-        return format!("{{{}}}", members.iter().map(text).collect::<Vec<_>>().join(","));
+fn excerpt(text: &str) -> String {
+    let mut line = text.split_whitespace().collect::<Vec<_>>().join(" ");
+    if let Some((end, _)) = line.char_indices().nth(EXCERPT_CHARS) {
+        line.replace_range(end.., "...");
     }
-    if let Some(items) = json_text::items(json) {
-        let items: Vec<String> = items.iter().map(|item| mask_json(item, is_secret, depth, found)).collect();
-        return format!("[{}]", items.join(","));
-    }
-    // A string loses its escapes, which could hide a known secret.
-    let string = serde_json::from_str::<String>(json).ok();
-    if is_secret && !["true", "false", "null"].contains(&json) {
-        found(string.as_deref().unwrap_or(json));
-        return Value::from(MASK).to_string();
-    }
-    string.map_or_else(|| json.to_owned(), |string| Value::from(string).to_string())
+    Text::new(&line).to_string()
 }
 
 #[cfg(test)]
@@ -146,5 +113,29 @@ mod tests {
         assert!(!redactor.body(&format!("{}hunter2", "x".repeat(EXCERPT_CHARS - 4))).contains("hunt"));
         assert_eq!(redactor.body(r#"{"price": 49.50, "a": [1e3]}"#), r#"{"a":[1e3],"price":49.50}"#);
         assert!(!redactor.body("\x1b[2J").contains('\x1b'));
+    }
+
+    #[test]
+    fn a_route_keeps_its_name_and_loses_its_token() {
+        let redactor = Redactor::new(&Options::default());
+        assert_eq!(redactor.route("POST /v2/webhooks/payment-succeeded"), "POST /v2/webhooks/payment-succeeded");
+        assert_eq!(redactor.route("POST /webhooks/Made0up0value0abcdef"), "POST /webhooks/[redacted]");
+    }
+
+    #[test]
+    fn issued_credentials_are_masked_by_the_shared_and_the_strict_rules() {
+        let redactor = Redactor::new(&Options { headers: vec!["X-Pin: 918273".to_owned()], ..Options::default() });
+        for (body, shown) in [
+            (r#"{"oauth":{"a":["x",7]},"n":1e999}"#, r#"{"n":1e999,"oauth":{"a":["[redacted]","[redacted]"]}}"#),
+            (r#"{"session_name":"a","token":"$ABC"}"#, r#"{"session_name":"[redacted]","token":"[redacted]"}"#),
+            (r#"{"password":"a","password":"b***"}"#, r#"{"password":"[redacted]"}"#),
+            (r#"{"echo":918273}"#, r#"{"echo":[redacted]}"#),
+            (r#"{"private_key":"a","cvc":123}"#, r#"{"cvc":"[redacted]","private_key":"[redacted]"}"#),
+            (r#"{"db":"postgres://ann:pw@db/shop"}"#, r#"{"db":"postgres://[redacted]@db/shop"}"#),
+            ("mytokens=a b;c&n=1", "mytokens=[redacted]&n=1"),
+            (r#"data: {"secret":"issued"}"#, r#"data: {"secret":"[redacted]"}"#),
+        ] {
+            assert_eq!(redactor.body(body), shown);
+        }
     }
 }

@@ -8,10 +8,10 @@ use hyper::header::{DATE, HeaderMap, LOCATION, RETRY_AFTER};
 use serde_json::Value;
 
 use super::comparison::Fields;
-use super::redact::Redactor;
+use super::redact::{Redactor, unmasked_excerpt};
 use super::template::{Endpoint, Framing, Request};
 use crate::evidence::reader::{self, Call, Input, Kind, Rule};
-use crate::evidence::{self, Outcome, fields, payload};
+use crate::evidence::{self, Fingerprint, Outcome, fields, payload};
 use crate::http::{client, encoding};
 use crate::mcp::http::find_response;
 use crate::mcp::message::Message;
@@ -36,8 +36,12 @@ pub(super) struct Reply {
     /// meaning for 409 is "still in progress".
     pub(super) may_be_lock: bool,
     pub(super) retry_after: Option<Duration>,
+    /// The `Location` header without its query, and the start of the body. Both are masked, and only for display.
     pub(super) location: Option<String>,
     pub(super) excerpt: String,
+    /// The same two before masking, which must not make different responses look equal.
+    pub(super) location_id: Option<Fingerprint>,
+    unmasked_excerpt: String,
 }
 
 impl Reply {
@@ -73,6 +77,8 @@ impl Reply {
             reading if reading.kind == Kind::Success => Some(Rule::OtherError),
             reading => Some(reading.rule),
         };
+        let bare_location = location.and_then(|location| location.split('?').next());
+        let shown_body = body.as_deref().unwrap_or("(undecodable body)");
         Self {
             status: matches!(request.endpoint, Endpoint::Http(_)).then_some(status),
             evidence,
@@ -84,8 +90,10 @@ impl Reply {
             mentions_progress: reader::mentions_progress(content),
             may_be_lock: (status == 409 || is_tool_result) && !reader::reports_completion(content),
             retry_after: retry_after(response.headers()),
-            location: location.and_then(|location| location.split('?').next()).map(|location| redactor.text(location)),
-            excerpt: redactor.body(body.as_deref().unwrap_or("(undecodable body)")),
+            location: bare_location.map(|location| redactor.text(location)),
+            excerpt: redactor.body(shown_body),
+            location_id: bare_location.map(Fingerprint::of),
+            unmasked_excerpt: unmasked_excerpt(shown_body),
         }
     }
 
@@ -124,6 +132,11 @@ impl Reply {
     /// Whether id and body are equal, apart from fields with volatile names. The status may differ.
     pub(super) fn has_same_content(&self, other: &Self) -> bool {
         self.evidence.same_body(&other.evidence) && !self.names_other_object(other)
+    }
+
+    /// Whether the body contains the other's body, as an envelope around a stored response does.
+    pub(super) fn quotes(&self, other: &Self) -> bool {
+        !other.unmasked_excerpt.is_empty() && self.unmasked_excerpt.contains(&other.unmasked_excerpt)
     }
 
     pub(super) fn names_other_object(&self, other: &Self) -> bool {

@@ -51,7 +51,7 @@ fn a_count_that_stays_at_a_page_size_is_pointed_to_pagination() {
         lab.engine.report(retryscope::trace::Report::Completed);
 
         let advice = json!(finish_expecting(&lab))["advice"].to_string();
-        assert_eq!(advice.contains(&format!("stayed at {rows}, which looks like one full page")), is_page, "{advice}");
+        assert_eq!(advice.contains(&format!("stayed at {rows}, which may be one full page")), is_page, "{advice}");
         assert!(advice.contains("every row"), "{advice}");
     }
 }

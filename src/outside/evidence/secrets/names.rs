@@ -58,6 +58,11 @@ pub(crate) fn is_secret(name: &str) -> bool {
     is_setting || words.iter().any(is_listed) || words.windows(2).any(is_key)
 }
 
+/// Whether an object with this name describes a payment card, as `card` and `creditCard` do.
+pub(super) fn is_card(name: &str) -> bool {
+    words::split(name).last().is_some_and(|last| last == "card")
+}
+
 /// Whether an option of curl or `HTTPie` takes `user:password`. For other programs, it takes a value without a colon.
 pub(super) fn takes_login(option: &str) -> bool {
     let is_cluster = option.len() <= 6 && option.starts_with('-') && !option.starts_with("--") && option.ends_with('u');

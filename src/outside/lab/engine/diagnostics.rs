@@ -120,7 +120,7 @@ impl Engine {
     /// Lists a write that exceeds one of the lab's limits.
     pub(crate) fn drop_write(&self, why: &str) {
         let mut state = self.lock();
-        state.current.diagnostics.invalid.add(1, why);
+        state.current.diagnostics.invalid.add(1, &mask_text(why));
         state.ledger().map(Ledger::record_dropped_write);
     }
 

@@ -15,7 +15,7 @@ use super::call::{Call, decoded, header_action, read_payload};
 use crate::evidence::{Fingerprint, Identity, fields, secrets};
 use crate::http::multipart::{Multipart, Part};
 use crate::model::Text;
-use crate::model::number::counted;
+use crate::model::number::{counted, thousands};
 use crate::model::text::shown;
 
 /// A request with another value in one of these resumes an upload, or asks how much of it has arrived.
@@ -52,7 +52,8 @@ struct Sizes {
 impl Loss {
     /// A clause with both sizes.
     pub(crate) fn reason(&self) -> String {
-        let sizes = |Sizes { first, retry }| format!("{} instead of {first}", counted(retry, "byte"));
+        let sizes =
+            |Sizes { first, retry }| format!("{} instead of {}", counted(retry, "byte"), thousands(first as u64));
         let file = self.file.map(|file| format!(", and its file had {}", sizes(file))).unwrap_or_default();
         format!("a retry of {} lost its body: it had {}{file}", self.route, sizes(self.body))
     }

@@ -13,6 +13,7 @@ use tokio::sync::OwnedSemaphorePermit;
 use super::disconnect::Disconnect;
 use super::headers::Host;
 use super::{cookies, headers};
+use crate::evidence::secrets::mask_text;
 use crate::evidence::{self, Outcome};
 use crate::http::client::{Client, ClientError};
 use crate::http::connection::Interim;
@@ -52,7 +53,7 @@ impl Forwarder {
             Ok(response) => Ok(response.map(|body| body.map_err(Into::into).boxed_unsync())),
             Err(error) => {
                 // Only a warning: the client may be polling a service that is still starting.
-                self.engine.warn(&format!("{}.", capital(&error.to_string())));
+                self.engine.warn(&format!("{}.", capital(&mask_text(&error.to_string()))));
                 failure_reply(head, &error)
             }
         }

@@ -85,7 +85,7 @@ impl Judge<'_> {
     }
 
     pub(super) fn is_equivalent(&self, reply: &Reply, original: &Reply) -> Rule {
-        let deviation = if original.location.is_some() && reply.location != original.location {
+        let deviation = if original.location_id.is_some() && reply.location_id != original.location_id {
             "lost the original Location header".to_owned()
         } else if reply.status != original.status {
             format!("got {} instead of {}", reply.brief(), original.brief())

@@ -104,8 +104,7 @@ impl Judge<'_> {
             // unless this service writes on replays too.
             let writes_on_replay =
                 self.observations.of(Check::Replay).iter().any(|trial| self.observations.effects(trial) > Some(1));
-            let has_content = self.comparison.has_same_content(reply, original)
-                || (!original.excerpt.is_empty() && reply.excerpt.contains(&original.excerpt));
+            let has_content = self.comparison.has_same_content(reply, original) || reply.quotes(original);
             let is_same = self.comparison.relation(reply, original) == Relation::Same;
             let is_copy = has_content && is_same && (!has_effect || writes_on_replay);
             if is_copy || (reply.is_marked_replay && reply.is_success()) {

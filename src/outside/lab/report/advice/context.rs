@@ -62,7 +62,7 @@ impl<'a> Context<'a> {
                 format!("Its reason: {}.", self.refusal_reason.trim_end_matches('.'))
             }
             (Problem::KeyRefused(refusal), _) => format!("Its reason: {refusal}."),
-            (Problem::FullPage, Some(rows)) => format!("The count stayed at {rows}, which looks like one full page."),
+            (Problem::FullPage, Some(rows)) => format!("The count stayed at {rows}, which may be one full page."),
             _ => String::new(),
         }
     }
