@@ -133,7 +133,7 @@ impl Challenge {
             Kind::Break | Kind::Read => Fault { name: Text::new("yours"), plan: FaultPlan::default() },
         };
         let start = Scenario { fault, name: self.name.clone(), about: None, expect: None, ..self.scenario.clone() };
-        built_in::reworded(self, &start)
+        if built_in::offers_rewording(self) { start } else { built_in::reworded(self, &start) }
     }
 
     /// Which part of the scenario may be changed, as a JSON pointer.

@@ -12,6 +12,7 @@ use retryscope::tui::app::{App, SaveRequest, Screen, StatusMessage};
 use retryscope::tui::challenges::{Challenges, Progress};
 use retryscope::tui::keys::KeyContext;
 use retryscope::tui::theme::Appearance;
+use retryscope_core::internal::challenge::reworded;
 use retryscope_core::internal::circumstance::hashed_key;
 
 use crate::paint::{app, paint, press, press_in_vain, screen, text, words};
@@ -40,11 +41,10 @@ fn every_built_in_challenge_is_solvable() {
                 let calls = if challenge.scenario.others.is_empty() { 2 } else { 3 };
                 let bounds = Bounds { calls, faults: challenge.faults.get(), ..Bounds::default() };
                 let mut fewest: Option<u32> = None;
-                every_plan(&challenge.start(), &bounds, |plan, _, _| {
-                    let scenario = Scenario {
-                        fault: Fault { plan: plan.clone(), ..challenge.start().fault },
-                        ..challenge.start()
-                    };
+                let start = reworded(challenge, &challenge.start());
+                every_plan(&start, &bounds, |plan, _, _| {
+                    let fault = Fault { plan: plan.clone(), ..start.fault.clone() };
+                    let scenario = Scenario { fault, ..start.clone() };
                     if challenge
                         .judge_run(&simulate(&scenario).expect("a short run"))
                         .is_some_and(|judged| judged.score.is_some())
@@ -193,7 +193,7 @@ fn an_invalid_file_is_rejected_with_its_position() {
 fn fault_challenges_can_be_solved_on_the_timeline() {
     for one in Challenge::built_in().iter().filter(|one| one.kind != Kind::Mend) {
         let breaks = |scenario: &Scenario| one.judge_run(&simulate(scenario).expect("a run")).is_some_and(|j| j.at_par);
-        let mut runs = vec![one.start()];
+        let mut runs = vec![reworded(one, &one.start())];
         for _ in 0..one.faults.get() {
             let changed = |run: &Scenario| -> Vec<Scenario> {
                 let trace = simulate(run).expect("a run");
@@ -318,7 +318,7 @@ fn an_incorrect_policy_is_shown_under_its_counterexample() {
     let mut app = app("naive-retry", "none", Appearance::default());
     app.show_challenges(Challenges::new(all, Progress::default()));
     press(&mut app, "Enter =");
-    assert!(screen(&app).contains("Not solved. Response 1 was lost") && !app.trace().worst().is_honest());
+    assert!(screen(&app).contains("Not solved. Without a key") && !app.trace().worst().is_honest());
     // A pinned key is not enough while the code ends in "failed".
     press(&mut app, "→ → → Enter");
     assert!(screen(&app).contains("Not solved. If every attempt times out"), "{}", screen(&app));
@@ -516,11 +516,10 @@ fn a_solved_challenge_shows_its_duplicate_and_its_own_cause() {
     for (number, fault, cause, is_best) in [
         (1, late, "Request 1 took 90 s to arrive", false),
         (1, lost, "Response 1 was lost", true),
-        (1, copied, "delivered request 1 twice", true),
+        (1, copied, "delivered request 1 twice", false),
         (2, late, "The lookup ran before request 1 arrived", true),
-        (3, late, "The retry had a new key", false),
         (3, lost, "The retry had a new key", true),
-        (4, lost, "their hash gave the retry a new key", true),
+        (4, &format!("{lost} → ↓ ↓ ↓ ↓ ↓ ↓ Enter"), "their hash gave the retry a new key", true),
     ] {
         let app = with_list(&format!("{} Enter {fault}", "↓ ".repeat(number - 1)));
         for size in [(60, 18), (80, 24), (120, 40), (200, 55)] {
@@ -533,6 +532,48 @@ fn a_solved_challenge_shows_its_duplicate_and_its_own_cause() {
             "{number} {fault}"
         );
     }
+}
+
+#[test]
+fn a_late_request_solves_only_the_first_challenge_and_those_about_it() {
+    let mut solved = Vec::new();
+    for challenge in Challenge::built_in() {
+        let run = simulate(&with_plan(&challenge, r#""late-commit""#)).expect("a run");
+        let grade = challenge.judge_run(&run).filter(|grade| grade.score.is_some());
+        solved.extend(grade.map(|grade| (challenge.name.to_string(), grade.at_par)));
+    }
+    let expected =
+        [("Break naive retry", false), ("Break the lookup", true), ("After the report", true), ("Key expiry", true)];
+    assert_eq!(solved, expected.map(|(name, is_best)| (name.to_owned(), is_best)));
+}
+
+#[test]
+fn a_fault_that_bypasses_the_cause_is_acknowledged_but_solves_nothing() {
+    for (keys, excluded) in [("2 Enter ↓ ↓ ↓ ↓ ↓ Enter", "a copy"), ("3 Enter ↓ ↓ ↓ ↓ Enter", "a late request")]
+    {
+        let mut app = with_list(keys);
+        let shown = words(&screen(&app));
+        assert!(shown.contains(&format!("That breaks it too. Now do it without {excluded}")), "{shown}");
+        assert_eq!((app.trace().tally().charges, app.take_save()), (2, None));
+    }
+}
+
+#[test]
+fn only_a_rewording_breaks_the_hashed_key() {
+    let hashed = challenge("Break the hashed key");
+    every_plan(&hashed.start(), &hashed.search_bounds(), |plan, _, _| {
+        let scenario = Scenario { fault: Fault { plan: plan.clone(), ..hashed.start().fault }, ..hashed.start() };
+        assert_eq!(hashed.judge_all(&scenario).score, None, "{}", plan.describe());
+    });
+
+    let mut app = with_list("4 Enter → ↓ Enter →");
+    assert!(screen(&app).contains("is reworded by the model"), "{}", screen(&app));
+    assert_eq!(app.trace().tally().charges, 1);
+    press(&mut app, "↓ ↓ ↓ ↓ ↓ ↓ Enter");
+    assert!(screen(&app).contains("✓ request 2 is reworded by the model"), "{}", screen(&app));
+    assert_eq!(app.trace().tally().charges, 2);
+    press(&mut app, "↓ Enter");
+    assert_eq!(app.trace().tally().charges, 1, "the move can be taken back");
 }
 
 #[test]

@@ -1,8 +1,8 @@
 //! The built-in challenges, and the rules that apply only to them.
 //!
-//! - The model rewords its retry in every fix, and wherever the key is hashed.
+//! - The model rewords its retry in every fix. To break the hashed key, the player has to make it do so.
 //! - If the service takes no keys, a fix need not survive a redelivery, which no client can stop.
-//! - A delayed request breaks almost any strategy, so it is the best solution only if a lost response does no harm.
+//! - A late or copied request breaks almost any strategy, so some challenges have a [`Restriction`].
 //!
 //! A challenge file cannot state these rules, so a user's own challenges are graded without them.
 
@@ -13,9 +13,7 @@ use crate::internal::circumstance::{self, Circumstance, Rewording, hashed_key, i
 use crate::lesson::retelling::retell;
 use crate::model::fault::{MessageDelivery, RequestDelivery};
 use crate::model::gallery::files;
-use crate::model::{Fault, Scenario, Task};
-use crate::search::fix::is_unsafe;
-use crate::sim::simulate;
+use crate::model::{FaultPlan, Scenario, Task};
 
 const FILES: [(&str, &str); 17] = files! { "challenges":
     "01-naive-retry" "02-verify-then-retry" "03-new-key-each-time" "04-hashed-key"
@@ -24,6 +22,22 @@ const FILES: [(&str, &str); 17] = files! { "challenges":
     "13-key-expiry" "14-hidden-retries" "15-no-retries" "16-two-agents"
     "17-survive-two-faults"
 };
+
+/// The faults that a challenge leaves out, because they would bypass the cause that it teaches.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Restriction {
+    allows_late_request: bool,
+    /// If not, a solution that ignores the restriction only misses the best mark.
+    pub(super) is_binding: bool,
+}
+
+/// The restrictions, each with the name of its file. The first challenge takes any fault, to get the player started.
+const RESTRICTIONS: [(&str, Restriction); 4] = [
+    ("01-naive-retry", Restriction { allows_late_request: false, is_binding: false }),
+    ("02-verify-then-retry", Restriction { allows_late_request: true, is_binding: true }),
+    ("03-new-key-each-time", Restriction { allows_late_request: false, is_binding: true }),
+    ("16-two-agents", Restriction { allows_late_request: false, is_binding: true }),
+];
 
 /// The headings of the list, each with the index of its first challenge.
 pub const HEADINGS: [(usize, &str); 2] = [(0, "From the talk"), (6, "More challenges")];
@@ -40,16 +54,28 @@ pub fn challenge_about(mut challenge: Challenge, task: &Task) -> Challenge {
     challenge
 }
 
-/// Whether this is a built-in challenge about any task. The released type has no field that could say so.
+/// The file of a built-in challenge about any task. The released type has no field that could name it.
+fn file_of(challenge: &Challenge) -> Option<&'static str> {
+    let is_same = |known: &Challenge| {
+        known.scenario.strategy == challenge.scenario.strategy
+            && challenge_about(known.clone(), &challenge.scenario.task) == *challenge
+    };
+    ALL.iter().position(is_same).map(|index| FILES[index].0)
+}
+
 fn is_built_in(challenge: &Challenge) -> bool {
-    let mut similar = ALL.iter().filter(|known| known.scenario.strategy == challenge.scenario.strategy);
-    similar.any(|known| challenge_about(known.clone(), &challenge.scenario.task) == *challenge)
+    file_of(challenge).is_some()
 }
 
 /// How the model rewords its retry in this challenge, if it does.
 pub fn rewording(challenge: &Challenge) -> Option<Rewording> {
     let is_due = challenge.kind == Kind::Mend || is_hashed(&challenge.scenario.strategy);
     (is_due && is_built_in(challenge)).then(|| Rewording::of(&challenge.scenario.task))
+}
+
+/// Whether the rewording is a move of the player, and not a given.
+pub fn offers_rewording(challenge: &Challenge) -> bool {
+    challenge.kind == Kind::Break && rewording(challenge).is_some()
 }
 
 /// The player's scenario under the challenge's rewording, if it has one.
@@ -73,13 +99,26 @@ pub fn untested(challenge: &Challenge, fix: &Scenario) -> String {
     if is_fix_without_keys(challenge) { format!("redelivery, {hazards}") } else { hazards }
 }
 
-/// Whether the player's run delays a request, although a lost response would break the strategy too.
-pub(super) fn has_needless_delay(challenge: &Challenge, run: &Scenario) -> bool {
-    let mut requests = run.fault.plan.calls.iter().map(|call| call.request);
-    let has_delay = requests.any(|request| matches!(request, RequestDelivery::Once(MessageDelivery::Delayed(_))));
-    if !has_delay || challenge.kind != Kind::Break || !is_built_in(challenge) {
-        return false;
+/// The challenge's restriction, if the plan ignores it.
+pub(super) fn ignored_restriction(challenge: &Challenge, plan: &FaultPlan) -> Option<Restriction> {
+    let file = file_of(challenge)?;
+    let (_, restriction) = RESTRICTIONS.into_iter().find(|(restricted, _)| *restricted == file)?;
+    plan.calls.iter().any(|call| !restriction.allows(call.request)).then_some(restriction)
+}
+
+impl Restriction {
+    const fn allows(self, request: RequestDelivery) -> bool {
+        match request {
+            RequestDelivery::Copied { .. } | RequestDelivery::Leased { .. } => false,
+            RequestDelivery::Once(MessageDelivery::Delayed(_) | MessageDelivery::Drawn { .. }) => {
+                self.allows_late_request
+            }
+            _ => true,
+        }
     }
-    let fault = Fault::preset("lost-ack").expect("a preset");
-    simulate(&Scenario { fault, ..run.clone() }).is_ok_and(|run| is_unsafe(run.worst()))
+
+    /// What the solution has to do without.
+    pub(super) const fn excluded(self) -> &'static str {
+        if self.allows_late_request { "a copy of a request" } else { "a late request or a copy" }
+    }
 }

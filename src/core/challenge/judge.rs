@@ -78,8 +78,12 @@ impl Challenge {
         let par = self.par_of_faults().unwrap_or(faults);
         let feedback = if faults > par { format!("{feedback} It can be done with {par}.") } else { feedback };
         let score = Some(Score { escalations: 0, cost: faults });
-        if built_in::has_needless_delay(self, trace.scenario()) {
-            let told = format!("{feedback} For the best mark, do it without a late request.");
+        if let Some(restriction) = built_in::ignored_restriction(self, &trace.scenario().fault.plan) {
+            let excluded = restriction.excluded();
+            if restriction.is_binding {
+                return Some(Grade::unsolved(format!("That breaks it too. Now do it without {excluded}.")));
+            }
+            let told = format!("For the best mark, do it without {excluded}.");
             return Some(Grade { score, at_par: false, told, counterexample: None });
         }
         Some(Grade { score, at_par: faults <= par, told: feedback, counterexample: None })
@@ -93,7 +97,10 @@ impl Challenge {
     /// The fewest faults that solve the challenge. `None` if no plan within the bounds does.
     pub fn par_of_faults(&self) -> Option<u32> {
         match self.kind {
-            Kind::Break => self.swept(&self.start()).wrong.and_then(|(plan, _)| u32::try_from(plan.len()).ok()),
+            Kind::Break => {
+                let (plan, _) = self.swept(&built_in::reworded(self, &self.start())).wrong?;
+                u32::try_from(plan.len()).ok()
+            }
             Kind::Read => u32::try_from(self.scenario.fault.plan.len()).ok(),
             Kind::Mend => None,
         }
@@ -101,11 +108,11 @@ impl Challenge {
 
     /// Searches every plan to grade a fixed policy, or the claim that nothing breaks a strategy.
     pub fn judge_all(&self, scenario: &Scenario) -> Grade {
-        let scenario = &built_in::reworded(self, scenario);
         // A run that already meets the goal needs no search.
         if let Some(grade) = simulate(scenario).ok().and_then(|trace| self.judge_run(&trace)) {
             return grade;
         }
+        let scenario = &built_in::reworded(self, scenario);
         let crash = |of: &Scenario| of.strategy.crash.as_ref().map(|crash| (crash.at, crash.resume_after));
         let given = crash(&self.scenario);
         if self.kind == Kind::Mend && given.is_some() && crash(scenario) != given {
@@ -121,7 +128,8 @@ impl Challenge {
                 Grade { counterexample: Some(plan), ..Grade::unsolved(feedback) }
             }
             (_, Some((plan, _))) => {
-                Grade::unsolved(format!("Keep trying: {} can break it.", counted(plan.len(), "fault")))
+                let rewording = if built_in::offers_rewording(self) { " and a reworded retry" } else { "" };
+                Grade::unsolved(format!("Keep trying: {}{rewording} can break it.", counted(plan.len(), "fault")))
             }
             (_, None) if swept.too_long > 0 => {
                 Grade::unsolved(format!("Unknown: {} had too many events to simulate.", counted(swept.too_long, "run")))

@@ -1,5 +1,7 @@
 //! The list of challenges, the player's progress, and the open challenge.
 
+mod rewording;
+
 use std::collections::BTreeMap;
 
 use retryscope_core::internal::challenge::HEADINGS;
@@ -159,6 +161,7 @@ impl Challenges {
             let on_timeline = open.placing.is_none() && injects_faults;
             open.placing = on_timeline.then(|| WhatIf::of_all(trace, MessageId::from_index(0)));
         }
+        self.offer_rewording(trace);
     }
 
     /// Shows the next hint, or the instructions after the last one.
@@ -177,6 +180,7 @@ impl Challenges {
             let chosen = placing.in_flight().map_or(MessageId::from_index(0), |message| message.id);
             *placing = WhatIf::of_all(trace, chosen);
         }
+        self.offer_rewording(trace);
         self.record_grade(self.chosen().judge_run(trace))
     }
 

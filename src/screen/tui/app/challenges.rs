@@ -4,6 +4,7 @@ use retryscope_core::internal::challenge::reworded;
 
 use super::{Analysis, App, SaveRequest, Screen};
 use crate::model::strategy::Verify;
+use crate::model::{Fault, Scenario};
 use crate::tui::challenges::Challenges;
 use crate::tui::choice::StepDirection;
 use crate::tui::edit::Edit;
@@ -106,14 +107,17 @@ impl App {
                 let is_taken = placing.move_selection(self.grid.open(), action);
                 if matches!(action, Action::Move(Direction::Left | Direction::Right)) {
                     placing.choose_first(true);
+                    self.analysis.challenges.offer_rewording(self.grid.open());
                 }
                 return is_taken;
             }
         }
-        let plan =
-            placing.chosen().filter(|chosen| !chosen.is_present()).map(|chosen| chosen.scenario.fault.plan.clone());
-        if let (Some(plan), Some(edit)) = (plan, &mut self.analysis.edit) {
-            edit.set_plan(plan);
+        let chosen = placing.chosen().filter(|chosen| !chosen.is_present());
+        if let (Some(chosen), Some(edit)) = (chosen, &mut self.analysis.edit) {
+            // An option renames the fault, which would count as a second change.
+            let fault = Fault { plan: chosen.scenario.fault.plan.clone(), ..edit.scenario().fault.clone() };
+            let Scenario { task, strategy, .. } = Scenario::clone(&chosen.scenario);
+            edit.replace(Scenario { task, strategy, fault, ..edit.scenario().clone() });
             self.show_edited();
         }
         true

@@ -31,7 +31,7 @@ impl History<'_> {
                 "the key was lost in the crash, so the retry looked like a new task".to_owned()
             }
             (Some(Key::Intent(_)), Some(Key::Intent(_))) => {
-                "the arguments had changed, so their hash gave the retry a new key".to_owned()
+                "the arguments changed, so their hash gave the retry a new key".to_owned()
             }
             (Some(_), Some(_)) => "the retry had a new key, so the service could not spot the repeat".to_owned(),
         };

@@ -13,7 +13,7 @@ pub(super) mod result;
 use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::text::Line;
-use retryscope_core::internal::challenge::rewording;
+use retryscope_core::internal::challenge::{offers_rewording, rewording};
 
 use super::lines::{self, LineBuilder, columns_in};
 use super::outcome::charged;
@@ -91,6 +91,7 @@ fn description(appearance: Appearance, challenge: &Challenge, columns: usize, ro
         most => format!("up to {most} faults"),
     };
     let rules = match challenge.kind {
+        Kind::Break if offers_rewording(challenge) => format!("You may inject {faults}, and let the model reword."),
         Kind::Break | Kind::Read => format!("You may inject {faults}."),
         Kind::Mend if rewording(challenge).is_some() => {
             format!("Your fix is tested with {faults} per run, and a model that rewords its retries.")

@@ -12,14 +12,14 @@ use ratatui::Frame;
 use ratatui::layout::Rect;
 use retryscope_core::internal::challenge::rewording;
 
-use crate::challenge::{Challenge, Grade};
+use crate::challenge::{Challenge, Grade, Kind};
 use crate::lesson::Staging;
 use crate::trace::Snapshot;
 use crate::tui::app::App;
 use crate::tui::causes::History;
 use crate::tui::key_kind::is_pinned;
 use crate::tui::theme::{Glyph, StyleRole};
-use crate::tui::view::lines::{LineBuilder, columns_in, lower, paragraph, wrapped, write};
+use crate::tui::view::lines::{LineBuilder, best_fit, columns_in, lower, paragraph, wrapped, write};
 use crate::tui::view::{Scene, chrome, preview};
 use crate::tui::what_if::WhatIf;
 
@@ -29,9 +29,17 @@ const ROWS_MIN: usize = 22;
 /// Draws the verdict with the cause of the run on screen, and returns the remaining area.
 pub(in crate::tui::view) fn draw_cause(frame: &mut Frame<'_>, area: Rect, app: &App, verdict: &str) -> Rect {
     let trace = app.trace();
-    let cause = History { trace, world: &Snapshot::at(trace, trace.end()) }.explain();
-    let rest = chrome::headline(frame, area, app.appearance(), &format!("{verdict} {}", cause.headline), ROWS_MIN);
-    paragraph(frame, rest, &wrapped(app.appearance(), StyleRole::Text, &cause.detail, columns_in(area)))
+    let world = Snapshot::at(trace, trace.end());
+    let cause = History { trace, world: &world }.explain();
+    let mut sentences = [cause.headline, cause.detail];
+    // The player of a fix cannot change the fault, so the reason why the key did not help comes first.
+    if app.challenges().chosen().kind == Kind::Mend && world.is_duplicate() && !sentences[1].is_empty() {
+        sentences.reverse();
+    }
+
+    let [point, detail] = sentences;
+    let rest = chrome::headline(frame, area, app.appearance(), &format!("{verdict} {point}"), ROWS_MIN);
+    paragraph(frame, rest, &wrapped(app.appearance(), StyleRole::Text, &detail, columns_in(area)))
 }
 
 /// Draws a challenge that the player's faults have solved. The list of faults shrinks to its selected row.
@@ -39,11 +47,12 @@ pub(in crate::tui::view) fn draw_solved(frame: &mut Frame<'_>, area: Rect, app: 
     let appearance = app.appearance();
     let rest = draw_cause(frame, area, app, &format!("{} Solved!", appearance.glyph(Glyph::Done)));
     let (role, next) = if grade.at_par {
-        (StyleRole::Good, "Press Esc for the next challenge.")
+        let forms = [format!("{} Esc returns to the list.", grade.told), grade.told.clone()];
+        (StyleRole::Good, best_fit(appearance, &forms, columns_in(area)))
     } else {
-        (StyleRole::Late, grade.told.as_str())
+        (StyleRole::Late, grade.told.clone())
     };
-    let mut rest = paragraph(frame, rest, &wrapped(appearance, role, next, columns_in(area)));
+    let mut rest = paragraph(frame, rest, &wrapped(appearance, role, &next, columns_in(area)));
 
     if let Some((message, fault)) = picker.in_flight().zip(picker.chosen()) {
         let mark = if fault.is_present() { appearance.glyph(Glyph::Done) } else { " " };
@@ -51,7 +60,7 @@ pub(in crate::tui::view) fn draw_solved(frame: &mut Frame<'_>, area: Rect, app: 
         write(
             frame,
             rest,
-            &LineBuilder::list_row(appearance, true).cut(StyleRole::Cursor, &choice, columns_in(area)).line(),
+            &LineBuilder::list_row(appearance, true).cut(StyleRole::Key, &choice, columns_in(area)).line(),
         );
         rest = lower(rest, 1);
     }
