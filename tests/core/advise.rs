@@ -670,21 +670,26 @@ fn the_steps_for_today_never_resend_to_a_service_without_keys() {
     let keyless = answered(&default_scenario(Contract::default()), "keys", "no");
     let all = combinations(keyless, &["lookup", "client-key", "looks", "tries", "waits", "above"]);
     assert!(all.len() > 3_000, "{}", all.len());
-    // The search for the service's part is slow, and the policy for today does not depend on its result.
-    let stopped = std::sync::atomic::AtomicBool::new(true);
-    let step = if std::env::var_os("RETRYSCOPE_THOROUGH").is_some() { 7 } else { 67 };
-    for scenario in all.iter().step_by(step) {
-        let advice = advise::Advice { mend: Remedy::None, ..advise::judge(scenario, &stopped) };
-        let policy = Fix { strategy: scenario.strategy.clone(), swept: advice.now.clone() };
-        let advice = advise::Advice { meanwhile: Some(policy), ..advice };
+    // The searches are slow, and the steps for today do not depend on their results. So one result stands in for all.
+    let judged = advise::judge(&all[0], &NEVER);
+    let faults = ["none", "lost-ack", "late-commit", "lost-request", "error-after", "unavailable"];
+    let faults = faults.map(|name| Fault::preset(name).expect("a fault"));
+    let redelivery = Fault::preset("redelivery").expect("a fault");
+    for scenario in all {
+        // No answer about the client stops a redelivery, so none is judged safe, and all get steps for today.
+        let redelivered = simulate(&Scenario { fault: redelivery.clone(), ..scenario.clone() }).expect("a short run");
+        assert!(redelivered.tally().charges > 1, "{scenario:?}");
+
+        let meanwhile = Some(Fix { strategy: scenario.strategy.clone(), swept: judged.now.clone() });
+        let advice = advise::Advice { scenario, now: judged.now.clone(), mend: Remedy::None, meanwhile };
         let steps = checklist::of(&advice);
         assert!(steps[0].starts_with("Save the call") && steps[1].starts_with("Send once."), "{steps:?}");
         assert!(steps.iter().all(|step| !step.contains("esend") && !step.contains("Pin the key")), "{steps:?}");
         let turns_off_sdk = steps.iter().any(|step| step == "Turn off the SDK's retries.");
-        assert_eq!(turns_off_sdk, scenario.strategy.transport.is_some(), "{steps:?}");
-        for fault in ["none", "lost-ack", "late-commit", "lost-request", "error-after", "unavailable"] {
-            let fault = Fault::preset(fault).expect("a fault");
-            let run = simulate(&Scenario { fault, ..advice.recommended() }).expect("a short run");
+        assert_eq!(turns_off_sdk, advice.scenario.strategy.transport.is_some(), "{steps:?}");
+        let recommended = advice.recommended();
+        for fault in &faults {
+            let run = simulate(&Scenario { fault: fault.clone(), ..recommended.clone() }).expect("a short run");
             let requests = run.messages().filter(|message| matches!(message.payload, Payload::Request { .. }));
             assert_eq!((requests.count(), run.worst().is_honest()), (1, true), "{:?}", run.scenario());
         }

@@ -3,11 +3,15 @@
 use super::rewording::RewordedRetry;
 use super::{Advice, Answer, Remedy, bounds, changes, for_search, needs_service_change};
 use crate::internal::outcome;
+use crate::model::fault::{CallFault, RequestDelivery};
 use crate::model::number::{counted, thousands};
 use crate::model::strategy::{KeyPolicy, Verify};
 use crate::model::{Scenario, Strategy};
 use crate::search::fix::{Fix, SweepResult};
 use crate::search::safety::{self, Trigger};
+
+const REDELIVERY_REMAINS: &str =
+    "A queue or a proxy can still deliver that one request twice. Only the service can prevent such a duplicate.";
 
 impl Advice {
     /// The verdict and the extent of the search, as one paragraph.
@@ -165,6 +169,13 @@ pub(super) fn guarantee(outcomes: &SweepResult) -> String {
 /// How many plans a policy still fails under, with the smallest one.
 pub(super) fn remaining_failures(scenario: &Scenario, outcomes: &SweepResult) -> Option<String> {
     let failure = safety::failure_behind(&for_search(scenario), outcomes)?;
+    // An example would read as if sending once did not work.
+    let is_copy = |call: &CallFault| matches!(call.request, RequestDelivery::Copied { .. });
+    let is_redelivery = matches!(&failure.counterexample.plan.calls[..], [only] if is_copy(only));
+    if is_redelivery && !scenario.contract.stores_keys() && scenario.strategy.max_attempts.get() == 1 {
+        return Some(REDELIVERY_REMAINS.to_owned());
+    }
+
     let extent = match failure.trigger {
         Trigger::Crash(_) => "after a crash".to_owned(),
         _ => format!("in {} of {} simulated runs", thousands(outcomes.wrongs), thousands(outcomes.plans)),

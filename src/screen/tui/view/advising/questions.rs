@@ -85,7 +85,10 @@ fn verdict(appearance: Appearance, advising: &AdviceState, columns: usize) -> Ve
         );
     }
     if !advising.knows_client() {
-        return wrapped(StyleRole::Text, "A verdict appears when you answer the questions about your client.");
+        return wrapped(
+            StyleRole::Text,
+            "These are defaults. A verdict appears when you answer the questions about your client.",
+        );
     }
     let Some(assessment) = &advising.search().latest else { return super::progress(appearance, advising, columns) };
     let first = if assessment.advice.is_safe() { StyleRole::Good } else { StyleRole::Bad };
