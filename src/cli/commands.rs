@@ -44,6 +44,11 @@ pub fn summary(sets: &SetOptions, own: Scenario, format: SummaryFormat) -> Resul
             runs.push(simulate(&scenario).map_err(|error| format!("{} under {}: {error}", strategy.name, fault.name))?);
         }
     }
+    for run in &runs {
+        if let Some(late) = caveat::late_request(run) {
+            warn(&format!("{}: {}", run.title(), late.sentences().join(" ")));
+        }
+    }
     let key_reuse = key_reuse_under(&base.contract);
     Ok(match format {
         SummaryFormat::Text => report::summary::text(&runs, &key_reuse),

@@ -1,6 +1,8 @@
 //! Runs whose counts look right, but hide a late request or a changed amount. Also amounts in other currencies.
 
-use retryscope::model::Scenario;
+use retryscope::model::contract::Retention;
+use retryscope::model::{Scenario, SimDuration};
+use retryscope::search::map::PARAMETERS;
 use retryscope::sim::simulate;
 use retryscope_core::internal::caveat::{self, Caveat};
 use retryscope_core::internal::fix;
@@ -74,6 +76,27 @@ fn no_screen_calls_a_run_with_a_caveat_right() {
         press(&mut app, "c");
         assert!(text(&paint(&app, (200, 55))).contains("? 1 charge: "), "{}", screen(&app));
     }
+}
+
+#[test]
+fn a_cell_of_the_map_has_no_verdict_exactly_if_its_late_request_would_charge_again() {
+    let mut run = late_copy("pinned-intent-key", "90m");
+    run.contract.retention = Retention::For(SimDuration::hours(1));
+    let mut app = at_end(&run);
+    let index = |name| PARAMETERS.iter().position(|parameter| parameter.name == name).expect("a parameter");
+    app.evidence.heat.parameters = [index("copy-apart"), index("horizon")];
+    press(&mut app, "e 2");
+    app.finish_tasks();
+
+    let map = app.evidence.heat.task.latest.as_ref().expect("a map");
+    let columns = map.x.values.len();
+    for (index, cell) in map.cells.iter().enumerate() {
+        let run = map.scenario(index % columns, index / columns);
+        let charges = |horizon| simulate(&Scenario { horizon, ..run.clone() }).expect("a run").tally().charges;
+        assert_eq!(cell.is_none(), charges(run.horizon) < charges(SimDuration::hours(48)), "{}", run.name);
+    }
+    let shown = screen(&app);
+    assert!(["no verdict", "still in flight", "✓"].iter().all(|part| shown.contains(part)), "{shown}");
 }
 
 #[test]

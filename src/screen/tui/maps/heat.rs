@@ -8,11 +8,13 @@
 use std::iter;
 
 use ratatui::layout::{Rect, Size};
+use retryscope_core::internal::caveat;
 
 use super::heat_layout::MapAreas;
 use super::work::Task;
 use crate::model::Scenario;
 use crate::search::map::{Axis, Map, PARAMETERS, Parameter};
+use crate::sim::simulate;
 use crate::trace::OutcomeKind;
 use crate::tui::choice::{StepDirection, wrapping_step};
 use crate::tui::clock::ROUND;
@@ -90,7 +92,7 @@ impl HeatMap {
         let bottom_left = (0, map.y.values.len() - 1);
         self.cursor = selected_cell.or(current_cell(&map)).unwrap_or(bottom_left);
         self.task.start(Some(map.clone()), move |publisher| {
-            while map.advance(CHUNK_CELLS) && publisher.publish(map.clone(), map.progress()) {}
+            while advance(&mut map) && publisher.publish(map.clone(), map.progress()) {}
             publisher.publish(map.clone(), map.progress());
         });
     }
@@ -135,6 +137,29 @@ impl HeatMap {
             self.parameters[axis] = next;
         }
     }
+}
+
+/// Computes the next cells, and returns whether any remain. A run with a caveat gets no verdict, like one that has too
+/// many events.
+fn advance(map: &mut Map) -> bool {
+    let first = map.cells.len();
+    let mut counts = map.counts;
+    let has_more = map.advance(CHUNK_CELLS);
+
+    let columns = map.x.values.len();
+    for index in first..map.cells.len() {
+        let Some(cell) = map.cells[index] else { continue };
+        let has_caveat = cell.kind.is_honest()
+            && simulate(&map.scenario(index % columns, index / columns))
+                .is_ok_and(|run| caveat::of_run(&run).is_some());
+        if has_caveat {
+            map.cells[index] = None;
+        } else {
+            counts.add(cell.kind);
+        }
+    }
+    map.counts = counts;
+    has_more
 }
 
 /// A parameter applies to a scenario if two of its values give different scenarios.

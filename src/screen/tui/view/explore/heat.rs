@@ -68,9 +68,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) -> Rect {
 /// Says which of the two settings change the outcome, in a long and a short form.
 fn point(map: &Map) -> [String; 2] {
     let columns = map.x.values.len();
-    let differ = |one: &Option<map::Cell>, other: &Option<map::Cell>| {
-        one.zip(*other).is_some_and(|(one, other)| one.kind != other.kind)
-    };
+    let differ = |one: &Option<map::Cell>, other: &Option<map::Cell>| outcome_index(*one) != outcome_index(*other);
     let x_matters = map.cells.chunks(columns).any(|row| row.windows(2).any(|pair| differ(&pair[0], &pair[1])));
     let y_matters = map.cells.iter().zip(map.cells.iter().skip(columns)).any(|(above, below)| differ(above, below));
     let [x, y] = [map.x.parameter.title, map.y.parameter.title];
@@ -110,7 +108,7 @@ fn draw_uniform(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, map: 
     lines::lower(paragraph(frame, rest, &next), 1)
 }
 
-/// A cell's index into [`symbols`]. The last entry is for runs with too many events.
+/// A cell's index into [`symbols`]. The last entry is for runs without a verdict.
 fn outcome_index(run: Option<map::Cell>) -> usize {
     run.map_or(OutcomeKind::ALL.len(), |run| run.kind as usize)
 }
@@ -118,7 +116,7 @@ fn outcome_index(run: Option<map::Cell>) -> usize {
 /// The glyph and style role of each outcome.
 fn symbols() -> impl Iterator<Item = (Glyph, StyleRole)> {
     let kinds = OutcomeKind::ALL.into_iter().map(outcome_style).map(|OutcomeStyle { glyph, role }| (glyph, role));
-    kinds.chain([(Glyph::IsTooLong, StyleRole::Dim)])
+    kinds.chain([(WITH_CAVEAT.glyph, StyleRole::Dim)])
 }
 
 /// Renders each cell as a glyph on its outcome's colour.
@@ -264,7 +262,8 @@ fn legend(appearance: Appearance, map: &Map, area: Rect, is_list: bool) -> Vec<L
         None => words().text(StyleRole::Dim, "current run: off the map"),
     });
     if map.counts.all() < all {
-        symbols.push(words().glyph(StyleRole::Dim, Glyph::IsTooLong).text(StyleRole::Dim, " too many events"));
+        let symbol = words().glyph(StyleRole::Dim, WITH_CAVEAT.glyph);
+        symbols.push(symbol.text(StyleRole::Text, " no verdict: select to see why"));
     }
     if is_list {
         symbols.extend([words(), words().text(StyleRole::Dim, "Shares of cells, not probabilities.")]);

@@ -1,5 +1,7 @@
 //! The text above the summary's table, which states only what the table shows.
 
+use retryscope_core::internal::caveat::{self, Caveat};
+
 use crate::model::{Fault, Strategy, Text};
 use crate::search::explore::Counts;
 use crate::trace::OutcomeKind;
@@ -37,12 +39,18 @@ pub(super) fn sole_survivor(grid: &Grid) -> Option<usize> {
     {
         return None;
     }
-    let is_right = |cell| grid.outcome(cell).is_some_and(|(_, kind)| kind == OutcomeKind::Right);
+    let is_right = |cell| {
+        grid.outcome(cell).is_some_and(|(_, kind)| kind == OutcomeKind::Right) && caveat_of(grid, cell).is_none()
+    };
     let survives = |strategy: &usize| (0..grid.faults.len()).all(|fault| is_right(Cell { strategy: *strategy, fault }));
     match (0..grid.strategies.len()).filter(survives).collect::<Vec<_>>()[..] {
         [only] if is_pinned(&grid.strategies[only]) => Some(only),
         _ => None,
     }
+}
+
+fn caveat_of(grid: &Grid, cell: Cell) -> Option<Caveat> {
+    caveat::of_run(grid.run(cell)?)
 }
 
 pub(super) fn is_duplicate(effects_by_task: &[u16]) -> bool {
@@ -65,7 +73,10 @@ pub(super) fn totals(app: &App, columns: usize) -> String {
     let (counts, duplicates) = count(app.grid());
     let runs = counts.all();
     if duplicates == 0 {
-        return format!("None of {runs} runs ends in a duplicate.");
+        let grid = app.grid();
+        let is_open = grid.cells().any(|cell| matches!(caveat_of(grid, cell), Some(Caveat::LateRequest(_))));
+        let claim = if is_open { "has a duplicate so far" } else { "ends in a duplicate" };
+        return format!("None of {runs} runs {claim}.");
     }
     let start = format!("{duplicates} of {runs} runs {} in a duplicate", if duplicates == 1 { "ends" } else { "end" });
     let report = match counts.of(OutcomeKind::QuietDuplicate) {
