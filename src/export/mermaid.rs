@@ -3,6 +3,8 @@
 //! A message with normal latency is one arrow, drawn at its arrival. A lost, late or duplicated message passes through
 //! the network participant, so that other events can appear between its departure and arrival.
 
+use retryscope_core::internal::{caveat, names};
+
 use crate::model::Time;
 use crate::trace::story::key_words;
 use crate::trace::{Delivery, Event, EventKind, Message, OutcomeKind, Payload, Trace};
@@ -24,6 +26,7 @@ pub fn diagram(run: &Trace) -> String {
         lines.push(conclusion(&text));
         return lines.join("\n") + "\n";
     }
+    let caveat = caveat::of_run(run);
     let agents = run.agent_results();
     let tasks = run.scenario().tasks();
     for (task, charges) in tasks.iter().zip(run.tally().charged_each(run.scenario())) {
@@ -31,7 +34,7 @@ pub fn diagram(run: &Trace) -> String {
         let charges = prefix + &task.effect().counted(charges);
         for agent in agents.iter().filter(|agent| *agent.task == task.id) {
             let who = if agents.len() == 1 { "the agent".to_owned() } else { format!("agent {}", agent.number) };
-            let kind = agent.kind.map_or("", OutcomeKind::words);
+            let kind = caveat.map_or(agent.kind.map_or("", OutcomeKind::words), |caveat| caveat.labels()[0]);
             lines.push(conclusion(&format!("{charges}, {who} reported {}: {kind}", agent.said())));
         }
     }
@@ -66,7 +69,9 @@ fn statement(trace: &Trace, event: &Event) -> Option<(String, String)> {
         EventKind::Replayed { charge: None, request } => {
             note("S", format!("replays a success without an effect for {}", name(request)))
         }
-        EventKind::Refused { refusal, request } => note("S", format!("refuses {}: {refusal}", name(request))),
+        EventKind::Refused { refusal, request } => {
+            note("S", format!("answers {} with {}: {refusal}", name(request), names::of_refusal(refusal).long))
+        }
         EventKind::Read { lookup, found, lag } => {
             let stale = if lag.is_zero() { String::new() } else { format!(", from a replica {} behind", lag.human()) };
             let found = found.map_or_else(|| "no match".to_owned(), |charge| trace.effect_id(charge));

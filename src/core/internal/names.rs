@@ -3,7 +3,8 @@
 //! *Refused* means only that the service rejected the key or the arguments, which no retry can change. For example, a
 //! 409 is a *conflict*, and a client that stops if it is refused still retries that.
 
-use crate::trace::{Notice, Payload, Refusal, Response};
+pub use crate::trace::story::brief::named_sentence;
+use crate::trace::{Message, Notice, Payload, Refusal, Response, Trace};
 
 /// The words for one kind of message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -19,6 +20,7 @@ const fn names(long: &'static str, short: &'static str, explained: &'static [&'s
     Names { explained, long, short }
 }
 
+pub const REQUEST: Names = names("request", "req", &[]);
 pub const SUCCESS: Names = names("success", "success", &[]);
 pub const REFUSED: Names = names("refused", "refused", &[]);
 pub const CONFLICT: Names = names("conflict", "conflict", &[]);
@@ -31,7 +33,7 @@ pub const NO_CONNECTION: Names = names("no connection", "no conn", &[]);
 
 pub const fn of_message(payload: Payload) -> Names {
     match payload {
-        Payload::Request { copy_of: None, .. } => names("request", "req", &[]),
+        Payload::Request { copy_of: None, .. } => REQUEST,
         Payload::Request { copy_of: Some(_), .. } => names("copy", "copy", &[]),
         Payload::Response { answer, .. } => of_response(answer),
         Payload::Lookup { .. } => names("lookup", "read", &[]),
@@ -68,6 +70,21 @@ pub const fn of_refusal(refusal: Refusal) -> Names {
         Refusal::Status { .. } => (names("client error", "error", &[]), &[]),
     };
     Names { explained, ..kind }
+}
+
+/// The label of a request or a lookup, and its abbreviations. None of them fits another message of the same agent.
+pub fn numbered(trace: &Trace, message: &Message) -> Vec<String> {
+    let abbreviations = match message.payload {
+        Payload::Request { .. } => trace.request_abbreviations(message.id),
+        payload => vec![format!("{} {}", of_message(payload).short, trace.message_number(message.id))],
+    };
+    [vec![trace.message_label(message.id)], abbreviations].concat()
+}
+
+/// The ways to say that a message is lost, longest first.
+pub fn lost(trace: &Trace, message: &Message) -> [String; 4] {
+    let label = trace.message_label(message.id);
+    [format!("{label} is lost"), format!("{label} lost"), format!("{} lost", message.word()), "lost".to_owned()]
 }
 
 /// What the service did with `request` instead of processing it, as a clause.

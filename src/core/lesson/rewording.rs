@@ -1,11 +1,12 @@
 //! How the model in the built-in lesson words a retry differently.
 //!
-//! The two wordings always differ in their first word, because only the beginning fits on the stage.
+//! Generated wordings differ in their first word, because only a few words fit on the stage. An author's may differ
+//! anywhere, so the stage gets an [`excerpt`].
 
 use serde_json::{Map, Value};
 
 use crate::model::Task;
-use crate::model::text::capital;
+use crate::model::text::{capital, fit, width};
 
 /// Endings of the names of arguments that hold a message, and of those that hold a heading or a remark.
 const MESSAGES: [&str; 5] = ["body", "text", "message", "content", "comment"];
@@ -75,6 +76,21 @@ impl Rewording {
     /// The change to the arguments that sets this one to `text`.
     pub(crate) fn patch(&self, text: &str) -> Map<String, Value> {
         Map::from_iter([(self.name.clone(), Value::from(text))])
+    }
+}
+
+/// At most `columns` of a wording. If it or the `other` wording is longer, it starts at the first word that differs.
+pub(crate) fn excerpt(text: &str, other: &str, columns: usize) -> String {
+    let [text, other] = [text, other].map(str::trim);
+    if width(text).max(width(other)) <= columns {
+        return text.to_owned();
+    }
+    // A last word has no space after it, so neither excerpt is empty.
+    let words = text.split_inclusive(' ').zip(other.split_inclusive(' '));
+    let shared = words.take_while(|(own, other)| own == other && own.ends_with(' '));
+    match shared.map(|(word, _)| word.len()).sum() {
+        0 => fit(text, columns, "…"),
+        start => fit(&format!("…{}", &text[start..]), columns, "…"),
     }
 }
 

@@ -1,6 +1,7 @@
 //! Names for messages and effects in text and on screen. Attempt 2 sends "request 2" and gets "response 2".
 
 use super::{ChargeId, Message, MessageId, Notice, Payload, Response, Trace};
+use crate::internal::names;
 use crate::model::AgentId;
 
 impl Trace {
@@ -46,6 +47,19 @@ impl Trace {
         };
         let suffix = self.timeline().repeats.suffix(message.answers().unwrap_or(id));
         format!("{noun} {}{suffix}", self.message_number(id))
+    }
+
+    /// Ever shorter forms of a request's label: `req 1 (resend 2, copy)`, `1 (resend 2, copy)` and `1r2c`.
+    pub(crate) fn request_abbreviations(&self, id: MessageId) -> Vec<String> {
+        let number = self.message_number(id);
+        let repeats = &self.timeline().repeats;
+        let suffix = repeats.suffix(id);
+        let mut forms = vec![format!("{} {number}{suffix}", names::REQUEST.short)];
+        if !suffix.is_empty() {
+            forms.push(format!("{number}{suffix}"));
+            forms.push(format!("{number}{}", repeats.marks(id, ["r", "c"], "").concat()));
+        }
+        forms
     }
 }
 
@@ -103,13 +117,18 @@ impl Repeats {
     }
 
     fn suffix(&self, id: MessageId) -> String {
+        let marks = self.marks(id, ["resend", "copy"], " ");
+        if marks.is_empty() { String::new() } else { format!(" ({})", marks.join(", ")) }
+    }
+
+    /// The words that mark a request as a resend or a copy. From the second on, each has its number after `separator`.
+    fn marks(&self, id: MessageId, [resend_word, copy_word]: [&str; 2], separator: &str) -> Vec<String> {
         let Repeat { resend, copy, .. } = self.by_message[id.index()];
-        let numbered = |noun: &str, number| match number {
+        let numbered = |word: &str, number| match number {
             0 => None,
-            1 => Some(noun.to_owned()),
-            _ => Some(format!("{noun} {number}")),
+            1 => Some(word.to_owned()),
+            _ => Some(format!("{word}{separator}{number}")),
         };
-        let parts: Vec<String> = numbered("resend", resend).into_iter().chain(numbered("copy", copy)).collect();
-        if parts.is_empty() { String::new() } else { format!(" ({})", parts.join(", ")) }
+        numbered(resend_word, resend).into_iter().chain(numbered(copy_word, copy)).collect()
     }
 }

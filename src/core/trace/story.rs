@@ -1,6 +1,6 @@
 //! Narrates events as sentences.
 
-mod brief;
+pub(crate) mod brief;
 mod message;
 
 use strum::IntoStaticStr;

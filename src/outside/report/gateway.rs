@@ -3,6 +3,8 @@
 //! A trace has no gateway. It shows such a fault as a lost response, followed by a server error for the same request.
 //! The usual sentences for those two messages would contradict each other.
 
+use retryscope_core::internal::names;
+
 use crate::trace::story::{self, Actor};
 use crate::trace::{Delivery, Event, EventKind, Message, MessageId, Payload, Response, Trace};
 
@@ -12,6 +14,11 @@ const DISTANCE_MAX: usize = 256;
 /// The party that an event is attributed to, and its sentence.
 pub(super) fn narration(trace: &Trace, event: &Event) -> (Actor, String) {
     of_gateway(trace, event).unwrap_or_else(|| (story::who(trace, event), story::sentence(trace, event)))
+}
+
+/// Like [`narration`], but with the names that the screens give to messages.
+pub(super) fn narration_for_people(trace: &Trace, event: &Event) -> (Actor, String) {
+    of_gateway(trace, event).unwrap_or_else(|| (story::who(trace, event), names::named_sentence(trace, event)))
 }
 
 fn of_gateway(trace: &Trace, event: &Event) -> Option<(Actor, String)> {

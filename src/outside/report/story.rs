@@ -4,7 +4,7 @@
 
 use std::fmt::{self, Write};
 
-use super::gateway::narration;
+use super::gateway::narration_for_people;
 use super::{shown, written};
 use crate::model::task::Name;
 use crate::model::text::capital;
@@ -41,7 +41,7 @@ fn events(out: &mut impl Write, run: &Trace) -> fmt::Result {
 
 /// One event: its time, actor and narration.
 pub fn line(trace: &Trace, event: &Event) -> String {
-    let (actor, sentence) = narration(trace, event);
+    let (actor, sentence) = narration_for_people(trace, event);
     let actor = match actor {
         Actor::Wire => "network",
         Actor::World => "run",

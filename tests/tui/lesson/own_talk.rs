@@ -164,6 +164,22 @@ fn the_rewording_of_an_sms_is_visible_and_no_field_is_cut_to_a_stub() {
 }
 
 #[test]
+fn the_changed_words_of_a_long_rewording_are_visible() {
+    let opening = "Your parcel has left our warehouse in Rotterdam and will be delivered";
+    let drift = serde_json::Map::from_iter([("body".to_owned(), format!("{opening} within a day").into())]);
+    let own = retryscope_core::internal::lesson::full_text_with_drift(&sms(&format!("{opening} tomorrow")), &drift);
+    let mut pages = 0;
+    each_page(start(LessonState::of_talk(Talk::from_json(&own.text).expect("a lesson"))), |app| {
+        if app.lesson_state().staging().model.len() > 1 && app.at() == app.trace().end() {
+            let shown = screen(app);
+            assert!(shown.contains("…tomorrow") && shown.contains("…within a day"), "{shown}");
+            pages += 1;
+        }
+    });
+    assert!(pages >= 2);
+}
+
+#[test]
 fn the_printed_lesson_is_the_one_that_l_opens() {
     let scenario = Scenario::from_json(EMAIL).expect("a scenario");
     let printed = Talk::from_json(&full_text(&scenario.task)).expect("a valid lesson");

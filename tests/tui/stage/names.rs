@@ -31,6 +31,9 @@ fn only_a_rejected_key_or_argument_is_called_refused() {
     for (scenario, response) in unrefused() {
         let name = names::of_response(response).long;
         let mut app = at_end(&scenario);
+        let story = retryscope::report::story::text(app.trace());
+        let events: Vec<&str> = story.lines().filter(|line| line.starts_with("00:")).collect();
+        assert!(!events.is_empty() && events.iter().all(|line| !line.contains("refuse")), "{story}");
         // The code and the fix of the pinned key say what to do about a refusal.
         let shown =
             |app: &_| text(&paint(app, (200, 55))).replace("if refused", "").replace("arguments are refused", "");

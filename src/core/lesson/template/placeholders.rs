@@ -5,7 +5,7 @@ use serde::{Serialize, Serializer};
 use serde_json::{Map, Value};
 
 use crate::internal::recipe;
-use crate::lesson::rewording::{Rewording, last_word};
+use crate::lesson::rewording::{Rewording, excerpt, last_word};
 use crate::model::task::{Args, Name};
 use crate::model::text::{capital, fit, width};
 use crate::model::{Task, Text};
@@ -146,15 +146,16 @@ fn tool_call(task: &Task) -> String {
 fn rewording(task: &Task, rewording: &Rewording) -> Placeholders {
     let patch = |text: &str| Args::new(rewording.patch(text)).expect("free text is neither customer nor amount");
     let name = fit(&rewording.name, VALUE_MIN, "…");
-    let quoted = |text: &str, columns| format!("\"{}\"", fit(text.trim(), columns, "…"));
-    let argument = |text: &str| words(&format!("{name}: {}", quoted(text, WORDING_COLUMNS)));
+    let quoted = |text: &str, other: &str| format!("\"{}\"", excerpt(text, other, WORDING_COLUMNS));
+    let first = quoted(&rewording.first, &rewording.retry);
+    let retry = quoted(&rewording.retry, &rewording.first);
     vec![
         ("task with free text", Filling::Task(Task { id: operation_id(task), ..with_free_text(task, rewording) })),
         ("reworded args", Filling::Args(patch(&rewording.retry))),
         ("reworded field", words(&name)),
-        ("first argument", argument(&rewording.first)),
-        ("reworded argument", argument(&rewording.retry)),
-        ("reworded words", words(&quoted(&rewording.retry, WORDING_COLUMNS))),
+        ("first argument", words(&format!("{name}: {first}"))),
+        ("reworded argument", words(&format!("{name}: {retry}"))),
+        ("reworded words", words(&retry)),
     ]
 }
 

@@ -86,11 +86,19 @@ const fn weight(event: &Event) -> u8 {
     }
 }
 
-/// The sentence for an event that [`sentence`] calls "refused", although the screens have another name for it. That
-/// wording is part of the JSON output, and so it stays.
+/// Narrates an event for people. [`sentence`] calls every rejected request "refused", even after a 409 or a 503. That
+/// wording is part of the JSON output, and so it stays there.
+pub fn named_sentence(trace: &Trace, event: &Event) -> String {
+    with_screen_names(trace, event).unwrap_or_else(|| sentence(trace, event))
+}
+
+/// `None` if [`sentence`] has the right name already.
 fn with_screen_names(trace: &Trace, event: &Event) -> Option<String> {
     let message = trace.message(event.what.message()?);
     let label = trace.message_label(message.answers().unwrap_or(message.id));
+    // The transport may retry a failed request without telling the agent.
+    let receiver =
+        if trace.strategy_of(message.agent).transport.is_some() { "The transport layer" } else { "The agent" };
     let text = match (event.what, message.payload) {
         (EventKind::Refused { refusal, .. }, _) if names::of_refusal(refusal).long != REFUSED.long => {
             format!("The service answers {label} with \"{}\": {refusal}.", names::of_refusal(refusal).long)
@@ -98,12 +106,14 @@ fn with_screen_names(trace: &Trace, event: &Event) -> Option<String> {
         (EventKind::Arrived(_), Payload::Response { answer: Response::Refused(refusal), .. })
             if names::of_refusal(refusal).long != REFUSED.long =>
         {
-            format!("The agent learns that {}.", names::refusal_clause(refusal, &label))
+            format!("{receiver} learns that {}.", names::refusal_clause(refusal, &label))
         }
-        (
-            EventKind::Sent(_) | EventKind::Arrived(_),
-            Payload::Response { answer: Response::Broken { refused: true }, .. },
-        ) => format!("{} gets {}.", capital(&label), NO_CONNECTION.long),
+        (EventKind::Sent(_), Payload::Response { answer: Response::Broken { refused: true }, .. }) => {
+            format!("{} gets {}.", capital(&label), NO_CONNECTION.long)
+        }
+        (EventKind::Arrived(_), Payload::Response { answer: Response::Broken { refused: true }, .. }) => {
+            format!("{receiver} learns that {label} got {}.", NO_CONNECTION.long)
+        }
         _ => return None,
     };
     Some(with_agent(trace, event, text))
@@ -115,7 +125,7 @@ pub fn headline(trace: &Trace, at: Time) -> String {
     let Some(main_event) = fresh.iter().max_by_key(|event| weight(event)) else {
         return "Nothing new happens.".to_owned();
     };
-    let mut text = with_screen_names(trace, main_event).unwrap_or_else(|| sentence(trace, main_event));
+    let mut text = named_sentence(trace, main_event);
     // A lost response belongs with the charge that it would have confirmed.
     let lost =
         fresh.iter().find(|event| matches!(event.what, EventKind::Sent(Message { delivery: Delivery::Lost, .. })));

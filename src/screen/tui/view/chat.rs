@@ -16,7 +16,7 @@ use ratatui::text::Line;
 use retryscope_core::internal::Currency;
 
 use super::letters::{self, QUARTER};
-use super::lines::{LineBuilder, beside, extent, lower, wrapped, write_all};
+use super::lines::{LineBuilder, beside, extent, lower, wrap_to_rows, wrapped, write_all};
 use super::stage::columns::{Columns, draw_question_mark};
 use super::{Scene, status};
 use crate::lesson::Chat;
@@ -73,12 +73,14 @@ fn entry(scene: &Scene<'_>, charge: &Charge, area: Rect) -> Block {
     let time = LineBuilder::new(scene.appearance).text(StyleRole::Text, format!("{}  ", charge.at));
     let indent = time.width();
     let is_stacked = area.width < STACKED_BELOW_COLUMNS && area.height >= STACKED_FROM_ROWS;
-    let mut lines = if is_stacked {
+    let lines = if is_stacked {
+        let text = wrap_to_rows(scene.appearance, &text, columns, ENTRY_ROWS_MAX + 1).join(" ");
         [vec![time.line()], wrapped(scene.appearance, role, &text, columns)].concat()
     } else {
+        let text =
+            wrap_to_rows(scene.appearance, &text, columns.saturating_sub(indent).max(1), ENTRY_ROWS_MAX).join(" ");
         beside(time, indent, role, &text, columns)
     };
-    lines.truncate(ENTRY_ROWS_MAX + if is_stacked { 2 } else { 0 });
     Block { lines, figure: args.amount_cents().map(|cents| (Currency::of(args).format(cents), role)) }
 }
 

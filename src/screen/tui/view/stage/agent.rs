@@ -5,7 +5,7 @@ use retryscope_core::internal::names;
 
 use super::Stage;
 use super::diagram::{Activity, AgentEntry, Cell, Origin, Row, RowKind, Wait, longest_pause};
-use super::label::Label;
+use super::label::{Label, Rank};
 use crate::model::key::fingerprint;
 use crate::model::text::width;
 use crate::model::{AgentId, Time};
@@ -35,7 +35,7 @@ impl Stage<'_> {
     }
 
     /// Adds a key as a chip. Successive keys alternate in colour.
-    pub(super) fn with_chip(&self, label: Label, rank: u8, key: Key) -> Label {
+    pub(super) fn with_chip(&self, label: Label, rank: Rank, key: Key) -> Label {
         let trace = self.scene.trace;
         let name = key_name(trace, key);
         // People know their own keys by sight.
@@ -118,18 +118,18 @@ impl Stage<'_> {
                 [format!("attempt {number}"), if number == 1 { "sends".to_owned() } else { format!("try {number}") }],
             ),
             Origin::SavedCall => {
-                label.with(StyleRole::Title, ["harness"]).with_optional(2, StyleRole::Text, ["resends"])
+                label.with(StyleRole::Title, ["harness"]).with_optional(Rank::Medium, StyleRole::Text, ["resends"])
             }
-            _ => label.with(StyleRole::Title, ["harness"]).with_optional(2, StyleRole::Text, ["sends it"]),
+            _ => label.with(StyleRole::Title, ["harness"]).with_optional(Rank::Medium, StyleRole::Text, ["sends it"]),
         };
         self.with_key(label, key)
     }
 
     fn with_key(&self, label: Label, key: Option<Key>) -> Label {
         match key {
-            Some(key) => self.with_chip(label, 1, key),
+            Some(key) => self.with_chip(label, Rank::High, key),
             None if self.scene.mentions_keys => {
-                label.with_optional(1, StyleRole::Text, ["no idempotency key", "no key"])
+                label.with_optional(Rank::High, StyleRole::Text, ["no idempotency key", "no key"])
             }
             None => label,
         }
@@ -169,7 +169,11 @@ impl Stage<'_> {
             }
             Payload::Finding { found: Some(charge), more, .. } => {
                 let found = format!("{} {}", names.long, trace.effect_id(charge));
-                label.with(StyleRole::Good, [found]).with_optional(1, StyleRole::Good, more.then_some("and more"))
+                label.with(StyleRole::Good, [found]).with_optional(
+                    Rank::High,
+                    StyleRole::Good,
+                    more.then_some("and more"),
+                )
             }
             Payload::Finding { found: None, .. } => label.with(StyleRole::Text, [names.long]),
             Payload::Notice { .. } => label.with(StyleRole::Text, names.forms()),
@@ -229,13 +233,11 @@ impl Stage<'_> {
             Belief::Done | Belief::Several => trace.believed_done(agent, belief),
             Belief::Refused => format!("no {}", trace.task_of(agent).effect().noun),
         };
-        let count = believed.split(' ').next().unwrap_or_default();
-        Some(
-            label.with(
-                StyleRole::Text,
-                [format!("believes: {believed}"), format!("believes: {count}"), believed.clone()],
-            ),
-        )
+        // A noun of several words, such as "purchase order", keeps its last word for as long as possible.
+        let words: Vec<&str> = believed.split(' ').collect();
+        let brief = if let [count, _, .., noun] = words[..] { Some(format!("believes: {count} {noun}")) } else { None };
+        let shortest = [format!("believes: {}", words[0]), believed.clone()];
+        Some(label.with(StyleRole::Text, [format!("believes: {believed}")].into_iter().chain(brief).chain(shortest)))
     }
 
     /// Puts a glyph before each form. As a last resort, the shortest goes without.

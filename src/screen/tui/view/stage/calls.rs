@@ -6,7 +6,7 @@ use retryscope_core::internal::Currency;
 use serde_json::Value;
 
 use super::Stage;
-use super::label::{Label, abbreviations};
+use super::label::{Label, Rank, abbreviations};
 use crate::model::task::Args;
 use crate::model::{AgentId, ArgsId, Effect, Text};
 use crate::tui::theme::{Appearance, Glyph, StyleRole};
@@ -30,7 +30,7 @@ impl Stage<'_> {
         };
         let label = label.with(StyleRole::Title, self.with_glyph(Glyph::Differs, ["changes"]));
         changes(trace.args(previous), trace.args(args)).iter().fold(label, |label, change| {
-            label.with_optional(1, StyleRole::Title, abbreviations(appearance, &change.name))
+            label.with_optional(Rank::High, StyleRole::Title, abbreviations(appearance, &change.name))
         })
     }
 
@@ -48,7 +48,7 @@ impl Stage<'_> {
                 trace.task_of(agent).effect().shown(args).iter().map(|value| abbreviations(appearance, value)).collect()
             }
         };
-        values.into_iter().fold(self.label(), |label, forms| label.with_optional(1, StyleRole::Text, forms))
+        values.into_iter().fold(self.label(), |label, forms| label.with_optional(Rank::High, StyleRole::Text, forms))
     }
 }
 

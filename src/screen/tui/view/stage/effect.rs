@@ -10,7 +10,7 @@
 
 use super::Stage;
 use super::diagram::{LedgerEntry, Row};
-use super::label::{Label, abbreviations};
+use super::label::{Label, Rank, abbreviations};
 use crate::model::task::Args;
 use crate::model::text::width;
 use crate::trace::EventKind;
@@ -32,7 +32,7 @@ impl Stage<'_> {
         let role = if charge.nth == 0 { StyleRole::Text } else { StyleRole::Good };
         let label = self.label().with(role, [self.identity(charge)]);
         match charge.nth {
-            0 => label.with_optional(1, StyleRole::Text, ["(an earlier operation)", "(earlier)", "(old)"]),
+            0 => label.with_optional(Rank::High, StyleRole::Text, ["(an earlier operation)", "(earlier)", "(old)"]),
             2.. if self.has_flag_in_entry(charge) => label.with(StyleRole::Alarm, [FLAG]),
             _ => label,
         }
@@ -149,7 +149,7 @@ impl Stage<'_> {
                 let forms = vec![value.clone(), value.trim_end_matches(".00").to_owned()];
                 return Value { rank: AMOUNT_RANK, forms };
             }
-            let rank = AMOUNT_RANK + 1 + u8::from(value.contains(' '));
+            let rank = if value.contains(' ') { Rank::Low } else { Rank::Medium };
             Value { rank, forms: abbreviations(self.scene.appearance, &value) }
         };
         shown.into_iter().enumerate().filter(|(_, value)| !value.is_empty()).map(value).collect()
@@ -158,13 +158,12 @@ impl Stage<'_> {
 
 /// A displayed argument of an effect.
 struct Value {
-    /// Lower ranks get their room first.
-    rank: u8,
+    rank: Rank,
     /// Longest first.
     forms: Vec<String>,
 }
 
-const AMOUNT_RANK: u8 = 1;
+const AMOUNT_RANK: Rank = Rank::High;
 
 fn amount_in(values: &[Value]) -> Option<usize> {
     values.iter().position(|value| value.rank == AMOUNT_RANK)

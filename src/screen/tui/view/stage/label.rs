@@ -19,8 +19,27 @@ struct Field {
     /// Longest first. One replaces the forms, but only if a required field would otherwise be cut.
     last_resorts: Vec<String>,
     style: Style,
-    /// 0 for a field that is always shown. Of the others, lower ranks get their room first.
-    rank: u8,
+    rank: Rank,
+}
+
+/// The order in which fields get their room.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Rank {
+    /// The field is always shown.
+    Required,
+    High,
+    Medium,
+    Low,
+}
+
+impl Rank {
+    const fn demoted(self) -> Self {
+        match self {
+            Self::Required => Self::High,
+            Self::High => Self::Medium,
+            Self::Medium | Self::Low => Self::Low,
+        }
+    }
 }
 
 impl Label {
@@ -30,16 +49,26 @@ impl Label {
 
     /// Adds a field that is always shown, in the longest of its forms that fits.
     pub(super) fn with(self, role: StyleRole, forms: impl IntoIterator<Item: Into<String>>) -> Self {
-        self.with_optional(0, role, forms)
+        self.with_optional(Rank::Required, role, forms)
     }
 
-    /// Adds a field that is shown if there is room left after those of a lower rank.
-    pub(super) fn with_optional(self, rank: u8, role: StyleRole, forms: impl IntoIterator<Item: Into<String>>) -> Self {
+    /// Adds a field that is shown if there is room left after those of an earlier rank.
+    pub(super) fn with_optional(
+        self,
+        rank: Rank,
+        role: StyleRole,
+        forms: impl IntoIterator<Item: Into<String>>,
+    ) -> Self {
         let style = self.appearance.line_style(role);
         self.with_styled(rank, style, forms)
     }
 
-    pub(super) fn with_styled(mut self, rank: u8, style: Style, forms: impl IntoIterator<Item: Into<String>>) -> Self {
+    pub(super) fn with_styled(
+        mut self,
+        rank: Rank,
+        style: Style,
+        forms: impl IntoIterator<Item: Into<String>>,
+    ) -> Self {
         let forms: Vec<String> = forms.into_iter().map(Into::into).filter(|form| !form.is_empty()).collect();
         if !forms.is_empty() {
             self.fields.push(Field { forms, last_resorts: Vec::new(), style, rank });
@@ -58,7 +87,7 @@ impl Label {
     /// Makes every field optional, so that one which does not fit is left out instead of being cut.
     pub(super) fn whole_or_nothing(mut self) -> Self {
         for field in &mut self.fields {
-            field.rank = field.rank.saturating_add(1);
+            field.rank = field.rank.demoted();
         }
         self
     }
@@ -98,7 +127,8 @@ impl Label {
 
     /// The width of the required fields in their shortest forms, with a space between them.
     pub(super) fn required_columns(&self) -> usize {
-        let shortest = self.fields.iter().filter(|field| field.rank == 0).filter_map(|field| field.forms.last());
+        let shortest =
+            self.fields.iter().filter(|field| field.rank == Rank::Required).filter_map(|field| field.forms.last());
         shortest.map(|text| width(text) + 1).sum::<usize>().saturating_sub(1)
     }
 
@@ -113,7 +143,7 @@ impl Label {
             let Field { forms, rank, .. } = &self.fields[index];
             let shortest = forms.len() - 1;
             let needed = width(&forms[shortest]) + 1;
-            if *rank == 0 || needed <= spare {
+            if *rank == Rank::Required || needed <= spare {
                 chosen[index] = Some(shortest);
                 spare = spare.saturating_sub(needed);
             }
@@ -145,8 +175,8 @@ mod tests {
         let appearance = Appearance::default();
         let label = Label::new(appearance)
             .with(StyleRole::Text, ["sm_1"])
-            .with_optional(2, StyleRole::Text, abbreviations(appearance, "Your parcel arrives today"))
-            .with_optional(1, StyleRole::Text, ["+15550100"]);
+            .with_optional(Rank::Medium, StyleRole::Text, abbreviations(appearance, "Your parcel arrives today"))
+            .with_optional(Rank::High, StyleRole::Text, ["+15550100"]);
         label.fit(columns).line().to_string()
     }
 

@@ -7,7 +7,7 @@ use retryscope_core::internal::names::{self, SERVER_ERROR};
 use super::Stage;
 use super::diagram::{Cell, LedgerEntry, Row, Wire};
 use super::gutter::whole_seconds;
-use super::label::Label;
+use super::label::{Label, Rank};
 use crate::lesson::Pane;
 use crate::model::Time;
 use crate::model::contract::StoredOutcomes;
@@ -99,7 +99,9 @@ impl Stage<'_> {
                 let noun = &self.scene.trace.task_of(agent).effect().noun;
                 label.with(StyleRole::Text, [&*format!("no new {noun}"), "nothing new", "not new", "same"])
             }
-            LedgerEntry::Expired(Expiry::Key(key)) => self.with_chip(label, 1, key).with(StyleRole::Title, ["expires"]),
+            LedgerEntry::Expired(Expiry::Key(key)) => {
+                self.with_chip(label, Rank::High, key).with(StyleRole::Title, ["expires"])
+            }
             LedgerEntry::Expired(Expiry::Lock(_)) => label.with(StyleRole::Title, ["the lock expires", "unlocks"]),
             LedgerEntry::OutageStarts => label.with(StyleRole::Lost, self.with_glyph(Glyph::Down, ["goes down"])),
             LedgerEntry::OutageEnds => {
@@ -126,17 +128,17 @@ impl Stage<'_> {
     pub(super) fn with_key_remark(&self, label: Label, charge: &Charge) -> Label {
         let trace = self.scene.trace;
         // The word DUPLICATE may stand before the remark, and needs its room first.
-        let rank = u8::from(charge.nth > 1);
+        let rank = if charge.nth > 1 { Rank::High } else { Rank::Required };
         let Some(key) = charge.key else {
             let forms =
                 ["no key, so it looks like a new one", "no key, so it looks new", "no key: looks new", "no key"];
             return label.with_optional(rank, StyleRole::Text, forms);
         };
         if !trace.scenario().contract.stores_keys() {
-            return self.with_chip(label.with_optional(rank, StyleRole::Text, ["ignores"]), 1, key);
+            return self.with_chip(label.with_optional(rank, StyleRole::Text, ["ignores"]), Rank::High, key);
         }
         if charge.nth == 1 {
-            return self.with_chip(label.with(StyleRole::Text, ["saves"]), 1, key);
+            return self.with_chip(label.with(StyleRole::Text, ["saves"]), Rank::High, key);
         }
         let mut earlier = trace.ledger()[..charge.id.index()].iter().rev().take(HISTORY);
         let is_repeated = earlier.any(|other| other.key == Some(key));
@@ -151,7 +153,7 @@ impl Stage<'_> {
         }
         let words =
             if is_repeated { ["was not in the store", "not found"] } else { ["is new, so it runs again", "is new"] };
-        self.with_chip(label, 1, key).with(StyleRole::Text, words)
+        self.with_chip(label, Rank::High, key).with(StyleRole::Text, words)
     }
 
     fn key_of(&self, request: MessageId) -> Option<Key> {
@@ -163,7 +165,7 @@ impl Stage<'_> {
 
     /// Starts a label with the key that the service recognised.
     fn label_with_key(&self, request: MessageId) -> Label {
-        self.key_of(request).map_or_else(|| self.label(), |key| self.with_chip(self.label(), 1, key))
+        self.key_of(request).map_or_else(|| self.label(), |key| self.with_chip(self.label(), Rank::High, key))
     }
 
     /// How the service handled a message without committing an effect.
@@ -187,10 +189,10 @@ impl Stage<'_> {
             EventKind::Refused { refusal, .. } => trouble(label, Glyph::Trouble, &names::of_refusal(refusal).forms()),
             EventKind::Began { request, .. } => match self.key_of(request).filter(|_| trace.knows_contract()) {
                 Some(key) if contract.locks_keys() => self
-                    .with_chip(label.with(StyleRole::Text, ["claims"]), 1, key)
-                    .with_optional(2, StyleRole::Text, ["and starts", "starts"]),
+                    .with_chip(label.with(StyleRole::Text, ["claims"]), Rank::High, key)
+                    .with_optional(Rank::Medium, StyleRole::Text, ["and starts", "starts"]),
                 Some(key) if contract.stores_keys() => {
-                    self.with_chip(label, 1, key).with(StyleRole::Text, ["not found: starts", "starts"])
+                    self.with_chip(label, Rank::High, key).with(StyleRole::Text, ["not found: starts", "starts"])
                 }
                 _ => label.with(StyleRole::Text, ["starts processing", "starts"]),
             },
@@ -206,7 +208,7 @@ impl Stage<'_> {
                     trace.knows_contract() && contract.stores_keys() && contract.stores == StoredOutcomes::Everything;
                 let stored = (is_stored && self.key_of(request).is_some()).then_some("stored");
                 trouble(label, Glyph::Trouble, &[SERVER_ERROR.long, SERVER_ERROR.short]).with_optional(
-                    1,
+                    Rank::High,
                     StyleRole::Text,
                     stored,
                 )
@@ -217,7 +219,7 @@ impl Stage<'_> {
             EventKind::ServiceCrashed { request, key_recorded } => {
                 let state = if key_recorded { "(key saved)" } else { "(key unsaved)" };
                 trouble(label, Glyph::Crashed, &["crashes"]).with_optional(
-                    1,
+                    Rank::High,
                     StyleRole::Text,
                     self.key_of(request).map(|_| state),
                 )

@@ -5,27 +5,9 @@ use retryscope_core::internal::names::{self, Names};
 use super::Stage;
 use super::agent::key_name;
 use super::diagram::Wire;
-use super::label::Label;
-use crate::trace::{Message, Payload, Response, Trace};
+use super::label::{Label, Rank};
+use crate::trace::{Message, Payload, Response};
 use crate::tui::theme::StyleRole;
-
-/// The name of a request or a lookup, and its abbreviations. None of them fits another message of the same agent.
-fn numbered_names(trace: &Trace, message: &Message) -> Vec<String> {
-    let name = trace.message_label(message.id);
-    let Some(rest) = name.strip_prefix("request ") else {
-        return vec![
-            name,
-            format!("{} {}", names::of_message(message.payload).short, trace.message_number(message.id)),
-        ];
-    };
-    let mut forms = vec![name.clone(), format!("req {rest}")];
-    if rest.contains('(') {
-        // `1 (resend 2, copy)` becomes `1r2c`.
-        let initials = rest.replace("resend", "r").replace("copy", "c").replace([' ', '(', ')', ','], "");
-        forms.extend([rest.to_owned(), initials]);
-    }
-    forms
-}
 
 impl Stage<'_> {
     /// The colour of a message that is not delayed.
@@ -58,7 +40,7 @@ impl Stage<'_> {
         let label = match self.operation_name(message.agent) {
             _ if has_sender && !message.is_outbound() => self.label(),
             // The same row of the Agent column has the ID too.
-            Some(id) if has_sender => self.label().with_optional(1, StyleRole::Text, [id]),
+            Some(id) if has_sender => self.label().with_optional(Rank::High, StyleRole::Text, [id]),
             _ => self.label_of(message.agent),
         };
         let words = if self.is_unread(message) && !matches!(wire, Wire::Departure(_)) {
@@ -69,7 +51,7 @@ impl Stage<'_> {
         let label = label.with(role, words);
         match message.payload {
             Payload::Request { key: Some(key), .. } if self.columns.in_flight.width >= 30 => {
-                label.with_styled(1, self.chip_style(key), [format!(" {} ", key_name(trace, key))])
+                label.with_styled(Rank::High, self.chip_style(key), [format!(" {} ", key_name(trace, key))])
             }
             _ => label,
         }
@@ -78,18 +60,12 @@ impl Stage<'_> {
     fn message_words(&self, message: &Message) -> Vec<String> {
         let trace = self.scene.trace;
         if message.arrives_at().is_none() && !trace.is_unseen(message.id) {
-            let name = trace.message_label(message.id);
-            return vec![
-                format!("{name} is lost"),
-                format!("{name} lost"),
-                format!("{} lost", message.word()),
-                "lost".to_owned(),
-            ];
+            return names::lost(trace, message).into();
         }
         let effect = trace.task_of(message.agent).effect();
         let Names { long, short, .. } = names::of_message(message.payload);
         match message.payload {
-            Payload::Request { .. } | Payload::Lookup { .. } => numbered_names(trace, message),
+            Payload::Request { .. } | Payload::Lookup { .. } => names::numbered(trace, message),
             Payload::Response { answer: Response::Success { charge: Some(charge), replayed }, .. } => {
                 let id = trace.effect_id(charge);
                 let done = if replayed { "already done" } else { &effect.done };

@@ -16,7 +16,7 @@ use serde_json::Value;
 
 use super::Stage;
 use super::calls::{FIELDS_MAX, distinct, quoted};
-use super::label::Label;
+use super::label::{Label, Rank};
 use crate::model::text::width;
 use crate::model::{AgentId, ArgsId, Text};
 use crate::tui::key_kind::rewords;
@@ -46,7 +46,8 @@ impl Stage<'_> {
     pub(super) fn timeout_error_label(&self, label: &Label) -> Option<Label> {
         let room = usize::from(self.columns.agent_text().width).saturating_sub(label.clone().fit(u16::MAX).width());
         let error = TIMEOUT_ERRORS.into_iter().find(|error| MODEL.len() + 1 + width(error) <= room)?;
-        let label = label.clone().with_optional(1, StyleRole::Unknown, [self.scene.appearance.glyph(Glyph::TimedOut)]);
+        let label =
+            label.clone().with_optional(Rank::High, StyleRole::Unknown, [self.scene.appearance.glyph(Glyph::TimedOut)]);
         Some(label.with(StyleRole::Title, [MODEL]).with(StyleRole::Unknown, [error]))
     }
 
@@ -61,7 +62,7 @@ impl Stage<'_> {
             Some(_) => &["retries in other words", "rewords"],
             None => &["retries with a change", "changes"],
         };
-        label.with(StyleRole::Title, [MODEL]).with_optional(1, StyleRole::Text, forms.iter().copied())
+        label.with(StyleRole::Title, [MODEL]).with_optional(Rank::High, StyleRole::Text, forms.iter().copied())
     }
 
     /// Whether the script has other words for this attempt than for the first.
@@ -86,7 +87,7 @@ impl Stage<'_> {
         let words = forms.iter().find(|form| width(form) <= room).or(forms.last());
         let is_reworded = self.is_reworded(agent, attempt);
         let verbs: &[&str] = if is_reworded { &["rewords it as", "writes"] } else { &["writes"] };
-        label.with_optional(1, StyleRole::Text, verbs.iter().copied()).with(role(is_reworded), words)
+        label.with_optional(Rank::High, StyleRole::Text, verbs.iter().copied()).with(role(is_reworded), words)
     }
 
     pub(super) fn wording_label(&self, agent: AgentId, attempt: u32, args: ArgsId) -> Label {
@@ -115,7 +116,7 @@ impl Stage<'_> {
             let other_text = other.map(|other| quoted(name, &near_difference(other, Some(value)), original));
             argument_forms(appearance, (Some(&title), &own_text), other_text.as_deref())
         });
-        let ranks = std::iter::once(0).chain(std::iter::repeat(1));
+        let ranks = std::iter::once(Rank::Required).chain(std::iter::repeat(Rank::High));
         let fields = changed.take(FIELDS_MAX).zip(ranks);
         let is_changed = trace.args(args) != original;
         fields.fold(self.wording_start(is_changed), |label, (forms, rank)| {

@@ -1,6 +1,6 @@
 //! The names of several agents on the stage: their operation IDs, or their numbers if two work on the same operation.
 
-use super::label::Label;
+use super::label::{Label, Rank};
 use super::{COLUMNS_MIN, Stage};
 use crate::model::AgentId;
 use crate::model::text::width;
@@ -67,6 +67,6 @@ impl Stage<'_> {
         let trace = self.scene.trace;
         let has_others = trace.agents().any(|other| trace.task_id_of(other) != trace.task_id_of(agent));
         let is_unnamed = has_others && self.operation_name(agent).is_none();
-        label.with_optional(2, StyleRole::Text, is_unnamed.then(|| trace.task_of(agent).id.to_string()))
+        label.with_optional(Rank::Medium, StyleRole::Text, is_unnamed.then(|| trace.task_of(agent).id.to_string()))
     }
 }

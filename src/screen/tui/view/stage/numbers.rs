@@ -7,7 +7,7 @@ use ratatui::text::Line;
 
 use super::Stage;
 use super::diagram::{AgentEntry, LedgerEntry, Row};
-use super::label::Label;
+use super::label::{Label, Rank};
 use crate::lesson::Pane;
 use crate::trace::EventKind;
 use crate::tui::causes::Place;
@@ -21,7 +21,8 @@ impl Stage<'_> {
     /// Adds the numbers of the causes in a row and a column to its label.
     pub(super) fn numbered(&self, label: Label, index: usize, pane: Pane) -> Label {
         let style = self.scene.appearance.filled(StyleRole::Late);
-        self.numbers_in(index, pane).fold(label, |label, number| label.with_styled(0, style, [format!(" {number} ")]))
+        self.numbers_in(index, pane)
+            .fold(label, |label, number| label.with_styled(Rank::Required, style, [format!(" {number} ")]))
     }
 
     pub(super) fn number_in(&self, index: usize, pane: Pane) -> Option<usize> {

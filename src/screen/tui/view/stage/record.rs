@@ -18,7 +18,7 @@ use ratatui::layout::{Margin, Rect};
 
 use super::Stage;
 use super::diagram::{AgentEntry, Cell, Origin, RecordRow, Row};
-use super::label::{Label, abbreviations};
+use super::label::{Label, Rank, abbreviations};
 use crate::lesson::Pane;
 use crate::model::text::width;
 use crate::model::{AgentId, ArgsId};
@@ -86,7 +86,7 @@ impl Stage<'_> {
         for value in trace.task_of(agent).effect().shown(args).iter().filter(|value| !is_in_words(value)) {
             let mut forms = abbreviations(self.scene.appearance, value);
             forms.extend(value.strip_suffix(".00").filter(|_| args.amount_cents().is_some()).map(str::to_owned));
-            label = label.with_optional(1, StyleRole::Text, forms);
+            label = label.with_optional(Rank::High, StyleRole::Text, forms);
         }
         // The words are what the retry changes, so they get their room before any other argument.
         let room = usize::from(self.columns.agent_text().width.min(COLUMNS_MAX)).saturating_sub(FRAME_COLUMNS);
@@ -110,7 +110,7 @@ impl Stage<'_> {
             Some(AgentEntry::Record(RecordRow::Top { key, .. })) => {
                 self.draw_record_edge(frame, line, DOWN);
                 let shortest_title = extent(label.required_columns());
-                let chip = self.with_chip(self.label(), 1, key).fit(room.saturating_sub(shortest_title + 1));
+                let chip = self.with_chip(self.label(), Rank::High, key).fit(room.saturating_sub(shortest_title + 1));
                 let chip_columns = extent(chip.width());
                 write(frame, on_edge, &padded(label.clone().fit(room.saturating_sub(chip_columns + 1))));
                 write(frame, Rect { x: inside.right() - chip_columns, width: chip_columns, ..inside }, &chip.line());
@@ -148,6 +148,7 @@ impl Stage<'_> {
         let is_shown = at <= self.scene.revealed() && self.shows(Pane::Agent) && self.is_reworded(agent, attempt);
         let arrow = self.scene.appearance.arrowhead(LEFT);
         let forms = [format!("{arrow} new words: not sent "), format!("{arrow} not sent "), "not sent".to_owned()];
-        is_shown.then(|| self.label().with_styled(0, self.scene.appearance.filled(StyleRole::Title), forms))
+        is_shown
+            .then(|| self.label().with_styled(Rank::Required, self.scene.appearance.filled(StyleRole::Title), forms))
     }
 }

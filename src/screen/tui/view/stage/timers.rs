@@ -4,7 +4,7 @@ use ratatui::Frame;
 
 use super::Stage;
 use super::diagram::RowKind;
-use super::label::Label;
+use super::label::{Label, Rank};
 use crate::model::{AgentId, SimDuration, TICK, Time};
 use crate::trace::world::Activity;
 use crate::tui::theme::{Glyph, StyleRole};
@@ -101,7 +101,7 @@ impl Stage<'_> {
                     self.bar(columns, deadline.since(self.scene.revealed_smoothly()).as_ms(), timeout.as_ms())
                 });
                 label
-                    .with_optional(1, StyleRole::Unknown, bars)
+                    .with_optional(Rank::High, StyleRole::Unknown, bars)
                     .with(StyleRole::Text, [left])
                     .or_as_last_resort(remaining)
             }

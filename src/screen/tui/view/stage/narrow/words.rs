@@ -6,7 +6,7 @@ use retryscope_core::internal::names::{self, SERVER_ERROR};
 
 use super::super::Stage;
 use super::super::diagram::{AgentEntry, LedgerEntry, Row};
-use super::super::label::Label;
+use super::super::label::{Label, Rank};
 use crate::model::text::width;
 use crate::model::{AgentId, ArgsId};
 use crate::trace::{EventKind, Key, Message, Payload, Report, Response};
@@ -35,9 +35,8 @@ impl Stage<'_> {
             label: label.clone().with(role, forms.iter().copied()),
         };
         if let Some(lost) = message.filter(|sent| sent.arrives_at().is_none() && !self.scene.trace.is_unseen(sent.id)) {
-            let name = self.scene.trace.message_label(lost.id);
-            let forms = [&*format!("{name} is lost"), &format!("{} lost", lost.word()), "lost"].map(str::to_owned);
-            return Some(simple(Glyph::Lost, StyleRole::Lost, &forms.each_ref().map(String::as_str)));
+            let label = label.with(StyleRole::Lost, names::lost(self.scene.trace, lost));
+            return Some(Words { symbol: self.scene.appearance.glyph(Glyph::Lost), role: StyleRole::Lost, label });
         }
         Some(match (row.agent.map(|cell| cell.entry), message) {
             (Some(AgentEntry::Call { attempt, .. }), _) => {
@@ -59,7 +58,7 @@ impl Stage<'_> {
             },
             (Some(AgentEntry::Received(_)), Some(received)) => self.receiving(label, received),
             (Some(AgentEntry::Event(event)), _) => {
-                let (glyph, role, forms) = event_words(event);
+                let (glyph, role, forms) = event_words(event)?;
                 simple(glyph, role, forms)
             }
             (None, Some(response)) if self.is_unread(response) => {
@@ -94,9 +93,9 @@ impl Stage<'_> {
             .filter(|request| has_room && !trace.is_on_time(request))
             .map(|request| trace.message_label(request.id));
         label = match key {
-            Some(key) => self.with_chip(label.with_optional(2, StyleRole::Request, name), 1, key),
+            Some(key) => self.with_chip(label.with_optional(Rank::Medium, StyleRole::Request, name), Rank::High, key),
             None if self.scene.mentions_keys => {
-                label.with_optional(2, StyleRole::Request, name).with(StyleRole::Text, ["no key"])
+                label.with_optional(Rank::Medium, StyleRole::Request, name).with(StyleRole::Text, ["no key"])
             }
             None => label.with(StyleRole::Request, name.into_iter().chain(["sends".to_owned()])),
         };
@@ -120,14 +119,18 @@ impl Stage<'_> {
         let trace = self.scene.trace;
         let label = self.label();
         Some(match row.ledger.map(|cell| cell.entry) {
-            Some(LedgerEntry::Event(EventKind::Stood { charge })) => {
-                label.with(StyleRole::Text, [trace.effect_id(charge)]).with_optional(1, StyleRole::Text, ["(old)"])
-            }
+            Some(LedgerEntry::Event(EventKind::Stood { charge })) => label
+                .with(StyleRole::Text, [trace.effect_id(charge)])
+                .with_optional(Rank::High, StyleRole::Text, ["(old)"]),
             Some(LedgerEntry::Event(EventKind::Committed { charge, .. })) => {
                 let is_remark = |row: &Row| row.ledger.is_some_and(|cell| cell.entry == LedgerEntry::Duplicate(charge));
                 let needs_flag = trace.ledger()[charge.index()].nth > 1 && !self.diagram.rows.iter().any(is_remark);
                 let cross = needs_flag.then(|| self.scene.appearance.glyph(Glyph::Failed));
-                label.with(StyleRole::Good, [trace.effect_id(charge)]).with_optional(1, StyleRole::Alarm, cross)
+                label.with(StyleRole::Good, [trace.effect_id(charge)]).with_optional(
+                    Rank::High,
+                    StyleRole::Alarm,
+                    cross,
+                )
             }
             Some(LedgerEntry::Event(EventKind::Replayed { charge: Some(_), .. })) => {
                 label.with(StyleRole::Good, ["known key", "known"])
@@ -147,8 +150,9 @@ impl Stage<'_> {
     }
 }
 
-const fn event_words(event: EventKind) -> (Glyph, StyleRole, &'static [&'static str]) {
-    match event {
+/// `None` for an event that is not the agent's own.
+const fn event_words(event: EventKind) -> Option<(Glyph, StyleRole, &'static [&'static str])> {
+    Some(match event {
         EventKind::Reported(report) => {
             let (role, glyph) = reported(report);
             let forms: &[&str] = match report {
@@ -165,6 +169,7 @@ const fn event_words(event: EventKind) -> (Glyph, StyleRole, &'static [&'static 
         EventKind::NothingToRead { .. } => (Glyph::Trouble, StyleRole::Lost, &["no lookup"]),
         EventKind::Remembered => (Glyph::More, StyleRole::Title, &["skips it", "skips"]),
         EventKind::HarnessCrashed { .. } => (Glyph::Crashed, StyleRole::Bad, &["crashes"]),
-        _ => (Glyph::Resumed, StyleRole::Title, &["restarts"]),
-    }
+        EventKind::HarnessResumed { .. } => (Glyph::Resumed, StyleRole::Title, &["restarts"]),
+        _ => return None,
+    })
 }
