@@ -320,10 +320,10 @@ fn the_study_has_two_bars_to_scale_above_its_source() {
                 rows[row_of(label) + 1..].iter().find_map(|row| row.split_whitespace().next()).unwrap_or_default();
             2 * bar.matches('█').count() + bar.matches('▌').count()
         };
-        let [long, short] = ["did not accept a key", "accepted a key"].map(halves);
+        let [long, short] = ["had no key support", "supported keys"].map(halves);
         // To the nearest half of a column.
         assert!(long > usize::from(size.0) && (230 * short).abs_diff(3 * long) <= 115, "{long} {short}\n{shown}");
-        assert!(row_of("accepted a key") < row_of("injected") && row_of("injected") < row_of("limbo-bench"), "{shown}");
+        assert!(row_of("supported keys") < row_of("injected") && row_of("injected") < row_of("limbo-bench"), "{shown}");
         assert!(shown.contains("23%") && shown.contains("0.3%"), "{shown}");
     }
 }
