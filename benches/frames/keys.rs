@@ -1,6 +1,7 @@
 //! The cost of one key press and the next frame, in runs of 3 and of 1,000 attempts.
 //!
-//! The target: no key in the long run takes over three times as long as the slowest key in the short one.
+//! The targets: no key in the long run takes over three times as long as the slowest key in the short one, and opening
+//! What if takes at most three times as long as opening Compare.
 
 use std::time::{Duration, Instant};
 
@@ -61,6 +62,14 @@ pub(super) fn report() {
     println!(
         "\nSlowest of 1,000 attempts ({long_name}) / slowest of 3 ({short_name}): {ratio:.2}, target at most {TARGET}"
     );
+
+    let times_of = |wanted: &str| rows.iter().find(|(name, _)| **name == wanted).expect("a key").1;
+    let what_if = times_of("what if: open");
+    let compare = times_of("compare: open");
+    for (run, attempts) in ATTEMPTS.iter().enumerate() {
+        let ratio = what_if[run].div_duration_f64(compare[run]);
+        println!("Opening What if / opening Compare, {attempts} attempts: {ratio:.2}, target at most {TARGET}");
+    }
 }
 
 /// A key that does nothing would look fast. This checks a small screen, because a large one always has large type.

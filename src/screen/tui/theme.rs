@@ -129,7 +129,7 @@ glyphs! {
     // The remaining outcomes, and map symbols.
     HonestFailure "-" "-",
     FalseFailure "!" "!",
-    LoudDuplicate "+" "+",
+    LoudDuplicate "‡" "+",
     FalseSuccess "○" "_",
     Never "ø" "o",
     IsTooLong "~" "~",

@@ -145,6 +145,42 @@ fn waiting_longer_says_that_it_depends_on_the_delay() {
 }
 
 #[test]
+fn the_headline_says_if_a_wrong_run_turns_right_only_by_luck() {
+    for (strategy, number, is_luck) in [
+        ("naive-retry", 9, true),
+        ("naive-retry", 12, true),
+        ("naive-retry", 10, false),
+        ("pinned-intent-key", 9, false),
+    ] {
+        let mut app = app(strategy, "late-commit", Appearance::default());
+        select(&mut app, number);
+        for size in [(60, 18), SIZE] {
+            assert_eq!(answer(&app, size).contains("only by luck"), is_luck, "{}", text(&paint(&app, size)));
+        }
+    }
+}
+
+#[test]
+fn an_expired_key_names_the_request_that_came_too_late() {
+    for (fault, request) in [("lost-ack", "the retry looks new"), ("late-commit", "the late request 1 looks new")] {
+        let mut app = app("pinned-intent-key", fault, Appearance::default());
+        select(&mut app, 5);
+        let answer = answer(&app, (120, 40));
+        assert!(answer.contains(request) && !answer.contains("before the retry"), "{answer}");
+    }
+}
+
+#[test]
+fn a_rewording_shows_the_same_pinned_key_in_both_runs() {
+    let mut app = app("pinned-intent-key", "lost-ack", Appearance::default());
+    select(&mut app, 4);
+    let shown = text(&paint(&app, (120, 40)));
+    let chip = regex_lite::Regex::new(r"key ([0-9a-f]{4})\b").expect("a pattern");
+    let keys: Vec<&str> = chip.find_iter(&shown).map(|found| found.as_str()).collect();
+    assert!(keys.len() >= 4 && keys.iter().all(|key| *key == keys[0]), "{shown}");
+}
+
+#[test]
 fn why_plays_the_recipe_if_keys_are_ignored_or_expire() {
     for (number, fix) in [(2, "Send once."), (5, "Stop after 1 attempt, before the key expires")] {
         for fault in ["lost-ack", "late-commit"] {

@@ -9,7 +9,7 @@ use retryscope_core::internal::circumstance::{Change, Obstacle, Question, Reword
 use super::reason;
 use crate::model::{Participants, Scenario};
 use crate::sim::{Simulator, simulate};
-use crate::trace::{OutcomeKind, Tally};
+use crate::trace::{OutcomeKind, Tally, Trace};
 use crate::tui::compare::{Row, Runs};
 use crate::tui::grid::{Circumstances, Grid};
 
@@ -62,7 +62,8 @@ impl QuestionList {
     pub(in crate::tui) fn select(&mut self, grid: &Grid, index: usize) {
         self.selected = index;
         let original = grid.open();
-        let mut rows = vec![Row::of("original", "the original run", original)];
+        let shown = self.variation().and_then(|variation| with_task_of(variation, original));
+        let mut rows = vec![Row::of("original", "the original run", shown.as_ref().unwrap_or(original))];
         self.reason = match &self.answers[index] {
             Ok(variation) => {
                 let changed = Arc::new(simulate(&variation.scenario).expect("the same run was counted"));
@@ -77,6 +78,17 @@ impl QuestionList {
         let last = rows.len() - 1;
         self.runs = Runs::new(rows, last);
     }
+}
+
+/// The original run with the changed run's task, if they differ. A rewording gives words to a task that has none, which
+/// changes its key. Both runs must show that key, or the rewording would seem to have changed it.
+fn with_task_of(variation: &Variation, original: &Trace) -> Option<Arc<Trace>> {
+    let task = &variation.scenario.task;
+    if *task == original.scenario().task {
+        return None;
+    }
+    let run = simulate(&Scenario { task: task.clone(), ..original.scenario().clone() }).ok()?;
+    (run.kinds() == original.kinds()).then(|| Arc::new(run))
 }
 
 impl Variation {

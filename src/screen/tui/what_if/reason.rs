@@ -194,7 +194,8 @@ fn ignored_keys(before: Facts<'_>, after: Facts<'_>) -> Option<String> {
             "The retry has a new key, so it makes no difference whether the service honours keys."
         }
         KeyKind::Pinned | KeyKind::Hashed if after.is_duplicated_by_retry() => {
-            "A key helps only if the service honours it, so with this service, the recipe sends once and asks a person."
+            "A key helps only if the service honours it. This run retries anyway. \
+             For such a service, the recipe sends once and asks a person."
         }
         _ if after.is_duplicate() && !after.has_retry() && after.0.agents().len() == 1 => {
             "The network delivers the request twice, and only a service that honours keys can stop that."
@@ -266,10 +267,14 @@ fn key_expiry(before: Facts<'_>, after: Facts<'_>) -> Option<String> {
         KeyKind::NewPerAttempt | KeyKind::Hashed if is_same && after.is_duplicated_by_retry() => {
             "The retry has a new key, so it makes no difference how long the first key is kept.".to_owned()
         }
-        KeyKind::Pinned | KeyKind::Hashed if after.is_duplicated_by_retry() && !before.is_duplicate() => format!(
-            "The service forgets the key after {retention}, so a later request looks new. \
-             The recipe stops retrying in time, and asks a person."
-        ),
+        KeyKind::Pinned | KeyKind::Hashed if after.is_duplicated_by_retry() && !before.is_duplicate() => {
+            let is_overtaken = after.effective_attempts().last() == Some(&1);
+            let repeat = if is_overtaken { "the late request 1" } else { "the retry" };
+            format!(
+                "The service forgets the key after {retention}, so {repeat} looks new. \
+                 Unlike this run, the recipe stops in time and asks a person."
+            )
+        }
         _ => return None,
     })
 }

@@ -16,7 +16,7 @@ use retryscope_core::internal::circumstance::{Obstacle, Question};
 use super::{draw_beside_list, report_word};
 use crate::model::Task;
 use crate::model::text::{capital, width};
-use crate::trace::{Report, Trace};
+use crate::trace::{OutcomeKind, Report, Trace};
 use crate::tui::app::App;
 use crate::tui::theme::{Appearance, Glyph, StyleRole};
 use crate::tui::view::lines::{LineBuilder, best_fit, columns_in, cut, extent, lower, paragraph, wrap_to_rows, write};
@@ -99,8 +99,14 @@ fn draw_text(frame: &mut Frame<'_>, area: Rect, app: &App, list: &QuestionList) 
 
 /// The selected question's answer, from the longest wording to the shortest.
 fn headlines(run: &Trace, list: &QuestionList) -> Vec<String> {
-    let clauses = list.question().clauses(&run.scenario().task);
+    let question = list.question();
+    let [long, short] = question.clauses(&run.scenario().task);
+    // The key can also expire after the retry, and before a late first request.
+    let clauses = if question == Question::KeyExpiry { [short, short] } else { [long, short] };
     let results = match &list.answers[list.selected] {
+        Ok(variation) if is_luck(question, run, variation) => {
+            results(run, variation).iter().map(|result| format!("{result}, but only by luck")).collect()
+        }
         Ok(variation) => results(run, variation),
         Err(Obstacle::AlreadySo | Obstacle::NoStoredKeys) => vec!["nothing changes".to_owned()],
         Err(_) => vec!["the run cannot be shown".to_owned()],
@@ -108,6 +114,13 @@ fn headlines(run: &Trace, list: &QuestionList) -> Vec<String> {
     let with_each_clause = |result: &String| clauses.map(|clause| format!("If {clause}, {result}."));
     let alone = results.iter().map(|result| format!("{}.", capital(result)));
     results.iter().flat_map(with_each_clause).chain(alone).collect()
+}
+
+/// Whether a wrong run turns right only because of this fault's details. The room reads the headline, so it must say so.
+fn is_luck(question: Question, run: &Trace, variation: &Variation) -> bool {
+    let was_wrong = run.kinds().iter().any(|kind| !kind.is_honest());
+    let depends_on_fault = matches!(question, Question::LongerTimeout | Question::LostRequest);
+    depends_on_fault && was_wrong && variation.kind == OutcomeKind::Right
 }
 
 /// How the changed run ends, as a long and a short clause.
