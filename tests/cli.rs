@@ -551,6 +551,12 @@ fn the_expect_examples_in_help_pass() {
 }
 
 #[test]
+fn a_usage_error_does_not_repeat_a_password() {
+    let (status, _, err) = run(["lab", "--upstream", "http://ann:hunter2-example@127.0.0.1:9"]);
+    assert!(status == 2 && err.contains("without a user name") && !err.contains("hunter2"), "{err}");
+}
+
+#[test]
 fn usage_errors_are_plain_text_and_exit_with_2() {
     let long = "x".repeat(10_000);
     for (args, message) in [

@@ -5,6 +5,7 @@ use std::path::Path;
 
 use clap::error::{ContextValue, Error, ErrorKind};
 use clap::{ArgMatches, Command};
+use retryscope_outside::internal::mask_secrets;
 
 use crate::model::text::{Text, fit, is_hidden};
 
@@ -30,9 +31,9 @@ pub(super) fn parse(command: Command, args: impl IntoIterator<Item = OsString>) 
     command.try_get_matches_from(args).map_err(sanitize)
 }
 
-/// Escapes control characters in the arguments that clap quotes, and shortens them.
+/// Masks secrets and escapes control characters in the arguments that clap quotes, and shortens them.
 fn sanitize(mut error: Error) -> Error {
-    let quote = |raw: &str| fit(&Text::new(raw), QUOTE_COLUMNS, "...");
+    let quote = |raw: &str| fit(&Text::new(&mask_secrets(raw)), QUOTE_COLUMNS, "...");
     let quotes: Vec<_> = error.context().map(|(kind, value)| (kind, value.clone())).collect();
     for (kind, value) in quotes {
         let value = match value {

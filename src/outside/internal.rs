@@ -5,6 +5,11 @@ pub mod parsers;
 
 use crate::report::check::{self, CheckResult};
 
+/// The text with the secrets in it masked, as in the output of the lab and of `import`.
+pub fn mask_secrets(text: &str) -> String {
+    crate::evidence::secrets::mask_text(text)
+}
+
 /// Writes the output of `retryscope run --format json` piece by piece, and flushes `out`.
 pub fn write_run_json(run: &crate::trace::Trace, out: impl std::io::Write) -> std::io::Result<()> {
     crate::report::json::write_run(run, out)

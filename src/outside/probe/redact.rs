@@ -64,10 +64,10 @@ impl Redactor {
 
         // A secret may be quoted before the place that shows it to be one.
         masker.value(&mut json.clone(), false);
-        let mut masked = json;
-        masker.value(&mut masked, false);
+        let mut value = json;
+        masker.value(&mut value, false);
         // A declared secret may be echoed as a number.
-        excerpt(&masker.mask_declared(&json_text::write_like(&masked, body.trim())))
+        excerpt(&masker.mask_declared(&json_text::write_like(&value, body.trim())))
     }
 }
 
