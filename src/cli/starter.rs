@@ -76,9 +76,10 @@ impl Language {
                 "README.md", "agent.py", "service.py", "check.py", "order.json",
                 "checks/agent.py", "checks/main.py", "checks/pause.py", "checks/sandbox.py", "checks/service.py",
                 "solution/README.md", "solution/agent.py", "solution/once.py", "solution/service.py",
-                "solution/test_once.py",
+                "solution/test_once.py", "solution/test_rules.py",
                 "recipes/README.md", "recipes/billing.py", "recipes/once.py" from "solution/once.py",
-                "recipes/requirements.txt", "recipes/slack_message.py", "recipes/support_agent.py",
+                "recipes/requirements.txt", "recipes/review_payments.py", "recipes/slack_message.py",
+                "recipes/stripe_payment.py", "recipes/support_agent.py",
                 "recipes/with_langgraph.py", "recipes/with_openai_agents.py",
             ),
             // There is no package.json beside check.ts: its "type" would keep an old Node.js from printing a message.
@@ -87,10 +88,11 @@ impl Language {
                 "checks/agent.ts", "checks/main.ts", "checks/package.json", "checks/pause.ts",
                 "checks/sandbox.ts", "checks/service.ts",
                 "solution/README.md", "solution/agent.ts", "solution/once.ts", "solution/package.json",
-                "solution/once.test.ts", "solution/service.ts",
+                "solution/once.test.ts", "solution/rules.test.ts", "solution/service.ts",
                 "recipes/README.md", "recipes/billing.ts", "recipes/langgraph.ts",
                 "recipes/once.ts" from "solution/once.ts", "recipes/openai-agents.ts", "recipes/package.json",
-                "recipes/slack-message.ts", "recipes/support-agent.ts", "recipes/vercel-ai.ts",
+                "recipes/review-payments.ts", "recipes/slack-message.ts", "recipes/stripe-payment.ts",
+                "recipes/support-agent.ts", "recipes/vercel-ai.ts",
             ),
         }
     }

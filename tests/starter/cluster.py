@@ -7,6 +7,7 @@ import signal
 import socket
 import subprocess
 import tempfile
+import threading
 import time
 from contextlib import ExitStack, contextmanager, suppress
 from pathlib import Path
@@ -73,14 +74,60 @@ class Cluster:
             time.sleep(0.1)
         raise AssertionError(self.output())
 
-    def kill(self):
-        """Kills every process of the server, so that none can write its buffers."""
+    def freeze(self):
+        """Stops the server's first process, so that it starts no other. Returns the IDs of the others."""
         self.server.send_signal(signal.SIGSTOP)
         os.waitpid(self.server.pid, os.WUNTRACED)
-        for child in Path(f"/proc/{self.server.pid}/task/{self.server.pid}/children").read_text().split():
-            os.kill(int(child), signal.SIGKILL)
+        return [int(id) for id in Path(f"/proc/{self.server.pid}/task/{self.server.pid}/children").read_text().split()]
+
+    def kill(self):
+        """Kills every process of the server, so that none can write its buffers."""
+        for child in self.freeze():
+            os.kill(child, signal.SIGKILL)
         self.server.kill()
         self.server.wait()
+
+    @contextmanager
+    def frozen(self):
+        """Connections stay open, but nothing answers."""
+        children = self.freeze()
+        try:
+            for child in children:
+                os.kill(child, signal.SIGSTOP)
+            yield
+        finally:
+            for process in [*children, self.server.pid]:
+                os.kill(process, signal.SIGCONT)
+
+    @contextmanager
+    def without_standby(self):
+        """Every synchronous commit waits for a standby that does not exist."""
+
+        def require(names):
+            self.query(f"ALTER SYSTEM SET synchronous_standby_names = '{names}'")
+            self.query("SELECT pg_reload_conf()")
+
+        require("absent")
+        # The setting takes effect when a background process has read it.
+        while self.commits_at_once():
+            time.sleep(0.05)
+        try:
+            yield
+        finally:
+            require("")
+
+    def commits_at_once(self):
+        with psycopg.connect(self.url, autocommit=True) as connection:
+            warnings = []
+            connection.add_notice_handler(lambda notice: warnings.append(notice.message_primary))
+            connection.execute("SET synchronous_commit = on")
+            timer = threading.Timer(1, connection.cancel)
+            timer.start()
+            with suppress(psycopg.errors.QueryCanceled):
+                connection.execute("SELECT pg_logical_emit_message(true, 'test', '')")
+            timer.cancel()
+            timer.join()
+        return not any("synchronous replication" in text for text in warnings)
 
     def start_pgbouncer(self):
         """Returns the URL of a PgBouncer in transaction mode, which resets a connection after every transaction."""

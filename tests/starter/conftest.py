@@ -48,6 +48,12 @@ class Exercise:
         environment = os.environ | {"no_proxy": "127.0.0.1"} | variables
         return subprocess.run(command, cwd=directory, env=environment, capture_output=True, text=True, timeout=300)
 
+    def use_release(self, release):
+        """Replaces `once` with the file of an earlier release."""
+        path = self.file("solution/once")
+        show = ["git", "show", f"{release}:assets/starter/{self.language}/solution/{path.name}"]
+        path.write_bytes(subprocess.run(show, cwd=Path(__file__).parent, check=True, capture_output=True).stdout)
+
     def contents(self):
         return {path: path.read_bytes() for path in self.folder.rglob("*") if path.is_file()}
 
@@ -67,8 +73,8 @@ def cluster():
 
 @pytest.fixture
 def start_worker(exercise):
-    def start(database, kind="plain"):
-        worker = Worker(exercise, database, kind)
+    def start(database, kind="plain", runner=None):
+        worker = Worker(exercise, database, kind, runner)
         stack.callback(worker.stop)
         return worker
 

@@ -5,10 +5,11 @@ import os
 import re
 import shutil
 import sqlite3
-import subprocess
+import sys
 from contextlib import closing
 from pathlib import Path
 
+import psycopg
 import pytest
 from stub import stub
 
@@ -20,11 +21,14 @@ STATES = {
     "rejected": "failed",
     "resolved-as-failed": "failed",
     "rate-limited": "ready",
+    "not-sent": "ready",
     "rate-limited-with-keys": "unknown",
     "timed-out": "unknown",
     "timed-out-then-rejected": "unknown",
+    "timed-out-then-crashed": "unknown",
     "crashed": "unknown",
 }
+RELEASES = [("6debba20", "sqlite"), ("761dcb7d", "sqlite"), ("fc4156b8", "sqlite"), ("fc4156b8", "postgresql")]
 
 
 def records(database):
@@ -47,17 +51,34 @@ def test_the_tests_of_once_pass_on_postgresql(exercise, cluster, route):
     assert result.returncode == 0, result.stdout + result.stderr
     # The tests were not skipped.
     states = {state for (state,) in cluster.query("SELECT state FROM once_operations")}
-    assert states == {"sending", "unknown", "completed", "failed"}
+    assert states - {"ready"} == {"sending", "unknown", "completed", "failed"}
 
 
-@pytest.mark.parametrize("release", ["6debba20", "761dcb7d"])
-def test_a_database_of_an_earlier_release_opens(exercise, start_worker, tmp_path, release):
-    database = shutil.copy(Path(__file__).parent / exercise.language / f"once-{release}.db", tmp_path)
-    stored = records(database)
+def restore(cluster, path):
+    """Loads a table of fc4156b8 that COPY wrote, and returns its records."""
+    cluster.query("CREATE TABLE public.once_operations (id text PRIMARY KEY, state text NOT NULL, record text NOT NULL)")
+    with psycopg.connect(cluster.url) as connection, connection.cursor().copy("COPY once_operations FROM STDIN") as copy:
+        copy.write(path.read_bytes())
+    return {id: json.loads(record) for id, record in cluster.query("SELECT id, record FROM once_operations")}
+
+
+@pytest.mark.parametrize(("release", "store"), RELEASES)
+def test_a_database_of_an_earlier_release_opens(exercise, start_worker, request, tmp_path, release, store):
+    fixture = Path(__file__).parent / exercise.language / f"once-{release}"
+    if store == "sqlite":
+        database = shutil.copy(fixture.with_suffix(".db"), tmp_path)
+        stored = records(database)
+    else:
+        cluster = request.getfixturevalue("cluster")
+        database, stored = cluster.url, restore(cluster, fixture.with_suffix(".copy"))
     assert len(stored) >= 6
     worker = start_worker(database)
     unknown = [id for id in stored if STATES[id] == "unknown"]
-    assert [each["id"] for each in worker.run()] == unknown
+    unknown.sort(key=lambda id: stored[id].get("opened_at") or stored[id]["openedAt"])
+    listed = worker.run()
+    assert [each["id"] for each in listed] == unknown
+    for each in listed:
+        assert each["version"] and stored[each["id"]].items() <= each.items()
     with stub(200) as (url, requests):
         assert ({worker.once(id, url, has_keys=False)["outcome"] for id in unknown}, requests) == ({"unknown"}, [])
         results = {id: worker.once(id, url) for id in stored}
@@ -69,23 +90,29 @@ def test_a_database_of_an_earlier_release_opens(exercise, start_worker, tmp_path
         if STATES[id] in ("ready", "unknown"):
             assert (sent[id].key, sent[id].body) == (stored[id]["key"], stored[id]["args"])
     assert (results["completed"]["response"]["body"], results["resolved"]["reason"]) == ({"id": "ch_1"}, "Ada found ch_2")
-    # The Python version of an earlier release refuses unknown fields, and may still share the file.
-    assert {frozenset(record) for record in records(database).values()} <= set(map(frozenset, stored.values()))
 
 
-def test_a_worker_of_the_last_release_can_share_the_file(exercise, start_worker, tmp_path):
-    new = start_worker(tmp_path / "once.db")
+@pytest.mark.parametrize(("release", "store"), RELEASES)
+def test_a_worker_of_an_earlier_release_sends_nothing_for_a_new_record(
+    exercise, start_worker, request, tmp_path, release, store
+):
+    database = tmp_path / "once.db" if store == "sqlite" else request.getfixturevalue("cluster").url
+    new = start_worker(database)
     assert new.run() == []
-    path = exercise.file("solution/once")
-    show = ["git", "show", f"761dcb7d:assets/starter/{exercise.language}/solution/{path.name}"]
-    path.write_bytes(subprocess.run(show, cwd=Path(__file__).parent, check=True, capture_output=True).stdout)
-    old = start_worker(tmp_path / "once.db")
-    for id, (first, second) in {"upgrade": (old, new), "rollback": (new, old)}.items():
-        with stub(None, 201) as (url, requests):
-            assert first.once(id, url)["outcome"] == "unknown"
-            assert [each["id"] for each in second.run()] == [id]
-            assert [worker.once(id, url)["outcome"] for worker in (second, first)] == ["completed"] * 2
-        assert requests == requests[:1] * 2
+    exercise.use_release(release)
+    needs_newer_python = (exercise.language, release) == ("python", "6debba20")
+    old = start_worker(database, runner=sys.executable if needs_newer_python else None)
+    for status, has_keys in [(201, True), (402, True), (429, False), (None, True)]:
+        with stub(status) as (url, requests):
+            outcome = new.once(f"new-{status}", url, has_keys)["outcome"]
+            result = old.once(f"new-{status}", url, has_keys)
+            assert "error" in result or result["outcome"] == outcome
+        assert len(requests) == 1
+
+    # The older worker still has its own operations, which the newer one takes over.
+    with stub(None, None, 201) as (url, requests):
+        assert [worker.once("old", url)["outcome"] for worker in (old, old, new)] == ["unknown", "unknown", "completed"]
+    assert requests == requests[:1] * 3
 
 
 def test_importing_has_no_effect(exercise):
@@ -98,3 +125,10 @@ def test_the_readme_lists_every_state_with_its_outcome(exercise):
     code = re.findall(r'^ +"?(\w+)"?: "(\w+)", +(?:#|//) ', exercise.file("solution/once").read_text(), re.M)
     readme = re.findall(r"^\| `(\w+)` \| `(\w+)` \|", (exercise.folder / "solution/README.md").read_text(), re.M)
     assert (readme, len(code)) == ([("state", "outcome"), *code], 5)
+
+
+def test_the_table_of_rules_matches_the_code(exercise):
+    text = exercise.file("solution/once").read_text()
+    rows = re.findall(r"^(?:#|//) ([SFR]\d)  \|", text, re.M)
+    branches = re.findall(r"[ ;](?:#|//) ([SFR]\d)\b", text)
+    assert (list(dict.fromkeys(branches)), len(rows)) == (rows, 19)

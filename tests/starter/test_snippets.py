@@ -43,7 +43,7 @@ def run(exercise, url, *parts, **variables):
     path.write_text("\n".join([APPLICATION[exercise.language], *parts]))
     result = exercise.execute_with_packages([exercise.runner, path], "solution", URL=url, **variables)
     assert result.returncode == 0, result.stderr
-    return result.stdout.splitlines()[-1]
+    return result.stdout.rstrip().rpartition("\n")[2]
 
 
 @pytest.mark.parametrize(("status", "outcome", "attempts"), [(201, "completed", 1), (301, "unknown", 4)])
@@ -59,22 +59,26 @@ def test_a_call_of_once(exercise, page, status, outcome, attempts):
     assert requests[0].key and requests == requests[:1] * attempts
 
 
-def test_the_header_of_once_and_the_decision_of_a_person(exercise):
-    call, _, decision = snippets(exercise.folder / "solution/README.md")
+def test_the_header_of_once(exercise):
+    call = snippets(exercise.folder / "solution/README.md")[0]
     header = re.findall(r"^(?://)?( {3,}.*\n)", exercise.file("solution/once").read_text().split("\nimport ")[0], re.M)
     call = set_up(call) + textwrap.dedent("".join(header))
-    checked_key = {"python": "checked_key", "typescript": "const checkedKey"}[exercise.language] + " = operation.key"
     with stub(500) as (url, requests):
-        assert run(exercise, url, call, checked_key, decision).startswith("charge:1042 ")
-        assert run(exercise, url, call, PRINT_OUTCOME[exercise.language]) == "completed"
+        assert run(exercise, url, call, PRINT_OUTCOME[exercise.language]) == "unknown"
     assert len(requests) == 4
 
 
-def test_a_call_with_a_pool(exercise, cluster):
-    call, with_pool, _ = snippets(exercise.folder / "solution/README.md")
-    with stub(201) as (url, requests):
-        assert run(exercise, url, set_up(call), with_pool, PRINT_OUTCOME[exercise.language], DATABASE_URL=cluster.url)
-    assert (cluster.query("SELECT id, state FROM once_operations"), len(requests)) == ([("charge:1042", "completed")], 1)
+def test_a_call_with_a_pool_and_the_decision_of_a_person(exercise, cluster):
+    call, with_pool, listing, decision = snippets(exercise.folder / "solution/README.md")
+    pay = [set_up(call), with_pool, PRINT_OUTCOME[exercise.language]]
+    variable = {"python": "listed_version", "typescript": "const listedVersion"}[exercise.language]
+    with stub(500, 500, 500, 500, 201) as (url, requests):
+        assert run(exercise, url, *pay, DATABASE_URL=cluster.url) == "unknown"
+        id, version, state, _age, _, key, *_ = run(exercise, url, listing, DATABASE_URL=cluster.url).split()
+        assert (id, state, key) == ("charge:1042", "unknown", requests[0].key)
+        run(exercise, url, f"{variable} = '{version}'", decision, DATABASE_URL=cluster.url)
+        assert run(exercise, url, *pay, DATABASE_URL=cluster.url) == "completed"
+    assert (cluster.query("SELECT id, state FROM once_operations"), len(requests)) == ([("charge:1042", "completed")], 5)
 
 
 def test_a_fixed_operation_id_in_the_lab(exercise):
@@ -94,6 +98,6 @@ def test_a_fixed_operation_id_in_the_lab(exercise):
 
 def test_no_snippet_is_left_out(exercise):
     pages = [*sorted(exercise.folder.rglob("README.md")), DOCS / "guides/fix-an-agent.md", DOCS / "tutorial.md"]
-    assert [len(snippets(page)) for page in pages if snippets(page)] == [1, 3, 1, 1]
+    assert [len(snippets(page)) for page in pages if snippets(page)] == [1, 4, 1, 1]
     if exercise.language == "python":
         assert snippets(DOCS / "tutorial.md")[0] in exercise.file("solution/agent").read_text()

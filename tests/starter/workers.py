@@ -13,13 +13,13 @@ from pathlib import Path
 
 
 class Worker:
-    def __init__(self, exercise, database, kind="plain"):
+    def __init__(self, exercise, database, kind="plain", runner=None):
         script = exercise.file("solution/worker")
         if not script.exists():
             shutil.copy(Path(__file__).parent / exercise.language / script.name, script)
         with suppress(FileExistsError):
             (script.parent / "node_modules").symlink_to(os.environ["NODE_MODULES"])
-        self.command = [exercise.runner, script, database, kind]
+        self.command = [runner or exercise.runner, script, database, kind]
         self.start()
 
     def start(self):

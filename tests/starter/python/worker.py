@@ -12,7 +12,7 @@ database, kind = sys.argv[1:]
 if kind == "pool":
     from psycopg_pool import ConnectionPool
 
-    database = ConnectionPool(database, min_size=1, timeout=5, open=True)
+    database = ConnectionPool(database, min_size=1, timeout=10, check=ConnectionPool.check_connection, open=True)
 
 
 def run(job):

@@ -4,7 +4,7 @@ graph = build_graph(model.bind_tools(TOOLS), checkpointer)
 result = graph.invoke({"messages": ["Pay invoice 1042"]}, config)
 operation = result["__interrupt__"][0].value
 # The person looks up the operation's key at the service, and then:
-resolve(operation["id"], "completed", key=operation["key"])  # or "failed", to send it again
+resolve(operation["id"], "completed", version=operation["version"])  # or "failed", to send it again
 graph.invoke(Command(resume=True), config)
 """
 

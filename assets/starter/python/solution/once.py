@@ -2,32 +2,43 @@
 
     operation = once(f"charge:{invoice.id}", args, send, material=["customer", "amountCents"])
     if operation.outcome == "unknown":
-        ...  # Stop and tell a person, who looks up operation.key at the service and calls resolve().
+        ...  # Stop and tell a person, who calls unresolved(), looks the key up at the service, and calls resolve().
 
 `send` must make exactly one request. Turn off your SDK's own retries, which hide attempts, and follow no redirect.
 
-Review the three parts separately. The rules decide everything, and use no clock, database or network. The calls do
-what the rules say. The storage applies a rule to one record at a time, and commits before anything is sent.
+Review the four parts separately. The rules decide everything, and use no clock, database or network. The calls do
+what the rules say. The storage applies a rule to one record at a time, and commits before anything is sent. The threads
+limit how long a call waits for the storage.
 """
 
 from __future__ import annotations
 
 import asyncio
+import concurrent.futures
+import contextvars
 import copy
 import inspect
 import json
+import logging
+import math
+import os
 import random
 import re
+import socket
 import sqlite3
+import threading
 import time
 import uuid
 import warnings
+from collections import deque
 from collections.abc import Awaitable, Callable, Collection, Iterator, Sequence
-from contextlib import AbstractContextManager, closing, contextmanager
+from contextlib import AbstractContextManager, closing, contextmanager, suppress
 from dataclasses import asdict, dataclass, field, replace
+from functools import partial
 from importlib import import_module
 from pathlib import Path
-from typing import Any, Literal, NamedTuple, Protocol, TypeVar, Union
+from time import monotonic
+from typing import Any, Generic, Literal, NamedTuple, Protocol, TypedDict, TypeVar, Union, cast
 
 # Every worker must use the same database, and it must survive a redeploy.
 DATABASE = Path(__file__).absolute().with_name("once.db")
@@ -39,10 +50,46 @@ KEY_LIFETIME_SECONDS = 23 * 3600
 REJECTIONS = (400, 401, 402, 403, 404, 405, 413, 415, 422)
 RATE_LIMITED = 429
 PAUSE_MAX_SECONDS = 60
-# How long a request may be in flight before other calls stop waiting for it. Keep this above the timeout in `send`.
+# How long an attempt without a result counts as in flight. Keep this well above the timeout in `send`.
 IN_FLIGHT_MAX_SECONDS = 30
+# How long a call waits for an attempt in flight before it sends the same key itself.
+WAIT_MAX_SECONDS = 10
+DATABASE_TIMEOUT_SECONDS = 20
+# How long a cancelled call waits for its record to be stored. After that, a thread stores it in the background.
+CANCEL_MAX_SECONDS = 0.9
+POSTGRES_THREADS_MAX = 10
 
 # Part 1: the rules
+#
+# An attempt is *in flight* until its result is stored, or for 30 s. Its result is a *success* (2xx), *no effect* (not
+# sent, or rejected), or *unclear*. For each event, the first row that matches applies. The code names its rows.
+#
+# Row | If                                                                | Then
+# ----+-------------------------------------------------------------------+--------------------------------------------
+#       Start: a call wants to make an attempt
+# S1  | failed, and an attempt is in flight                               | wait
+# S2  | no record; failed before this call; ready with other arguments    | pin a new key -> ready, and read on
+# S3  | a material argument differs                                       | refuse
+# S4  | completed or failed                                               | return the record
+# S5  | ready                                                             | send -> sending
+# S6  | the service may not know the key, or another key may have worked  | wait while in flight, then return unknown
+# S7  | attempt in flight and call are both under 10 s old; the key lasts | wait
+# S8  | otherwise                                                         | send the same key -> sending
+#       Finish: an attempt has ended. A success or an unclear result is always counted under the key that was sent.
+# F1  | completed                                                         | return the record
+# F2  | success                                                           | -> completed, with the key that was sent
+# F3  | unclear, even if the state is failed                              | -> unknown, and retry if there are keys
+# F4  | no effect; the state is failed, or a newer key is pinned          | return the record
+# F5  | no effect, but another attempt may have had one                   | -> unknown
+# F6  | no effect                                                         | -> failed; ready if not sent or 429
+#       Resolve: a person has looked the key up at the service
+# R1  | no record, or the given key or version belongs to an older key    | refuse
+# R2  | "completed"                                                       | -> completed
+# R3  | "failed", but the state is completed                              | refuse
+# R4  | "failed" with a version that has changed, or while in flight      | refuse
+# R5  | "failed"                                                          | -> failed
+#
+# After F5 and F6, the call retries if the request was not sent or got a 429.
 
 Args = dict[str, Any]
 Outcome = Literal["completed", "failed", "unknown"]
@@ -55,7 +102,7 @@ OUTCOMES: dict[State, Outcome] = {
     "sending": "unknown",  # An attempt has no result yet, or its worker died.
     "unknown": "unknown",  # An attempt may have taken effect.
     "completed": "completed",  # The write took effect.
-    "failed": "failed",  # Nothing has taken effect, and the key is never sent again.
+    "failed": "failed",  # Nothing has taken effect, and the next call pins a new key.
 }
 
 
@@ -63,12 +110,18 @@ OUTCOMES: dict[State, Outcome] = {
 class Response:
     status: int
     body: Any = None  # Text, or a value that JSON can hold.
-    retry_after_seconds: float = 0
+    retry_after_seconds: float | str | None = 0  # A Retry-After header may be passed as it is. A date is ignored.
+
+
+class Attempt(TypedDict):
+    key: str
+    revision: int  # The revision of the record that it began with.
+    started_at: float
 
 
 @dataclass
 class Operation:
-    """The stored record."""
+    """The record of one operation. Times are in seconds since the epoch, on the database's clock."""
 
     id: str
     key: str
@@ -76,17 +129,23 @@ class Operation:
     outcome: Outcome = "unknown"
     response: Response | None = None  # The response to the last attempt.
     reason: str = ""  # An explanation for people. No rule reads it.
-    open_attempts: int = 0  # Attempts that may have taken effect.
-    opened_at: float = 0  # When the first of those was sent, in seconds since the epoch on the database's clock.
+    open_attempts: int = 0  # Attempts with this key that may have taken effect. Set by `observe`.
+    opened_at: float = 0  # When the first of those was sent.
     replayed: bool = False  # Whether another call, or a person, settled the outcome. This field is not stored.
     state: State = "unknown"
+    revision: int = 0  # Counts the changes to the record.
+    pending: list[Attempt] = field(default_factory=list)  # Attempts whose result is not stored.
+    possible_effects: dict[str, int] = field(default_factory=dict)  # Successes and unclear results, by key.
+    in_flight: bool = False  # Whether an attempt is in flight. Set by `observe`.
+    other_keys: list[str] = field(default_factory=list)  # Other keys that may have taken effect. Set by `observe`.
+    version: str = ""  # Pass this to `resolve`. Set by `observe`.
 
     def enter(self, state: State, reason: str, response: Response | None = None) -> Operation:
         return replace(self, state=state, outcome=OUTCOMES[state], reason=reason, response=response)
 
 
 class ConflictError(Exception):
-    """The call contradicts the stored operation, which stays as it is."""
+    """The call contradicts the stored operation."""
 
 
 class NotSentError(Exception):
@@ -109,6 +168,7 @@ class Start(NamedTuple):
     call: Call
     known_key: str  # The key that this call has sent or waited for, if any.
     new_key: str  # The key to pin if one is needed.
+    called_at: float | None = None  # The time of this call's first Start, unless this is the first.
 
 
 class Finish(NamedTuple):
@@ -127,30 +187,65 @@ class Resolve(NamedTuple):
     key: str | None
     outcome: Literal["completed", "failed"]
     note: str
+    version: str | None = None
 
 
 def decide(stored: Operation | None, event: Start | Finish | Resolve, now: float) -> tuple[Operation, Action]:
     """Returns the next record and what to do, or raises ConflictError. It changes none of its arguments."""
+    stored = stored and observe(stored, now)
     if isinstance(event, Start):
-        return _start(stored, event, now)
-    if isinstance(event, Finish):
-        return _finish(stored or event.sent, event)
-    return _resolve(stored, event), "return"
+        operation, action = _start(stored, event, now)
+    elif isinstance(event, Finish):
+        operation, action = _finish(stored or event.sent, event)
+    else:
+        operation, action = _resolve(stored, event, now), "return"
+    if operation is not stored:
+        operation = observe(replace(operation, revision=operation.revision + 1), now)
+    return operation, action
+
+
+def observe(stored: Operation, now: float) -> Operation:
+    """Sets the fields that follow from the record and the time."""
+    in_flight = _in_flight(stored, now)
+    pending_keys = [attempt["key"] for attempt in stored.pending]
+    return replace(
+        stored,
+        open_attempts=stored.possible_effects.get(stored.key, 0) + pending_keys.count(stored.key),
+        in_flight=bool(in_flight),
+        other_keys=sorted({*stored.possible_effects, *pending_keys} - {stored.key}),
+        # The revision changes when an attempt begins or ends, and the last number when one stops being in flight.
+        version=f"{_version_prefix(stored)}{stored.revision}.{len(in_flight)}",
+    )
+
+
+def _version_prefix(stored: Operation) -> str:
+    return f"{stored.key[:8]}."
+
+
+def _in_flight(stored: Operation, now: float) -> list[Attempt]:
+    return [attempt for attempt in stored.pending if abs(now - attempt["started_at"]) < IN_FLIGHT_MAX_SECONDS]
 
 
 def _start(stored: Operation | None, event: Start, now: float) -> tuple[Operation, Action]:
     call = event.call
-    if stored is None or _needs_new_key(stored, event):
-        stored = Operation(call.id, event.new_key, call.args).enter("ready", "")
-    _require_same_write(stored, call)
-    if stored.state in ("completed", "failed"):
+    if stored and stored.state == "failed" and stored.in_flight:  # S1
+        return stored, "wait"
+    if stored is None or _needs_new_key(stored, event):  # S2
+        stored = stored or Operation(call.id, event.new_key, call.args)
+        stored = replace(stored, key=event.new_key, args=call.args, pending=[]).enter("ready", "")
+    _require_same_write(stored, call)  # S3
+    if stored.state in ("completed", "failed"):  # S4
         return stored, "replay"
-    if stored.state == "ready":
-        stored = replace(stored, opened_at=now)
-    elif (age_seconds := abs(now - stored.opened_at)) >= call.key_lifetime_seconds:
-        # An attempt may have taken effect, and the service would not recognise a retry. Waiting never allows one.
-        return stored, "wait" if stored.state == "sending" and age_seconds < IN_FLIGHT_MAX_SECONDS else "escalate"
-    return replace(stored.enter("sending", "no response yet"), open_attempts=stored.open_attempts + 1), "send"
+    if stored.state == "ready":  # S5
+        return _begin_attempt(replace(stored, opened_at=now), now), "send"
+
+    key_seconds_left = call.key_lifetime_seconds - abs(now - stored.opened_at)
+    if not key_seconds_left > 0 or stored.other_keys:  # S6
+        return stored, "wait" if stored.in_flight else "escalate"
+    # The last second of the key's lifetime is left for sending it.
+    if 0 < _wait_seconds(stored, event, now) < key_seconds_left - 1:  # S7
+        return stored, "wait"
+    return _begin_attempt(stored, now), "send"  # S8
 
 
 def _needs_new_key(stored: Operation, event: Start) -> bool:
@@ -160,40 +255,73 @@ def _needs_new_key(stored: Operation, event: Start) -> bool:
     return stored.state == "ready" and bool(_changed_arguments(stored, event.call))
 
 
+def _wait_seconds(stored: Operation, event: Start, now: float) -> float:
+    """The time until the newest attempt in flight, or the call, is WAIT_MAX_SECONDS old."""
+    attempt_age = min((abs(now - attempt["started_at"]) for attempt in _in_flight(stored, now)), default=math.inf)
+    call_age = 0 if event.called_at is None else abs(now - event.called_at)
+    return WAIT_MAX_SECONDS - max(attempt_age, call_age)
+
+
+def _begin_attempt(stored: Operation, now: float) -> Operation:
+    attempt = Attempt(key=stored.key, revision=stored.revision + 1, started_at=now)
+    return replace(stored, pending=[*stored.pending, attempt]).enter("sending", "no response yet")
+
+
 def _finish(stored: Operation, event: Finish) -> tuple[Operation, Action]:
     call, sent, result, reason = event
     response = result if isinstance(result, Response) else None
     status = response.status if response else 0
-    if 200 <= status < 300 and stored.state != "completed":
-        return sent.enter("completed", reason, response), "return"
-    _require_same_write(stored, call)
-    if stored.state in ("completed", "failed"):
-        return stored, "replay"
-    if stored.key != sent.key:
-        return stored, "return"
-
     has_keys = call.key_lifetime_seconds > 0
-    is_temporary = status == RATE_LIMITED or isinstance(result, NotSentError)
     # A 429 may answer an SDK's hidden retry, so by default it is trusted only if there is no other way to retry.
     is_rejected = status in call.rejections or (status == RATE_LIMITED and not has_keys)
-    if not is_rejected and not isinstance(result, NotSentError):
+    has_no_effect = is_rejected or isinstance(result, NotSentError)
+    is_temporary = status == RATE_LIMITED or isinstance(result, NotSentError)
+    stored = _end_attempt(stored, sent, has_no_effect)
+
+    if stored.state == "completed":  # F1
+        return stored, "replay"
+    if 200 <= status < 300:  # F2
+        stored = replace(stored, key=sent.key, args=sent.args, opened_at=sent.opened_at)
+        return stored.enter("completed", reason, response), "return"
+    if not has_no_effect:  # F3
         return stored.enter("unknown", reason, response), "retry" if has_keys else "return"
-    # This attempt had no effect, but that proves nothing about any other.
-    stored = replace(stored, open_attempts=max(0, stored.open_attempts - 1))
-    state: State = "unknown" if stored.open_attempts else "ready" if is_temporary else "failed"
-    return stored.enter(state, reason, response), "retry" if is_temporary else "return"
+    if stored.state == "failed" or stored.key != sent.key:  # F4
+        return stored, "replay" if stored.state == "failed" else "return"
+    action: Action = "retry" if is_temporary else "return"
+    if stored.pending or stored.possible_effects:  # F5
+        return stored.enter("unknown", reason, response), action
+    return stored.enter("ready" if is_temporary else "failed", reason, response), action  # F6
 
 
-def _resolve(stored: Operation | None, event: Resolve) -> Operation:
-    if stored is None:
+def _end_attempt(stored: Operation, sent: Operation, has_no_effect: bool) -> Operation:
+    pending = [each for each in stored.pending if (each["key"], each["revision"]) != (sent.key, sent.revision)]
+    effects = dict(stored.possible_effects)
+    if not has_no_effect:
+        effects[sent.key] = effects.get(sent.key, 0) + 1
+    return replace(stored, pending=pending, possible_effects=effects)
+
+
+def _resolve(stored: Operation | None, event: Resolve, now: float) -> Operation:
+    if stored is None:  # R1
         raise ConflictError(f"there is no operation {event.id} in this database")
-    if event.key is not None and event.key != stored.key:
+    if event.key is not None and event.key != stored.key:  # R1
         raise ConflictError(f"operation {event.id} now has key {stored.key}, not {event.key}")
-    if stored.outcome == "unknown":
-        return replace(stored.enter(event.outcome, event.note), open_attempts=0)
-    if stored.outcome != event.outcome:
-        raise ConflictError(f"operation {event.id} is already {stored.outcome}")
-    return stored
+    if event.version is not None and not event.version.startswith(_version_prefix(stored)):  # R1
+        raise ConflictError(f"operation {event.id} now has key {stored.key}, which has no version {event.version!r}")
+    if event.outcome == "completed":  # R2
+        return stored if stored.state == "completed" else stored.enter("completed", event.note)
+    if stored.state == "completed":  # R3
+        raise ConflictError(f"operation {event.id} is already completed")
+    if event.version is not None and (stored.in_flight or event.version != stored.version):  # R4
+        problem = "has an attempt in flight" if stored.in_flight else "has changed since it was listed"
+        raise ConflictError(f"operation {event.id} {problem}; list it again, and then check the service again")
+
+    # R5. Only a version proves that the person saw the other keys. An attempt in flight stays pending, for S1.
+    if stored.outcome == "failed":
+        return stored
+    checked_keys = [stored.key] if event.version is None else [stored.key, *stored.other_keys]
+    effects = {key: count for key, count in stored.possible_effects.items() if key not in checked_keys}
+    return replace(stored, pending=_in_flight(stored, now), possible_effects=effects).enter("failed", event.note)
 
 
 def _changed_arguments(stored: Operation, call: Call) -> list[str]:
@@ -204,12 +332,19 @@ def _changed_arguments(stored: Operation, call: Call) -> list[str]:
 def _require_same_write(stored: Operation, call: Call) -> None:
     if changed := _changed_arguments(stored, call):
         before, given = stored.args.get(changed[0]), call.args.get(changed[0])
-        raise ConflictError(f"operation {call.id} is {stored.outcome} with {changed[0]} {before!r}, not {given!r}")
+        problem = f"operation {call.id} is {stored.outcome} with {changed[0]} {before!r}, not {given!r}"
+        raise ConflictError(f"{problem}; {_duplicate_warning(stored)}" if stored.other_keys else problem)
+
+
+def _duplicate_warning(stored: Operation) -> str:
+    keys = ", ".join([stored.key, *stored.other_keys])
+    return f"operation {stored.id} may have taken effect more than once, so look up each of these keys: {keys}"
 
 
 # Part 2: the calls
 
 T = TypeVar("T")
+_logger = logging.getLogger(__name__)
 
 
 def once(
@@ -233,11 +368,14 @@ def once(
     """
     if inspect.iscoroutinefunction(send):
         raise TypeError("send is async: use `await once_async(...)`")
-    run = _Run(_check_call(operation_id, args, material, key_lifetime_seconds, rejections), attempts, database)
+    call = _check_call(operation_id, args, material, key_lifetime_seconds, rejections)
+    run = _Run(call, attempts, _check_database(database))
     while run.pause_seconds is not None:
         time.sleep(run.pause_seconds)
-        if run.start():
-            run.finish(run.try_send(send))
+        run.start().run()
+        if run.after_start():
+            run.finish(run.try_send(send)).run()
+            run.after_finish()
     return run.result()
 
 
@@ -252,22 +390,41 @@ async def once_async(
     rejections: Collection[int] = REJECTIONS,
     database: Database = DATABASE,
 ) -> Operation:
-    """`once` for an async `send`. It does not block the event loop, and cancelling it is as safe as a crash."""
-    run = _Run(_check_call(operation_id, args, material, key_lifetime_seconds, rejections), attempts, database)
+    """`once` for an async `send`. It does not block the event loop. If it is cancelled, it stores what it knows."""
+    call = _check_call(operation_id, args, material, key_lifetime_seconds, rejections)
+    run = _Run(call, attempts, _check_database(database))
     while run.pause_seconds is not None:
         await asyncio.sleep(run.pause_seconds)
-        if await asyncio.to_thread(run.start):
-            request = run.try_send(send)
-            if not inspect.isawaitable(request):
-                # Only calling `send` shows this, because a plain function may return an awaitable. Keep its result.
-                await asyncio.to_thread(run.finish, request)
-                raise TypeError(f"send is not async: use `once(...)`. Its result was {request!r}")
-            try:
-                result: Response | Exception = await request
-            except Exception as error:
-                result = error
-            await asyncio.to_thread(run.finish, result)
+        try:
+            await run.start().submit().wait()
+        except asyncio.CancelledError:
+            await run.withdraw().submit().wait(CANCEL_MAX_SECONDS)
+            raise
+        if run.after_start():
+            await _send_async(run, send)
     return run.result()
+
+
+async def _send_async(run: _Run, send: Callable[[str, Args], Awaitable[Response]]) -> None:
+    request = run.try_send(send)
+    try:
+        result = await request if inspect.isawaitable(request) else request
+    except asyncio.CancelledError:
+        await run.finish(InterruptedError("the call was cancelled")).submit().wait(CANCEL_MAX_SECONDS)
+        raise
+    except Exception as error:
+        result = error
+
+    job = run.finish(result).submit()
+    try:
+        await job.wait()
+    except asyncio.CancelledError:
+        await job.wait(CANCEL_MAX_SECONDS)
+        raise
+    run.after_finish()
+    if not inspect.isawaitable(request):
+        # Only calling `send` shows this, because a plain function may return an awaitable.
+        raise TypeError(f"send is not async: use `once(...)`. Its result was {request!r}")
 
 
 def resolve(
@@ -276,28 +433,57 @@ def resolve(
     note: str = "",
     *,
     key: str | None = None,
+    version: str | None = None,
     database: Database = DATABASE,
 ) -> Operation:
-    """Records a person's decision about an unknown operation.
+    """Records a person's decision. List the operation first, check the service second, and pass the listed `version`.
 
-    Pass the `key` that the person looked up. The decision is refused if the operation has a newer key by now.
-    After "failed", `once` starts again with a new key, so choose it only when no request can still arrive.
+    After "failed", `once` starts again with a new key. So "failed" raises ConflictError if a request has been in flight
+    since the listing. Without `version`, that is not checked. Either decision is refused if `version` or `key` belongs
+    to an older key. "completed" may correct "failed".
     """
     if outcome not in ("completed", "failed"):
         raise ValueError(f'the outcome must be "completed" or "failed", not {outcome!r}')
-    event = Resolve(_check_id(operation_id), key, outcome, note or "resolved by a person")
-    return _apply(database, event.id, event)[0]
+    if not isinstance(version, (str, type(None))):
+        raise TypeError(f"the version must be the text in the record's field `version`, not {version!r}")
+    event = Resolve(_check_id(operation_id), key, outcome, note or "resolved by a person", version)
+    job: _Job[_Step] = _Job(_check_database(database), partial(_apply, event))
+    try:
+        operation = job.run().result().operation
+    except _MissingTableError as error:
+        raise ConflictError(f"there is no operation {event.id}, because {error}") from None
+    _warn_of_other_keys(operation)
+    return operation
 
 
 def unresolved(*, database: Database = DATABASE) -> list[Operation]:
-    """The operations whose outcome is unknown, oldest first, including those that are running or were cut short."""
-    with _transaction(database, "") as table:
-        return sorted((_parse(*row) for row in table.unresolved()), key=lambda operation: operation.opened_at)
+    """The operations whose outcome is unknown, oldest first, including those that are running or were cut short.
+
+    A missing database and an unreadable record are logged as warnings, so that neither hides the rest.
+    """
+    try:
+        rows, now = _Job(_check_database(database), _list).run().result()
+    except _MissingTableError as error:
+        _logger.warning("once has nothing to list, because %s. Pass the database that your workers use.", error)
+        return []
+    operations = []
+    for row in rows:
+        try:
+            operations.append(observe(_parse(row), now))
+        except Exception as error:
+            _logger.warning("operation %s may be unresolved, but is not listed: %s", row.id, error)
+    for operation in operations:
+        if operation.other_keys:
+            _logger.warning("%s", _duplicate_warning(operation))
+    return sorted(operations, key=lambda operation: operation.opened_at)
 
 
 @dataclass
 class _Run:
-    """The progress of one call. Each step reads the record again, because another worker may have changed it."""
+    """The progress of one call. Each step reads the record again, because another worker may have changed it.
+
+    `start` and `finish` return a job for the database. The caller runs it, and then calls the matching `after_` method.
+    """
 
     call: Call
     attempts_max: int
@@ -305,16 +491,38 @@ class _Run:
     attempts: int = 0
     pause_seconds: float | None = 0  # The pause before the next step, or None if the call is over.
     known_key: str = ""
+    called_at: float | None = None
     operation: Operation = field(init=False)
+    job: _Job[_Step] = field(init=False)
+    storable: Response | Exception = field(init=False)  # The result of the last attempt, as it is stored.
 
-    def start(self) -> bool:
-        """Stores the key, the arguments and the attempt before anything is sent. Returns whether to send."""
-        action = self.step(Start(self.call, self.known_key, str(uuid.uuid4())))
-        self.known_key = self.operation.key
+    def start(self) -> _Job[_Step]:
+        """The job stores the key, the arguments and the attempt before anything is sent."""
+        event = Start(self.call, self.known_key, str(uuid.uuid4()), self.called_at)
+        self.job = _Job(self.database, partial(_apply, event))
+        return self.job
+
+    def after_start(self) -> bool:
+        """Returns whether to send."""
+        action = self.read_step()
+        if self.operation.state != "failed":  # After waiting at S1, the call must still pin a new key.
+            self.known_key = self.operation.key
         self.pause_seconds = 0.1 if action == "wait" else None
-        if action == "escalate":
+        if action == "escalate" and not self.operation.other_keys:
             self.operation.reason += "; not sent again, because the service may not recognise the key"
         return action == "send"
+
+    def withdraw(self) -> _Job[None]:
+        """Abandons the job of `start`. If it commits even so, the returned job stores that nothing was sent."""
+        started = self.job
+        started.is_abandoned = True
+
+        def store_not_sent(job: _Job[None]) -> None:
+            sent, action, _ = started.future.result()
+            if action == "send":
+                _apply(Finish(self.call, sent, *_describe(NotSentError("the call was cancelled"))), job)
+
+        return _Job(self.database, store_not_sent)
 
     def try_send(self, send: Callable[[str, Args], T]) -> T | Exception:
         self.attempts += 1
@@ -323,38 +531,61 @@ class _Run:
         except Exception as error:
             return error
 
-    def finish(self, result: Response | Exception) -> None:
-        """Stores what the attempt proved, and sets a pause if a retry should follow."""
+    def finish(self, result: object) -> _Job[_Step]:
+        """The job stores what the attempt proved."""
         if not isinstance(result, (Response, Exception)):
             raise TypeError(f"send must return a once.Response, not {type(result).__name__}")
-        response = result if isinstance(result, Response) else None
-        storable, reason = _describe(result)
-        sent = self.operation
-        self.operation = sent.enter("unknown", reason, response)  # This is the result if the database has gone away.
-        action = self.step(Finish(self.call, sent, storable, reason))
-        if self.operation.response is storable:
+        self.storable, reason = _describe(result)
+        self.job = _Job(self.database, partial(_apply, Finish(self.call, self.operation, self.storable, reason)))
+        # This is the result if the database has gone away.
+        self.operation = self.operation.enter("unknown", reason, result if isinstance(result, Response) else None)
+        return self.job
+
+    def after_finish(self) -> None:
+        """Sets a pause if a retry should follow."""
+        response = self.operation.response
+        action = self.read_step()
+        _require_same_write(self.operation, self.call)  # Another call may have pinned other arguments by now.
+        if self.operation.response is self.storable:
             self.operation.response = response
         if action == "retry" and self.attempts < self.attempts_max:
             backoff_seconds = random.uniform(0.25, 0.5) * 2 ** (self.attempts - 1)
-            retry_after_seconds = response.retry_after_seconds if response else 0
-            self.pause_seconds = min(max(backoff_seconds, retry_after_seconds), PAUSE_MAX_SECONDS)
+            self.pause_seconds = min(max(backoff_seconds, _retry_after_seconds(response)), PAUSE_MAX_SECONDS)
 
-    def step(self, event: Start | Finish) -> Action:
+    def read_step(self) -> Action:
         try:
-            self.operation, action = _apply(self.database, self.call.id, event)
+            self.operation, action, now = self.job.result()
         except StorageError as error:
             if not self.attempts:
                 raise StorageError(f"this call sent nothing, because {error}") from error
             reason = f"{self.operation.reason or 'the service reported success'}, and then {error}"
-            self.operation, action = self.operation.enter("unknown", reason, self.operation.response), "return"
+            self.operation = self.operation.enter("unknown", reason, self.operation.response)
+            return "return"
+        if self.called_at is None:
+            self.called_at = now
         self.operation.replayed = action == "replay"
         return action
 
     def result(self) -> Operation:
+        _warn_of_other_keys(self.operation)
         # A successful response comes with a reason only if its body could not be stored as it was.
         if self.operation.state == "completed" and self.operation.response and self.operation.reason:
             warnings.warn(f"operation {self.call.id} is completed, but {self.operation.reason}", stacklevel=3)
         return self.operation
+
+
+def _warn_of_other_keys(operation: Operation) -> None:
+    if operation.other_keys:
+        # By default, `warnings.warn` would show the text only once per process.
+        warnings.warn_explicit(_duplicate_warning(operation), UserWarning, __file__, 0, module=__name__)
+
+
+def _retry_after_seconds(response: Response | None) -> float:
+    try:
+        seconds = float(response and response.retry_after_seconds or 0)
+    except (TypeError, ValueError):
+        return 0
+    return seconds if math.isfinite(seconds) else 0
 
 
 def _describe(result: Response | Exception) -> tuple[Response | Exception, str]:
@@ -368,7 +599,7 @@ def _describe(result: Response | Exception) -> tuple[Response | Exception, str]:
     reasons = [] if 200 <= result.status < 300 else [f"status {result.status}"]
     if not is_exact:
         reasons.append("JSON cannot hold the response's body, so the stored body differs from it")
-    return Response(result.status, body, result.retry_after_seconds), "; ".join(reasons)
+    return Response(result.status, body, _retry_after_seconds(result)), "; ".join(reasons)
 
 
 def _is_json(value: object) -> bool:
@@ -406,103 +637,164 @@ class Pool(Protocol):
 
 
 Database = Union[str, Path, Pool]  # A SQLite file, a postgresql:// URL, or a pool.
-Row = tuple[str, str]  # A state, and the rest of the record as JSON.
+_STORED_FIELDS = "id key args outcome response reason opened_at revision pending possible_effects".split()
+# A state that this version does not know is not settled, so `unresolved` reports it.
+_IS_UNSETTLED = "NOT IN ('ready', 'completed', 'failed')"
 
 
 class StorageError(Exception):
     """The database could not be reached, read or written."""
 
 
-def _apply(database: Database, operation_id: str, event: Start | Finish | Resolve) -> tuple[Operation, Action]:
+class _MissingTableError(Exception):
+    """No call of `once` has used this database."""
+
+
+class _Row(NamedTuple):
+    id: str
+    state: str
+    record: str  # The rest of the operation, as JSON.
+
+
+class _Step(NamedTuple):
+    operation: Operation
+    action: Action
+    now: float
+
+
+def _check_database(database: object) -> Database:
+    """Returns a Path for SQLite. It calls no method of an object, which may hold the application's transaction."""
+    if isinstance(database, str) and re.match("postgres(ql)?://", database):
+        return database
+    if isinstance(database, (str, os.PathLike)) and not hasattr(database, "connection"):
+        if re.search(r"://|\b(host|dbname)=", str(database)):
+            # As a file name, it would silently give each host its own database.
+            raise ValueError("the database must be a file, a pool, or a URL that starts with postgresql://")
+        return Path(database).absolute()
+
+    pool: Any = database
+    is_session = hasattr(type(pool), "commit") or hasattr(type(pool), "rollback")
+    if is_session or not callable(getattr(pool, "connection", None)):
+        raise TypeError(f"the database must be a file, a URL or a psycopg ConnectionPool, not {type(pool).__name__}")
+    methods = [inspect.unwrap(pool.connection), getattr(pool, "getconn", None)]
+    if any(inspect.iscoroutinefunction(method) or inspect.isasyncgenfunction(method) for method in methods):
+        raise TypeError("the pool must be a synchronous ConnectionPool, also for once_async")
+    return cast(Pool, pool)
+
+
+def _apply(event: Start | Finish | Resolve, job: _Job[Any]) -> _Step:
     """The only place where a record changes. It returns after the commit, and then holds no lock or connection."""
-    with _transaction(database, operation_id) as table:
+    operation_id = event.id if isinstance(event, Resolve) else event.call.id
+    with _transaction(job, operation_id, may_create=not isinstance(event, Resolve)) as table:
         row, now = table.read(operation_id)
-        stored = _parse(*row) if row else None
+        stored = _parse(row) if row else None
         operation, action = decide(stored, event, now)
-        if operation is not stored:
-            fields = {name: value for name, value in asdict(operation).items() if name not in ("state", "replayed")}
-            table.write(operation_id, operation.state, json.dumps(fields, default=repr))
-    return operation, action
+        if stored is None or operation.revision != stored.revision:
+            job.require_time_left()
+            fields = {name: value for name, value in asdict(operation).items() if name in _STORED_FIELDS}
+            if stored and operation.response is stored.response:
+                del fields["response"]
+            # Fields that a newer version wrote are kept.
+            record = (json.loads(row.record) if row else {}) | fields
+            record.pop("open_attempts", None)  # Earlier versions refuse a record without it, and send nothing.
+            table.write(_Row(operation_id, operation.state, json.dumps(record, default=repr)))
+    return _Step(operation, action, now)
 
 
-def _parse(state: str, record: str) -> Operation:
-    fields = json.loads(record)
-    if state not in OUTCOMES or "open_attempts" not in fields:
-        raise ValueError(f"operation {fields['id']} was written by another language or a newer version of once")
-    response = fields["response"] and Response(**fields["response"])
-    if state == "failed" and response and response.status == RATE_LIMITED:
-        state = "ready"  # Earlier versions had no name for this state.
-    return Operation(**fields | {"response": response, "state": state})
+def _list(job: _Job[Any]) -> tuple[list[_Row], float]:
+    with _transaction(job, "", may_create=False) as table:
+        _, now = table.read("")
+        return table.unresolved(), now
+
+
+def _parse(row: _Row) -> Operation:
+    fields = json.loads(row.record)
+    if row.state not in OUTCOMES or not isinstance(fields.get("opened_at"), (int, float)):
+        raise ValueError(f"operation {row.id} was written by another language or a newer version of once")
+    known = {name: fields[name] for name in _STORED_FIELDS if name in fields}
+    if response := known["response"]:
+        known["response"] = Response(response["status"], response.get("body"), response.get("retry_after_seconds", 0))
+    operation = Operation(**known, state=cast(State, row.state))
+    return operation if "revision" in fields else _upgrade(operation, fields["open_attempts"])
+
+
+def _upgrade(stored: Operation, open_attempts: int) -> Operation:
+    """Converts a record of an earlier version, which only counted its attempts and timed the first."""
+    if stored.state == "failed" and stored.response and stored.response.status == RATE_LIMITED:
+        stored = replace(stored, state="ready")  # The earliest versions had no name for this state.
+    pending = [Attempt(key=stored.key, revision=0, started_at=stored.opened_at)] if stored.state == "sending" else []
+    ended = open_attempts - len(pending)
+    effects = {stored.key: ended} if ended > 0 else {}
+    return replace(stored, revision=open_attempts + ended, pending=pending, possible_effects=effects)
 
 
 @contextmanager
-def _transaction(database: Database, operation_id: str) -> Iterator[_Sqlite | _Postgres]:
+def _transaction(job: _Job[Any], operation_id: str, *, may_create: bool) -> Iterator[_Sqlite | _Postgres]:
     """Locks the operation, even if it has no row yet. Commits at the end, or rolls back after an exception."""
     opening: AbstractContextManager[_Sqlite | _Postgres]
-    if not isinstance(database, str) and hasattr(database, "connection"):
-        if inspect.iscoroutinefunction(getattr(database, "getconn", None)):
-            raise TypeError("the pool must be a synchronous ConnectionPool, also for once_async")
-        opening = _open_postgres(database, operation_id)
-    elif isinstance(database, str) and re.match("postgres(ql)?://", database):
-        opening = _open_postgres(database, operation_id)
-    elif re.search(r"://|\b(host|dbname)=", str(database)):
-        # As a file name, it would silently give each host its own database.
-        raise ValueError("the database must be a file, a pool, or a URL that starts with postgresql://")
+    if isinstance(job.database, Path):
+        opening = _open_sqlite(job.database, job, may_create)
     else:
-        opening = _open_sqlite(Path(database))
+        opening = _open_postgres(job.database, job, operation_id, may_create)
     try:
+        job.require_time_left()
         with opening as table:
             yield table
-    except ConflictError:
+    except (ConflictError, StorageError, _MissingTableError):
         raise
     except Exception as error:
         raise StorageError(f"the database of once failed: {error}") from error
 
 
 @contextmanager
-def _open_sqlite(path: Path) -> Iterator[_Sqlite]:
+def _open_sqlite(path: Path, job: _Job[Any], may_create: bool) -> Iterator[_Sqlite]:
+    if not may_create and not path.exists():
+        raise _MissingTableError(f"the file {path} does not exist")
     # Each step has its own connection, so any thread may call it. There is no WAL mode: two processes that switch a
     # new file to it at once fail with "database is locked", whatever the timeout.
-    with closing(sqlite3.connect(path.absolute(), timeout=30, isolation_level=None)) as db, db:
+    with closing(sqlite3.connect(path, timeout=job.seconds_left(), isolation_level=None)) as db, db:
         db.execute("PRAGMA synchronous = EXTRA")
         db.execute("BEGIN IMMEDIATE")  # This locks the whole file.
-        # The column `outcome` holds the state. It keeps its name, so that earlier versions can share the file.
+        if not may_create and not db.execute("SELECT 1 FROM sqlite_master WHERE name = 'operations'").fetchall():
+            raise _MissingTableError(f"the file {path} has no table of operations")
+        # The column `outcome` holds the state. It keeps the name that it has in the files of earlier versions.
         db.execute("CREATE TABLE IF NOT EXISTS operations (id TEXT PRIMARY KEY, outcome TEXT, record TEXT)")
         yield _Sqlite(db)
+        db.execute(f"PRAGMA busy_timeout = {1000 * job.seconds_left():.0f}")  # The commit may wait for a reader.
 
 
 class _Sqlite(NamedTuple):
     db: sqlite3.Connection
 
-    def read(self, operation_id: str) -> tuple[Row | None, float]:
-        row = self.db.execute("SELECT outcome, record FROM operations WHERE id = ?", [operation_id]).fetchone()
-        return row, time.time()
+    def read(self, operation_id: str) -> tuple[_Row | None, float]:
+        row = self.db.execute("SELECT id, outcome, record FROM operations WHERE id = ?", [operation_id]).fetchone()
+        return _Row(*row) if row else None, time.time()
 
-    def write(self, operation_id: str, state: State, record: str) -> None:
-        self.db.execute("REPLACE INTO operations VALUES (?, ?, ?)", [operation_id, state, record])
+    def write(self, row: _Row) -> None:
+        self.db.execute("REPLACE INTO operations VALUES (?, ?, ?)", row)
 
-    def unresolved(self) -> list[Row]:
-        sql = "SELECT outcome, record FROM operations WHERE outcome IN ('sending', 'unknown')"
-        return self.db.execute(sql).fetchall()
+    def unresolved(self) -> list[_Row]:
+        sql = f"SELECT id, outcome, record FROM operations WHERE coalesce(outcome, '') {_IS_UNSETTLED}"
+        return [_Row(*row) for row in self.db.execute(sql)]
 
 
 # Every setting and lock ends with the transaction, and no statement is prepared, so a pooler may share the connection.
 # At a stricter isolation level, a worker would not see the commit for which it waited. A commit must reach the disk
 # before a request is sent. The timeouts keep a frozen worker from blocking the others.
 _POSTGRES_SETTINGS = """SET TRANSACTION ISOLATION LEVEL READ COMMITTED; SET LOCAL synchronous_commit = on;
-    SET LOCAL statement_timeout = '30s'; SET LOCAL idle_in_transaction_session_timeout = '15s'"""
+    SET LOCAL statement_timeout = '20s'; SET LOCAL idle_in_transaction_session_timeout = '15s'"""
 _POSTGRES_COLUMNS = "id text PRIMARY KEY, state text NOT NULL, record text NOT NULL"
 
 
 @contextmanager
-def _open_postgres(database: str | Pool, operation_id: str) -> Iterator[_Postgres]:
+def _open_postgres(database: str | Pool, job: _Job[Any], operation_id: str, may_create: bool) -> Iterator[_Postgres]:
     psycopg = import_module("psycopg")  # Only PostgreSQL needs this package.
     if isinstance(database, str):
         timeouts = {"connect_timeout": 10, "keepalives_idle": 10, "tcp_user_timeout": 30_000}
         connecting = psycopg.connect(**timeouts | psycopg.conninfo.conninfo_to_dict(database))
     else:
         connecting = database.connection()
-    with connecting as connection:
+    with connecting as connection, _disconnect_at_deadline(connection.fileno(), job):
         if connection.info.transaction_status != psycopg.pq.TransactionStatus.IDLE:
             raise ValueError("the pool's connection is inside a transaction, so the key could not be committed")
         with connection.transaction(), psycopg.Cursor(connection, row_factory=psycopg.rows.tuple_row) as cursor:
@@ -511,11 +803,35 @@ def _open_postgres(database: str | Pool, operation_id: str) -> Iterator[_Postgre
             # A row lock would not do, because a new operation has no row.
             lock = "SELECT pg_advisory_xact_lock(hashtext('once'), hashtext(%s)), to_regclass(%s) IS NULL"
             [(_, is_missing)] = table.run(lock, operation_id, POSTGRES_TABLE)
+            if is_missing and not may_create:
+                raise _MissingTableError(f"the database {connection.info.dbname} has no table {POSTGRES_TABLE}")
             if is_missing:
                 # IF NOT EXISTS alone fails if two workers create the table at the same time.
                 table.run("SELECT pg_advisory_xact_lock(hashtext('once table'), 0)")
                 table.run(f"CREATE TABLE IF NOT EXISTS {POSTGRES_TABLE} ({_POSTGRES_COLUMNS})")
             yield table
+
+
+@contextmanager
+def _disconnect_at_deadline(descriptor: int, job: _Job[Any]) -> Iterator[None]:
+    """Frees the thread. No setting does that if the server is frozen, or if a commit waits for a standby."""
+
+    def disconnect() -> None:
+        with suppress(OSError):
+            duplicate.shutdown(socket.SHUT_RDWR)
+
+    job.require_time_left()
+    with socket.fromfd(descriptor, socket.AF_INET, socket.SOCK_STREAM) as duplicate:
+        timer = threading.Timer(job.seconds_left(), disconnect)
+        timer.start()
+        try:
+            yield
+        except Exception:
+            job.require_time_left()  # This names the cause better than the driver's error does.
+            raise
+        finally:
+            timer.cancel()
+            timer.join()
 
 
 class _Postgres(NamedTuple):
@@ -525,16 +841,133 @@ class _Postgres(NamedTuple):
         self.cursor.execute(sql, values or None, prepare=False)
         return list(self.cursor) if self.cursor.description else []
 
-    def read(self, operation_id: str) -> tuple[Row | None, float]:
+    def read(self, operation_id: str) -> tuple[_Row | None, float]:
         sql = f"""SELECT state, record, extract(epoch FROM clock_timestamp())::float8
             FROM (SELECT %s::text AS id) AS wanted LEFT JOIN {POSTGRES_TABLE} USING (id)"""
         [(state, record, now)] = self.run(sql, operation_id)
-        return (state, record) if state else None, now
+        return _Row(operation_id, state, record) if state is not None else None, now
 
-    def write(self, operation_id: str, state: State, record: str) -> None:
+    def write(self, row: _Row) -> None:
         sql = f"""INSERT INTO {POSTGRES_TABLE} (id, state, record) VALUES (%s, %s, %s)
             ON CONFLICT (id) DO UPDATE SET state = excluded.state, record = excluded.record"""
-        self.run(sql, operation_id, state, record)
+        self.run(sql, *row)
 
-    def unresolved(self) -> list[Row]:
-        return self.run(f"SELECT state, record FROM {POSTGRES_TABLE} WHERE state IN ('sending', 'unknown')")
+    def unresolved(self) -> list[_Row]:
+        sql = f"SELECT id, state, record FROM {POSTGRES_TABLE} WHERE state {_IS_UNSETTLED}"
+        return [_Row(*row) for row in self.run(sql)]
+
+
+# Part 4: the threads
+#
+# A driver can block for ever, for example while a pool checks a connection to a frozen server. So a caller waits for a
+# job only until its deadline, and the job runs in a thread that belongs to `once` and cannot keep the process alive.
+
+
+class _Job(Generic[T]):
+    """Work for one database, with a deadline."""
+
+    def __init__(self, database: Database, work: Callable[[_Job[T]], T]) -> None:
+        self.database = database
+        self.work = work
+        self.context = contextvars.copy_context()
+        self.future: concurrent.futures.Future[T] = concurrent.futures.Future()
+        self.counted_from = monotonic()
+        self.queue: _Queue | None = None  # Set while the job waits for a thread.
+        self.is_abandoned = False
+
+    def seconds_left(self) -> float:
+        if queue := self.queue:
+            # A long queue is no stall, as long as it moves.
+            self.counted_from = max(self.counted_from, queue.succeeded_at)
+        return 0 if self.is_abandoned else max(0, self.counted_from + DATABASE_TIMEOUT_SECONDS - monotonic())
+
+    def require_time_left(self) -> None:
+        if not self.seconds_left():
+            raise StorageError(f"the database of once failed: no answer within {DATABASE_TIMEOUT_SECONDS} s")
+
+    def execute(self) -> None:
+        self.seconds_left()  # This fixes the deadline.
+        self.queue = None
+        try:
+            self.future.set_result(self.context.run(self.work, self))
+        except Exception as error:
+            self.future.set_exception(error)
+
+    def submit(self) -> _Job[T]:
+        _Queue.add(self)
+        return self
+
+    def run(self) -> _Job[T]:
+        """Blocks until the job is done or its deadline has passed. SQLite keeps the deadline without a thread."""
+        if isinstance(self.database, Path):
+            self.execute()
+        else:
+            self.submit()
+        while not self.future.done() and (seconds := self.seconds_left()):
+            concurrent.futures.wait([self.future], seconds)
+        return self
+
+    async def wait(self, limit_seconds: float = math.inf) -> None:
+        """Waits for a submitted job. Cancelling this does not stop the job."""
+        loop, wake = asyncio.get_running_loop(), asyncio.Event()
+        limit = monotonic() + limit_seconds
+
+        def notify(_: object) -> None:
+            with suppress(RuntimeError):  # The loop may have closed.
+                loop.call_soon_threadsafe(wake.set)
+
+        self.future.add_done_callback(notify)
+        # Before Python 3.12, `asyncio.wait_for` could swallow a cancellation.
+        while not self.future.done() and (seconds := min(self.seconds_left(), limit - monotonic())) > 0:
+            wake.clear()
+            timer = loop.call_later(seconds, wake.set)
+            try:
+                await wake.wait()
+            finally:
+                timer.cancel()
+
+    def result(self) -> T:
+        """Call this after `run` or `wait`. A job that is not done by then is abandoned, and begins no write."""
+        if not self.future.done():
+            self.is_abandoned = True
+            self.require_time_left()
+        return self.future.result()
+
+
+class _Queue:
+    """The jobs for one database, and the threads that execute them. A thread ends when no job is left."""
+
+    lock = threading.Lock()
+    by_database: dict[object, _Queue] = {}
+
+    def __init__(self) -> None:
+        self.jobs: deque[_Job[Any]] = deque()
+        self.threads = 0
+        self.succeeded_at = -math.inf
+
+    @classmethod
+    def add(cls, job: _Job[Any]) -> None:
+        # A forked process has none of its parent's threads.
+        name = (os.getpid(), job.database if isinstance(job.database, (str, Path)) else id(job.database))
+        with cls.lock:
+            queue = job.queue = cls.by_database.setdefault(name, cls())
+            # SQLite has one lock for the whole file, so a second thread would only wait.
+            if queue.threads < (1 if isinstance(job.database, Path) else POSTGRES_THREADS_MAX):
+                threading.Thread(target=queue.serve, args=[name], name="once", daemon=True).start()
+                queue.threads += 1
+            queue.jobs.append(job)
+
+    def serve(self, name: object) -> None:
+        while job := self.take(name):
+            job.execute()
+            if not job.future.exception():
+                self.succeeded_at = monotonic()
+
+    def take(self, name: object) -> _Job[Any] | None:
+        with self.lock:
+            if self.jobs:
+                return self.jobs.popleft()
+            self.threads -= 1
+            if not self.threads:
+                del self.by_database[name]
+            return None

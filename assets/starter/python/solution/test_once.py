@@ -5,9 +5,10 @@ database. The tests leave their operations in its table.
 """
 
 import asyncio
-import copy
 import itertools
+import json
 import os
+import sqlite3
 import sys
 import tempfile
 import threading
@@ -16,6 +17,7 @@ import unittest
 import uuid
 import warnings
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import closing, contextmanager
 from pathlib import Path
 from unittest import mock
 
@@ -23,11 +25,11 @@ from once import (
     REJECTIONS,
     Call,
     ConflictError,
-    Finish,
     NotSentError,
     Response,
     Start,
     StorageError,
+    _transaction,
     decide,
     once,
     once_async,
@@ -42,57 +44,26 @@ NOT_SENT = "not sent"
 KEYLESS = {"key_lifetime_seconds": 0}
 
 
-class RuleTests(unittest.TestCase):
-    """Explores every order of three attempts by two workers, with every result, against a model of the service."""
+def after_30_seconds():
+    """No attempt is in flight any more. The clock of PostgreSQL cannot be moved."""
+    return mock.patch("once.IN_FLIGHT_MAX_SECONDS", 0)
 
-    # Whether the request takes effect, and what `send` gets. A worker may also die, or never get to its next step.
-    RESULTS = (
-        (True, Response(201)),
-        (True, Response(500)),
-        (False, TimeoutError()),
-        (False, Response(402)),
-        (False, Response(429)),
-        (False, NotSentError()),
-    )
 
-    def test_no_order_of_events_gives_a_duplicate_or_a_false_outcome(self):
-        for lifetime, rejections in [(100, REJECTIONS), (100, [402, 429]), (0, REJECTIONS)]:
-            self.call, self.states, self.seen = Call("a", ACME, None, lifetime, rejections), set(), set()
-            self.explore(None, workers=[("", None)] * 2, effects=frozenset(), attempts=0, now=0)
-            self.assertEqual(self.states, {"ready", "sending", "unknown", "completed", "failed"})
+class WaitingTests(unittest.TestCase):
+    def action(self, attempt_age, call_age=0, key_lifetime=1000):
+        call = Call("a", ACME, None, key_lifetime, REJECTIONS)
+        sent, _ = decide(None, Start(call, "", "key"), 0)
+        return decide(sent, Start(call, "", "other key", attempt_age - call_age), attempt_age)[1]
 
-    def explore(self, stored, workers, effects, attempts, now):
-        """A worker is the key that it knows, and its request in flight: the record sent, its time and its number."""
-        if (situation := repr((stored, workers, sorted(effects), attempts, now))) in self.seen:
-            return
-        self.seen.add(situation)
-        self.assertLessEqual(len(effects), 1, situation)
-        if stored:
-            self.states.add(stored.state)
-            if stored.outcome != "unknown":
-                self.assertEqual(len(effects), int(stored.outcome == "completed"), situation)
-        self.explore(stored, workers, effects, attempts, now=1000)  # The service forgets its keys.
-        for index, (known_key, request) in enumerate(workers):
-            other = workers[1 - index]
-            if request:
-                sent, sent_at, number = request
-                # The service merges requests only while it retains their key.
-                effect = f"{sent.key} at {sent_at}" if self.call.key_lifetime_seconds else f"request {number}"
-                for has_effect, result in self.RESULTS:
-                    after = effects | {effect} if has_effect else effects
-                    operation, _ = self.decide(stored, Finish(self.call, sent, result, ""), now)
-                    for key in (known_key, ""):  # The call goes on, or a new one begins.
-                        self.explore(operation, [(key, None), other], after, attempts, now)
-            elif attempts < 3:
-                operation, action = self.decide(stored, Start(self.call, known_key, f"key {attempts}"), now)
-                request = (operation, now, attempts) if action == "send" else None
-                self.explore(operation, [(operation.key, request), other], effects, attempts + bool(request), now)
+    def test_a_call_waits_until_the_attempt_or_the_call_is_ten_seconds_old(self):
+        self.assertEqual([self.action(9.9), self.action(10)], ["wait", "send"])
+        self.assertEqual([self.action(1, call_age=9.9), self.action(1, call_age=10)], ["wait", "send"])
 
-    def decide(self, stored, event, now):
-        before = copy.copy(stored)
-        decision = decide(stored, event, now)
-        self.assertEqual(stored, before)
-        return decision
+    def test_a_call_does_not_wait_if_the_key_would_expire(self):
+        self.assertEqual([self.action(1, key_lifetime=each) for each in (10, 12)], ["send", "wait"])
+
+    def test_without_keys_a_call_waits_while_the_attempt_is_in_flight(self):
+        self.assertEqual([self.action(age, age, key_lifetime=0) for age in (29.9, 30)], ["wait", "escalate"])
 
 
 class SqliteTests(unittest.TestCase):
@@ -103,6 +74,8 @@ class SqliteTests(unittest.TestCase):
         self.pauses = []
         self.addCleanup(mock.patch.stopall)
         mock.patch("once.time", mock.Mock(time=time.time, sleep=self.pauses.append)).start()
+        # Many tests call `once` inside `send`, where it would wait for its own caller.
+        mock.patch("once.WAIT_MAX_SECONDS", 0).start()
 
     def open_database(self):
         folder = tempfile.TemporaryDirectory()
@@ -131,6 +104,14 @@ class SqliteTests(unittest.TestCase):
             return Response(status, {"id": len(self.sent)})
 
         return self.once(id, send, args, **{"material": MATERIAL, "attempts": len(statuses), **options})
+
+    def sql(self, statement, id, *values):
+        """Runs a statement whose last parameter is an operation's ID. It is written for SQLite."""
+        with closing(sqlite3.connect(self.database)) as db, db:
+            return db.execute(statement, [*values, f"{self.prefix}{id}"]).fetchall()
+
+    def crash(self, id="a", **options):
+        self.assertRaises(SystemExit, self.once, id, lambda *_: sys.exit(), **options)
 
     def keys(self):
         return len({key for key, _ in self.sent})
@@ -208,27 +189,36 @@ class SqliteTests(unittest.TestCase):
         second = self.call(201, args=ACME | {"amountCents": 490}, **KEYLESS)
         self.assertEqual((first.outcome, second.outcome, self.keys()), ("failed", "completed", 2))
 
-    def test_without_keys_a_parallel_call_waits_for_the_result(self):
-        for status, outcome in [(201, "completed"), (402, "failed"), (500, "unknown")]:
-            with self.subTest(status), ThreadPoolExecutor() as pool:
-                first, second = self.overlap(pool, status)
+    def test_a_parallel_call_waits_for_the_result(self):
+        cases = [(201, "completed", {}), (402, "failed", {}), (200, "completed", KEYLESS), (400, "failed", KEYLESS)]
+        for status, outcome, options in [*cases, (500, "unknown", KEYLESS)]:
+            with self.subTest(status), ThreadPoolExecutor() as pool, mock.patch("once.WAIT_MAX_SECONDS", 25):
+                first, second = self.overlap(pool, status, **options)
                 self.assertEqual((first.outcome, second.outcome, self.sent), (outcome, outcome, []))
                 self.assertEqual((first.replayed, second.replayed), (False, outcome != "unknown"))
 
-    def overlap(self, pool, status):
-        """Makes two calls without keys. The first gets `status` when the second has begun to wait."""
+    def overlap(self, pool, status, decision=None, **options):
+        """Makes two calls. The first gets `status` when the second has begun to wait."""
         is_waiting, second = threading.Event(), []
 
         def send(*_):
+            if decision:
+                self.resolve(status, decision)
             with mock.patch("once.time.sleep", lambda seconds: seconds and is_waiting.set()):
-                second.append(pool.submit(self.call, 201, id=status, **KEYLESS))
-                is_waiting.wait(20)
+                second.append(pool.submit(self.call, 201, id=status, **options))
+                self.assertTrue(is_waiting.wait(20))
             return Response(status)
 
-        return self.once(status, send, **KEYLESS), second[0].result()
+        return self.once(status, send, attempts=1, **options), second[0].result()
+
+    def test_after_a_crash_a_call_waits_and_then_sends_the_same_key(self):
+        self.crash()
+        [crashed] = self.unresolved()
+        with mock.patch("once.WAIT_MAX_SECONDS", 0.3):
+            self.assertEqual((self.call(201).outcome, self.sent), ("completed", [(crashed.key, ACME)]))
 
     def test_without_keys_a_crashed_call_is_not_repeated(self):
-        self.assertRaises(SystemExit, self.once, "a", lambda *_: sys.exit(), **KEYLESS)
+        self.crash(**KEYLESS)
         with mock.patch("once.IN_FLIGHT_MAX_SECONDS", 0.1):
             self.assertEqual((self.call(201, **KEYLESS).outcome, self.sent), ("unknown", []))
 
@@ -242,11 +232,81 @@ class SqliteTests(unittest.TestCase):
 
     def test_a_decision_about_an_older_key_is_refused(self):
         old = self.call(None)
-        self.resolve("a", "failed", key=old.key)
+        self.resolve("a", "failed", version=old.version)
         new = self.call(None)
         for outcome in ("failed", "completed"):
             self.assertRaisesRegex(ConflictError, new.key, self.resolve, "a", outcome, key=old.key)
+            self.assertRaisesRegex(ConflictError, new.key, self.resolve, "a", outcome, version=old.version)
         self.assertEqual(self.unresolved(), [new])
+
+    def test_failed_is_refused_after_a_newer_attempt_but_completed_is_not(self):
+        listed = self.call(None)
+        self.call(None)
+        self.assertRaisesRegex(ConflictError, "has changed", self.resolve, "a", "failed", version=listed.version)
+        self.assertEqual(self.resolve("a", "completed", version=listed.version).outcome, "completed")
+
+    def test_failed_is_refused_if_an_attempt_was_in_flight_when_it_was_listed(self):
+        self.crash()
+        [listed] = self.unresolved()
+        self.assertTrue(listed.in_flight)
+        self.assertRaisesRegex(ConflictError, "in flight", self.resolve, "a", "failed", version=listed.version)
+        with after_30_seconds():
+            self.assertRaisesRegex(ConflictError, "has changed", self.resolve, "a", "failed", version=listed.version)
+            self.resolve("a", "failed", version=self.unresolved()[0].version)
+        self.assertEqual(self.call(201).outcome, "completed")
+
+    def test_failed_without_a_version_waits_for_the_attempt_in_flight(self):
+        # The late result decides whether the second call sends nothing, the same key, or a new one.
+        for status, requests, is_same_key in [(201, 0, True), (504, 1, True), (402, 1, False)]:
+            self.sent.clear()
+            with self.subTest(status), ThreadPoolExecutor() as pool:
+                first, second = self.overlap(pool, status, "failed")
+                self.assertEqual((second.outcome, len(self.sent)), ("completed", requests))
+                self.assertEqual((first.key == second.key, second.other_keys), (is_same_key, []))
+
+    def test_a_late_result_overrules_failed(self):
+        for status, outcome in [(201, "completed"), (504, "unknown"), (402, "failed")]:
+            self.assertEqual(self.stall(status, id=status).outcome, outcome)
+        self.assertEqual([each.reason for each in self.unresolved()], ["status 504"])
+
+    def stall(self, status, *later_statuses, id="a", **options):
+        """A request stalls. A person decides "failed", another call gets `later_statuses`, and then `status` comes."""
+
+        def send(*_):
+            with after_30_seconds():
+                self.resolve(id, "failed")
+                if later_statuses:
+                    self.call(*later_statuses, id=id, **options)
+            return Response(status)
+
+        return self.once(id, send, attempts=1)
+
+    def test_failed_can_be_corrected(self):
+        first = self.call(None)
+        self.resolve("a", "failed", version=first.version)
+        self.resolve("a", "completed", version=first.version)
+        self.assertEqual((self.call(201).key, len(self.sent)), (first.key, 1))
+
+    def test_every_call_warns_if_two_keys_may_have_taken_effect(self):
+        for id, (late, second) in enumerate([(201, 201), (201, 504), (504, 201), (504, 504), (504, 402)]):
+            self.sent.clear()
+            outcome = "completed" if 201 in (late, second) else "unknown"
+            with warnings.catch_warnings(record=True) as caught:
+                warnings.simplefilter("default")
+                operations = [self.stall(late, second, id=id), self.call(201, id=id), self.call(201, id=id)]
+                self.assertEqual(([each.outcome for each in operations], len(self.sent)), ([outcome] * 3, 1))
+                last = self.resolve(id, "completed")
+            [other_key] = last.other_keys
+            texts = [str(each.message) for each in caught if each.category is UserWarning]
+            self.assertEqual([last.key in text and other_key in text for text in texts], [True] * 4)
+
+    def test_a_late_result_is_stored_even_if_the_arguments_have_changed(self):
+        corrected = ACME | {"amountCents": 490}
+        self.assertRaisesRegex(ConflictError, "more than once", self.stall, 504, 504, args=corrected)
+        with self.assertLogs("once") as logs:
+            [listed] = self.unresolved()
+        self.assertIn(listed.other_keys[0], "".join(logs.output))
+        self.assertEqual(self.resolve("a", "failed", version=listed.version).other_keys, [])
 
     def test_once_async_rejects_a_synchronous_send_but_keeps_its_result(self):
         for result, outcome in [(Response(201), "completed"), (TimeoutError(), "unknown")]:
@@ -264,6 +324,7 @@ class SqliteTests(unittest.TestCase):
 
     def test_misuse_sends_nothing(self):
         send = mock.Mock()
+        self.call(201, id="creates the database")
         for id in ("", None):
             self.assertRaises(ValueError, once, id, ACME, send, database=self.database)
         for options in (
@@ -291,9 +352,9 @@ class SqliteTests(unittest.TestCase):
             self.assertEqual(self.call(201).outcome, "unknown" if isinstance(self.database, Path) else "completed")
 
     def test_retry_after_is_honoured_up_to_a_limit(self):
-        for seconds in (7, 7000):
+        for seconds in (7, "8", 7000, None, "Wed, 21 Oct 2026 07:28:00 GMT"):
             self.once(seconds, mock.Mock(return_value=Response(429, retry_after_seconds=seconds)), attempts=2)
-        self.assertEqual(list(filter(None, self.pauses)), [7, 60])
+        self.assertEqual([int(pause) for pause in self.pauses if pause], [7, 8, 60, 0, 0])
 
     def test_a_request_that_was_not_sent_needs_no_person(self):
         for id, options in enumerate([{}, KEYLESS]):
@@ -336,12 +397,8 @@ class SqliteTests(unittest.TestCase):
         self.assertEqual(self.unresolved(), [])
 
     def test_a_success_after_a_wrong_decision_is_still_recorded(self):
-        def send(*_):
-            self.resolve("a", "failed")
-            self.call(402)
-            return Response(201)
-
-        late = self.once("a", send)
+        late = self.stall(201, 402)
+        self.assertEqual(late.other_keys, [])
         self.assertEqual((late.outcome, self.call(201).key, len(self.sent)), ("completed", late.key, 1))
 
     def test_a_database_that_fails_before_the_request_stops_it(self):
@@ -395,6 +452,108 @@ class SqliteTests(unittest.TestCase):
             operations = list(pool.map(lambda number: self.call(201, id=number % 4), range(32)))
         self.assertEqual(({each.outcome for each in operations}, self.keys()), ({"completed"}, 4))
 
+    def test_fields_of_a_newer_version_are_kept(self):
+        def record(id):
+            return json.loads(self.sql("SELECT record FROM operations WHERE id = ?", id)[0][0])
+
+        self.call(201)
+        self.call(None, id="b")
+        for id in "ab":
+            newer = record(id) | {"tenant": 7, "response": {"status": 201 if id == "a" else 500, "headers": {}}}
+            self.sql("UPDATE operations SET record = ? WHERE id = ?", id, json.dumps(newer))
+        self.assertEqual(self.call(500).response, Response(201))
+        self.resolve("b", "failed", version=self.unresolved()[0].version)
+        self.call(201, id="b")
+        self.assertEqual([record(id)["tenant"] for id in "ab"], [7, 7])
+
+    def test_an_unreadable_record_does_not_hide_the_others(self):
+        readable = self.call(None)
+        damage = {"text": "record = 'x'", "list": "record = '[]'", "empty": "record = '{}'", "new": "outcome = 'held'"}
+        for id, change in damage.items():
+            self.call(None, id=id)
+            self.sql(f"UPDATE operations SET {change} WHERE id = ?", id)
+            self.addCleanup(self.sql, "DELETE FROM operations WHERE id = ?", id)
+            self.assertRaises(StorageError, self.call, 201, id=id)
+        with self.assertLogs("once") as logs:
+            self.assertEqual(self.unresolved(), [readable])
+        self.assertTrue(all(f"{self.prefix}{id} " in "".join(logs.output) for id in damage))
+
+    def test_a_missing_file_is_named_and_not_created(self):
+        with tempfile.TemporaryDirectory() as folder:
+            path = Path(folder, "missing.db")
+            for contents in ([], [b""]):
+                with self.assertLogs("once") as logs:
+                    self.assertEqual(unresolved(database=path), [])
+                self.assertIn("missing.db", logs.output[0])
+                self.assertRaisesRegex(ConflictError, "missing.db", resolve, "a", "failed", database=path)
+                self.assertEqual([each.read_bytes() for each in Path(folder).iterdir()], contents)
+                path.touch()
+
+    def test_an_object_that_is_no_pool_is_refused_untouched(self):
+        class Session:
+            connection = commit = mock.Mock()
+
+        class AsyncPool:
+            async def connection(self): ...
+
+        for database in (Session(), AsyncPool(), None, object()):
+            self.assertRaises(TypeError, self.call, 201, database=database)
+            self.assertRaises(TypeError, unresolved, database=database)
+        self.assertEqual((Session.connection.call_count, self.sent), (0, []))
+
+    def cancel(self, id, stalled_step=None):
+        """Cancels a call while the database stalls after its step of that number, or else during `send`."""
+        steps, is_stalled, may_continue, has_ended = itertools.count(1), *(threading.Event() for _ in range(3))
+
+        @contextmanager
+        def transaction(*arguments, **options):
+            with _transaction(*arguments, **options) as table:
+                yield table
+            step = next(steps)
+            if step == stalled_step:
+                is_stalled.set()
+                may_continue.wait(60)
+            if step == 2:
+                has_ended.set()
+
+        async def send(key, args):
+            self.sent.append((key, args))
+            if not stalled_step:
+                is_stalled.set()
+                await asyncio.sleep(60)
+            return Response(201)
+
+        async def main():
+            task = asyncio.create_task(self.once(id, send, function=once_async, **KEYLESS))
+            await asyncio.to_thread(is_stalled.wait, 60)
+            task.cancel()
+            await asyncio.wait([task], timeout=10)
+            return task.cancelled()
+
+        with mock.patch("once._transaction", transaction):
+            self.assertTrue(asyncio.run(main()))
+            may_continue.set()
+            self.assertTrue(has_ended.wait(60))
+        return self.sql("SELECT outcome FROM operations WHERE id = ?", id)[0][0], len(self.sent)
+
+    def test_cancelling_stores_what_is_known_and_does_not_wait_for_the_database(self):
+        self.assertEqual(self.cancel("before", stalled_step=1), ("ready", 0))
+        self.assertEqual(self.cancel("during"), ("unknown", 1))
+        self.assertEqual(self.cancel("after", stalled_step=2), ("completed", 2))
+
+    def test_a_long_queue_for_a_healthy_database_is_no_stall(self):
+        def decide_slowly(*arguments):
+            clock.return_value += 0.5
+            return decide(*arguments)
+
+        async def main():
+            calls = [self.once(id, lambda *_: asyncio.sleep(0, Response(201)), function=once_async) for id in range(60)]
+            return await asyncio.gather(*calls)
+
+        with mock.patch("once.monotonic", return_value=0) as clock, mock.patch("once.decide", decide_slowly):
+            with mock.patch("once.POSTGRES_THREADS_MAX", 1):
+                self.assertEqual({each.outcome for each in asyncio.run(main())}, {"completed"})
+
     def test_async_calls_overlap_and_survive_cancellation(self):
         async def main():
             arrivals, everyone = itertools.count(1), asyncio.Event()
@@ -410,7 +569,7 @@ class SqliteTests(unittest.TestCase):
             while not self.sent:
                 await asyncio.sleep(0.01)
             cancelled.cancel()
-            self.assertEqual([each.state for each in self.unresolved()], ["sending"])
+            await asyncio.wait([cancelled])
             calls = [self.once(number % 3, send, function=once_async) for number in range(39)]
             return await asyncio.wait_for(asyncio.gather(*calls), 60)
 
@@ -422,9 +581,17 @@ class PostgresUrlTests(SqliteTests):
     def open_database(self):
         return POSTGRES
 
+    def sql(self, statement, id, *values):
+        import psycopg
+
+        statement = statement.replace("operations", "once_operations").replace("outcome", "state").replace("?", "%s")
+        with psycopg.connect(POSTGRES) as connection:
+            cursor = connection.execute(statement, [*values, f"{self.prefix}{id}"])
+            return cursor.fetchall() if cursor.description else []
+
 
 @unittest.skipUnless(POSTGRES, "ONCE_TEST_DATABASE is not set")
-class PostgresPoolTests(SqliteTests):
+class PostgresPoolTests(PostgresUrlTests):
     def open_database(self):
         from psycopg.rows import dict_row
         from psycopg_pool import ConnectionPool

@@ -4,7 +4,7 @@
 //   const result = await graph.invoke({ messages: ["Pay invoice 1042"] }, config);
 //   const operation = result.__interrupt__[0].value;
 //   // The person looks up the operation's key at the service, and then:
-//   resolve(operation.id, "completed", "", { key: operation.key });  // or "failed", to send it again
+//   resolve(operation.id, "completed", "", { version: operation.version });  // or "failed", to send it again
 //   await graph.invoke(new Command({ resume: true }), config);
 
 import type { BaseMessage } from "@langchain/core/messages";

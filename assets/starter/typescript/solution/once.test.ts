@@ -5,13 +5,13 @@
 
 import assert from "node:assert/strict";
 import { randomInt, randomUUID } from "node:crypto";
-import { mkdtempSync, rmSync } from "node:fs";
+import { mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { syncBuiltinESMExports } from "node:module";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { mock, test } from "node:test";
 import timers from "node:timers/promises";
-import type { Call, Event, Operation, Options, Pool, Reply } from "./once.ts";
+import type { Operation, Options, Pool, Reply } from "./once.ts";
 import { ConflictError, decide, NotSentError, once, REJECTIONS, resolve, unresolved } from "./once.ts";
 
 type Args = Record<string, unknown>;
@@ -20,56 +20,25 @@ const ACME: Args = { customer: "acme", amountCents: 4900, description: "first" }
 const KEYLESS = { keyLifetimeMs: 0 };
 const NOT_SENT = -1;
 
-// Explores every order of three attempts by two workers, with every result, against a model of the service.
-await test("no order of events gives a duplicate or a false outcome", () => {
-  // Whether the request takes effect, and what `send` gets. A worker may also die, or never get to its next step.
-  const results = [
-    { hasEffect: true, response: { status: 201 } },
-    { hasEffect: true, response: { status: 500 } },
-    { hasEffect: false },
-    { hasEffect: false, response: { status: 402 } },
-    { hasEffect: false, response: { status: 429 } },
-    { hasEffect: false, isNotSent: true },
-  ];
-  type Worker = { knownKey?: string; request?: { sent: Operation; effect: string } };
-  type World = { stored?: Operation; workers: Worker[]; effects: string[]; attempts: number; nowMs: number };
+/** The action of a second call, by the age of the first call's attempt and its own. */
+function secondAction(attemptAgeMs: number, { callAgeMs = 0, keyLifetimeMs = 1e6 } = {}): string {
+  const call = { id: "a", args: ACME, keyLifetimeMs, rejections: REJECTIONS };
+  const start = { kind: "start", call, newKey: "key" } as const;
+  const { operation } = decide(undefined, start, 0);
+  return decide(operation, { ...start, calledAt: attemptAgeMs - callAgeMs }, attemptAgeMs).action;
+}
 
-  function* successors(world: World, call: Call): Generator<World> {
-    const { stored, workers, attempts, nowMs } = world;
-    const apply = (event: Event) => decide(stored && Object.freeze(stored), event, nowMs);
-    yield { ...world, nowMs: 1e6 }; // The service forgets its keys.
-    for (const [index, { knownKey, request }] of workers.entries()) {
-      const other = workers[1 - index]!;
-      if (request) {
-        for (const { hasEffect, ...result } of results) {
-          const effects = hasEffect ? [...new Set([...world.effects, request.effect])] : world.effects;
-          const { operation } = apply({ kind: "finish", call, sent: request.sent, reason: "", ...result });
-          // The call goes on, or a new one begins.
-          for (const next of [{ knownKey }, {}]) yield { ...world, stored: operation, workers: [next, other], effects };
-        }
-      } else if (attempts < 3) {
-        const { operation, action } = apply({ kind: "start", call, knownKey, newKey: `key ${attempts}` });
-        // The service merges requests only while it retains their key.
-        const effect = call.keyLifetimeMs ? `${operation.key} at ${nowMs}` : `request ${attempts}`;
-        const next = { knownKey: operation.key, request: action === "send" ? { sent: operation, effect } : undefined };
-        yield { ...world, stored: operation, workers: [next, other], attempts: attempts + (next.request ? 1 : 0) };
-      }
-    }
-  }
+await test("a call waits until the attempt or the call is 10 s old", () => {
+  assert.deepEqual([9999, 10_000].map((ms) => secondAction(ms)), ["wait", "send"]);
+  assert.deepEqual([9999, 10_000].map((callAgeMs) => secondAction(1000, { callAgeMs })), ["wait", "send"]);
+});
 
-  for (const [keyLifetimeMs, rejections] of [[100, REJECTIONS], [100, [402, 429]], [0, REJECTIONS]] as const) {
-    const worlds = new Map<string, World>([["", { workers: [{}, {}], effects: [], attempts: 0, nowMs: 0 }]]);
-    const states = new Set<string | undefined>();
-    for (const [situation, world] of worlds) {
-      const allowed = { completed: [1], failed: [0], unknown: [0, 1] }[world.stored?.outcome ?? "failed"];
-      assert.ok(allowed.includes(world.effects.length), situation);
-      states.add(world.stored?.state);
-      for (const next of successors(world, { id: "a", args: ACME, keyLifetimeMs, rejections })) {
-        worlds.set(JSON.stringify(next), next);
-      }
-    }
-    assert.deepEqual(states, new Set([undefined, "ready", "sending", "unknown", "completed", "failed"]));
-  }
+await test("a call does not wait if the key would expire", () => {
+  assert.deepEqual([10_000, 12_000].map((keyLifetimeMs) => secondAction(1000, { keyLifetimeMs })), ["send", "wait"]);
+});
+
+await test("without keys, a call waits while the attempt is in flight", () => {
+  assert.deepEqual([29_999, 30_000].map((ms) => secondAction(ms, { callAgeMs: ms, ...KEYLESS })), ["wait", "escalate"]);
 });
 
 let database: string | Pool = "";
@@ -77,6 +46,7 @@ let prefix = "";
 let sent: [string, Args][] = [];
 let pauses: number[] = [];
 let onPause = (): void => undefined;
+let warnings: string[] = [];
 
 // Pauses are recorded, and take almost no time.
 const sleep = timers.setTimeout;
@@ -86,20 +56,26 @@ mock.method(timers, "setTimeout", (ms: number) => {
   return sleep(1);
 });
 syncBuiltinESMExports();
+process.getBuiltinModule("node:sqlite"); // Its own warning comes first.
+mock.method(process, "emitWarning", (text: string) => warnings.push(text));
+
+async function openPool(): Promise<Pool & { end(): Promise<void> }> {
+  const driver = "pg";
+  const pg = (await import(driver)) as { Pool: new (options: object) => Pool & { end(): Promise<void> } };
+  return new pg.Pool({ connectionString: POSTGRES, max: 1 });
+}
 
 /** Runs a test on each kind of database. */
 async function testEach(name: string, body: () => Promise<void>): Promise<void> {
   for (const kind of POSTGRES ? ["SQLite", "PostgreSQL URL", "PostgreSQL pool"] : ["SQLite"]) {
     await test(`${kind}: ${name}`, async (context) => {
-      [prefix, sent, pauses, onPause] = [`test-${randomUUID()}:`, [], [], () => undefined];
+      [prefix, sent, pauses, warnings, onPause] = [`test-${randomUUID()}:`, [], [], [], () => undefined];
       const folder = mkdtempSync(join(tmpdir(), "once-"));
       context.after(() => rmSync(folder, { recursive: true }));
       database = kind === "SQLite" ? join(folder, "once.db") : POSTGRES!;
       if (kind === "PostgreSQL pool") {
-        const driver = "pg";
-        const pg = (await import(driver)) as { Pool: new (options: object) => Pool & { end(): Promise<void> } };
         // One connection is enough, because none is held during a request.
-        const pool = (database = new pg.Pool({ connectionString: POSTGRES, max: 1 }));
+        const pool = (database = await openPool());
         context.after(() => pool.end());
       }
       await body();
@@ -110,8 +86,8 @@ async function testEach(name: string, body: () => Promise<void>): Promise<void> 
 type Send = (key: string, args: Args) => Reply | Promise<Reply>;
 const run = (id: string | number, send: Send, { args = ACME, ...options }: Options<Args> & { args?: Args } = {}) =>
   once(prefix + id, args, send, { database, ...options });
-const settle = async (id: string | number, outcome: "completed" | "failed", note = "", key?: string) =>
-  resolve(prefix + id, outcome, note, { database, key });
+const settle = async (id: string | number, outcome: "completed" | "failed", note = "", seen?: Partial<Operation>) =>
+  resolve(prefix + id, outcome, note, { database, key: seen?.key, version: seen?.version });
 const listed = async () => (await unresolved({ database })).filter(({ id }) => id.startsWith(prefix));
 
 /** Calls `once` with one attempt per status. 0 is a timeout. */
@@ -129,6 +105,65 @@ function call(statuses: number[], options: Options<Args> & { id?: string | numbe
 }
 const outcomeOf = async (...args: Parameters<typeof call>) => (await call(...args)).outcome;
 const keys = () => new Set(sent.map(([key]) => key)).size;
+const crash = (id: string | number, options = {}) =>
+  new Promise((hasSent) => void run(id, () => new Promise(() => hasSent(true)), options));
+
+/** Runs a statement whose last parameter is an operation's ID. It is written for SQLite. */
+async function sql(statement: string, id: string | number, ...values: string[]): Promise<unknown[]> {
+  if (typeof database === "string" && database !== POSTGRES) {
+    const db = new (process.getBuiltinModule("node:sqlite").DatabaseSync)(database);
+    const rows = db.prepare(statement.replace(/\$(\d)/g, "?")).all(...values, prefix + id);
+    db.close();
+    return rows;
+  }
+  const pool = await openPool();
+  const client = await pool.connect();
+  const translated = statement.replace("operations", "once_operations").replace("outcome", "state");
+  const { rows } = await client.query(translated, [...values, prefix + id]);
+  client.release();
+  await pool.end();
+  return rows;
+}
+
+async function readRecord(id: string | number): Promise<Operation> {
+  const [{ record }] = (await sql("SELECT record FROM operations WHERE id = $1", id)) as [{ record: string }];
+  return JSON.parse(record) as Operation;
+}
+
+async function changeRecord(id: string | number, change: (record: Operation) => object): Promise<void> {
+  const record = await readRecord(id);
+  await sql("UPDATE operations SET record = $1 WHERE id = $2", id, JSON.stringify({ ...record, ...change(record) }));
+}
+
+/** Makes the pending attempts older, because the clock of PostgreSQL cannot be moved. */
+const age = (id: string | number, ms: number) =>
+  changeRecord(id, ({ pending }) => ({
+    pending: pending.map((each) => ({ ...each, startedAt: each.startedAt - ms })),
+  }));
+
+/** Makes two calls. The first gets `status` when the second has begun to wait. */
+async function overlap(status: number, options: object, decision?: "failed") {
+  let waiting: ReturnType<typeof call> | undefined;
+  const send = async () => {
+    if (decision) await settle(status, decision);
+    return new Promise<Reply>((respond) => {
+      onPause = () => respond({ status });
+      waiting = call([201], { id: status, ...options });
+    });
+  };
+  return [await run(status, send, { attempts: 1, ...options }), await waiting!] as const;
+}
+
+/** A request stalls. A person decides "failed", another call gets `laterStatuses`, and then `status` comes. */
+function stall(id: string | number, status: number, laterStatuses: number[] = [], args = ACME) {
+  const send = async () => {
+    await age(id, 30_000);
+    await settle(id, "failed");
+    if (laterStatuses.length) await call(laterStatuses, { id, args });
+    return { status };
+  };
+  return run(id, send, { attempts: 1 });
+}
 
 await testEach("the outcome claims only what the responses prove", async () => {
   const cases = {
@@ -212,30 +247,22 @@ await testEach("without keys, a rate-limited operation may be corrected", async 
   assert.deepEqual([outcomes, keys()], [["failed", "completed"], 2]);
 });
 
-await testEach("without keys, a parallel call waits for the result", async () => {
-  for (const [status, outcome] of [[201, "completed"], [402, "failed"], [500, "unknown"]] as const) {
-    sent = [];
-    const options = { id: status, ...KEYLESS };
-    let waiting: ReturnType<typeof call> | undefined;
-    // The first call gets its response when the second has begun to wait.
-    const send = () =>
-      new Promise<Reply>((respond) => {
-        onPause = () => respond({ status });
-        waiting = call([201], options);
-      });
-    const first = await run(status, send, KEYLESS);
-    const second = await waiting!;
+await testEach("a parallel call waits for the result", async () => {
+  const withKeys = [[201, "completed", {}], [402, "failed", {}]] as const;
+  const without = [[200, "completed", KEYLESS], [400, "failed", KEYLESS], [500, "unknown", KEYLESS]] as const;
+  for (const [status, outcome, options] of [...withKeys, ...without]) {
+    const [first, second] = await overlap(status, options);
     assert.deepEqual([first.outcome, second.outcome, sent.length], [outcome, outcome, 0]);
     assert.deepEqual([first.replayed, second.replayed], [false, outcome !== "unknown"]);
   }
 });
 
-await testEach("without keys, a call that never ends is not repeated", async () => {
-  await new Promise((hasSent) => void run("a", () => new Promise(() => hasSent(true)), KEYLESS));
-  const [stored] = await listed();
-  const keyless = { id: stored!.id, args: ACME, rejections: REJECTIONS, ...KEYLESS };
-  const actionAfter = (ms: number) => decide(stored, { kind: "start", call: keyless, newKey: "" }, stored!.openedAt + ms);
-  assert.deepEqual([29_000, 31_000].map((ms) => actionAfter(ms).action), ["wait", "escalate"]);
+await testEach("after a crash, the same key is sent again, but only if there are keys", async () => {
+  await crash("a");
+  await age("a", 30_000);
+  const [crashed] = await listed();
+  assert.deepEqual([await outcomeOf([201], KEYLESS), sent], ["unknown", []]);
+  assert.deepEqual([await outcomeOf([201]), sent], ["completed", [[crashed!.key, ACME]]]);
 });
 
 await testEach("the reason keeps the real error", async () => {
@@ -253,12 +280,141 @@ await testEach("the result says whether it was replayed", async () => {
 
 await testEach("a decision about an older key is refused", async () => {
   const old = await call([0]);
-  await settle("a", "failed", "", old.key);
+  await settle("a", "failed", "", old);
   const { key } = await call([0]);
   for (const outcome of ["failed", "completed"] as const) {
-    await assert.rejects(settle("a", outcome, "", old.key), ConflictError);
+    await assert.rejects(settle("a", outcome, "", { key: old.key }), ConflictError);
+    await assert.rejects(settle("a", outcome, "", { version: old.version }), ConflictError);
   }
   assert.deepEqual((await listed()).map((operation) => operation.key), [key]);
+});
+
+await testEach("failed is refused after a newer attempt, but completed is not", async () => {
+  const first = await call([0]);
+  await call([0]);
+  await assert.rejects(settle("a", "failed", "", first), /has changed/);
+  assert.equal((await settle("a", "completed", "", first)).outcome, "completed");
+});
+
+await testEach("failed is refused if an attempt was in flight when it was listed", async () => {
+  await crash("a");
+  const [first] = await listed();
+  assert.ok(first?.inFlight);
+  await assert.rejects(settle("a", "failed", "", first), /in flight/);
+  await age("a", 30_000);
+  await assert.rejects(settle("a", "failed", "", first), /has changed/);
+  await settle("a", "failed", "", (await listed())[0]);
+  assert.equal(await outcomeOf([201]), "completed");
+});
+
+await testEach("failed without a version waits for the attempt in flight", async () => {
+  // The late result decides whether the second call sends nothing, the same key, or a new one.
+  for (const [status, requests, isSameKey] of [[201, 0, true], [504, 1, true], [402, 1, false]] as const) {
+    sent = [];
+    const [first, second] = await overlap(status, {}, "failed");
+    assert.deepEqual([second.outcome, sent.length, first.key === second.key], ["completed", requests, isSameKey]);
+  }
+  assert.deepEqual(warnings, []);
+});
+
+await testEach("a late result overrules failed", async () => {
+  for (const [status, outcome] of [[201, "completed"], [504, "unknown"], [402, "failed"]] as const) {
+    assert.equal((await stall(status, status)).outcome, outcome);
+  }
+  assert.deepEqual((await listed()).map(({ reason }) => reason), ["status 504"]);
+});
+
+await testEach("failed can be corrected", async () => {
+  const first = await call([0]);
+  await settle("a", "failed", "", first);
+  await settle("a", "completed", "", first);
+  assert.deepEqual([(await call([201])).key, sent.length], [first.key, 1]);
+});
+
+await testEach("every call warns if two keys may have taken effect", async () => {
+  for (const [id, statuses] of [[201, 201], [201, 504], [504, 201], [504, 504], [504, 402]].entries()) {
+    [sent, warnings] = [[], []];
+    const outcome = statuses.includes(201) ? "completed" : "unknown";
+    const operations = [await stall(id, statuses[0]!, statuses.slice(1)), await call([201], { id })];
+    assert.deepEqual([operations.map((each) => each.outcome), sent.length], [[outcome, outcome], 1]);
+    const { key, otherKeys } = await settle(id, "completed");
+    assert.deepEqual(warnings.map((text) => text.endsWith(`${key}, ${otherKeys[0]}`)), [true, true, true]);
+  }
+});
+
+await testEach("a late result is stored even if the arguments have changed", async () => {
+  await assert.rejects(stall("a", 504, [504], { ...ACME, amountCents: 490 }), /ConflictError.*more than once/);
+  const [operation] = await listed();
+  assert.ok(warnings.join().includes(operation!.otherKeys[0]!));
+  assert.deepEqual((await settle("a", "failed", "", operation)).otherKeys, []);
+});
+
+await testEach("fields of a newer version are kept", async () => {
+  await call([0]);
+  await changeRecord("a", () => ({ tenant: 7 }));
+  await settle("a", "failed", "", (await listed())[0]);
+  assert.deepEqual([await outcomeOf([201]), Reflect.get(await readRecord("a"), "tenant")], ["completed", 7]);
+});
+
+await testEach("an unreadable record does not hide the others", async () => {
+  const { key } = await call([0]);
+  const damage = { text: "record = 'x'", nothing: "record = 'null'", empty: "record = '{}'", new: "outcome = 'held'" };
+  for (const [id, change] of Object.entries(damage)) {
+    await call([0], { id });
+    await sql(`UPDATE operations SET ${change} WHERE id = $1`, id);
+    await assert.rejects(call([201], { id }), /StorageError/);
+  }
+  assert.deepEqual((await listed()).map((operation) => operation.key), [key]);
+  for (const id of Object.keys(damage)) {
+    assert.ok(warnings.join().includes(`${prefix}${id} `), id);
+    await sql("DELETE FROM operations WHERE id = $1", id);
+  }
+});
+
+await test("a missing file is named and not created", (context) => {
+  const folder = mkdtempSync(join(tmpdir(), "once-"));
+  context.after(() => rmSync(folder, { recursive: true }));
+  const database = join(folder, "missing.db");
+  assert.deepEqual(unresolved({ database }), []);
+  assert.match(warnings.at(-1)!, /missing\.db/);
+  assert.throws(() => resolve("a", "failed", "", { database }), /ConflictError.*missing\.db/);
+  assert.deepEqual(readdirSync(folder), []);
+});
+
+await test("a database that is given but undefined is a warning", () => {
+  warnings = [];
+  unresolved();
+  unresolved<string>({ database: undefined });
+  assert.equal(warnings.filter((text) => /is undefined, so once uses .*once\.db/.test(text)).length, 1);
+});
+
+await test("an object that is no pool is refused untouched", async () => {
+  const connect = mock.fn();
+  for (const object of [{ connect, release: connect }, { connect, escapeLiteral: connect }, { query: connect }]) {
+    const database = object as unknown as Pool;
+    await assert.rejects(once("a", ACME, () => assert.fail(), { database }), TypeError);
+    assert.throws(() => unresolved({ database }), TypeError);
+  }
+  assert.equal(connect.mock.callCount(), 0);
+});
+
+await testEach("arguments that JSON would lose are refused", async () => {
+  class Money {
+    #cents = 4900;
+    get cents() {
+      return this.#cents;
+    }
+  }
+  const collections = [new Set([1]), new Map([[1, 2]]), new URLSearchParams("a=1"), new Uint8Array(1), [undefined]];
+  for (const value of [NaN, Infinity, 1n, Symbol(), () => 1, /a/, new Date(NaN), new Money(), ...collections]) {
+    await assert.rejects(call([201], { args: { ...ACME, nested: { value } } }), /TypeError: JSON would lose/);
+  }
+  const point = new (class {
+    x = 1;
+  })();
+  await call([201], { args: { ...ACME, at: new Date(0), memo: undefined, point, empty: {} } });
+  const expected = { ...ACME, at: "1970-01-01T00:00:00.000Z", point: { x: 1 }, empty: {} };
+  assert.deepEqual(sent.map(([, args]) => args), [expected]);
 });
 
 await testEach("a number and its text are one ID", async () => {
@@ -328,24 +484,18 @@ await testEach("a body that JSON cannot hold is recorded with a warning", async 
   const json = { list: [1, 1.5, true, null, "\0\ud800"] };
   const cases = [[json, json], [cycle, undefined], [{ id: 1, big: 1n }, { id: 1, big: null }], [new Map(), {}], [NaN, null]];
   for (const [id, [body, stored]] of cases.entries()) {
-    const warn = mock.method(process, "emitWarning", () => undefined);
+    warnings = [];
     const send = mock.fn(() => ({ status: 201, body }));
     const [first, replay] = [await run(id, send), await run(id, send)];
-    const warnings = warn.mock.calls.filter((each) => String(each.arguments[0]).includes("JSON cannot hold"));
-    warn.mock.restore();
     assert.equal(first.response?.body, body);
     assert.deepEqual([replay.outcome, replay.response?.body, send.mock.callCount()], ["completed", stored, 1]);
-    assert.equal(warnings.length, body === json ? 0 : 2);
+    assert.equal(warnings.filter((text) => text.includes("JSON cannot hold")).length, body === json ? 0 : 2);
   }
 });
 
 await testEach("a success after a wrong decision is still recorded", async () => {
-  const late = await run("a", async () => {
-    await settle("a", "failed");
-    await call([402]);
-    return { status: 201 };
-  });
-  assert.deepEqual([late.outcome, (await call([201])).key, sent.length], ["completed", late.key, 1]);
+  const late = await stall("a", 201, [402]);
+  assert.deepEqual([late.outcome, (await call([201])).key, sent.length, warnings], ["completed", late.key, 1, []]);
 });
 
 await testEach("a database that fails stops a request, or leaves it unknown", async () => {
@@ -386,14 +536,17 @@ await testEach("a person resolves an unknown operation", async () => {
 
 await testEach("a worker sees another worker's success", async () => {
   for (const status of [402, 409]) {
-    const send = () => call([201], { id: status }).then(() => ({ status }));
+    const send = () => age(status, 10_000).then(() => call([201], { id: status })).then(() => ({ status }));
     const operation = await run(status, send, { attempts: 1 });
     assert.deepEqual([operation.response?.status, operation.replayed], [201, true]);
   }
 });
 
 await testEach("a rejection is no failure while another worker waits", async () => {
-  const send = async () => ({ status: (await outcomeOf([402])) === "unknown" ? 402 : 201 });
+  const send = async () => {
+    await age("a", 10_000);
+    return { status: (await outcomeOf([402])) === "unknown" ? 402 : 201 };
+  };
   assert.equal((await run("a", send)).outcome, "failed");
 });
 

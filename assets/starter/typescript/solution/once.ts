@@ -2,7 +2,7 @@
 //
 //   const operation = await once(`charge:${invoice.id}`, args, send, { material: ["customer", "amountCents"] });
 //   if (operation.outcome === "unknown") {
-//     // Stop and tell a person, who looks up operation.key at the service and calls resolve().
+//     // Stop and tell a person, who calls unresolved(), looks the key up at the service, and calls resolve().
 //   }
 //
 // `send` must make exactly one request. Turn off your SDK's own retries, which hide attempts, and follow no redirect.
@@ -11,6 +11,7 @@
 // what the rules say. The storage applies a rule to one record at a time, and commits before anything is sent.
 
 import { randomInt, randomUUID } from "node:crypto";
+import { existsSync } from "node:fs";
 import path from "node:path";
 import type { DatabaseSync } from "node:sqlite";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -24,10 +25,43 @@ const KEY_LIFETIME_MS = 23 * 3_600_000;
 export const REJECTIONS: readonly number[] = [400, 401, 402, 403, 404, 405, 413, 415, 422];
 const RATE_LIMITED = 429;
 const PAUSE_MAX_MS = 60_000;
-// How long a request may be in flight before other calls stop waiting for it. Keep this above the timeout in `send`.
+// How long an attempt without a result counts as in flight. Keep this well above the timeout in `send`.
 const IN_FLIGHT_MAX_MS = 30_000;
+// How long a call waits for an attempt in flight before it sends the same key itself.
+const WAIT_MAX_MS = 10_000;
+const DATABASE_TIMEOUT_MS = 20_000;
 
 // Part 1: the rules
+//
+// An attempt is *in flight* until its result is stored, or for 30 s. Its result is a *success* (2xx), *no effect* (not
+// sent, or rejected), or *unclear*. For each event, the first row that matches applies. The code names its rows.
+//
+// Row | If                                                                | Then
+// ----+-------------------------------------------------------------------+--------------------------------------------
+//       Start: a call wants to make an attempt
+// S1  | failed, and an attempt is in flight                               | wait
+// S2  | no record; failed before this call; ready with other arguments    | pin a new key -> ready, and read on
+// S3  | a material argument differs                                       | refuse
+// S4  | completed or failed                                               | return the record
+// S5  | ready                                                             | send -> sending
+// S6  | the service may not know the key, or another key may have worked  | wait while in flight, then return unknown
+// S7  | attempt in flight and call are both under 10 s old; the key lasts | wait
+// S8  | otherwise                                                         | send the same key -> sending
+//       Finish: an attempt has ended. A success or an unclear result is always counted under the key that was sent.
+// F1  | completed                                                         | return the record
+// F2  | success                                                           | -> completed, with the key that was sent
+// F3  | unclear, even if the state is failed                              | -> unknown, and retry if there are keys
+// F4  | no effect; the state is failed, or a newer key is pinned          | return the record
+// F5  | no effect, but another attempt may have had one                   | -> unknown
+// F6  | no effect                                                         | -> failed; ready if not sent or 429
+//       Resolve: a person has looked the key up at the service
+// R1  | no record, or the given key or version belongs to an older key    | refuse
+// R2  | "completed"                                                       | -> completed
+// R3  | "failed", but the state is completed                              | refuse
+// R4  | "failed" with a version that has changed, or while in flight      | refuse
+// R5  | "failed"                                                          | -> failed
+//
+// After F5 and F6, the call retries if the request was not sent or got a 429.
 
 /** What a caller is told in each state. `failed` means that nothing took effect, `unknown` that a person decides. */
 export const OUTCOMES = {
@@ -35,15 +69,18 @@ export const OUTCOMES = {
   sending: "unknown", // An attempt has no result yet, or its worker died.
   unknown: "unknown", // An attempt may have taken effect.
   completed: "completed", // The write took effect.
-  failed: "failed", // Nothing has taken effect, and the key is never sent again.
+  failed: "failed", // Nothing has taken effect, and the next call pins a new key.
 } as const;
 export type State = keyof typeof OUTCOMES;
 
 /** The service's response. `body` is text, or a value that JSON can hold. */
 export type Reply = { status: number; body?: unknown; retryAfterMs?: number };
 
-/** The stored record. */
-export type Operation<Args = object> = {
+/** `revision` is that of the record that the attempt began with. */
+export type Attempt = { key: string; revision: number; startedAt: number };
+
+/** The facts about one operation. Times are in milliseconds since the epoch, on the database's clock. */
+type Stored<Args = object> = {
   id: string;
   key: string;
   args: Args;
@@ -53,13 +90,29 @@ export type Operation<Args = object> = {
   response?: Reply;
   /** An explanation for people. No rule reads it. */
   reason: string;
-  /** Attempts that may have taken effect. */
-  openAttempts: number;
-  /** When the first of those was sent, in milliseconds since the epoch on the database's clock. */
+  /** When the first attempt with this key that may have taken effect was sent. */
   openedAt: number;
+  /** Counts the changes to the record. */
+  revision: number;
+  /** Attempts whose result is not stored. */
+  pending: Attempt[];
+  /** The number of successes and unclear results, by key. */
+  possibleEffects: Record<string, number>;
 };
 
-/** The call contradicts the stored operation, which stays as it is. */
+/** The stored record, and the fields that `observe` derives from it. */
+export type Operation<Args = object> = Stored<Args> & {
+  /** Attempts with this key that may have taken effect. */
+  openAttempts: number;
+  /** Whether an attempt is in flight. */
+  inFlight: boolean;
+  /** Other keys that may have taken effect. */
+  otherKeys: string[];
+  /** Pass this to `resolve`. */
+  version: string;
+};
+
+/** The call contradicts the stored operation. */
 export class ConflictError extends Error {
   override name = "ConflictError";
 }
@@ -77,94 +130,172 @@ export type Call = {
   keyLifetimeMs: number;
   rejections: readonly number[];
 };
-/** A call wants to make an attempt. It has sent or waited for `knownKey`, and pins `newKey` if it needs one. */
-type Start = { kind: "start"; call: Call; knownKey?: string; newKey: string };
+/**
+ * A call wants to make an attempt. It has sent or waited for `knownKey`, and pins `newKey` if it needs one.
+ * `calledAt` is the time of its first Start, unless this is the first.
+ */
+type Start = { kind: "start"; call: Call; knownKey?: string; newKey: string; calledAt?: number };
 /** An attempt that sent the record `sent` has ended. */
 type Finish = { kind: "finish"; call: Call; sent: Operation; response?: Reply; isNotSent?: boolean; reason: string };
 /** A person has looked the key up at the service. */
-type Resolve = { kind: "resolve"; id: string; key?: string; outcome: "completed" | "failed"; note: string };
+type Resolve = { kind: "resolve"; id: string; outcome: "completed" | "failed"; note: string } & Checked;
+/** The key that the person looked up, and the version of the record that was listed before that. */
+type Checked = { key?: string; version?: string };
 export type Event = Start | Finish | Resolve;
-export type Decision = { operation: Operation; action: "send" | "wait" | "retry" | "return" | "replay" | "escalate" };
+type Action = "send" | "wait" | "retry" | "return" | "replay" | "escalate";
+export type Decision = { operation: Operation; action: Action };
 
 /** Returns the next record and what to do, or throws ConflictError. It changes none of its arguments. */
-export function decide(stored: Operation | undefined, event: Event, nowMs: number): Decision {
-  if (event.kind === "start") return start(stored, event, nowMs);
-  if (event.kind === "finish") return finish(stored ?? event.sent, event);
-  return { operation: settle(stored, event), action: "return" };
+export function decide(record: Stored | undefined, event: Event, nowMs: number): Decision {
+  const stored = record && observe(record, nowMs);
+  let next: Stored;
+  let action: Action = "return";
+  if (event.kind === "start") [next, action] = start(stored, event, nowMs);
+  else if (event.kind === "finish") [next, action] = finish(stored ?? event.sent, event);
+  else next = settle(stored, event, nowMs);
+  return { operation: observe(next === stored ? next : { ...next, revision: next.revision + 1 }, nowMs), action };
 }
 
-function start(stored: Operation | undefined, event: Start, nowMs: number): Decision {
+/** Adds the fields that follow from the record and the time. */
+export function observe(stored: Stored, nowMs: number): Operation {
+  const { key, revision, pending, possibleEffects } = stored;
+  const inFlight = attemptsInFlight(stored, nowMs);
+  return {
+    ...stored,
+    openAttempts: (possibleEffects[key] ?? 0) + pending.filter((attempt) => attempt.key === key).length,
+    inFlight: inFlight.length > 0,
+    otherKeys: otherKeys(stored),
+    // The revision changes when an attempt begins or ends, and the last number when one stops being in flight.
+    version: `${versionPrefix(stored)}${revision}.${inFlight.length}`,
+  };
+}
+
+function versionPrefix({ key }: Stored): string {
+  return `${key.slice(0, 8)}.`;
+}
+
+function attemptsInFlight({ pending }: Stored, nowMs: number): Attempt[] {
+  return pending.filter(({ startedAt }) => Math.abs(nowMs - startedAt) < IN_FLIGHT_MAX_MS);
+}
+
+function otherKeys({ key, pending, possibleEffects }: Stored): string[] {
+  const keys = new Set([...Object.keys(possibleEffects), ...pending.map((attempt) => attempt.key)]);
+  return [...keys].filter((each) => each !== key).sort();
+}
+
+function start(before: Operation | undefined, event: Start, nowMs: number): [Stored, Action] {
   const { call } = event;
-  if (!stored || needsNewKey(stored, event)) {
-    const unsent = { state: "ready", outcome: OUTCOMES.ready, reason: "", openAttempts: 0, openedAt: 0 } as const;
-    stored = { id: call.id, key: event.newKey, args: call.args, ...unsent };
-  }
-  requireSameWrite(stored, call);
-  if (stored.state === "completed" || stored.state === "failed") return { operation: stored, action: "replay" };
-  const ageMs = Math.abs(nowMs - stored.openedAt);
-  if (stored.state === "ready") {
-    stored = { ...stored, openedAt: nowMs };
-  } else if (!(ageMs < call.keyLifetimeMs)) {
-    // An attempt may have taken effect, and the service would not recognise a retry. Waiting never allows one.
-    return { operation: stored, action: stored.state === "sending" && ageMs < IN_FLIGHT_MAX_MS ? "wait" : "escalate" };
-  }
-  const operation = { ...enter(stored, "sending", "no response yet"), openAttempts: stored.openAttempts + 1 };
-  return { operation, action: "send" };
+  if (before?.state === "failed" && before.inFlight) return [before, "wait"]; // S1
+  const stored = !before || needsNewKey(before, event) ? pinNewKey(before, event) : before; // S2
+  requireSameWrite(stored, call); // S3
+  if (stored.state === "completed" || stored.state === "failed") return [stored, "replay"]; // S4
+  if (stored.state === "ready") return [beginAttempt({ ...stored, openedAt: nowMs }, nowMs), "send"]; // S5
+
+  const keyMsLeft = call.keyLifetimeMs - Math.abs(nowMs - stored.openedAt);
+  if (!(keyMsLeft > 0) || otherKeys(stored).length) return [stored, before?.inFlight ? "wait" : "escalate"]; // S6
+  // The last second of the key's lifetime is left for sending it.
+  const waitMs = timeToWait(stored, event, nowMs);
+  if (waitMs > 0 && waitMs < keyMsLeft - 1000) return [stored, "wait"]; // S7
+  return [beginAttempt(stored, nowMs), "send"]; // S8
 }
 
 /** Under the old key, the service may replay its rejection, or refuse corrected arguments. */
-function needsNewKey(stored: Operation, { call, knownKey }: Start): boolean {
+function needsNewKey(stored: Stored, { call, knownKey }: Start): boolean {
   if (stored.state === "failed") return stored.key !== knownKey;
   return stored.state === "ready" && changedArgument(stored, call) !== undefined;
 }
 
-function finish(stored: Operation, { call, sent, response, isNotSent, reason }: Finish): Decision {
-  const status = response?.status ?? 0;
-  if (status >= 200 && status < 300 && stored.state !== "completed") {
-    return { operation: enter(sent, "completed", reason, response), action: "return" };
-  }
-  requireSameWrite(stored, call);
-  if (stored.state === "completed" || stored.state === "failed") return { operation: stored, action: "replay" };
-  if (stored.key !== sent.key) return { operation: stored, action: "return" };
+function pinNewKey(stored: Stored | undefined, { call, newKey }: Start): Stored {
+  const history = stored ?? { openedAt: 0, revision: 0, possibleEffects: {} };
+  const unsent = { state: "ready", outcome: OUTCOMES.ready, reason: "" } as const;
+  return { ...history, id: call.id, key: newKey, args: call.args, pending: [], ...unsent };
+}
 
+/** The milliseconds until the newest attempt in flight, or the call, is WAIT_MAX_MS old. */
+function timeToWait(stored: Stored, { calledAt }: Start, nowMs: number): number {
+  const attemptAgeMs = Math.min(...attemptsInFlight(stored, nowMs).map(({ startedAt }) => Math.abs(nowMs - startedAt)));
+  const callAgeMs = Math.abs(nowMs - (calledAt ?? nowMs));
+  return WAIT_MAX_MS - Math.max(attemptAgeMs, callAgeMs);
+}
+
+function beginAttempt(stored: Stored, nowMs: number): Stored {
+  const attempt = { key: stored.key, revision: stored.revision + 1, startedAt: nowMs };
+  return enter({ ...stored, pending: [...stored.pending, attempt] }, "sending", "no response yet");
+}
+
+function finish(before: Stored, { call, sent, response, isNotSent = false, reason }: Finish): [Stored, Action] {
+  const status = response?.status ?? 0;
   const hasKeys = call.keyLifetimeMs > 0;
-  const isTemporary = status === RATE_LIMITED || isNotSent;
   // A 429 may answer an SDK's hidden retry, so by default it is trusted only if there is no other way to retry.
   const isRejected = call.rejections.includes(status) || (status === RATE_LIMITED && !hasKeys);
-  if (!isRejected && !isNotSent) {
-    return { operation: enter(stored, "unknown", reason, response), action: hasKeys ? "retry" : "return" };
+  const hasNoEffect = isRejected || isNotSent;
+  const isTemporary = status === RATE_LIMITED || isNotSent;
+  const stored = endAttempt(before, sent, hasNoEffect);
+
+  if (stored.state === "completed") return [stored, "replay"]; // F1
+  if (status >= 200 && status < 300) {
+    const { key, args, openedAt } = sent;
+    return [enter({ ...stored, key, args, openedAt }, "completed", reason, response), "return"]; // F2
   }
-  // This attempt had no effect, but that proves nothing about any other.
-  const openAttempts = Math.max(0, stored.openAttempts - 1);
-  const state = openAttempts ? "unknown" : isTemporary ? "ready" : "failed";
-  const operation = { ...enter(stored, state, reason, response), openAttempts };
-  return { operation, action: isTemporary ? "retry" : "return" };
+  if (!hasNoEffect) return [enter(stored, "unknown", reason, response), hasKeys ? "retry" : "return"]; // F3
+  if (stored.state === "failed") return [stored, "replay"]; // F4
+  if (stored.key !== sent.key) return [stored, "return"]; // F4
+  const action = isTemporary ? "retry" : "return";
+  const isOpen = stored.pending.length > 0 || Object.keys(stored.possibleEffects).length > 0;
+  if (isOpen) return [enter(stored, "unknown", reason, response), action]; // F5
+  return [enter(stored, isTemporary ? "ready" : "failed", reason, response), action]; // F6
 }
 
-function settle(stored: Operation | undefined, { id, key, outcome, note }: Resolve): Operation {
-  if (!stored) throw new ConflictError(`there is no operation ${id} in this database`);
+function endAttempt(stored: Stored, sent: Stored, hasNoEffect: boolean): Stored {
+  const pending = stored.pending.filter(({ key, revision }) => key !== sent.key || revision !== sent.revision);
+  const possibleEffects = { ...stored.possibleEffects };
+  if (!hasNoEffect) possibleEffects[sent.key] = (possibleEffects[sent.key] ?? 0) + 1;
+  return { ...stored, pending, possibleEffects };
+}
+
+function settle(stored: Operation | undefined, { id, key, version, outcome, note }: Resolve, nowMs: number): Stored {
+  if (!stored) throw new ConflictError(`there is no operation ${id} in this database`); // R1
   if (key !== undefined && key !== stored.key) {
-    throw new ConflictError(`operation ${id} now has key ${stored.key}, not ${key}`);
+    throw new ConflictError(`operation ${id} now has key ${stored.key}, not ${key}`); // R1
   }
-  if (stored.outcome === "unknown") return { ...enter(stored, outcome, note), openAttempts: 0 };
-  if (stored.outcome !== outcome) throw new ConflictError(`operation ${id} is already ${stored.outcome}`);
-  return stored;
+  if (version !== undefined && !version.startsWith(versionPrefix(stored))) {
+    throw new ConflictError(`operation ${id} now has key ${stored.key}, which has no version '${version}'`); // R1
+  }
+  if (outcome === "completed") return stored.state === "completed" ? stored : enter(stored, "completed", note); // R2
+  if (stored.state === "completed") throw new ConflictError(`operation ${id} is already completed`); // R3
+  if (version !== undefined && (stored.inFlight || version !== stored.version)) {
+    const problem = stored.inFlight ? "has an attempt in flight" : "has changed since it was listed";
+    throw new ConflictError(`operation ${id} ${problem}; list it again, and then check the service again`); // R4
+  }
+
+  // R5. Only a version proves that the person saw the other keys. An attempt in flight stays pending, for S1.
+  if (stored.outcome === "failed") return stored;
+  const checkedKeys = version === undefined ? [stored.key] : [stored.key, ...stored.otherKeys];
+  const unchecked = Object.entries(stored.possibleEffects).filter(([each]) => !checkedKeys.includes(each));
+  const pending = attemptsInFlight(stored, nowMs);
+  return enter({ ...stored, pending, possibleEffects: Object.fromEntries(unchecked) }, "failed", note);
 }
 
-function enter(operation: Operation, state: State, reason: string, response?: Reply): Operation {
-  return { ...operation, state, outcome: OUTCOMES[state], reason, response };
+function enter<T extends Stored>(stored: T, state: State, reason: string, response?: Reply): T {
+  return { ...stored, state, outcome: OUTCOMES[state], reason, response };
 }
 
-function changedArgument(stored: Operation, call: Call): string | undefined {
+function changedArgument(stored: Stored, call: Call): string | undefined {
   const names = call.material ?? Object.keys({ ...stored.args, ...call.args });
   return names.find((name) => !isDeepStrictEqual(Reflect.get(stored.args, name), Reflect.get(call.args, name)));
 }
 
-function requireSameWrite(stored: Operation, call: Call): void {
+function requireSameWrite(stored: Stored, call: Call): void {
   const name = changedArgument(stored, call);
   if (name === undefined) return;
   const [before, given] = [stored, call].map(({ args }) => inspect(Reflect.get(args, name)));
-  throw new ConflictError(`operation ${call.id} is ${stored.outcome} with ${name} ${before}, not ${given}`);
+  const problem = `operation ${call.id} is ${stored.outcome} with ${name} ${before}, not ${given}`;
+  throw new ConflictError(otherKeys(stored).length ? `${problem}; ${duplicateWarning(stored)}` : problem);
+}
+
+function duplicateWarning(stored: Stored): string {
+  const keys = [stored.key, ...otherKeys(stored)].join(", ");
+  return `operation ${stored.id} may have taken effect more than once, so look up each of these keys: ${keys}`;
 }
 
 // Part 2: the calls
@@ -195,7 +326,7 @@ export type Options<Args> = Storage<string | Pool> & {
  *
  * `operationId` names the business object and the action, such as "charge:invoice-1042". `send` makes one request
  * with a timeout, and returns a Reply for any status. If it throws anything but NotSentError, the request may have
- * taken effect.
+ * taken effect. It gets the arguments as JSON returns them, so a Date is a string, whatever its type says.
  * Calling again is always safe: a completed operation is returned, an unknown one resumed, and a failed one restarted.
  */
 export async function once<Args extends object>(
@@ -204,15 +335,20 @@ export async function once<Args extends object>(
   send: (key: string, args: Args) => Reply | Promise<Reply>,
   options: Options<Args> = {},
 ): Promise<Result<Args>> {
-  const { attempts = ATTEMPTS, database } = options;
+  const { attempts = ATTEMPTS } = options;
   const call = checkCall(operationId, args, options);
+  const database = checkDatabase(options);
   let attempt = 0;
+  let knownKey: string | undefined;
+  let calledAt: number | undefined;
   let last: Operation | undefined; // The last record that this call has seen, with the result of its own attempt.
   try {
     // Each step reads the record again, because another worker may have changed it.
     for (;;) {
-      const started = await apply(database, { kind: "start", call, knownKey: last?.key, newKey: randomUUID() });
+      const started = await apply(database, { kind: "start", call, knownKey, newKey: randomUUID(), calledAt });
       const sent = (last = started.operation);
+      calledAt ??= started.nowMs;
+      if (sent.state !== "failed") knownKey = sent.key; // After waiting at S1, the call must still pin a new key.
       if (started.action === "wait") {
         await sleep(100);
         continue;
@@ -223,10 +359,11 @@ export async function once<Args extends object>(
       const { reply, ...ending } = await trySend(() => send(sent.key, structuredClone(sent.args) as Args));
       last = enter(sent, "unknown", ending.reason, reply);
       const { operation, action } = await apply(database, { kind: "finish", call, sent, ...ending });
+      requireSameWrite(operation, call); // Another call may have pinned other arguments by now.
       if (operation.response === ending.response) operation.response = reply;
       if (action !== "retry" || attempt >= attempts) return toResult({ operation, action });
       const backoffMs = randomInt(250, 500) * 2 ** (attempt - 1);
-      await sleep(Math.min(Math.max(backoffMs, reply?.retryAfterMs || 0), PAUSE_MAX_MS));
+      await sleep(Math.min(Math.max(backoffMs, Number(reply?.retryAfterMs) || 0), PAUSE_MAX_MS));
     }
   } catch (error) {
     if (!(error instanceof StorageError)) throw error;
@@ -237,53 +374,76 @@ export async function once<Args extends object>(
 }
 
 /**
- * Records a person's decision about an unknown operation. With PostgreSQL, it returns a promise.
- * Pass the `key` that the person looked up. The decision is refused if the operation has a newer key by now.
- * After "failed", `once` starts again with a new key, so choose it only when no request can still arrive.
+ * Records a person's decision. List the operation first, check the service second, and pass the listed `version`.
+ *
+ * After "failed", `once` starts again with a new key. So "failed" throws ConflictError if a request has been in flight
+ * since the listing. Without `version`, that is not checked. Either decision is refused if `version` or `key` belongs
+ * to an older key. "completed" may correct "failed". With PostgreSQL, this returns a promise.
  */
 export function resolve<Database extends string | Pool = string>(
   operationId: string | number,
   outcome: "completed" | "failed",
   note = "",
-  { key, database }: Storage<Database> & { key?: string } = {},
+  options: Storage<Database> & Checked = {},
 ): Returned<Database, Operation> {
+  const { key, version } = options;
   if (!["completed", "failed"].includes(outcome)) {
     throw new TypeError(`the outcome must be "completed" or "failed", not ${inspect(outcome)}`);
   }
+  if (version !== undefined && typeof version !== "string") {
+    throw new TypeError(`the version must be the text in the record's field \`version\`, not ${inspect(version)}`);
+  }
   const id = checkId(operationId);
-  const decision = apply(database, { kind: "resolve", id, key, outcome, note: note || "resolved by a person" });
-  const operation = decision instanceof Promise ? decision.then((each) => each.operation) : decision.operation;
-  return operation as Returned<Database, Operation>;
+  const event = { kind: "resolve", id, key, version, outcome, note: note || "resolved by a person" } as const;
+  const step = apply(checkDatabase(options), event);
+  const report = ({ operation }: Decision) => warnOfOtherKeys(operation);
+  return (step instanceof Promise ? step.then(report) : report(step)) as Returned<Database, Operation>;
 }
 
 /**
  * The operations whose outcome is unknown, oldest first, including those that are running or were cut short.
- * With PostgreSQL, it returns a promise.
+ * It warns of a missing database and of each unreadable record. With PostgreSQL, it returns a promise.
  */
 export function unresolved<Database extends string | Pool = string>(
-  { database }: Storage<Database> = {},
+  options: Storage<Database> = {},
 ): Returned<Database, Operation[]> {
-  const list = (rows: unknown[]) => (rows as Row[]).map(parse).sort((a, b) => a.openedAt - b.openedAt);
-  const operations = isPostgres(database)
-    ? inPostgres(database, "", async (client) => list((await client.query(POSTGRES.unresolved)).rows))
-    : inSqlite(database, (db) => list(db.prepare(SQLITE.unresolved).all()));
-  return operations as Returned<Database, Operation[]>;
+  const listing = list(checkDatabase(options));
+  return (listing instanceof Promise ? listing.then(readAll) : readAll(listing)) as Returned<Database, Operation[]>;
+}
+
+function readAll({ rows, nowMs }: Listing): Operation[] {
+  const operations: Operation[] = [];
+  for (const row of rows) {
+    try {
+      operations.push(warnOfOtherKeys(observe(parse(row), nowMs)));
+    } catch (error) {
+      process.emitWarning(`operation ${row.id} may be unresolved, but is not listed: ${describe(error)}`);
+    }
+  }
+  return operations.sort((a, b) => a.openedAt - b.openedAt);
 }
 
 function toResult<Args>({ operation, action }: Decision): Result<Args> {
-  let { reason } = operation;
+  let { reason } = warnOfOtherKeys(operation);
   // A successful response comes with a reason only if its body could not be stored as it was.
   if (operation.state === "completed" && operation.response && reason) {
     process.emitWarning(`operation ${operation.id} is completed, but ${reason}`);
   }
-  if (action === "escalate") reason += "; not sent again, because the service may not recognise the key";
+  if (action === "escalate" && !operation.otherKeys.length) {
+    reason += "; not sent again, because the service may not recognise the key";
+  }
   return { ...(operation as Operation<Args>), reason, replayed: action === "replay" };
 }
 
-/** `reply` is what `send` returned, and `response` is its form that can be stored. */
-type Attempt = { reply?: Reply; response?: Reply; isNotSent?: boolean; reason: string };
+function warnOfOtherKeys(operation: Operation): Operation {
+  if (operation.otherKeys.length) process.emitWarning(duplicateWarning(operation));
+  return operation;
+}
 
-async function trySend(send: () => Reply | Promise<Reply>): Promise<Attempt> {
+/** `reply` is what `send` returned, and `response` is its form that can be stored. */
+type Ending = { reply?: Reply; response?: Reply; isNotSent?: boolean; reason: string };
+
+async function trySend(send: () => Reply | Promise<Reply>): Promise<Ending> {
   let reply: Reply;
   try {
     reply = await send();
@@ -319,13 +479,32 @@ function describe(error: unknown): string {
 
 function checkCall<Args extends object>(operationId: unknown, given: Args, options: Options<Args>): Call {
   const { material, keyLifetimeMs = KEY_LIFETIME_MS, rejections = REJECTIONS } = options;
-  const args = JSON.parse(JSON.stringify(given)) as Args;
+  const args = JSON.parse(JSON.stringify(given, refuseLoss)) as Args;
   const missing = material?.filter((name) => !(name in args)) ?? [];
   if (missing.length) throw new TypeError(`material names arguments that are missing: ${missing.join(", ")}`);
   if (!rejections.every((status) => Number.isInteger(status) && status >= 300 && status < 600)) {
     throw new TypeError(`rejections must be statuses from 300 to 599, not ${inspect(rejections)}`);
   }
   return { id: checkId(operationId), args, material, keyLifetimeMs, rejections };
+}
+
+/** A replacer for JSON.stringify, so `value` is the result of any `toJSON`. An unset field may be left out. */
+function refuseLoss(this: object, name: string, value: unknown): unknown {
+  const original: unknown = Reflect.get(this, name);
+  const isInvalidDate = original instanceof Date && value === null;
+  const isUnsetField = original === undefined && !Array.isArray(this);
+  if (isUnsetField || (fitsJson(value) && !isInvalidDate)) return value;
+  throw new TypeError(`JSON would lose the value of ${name ? `"${name}" in ` : ""}the arguments: ${inspect(original)}`);
+}
+
+function fitsJson(value: unknown): boolean {
+  if (typeof value === "number") return Number.isFinite(value);
+  if (typeof value === "string" || typeof value === "boolean" || value === null || Array.isArray(value)) return true;
+  if (Object.prototype.toString.call(value) !== "[object Object]") return false;
+  // An instance of a class that shows no field keeps its data in private ones.
+  const prototype: unknown = Object.getPrototypeOf(value);
+  const isPlain = prototype === null || Object.getPrototypeOf(prototype) === null;
+  return isPlain || Object.keys(value as object).length > 0;
 }
 
 function checkId(operationId: unknown): string {
@@ -346,80 +525,161 @@ type Client = {
 export type PostgresUrl = `postgresql://${string}` | `postgres://${string}`;
 /** SQLite is synchronous, and PostgreSQL is not. Give a URL the type PostgresUrl, so that the compiler knows. */
 type Returned<Database, T> = Database extends Pool | PostgresUrl ? Promise<T> : T;
-/** A state, and the rest of the record as JSON. */
-type Row = { state: string; record: string };
+/** `record` is the rest of the operation, as JSON. */
+type Row = { id: string; state: string; record: string };
+type Step = Decision & { nowMs: number };
+type Listing = { rows: Row[]; nowMs: number };
 
 /** The database could not be reached, read or written. */
 export class StorageError extends Error {
   override name = "StorageError";
 }
 
+/** No call of `once` has used this database. */
+class MissingTableError extends Error {}
+
+/** Makes a file's path absolute. It calls no method of an object, which may hold the application's transaction. */
+function checkDatabase(options: Storage<string | Pool>): string | Pool {
+  const { database } = options;
+  if (database === undefined || database === null) {
+    const file = path.resolve(import.meta.dirname, "once.db");
+    if ("database" in options) process.emitWarning(`the option "database" is ${database}, so once uses ${file}`);
+    return file;
+  }
+  if (typeof database === "string") {
+    if (isPostgres(database)) return database;
+    if (!/:\/\/|\b(host|dbname)=/.test(database)) return path.resolve(database);
+    // As a file name, it would silently give each host its own database.
+    throw new TypeError("the database must be a file, a pool, or a URL that starts with postgresql://");
+  }
+  // A Client of `pg` has `connect` too, whether or not it came from a pool.
+  const isPool = typeof database.connect === "function" && !("release" in database || "escapeLiteral" in database);
+  if (isPool) return database;
+  throw new TypeError(`the database must be a file, a URL or a Pool of pg, not ${inspect(database, { depth: -1 })}`);
+}
+
+function isPostgres(database: string | Pool): database is PostgresUrl | Pool {
+  return typeof database !== "string" || /^postgres(ql)?:\/\//.test(database);
+}
+
 /** The only place where a record changes. It returns after the commit, and then holds no lock or connection. */
-function apply(database: string | Pool | undefined, event: Event): Decision | Promise<Decision> {
+function apply(database: string | Pool, event: Event): Step | Promise<Step> {
   const { id } = event.kind === "resolve" ? event : event.call;
+  const mayCreate = event.kind !== "resolve";
   const change = (row: Row | undefined, nowMs: number) => {
-    const stored = row?.state ? parse(row) : undefined;
-    const decision = decide(stored, event, nowMs);
-    const { state, ...record } = decision.operation;
-    return { decision, values: decision.operation === stored ? undefined : [id, state, JSON.stringify(record)] };
+    const stored = row && parse(row);
+    const step = { ...decide(stored, event, nowMs), nowMs };
+    const { revision, state } = step.operation;
+    return { step, values: revision === stored?.revision ? undefined : [id, state, serialise(step.operation)] };
+  };
+  const refuse = (error: unknown): never => {
+    if (!(error instanceof MissingTableError)) throw error;
+    throw new ConflictError(`there is no operation ${id}, because ${error.message}`);
   };
   if (isPostgres(database)) {
-    return inPostgres(database, id, async (client) => {
-      const [row] = (await client.query(POSTGRES.read, [id])).rows as [Row & { seconds: string }];
-      const { decision, values } = change(row, 1000 * Number(row.seconds));
-      if (values) await client.query(POSTGRES.write, values);
-      return decision;
+    return inPostgres(database, { id, mayCreate }, async (query) => {
+      const { row, nowMs } = await readFromPostgres(query, id);
+      const { step, values } = change(row, nowMs);
+      if (values) await query(POSTGRES.write, values);
+      return step;
+    }).catch(refuse);
+  }
+  try {
+    return inSqlite(database, { mayCreate }, (db) => {
+      const { step, values } = change(db.prepare(SQLITE.read).get(id) as Row | undefined, Date.now());
+      if (values) db.prepare(SQLITE.write).run(...values);
+      return step;
     });
+  } catch (error) {
+    return refuse(error);
   }
-  return inSqlite(database, (db) => {
-    const { decision, values } = change(db.prepare(SQLITE.read).get(id) as Row | undefined, Date.now());
-    if (values) db.prepare(SQLITE.write).run(...values);
-    return decision;
-  });
 }
 
-function parse({ state, record }: Row): Operation {
-  const fields = JSON.parse(record) as Operation;
-  if (!Object.hasOwn(OUTCOMES, state) || fields.openAttempts === undefined) {
-    throw new Error(`operation ${fields.id} was written by another language or a newer version of once`);
+function list(database: string | Pool): Listing | Promise<Listing> {
+  const warn = (error: unknown): Listing => {
+    if (!(error instanceof MissingTableError)) throw error;
+    process.emitWarning(`once has nothing to list, because ${error.message}. Pass the database that your workers use.`);
+    return { rows: [], nowMs: 0 };
+  };
+  if (isPostgres(database)) {
+    return inPostgres(database, { id: "", mayCreate: false }, async (query) => {
+      const { nowMs } = await readFromPostgres(query, "");
+      return { rows: (await query(POSTGRES.unresolved)) as Row[], nowMs };
+    }).catch(warn);
   }
-  // Earlier versions had no name for the state `ready`.
-  const isReady = state === "failed" && fields.response?.status === RATE_LIMITED;
-  return { ...fields, state: isReady ? "ready" : (state as State) };
+  try {
+    const read = (db: DatabaseSync) => ({ rows: db.prepare(SQLITE.unresolved).all() as Row[], nowMs: Date.now() });
+    return inSqlite(database, { mayCreate: false }, read);
+  } catch (error) {
+    return warn(error);
+  }
 }
 
-function isPostgres(database: string | Pool | undefined): database is PostgresUrl | Pool {
-  if (typeof database !== "string") return Boolean(database);
-  if (/^postgres(ql)?:\/\//.test(database)) return true;
-  if (!/:\/\/|\b(host|dbname)=/.test(database)) return false;
-  // As a file name, it would silently give each host its own database.
-  throw new TypeError("the database must be a file, a pool, or a URL that starts with postgresql://");
+/** Fields that a newer version wrote are kept. Without `openAttempts`, an earlier version sends nothing. */
+function serialise(operation: Operation): string {
+  const derived = { openAttempts: undefined, inFlight: undefined, otherKeys: undefined, version: undefined };
+  return JSON.stringify({ ...operation, ...derived, state: undefined });
+}
+
+function parse({ id, state, record }: Row): Stored {
+  const fields = { ...(JSON.parse(record) as Operation), state: state as State };
+  if (!Object.hasOwn(OUTCOMES, state) || typeof fields.openedAt !== "number" || typeof fields.key !== "string") {
+    throw new Error(`operation ${id} was written by another language or a newer version of once`);
+  }
+  return fields.revision === undefined ? upgrade(fields) : fields;
+}
+
+/** Converts a record of an earlier version, which only counted its attempts and timed the first. */
+function upgrade(earlier: Operation): Stored {
+  const { key, openedAt, openAttempts } = earlier;
+  if (!Number.isInteger(openAttempts)) throw new Error(`operation ${earlier.id} has no count of its attempts`);
+  // The earliest versions had no name for the state `ready`.
+  const state = earlier.state === "failed" && earlier.response?.status === RATE_LIMITED ? "ready" : earlier.state;
+  const pending = state === "sending" ? [{ key, revision: 0, startedAt: openedAt }] : [];
+  const ended = openAttempts - pending.length;
+  const possibleEffects = ended > 0 ? { [key]: ended } : {};
+  return { ...earlier, state, revision: openAttempts + ended, pending, possibleEffects };
 }
 
 function toStorageError(error: unknown): Error {
-  if (error instanceof ConflictError) return error;
+  if (error instanceof ConflictError || error instanceof MissingTableError) return error;
   return new StorageError(`the database of once failed: ${describe(error)}`, { cause: error });
 }
 
-// The column `outcome` holds the state. It keeps its name, so that earlier versions can share the file.
+// A state that this version does not know is not settled, so `unresolved` reports it.
+const IS_UNSETTLED = "NOT IN ('ready', 'completed', 'failed')";
+
+// The column `outcome` holds the state. It keeps the name that it has in the files of earlier versions.
 const SQLITE = {
   // BEGIN IMMEDIATE locks the whole file. There is no WAL mode: two processes that switch a new file to it at once
   // fail with "database is locked", whatever the timeout.
-  begin: `PRAGMA busy_timeout = 30000; PRAGMA synchronous = EXTRA; BEGIN IMMEDIATE;
-    CREATE TABLE IF NOT EXISTS operations (id TEXT PRIMARY KEY, outcome TEXT, record TEXT)`,
-  read: "SELECT outcome AS state, record FROM operations WHERE id = ?",
+  begin: `PRAGMA busy_timeout = ${DATABASE_TIMEOUT_MS}; PRAGMA synchronous = EXTRA; BEGIN IMMEDIATE`,
+  find: "SELECT 1 FROM sqlite_master WHERE name = 'operations'",
+  // The earliest versions do not check a record. But they write it before they send, which the trigger refuses.
+  create: `CREATE TABLE IF NOT EXISTS operations (id TEXT PRIMARY KEY, outcome TEXT, record TEXT);
+    CREATE TRIGGER IF NOT EXISTS refuse_earlier_once BEFORE INSERT ON operations
+    WHEN json_valid(NEW.record) AND json_type(NEW.record, '$.openAttempts') IS NOT NULL BEGIN
+      SELECT RAISE(ABORT, 'a newer version of once wrote this operation') FROM operations
+      WHERE id = NEW.id AND json_type(record, '$.revision') IS NOT NULL;
+    END`,
+  read: "SELECT id, outcome AS state, record FROM operations WHERE id = ?",
   write: "REPLACE INTO operations VALUES (?, ?, ?)",
-  unresolved: "SELECT outcome AS state, record FROM operations WHERE outcome IN ('sending', 'unknown')",
+  unresolved: `SELECT id, outcome AS state, record FROM operations WHERE coalesce(outcome, '') ${IS_UNSETTLED}`,
 };
 
 /** Runs `work`, which must not await, in a transaction. Each has its own connection, so any thread may call it. */
-function inSqlite<T>(file: string | undefined, work: (db: DatabaseSync) => T): T {
+function inSqlite<T>(file: string, { mayCreate }: { mayCreate: boolean }, work: (db: DatabaseSync) => T): T {
+  if (!mayCreate && !existsSync(file)) throw new MissingTableError(`the file ${file} does not exist`);
   // Loading SQLite prints a warning, so it is not imported above.
   const sqlite = process.getBuiltinModule("node:sqlite");
   let db: DatabaseSync | undefined;
   try {
-    db = new sqlite.DatabaseSync(path.resolve(file ?? path.join(import.meta.dirname, "once.db")));
+    db = new sqlite.DatabaseSync(file);
     db.exec(SQLITE.begin);
+    if (!mayCreate && !db.prepare(SQLITE.find).get()) {
+      throw new MissingTableError(`the file ${file} has no table of operations`);
+    }
+    db.exec(SQLITE.create);
     const result = work(db);
     db.exec("COMMIT");
     return result;
@@ -435,32 +695,44 @@ const POSTGRES = {
   // At a stricter isolation level, a worker would not see the commit for which it waited. A commit must reach the disk
   // before a request is sent. The timeouts keep a frozen worker from blocking the others.
   begin: `BEGIN ISOLATION LEVEL READ COMMITTED; SET LOCAL synchronous_commit = on;
-    SET LOCAL statement_timeout = '30s'; SET LOCAL idle_in_transaction_session_timeout = '15s'`,
+    SET LOCAL statement_timeout = '20s'; SET LOCAL idle_in_transaction_session_timeout = '15s'`,
   // A row lock would not do, because a new operation has no row.
   lock: "SELECT pg_advisory_xact_lock(hashtext('once'), hashtext($1)), to_regclass($2)::text AS found",
   // IF NOT EXISTS alone fails if two workers create the table at the same time.
   create: `SELECT pg_advisory_xact_lock(hashtext('once table'), 0);
     CREATE TABLE IF NOT EXISTS ${POSTGRES_TABLE} (id text PRIMARY KEY, state text NOT NULL, record text NOT NULL)`,
-  read: `SELECT state, record, extract(epoch FROM clock_timestamp())::text AS seconds
+  read: `SELECT id, state, record, extract(epoch FROM clock_timestamp())::text AS seconds
     FROM (SELECT $1::text AS id) AS wanted LEFT JOIN ${POSTGRES_TABLE} USING (id)`,
   write: `INSERT INTO ${POSTGRES_TABLE} (id, state, record) VALUES ($1, $2, $3)
     ON CONFLICT (id) DO UPDATE SET state = excluded.state, record = excluded.record`,
-  unresolved: `SELECT state, record FROM ${POSTGRES_TABLE} WHERE state IN ('sending', 'unknown')`,
+  unresolved: `SELECT id, state, record FROM ${POSTGRES_TABLE} WHERE state ${IS_UNSETTLED}`,
 };
 
+type Query = (sql: string, values?: string[]) => Promise<unknown[]>;
+/** When each pool last committed a transaction of `once`. */
+const committedAt = new WeakMap<Pool, number>();
+
 /** Runs `work` in a transaction that locks the operation, even if it has no row yet. */
-async function inPostgres<T>(database: string | Pool, id: string, work: (client: Client) => Promise<T>): Promise<T> {
+async function inPostgres<T>(
+  database: string | Pool,
+  { id, mayCreate }: { id: string; mayCreate: boolean },
+  work: (query: Query) => Promise<T>,
+): Promise<T> {
   let client: Client | undefined;
   let isCommitted = false;
   try {
-    client = await (typeof database === "string" ? connect(database) : database.connect());
+    const connected = (client = await (typeof database === "string" ? connect(database) : borrow(database)));
     client.on("error", ignore);
-    await client.query(POSTGRES.begin);
-    const [{ found }] = (await client.query(POSTGRES.lock, [id, POSTGRES_TABLE])).rows as [{ found: string | null }];
-    if (!found) await client.query(POSTGRES.create);
-    const result = await work(client);
-    await client.query("COMMIT");
+    const startedAt = performance.now();
+    const query: Query = async (sql, values) => (await inTime(connected.query(sql, values), () => startedAt)).rows;
+    await query(POSTGRES.begin);
+    const [{ found }] = (await query(POSTGRES.lock, [id, POSTGRES_TABLE])) as [{ found: string | null }];
+    if (!found && !mayCreate) throw new MissingTableError(`the database has no table ${POSTGRES_TABLE}`);
+    if (!found) await query(POSTGRES.create);
+    const result = await work(query);
+    await query("COMMIT");
     isCommitted = true;
+    if (typeof database !== "string") committedAt.set(database, performance.now());
     return result;
   } catch (error) {
     throw toStorageError(error);
@@ -470,12 +742,43 @@ async function inPostgres<T>(database: string | Pool, id: string, work: (client:
   }
 }
 
+async function readFromPostgres(query: Query, id: string): Promise<{ row?: Row; nowMs: number }> {
+  const [row] = (await query(POSTGRES.read, [id])) as [Row & { seconds: string }];
+  return { row: row.state === null ? undefined : row, nowMs: 1000 * Number(row.seconds) };
+}
+
+async function borrow(pool: Pool): Promise<Client> {
+  const askedAt = performance.now();
+  const connecting = pool.connect();
+  try {
+    // A long queue is no stall, as long as it moves.
+    return await inTime(connecting, () => Math.max(askedAt, committedAt.get(pool) ?? 0));
+  } catch (error) {
+    connecting.then((client) => client.release()).catch(ignore); // The connection may still arrive.
+    throw error;
+  }
+}
+
+/** Rejects if `work` is still pending DATABASE_TIMEOUT_MS after the time that `since` returns. */
+function inTime<T>(work: Promise<T>, since: () => number): Promise<T> {
+  let timer: ReturnType<typeof setTimeout> | undefined;
+  const timeout = new Promise<never>((_, reject) => {
+    const check = () => {
+      const msLeft = since() + DATABASE_TIMEOUT_MS - performance.now();
+      if (msLeft > 0) timer = setTimeout(check, msLeft);
+      else reject(new Error(`no answer within ${DATABASE_TIMEOUT_MS / 1000} s`));
+    };
+    check();
+  });
+  return Promise.race([work, timeout]).finally(() => clearTimeout(timer));
+}
+
 /** Opens a connection that is closed when it is released. */
 async function connect(connectionString: string): Promise<Client> {
   const driver = "pg"; // With a literal, a compiler or bundler would require this package even for SQLite.
   type Driver = { default: { Pool: new (options: object) => Pool & Pick<Client, "on"> } };
   const { default: pg } = (await import(driver)) as Driver;
-  const pool = new pg.Pool({ connectionString, maxUses: 1, connectionTimeoutMillis: 10_000, query_timeout: 40_000 });
+  const pool = new pg.Pool({ connectionString, maxUses: 1, connectionTimeoutMillis: 10_000 });
   pool.on("error", ignore);
   return pool.connect();
 }
