@@ -3,6 +3,7 @@
 import json
 import re
 import shlex
+import socket
 
 import pytest
 from fixes import edit
@@ -70,6 +71,13 @@ def test_a_declined_card_needs_no_person(shop, exercise):
     assert {charges for charges, _ in shop.lab("none,lost-ack")[1]} == {0}
     rows = shop.cluster.query("SELECT state, record::json #>> '{response,body,code}' FROM once_operations")
     assert set(rows) == {("failed", "card_declined")}
+
+
+def test_a_refused_connection_needs_no_person(shop):
+    with socket.socket() as closed:
+        closed.bind(("127.0.0.1", 0))
+        assert shop.pay(f"http://127.0.0.1:{closed.getsockname()[1]}") == "failed"
+    assert shop.cluster.query("SELECT state FROM once_operations") == [("ready",)]
 
 
 @pytest.mark.parametrize("answer", [PAID | {"status": "requires_action"}, {}, 204, 302, None])

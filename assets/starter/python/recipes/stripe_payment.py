@@ -8,10 +8,11 @@ import os
 import sys
 from typing import NamedTuple
 
+import httpx
 import stripe
 from psycopg_pool import ConnectionPool
 
-from once import RATE_LIMITED, REJECTIONS, Args, Operation, Response, once_async
+from once import RATE_LIMITED, REJECTIONS, Args, NotSentError, Operation, Response, once_async
 
 TIMEOUT_SECONDS = 10
 
@@ -62,6 +63,8 @@ async def send_payment(key: str, args: Args) -> Response:
         # The SDK's own timeout applies to each read, and not to the whole request.
         intent = await asyncio.wait_for(request, TIMEOUT_SECONDS)
     except stripe.StripeError as error:
+        if isinstance(error.__cause__, httpx.ConnectError):
+            raise NotSentError(error.__cause__) from error
         if not error.http_status or error.http_status < 400:
             raise  # There was no response, or it was unreadable.
         body = {"code": error.code, "message": error.user_message}

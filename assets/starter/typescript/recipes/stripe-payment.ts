@@ -4,7 +4,7 @@
 
 import { Pool } from "pg";
 import Stripe from "stripe";
-import { once, REJECTIONS, type Reply, type Result } from "./once.ts";
+import { NotSentError, once, REJECTIONS, type Reply, type Result } from "./once.ts";
 
 // In production, remove `host`, `port`, `protocol` and the default key, which are for the lab.
 const lab = new URL(process.env.STRIPE_API_BASE ?? "http://127.0.0.1:4242");
@@ -48,11 +48,19 @@ async function sendPayment(key: string, invoice: Invoice): Promise<Reply> {
     // Stripe also answers 200 for a payment that is not paid. With 500, its outcome stays unknown.
     return { status: status === "succeeded" ? 200 : 500, body: { id: id ?? null, status: status ?? null } };
   } catch (error) {
+    if (neverConnected(error)) throw new NotSentError("no connection to Stripe was opened", { cause: error });
     // Without an error status, there was no response, or it was unreadable.
     if (!(error instanceof Stripe.errors.StripeError) || !error.statusCode || error.statusCode < 400) throw error;
     const body = { code: error.code ?? null, message: error.message };
     return { status: error.statusCode, body, retryAfterMs: 1000 * (Number(error.headers?.["retry-after"]) || 0) };
   }
+}
+
+/** The SDK keeps the error of `fetch` in `detail`. */
+function neverConnected(error: unknown): boolean {
+  if (!(error instanceof Stripe.errors.StripeConnectionError)) return false;
+  const { detail } = error as { detail?: { cause?: { code?: string } } };
+  return ["ECONNREFUSED", "ENOTFOUND", "EAI_AGAIN"].includes(detail?.cause?.code ?? "");
 }
 
 /** Mark the invoice as paid only if the outcome is "completed". Calling this again never charges twice. */

@@ -586,6 +586,7 @@ function apply(database: string | Pool, event: Event): Step | Promise<Step> {
   }
   try {
     return inSqlite(database, { mayCreate }, (db) => {
+      db.exec(SQLITE.create);
       const { step, values } = change(db.prepare(SQLITE.read).get(id) as Row | undefined, Date.now());
       if (values) db.prepare(SQLITE.write).run(...values);
       return step;
@@ -679,7 +680,6 @@ function inSqlite<T>(file: string, { mayCreate }: { mayCreate: boolean }, work: 
     if (!mayCreate && !db.prepare(SQLITE.find).get()) {
       throw new MissingTableError(`the file ${file} has no table of operations`);
     }
-    db.exec(SQLITE.create);
     const result = work(db);
     db.exec("COMMIT");
     return result;
