@@ -142,3 +142,12 @@ fn amounts_follow_the_currency_of_the_task() {
         assert!(shown.matches(each).count() == 2 && shown.contains(total) && !shown.contains('$'), "{shown}");
     }
 }
+
+#[test]
+fn the_faults_of_one_message_give_no_tick_to_the_run_with_a_late_copy() {
+    let mut app = at_end(&late_copy("pinned-intent-key", "25h"));
+    press(&mut app, "x Tab");
+    let shown = text(&paint(&app, (120, 40)));
+    let mut lists = shown.lines().filter_map(|line| line.split('│').next());
+    assert!(lists.any(|list| list.trim() == "? 1 charge"), "{shown}");
+}

@@ -68,13 +68,17 @@ impl Rewording {
     pub fn model_rows(&self) -> Vec<Text> {
         let Some(name) = self.retry.keys().next() else { return Vec::new() };
         let label = fit(&Text::new(name), NAME_COLUMNS, "…");
-        let row = |words: &Map<String, Value>| match words.get(name).and_then(Value::as_str) {
-            Some(text) => Text::new(&format!("{label}: \"{}\"", fit(&Text::new(text.trim()), TEXT_COLUMNS, "…"))),
+        let [first, retry] = [&self.first, &self.retry].map(|words| words.get(name).and_then(Value::as_str));
+        let row = |text: Option<&str>, other: Option<&str>| match text {
+            Some(text) => {
+                let shown = rewording::excerpt(&Text::new(text), &Text::new(other.unwrap_or_default()), TEXT_COLUMNS);
+                Text::new(&format!("{label}: \"{shown}\""))
+            }
             None => Text::new(&format!("no {label}")),
         };
 
-        let mut rows = vec![row(&self.first); self.from_attempt.get() as usize - 1];
-        rows.push(row(&self.retry));
+        let mut rows = vec![row(first, retry); self.from_attempt.get() as usize - 1];
+        rows.push(row(retry, first));
         rows
     }
 

@@ -4,6 +4,7 @@ use std::fmt::Display;
 
 use ratatui::style::{Modifier, Style};
 use retryscope_core::internal::Currency;
+use retryscope_core::internal::caveat::Caveat;
 use retryscope_core::internal::outcome::Judgement;
 
 use super::lines::LineBuilder;
@@ -49,6 +50,17 @@ pub(super) fn bar(appearance: Appearance, role: StyleRole, is_wrong: bool) -> St
 
 pub(super) fn outcome_label(appearance: Appearance, kind: OutcomeKind, text: impl Display) -> LineBuilder {
     let OutcomeStyle { role, glyph } = outcome_style(kind);
+    LineBuilder::new(appearance).glyph(role, glyph).text(role, format!(" {text}"))
+}
+
+/// Like [`outcome_label`], but an outcome that is not final gets the caveat's glyph and colour.
+pub(super) fn label_with_caveat(
+    appearance: Appearance,
+    kind: OutcomeKind,
+    caveat: Option<Caveat>,
+    text: impl Display,
+) -> LineBuilder {
+    let OutcomeStyle { role, glyph } = if caveat.is_some() { WITH_CAVEAT } else { outcome_style(kind) };
     LineBuilder::new(appearance).glyph(role, glyph).text(role, format!(" {text}"))
 }
 

@@ -10,6 +10,7 @@
 use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::text::Line;
+use retryscope_core::internal::caveat;
 
 use super::{draw_beside_list, report_word};
 use crate::model::Participants;
@@ -18,7 +19,7 @@ use crate::trace::{Tally, Trace};
 use crate::tui::app::App;
 use crate::tui::theme::{Appearance, Glyph, StyleRole};
 use crate::tui::view::lines::{LineBuilder, best_fit, extent, join_values, lower, write_all};
-use crate::tui::view::outcome::outcome_label;
+use crate::tui::view::outcome::label_with_caveat;
 use crate::tui::view::{compare, comparison, list};
 use crate::tui::what_if::{WhatIf, changes_outcome};
 use crate::tui::wording;
@@ -102,6 +103,8 @@ fn outcome(appearance: Appearance, trace: &Trace, option: &Alternative, columns:
     let report = reports(&option.tally, trace);
     let texts = if report == "completed" { vec![count] } else { vec![format!("{count}, {report}"), count] };
     let text = best_fit(appearance, &texts, columns.saturating_sub(4));
-    let label = outcome_label(appearance, option.tally.worst(&Participants::new(scenario)), text);
+    let kind = option.tally.worst(&Participants::new(scenario));
+    let caveat = caveat::of_run(option.run.as_deref().unwrap_or(trace));
+    let label = label_with_caveat(appearance, kind, caveat, text);
     LineBuilder::new(appearance).pad_to(3).append(label).line()
 }

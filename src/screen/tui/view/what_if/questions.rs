@@ -20,7 +20,7 @@ use crate::trace::{OutcomeKind, Report, Trace};
 use crate::tui::app::App;
 use crate::tui::theme::{Appearance, Glyph, StyleRole};
 use crate::tui::view::lines::{LineBuilder, best_fit, columns_in, cut, extent, lower, paragraph, wrap_to_rows, write};
-use crate::tui::view::outcome::{WITH_CAVEAT, outcome_label};
+use crate::tui::view::outcome::label_with_caveat;
 use crate::tui::view::text_block::{Priority, TextBlock};
 use crate::tui::view::{Scene, circumstances, compare, lesson, list};
 use crate::tui::what_if::{QuestionList, Variation};
@@ -212,8 +212,5 @@ fn outcome(appearance: Appearance, answer: &Result<Variation, Obstacle>, columns
     // A short list has a noun only in its heading, so that its rows are alike.
     let skipped = usize::from(columns < Columns::WIDE.outcome);
     let text = best_fit(appearance, &forms[skipped..], columns - 3);
-    if variation.caveat.is_none() {
-        return outcome_label(appearance, variation.kind, text);
-    }
-    LineBuilder::new(appearance).glyph(WITH_CAVEAT.role, WITH_CAVEAT.glyph).text(WITH_CAVEAT.role, format!(" {text}"))
+    label_with_caveat(appearance, variation.kind, variation.caveat, text)
 }
