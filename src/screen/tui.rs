@@ -254,7 +254,7 @@ fn apply(flow: ControlFlow) -> Result<Option<u8>, Error> {
     Ok(None)
 }
 
-/// In debug builds, `!` panics or hangs if `RETRYSCOPE_FAULT` says so. `tests/terminal` uses this to check that the
+/// In debug builds, `!` panics or hangs if `RETRYSCOPE_FAULT` says so. `tests/rust/terminal` uses this to check that the
 /// terminal is still restored.
 fn inject_test_fault(key: KeyEvent) {
     if !cfg!(debug_assertions) || key.code != KeyCode::Char('!') {

@@ -1,0 +1,116 @@
+"""Tests .ci/api_diff.py on small crates. `.ci/api` runs this with the path of cargo-public-api."""
+
+import os
+import subprocess
+import sys
+import tempfile
+import unittest
+from pathlib import Path
+
+PUBLIC_API = sys.argv.pop(1)
+SCRIPT = Path(__file__).parents[3] / ".ci" / "api_diff.py"
+RELEASE = """
+mod private {
+    #[non_exhaustive] pub struct Run { pub id: u8 }
+    impl Run { pub fn start() {} }
+    pub struct Helper;
+    impl Helper { pub fn help() {} }
+}
+pub use private::Run;
+#[non_exhaustive] pub enum Fault { #[non_exhaustive] Late { seconds: u8 } }
+pub trait Client { fn send(&self); }
+#[doc(hidden)] pub mod hidden { pub fn old() {} }
+#[doc(hidden)] pub mod internal { pub use crate::private::Helper; pub fn shared() {} }
+"""
+
+
+def document(source, folder):
+    folder.mkdir()
+    options = "-Z unstable-options --output-format json --document-hidden-items --cap-lints allow --edition 2024"
+    rustdoc = ["rustdoc", "-", "--crate-name", "retryscope", "--out-dir", folder, *options.split()]
+    subprocess.run(rustdoc, input=source, text=True, check=True, env={**os.environ, "RUSTC_BOOTSTRAP": "1"})
+    command = [PUBLIC_API, "--rustdoc-json", folder / "retryscope.json", "--omit", "blanket-impls"]
+    (folder / "retryscope.txt").write_bytes(subprocess.check_output(command))
+
+
+def problems(source, listed=()):
+    """The lines in which the script names a problem with `source`."""
+    with tempfile.TemporaryDirectory() as name:
+        folder = Path(name)
+        document(RELEASE, folder / "v1")
+        document(source, folder / "current")
+        (folder / "list").write_text("\n".join(["# A comment", *listed]))
+        command = [sys.executable, SCRIPT, "--additions", "list", "current", "v1"]
+        result = subprocess.run(command, cwd=folder, capture_output=True, text=True)
+    assert (result.returncode != 0) == bool(result.stderr), result
+    return [line for line in result.stderr.splitlines() if not line.startswith("Make each")]
+
+
+def changed(*replacements):
+    source = RELEASE
+    for old, new in replacements:
+        assert source.count(old) == 1, old
+        source = source.replace(old, new)
+    return source
+
+
+class ApiDiff(unittest.TestCase):
+    def test_an_unchanged_api_passes(self):
+        self.assertEqual(problems(RELEASE), [])
+
+    def test_a_released_item_is_frozen_even_if_it_is_hidden(self):
+        source = changed(("pub fn old() {}", ""), ("start()", "start(_: u8)"))
+        self.assertEqual(
+            problems(source),
+            [
+                "v1: removed or changed: pub fn retryscope::hidden::old()",
+                "v1: removed or changed: pub fn retryscope::private::Run::start()",
+                "v1: removed: retryscope::hidden::old",
+            ],
+        )
+
+    def test_internal_items_may_come_change_and_go(self):
+        internal = """
+            pub use crate::private::{Helper, Run};
+            pub trait RunExt { fn stop(&self); }
+            impl RunExt for Run { fn stop(&self) {} }
+            impl From<Helper> for Run { fn from(_: Helper) -> Self { Self { id: 0 } } }
+        """
+        source = changed(("pub use crate::private::Helper; pub fn shared() {}", internal), ("help()", "assist()"))
+        self.assertEqual(problems(source), [])
+
+    def test_each_kind_of_new_item_fails_unless_it_is_listed(self):
+        source = changed(
+            ("#[non_exhaustive] pub struct Run { pub id: u8 }", "#[non_exhaustive] pub struct Run { pub id: u8, pub n: u8 }"),
+            ("pub fn start() {}", "pub fn start() {} #[doc(hidden)] pub fn stop() {} pub(crate) fn own() {}"),
+            ("{ seconds: u8 } }", "{ seconds: u8, copies: u8 }, Lost(u8) }"),
+            ("fn send(&self);", "fn send(&self); fn close(&self) {}"),
+            ("pub fn old() {}", "pub fn old() {} pub use crate::internal::shared; pub mod internal {}"),
+        )
+        source += """
+            #[derive(Clone)] pub struct Plan { pub faults: u8 }
+            impl Default for Fault { fn default() -> Self { Self::Lost(0) } }
+        """
+        added = [
+            "impl core::default::Default for retryscope::Fault",
+            "retryscope::Client::close",
+            "retryscope::Fault::Late::copies",
+            "retryscope::Fault::Lost",
+            "retryscope::Plan",
+            "retryscope::Run::n",
+            "retryscope::Run::stop",
+            "retryscope::hidden::internal",
+            "retryscope::hidden::shared",
+        ]
+        self.assertEqual(problems(source), [f"new public item: {name}" for name in added])
+        self.assertEqual(problems(source, listed=added), [])
+
+    def test_a_renamed_type_needs_an_alias_and_an_entry(self):
+        source = RELEASE.replace("Run", "Trace") + "#[deprecated] pub type Run = Trace;"
+        self.assertEqual(problems(source), ["new public item: retryscope::Trace"])
+
+    def test_the_list_names_only_new_items(self):
+        self.assertEqual(problems(RELEASE, listed=["retryscope::Run"]), ["listed in list, but not new: retryscope::Run"])
+
+
+unittest.main()

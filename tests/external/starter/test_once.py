@@ -1,0 +1,134 @@
+"""The tests that come with `once` pass on each store, and its files and its README stay true."""
+
+import json
+import os
+import re
+import shutil
+import sqlite3
+import sys
+from contextlib import closing
+from pathlib import Path
+
+import psycopg
+import pytest
+from stub import stub
+
+TESTS = {"python": "solution/test_once", "typescript": "solution/once.test"}
+# The state of each operation in the files that earlier releases wrote. Never regenerate those files.
+STATES = {
+    "completed": "completed",
+    "resolved": "completed",
+    "rejected": "failed",
+    "resolved-as-failed": "failed",
+    "rate-limited": "ready",
+    "not-sent": "ready",
+    "rate-limited-with-keys": "unknown",
+    "timed-out": "unknown",
+    "timed-out-then-rejected": "unknown",
+    "timed-out-then-crashed": "unknown",
+    "crashed": "unknown",
+}
+RELEASES = [("6debba20", "sqlite"), ("761dcb7d", "sqlite"), ("fc4156b8", "sqlite"), ("fc4156b8", "postgresql")]
+
+
+def records(database):
+    with closing(sqlite3.connect(database)) as db:
+        return {id: json.loads(record) for id, _, record in db.execute("SELECT * FROM operations")}
+
+
+def test_the_tests_of_once_need_no_package(exercise):
+    before = exercise.contents()
+    result = exercise.run(TESTS[exercise.language], PYTHONDONTWRITEBYTECODE="1")
+    assert result.returncode == 0, result.stdout + result.stderr
+    assert exercise.contents() == before
+
+
+@pytest.mark.parametrize("route", ["direct", "pgbouncer"])
+def test_the_tests_of_once_pass_on_postgresql(exercise, cluster, route):
+    url = cluster.url if route == "direct" else cluster.start_pgbouncer()
+    (exercise.folder / "node_modules").symlink_to(os.environ["NODE_MODULES"])
+    result = exercise.run(TESTS[exercise.language], ONCE_TEST_DATABASE=url, PYTHONPATH=os.environ["PSYCOPG"])
+    assert result.returncode == 0, result.stdout + result.stderr
+    # The tests were not skipped.
+    states = {state for (state,) in cluster.query("SELECT state FROM once_operations")}
+    assert states - {"ready"} == {"sending", "unknown", "completed", "failed"}
+
+
+def restore(cluster, path):
+    """Loads a table of fc4156b8 that COPY wrote, and returns its records."""
+    cluster.query("CREATE TABLE public.once_operations (id text PRIMARY KEY, state text NOT NULL, record text NOT NULL)")
+    with psycopg.connect(cluster.url) as connection, connection.cursor().copy("COPY once_operations FROM STDIN") as copy:
+        copy.write(path.read_bytes())
+    return {id: json.loads(record) for id, record in cluster.query("SELECT id, record FROM once_operations")}
+
+
+@pytest.mark.parametrize(("release", "store"), RELEASES)
+def test_a_database_of_an_earlier_release_opens(exercise, start_worker, request, tmp_path, release, store):
+    fixture = Path(__file__).parents[2] / "data" / "once" / exercise.language / f"once-{release}"
+    if store == "sqlite":
+        database = shutil.copy(fixture.with_suffix(".db"), tmp_path)
+        stored = records(database)
+    else:
+        cluster = request.getfixturevalue("cluster")
+        database, stored = cluster.url, restore(cluster, fixture.with_suffix(".copy"))
+    assert len(stored) >= 6
+    worker = start_worker(database)
+    unknown = [id for id in stored if STATES[id] == "unknown"]
+    unknown.sort(key=lambda id: stored[id].get("opened_at") or stored[id]["openedAt"])
+    listed = worker.run()
+    assert [each["id"] for each in listed] == unknown
+    for each in listed:
+        assert each["version"] and stored[each["id"]].items() <= each.items()
+    with stub(200) as (url, requests):
+        assert ({worker.once(id, url, has_keys=False)["outcome"] for id in unknown}, requests) == ({"unknown"}, [])
+        results = {id: worker.once(id, url) for id in stored}
+    sent = {request.path[1:]: request for request in requests}
+    for id, result in results.items():
+        is_completed = STATES[id] == "completed"
+        assert (result["outcome"], result["replayed"], id not in sent) == ("completed", is_completed, is_completed)
+        assert (result["key"] == stored[id]["key"]) == (STATES[id] != "failed"), id
+        if STATES[id] in ("ready", "unknown"):
+            assert (sent[id].key, sent[id].body) == (stored[id]["key"], stored[id]["args"])
+    assert (results["completed"]["response"]["body"], results["resolved"]["reason"]) == ({"id": "ch_1"}, "Ada found ch_2")
+
+
+@pytest.mark.parametrize(("release", "store"), RELEASES)
+def test_a_worker_of_an_earlier_release_sends_nothing_for_a_new_record(
+    exercise, start_worker, request, tmp_path, release, store
+):
+    database = tmp_path / "once.db" if store == "sqlite" else request.getfixturevalue("cluster").url
+    new = start_worker(database)
+    assert new.run() == []
+    exercise.use_release(release)
+    needs_newer_python = (exercise.language, release) == ("python", "6debba20")
+    old = start_worker(database, runner=sys.executable if needs_newer_python else None)
+    for status, has_keys in [(201, True), (402, True), (429, False), (None, True)]:
+        with stub(status) as (url, requests):
+            outcome = new.once(f"new-{status}", url, has_keys)["outcome"]
+            result = old.once(f"new-{status}", url, has_keys)
+            assert "error" in result or result["outcome"] == outcome
+        assert len(requests) == 1
+
+    # The older worker still has its own operations, which the newer one takes over.
+    with stub(None, None, 201) as (url, requests):
+        assert [worker.once("old", url)["outcome"] for worker in (old, old, new)] == ["unknown", "unknown", "completed"]
+    assert requests == requests[:1] * 3
+
+
+def test_importing_has_no_effect(exercise):
+    before = exercise.contents()
+    result = exercise.run("solution/once", PYTHONDONTWRITEBYTECODE="1")
+    assert (result.returncode, result.stdout + result.stderr, exercise.contents()) == (0, "", before)
+
+
+def test_the_readme_lists_every_state_with_its_outcome(exercise):
+    code = re.findall(r'^ +"?(\w+)"?: "(\w+)", +(?:#|//) ', exercise.file("solution/once").read_text(), re.M)
+    readme = re.findall(r"^\| `(\w+)` \| `(\w+)` \|", (exercise.folder / "solution/README.md").read_text(), re.M)
+    assert (readme, len(code)) == ([("state", "outcome"), *code], 5)
+
+
+def test_the_table_of_rules_matches_the_code(exercise):
+    text = exercise.file("solution/once").read_text()
+    rows = re.findall(r"^(?:#|//) ([SFR]\d)  \|", text, re.M)
+    branches = re.findall(r"[ ;](?:#|//) ([SFR]\d)\b", text)
+    assert (list(dict.fromkeys(branches)), len(rows)) == (rows, 19)

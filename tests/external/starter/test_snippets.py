@@ -1,0 +1,103 @@
+"""The code that people copy from the READMEs, the guide and the header of `once` runs, and is safe."""
+
+import json
+import re
+import textwrap
+from pathlib import Path
+
+import pytest
+from fixes import edit
+from stub import stub
+
+DOCS = Path(__file__).parents[3] / "docs"
+# The names that the snippets leave to the reader's application.
+APPLICATION = {
+    "python": """
+import os, types
+URL = os.environ.get("URL") or os.environ["RETRYSCOPE_URL"] + "/charges"
+DATABASE_URL = os.environ.get("DATABASE_URL")
+invoice = types.SimpleNamespace(id=1042, customer="acme", amount_cents=4900)
+text_from_the_model = "Invoice 1042"
+""",
+    "typescript": """
+const API_URL = process.env.URL ?? `${process.env.RETRYSCOPE_URL}/charges`;
+const DATABASE_URL = process.env.DATABASE_URL;
+const invoice = { id: 1042, customer: "acme", amountCents: 4900 };
+const textFromTheModel = "Invoice 1042";
+""",
+}
+PRINT_OUTCOME = {"python": "print(operation.outcome)", "typescript": "console.log(operation.outcome);"}
+
+
+def snippets(path):
+    return re.findall(r"^```(?:python|ts)\n(.*?)^```", path.read_text(), re.M | re.S)
+
+
+def set_up(call):
+    """The part of a snippet before it calls `once`."""
+    return call[: re.search(r"^(const )?operation =", call, re.M).start()]
+
+
+def run(exercise, url, *parts, **variables):
+    path = exercise.file("solution/snippet")
+    path.write_text("\n".join([APPLICATION[exercise.language], *parts]))
+    result = exercise.execute_with_packages([exercise.runner, path], "solution", URL=url, **variables)
+    assert result.returncode == 0, result.stderr
+    return result.stdout.rstrip().rpartition("\n")[2]
+
+
+@pytest.mark.parametrize(("status", "outcome", "attempts"), [(201, "completed", 1), (301, "unknown", 4)])
+@pytest.mark.parametrize(
+    ("exercise", "page"), [("python", "readme"), ("typescript", "readme"), ("python", "guide")], indirect=["exercise"]
+)
+def test_a_call_of_once(exercise, page, status, outcome, attempts):
+    path = {"readme": exercise.folder / "solution/README.md", "guide": DOCS / "guides/fix-an-agent.md"}[page]
+    call = snippets(path)[0]
+    assert "timeout" in call
+    with stub(status) as (url, requests):
+        assert run(exercise, url, call, PRINT_OUTCOME[exercise.language]) == outcome
+    assert requests[0].key and requests == requests[:1] * attempts
+
+
+def test_the_header_of_once(exercise):
+    call = snippets(exercise.folder / "solution/README.md")[0]
+    header = re.findall(r"^(?://)?( {3,}.*\n)", exercise.file("solution/once").read_text().split("\nimport ")[0], re.M)
+    call = set_up(call) + textwrap.dedent("".join(header))
+    with stub(500) as (url, requests):
+        assert run(exercise, url, call, PRINT_OUTCOME[exercise.language]) == "unknown"
+    assert len(requests) == 4
+
+
+def test_a_call_with_a_pool_and_the_decision_of_a_person(exercise, cluster):
+    call, with_pool, listing, decision = snippets(exercise.folder / "solution/README.md")
+    pay = [set_up(call), with_pool, PRINT_OUTCOME[exercise.language]]
+    variable = {"python": "listed_version", "typescript": "const listedVersion"}[exercise.language]
+    with stub(500, 500, 500, 500, 201) as (url, requests):
+        assert run(exercise, url, *pay, DATABASE_URL=cluster.url) == "unknown"
+        id, version, state, _age, _, key, *_ = run(exercise, url, listing, DATABASE_URL=cluster.url).split()
+        assert (id, state, key) == ("charge:1042", "unknown", requests[0].key)
+        run(exercise, url, f"{variable} = '{version}'", decision, DATABASE_URL=cluster.url)
+        assert run(exercise, url, *pay, DATABASE_URL=cluster.url) == "completed"
+    assert (cluster.query("SELECT id, state FROM once_operations"), len(requests)) == ([("charge:1042", "completed")], 5)
+
+
+def test_a_fixed_operation_id_in_the_lab(exercise):
+    def charges(*parts):
+        path = exercise.file("solution/snippet")
+        path.write_text("\n".join([APPLICATION[exercise.language], *parts]))
+        options = ["--port", "0", "--faults", "none,lost-ack", "--lost", "reset", "--expect", "1", "--format", "json"]
+        result = exercise.execute_with_packages(["retryscope", "lab", *options, "--", exercise.runner, path], "solution")
+        return result.returncode == 0, [run["charges"] for run in json.loads(result.stdout)["runs"]]
+
+    call = snippets(exercise.folder / "solution/README.md")[0]
+    [id_per_run] = snippets(exercise.folder / "recipes/README.md")
+    name, fixed_id = re.match(r"(?:const )?(\w+) = (\S+)", id_per_run).groups()
+    assert charges(call) == (False, [1, 0])
+    assert charges(id_per_run, edit(call, fixed_id, name)) == (True, [1, 1])
+
+
+def test_no_snippet_is_left_out(exercise):
+    pages = [*sorted(exercise.folder.rglob("README.md")), DOCS / "guides/fix-an-agent.md", DOCS / "tutorial.md"]
+    assert [len(snippets(page)) for page in pages if snippets(page)] == [1, 4, 1, 1]
+    if exercise.language == "python":
+        assert snippets(DOCS / "tutorial.md")[0] in exercise.file("solution/agent").read_text()

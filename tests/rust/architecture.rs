@@ -1,0 +1,197 @@
+//! Layering inside the crates. Cargo enforces the boundaries between crates, and each `clippy.toml` lists banned APIs.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use regex_lite::Regex;
+
+use crate::support;
+
+/// The modules below one parent, from the bottom up.
+struct Layers {
+    crate_root: &'static str,
+    /// Empty for the crate itself. Any other parent sits above its layers, so they must not use its items.
+    parent: &'static str,
+    /// A module may only use modules of earlier layers, and none of its own layer.
+    order: &'static [&'static [&'static str]],
+}
+
+const OUTSIDE: Layers = Layers {
+    crate_root: "src/outside",
+    parent: "",
+    order: &[&["evidence", "process", "report"], &["http"], &["mcp"], &["count"], &["lab", "probe", "import", "guard"]],
+};
+
+const LAB: Layers = Layers {
+    crate_root: "src/outside",
+    parent: "lab",
+    order: &[
+        &["config"],
+        &["engine"],
+        &["report", "error_format"],
+        &["mock", "proxy", "control"],
+        &["server"],
+        &["session"],
+    ],
+};
+
+const ALL: [Layers; 6] = [
+    Layers {
+        crate_root: "src/core",
+        parent: "",
+        order: &[&["model"], &["trace"], &["sim"], &["search"], &["lesson"], &["challenge"], &["advise"]],
+    },
+    Layers { crate_root: "src", parent: "", order: &[&["export"], &["room"], &["cli"]] },
+    OUTSIDE,
+    LAB,
+    Layers {
+        crate_root: "src/outside",
+        parent: "lab/mock",
+        order: &[&["key", "identity"], &["api"], &["plain", "stripe", "mcp"]],
+    },
+    Layers {
+        crate_root: "src/outside",
+        parent: "lab/proxy",
+        order: &[&["cookies", "disconnect", "headers", "meter", "tunnel"], &["forward"], &["body"], &["http", "mcp"]],
+    },
+];
+
+/// Released names may refer to any layer, and any layer may re-export them.
+const DEPRECATED: &str = "deprecated";
+
+impl Layers {
+    fn directory(&self) -> PathBuf {
+        support::repository(self.crate_root).join(self.parent)
+    }
+
+    fn level(&self, module: &str) -> Option<usize> {
+        self.order.iter().position(|layer| layer.contains(&module))
+    }
+
+    /// Whether `module` may use `path`, which starts at the crate root.
+    fn allows(&self, module: &str, path: &Path) -> bool {
+        let Some(name) = path.strip_prefix(self.parent).ok().and_then(|rest| rest.iter().next()?.to_str()) else {
+            return true;
+        };
+        match self.level(name) {
+            Some(level) => name == module || Some(level) < self.level(module),
+            None => self.parent.is_empty() || self.directory().join(name).with_extension("rs").exists(),
+        }
+    }
+
+    fn violations(&self) -> Vec<String> {
+        let root = support::repository(self.crate_root);
+        let mut violations = Vec::new();
+        for module in self.order.iter().copied().flatten() {
+            for file in rust_files(&self.directory().join(module)) {
+                let own_path = file.strip_prefix(&root).unwrap().with_extension("");
+                if !self.parent.is_empty() && own_path.iter().any(|name| name == DEPRECATED) {
+                    continue;
+                }
+                for path in used_paths(&fs::read_to_string(&file).unwrap(), &own_path) {
+                    if !self.allows(module, &path) {
+                        violations.push(format!("{} must not use {}", file.display(), path.display()));
+                    }
+                }
+            }
+        }
+        violations
+    }
+}
+
+/// A module's file and all files in its directory.
+fn rust_files(module: &Path) -> Vec<PathBuf> {
+    let mut files = Vec::from_iter(Some(module.with_extension("rs")).filter(|file| file.is_file()));
+    let mut directories = vec![module.to_owned()];
+    while let Some(directory) = directories.pop() {
+        for path in fs::read_dir(directory).into_iter().flatten().map(|entry| entry.unwrap().path()) {
+            if path.extension().is_some_and(|extension| extension == "rs") {
+                files.push(path);
+            } else {
+                directories.push(path);
+            }
+        }
+    }
+    files
+}
+
+/// The paths that start with `crate` or `super` outside comments and unit tests, resolved from `module`.
+fn used_paths(source: &str, module: &Path) -> Vec<PathBuf> {
+    let source = source.split("#[cfg(test)]\nmod tests {").next().unwrap();
+    let code: String = source.split_inclusive('\n').filter(|line| !line.trim_start().starts_with("//")).collect();
+    let tree = Regex::new(r"(\(in )?\b(?:crate|super)::(?:\w+::)*(?:\w+|\{[^;]*)").unwrap();
+    // `pub(in crate::lab)` uses nothing.
+    let trees = tree.captures_iter(&code).filter(|found| found.get(1).is_none());
+    trees.flat_map(|found| expand(&found[0], module)).collect()
+}
+
+/// The leaves of a tree such as `crate::{a, b::{c, d}}`.
+fn expand(tree: &str, module: &Path) -> Vec<PathBuf> {
+    let tokens = Regex::new(r"as \w+|\w+|[{},]").unwrap();
+    let mut leaves = Vec::new();
+    let mut prefixes = Vec::new();
+    let mut path = module.to_owned();
+    let mut is_leaf = false;
+    for token in tokens.find_iter(tree).map(|token| token.as_str()) {
+        match token {
+            "crate" => path.clear(),
+            "super" => _ = path.pop(),
+            "{" => prefixes.push(path.clone()),
+            "," | "}" => {
+                leaves.extend(is_leaf.then(|| path.clone()));
+                path = if token == "," { prefixes.last().cloned() } else { prefixes.pop() }.unwrap();
+            }
+            name if name == "self" || name.starts_with("as ") => {}
+            name => path.push(name),
+        }
+        is_leaf = !matches!(token, "{" | "," | "}");
+    }
+    leaves.extend(is_leaf.then_some(path));
+    leaves
+}
+
+#[test]
+fn modules_only_use_lower_layers() {
+    let violations: Vec<String> = ALL.iter().flat_map(Layers::violations).collect();
+    assert!(violations.is_empty(), "{}", violations.join("\n"));
+}
+
+#[test]
+fn every_network_module_has_a_layer() {
+    for layers in [OUTSIDE, LAB] {
+        for file in rust_files(&layers.directory()).iter().filter(|file| file.parent() == Some(&layers.directory())) {
+            let name = file.file_stem().unwrap().to_str().unwrap();
+            assert!(
+                layers.level(name).is_some() || ["lib", "internal", DEPRECATED].contains(&name),
+                "{}",
+                file.display()
+            );
+        }
+    }
+}
+
+#[test]
+fn every_way_to_reach_a_forbidden_module_is_found() {
+    for (layers, module, source, is_allowed) in [
+        (OUTSIDE, "probe", "use crate::{count::Counter, http::{self, client as lab}};", true),
+        (OUTSIDE, "probe", "use crate::{http::{client, sse}, lab::{engine}};", false),
+        (OUTSIDE, "guard", "let engine = crate::lab::engine::Engine::new(setup);", false),
+        (OUTSIDE, "http", "use super::mcp::rpc;", false),
+        (LAB, "lab/engine", "pub(in crate::lab::mock) fn f() {}\n// crate::lab::mock", true),
+        (LAB, "lab/engine", "use super::{config::scale, mock};", false),
+        (LAB, "lab/proxy", "use super::mock::Mock;", false),
+        (LAB, "lab/report", "use crate::lab::Lab;", false),
+    ] {
+        let name = module.rsplit('/').next().unwrap();
+        let paths = used_paths(source, Path::new(module));
+        assert_eq!(paths.iter().all(|path| layers.allows(name, path)), is_allowed, "{module}: {source}");
+    }
+}
+
+/// The core's manifest sets `test = false`, so a unit test there would never run.
+#[test]
+fn core_tests_live_in_the_tests_directory() {
+    for file in rust_files(&support::repository("src/core")) {
+        assert!(!fs::read_to_string(&file).unwrap().contains("#[test]"), "{}", file.display());
+    }
+}

@@ -1,0 +1,99 @@
+//! Options, exit codes and JSON output.
+
+use std::collections::BTreeSet;
+
+use serde::Deserialize;
+use serde_json::Value;
+
+use crate::compat::json::differences;
+use crate::compat::{FIRST, RELEASES, SECOND, SINCE_SECOND, THIRD, program, read, read_lines, stdout_of};
+
+#[derive(Deserialize)]
+struct Invocation {
+    args: Vec<String>,
+    status: i32,
+    /// `null` if the output is not JSON.
+    json: Value,
+}
+
+/// Intended differences, as the release, a part of the command, and the changed fields.
+const CORRECTIONS: [(&str, &str, &[&str]); 9] = [
+    // The two releases spell this value differently in their output. Both spellings are still read.
+    (FIRST, "", &[r#".onExhausted: was "failed", is "fail""#]),
+    // The second release judges each task separately.
+    (FIRST, "/19-", &["exit code", ".outcome", ".verdict"]),
+    // The second release does not back off after the last attempt.
+    (FIRST, "/04-", &[".reportedAtMs"]),
+    (FIRST, "/18-", &[".reportedAtMs", ".endedAtMs"]),
+    // The second release also counts requests that arrive after the horizon.
+    (FIRST, "odds", &[".probability: was", ".low: was", ".high: was", ".error: was", "AfterMs: was", ".runs: was"]),
+    // With several agents, the second release left these fields null. They have the first release's values again.
+    (SECOND, "/17-", &[": was null"]),
+    (SECOND, "/19-", &[": was null"]),
+    (SECOND, "/21-", &[": was null"]),
+    // The advice also covers plans that exhaust the policy's attempts.
+    (SECOND, "advise", &[".checklist: was", ".falseFailures: was", ".plans: was", ".onExhausted: was"]),
+];
+
+fn is_correction(release: &str, command: &str, change: &str) -> bool {
+    CORRECTIONS.iter().any(|(corrected, part, fields)| {
+        *corrected == release && command.contains(part) && fields.iter().any(|field| change.contains(field))
+    })
+}
+
+/// The parser reads arguments in order, so it rejects an unknown one before it reaches `--help`. An option that accepts
+/// any text takes the first `--help` as its value.
+fn is_accepted(line: &str) -> bool {
+    let output = program(THIRD).args(line.split_whitespace()).args(["--help", "--help"]).output().unwrap();
+    // The fixtures give no value for an option that takes free text.
+    output.status.success() || String::from_utf8_lossy(&output.stderr).contains("a value is required")
+}
+
+#[test]
+fn commands_options_and_their_values_still_exist() {
+    for unknown in ["summery", "run --no-such-option", "run --format=xml", "lesson old"] {
+        assert!(!is_accepted(unknown), "{unknown}");
+    }
+    let listings = RELEASES.map(|release| read(release, "options.txt"));
+    let lines: BTreeSet<&str> = listings.iter().flat_map(|listing| listing.lines()).collect();
+    let rejected: Vec<&str> = lines.into_iter().filter(|line| !is_accepted(line)).collect();
+    assert_eq!(rejected, [""; 0]);
+}
+
+#[test]
+fn exit_codes_and_json_fields_are_unchanged() {
+    let mut breaks = Vec::new();
+    for release in RELEASES {
+        for released in read_lines::<Invocation>(release, "commands.jsonl") {
+            let output = program(release).args(&released.args).output().unwrap();
+            let mut changes = Vec::new();
+            if output.status.code() != Some(released.status) {
+                changes.push(format!("exit code was {}, is {}", released.status, output.status));
+            }
+            if !released.json.is_null() {
+                let current = serde_json::from_slice(&output.stdout).unwrap_or_default();
+                changes.extend(differences("", &released.json, &current));
+            }
+            let command = released.args.join(" ");
+            changes.retain(|change| !is_correction(release, &command, change));
+            breaks.extend(changes.iter().map(|change| format!("{release} {command}: {change}")));
+        }
+    }
+    assert!(breaks.is_empty(), "{}", breaks.join("\n"));
+}
+
+#[test]
+fn the_text_of_summary_is_unchanged() {
+    for release in SINCE_SECOND {
+        assert_eq!(stdout_of(program(release).arg("summary")), read(release, "summary.txt"));
+    }
+}
+
+/// `expect.charges` became a count per task, and this file gives the total of two tasks.
+#[test]
+fn a_total_in_expect_charges_is_explained() {
+    let output = program(FIRST).args(["check", "files/cases/19-second-payment-swallowed.json"]).output().unwrap();
+    let text = String::from_utf8(output.stdout).unwrap();
+    assert_eq!(output.status.code(), Some(1));
+    assert!(text.contains(r#""tasks": {"task-42":1,"task-43":0}"#), "{text}");
+}

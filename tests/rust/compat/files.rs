@@ -1,0 +1,52 @@
+//! Stored files open whole. `commands.jsonl` also runs each kind through its command.
+
+use std::fs;
+
+use retryscope::challenge::Challenge;
+use retryscope::lesson;
+use serde_json::Value;
+
+use crate::compat::{RELEASES, SINCE_SECOND, fixtures, program, read, stdout_of};
+
+#[test]
+fn lessons_keep_every_chapter_and_sentence() {
+    for release in RELEASES {
+        for name in ["files/lesson.json", "files/lesson-starter.json"] {
+            let text = read(release, name);
+            let opened = lesson::from_str(&text).unwrap_or_else(|errors| panic!("{release}/{name}: {errors}"));
+            let stored: Value = serde_json::from_str(&text).unwrap();
+            let chapters = stored["chapters"].as_array().unwrap();
+            let beats: Vec<&Value> = chapters.iter().flat_map(|chapter| chapter["beats"].as_array().unwrap()).collect();
+            assert_eq!((opened.chapters.len(), opened.beats.len()), (chapters.len(), beats.len()));
+            for (opened, stored) in opened.beats.iter().zip(beats) {
+                // A slide may have no sentences.
+                let sentences = stored.get("say").cloned().unwrap_or(Value::Array(Vec::new()));
+                assert_eq!(serde_json::to_value(&opened.say).unwrap(), sentences);
+                assert_eq!(opened.question.is_some(), stored.get("question").is_some());
+            }
+        }
+    }
+}
+
+#[test]
+fn saved_progress_marks_the_same_challenge_as_done() {
+    for release in SINCE_SECOND {
+        let state = fixtures(release).join("files/state");
+        let list = stdout_of(program(release).arg("challenge").env("XDG_STATE_HOME", state));
+        let done: Vec<&str> = list.lines().filter(|line| line.contains("(done")).collect();
+        assert_eq!(done, ["1. break it: Break naive retry (done, optimal)"], "{list}");
+    }
+}
+
+#[test]
+fn challenges_keep_their_names() {
+    for release in SINCE_SECOND {
+        let files: Vec<_> = fs::read_dir(fixtures(release).join("files/challenges")).unwrap().collect();
+        assert_eq!(files.len(), 14);
+        for file in files {
+            let text = fs::read_to_string(file.unwrap().path()).unwrap();
+            let stored: Value = serde_json::from_str(&text).unwrap();
+            assert_eq!(Challenge::from_json(&text).unwrap().name.as_str(), stored["name"]);
+        }
+    }
+}

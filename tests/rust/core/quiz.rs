@@ -1,0 +1,306 @@
+//! The quiz: its two forms, its answers, and the comparison of results.
+
+use crossterm::event::KeyCode;
+use ratatui::Terminal;
+use ratatui::backend::TestBackend;
+use retryscope::lesson::{self, Lesson, ResolvedBeat, ResolvedQuestion};
+use retryscope::model::text::width;
+use retryscope::sim::simulate;
+use retryscope::trace::{OutcomeKind, Snapshot};
+use retryscope::tui::app::{App, SaveRequest};
+use retryscope::tui::keys::{Action, KeyContext};
+use retryscope::tui::lesson::{LessonState, PageKind};
+use retryscope::tui::picture::Picture;
+use retryscope::tui::runtime::Runtime;
+use retryscope::tui::theme::Appearance;
+use retryscope::tui::{ControlFlow, Program as _};
+use serde_json::json;
+
+use crate::support;
+
+/// A named guessing rule, which returns whether it guesses a question correctly.
+type Rule<'a> = (&'a str, &'a dyn Fn(&ResolvedBeat) -> bool);
+
+fn form(n: usize) -> Lesson {
+    lesson::from_str(lesson::quizzes()[n]).expect("a valid quiz form")
+}
+
+fn question(beat: &ResolvedBeat) -> &ResolvedQuestion {
+    beat.question.as_ref().expect("a question")
+}
+
+/// For each question in both forms: a word of the option that states the misconception, and one of the right option.
+const TRAPS: [[(&str, &str); 2]; 6] = [
+    [("Failed", "Unknown"); 2],
+    [("Nothing: the lookup", "second charge"), ("Nothing: the lookup", "Both requests")],
+    [("replays", "new work"), ("stored response", "second time")],
+    [("its hash", "first arguments"), ("hashed", "original call")],
+    [("arguments", "invoice's ID"), ("arguments", "order's ID")],
+    [("same key", "person"), ("first key", "person")],
+];
+
+/// Memorizing the positions of form A does not help with form B.
+#[test]
+fn a_misconception_loses_the_same_point_in_both_forms() {
+    let [a, b] = [0, 1].map(|n| form(n).beats);
+    assert_eq!((a.len(), b.len()), (6, 6));
+    for ((one, other), traps) in a.iter().zip(&b).zip(TRAPS) {
+        assert_eq!((&one.title, &question(one).ask), (&other.title, &question(other).ask));
+        assert_ne!(one.say, other.say, "{}", one.title);
+        assert_ne!(question(one).right, question(other).right, "{}: the place is another", one.title);
+        for (beat, (tempting, right)) in [one, other].into_iter().zip(traps) {
+            let marks = |word| -> Vec<bool> {
+                let options = question(beat).options.iter();
+                options.filter(|option| option.text.contains(word)).map(|option| option.right).collect()
+            };
+            assert_eq!((marks(tempting), marks(right)), (vec![false], vec![true]), "{}", beat.title);
+        }
+    }
+}
+
+#[test]
+fn no_guessing_rule_gets_more_than_two_of_six() {
+    for n in 0..2 {
+        let beats = form(n).beats;
+        let size = |question: &ResolvedQuestion, option: usize| question.options[option].text.chars().count();
+        let is_most = |question: &ResolvedQuestion, clue: i64| {
+            let sizes = (0..question.options.len()).map(|option| clue * i64::try_from(size(question, option)).unwrap());
+            sizes.max() == Some(clue * i64::try_from(size(question, question.right)).unwrap())
+        };
+        let rules: [Rule<'_>; 6] = [
+            ("the longest", &|beat| is_most(question(beat), 1)),
+            ("the shortest", &|beat| is_most(question(beat), -1)),
+            ("neither", &|beat| !is_most(question(beat), 1) && !is_most(question(beat), -1)),
+            ("the first", &|beat| question(beat).right == 0),
+            ("the second", &|beat| question(beat).right == 1),
+            ("the last", &|beat| question(beat).right + 1 == question(beat).options.len()),
+        ];
+        for (name, is_right) in rules {
+            let found = beats.iter().filter(|beat| is_right(beat)).count();
+            assert!(found <= 2, "form {n}, {name}: {found} of 6");
+        }
+    }
+}
+
+#[test]
+fn each_answer_page_simulates_the_harm_of_its_misconception() {
+    use OutcomeKind::{FalseSuccess, HonestUnknown, QuietDuplicate};
+    let twice = (QuietDuplicate, 2);
+    for n in 0..2 {
+        let ending = |beat: &ResolvedBeat| {
+            let run = simulate(question(beat).reveal_run.as_ref().unwrap_or(&beat.scenario)).expect("a short run");
+            (run.worst(), Snapshot::at(&run, question(beat).reveal_at).ledger.len())
+        };
+        let endings: Vec<_> = form(n).beats.iter().map(ending).collect();
+        assert_eq!(endings, [(HonestUnknown, 1), twice, twice, twice, (FalseSuccess, 1), twice], "form {n}");
+    }
+}
+
+#[test]
+fn no_picture_gives_its_answer_away() {
+    for n in 0..2 {
+        let mut app = App::with_lesson(LessonState::quiz(form(n)), Appearance::default()).expect("short runs");
+        let clues: [&[&str]; 6] = [
+            &["ch_1", "unknown"],
+            &["delayed", "01:30"],
+            &["ch_2", "attempt 2"],
+            &["ch_2", "resends"],
+            &["invoice-8"],
+            &["ch_1", "ignores"],
+        ];
+        for clues in clues {
+            for size in [(60, 18), (80, 24), (120, 40)] {
+                let shown = Picture::of(&app, size).text();
+                assert!(clues.iter().all(|clue| !shown.contains(clue)), "{shown}");
+            }
+            app.update(Some(Action::PageForward));
+        }
+    }
+}
+
+/// A quiz whose file can or cannot be written, on its results page.
+fn finished_quiz(saves: bool) -> Runtime {
+    let mut app = App::with_lesson(LessonState::quiz(form(0)), Appearance::default()).expect("short runs");
+    app.analysis.quiz_out = Some("before.json".into());
+    let mut runtime = if saves {
+        Runtime::new(app, |_, _| Ok("Saved to before.json.".to_owned()))
+    } else {
+        Runtime::new(app, |_, _| Err("The disk is full.".to_owned()))
+    };
+    runtime.key(KeyCode::Char('v').into());
+    for code in [KeyCode::Char('1'), KeyCode::Right].repeat(6) {
+        runtime.key(code.into());
+    }
+    runtime
+}
+
+#[test]
+fn the_results_stay_on_screen_and_every_message_says_what_is_saved() {
+    let shown = |runtime: &Runtime| -> String {
+        let mut terminal = Terminal::new(TestBackend::new(60, 18)).expect("a terminal");
+        terminal.draw(|frame| runtime.draw(frame)).expect("a frame");
+        terminal.backend().to_string()
+    };
+    let quit = |runtime: &mut Runtime| runtime.key(KeyCode::Char('q').into());
+    for (saves, message) in [(true, "Saved to before.json."), (false, "The disk is full.")] {
+        let runtime = finished_quiz(saves);
+        let page = shown(&runtime);
+        assert!(page.contains(message) && page.contains("The room got 33 % right."), "{page}");
+        assert_eq!(page.matches(" of 1 right").count(), 6, "{page}");
+    }
+    let mut saved = finished_quiz(true);
+    quit(&mut saved);
+    assert!(!shown(&saved).contains("discard"), "{}", shown(&saved));
+
+    let mut failed = finished_quiz(false);
+    assert_eq!(quit(&mut failed), ControlFlow::Continue);
+    assert!(shown(&failed).contains("discard all answers"), "{}", shown(&failed));
+
+    let mut changed = finished_quiz(true);
+    for code in [KeyCode::Left, KeyCode::Char('2'), KeyCode::Char('q')] {
+        changed.key(code.into());
+    }
+    assert!(shown(&changed).contains("The latest answers are not saved."), "{}", shown(&changed));
+}
+
+#[test]
+fn answers_are_hidden_until_the_results_page() {
+    let quiz = form(0);
+    let right: Vec<usize> = quiz.beats.iter().map(|beat| beat.question.as_ref().expect("a question").right).collect();
+    let mut app = App::with_lesson(LessonState::quiz(quiz), Appearance::default()).expect("short runs");
+    for (n, right) in right.iter().enumerate() {
+        assert_eq!(app.lesson_state().page().kind, PageKind::Question);
+        let output = Picture::of(&app, (100, 34)).text();
+        assert!(output.contains("Results come at the end") && !output.contains("explore"), "{output}");
+        // The last is answered wrongly, the one before not at all.
+        match n {
+            4 => {}
+            5 => _ = app.update(Some(Action::Nth((right + 1) % 3))),
+            _ => _ = app.update(Some(Action::Nth(*right))),
+        }
+        // Screens that would give the answer away are unavailable.
+        for action in [Action::Close, Action::Details, Action::Summary, Action::Cases, Action::Evidence, Action::Kiosk]
+        {
+            app.update(Some(action));
+            assert_eq!((app.key_context(), app.overlay, app.is_kiosk()), (KeyContext::Ask, None, false), "{action:?}");
+        }
+        app.update(Some(Action::PageForward));
+    }
+    assert_eq!((app.lesson_state().page().kind, app.take_save()), (PageKind::Results, Some(SaveRequest::Quiz)));
+    for size in [(60, 18), (80, 24), (120, 40)] {
+        insta::assert_snapshot!(format!("result-{}x{}", size.0, size.1), Picture::of(&app, size).text());
+    }
+    // The following pages show each answer.
+    app.update(Some(Action::PageForward));
+    assert_eq!((app.lesson_state().page().kind, app.lesson_state().progress()), (PageKind::Answer, (2, 7)));
+    // Any key that does not turn the page skips the animation.
+    app.update(None);
+    assert_eq!(app.lesson_state().progress(), (2, 7));
+    assert!(Picture::of(&app, (100, 34)).text().contains("(your answer)"));
+    let score = app.lesson_state().score();
+    assert_eq!((score.right, score.answered, score.skipped), (4, 5, 1));
+    // Turning back during the animation does not reopen a skipped question.
+    for _ in 0..4 {
+        app.update(Some(Action::PageForward));
+    }
+    assert!(app.is_playing_answer() && app.lesson_state().poll().picked.is_none());
+    app.update(Some(Action::PageBack));
+    assert_eq!(app.lesson_state().score(), score);
+    // The results are now the first page. Restarting asks the questions again.
+    app.update(Some(Action::FirstPage));
+    assert_eq!((app.lesson_state().page().kind, app.take_save()), (PageKind::Results, None));
+    app.update(Some(Action::FirstPage));
+    assert_eq!((app.lesson_state().page().kind, app.lesson_state().progress()), (PageKind::Question, (1, 7)));
+    assert_eq!(app.lesson_state().score().answered, 0);
+}
+
+fn retryscope(args: &[&str]) -> (String, String, Option<i32>) {
+    let out = support::program().args(args).output().expect("a program");
+    let text = |bytes: Vec<u8>| String::from_utf8(bytes).expect("text");
+    (text(out.stdout), text(out.stderr), out.status.code())
+}
+
+#[test]
+fn the_handout_shows_each_stage_up_to_its_question() {
+    for form in ["a", "b"] {
+        let (paper, ..) = retryscope(&["quiz", "--form", form]);
+        // In a pipe, the handout is ASCII.
+        for part in [". Agent -", "In flight", ". Ledger -", "Reported: "] {
+            assert_eq!(paper.matches(part).count(), 6, "{part}: {paper}");
+        }
+        assert!(!paper.contains("Timeline") && !paper.contains('^'), "{paper}");
+        let rows: Vec<&str> = paper.lines().collect();
+        for pair in rows.windows(2).filter(|pair| pair[1].trim_start().starts_with("'-")) {
+            assert!(!pair[0].replace('|', "").trim().is_empty(), "a stage ends on a blank row: {paper}");
+        }
+    }
+}
+
+#[test]
+fn the_quiz_prints_as_a_handout_and_results_can_be_compared() {
+    let (paper, _, status) = retryscope(&["quiz"]);
+    assert_eq!((status, paper.matches("   a) ").count(), paper.contains("(right)")), (Some(0), 6, false));
+    let marked = retryscope(&["quiz", "--form", "b", "--answers"]).0;
+    assert_eq!(marked.matches("(right)").count(), 6);
+    assert!(retryscope(&["quiz", "--ascii"]).0.is_ascii());
+    let (none, matching, status) = retryscope(&["quiz", "--out", "nowhere.json"]);
+    assert_eq!((&*none, &*matching, status), ("", "error: --out needs a terminal to run the quiz in\n", Some(2)));
+    for line in paper.lines().chain(marked.lines()) {
+        assert!(width(line) <= 80, "the handout is 80 columns wide: {line}");
+    }
+    let folder = std::env::temp_dir().join(format!("retryscope-quiz-{}", std::process::id()));
+    std::fs::create_dir_all(&folder).expect("a folder");
+    let file = |name: &str, right: [u32; 2]| {
+        let index = folder.join(name);
+        let items = right.map(|right| format!("{{\"about\":\"item {right}\",\"answered\":10,\"right\":{right}}}"));
+        let items = items.join(",").replace("item 9", "item 4").replace("item 10", "item 2");
+        std::fs::write(&index, format!("{{\"title\":\"t\",\"items\":[{items}]}}")).expect("a file");
+        index.to_string_lossy().into_owned()
+    };
+    let before = file("before.json", [4, 2]);
+    let after = file("after.json", [9, 10]);
+    let (output, _, status) = retryscope(&["quiz", "compare", &before, &after]);
+    assert_eq!(status, Some(0));
+    assert!(output.contains("item 4    40 %    90 %") && output.contains("Total     30 %    95 %"), "{output}");
+    assert!(output.contains("Wrong or missing answers fell by 93 %"), "{output}");
+    // An unanswered question counts as wrong.
+    let one = folder.join("one.json");
+    let items = [("item 4", 1), ("item 2", 0)]
+        .map(|(about, n)| format!("{{\"about\":\"{about}\",\"answered\":{n},\"right\":{n}}}"));
+    std::fs::write(&one, format!("{{\"title\":\"t\",\"items\":[{}]}}", items.join(","))).expect("a file");
+    let (output, ..) = retryscope(&["quiz", "compare", &one.to_string_lossy(), &after]);
+    assert!(output.contains("item 2     0 %   100 %") && output.contains("Total     50 %    95 %"), "{output}");
+    // Results saved under the former topic titles still match the current ones.
+    let save = |name: &str, topics: &[&str], right: u32| {
+        let items: Vec<_> =
+            topics.iter().map(|about| json!({ "about": about, "answered": 2, "right": right })).collect();
+        std::fs::write(folder.join(name), json!({ "title": "t", "items": items }).to_string()).expect("a file");
+        folder.join(name).to_string_lossy().into_owned()
+    };
+    let former = [
+        "What silence tells",
+        "What a look-up tells",
+        "What a key names",
+        "What one success tells",
+        "What the same key does",
+        "What to say in the end",
+    ];
+    let renamed =
+        ["Timeouts", "Lookups", "A new key per attempt", "A single success", "A pinned key", "Reported status"];
+    let old = save("old.json", &former, 1);
+    let (output, ..) = retryscope(&["quiz", "compare", &old, &save("renamed.json", &renamed, 2)]);
+    assert_eq!(output.matches("50 %   100 %").count(), 7, "{output}");
+    // Another set of questions gives no gain, even if the sets share some.
+    let quiz = form(1);
+    let current: Vec<&str> = quiz.beats.iter().map(|beat| beat.title.as_str()).collect();
+    for topics in [&current[..], &renamed[..5]] {
+        let (output, _, status) = retryscope(&["quiz", "compare", &old, &save("new.json", topics, 2)]);
+        assert!(status == Some(0) && output.contains("different sets of questions"), "{output}");
+        assert!(!output.contains("gain") && !output.contains("fell") && output.contains(topics[0]), "{output}");
+    }
+    let wrong = file("wrong.json", [11, 2]);
+    let (_, err, status) = retryscope(&["quiz", "compare", &before, &wrong]);
+    let matching = "items[0].right: found 11, allowed: at most 10, the number who answered (line 1, ";
+    assert!(status == Some(2) && err.contains(matching), "{err}");
+    std::fs::remove_dir_all(&folder).expect("the folder");
+}

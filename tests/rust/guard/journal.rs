@@ -1,0 +1,340 @@
+//! The journal file: its failures, its privacy and its stored format.
+
+use std::fs;
+use std::os::unix::fs::PermissionsExt as _;
+use std::path::Path;
+use std::process::Command;
+
+use rusqlite::Connection;
+use serde_json::json;
+
+use crate::guard::harness::{Guard, Setup, assert_error, assert_replay, failure, mail, success};
+use crate::support;
+
+/// Leaves a closed journal with one unknown call.
+fn with_unknown_call() -> Setup {
+    let setup = Setup::new();
+    let mut guard = setup.start(&[]);
+    guard.completes("send", &mail("hi"), &failure("timed out"));
+    guard.close();
+    setup
+}
+
+#[test]
+fn an_unusable_journal_refuses_writes_passes_reads_and_stays_unchanged() {
+    fn execute(path: &Path, statement: &str) {
+        Connection::open(path).unwrap().execute_batch(statement).unwrap();
+    }
+    fn edit(path: &Path, change: fn(&mut Vec<u8>)) {
+        let mut bytes = fs::read(path).unwrap();
+        change(&mut bytes);
+        fs::write(path, bytes).unwrap();
+    }
+    type Damage = fn(&Path);
+    let cases: [(Damage, &str); 6] = [
+        (|path| execute(path, "PRAGMA user_version = 5"), "newer retryscope"),
+        (|path| execute(path, "PRAGMA application_id = 0"), "not a guard journal"),
+        (|path| fs::write(path, "x").unwrap(), "not a guard journal"),
+        (|path| fs::write(path, "notes\n".repeat(100)).unwrap(), "not a guard journal"),
+        (|path| edit(path, |bytes| bytes[4_096..].fill(0x55)), "corrupt"),
+        (|path| edit(path, |bytes| bytes.truncate(6_000)), "corrupt"),
+    ];
+    for (damage, problem) in cases {
+        let setup = with_unknown_call();
+        damage(&setup.journal());
+        let before = fs::read(setup.journal()).unwrap();
+        let mut guard = setup.start(&[]);
+        assert_error(&guard.intercepted("order", &mail("new")), &["not sent", "guard.db", problem]);
+        guard.completes("read", &json!({}), &success("fine"));
+        guard.close();
+        let (status, _, errors) = setup.run(&["list"]);
+        assert!(status == 2 && errors.contains(problem), "{errors}");
+        assert!(fs::read(setup.journal()).unwrap() == before, "{problem}");
+    }
+}
+
+#[test]
+fn a_locked_journal_refuses_writes_and_loses_no_result() {
+    let setup = Setup::new();
+    let mut guard = setup.start(&[]);
+    let (id, awaited) = guard.forwarded("order", &mail("hi"));
+    let unseen = guard.times_out("send", &mail("hi"));
+    let other = Connection::open(setup.journal()).unwrap();
+    other.execute_batch("BEGIN IMMEDIATE").unwrap();
+    guard.respond(&awaited, &success("ordered"));
+    assert_eq!(guard.result_of(id), success("ordered"));
+    guard.respond(&unseen, &success("sent"));
+    guard.assert_quiet();
+    assert_error(&guard.intercepted("pay", &json!({})), &["not sent", "locked"]);
+    drop(other);
+    // The order ended after this call was sent, so its result is shown and not replayed.
+    assert_error(&guard.intercepted("send", &mail("hi")), &["succeeded", r#"data: "sent""#]);
+    assert_eq!(setup.unresolved().len(), 0);
+}
+
+#[test]
+fn a_journal_that_cannot_grow_refuses_writes_and_keeps_its_calls() {
+    let setup = with_unknown_call();
+    let mut limited = Command::new("sh");
+    limited.args(["-c", r#"ulimit -f 400; exec "$0" guard "$@""#, support::PROGRAM]);
+    limited.env("XDG_STATE_HOME", &setup.directory).current_dir(&setup.directory);
+    let mut guard = Guard::spawn(limited, &[], "server").listed();
+    assert_error(&guard.intercepted("order", &mail(&"x".repeat(1_000_000))), &["not sent", "disk is full"]);
+    guard.close();
+    assert_eq!(setup.unresolved().len(), 1);
+}
+
+#[test]
+fn the_journal_is_private_and_forgets_delivered_calls() {
+    let setup = Setup::new();
+    let mut guard = setup.start(&["--journal", "new/calls.db"]);
+    guard.completes("send", &mail("secret argument"), &success("secret result"));
+    let directory = setup.directory.join("new");
+    let entries = fs::read_dir(&directory).unwrap().map(|entry| entry.unwrap().path());
+    for path in entries.chain([directory.clone()]) {
+        assert_eq!(fs::metadata(&path).unwrap().permissions().mode() & 0o777 & !0o700, 0, "{}", path.display());
+    }
+    guard.close();
+    assert!(!String::from_utf8_lossy(&fs::read(directory.join("calls.db")).unwrap()).contains("secret"));
+    assert!(!directory.join("calls.db-wal").exists());
+}
+
+#[test]
+fn only_calls_with_a_known_outcome_expire() {
+    let setup = with_unknown_call();
+    let mut guard = setup.start(&["--identity", "order=to"]);
+    guard.completes("order", &mail("hi"), &success("ordered"));
+    guard.close();
+    let eight_days_pass = "UPDATE calls SET expires_at = expires_at - 8 * 86400 * 1000000";
+    Connection::open(setup.journal()).unwrap().execute_batch(eight_days_pass).unwrap();
+    let mut guard = setup.start(&["--identity", "order=to"]);
+    guard.completes("order", &mail("hi"), &success("ordered"));
+    assert_error(&guard.intercepted("send", &mail("hi")), &["unknown: escalate"]);
+}
+
+#[test]
+fn the_list_shows_a_call_as_safe_text() {
+    let setup = Setup::new();
+    assert_eq!(setup.run(&["list"]).1, "No unresolved calls.\n");
+    assert!(!setup.journal().exists());
+    setup.start(&[]).completes("pay", &json!({ "idempotency_key": "k\u{202e}" }), &failure("timed out\u{1b}[2J"));
+    let sent_at = setup.unresolved()[0]["sentAt"].as_str().unwrap().to_owned();
+    insta::assert_snapshot!(setup.run(&["list"]).1.replace(&sent_at, "TIME"), @r#"
+    1  unknown  pay (sh)  TIME
+        arguments: {"idempotency_key":"k\u{202e}"}
+        key: "k\u{202e}"
+        response: timed out\u{1b}[2J
+
+    Check whether each call took effect, then run: retryscope guard resolve ID... --applied|--not-applied
+    "#);
+}
+
+const FORMAT: &str = "SELECT name || type FROM pragma_table_info('calls') UNION SELECT name FROM sqlite_schema";
+
+/// Earlier releases did not record environments, so their results are neither shared nor quoted.
+const NOT_SHOWN: &str = "its response is not shown";
+
+#[track_caller]
+fn assert_identity_is_kept(guard: &mut Guard) {
+    for _ in 0..2 {
+        assert_error(&guard.intercepted("order", &mail("reworded")), &["succeeded", NOT_SHOWN, "Do not send it again"]);
+    }
+}
+
+fn with_fixture(name: &str) -> Setup {
+    let setup = Setup::new();
+    fs::copy(support::data("journals").join(name), setup.journal()).unwrap();
+    // The retention has ended since the fixture was written.
+    let postpone = "UPDATE calls SET expires_at = 1 << 62 WHERE expires_at IS NOT NULL";
+    Connection::open(setup.journal()).unwrap().execute_batch(postpone).unwrap();
+    setup
+}
+
+/// The first column of each row.
+fn query(setup: &Setup, statement: &str) -> Vec<String> {
+    let connection = Connection::open(setup.journal()).unwrap();
+    let mut statement = connection.prepare(statement).unwrap();
+    statement.query_map([], |row| row.get(0)).unwrap().map(Result::unwrap).collect()
+}
+
+/// Release c1799591 wrote the fixture, with a call in each state, and was then killed. Never regenerate it.
+#[test]
+fn a_journal_with_calls_in_every_state_is_upgraded_whole() {
+    const CALLS: &str = "SELECT json_array(id, server, server_name, tool, operation, identity, key, state, is_strict, \
+        started_at, task, sender, send, is_resent, overdue_at, waiter, attempt, deadline, was_abandoned, seen_at, \
+        relevant_until, expires_at, arguments, response) FROM calls";
+    let setup = with_fixture("journal-c1799591.db");
+    let before = query(&setup, CALLS);
+    assert_eq!(query(&setup, "SELECT DISTINCT state FROM calls").len(), 8);
+    let listed: Vec<_> = setup.unresolved().iter().map(|call| format!("{} {}", call["id"], call["state"])).collect();
+    assert_eq!(
+        listed.join(", ").replace('"', ""),
+        "1 unseen, 3 unknown, 4 unknown, 10 unknown, 12 unknown, 13 unknown"
+    );
+    assert_eq!(query(&setup, CALLS), before);
+    assert_eq!(query(&setup, FORMAT), query(&with_unknown_call(), FORMAT));
+    assert_eq!(query(&setup, "SELECT warnings FROM calls WHERE warnings != '[]'").len(), 6);
+
+    // The old calls have no directory, so they count in any. Calls 4 and 13 would be ordinary errors today.
+    let mut guard = setup.start_in("project", &["--identity", "order=to"]);
+    guard.completes("set", &json!({}), &success("a later write"));
+    for text in ["ambiguous", "ordinary", "task", "running", "blamed"].repeat(2) {
+        assert_error(&guard.intercepted("send", &mail(text)), &["unknown: escalate"]);
+    }
+    // Calls 3 and 4 have had their warning.
+    let warning = guard.intercepted("send", &mail("seen"));
+    assert_error(&warning, &["Call 13 ", "Call 12 ", "Call 10 "]);
+    assert!(!warning.to_string().contains("Call 4 "), "{warning}");
+    assert_error(&guard.intercepted("send", &mail("unseen")), &["succeeded", NOT_SHOWN]);
+    assert_error(&guard.intercepted("send", &mail("applied")), &["took effect"]);
+    assert_identity_is_kept(&mut guard);
+    assert_error(&guard.intercepted("pay", &json!({ "amount": 1 })), &["succeeded", NOT_SHOWN]);
+    assert_eq!(guard.completes("pay", &json!({ "amount": 2 }), &success("paid"))["idempotency_key"], "input");
+    for text in ["seen", "rejected", "not applied"] {
+        guard.completes("send", &mail(text), &success("sent"));
+    }
+    assert_eq!(setup.unresolved().len(), 6);
+}
+
+/// Release 6debba20 wrote the fixture in the directory `/`, with a call in each state. Never regenerate it.
+#[test]
+fn a_version_2_journal_is_upgraded_whole() {
+    const CALLS: &str = "SELECT json_array(id, server, server_name, tool, operation, identity, key, directory, state, \
+        is_strict, started_at, task, sender, send, is_resent, overdue_at, waiter, attempt, deadline, was_abandoned, \
+        seen_at, held_until, warnings, relevant_until, expires_at, arguments, response) FROM calls";
+    let setup = with_fixture("journal-6debba20.db");
+    let before = query(&setup, CALLS);
+    assert_eq!(query(&setup, "SELECT DISTINCT state FROM calls").len(), 11);
+    let listed: Vec<_> = setup.unresolved().iter().map(|call| call["id"].clone()).collect();
+    assert_eq!(listed, ["1", "2", "9"]);
+    assert_eq!(query(&setup, CALLS), before);
+    assert_eq!(query(&setup, FORMAT), query(&with_unknown_call(), FORMAT));
+
+    let mut guard = setup.start_in("/", &["--identity", "order=to"]);
+    for text in ["ambiguous", "running", "task"] {
+        assert_error(&guard.intercepted("send", &mail(text)), &["unknown: escalate"]);
+    }
+    assert_error(&guard.intercepted("send", &mail("unseen")), &["succeeded", NOT_SHOWN]);
+    assert_error(&guard.intercepted("send", &mail("stopped")), &["was stopped"]);
+    assert_error(&guard.intercepted("log", &mail("applied")), &["took effect"]);
+    assert_identity_is_kept(&mut guard);
+    assert_eq!(guard.completes("pay", &json!({ "amount": 2 }), &success("paid"))["idempotency_key"], "input");
+    assert!(guard.forwards("log", &mail("not applied")));
+}
+
+/// Release 761dcb7d wrote the fixture in the directory `/`, with a call in each state, and was then killed. Never
+/// regenerate it.
+#[test]
+fn a_version_3_journal_is_upgraded_whole() {
+    const CALLS: &str = "SELECT json_array(id, server, server_name, tool, operation, identity, key, directory, state, \
+        is_strict, started_at, task, sender, send, is_resent, overdue_at, waiter, attempt, deadline, was_abandoned, \
+        seen_at, held_until, replay_until, warnings, relevant_until, expires_at, arguments, response) FROM calls";
+    let setup = with_fixture("journal-761dcb7d.db");
+    // Only its missing environment may keep the last result from being replayed.
+    let postpone = "UPDATE calls SET replay_until = 1 << 62 WHERE replay_until IS NOT NULL";
+    assert_eq!(Connection::open(setup.journal()).unwrap().execute(postpone, []), Ok(1));
+    let before = query(&setup, CALLS);
+    assert_eq!(query(&setup, "SELECT DISTINCT state FROM calls").len(), 12);
+    let listed: Vec<_> = setup.unresolved().iter().map(|call| format!("{} {}", call["id"], call["state"])).collect();
+    assert_eq!(listed.join(", ").replace('"', ""), "1 unknown, 2 unknown, 10 unknown, 11 unknown");
+    assert_eq!(query(&setup, CALLS), before);
+    assert_eq!(query(&setup, FORMAT), query(&with_unknown_call(), FORMAT));
+
+    let mut guard = setup.start_in("/", &["--identity", "order=to", "--trust-keys"]);
+    let warning = guard.intercepted("send", &mail("unseen"));
+    assert_error(&warning, &["Call 15 ", "succeeded", NOT_SHOWN]);
+    assert!(!warning.to_string().contains("private result"), "{warning}");
+    for text in ["ambiguous", "running", "task"] {
+        assert_error(&guard.intercepted("send", &mail(text)), &["unknown: escalate"]);
+    }
+    assert_error(&guard.intercepted("pay", &json!({ "amount": 1 })), &["unknown: escalate"]);
+    assert_error(&guard.intercepted("send", &mail("stopped")), &["was stopped"]);
+    assert_error(&guard.intercepted("send", &mail("applied")), &["took effect"]);
+    assert_identity_is_kept(&mut guard);
+    for (amount, key) in [(2, "input"), (3, "not applied")] {
+        assert_eq!(guard.completes("pay", &json!({ "amount": amount }), &success("paid"))["idempotency_key"], key);
+    }
+    guard.completes("send", &mail("rejected"), &success("sent"));
+    guard.exchange("tasks/result", &json!({ "taskId": "t" }), &success("sent"));
+    assert_eq!(setup.unresolved().len(), 3);
+}
+
+/// Release fc4156b8 wrote the fixture in the directory `/` with only the variable `PATH`, with a call in each state, and
+/// was then killed. Never regenerate it.
+#[test]
+fn a_version_4_journal_opens_unchanged() {
+    const CALLS: &str = "SELECT json_array(id, server, server_name, tool, operation, identity, key, directory, state, \
+        is_strict, started_at, task, sender, send, is_resent, overdue_at, waiter, attempt, deadline, was_abandoned, \
+        seen_at, held_until, replay_until, environment_salt, environment_hash, inputs, has_failed_key, task_expires_at, \
+        was_shown, warnings, relevant_until, expires_at, arguments, response) FROM calls";
+    let setup = with_fixture("journal-fc4156b8.db");
+    let postpone = "UPDATE calls SET replay_until = 1 << 62 WHERE replay_until IS NOT NULL";
+    assert_eq!(Connection::open(setup.journal()).unwrap().execute(postpone, []), Ok(1));
+    let before = query(&setup, CALLS);
+    assert_eq!(query(&setup, "SELECT DISTINCT state FROM calls").len(), 13);
+    let listed: Vec<_> = setup.unresolved().iter().map(|call| call["id"].clone()).collect();
+    assert_eq!(listed, ["1", "2", "10", "12"]);
+    assert_eq!(query(&setup, CALLS), before);
+    assert_eq!(query(&setup, FORMAT), query(&with_unknown_call(), FORMAT));
+
+    let mut program = setup.program();
+    program.current_dir("/").env_clear().env("PATH", "/usr/bin:/bin").arg("--journal").arg(setup.journal());
+    let mut guard = Guard::spawn(program, &["--identity", "order=to"], "server").listed();
+    assert_replay(&guard.intercepted("send", &mail("unseen")), "sent");
+    assert_replay(&guard.intercepted("order", &mail("reworded")), "ordered");
+    for text in ["ambiguous", "running", "task"] {
+        assert_error(&guard.intercepted("send", &mail(text)), &["unknown: escalate"]);
+    }
+    // Other calls have had a warning about each of these.
+    for (text, words) in [("hidden", "hides its cause"), ("guessed", "like a timeout"), ("stopped", "was stopped")] {
+        assert_error(&guard.intercepted("send", &mail(text)), &[words]);
+    }
+    for (amount, key) in [(2, "input"), (3, "not applied")] {
+        assert_eq!(guard.completes("pay", &json!({ "amount": amount }), &success("paid"))["idempotency_key"], key);
+    }
+    guard.completes("send", &mail("hidden"), &success("sent"));
+}
+
+/// The fixture was written by the first release of the guard. Never regenerate it.
+#[test]
+fn a_version_1_journal_still_guards_its_calls() {
+    let options = ["--identity", "order=to", "--trust-keys"];
+    let payment = json!({ "amount": 49.5, "idempotency_key": "first" });
+    let setup = with_fixture("journal-v1.db");
+
+    let calls: Vec<_> =
+        setup.unresolved().iter().map(|call| json!([call["id"], call["state"], call["arguments"]])).collect();
+    assert_eq!(calls, [json!(["2", "unknown", payment]), json!(["4", "unknown", mail("running")])]);
+    let mut guard = setup.start(&options);
+    assert_identity_is_kept(&mut guard);
+    assert_error(&guard.intercepted("pay", &json!({ "amount": 49.5 })), &["unknown: escalate"]);
+    assert_error(&guard.intercepted("send", &mail("unseen")), &["succeeded", NOT_SHOWN]);
+    assert_error(&guard.intercepted("send", &mail("running")), &["unknown: escalate"]);
+    assert_eq!(setup.run(&["resolve", "2", "--not-applied"]).0, 0);
+    assert_eq!(guard.completes("pay", &json!({ "amount": 49.5 }), &success("paid")), payment);
+}
+
+#[test]
+fn a_deleted_journal_refuses_writes() {
+    let setup = Setup::new();
+    let mut guard = setup.start(&[]);
+    fs::remove_file(setup.journal()).unwrap();
+    assert_error(&guard.intercepted("send", &mail("hi")), &["not sent", "deleted"]);
+}
+
+#[test]
+fn an_expired_call_leaves_no_trace_while_the_guard_runs() {
+    let setup = Setup::new();
+    let mut guard = setup.start(&[]);
+    guard.completes("send", &mail("secret"), &success("sent"));
+    guard.assert_quiet();
+    Connection::open(setup.journal())
+        .unwrap()
+        .execute_batch("PRAGMA secure_delete = ON; UPDATE calls SET expires_at = 1")
+        .unwrap();
+    setup.unresolved();
+    for name in ["guard.db", "guard.db-wal"] {
+        let bytes = fs::read(setup.journal().with_file_name(name)).unwrap();
+        assert!(!String::from_utf8_lossy(&bytes).contains("secret"), "{name}");
+    }
+}

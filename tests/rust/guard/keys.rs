@@ -1,0 +1,110 @@
+//! Resends and resolutions, against a service that honours idempotency keys and counts its own effects.
+
+use std::collections::HashMap;
+
+use serde_json::{Value, json};
+
+use crate::guard::harness::{Guard, ONCE, Setup, assert_error, failure, success};
+
+/// Stores each result under its key, even an error, as Stripe does.
+#[derive(Default)]
+struct Service {
+    results: HashMap<String, Value>,
+    effects: Vec<u32>,
+    /// Whether a gateway replaces the next response with a 504.
+    loses_response: bool,
+}
+
+impl Service {
+    /// Makes one call, which the service handles if it arrives. Returns the result that the client gets.
+    fn pay(&mut self, guard: &mut Guard, amount: u32, key: Option<&str>) -> Value {
+        let id = guard.call("pay", &json!({ "amount": amount, "idempotency_key": key }));
+        guard.client_sends(r#"{"method":"marker"}"#);
+        let request = guard.server_receives();
+        if request["method"] == "tools/call" {
+            guard.server_receives();
+            let key = request["params"]["arguments"]["idempotency_key"].as_str().unwrap();
+            let result = self.results.entry(key.to_owned()).or_insert_with(|| {
+                self.effects.push(amount);
+                success(&format!("payment {}", self.effects.len()))
+            });
+            let is_lost = std::mem::take(&mut self.loses_response);
+            guard.respond(&request, &if is_lost { failure("504 Gateway Timeout") } else { result.clone() });
+        }
+        guard.result_of(id)
+    }
+}
+
+/// A trusting guard whose payment of 1 under the key `first` has taken effect, and is unknown.
+fn with_lost_response(setup: &Setup) -> (Guard, Service) {
+    let mut guard = setup.start(&["--trust-keys"]);
+    let mut service = Service { loses_response: true, ..Service::default() };
+    assert_error(&service.pay(&mut guard, 1, Some("first")), &["504"]);
+    (guard, service)
+}
+
+#[test]
+fn a_resend_returns_the_first_result_only_if_it_may_be_shared() {
+    for (minutes, has_other_write, key, is_shared) in [
+        (0, false, Some("new"), true),
+        (0, true, Some("new"), false),
+        (0, true, None, false),
+        (11, false, Some("new"), false),
+        (11, true, Some("first"), true),
+    ] {
+        let setup = Setup::new();
+        let (mut guard, mut service) = with_lost_response(&setup);
+        if has_other_write {
+            guard.completes("set", &json!({}), &success("ok"));
+        }
+        setup.pass_minutes(minutes);
+        let result = service.pay(&mut guard, 1, key);
+        assert_eq!((service.effects.len(), setup.unresolved().len()), (1, 0));
+        if is_shared {
+            assert_eq!(result, success("payment 1"));
+        } else {
+            assert_error(&result, &["payment 1", ONCE]);
+            assert_eq!(service.pay(&mut guard, 1, key), success("payment 2"));
+        }
+    }
+}
+
+#[test]
+fn a_resend_that_fails_or_times_out_does_not_make_an_old_result_recent() {
+    let setup = Setup::new();
+    let (mut guard, mut service) = with_lost_response(&setup);
+    setup.pass_minutes(11);
+    service.loses_response = true;
+    assert_error(&service.pay(&mut guard, 1, None), &["504"]);
+    guard.times_out("pay", &json!({ "amount": 1 }));
+    assert_error(&service.pay(&mut guard, 1, None), &["payment 1", ONCE]);
+    assert_eq!(service.effects, [1]);
+}
+
+#[test]
+fn a_stored_result_that_reads_like_a_timeout_is_not_shared_or_resent_in_a_loop() {
+    let setup = Setup::new();
+    let (mut guard, mut service) = with_lost_response(&setup);
+    service.results.insert("first".to_owned(), success("Closed issue #12: Login timed out"));
+    setup.pass_minutes(11);
+    assert_error(&service.pay(&mut guard, 1, None), &["unknown: escalate"]);
+    guard.assert_quiet();
+}
+
+#[test]
+fn a_key_is_dropped_after_two_calls_that_were_not_applied() {
+    for key in [Some("new"), Some("first"), None] {
+        let setup = Setup::new();
+        let mut guard = setup.start(&[]);
+        let mut service = Service::default();
+        service.results.insert("first".to_owned(), failure("500 Internal Server Error"));
+        for key in [Some("first"), key] {
+            assert_error(&service.pay(&mut guard, 1, key), &["500"]);
+            setup.resolve("--not-applied");
+            // Saying so twice about one call counts once.
+            assert_eq!(setup.run(&["resolve", "1", "--not-applied"]).0, 0);
+        }
+        assert_eq!(service.pay(&mut guard, 1, key), success("payment 1"));
+        assert_eq!(service.effects, [1]);
+    }
+}

@@ -1,0 +1,89 @@
+//! A warning is used up only by the retry that it protects. The exploration covers warnings after the client's timeout.
+
+use rusqlite::Connection;
+use serde_json::Value;
+
+use crate::guard::harness::{ONCE, Setup, assert_error, failure, mail, success};
+
+/// Responses that may stand for a timeout, with the words of their warning.
+fn suspect_responses() -> [(Value, &'static str); 3] {
+    [
+        (success("Closed issue #12: Login timed out"), "reads like a timeout"),
+        (failure("Error executing tool send"), "hides its cause"),
+        (failure("mcp-remote: Error POSTing to endpoint: "), "hides its cause"),
+    ]
+}
+
+#[test]
+fn another_call_does_not_take_the_warning_about_a_suspect_response() {
+    for (response, words) in suspect_responses() {
+        let setup = Setup::new();
+        let mut guard = setup.start(&[]);
+        guard.completes("send", &mail("hi"), &response);
+        assert_eq!(setup.unresolved().len(), 0);
+        for text in ["bye", "hi"] {
+            assert_error(&guard.intercepted("send", &mail(text)), &[words, ONCE]);
+            guard.completes("send", &mail(text), &success("sent"));
+        }
+    }
+}
+
+#[test]
+fn the_warning_to_the_retry_covers_other_calls() {
+    for (response, words) in suspect_responses() {
+        let setup = Setup::new();
+        let mut guard = setup.start(&[]);
+        guard.completes("send", &mail("hi"), &response);
+        assert_error(&guard.intercepted("send", &mail("hi")), &[words, ONCE]);
+        for text in ["bye", "hi"] {
+            guard.completes("send", &mail(text), &success("sent"));
+        }
+    }
+}
+
+#[test]
+fn after_ten_minutes_a_suspect_response_holds_back_only_its_own_retry() {
+    for (minutes, is_released) in [(9, false), (10, true)] {
+        let setup = Setup::new();
+        let mut guard = setup.start(&[]);
+        guard.completes("send", &mail("hi"), &failure("Error executing tool send"));
+        guard.assert_quiet();
+        let time_passes = "UPDATE calls SET held_until = held_until - ?1, relevant_until = relevant_until - ?1";
+        Connection::open(setup.journal()).unwrap().execute(time_passes, [minutes * 60_000_000]).unwrap();
+        assert_eq!(guard.forwards("send", &mail("bye")), is_released, "{minutes}");
+        assert!(!guard.forwards("send", &mail("hi")), "{minutes}");
+    }
+}
+
+#[test]
+fn a_warning_in_another_environment_releases_every_environment_but_the_calls_own() {
+    let setup = Setup::new();
+    let mut first = setup.start_for("staging", &[]);
+    first.completes("send", &mail("hi"), &failure("no such folder"));
+    first.close();
+    for (database, is_sent) in [("window 1", false), ("window 2", true), ("staging", false), ("staging", true)] {
+        let mut guard = setup.start_for(database, &[]);
+        if is_sent {
+            guard.completes("send", &mail("hi"), &failure("Input validation error: no"));
+        } else {
+            assert_error(&guard.intercepted("send", &mail("hi")), &[ONCE]);
+        }
+        guard.close();
+    }
+}
+
+#[test]
+fn a_late_warning_says_that_it_will_be_repeated() {
+    let setup = Setup::new();
+    let mut guard = setup.start(&["--client-timeout", "2s"]);
+    let first = guard.times_out("send", &mail("hi"));
+    guard.completes("set", &mail("off"), &success("is off"));
+    let retry = guard.call("send", &mail("hi"));
+    guard.assert_quiet();
+    std::thread::sleep(std::time::Duration::from_millis(2_100));
+    guard.respond(&first, &success("sent"));
+
+    assert_error(&guard.result_of(retry), &["once more before the call is sent"]);
+    assert_error(&guard.intercepted("send", &mail("hi")), &[ONCE]);
+    guard.completes("send", &mail("hi"), &success("sent again"));
+}

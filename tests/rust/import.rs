@@ -1,0 +1,26 @@
+//! `retryscope import`: its readers, its verdicts and its command line.
+
+mod command;
+mod coverage;
+mod deprecated;
+mod effects;
+mod event_log;
+mod evidence;
+mod findings;
+mod formats;
+mod frameworks;
+mod fuzz;
+mod har;
+mod identity;
+mod limits;
+mod policy;
+mod properties;
+mod round_trip;
+mod secrets;
+mod shell;
+mod spellings;
+mod transcript_formats;
+mod transcripts;
+
+mod harness;
+mod spans;

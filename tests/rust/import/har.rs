@@ -1,0 +1,123 @@
+//! HAR files, which have only the client's side.
+
+use serde_json::{Value, json};
+
+use crate::import::harness::{analyze, assert_contains, fixture, import_json, retryscope, text, verdicts};
+
+/// A `POST` at `second` that takes `ms` milliseconds.
+fn entry(second: u32, ms: u32, response: Value) -> Value {
+    let mut entry = json!({
+        "startedDateTime": format!("2026-01-01T10:{:02}:{:02}+0100", second / 60, second % 60),
+        "time": ms,
+        "request": {"method": "POST", "url": "https://shop.test/orders", "postData": {"text": "{\"item\":1}"}},
+    });
+    entry["response"] = response;
+    entry
+}
+
+fn created(second: u32, id: &str) -> Value {
+    entry(second, 60, json!({"status": 201, "content": {"text": json!({"id": id}).to_string()}}))
+}
+
+fn failed(error: &str) -> Value {
+    entry(0, 5_000, json!({"status": 0, "_error": error}))
+}
+
+fn har(entries: &[Value]) -> String {
+    json!({"log": {"entries": entries}}).to_string()
+}
+
+#[test]
+fn a_client_log_says_nothing_about_the_ledger() {
+    let json = import_json(fixture("browser.har"));
+    for field in ["charges", "verdict", "outcome", "ledger"] {
+        assert_eq!(json[field], Value::Null, "{field}");
+    }
+    let in_body = fixture("browser.har")
+        .replace("\"Idempotency-Key\"", "\"x\"")
+        .replace("4900}", r#"4900,\"idempotency_key\":\"k1\"}"#);
+    assert_contains(&text(in_body), &["Task: charge acme $49.00", "strategy.key = per-intent (inferred"]);
+    let run = analyze(&fixture("browser.har")).run(0).unwrap();
+    assert!(!retryscope::export::mermaid::diagram(&run.trace).contains("takes"), "no latency was observed");
+}
+
+#[test]
+fn a_retry_is_suspicious_only_if_the_first_request_may_have_arrived() {
+    for (error, expected) in [
+        ("net::ERR_TIMED_OUT", "1 possible"),
+        ("net::ERR_CONNECTION_RESET", "1 possible"),
+        ("net::ERR_ABORTED", "1 possible"),
+        // Firefox gives no reason.
+        ("", "1 possible"),
+        ("net::ERR_INTERNET_DISCONNECTED", "1 unknown"),
+        ("net::ERR_NAME_NOT_RESOLVED", "1 unknown"),
+        ("net::ERR_CONNECTION_REFUSED", "1 unknown"),
+        ("NS_ERROR_UNKNOWN_HOST", "1 unknown"),
+    ] {
+        assert_eq!(verdicts(&har(&[failed(error), created(6, "a")])), expected, "{error}");
+    }
+    assert_contains(&text(har(&[failed(""), created(6, "a")])), &["strategy.timeout = 5 s (observed"]);
+}
+
+#[test]
+fn two_successes_prove_a_duplicate_only_with_different_ids() {
+    assert_contains(
+        &text(har(&[created(0, "a"), created(1, "b")])),
+        &["1 duplicate", "succeeded 2 times, with different ids"],
+    );
+    assert_eq!(verdicts(&har(&[created(0, "a"), created(1, "a")])), "1 unknown");
+    assert_eq!(verdicts(&har(&[created(0, "a"), created(600, "b")])), "2 unknown");
+    let poll = |second| entry(second, 60, json!({"status": 200, "content": {"text": format!("{{\"n\":{second}}}")}}));
+    assert_eq!(verdicts(&har(&[poll(0), poll(1)])), "1 unknown");
+}
+
+#[test]
+fn the_host_and_query_are_part_of_a_request() {
+    let second_to = |url: &str| {
+        let mut second = created(1, "b");
+        second["request"]["url"] = url.into();
+        verdicts(&har(&[created(0, "a"), second]))
+    };
+    assert_eq!(second_to("https://shop.test/orders?item=2"), "2 unknown");
+    assert_eq!(second_to("https://other.test/orders"), "2 unknown");
+    assert_eq!(second_to("https://shop.test/orders?_=1700000"), "1 duplicate");
+}
+
+#[test]
+fn every_kind_of_body_is_compared() {
+    let bodies: [fn(&str, &str) -> Value; 5] = [
+        |order, _| json!({"params": [{"name": "order", "value": order}]}),
+        |order, _| json!({"text": format!("order={order}&note=a+b")}),
+        |order, _| json!({"text": format!("[\"{order}\"]")}),
+        |order, _| json!({"text": format!("<order>{order}</order>")}),
+        |order, boundary| json!({"mimeType": "multipart/form-data", "text": format!("--{boundary}\r\n\r\n{order}\r\n--{boundary}--")}),
+    ];
+    for body in bodies {
+        let judge = |order: &str| {
+            let mut entries = [failed("net::ERR_TIMED_OUT"), created(6, "a")];
+            entries[0]["request"]["postData"] = body("o-1", "x");
+            entries[1]["request"]["postData"] = body(order, "y");
+            verdicts(&har(&entries))
+        };
+        assert_eq!((judge("o-1").as_str(), judge("o-2").as_str()), ("1 possible", "2 unknown"), "{}", body("o-1", "x"));
+    }
+}
+
+#[test]
+fn a_status_may_be_a_float_or_a_string_but_not_a_word() {
+    for status in [json!(201.0), json!("201")] {
+        assert_contains(&text(har(&[entry(0, 60, json!({"status": status}))])), &["attempt 1 succeeded"]);
+    }
+    let refused = retryscope(&["import", "-"], har(&[entry(0, 60, json!({"status": "ok"}))]));
+    assert_eq!(refused.status, 2);
+    assert_contains(&refused.stderr, &["log.entries[0].response.status: found \"ok\""]);
+}
+
+/// As mitmproxy logs a client that hung up.
+#[test]
+fn the_time_to_send_is_not_the_time_to_a_failure() {
+    let mut entry = failed("Client disconnected.");
+    entry["timings"] = json!({"send": 1.3, "wait": 0});
+    let text = text(har(&[entry]));
+    assert!(text.contains("no result for 1 call") && !text.contains("was reset"), "{text}");
+}

@@ -1,0 +1,236 @@
+//! Shell commands and code in transcripts: which write, how they ended, and which are retries.
+
+use proptest::prelude::*;
+use serde_json::{Value, json};
+
+use crate::import::harness::{analyze, verdicts};
+use crate::support::effort;
+
+const TIMEOUT: &str = "Command timed out after 2m 0.0s";
+const POST: &str = "curl -s -d item=tea https://shop.test/orders";
+const COMMENT: &str = "gh pr comment 8 --body 'Looks good'";
+
+/// A tool call and its result. As in Claude Code, an exit code or a timeout is flagged as an error.
+fn call(tool: &str, input: &Value, result: &str) -> [Value; 2] {
+    let is_error = result == TIMEOUT || result.starts_with("Exit code") || result.starts_with("The user");
+    [
+        json!({"role": "assistant", "content": [{"type": "tool_use", "id": "t", "name": tool, "input": input}]}),
+        json!({"role": "user", "content": [{"type": "tool_result", "tool_use_id": "t", "content": result, "is_error": is_error}]}),
+    ]
+}
+
+fn bash(line: &str, result: &str) -> [Value; 2] {
+    call("Bash", &json!({"command": line}), result)
+}
+
+fn findings(steps: &[[Value; 2]]) -> usize {
+    analyze(&Value::from(steps.concat()).to_string()).findings.len()
+}
+
+fn repeated(line: &str, result: &str) -> usize {
+    findings(&[bash(line, result), bash(line, "done")])
+}
+
+#[test]
+fn a_write_is_found_wherever_the_line_puts_it() {
+    for line in [
+        "curl -sX POST https://shop.test/orders",
+        "curl -XPATCH shop.test/orders/1",
+        "cd app && timeout -k 2 30 curl https://shop.test/orders -d '{\"a\": 1}' 2>&1 | jq .",
+        "ID=$(curl -sd a=1 https://shop.test/orders | jq -r .id); echo \"$ID\"",
+        "for id in 1 2; do curl -X POST \"https://shop.test/orders/$id/ship\"; done",
+        "if true; then http POST shop.test/orders item=tea; fi",
+        "# don't forget\ncurl \\\n  --json '{}' https://shop.test/orders",
+        "curl https://db.test/query -d '{\"sql\": \"INSERT INTO t VALUES (1)\"}'",
+        "gh api graphql -f query='mutation { addStar { id } }'",
+        "Invoke-RestMethod -Method Post -Uri https://shop.test/orders",
+        "bash -lc 'gh issue create --title x'",
+        "ssh -i key -p 22 ops@host 'cd /srv && sudo -u app ./charge.sh acme'",
+        "ssh host <<'EOF'\npsql -c \"INSERT INTO t VALUES (1)\"\nEOF",
+        "docker run --rm -e A=1 -v a:b image sh -c 'curl -d a=1 http://shop/orders'",
+        "kubectl -n prod exec api -- python manage.py send_invoices",
+        "cat <<EOF | docker compose -f a.yml exec -T db psql\nINSERT INTO t VALUES ('it''s');\nEOF",
+        "echo 'INSERT INTO t VALUES (1)' | mysql shop",
+        "redis-cli LPUSH jobs 1",
+        "uv run --with requests scripts/transfer_balance.py",
+        "pnpm --filter api exec tsx src/notify-users.ts",
+        "yarn send:digest",
+        "TOKEN=1 python3.12 -m billing.send_invoice 17",
+        "aws --profile prod lambda invoke --function-name bill out.json",
+        "aws sqs send-message --queue-url q",
+        "gh run rerun 17",
+        "gcloud compute ssh vm --command './send.sh'",
+        "tracker issue create --title a",
+        "python cli.py send 17",
+        "grpcurl -d '{}' shop:443 shop.Orders/PlaceOrder",
+        "gcloud pubsub topics publish orders --message hi",
+        "python3 - <<'PY'\nimport requests  # it's late\nrequests.post(url, json={})\nPY",
+        "node -e 'fetch(url, {method: \"POST\"})'",
+        "echo 'unbalanced; curl -d a=1 https://shop.test/orders\ncurl -d a=1 https://shop.test/orders",
+        "gh issue create --title a && gh pr create --title b",
+    ] {
+        assert_eq!(repeated(line, TIMEOUT), 1, "{line}");
+    }
+}
+
+#[test]
+fn reads_and_local_work_are_not_writes() {
+    for line in [
+        "cargo test create_order",
+        "npm run test -- scripts/send.ts",
+        "yarn add left-pad",
+        "python -m pytest tests/test_send.py",
+        "node src/order.test.js",
+        "npx -y prettier --write scripts/send-mail.ts",
+        "docker exec app cat scripts/send.py",
+        "sudo apt-get install mail",
+        "git add . && git commit -m 'curl -X POST' && git push",
+        "git commit -m \"$(cat <<'EOF'\nDon't retry (ever)\n\ncurl -d a=1 https://shop.test/orders\nEOF\n)\"",
+        "cat > send.sh <<'EOF'\ncurl -d a=1 https://shop.test/orders\nEOF",
+        "curl -fsS https://shop.test/orders",
+        "curl -sG -d item=tea https://shop.test/orders",
+        "curl -X PUT https://shop.test/orders/1 -d x",
+        "URL=localhost:9200/a/_search; curl --max-time 5 -X POST $URL -d '{}'",
+        "curl https://db.test/ -d 'SELECT count() FROM t'",
+        "curl https://shop.test/graphql -d @- <<EOF\n{\"query\": \"{ orders { id } }\"}\nEOF",
+        "python3 -c 'requests.post(\"https://shop.test/search\", json={})'",
+        "psql -c 'SELECT 1'",
+        "gh issue list",
+        "rg send --type rust",
+        "grpcurl shop:443 shop.Orders/GetOrder",
+        "gh run watch 17",
+        "gh pr checks 8",
+        "gh issue create --help",
+        "kubectl rollout status deploy/api",
+        "kubectl logs api",
+        "aws ses get-send-quota",
+        "python send_invoice.py --dry-run",
+    ] {
+        assert_eq!(repeated(line, TIMEOUT), 0, "{line}");
+    }
+}
+
+#[test]
+fn a_command_is_ambiguous_unless_it_was_refused() {
+    let parsed = format!("{POST} | jq .id");
+    let announced = format!("{COMMENT} && echo done");
+    let chained = format!("{COMMENT} && git checkout next");
+    for (line, result, expected) in [
+        (POST, "Exit code 28", 1),
+        (POST, "Exit code 52", 1),
+        (POST, "Exit code 7", 0),
+        (POST, "Exit code 22\ncurl: (22) The requested URL returned error: 422", 0),
+        (POST, "504", 1),
+        (POST, "<html>\n<title>502 Bad Gateway</title>", 1),
+        (POST, r#"{"error":"item is required"}"#, 1),
+        (POST, r#"{"id":1,"title":"Request timed out"}"#, 0),
+        (&parsed, "Exit code 5\njq: error: invalid numeric literal", 1),
+        (&parsed, "Exit code 127\njq: command not found", 1),
+        (&parsed, "curl: (28) Operation timed out", 1),
+        (&parsed, "curl: (7) Failed to connect", 0),
+        (COMMENT, "Exit code 137\nlabel not found", 1),
+        (COMMENT, "Exit code 1\nunexpected end of input", 1),
+        (COMMENT, "Exit code 1\nunknown flag: --bdy", 0),
+        (COMMENT, "Exit code 127\ngh: command not found", 0),
+        (COMMENT, "Command running in background with ID: b7", 1),
+        (COMMENT, "The user doesn't want to proceed with this tool use.", 0),
+        (&announced, "Exit code 1\npull request not found", 1),
+        (&chained, "Exit code 1\nbranch not found", 1),
+        (&chained, "Exit code 1\nfatal: unable to access: Could not resolve host: git.test", 1),
+        ("python send.py", "Exit code 1\nTraceback (most recent call last):\nValueError: invalid id", 1),
+        ("python send.py", "Exit code 1\nTraceback (most recent call last):\nModuleNotFoundError: a", 0),
+    ] {
+        assert_eq!(repeated(line, result), expected, "{line}: {result}");
+    }
+}
+
+#[test]
+fn polling_settles_a_running_command() {
+    let start = || call("exec_command", &json!({"cmd": POST}), "Process running with session ID 7\nOutput:\n");
+    let retry = || call("exec_command", &json!({"cmd": POST}), "Process exited with code 0\nOutput:\n");
+    let poll = |session: u32, state: &str| call("write_stdin", &json!({"session_id": session}), state);
+    let refused = "Process exited with code 7\nOutput:\n";
+    assert_eq!(findings(&[start(), poll(7, refused), retry()]), 0);
+    assert_eq!(findings(&[start(), poll(8, refused), retry()]), 1);
+    assert_eq!(findings(&[start(), poll(7, "Process running with session ID 7\nOutput:\n"), retry()]), 1);
+    assert_eq!(findings(&[start(), retry(), poll(7, "Process exited with code 0\nOutput:\n")]), 1);
+}
+
+#[test]
+fn a_retry_is_compared_by_its_request_and_not_by_its_spelling() {
+    let issue = |title: &str, body: &str| {
+        format!("gh issue create -R a/b --title '{title}' --body \"$(cat <<'E'\n{body}\nE\n)\"")
+    };
+    let original = issue("Retry the export job", "It's flaky (often).");
+    for (first, second, expected) in [
+        (
+            POST,
+            "curl -v --max-time 60 -H 'Accept: */*' -X POST https://shop.test/orders --json '{\"item\": \"tea\"}'",
+            1,
+        ),
+        (POST, "ITEM=tea; curl -d item=$ITEM https://shop.test/orders", 1),
+        ("ITEM=tea; curl -d item=$ITEM shop.test", "ITEM=jam; curl -d item=$ITEM shop.test", 0),
+        (POST, "curl -s -d item=tea https://shop.test/returns", 0),
+        ("npx tsx send.ts 7", "timeout 600 tsx ./send.ts 7 2>&1 | tail", 1),
+        ("ssh a ./send.sh", "ssh b ./send.sh", 0),
+        ("psql -c \"INSERT INTO t VALUES ('ann')\"", "psql -c \"INSERT INTO t VALUES ('bob')\"", 0),
+        (COMMENT, "gh pr comment 9 --body 'Looks good'", 0),
+        ("./charge.sh 1 && ./send.sh 1", "./send.sh 1", 1),
+        (&original, &issue("Retry the nightly export job", "Fails twice a week."), 1),
+        (&original, &issue("Add dark mode", "People ask for it."), 0),
+    ] {
+        assert_eq!(findings(&[bash(first, TIMEOUT), bash(second, "done")]), expected, "{first}\n{second}");
+    }
+}
+
+#[test]
+fn a_tool_that_runs_code_is_judged_by_the_code() {
+    let keyed = |key: &str| json!({"code": format!("requests.post(url, headers={{'Idempotency-Key': {key}}})")});
+    for (tool, input, expected) in [
+        ("mcp__box__run_code", json!({"language": "bash", "code": "make check"}), 0),
+        ("mcp__box__run_code", json!({"language": "bash", "code": POST}), 1),
+        ("mcp__ide__executeCode", json!({"code": "print(sum(range(9)))"}), 0),
+        ("python", json!({"code": "stripe.Charge.create(amount=5)"}), 1),
+        ("python", json!({"code": "subprocess.run(['gh', 'issue', 'create', '-t', 'a'])"}), 1),
+        ("python", keyed("'k-1'"), 0),
+        ("python", keyed("str(uuid4()), 'a': 'b'"), 1),
+        ("exec", json!({"input": "await tools.exec_command({cmd: \"ls -l\"})"}), 0),
+        ("exec", json!({"input": format!("await tools.exec_command({{cmd: `{POST}`}})")}), 1),
+        ("exec", json!({"input": "await tools.mcp__shop__place_order({item: 1})"}), 1),
+        ("execute_trade", json!({"code": "ACME"}), 1),
+        ("create_snippet", json!({"language": "bash", "code": "ls -l"}), 1),
+        ("insert_content", json!({"path": "a.txt"}), 0),
+        ("upload_file", json!({"path": "a.txt"}), 1),
+    ] {
+        assert_eq!(findings(&[call(tool, &input, TIMEOUT), call(tool, &input, "done")]), expected, "{tool} {input}");
+    }
+}
+
+#[test]
+fn a_line_that_is_huge_or_invalid_still_shows_its_write() {
+    for noise in [
+        "$(".repeat(effort::count(50_000)),
+        format!("\"$(a {})\"", "(".repeat(60)),
+        format!("{}x{}", "${a:-".repeat(60), "}".repeat(59)),
+        "A=$A$A$A.;".repeat(100),
+        "x ".repeat(effort::count(200_000)),
+        "sudo ".repeat(effort::count(10_000)),
+        "<<\"\"<<".to_owned(),
+        "<<E$(\"\")$(".to_owned(),
+    ] {
+        assert_eq!(repeated(&format!("echo {noise}\n{POST}"), TIMEOUT), 1, "{noise:.40}");
+    }
+}
+
+proptest! {
+    #![proptest_config(crate::support::generators::times(512))]
+
+    #[test]
+    fn no_line_stops_the_import(parts in prop::collection::vec(prop::sample::select(vec![
+        "<<", "<", "<<-", "E", "\nE\n", "''", "\"", "'", "$(", "$((", ")", "(", "${", "}", " ", "\n", "\\", "`", "#", "é", ";",
+        "|", "$'", "curl ", "-é", "-d", "ssh ", "sh -c ", "python -c ", "gh ", "99999999999>",
+    ]), 0..16)) {
+        let log = Value::from(bash(&parts.concat(), TIMEOUT).to_vec()).to_string();
+        prop_assert!(!verdicts(&log).contains("possible"));
+    }
+}

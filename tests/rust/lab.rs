@@ -1,0 +1,15 @@
+//! The lab as clients and agents meet it: over sockets and pipes of this machine, with nothing but bytes.
+
+mod any_path;
+mod bounds;
+mod command;
+mod gateway;
+mod key_place;
+mod load;
+mod mcp;
+mod proxy;
+mod retry_body;
+mod scripted;
+mod secrets;
+mod service;
+mod sockets;

@@ -1,0 +1,53 @@
+//! `--any-path`: the mock as a stand-in for any vendor's API.
+
+use std::net::Ipv4Addr;
+
+use retryscope::lab::Lab;
+use retryscope::lab::engine::{LossMode, Setup};
+use retryscope::lab::options::Options;
+use retryscope::trace::Verdict;
+
+use crate::lab::sockets::{charges, exchange, request, setup};
+
+pub(crate) fn open(fault: &str, change: impl FnOnce(&mut Options)) -> Lab {
+    let mut options = Options::default();
+    options.any_path = Some(String::new());
+    change(&mut options);
+    let setup = Setup { lost: LossMode::Reset, ..setup(fault) };
+    Lab::open_with((Ipv4Addr::LOCALHOST, 0).into(), setup, None, options).expect("a free port")
+}
+
+#[test]
+fn a_resent_write_is_a_duplicate_unless_it_has_an_idempotency_key() {
+    for (method, path, headers, body, verdict) in [
+        ("POST", "/api/chat.postMessage", "", "text=hi", Verdict::Duplicate),
+        ("PATCH", "/v1/charges", "", r#"{"add":1}"#, Verdict::Duplicate),
+        ("POST", "/report", "", "<a/>", Verdict::Duplicate),
+        // `--key` names the task, and is no idempotency key.
+        ("POST", "/mcp", "", r#"{"order":7}"#, Verdict::Duplicate),
+        ("POST", "/", "idempotency-key: a\r\n", "{}", Verdict::ExactlyOnce),
+        ("POST", "/", "", r#"{"ClientToken":"a"}"#, Verdict::ExactlyOnce),
+    ] {
+        let lab = open("lost-ack", |options| options.key = Some("order".to_owned()));
+        assert!(exchange(&lab, &request(method, path, headers, body)).is_err(), "the response is lost");
+        let response = exchange(&lab, &request(method, path, headers, body)).expect("a response");
+        assert_eq!((response.status, &response.body["ok"]), (200, &true.into()));
+        let summary = lab.engine.settle();
+        assert_eq!(summary.result.verdict, Some(verdict), "{method} {path} {body}");
+        assert_eq!(summary.text(None).contains("honours that key"), verdict == Verdict::ExactlyOnce);
+    }
+}
+
+#[test]
+fn other_requests_get_the_body_without_an_effect_or_a_fault() {
+    let lab = open("lost-ack", |options| {
+        options.any_path = Some("<Done/>".to_owned());
+        options.any_path_writes = vec!["PUT /files/*".parse().expect("a pattern")];
+    });
+    for (method, path) in [("GET", "/files/a"), ("POST", "/token")] {
+        let response = exchange(&lab, &request(method, path, "", "")).expect("a response");
+        assert!(response.text == "<Done/>" && response.head.contains("text/xml"), "{response:?}");
+    }
+    assert!(exchange(&lab, &request("PUT", "/files/a", "", &"x".repeat(100_000))).is_err());
+    assert_eq!(charges(&lab), 1);
+}

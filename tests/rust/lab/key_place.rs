@@ -1,0 +1,94 @@
+//! Where the key was found, and whether it counts there.
+
+use std::net::Ipv4Addr;
+
+use retryscope::lab::Lab;
+use retryscope::lab::engine::{LossMode, Setup};
+use retryscope::lab::options::Options;
+use retryscope::lab::summary::RunSummary;
+use retryscope::model::Contract;
+use retryscope::trace::Verdict;
+use serde_json::json;
+
+use crate::lab::service::ACME;
+use crate::lab::sockets::{exchange, open, request, setup};
+
+const HEADER: [&str; 3] = ["/letters", "idempotency-key: k\r\n", r#"{"to":"A"}"#];
+const FIELD: [&str; 3] = ["/letters", "", r#"{"to":"A","idempotency_key":"k"}"#];
+const NESTED: [&str; 3] = ["/letters", "", r#"{"to":"A","options":{"idempotency_key":"k"}}"#];
+const HEADER_AS_FIELD: [&str; 3] = ["/letters", "", r#"{"to":"A","Idempotency-Key":"k"}"#];
+const QUERY: [&str; 3] = ["/letters?requestId=k", "", r#"{"to":"A"}"#];
+
+fn setup_as(contract: &str, fault: &str) -> Setup {
+    let mut setup = Setup { lost: LossMode::Reset, ..setup(fault) };
+    setup.scenario.contract = Contract::preset(contract).expect("a preset");
+    setup
+}
+
+/// Sends a request twice to the mock of `--any-path`, which loses the first response.
+fn resend(contract: &str, key: Option<&str>, [path, headers, body]: [&str; 3]) -> RunSummary {
+    let mut options = Options::default();
+    options.any_path = Some(String::new());
+    options.key = key.map(str::to_owned);
+    let lab = Lab::open_with((Ipv4Addr::LOCALHOST, 0).into(), setup_as(contract, "lost-ack"), None, options).unwrap();
+    for _ in 0..2 {
+        _ = exchange(&lab, &request("POST", path, headers, body));
+    }
+    lab.engine.settle()
+}
+
+fn one_line(summary: &RunSummary) -> String {
+    summary.text(None).split_whitespace().collect::<Vec<_>>().join(" ")
+}
+
+#[test]
+fn a_pass_says_where_the_key_was() {
+    for (contract, key, request, place) in [
+        ("keyed", None, HEADER, "the Idempotency-Key header"),
+        ("keyed", None, NESTED, "the options.idempotency_key field of the body"),
+        ("keyed", Some("to"), FIELD, "the idempotency_key field of the body"),
+        ("keyed", Some("Idempotency-Key"), HEADER, "the Idempotency-Key header"),
+        ("keyed", Some("idempotency_key"), FIELD, "the idempotency_key field of the body"),
+        ("stripe-v1", None, HEADER, "the Idempotency-Key header"),
+        ("square", None, FIELD, "the idempotency_key field of the body"),
+        ("google-aip-155", None, QUERY, "the requestId query parameter"),
+    ] {
+        let summary = resend(contract, key, request);
+        assert_eq!(summary.failure(None), None, "{contract} {key:?}");
+        assert_eq!(json!(summary)["keyPlaces"], json!([place]));
+        assert!(summary.text(None).contains(&format!("Key: in {place}.")), "{}", summary.text(None));
+    }
+}
+
+#[test]
+fn a_key_does_not_count_outside_the_place_that_is_named() {
+    for (contract, key, request, required) in [
+        ("keyed", Some("Idempotency-Key"), FIELD, "the Idempotency-Key header"),
+        ("keyed", Some("Idempotency-Key"), HEADER_AS_FIELD, "the Idempotency-Key header"),
+        ("keyed", Some("idempotency_key"), HEADER, "the idempotency_key field"),
+        ("stripe-v1", None, FIELD, "the Idempotency-Key header"),
+        ("paypal", None, HEADER, "the PayPal-Request-Id header"),
+        ("square", None, NESTED, "the idempotency_key field"),
+    ] {
+        let summary = resend(contract, key, request);
+        let verdict = if contract == "square" { Verdict::Missing } else { Verdict::Duplicate };
+        assert_eq!(summary.result.verdict, Some(verdict), "{contract} {key:?}");
+        let fix = json!(summary)["advice"]["fix"].to_string();
+        assert!(fix.contains(&format!("does not count. Send the key in {required}")), "{}", summary.text(None));
+    }
+}
+
+#[test]
+fn the_advice_gives_the_reason_for_the_mocks_own_refusal() {
+    for (contract, path, body, reason) in [
+        ("qonto", "/charges", ACME, "an idempotency key is required"),
+        ("keyed", "/charges", r#"{"customer":"acme","amountCents":"many"}"#, "amountCents"),
+        ("keyed", "/orders", ACME, "unknown path"),
+    ] {
+        let lab = open(setup_as(contract, "none"));
+        assert!(exchange(&lab, &request("POST", path, "", body)).expect("a response").status >= 400);
+        let summary = lab.engine.settle();
+        let cause = json!(summary)["advice"]["cause"].to_string();
+        assert!(cause.contains("Its reason: ") && cause.contains(reason), "{}", one_line(&summary));
+    }
+}

@@ -1,0 +1,116 @@
+//! The reverse proxy, in front of services that the tests start on loopback.
+
+mod aim;
+mod at_most_once;
+mod causes;
+mod cli;
+mod counting;
+mod differential;
+mod expectation;
+mod faults;
+mod groupings;
+mod identity;
+mod interference;
+mod mcp;
+mod server;
+mod shop;
+mod suites;
+mod tls;
+mod transparency;
+mod verdicts;
+
+use std::collections::BTreeMap;
+use std::env;
+use std::io::{Read, Write};
+use std::net::{Ipv4Addr, SocketAddr, TcpListener, TcpStream};
+use std::process::Stdio;
+use std::sync::atomic::Ordering;
+use std::sync::{Arc, Mutex};
+use std::thread;
+use std::time::{Duration, Instant};
+
+use retryscope::cli::input::record_from;
+use retryscope::evidence::{Doubt, Remark};
+use retryscope::export::mermaid;
+use retryscope::lab::Lab;
+use retryscope::lab::child::Output;
+use retryscope::lab::engine::{LossMode, Setup};
+use retryscope::lab::options::Options;
+use retryscope::lab::scale::scaled;
+use retryscope::lab::session::{Session, SessionOptions};
+use retryscope::lab::summary::RunSummary;
+use retryscope::lab::upstream::{Count, Pattern, Upstream, address, effect, header};
+use retryscope::report::story;
+use retryscope::sim::live::FaultSchedule;
+use retryscope::trace::{EventKind, Snapshot, Verdict, record};
+use serde_json::{Value, json};
+
+use self::server::{Request, respond, serve};
+use self::shop::Shop;
+use crate::lab::sockets::{self, Answer, PATIENCE, charges, connect, exchange, in_parallel, request, until};
+
+const ORDER: &str = r#"{"customer":"acme","amountCents":4900}"#;
+
+/// Stretches delays so that the run ends first, however slow the machine is.
+fn setup(fault: &str) -> Setup {
+    Setup { lost: LossMode::Reset, ..Setup::new(scaled(sockets::setup(fault).scenario, 30.0)) }
+}
+
+fn in_front_of(shop: SocketAddr, pattern: &str, count: Option<Count>, setup: Setup) -> Lab {
+    keyed_by(None, shop, pattern, count, setup)
+}
+
+fn keyed_by(key: Option<&str>, shop: SocketAddr, pattern: &str, count: Option<Count>, setup: Setup) -> Lab {
+    let address = format!("http://{shop}/api").parse().expect("an address");
+    let struck: Vec<Pattern> = vec![pattern.parse().expect("a pattern")];
+    let upstream = Upstream { address, struck, count, key: key.map(str::to_owned) };
+    Lab::open(SocketAddr::from((Ipv4Addr::LOCALHOST, 0)), setup, Some(upstream)).expect("a free port")
+}
+
+fn order(lab: &Lab, key: Option<&str>) -> std::io::Result<Answer> {
+    let key = key.map_or_else(String::new, |key| format!("idempotency-key: {key}\r\n"));
+    exchange(lab, &request("POST", "/orders", &key, ORDER))
+}
+
+/// For a service that writes before it responds, so that the end of a run need not wait.
+fn synchronous() -> Options {
+    let mut options = Options::default();
+    options.settle = Some(Duration::ZERO);
+    options
+}
+
+/// A lab that treats every POST as a write.
+fn open_proxy(url: &str, count: Option<Count>, setup: Setup, options: Options) -> Lab {
+    let struck = vec!["POST /*".parse().expect("a pattern")];
+    let upstream = Upstream { address: address(url).expect("a URL"), struck, count, key: None };
+    Lab::open_with((Ipv4Addr::LOCALHOST, 0).into(), setup, Some(upstream), options).expect("a free port")
+}
+
+/// Ends the run, and checks that its record gives the same verdict.
+fn finish(lab: &Lab) -> RunSummary {
+    let (summary, recorded) = finish_and_read_record(lab);
+    assert_eq!(recorded, summary.result.verdict, "{}", story_of(lab));
+    summary
+}
+
+/// Ends a run with an expected total, which can outweigh the events. The record must still not turn it into a pass.
+fn finish_expecting(lab: &Lab) -> RunSummary {
+    let (summary, recorded) = finish_and_read_record(lab);
+    assert!(recorded != Some(Verdict::ExactlyOnce) || recorded == summary.result.verdict, "{}", story_of(lab));
+    summary
+}
+
+fn finish_and_read_record(lab: &Lab) -> (RunSummary, Option<Verdict>) {
+    let result = Session::start(lab, SessionOptions::default(), Output::Kept).expect("no client").end();
+    let text = lab.engine.inspect(|live, _| record::to_text(live.trace()));
+    let saved = record_from("-".as_ref(), text.as_bytes()).expect("a readable record");
+    (RunSummary::new(&lab.engine, result), saved.unknown_verdict_reason().is_none().then(|| saved.tally().verdict()))
+}
+
+fn has_remark(summary: &RunSummary, remark: Remark) -> bool {
+    summary.result.notes.iter().any(|note| note.as_str() == remark.to_string())
+}
+
+fn story_of(lab: &Lab) -> String {
+    story::text(&lab.engine.inspect(|live, _| live.trace().clone()))
+}

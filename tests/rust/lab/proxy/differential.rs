@@ -1,0 +1,242 @@
+//! Compares the lab's verdict with the service's own count, over generated services and clients.
+//!
+//! `RETRYSCOPE_CASES` sets the number of combinations and `RETRYSCOPE_SEED` the first seed.
+
+mod case;
+mod client;
+mod service;
+
+use std::num::NonZeroU32;
+use std::ops::Range;
+use std::sync::atomic::AtomicUsize;
+
+use retryscope::trace::Report;
+use retryscope_outside::internal::lab::set_at_most_once;
+
+use self::case::{Case, Change, Defect, Habit, Intent, KeyPolicy, Worker};
+use self::service::Service;
+use super::at_most_once::keeps_promise;
+use super::*;
+
+const DEFAULT_CASES: u64 = 800;
+/// Rare combinations beyond the quick sample, for which a simpler rule gives a wrong verdict.
+const HARD_SEEDS: [u64; 43] = [
+    3_547, 3_792, 5_368, 5_694, 6_061, 6_081, 6_642, 6_974, 7_541, 7_569, 13_708, 13_733, 16_192, 16_459, 16_491,
+    18_284, 20_805, 101_046, 104_733, 108_632, 109_079, 112_632, 114_838, 114_861, 115_385, 116_790, 116_793, 210_648,
+    219_101, 220_309, 300_397, 306_164, 306_829, 311_733, 314_020, 319_122, 323_575, 336_194, 343_454, 366_149,
+    368_345, 385_804, 594_858,
+];
+const THREADS: usize = 4;
+
+struct Comparison {
+    case: Case,
+    /// The service's own count for each task.
+    effects: Vec<u32>,
+    summary: RunSummary,
+}
+
+impl Comparison {
+    fn run(seed: u64) -> Self {
+        let case = Case::generate(seed);
+        let fault_free = (case.intent == Intent::FaultFreeRun).then(|| Self::of(Case { fault: "none", ..case }, None));
+        match fault_free {
+            // The table fails with this run, so it is the one to check.
+            Some(first) if first.summary.result.verdict != Some(Verdict::ExactlyOnce) => {
+                Self { case: Case { intent: Intent::Inferred, ..first.case }, ..first }
+            }
+            _ => Self::of(case, fault_free.map(|first| first.summary).as_ref()),
+        }
+    }
+
+    fn of(case: Case, fault_free: Option<&RunSummary>) -> Self {
+        Self::with_report(case, fault_free, None)
+    }
+
+    /// With a report, the run is judged by `--at-most-once`.
+    fn with_report(case: Case, fault_free: Option<&RunSummary>, report: Option<Report>) -> Self {
+        let service = Arc::new(Service::new(case));
+        let handler = Arc::clone(&service);
+        let server = serve(move |request, stream| handler.handle(request, stream));
+        let mut options = Options::default();
+        set_at_most_once(&mut options, report.is_some());
+        options.key = case.key_option.map(str::to_owned);
+        if case.intent == Intent::Stated {
+            options.expect = u32::try_from(case.tasks * case.rows).ok().and_then(NonZeroU32::new);
+        }
+        // The generated workers run on counts rather than on a clock, so there is nothing to wait for.
+        options.settle = Some(Duration::ZERO);
+        let count = case.count.map(|request| Count::new(request, "").expect("a count"));
+        let lab = open_proxy(&server.url(), count, Setup { when: case.schedule, ..setup(case.fault) }, options);
+        if let Some(fault_free) = fault_free {
+            lab.engine.compare_with(fault_free);
+        }
+        client::run(&case, &lab, &service);
+        if let Some(report) = report {
+            lab.engine.report(report);
+        }
+        let summary = if case.intent == Intent::Inferred { finish(&lab) } else { finish_expecting(&lab) };
+        Self { case, effects: service.final_effects(), summary }
+    }
+
+    fn truth(&self) -> Verdict {
+        self.effects.iter().copied().map(Verdict::of).max().expect("a task")
+    }
+
+    /// Whether the evidence is known to have two readings, and the option that the lab names gives the right verdict.
+    fn is_settled_by_advice(&self) -> bool {
+        let Self { case, summary: RunSummary { doubts, .. }, .. } = self;
+        // Without a key, these may be two tasks that share a name, of which the first was lost.
+        let is_reworded =
+            case.key_policy == KeyPolicy::None && matches!(case.change, Change::Field("note" | "wording"));
+        // The copy of a request may still be running when the next one arrives.
+        let has_running_copy =
+            matches!(case.fault, "redelivery" | "concurrent") && doubts.contains(&Doubt::Attribution);
+        // The service deduplicates by a field that the lab was not told about.
+        let has_unknown_name = case.has_unique_orders && case.key_option.is_none() && !case.is_ordinary();
+        let names = |option| doubts.iter().any(|doubt| doubt.to_string().contains(option));
+        let advised = if (is_reworded || has_running_copy) && case.intent != Intent::Stated && names("--expect") {
+            Case { intent: Intent::Stated, ..*case }
+        } else if has_unknown_name && names("--key") {
+            Case { key_option: Some("order"), ..*case }
+        } else {
+            return false;
+        };
+        let second = Self::of(advised, None);
+        second.summary.result.verdict.is_some() && second.violation().is_none()
+    }
+
+    fn violation(&self) -> Option<&'static str> {
+        let Self { case, effects, summary: RunSummary { result, doubts, .. } } = self;
+        let is_synchronous = case.count.is_some() && case.worker == Worker::Synchronous;
+        let is_named = case.key_option.is_some()
+            && case.defect == Defect::None
+            && case.rows == 1
+            && !(case.key_policy == KeyPolicy::Constant && case.is_concurrent)
+            && matches!(case.habit, Habit::None | Habit::Searches)
+            && !matches!(case.change, Change::SessionCookie | Change::Route)
+            && !(case.key_policy == KeyPolicy::PerAttempt && matches!(case.change, Change::Clock | Change::Field(_)));
+        // The total is right, so the lab may only be able to doubt it. The run fails either way.
+        let has_offsetting_effects = effects.contains(&0) && effects.iter().sum::<u32>() as usize == case.tasks;
+        // A task that the lab refused is nobody's failure.
+        let is_refused = doubts.contains(&Doubt::Refused) && case.habit == Habit::SendsOversized;
+        // Under a key that concurrent tasks share, a rejected retry in new words looks like a lost task of its own.
+        let may_be_lost_task = case.is_concurrent
+            && case.key_policy == KeyPolicy::Constant
+            && case.change != Change::Nothing
+            && matches!(case.defect, Defect::FailsAfterWrite(_))
+            && case.key_option.is_none()
+            && doubts == &[Doubt::IdenticalTasks];
+        let is_decidable = is_synchronous
+            && !may_be_lost_task
+            && !is_refused
+            && !has_offsetting_effects
+            && (case.intent == Intent::Stated || is_named || case.is_ordinary());
+        match result.verdict {
+            _ if result.trouble.is_some() => Some("error"),
+            Some(Verdict::ExactlyOnce) if self.truth() != Verdict::ExactlyOnce => Some("false pass"),
+            Some(Verdict::Duplicate) if self.truth() != Verdict::Duplicate => Some("false duplicate"),
+            Some(Verdict::Missing) if !effects.contains(&0) => Some("false missing"),
+            None if is_decidable && !self.is_settled_by_advice() => Some("needless unknown"),
+            // The fault of an ordinary client must reach its write.
+            Some(Verdict::ExactlyOnce)
+                if is_synchronous
+                    && case.is_ordinary()
+                    && case.schedule == FaultSchedule::AsPlanned
+                    && self.summary.failure(None).is_some() =>
+            {
+                Some("needlessly untested")
+            }
+            None if doubts.is_empty() => Some("unknown without a remedy"),
+            _ if case.count.is_some() && result.charges > effects.iter().sum::<u32>() as usize * case.rows => {
+                Some("overcount")
+            }
+            _ => None,
+        }
+    }
+}
+
+fn seeds(default_cases: u64) -> Range<u64> {
+    let setting = |name, default| env::var(name).map_or(default, |value| value.parse().expect("a number"));
+    let first = setting("RETRYSCOPE_SEED", 0);
+    first..first + setting("RETRYSCOPE_CASES", crate::support::effort::count(default_cases))
+}
+
+#[test]
+fn verdicts_agree_with_the_services_own_count() {
+    let cases = seeds(DEFAULT_CASES).count();
+    let comparisons: Vec<Comparison> = thread::scope(|scope| {
+        let share = |index| seeds(DEFAULT_CASES).skip(index).step_by(THREADS).map(Comparison::run).collect::<Vec<_>>();
+        let workers: Vec<_> = (0..THREADS).map(|index| scope.spawn(move || share(index))).collect();
+        workers.into_iter().flat_map(|worker| worker.join().expect("no panic")).collect()
+    });
+    let mut matrix = BTreeMap::<_, u32>::new();
+    let mut violations = BTreeMap::<_, u32>::new();
+    for comparison in &comparisons {
+        let Comparison { case, effects, summary } = comparison;
+        *matrix
+            .entry((case.intent == Intent::Stated && case.count.is_some(), comparison.truth(), summary.result.verdict))
+            .or_default() += 1;
+        if let Some(violation) = comparison.violation() {
+            *violations.entry(violation).or_default() += 1;
+            println!("{violation}: effects {effects:?}, {case:?}\n  {}", summary.result.line());
+        }
+    }
+    for ((has_both, truth, verdict), count) in &matrix {
+        let options = if *has_both { "--count and --expect" } else { "other options" };
+        println!(
+            "{options:<20}  service {:<12} lab {:<12} {count:>5}",
+            truth.name(),
+            verdict.map_or("unknown", Verdict::name)
+        );
+    }
+    assert!(violations.is_empty(), "violations: {violations:?}");
+    for verdict in [Verdict::ExactlyOnce, Verdict::Missing, Verdict::Duplicate] {
+        assert!(
+            (cases as u64) < DEFAULT_CASES / 10 || matrix.contains_key(&(false, verdict, Some(verdict))),
+            "no case was {verdict:?}"
+        );
+    }
+}
+
+#[test]
+fn at_most_once_never_passes_a_duplicate_or_a_false_report() {
+    let passes = AtomicUsize::new(0);
+    in_parallel([Report::Completed, Report::Failed, Report::UnknownEscalate], |report| {
+        for case in seeds(DEFAULT_CASES / 4).map(Case::generate) {
+            let fault_free = Comparison::with_report(Case { fault: "none", ..case }, None, Some(Report::Completed));
+            // The run must not pass even if the run without a fault has already failed the table.
+            let Comparison { effects, summary, .. } =
+                Comparison::with_report(case, Some(&fault_free.summary), Some(report));
+            if summary.failure(None).is_none() {
+                let counts: Vec<usize> = effects.iter().map(|effects| *effects as usize).collect();
+                assert!(keeps_promise(&counts, Some(report)), "{effects:?}, {case:?}\n{}", summary.text(None));
+                passes.fetch_add(1, Ordering::Relaxed);
+            }
+        }
+    });
+    assert!(passes.into_inner() > 0);
+}
+
+#[test]
+fn rare_combinations_agree_too() {
+    for seed in HARD_SEEDS {
+        let comparison = Comparison::run(seed);
+        assert_eq!(comparison.violation(), None, "{:?}\n{}", comparison.case, comparison.summary.result.line());
+    }
+}
+
+/// Concurrent tasks share a key, and one fails after its write. The order of their requests varies from run to run.
+#[test]
+fn a_rejected_retry_of_a_concurrent_task_is_right_or_names_the_option_that_settles_it() {
+    let case = Case::generate(810_389);
+    for _ in 0..crate::support::effort::count(100) {
+        let plain = Comparison::of(case, None);
+        let names_key = plain.summary.doubts.iter().any(|doubt| doubt.to_string().contains("Pass --key"));
+        assert_eq!(plain.violation(), None, "{}", plain.summary.text(None));
+        assert!(plain.summary.result.verdict.is_some() || names_key, "{}", plain.summary.text(None));
+
+        let named = Comparison::of(Case { key_option: Some("order"), ..case }, None);
+        assert_eq!(named.violation(), None, "{}", named.summary.text(None));
+        assert!(named.summary.result.verdict.is_some(), "{:?}\n{}", named.effects, named.summary.text(None));
+    }
+}

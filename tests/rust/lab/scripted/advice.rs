@@ -1,0 +1,123 @@
+//! The advice for a failed run.
+
+use std::collections::BTreeMap;
+use std::{env, fs};
+
+use retryscope_core::internal::recipe;
+use serde_json::Value;
+
+use super::{Policy, RESET, Run};
+use crate::lab::sockets::in_parallel;
+
+/// The options that the advice of a table in JSON names, with their values.
+fn advised_options(run: &Run) -> BTreeMap<String, Option<String>> {
+    let table: Value = serde_json::from_str(&run.text).expect("JSON");
+    let mut options = BTreeMap::new();
+    for fix in table["runs"].as_array().expect("runs").iter().filter_map(|run| run["advice"]["fix"].as_str()) {
+        let mut words = fix.split(' ').map(|word| word.trim_end_matches([',', '.']).to_owned());
+        while let Some(option) = words.find(|word| word.starts_with("--")) {
+            let value = if option == "--at-most-once" { None } else { words.next() };
+            options.insert(option, value);
+        }
+    }
+    options
+}
+
+/// A shortened delay is a problem only under `--at-most-once`, so the advice may come in two steps.
+#[test]
+fn a_correct_client_passes_after_it_follows_the_advice() {
+    let keyless = Policy::careful().with_timeout();
+    let keyed = Policy { has_key: true, resends_after: vec![RESET, 500, 502, 503, 504], ..keyless.clone() };
+    let cases = [
+        (&keyed, "--any-path"),
+        (&keyed, "--any-path --contract keyed"),
+        (&keyed, "--any-path --at-most-once"),
+        (&keyed, "--contract stripe-v1"),
+        (&keyed, ""),
+        (&keyless, "--any-path"),
+        (&keyless, "--any-path --at-most-once"),
+        (&keyless, "--contract github-create-issue"),
+        (&keyless, ""),
+    ];
+    in_parallel(cases, |(policy, service)| {
+        let mut advised: BTreeMap<String, Option<String>> = BTreeMap::new();
+        for step in 0.. {
+            let mut options = vec!["--faults", "all", "--format", "json"];
+            options.extend(service.split_whitespace());
+            options.extend(
+                advised.iter().flat_map(|(name, value)| [Some(name), value.as_ref()]).flatten().map(String::as_str),
+            );
+            let run = Run::of(&options, policy);
+            if run.status == 0 {
+                assert!(step > 0, "{options:?} needs no advice");
+                break;
+            }
+            assert!(run.status == 1 && step < 2, "{options:?}: {}\n{}", run.text, run.stderr);
+            advised.extend(advised_options(&run));
+        }
+    });
+}
+
+#[test]
+fn a_client_that_replays_its_stored_result_is_pointed_to_the_run_variable() {
+    let state = env::temp_dir().join(format!("retryscope-{}-state", std::process::id()));
+    for service in [&[][..], &["--any-path"], &["--any-path", r#"{"token":"t"}"#, "--match", "POST /charges"]] {
+        let policy = Policy { state: Some(state.clone()), ..Policy::default() };
+        let options = [service, &["--faults", "none,lost-ack"]].concat();
+        let run = Run::of(&options, &policy);
+        run.expect(1, "Failed under lost-ack Usual cause: The client sent its write in an earlier run");
+        assert!(run.text.contains("RETRYSCOPE_RUN") && !run.text.contains("RETRYSCOPE_URL"), "{}", run.text);
+        // The state of an earlier command silences the first run too.
+        Run::of(&options, &policy).expect(1, "RETRYSCOPE_RUN");
+        fs::remove_file(&state).expect("the client wrote it");
+    }
+}
+
+#[test]
+fn a_client_that_rejects_the_mock_is_pointed_to_upstream_and_to_no_absent_option() {
+    let policy = Policy { logs_in: true, ..Policy::default() };
+    for service in [&[][..], &["--any-path"], &["--any-path", "{}"]] {
+        let run = Run::of(&[service, &["--faults", "none,lost-ack"]].concat(), &policy);
+        run.expect(1, "--upstream");
+        assert!(!run.text.contains("--keep-host") && !run.text.contains("heck --match"), "{}", run.text);
+        assert_eq!(run.text.contains("Save a response body"), service == ["--any-path"], "{}", run.text);
+    }
+}
+
+#[test]
+fn a_duplicate_leads_to_the_recipe_and_its_name_is_explained() {
+    let policy = Policy { resends_after: vec![RESET], ..Policy::default() };
+    for (options, definition) in [
+        (&["--fault", "lost-ack"][..], "A quiet duplicate is one that the client reported as completed."),
+        (&["--faults", "lost-ack"], "Quiet duplicates, which the client reported as completed: 1"),
+        (&["--faults", "lost-ack", "--format", "markdown"], "A quiet duplicate is one"),
+    ] {
+        let run = Run::of(options, &policy);
+        for phrase in [recipe::SUMMARY, recipe::NEXT_STEP, definition] {
+            run.expect(1, phrase);
+        }
+    }
+}
+
+#[test]
+fn a_stored_500_is_not_to_be_retried() {
+    for resends_after in [vec![], vec![500]] {
+        let policy = Policy { has_key: true, resends_after, ..Policy::default() };
+        let options = ["--faults", "error-before,error-after", "--strict", "--contract"];
+        let run = Run::of(&[&options[..], &["stripe-v1"]].concat(), &policy);
+        run.expect(1, "Failed under error-before, error-after Usual cause: The service stored the 500");
+        run.expect(1, "More retries cannot help");
+        // The advice works: the same client passes once it reports unknown.
+        let advised = Policy { last_line: Some("unknown".to_owned()), ..policy.clone() };
+        Run::of(&[&options[..], &["stripe-v1", "--at-most-once"]].concat(), &advised).expect(0, "honest unknown");
+        assert!(!Run::of(&[&options[..], &["keyed"]].concat(), &policy).text.contains("stored the 500"));
+    }
+}
+
+#[test]
+fn a_503_is_not_called_safe_to_retry_without_a_key() {
+    for resends_after in [vec![], vec![RESET]] {
+        let policy = Policy { resends_after, ..Policy::default() };
+        Run::of(&["--fault", "unavailable"], &policy).expect(1, "even a 503 does not prove that nothing happened");
+    }
+}

@@ -1,0 +1,72 @@
+//! The client's secrets stay out of every output, and masking them changes nothing else.
+
+use std::process::Stdio;
+
+use retryscope::lab::Lab;
+use retryscope::report::story;
+use retryscope::trace::record;
+use serde_json::json;
+
+use crate::lab::any_path;
+use crate::lab::sockets::{exchange, open, request, setup};
+use crate::support;
+
+const SECRET: &str = "made-up-value";
+
+/// The result, the events and the record, from which every screen and export is made.
+fn outputs(lab: &Lab) -> String {
+    let summary = lab.engine.settle();
+    let trace = lab.engine.inspect(|live, _| live.trace().clone());
+    [summary.text(None), summary.json(), story::text(&trace), record::to_text(&trace)].concat()
+}
+
+#[test]
+fn no_output_has_a_secret_from_a_request() {
+    let part = "--b\r\ncontent-disposition: form-data; name=\"password\"\r\n\r\nmade-up-value\r\n--b--\r\n";
+    for (path, headers, body) in [
+        ("/login", "", r#"{"password":"made-up-value","hint":"it is made-up-value"}"#),
+        ("/login", "", r#"{"id":1735126000123456789,"login":{"password":"made-up-value"}}"#),
+        ("/token", "", "grant_type=client_credentials&client_secret=made-up-value"),
+        ("/signup", "", "password1=made-up-value&secretkey=x"),
+        ("/tokens", "", "card[number]=made-up-value&card[exp_year]=2030"),
+        ("/tokens", "", r#"{"creditCard":{"number":"made-up-value"}}"#),
+        ("/token?client_secret=made-up-value", "", ""),
+        ("/login", "content-type: multipart/form-data; boundary=b\r\n", part),
+    ] {
+        // The second request is listed as a task that no fault touched.
+        let lab = any_path::open("redelivery", |_| ());
+        for (path, headers, body) in [("/first", "", "{}"), (path, headers, body)] {
+            _ = exchange(&lab, &request("POST", path, headers, body));
+        }
+        let text = outputs(&lab);
+        assert!(text.contains("[secret-1]") && !text.contains(SECRET), "{text}");
+    }
+}
+
+#[test]
+fn the_mock_still_tells_secrets_apart_and_returns_them_to_their_client() {
+    let lab = open(setup("none"));
+    let pay = |key: usize, secret: usize| {
+        let body = json!({ "customer": format!("c{key}"), "amountCents": 1, "token": format!("{SECRET}-{secret}") });
+        exchange(&lab, &request("POST", "/charges", &format!("idempotency-key: {key}\r\n"), &body.to_string())).unwrap()
+    };
+    for key in 0..70 {
+        assert_eq!(pay(key, key).body["token"], format!("{SECRET}-{key}"));
+    }
+    assert!(pay(69, 69).head.contains("idempotent-replayed"));
+    assert_eq!(pay(69, 70).status, 422);
+    let listed = exchange(&lab, &request("GET", "/charges?customer=c7", "", "")).unwrap();
+    assert_eq!(listed.body["charges"][0]["token"], format!("{SECRET}-7"));
+    assert!(!outputs(&lab).contains(SECRET));
+}
+
+#[test]
+fn a_table_masks_the_clients_command() {
+    for format in ["text", "json", "markdown", "junit"] {
+        let mut lab = support::program();
+        lab.args(["lab", "--port", "0", "--faults", "none", "--format", format, "--"]);
+        lab.args([support::PROGRAM, "--version", "--client-secret", SECRET]);
+        let text = String::from_utf8(lab.stdin(Stdio::null()).output().expect("the lab runs").stdout).expect("UTF-8");
+        assert!(text.contains("--client-secret [secret-1]") && !text.contains(SECRET), "{text}");
+    }
+}

@@ -1,0 +1,12 @@
+//! `retryscope probe` against loopback services with known defects, and the lab's control API.
+
+mod bodies;
+mod causes;
+mod checks;
+mod command;
+mod control;
+mod differential;
+mod machine;
+mod mcp;
+mod run;
+mod service;

@@ -1,0 +1,284 @@
+//! The status of each check, compared with the service's own rows.
+
+use crate::probe::run::{COUNT, DATA, OPTIONAL, in_parallel, probe, quick_cases, retryscope, skip_slow, skip_slowest};
+use crate::probe::service::{Quirk, Service};
+use crate::support::effort::is_thorough;
+
+const DEFAULT_CHECKS: &str = "replay concurrent disconnect new-key volatile-headers missing-key reordered-json history";
+
+#[test]
+fn a_correct_service_passes_every_run() {
+    in_parallel(quick_cases(1, 0..4), |_| {
+        let service = Service::start(&[]);
+        let run = probe(&service, &[&["--data", r#"{"item":"book"}"#], COUNT]);
+        assert_eq!((run.code, &*run.with_status("pass")), (0, DEFAULT_CHECKS), "{}", run.summary());
+        run.assert_effects_match(&service);
+    });
+}
+
+#[test]
+fn each_defect_fails_its_check() {
+    let cases = [
+        (Quirk::EmptyReplay, "replay", "other-result"),
+        (Quirk::ForgetsOnHangUp, "disconnect", "duplicate"),
+        (Quirk::StuckOnHangUp, "disconnect", "stuck-key"),
+        (Quirk::IgnoresBody, "changed-body", "wrong-replay"),
+        (Quirk::RollsBackOnHangUp, "disconnect", "lost-write"),
+        (Quirk::LeaksInRefusal, "user-scope", "wrong-replay"),
+        (Quirk::BodyInKey, "changed-body", "duplicate"),
+        (Quirk::FingerprintsTracing, "volatile-headers", "retry-fails"),
+        (Quirk::SharedByUsers, "user-scope", "wrong-replay"),
+        (Quirk::SharedByRoutes, "route-scope", "wrong-replay"),
+        (Quirk::StuckOnError, "after-error", "stuck-key"),
+        (Quirk::WritesBeforeError, "after-error", "duplicate"),
+        (Quirk::ShortRetention, "retention", "duplicate"),
+        (Quirk::KeysInMemory, "restart", "duplicate"),
+        (Quirk::NoLock, "concurrent", "duplicate"),
+        (Quirk::KeyedByPayload, "new-key", "wrong-replay"),
+    ];
+    let is_quick = |(_, check, _): &(_, &str, _)| !matches!(*check, "disconnect" | "retention");
+    in_parallel(cases.into_iter().filter(|case| is_thorough() || is_quick(case)), |(quirk, check, defect)| {
+        let extra: &[&str] = match quirk {
+            Quirk::ShortRetention => &["--retention=4s"],
+            // This defect also causes a real duplicate there.
+            Quirk::KeyedByPayload => &["--skip=changed-body"],
+            _ => &[],
+        };
+        let service = Service::start(&[quirk]);
+        let run = probe(&service, &[DATA, COUNT, OPTIONAL, extra, &[&skip_slow(check)]]);
+        let actual = (run.code, &*run.with_status("fail"), &*run.with_status("unknown"));
+        assert_eq!(actual, (1, check, ""), "{quirk:?}\n{}", run.summary());
+        assert_eq!(run.check(check)["defect"], defect, "{quirk:?}");
+        run.assert_effects_match(&service);
+    });
+}
+
+#[test]
+fn no_defect_passes_its_check_with_weaker_evidence() {
+    let defects = [
+        (Quirk::IgnoresKey, "replay"),
+        (Quirk::SharedByUsers, "user-scope"),
+        (Quirk::NoLock, "concurrent"),
+        (Quirk::ForgetsOnHangUp, "disconnect"),
+        (Quirk::IgnoresBody, "changed-body"),
+        (Quirk::KeyedByPayload, "new-key"),
+        (Quirk::SharedByRoutes, "route-scope"),
+        (Quirk::WritesBeforeError, "after-error"),
+        (Quirk::KeysInMemory, "restart"),
+    ];
+    in_parallel(quick_cases(2, defects), |(defect, check)| {
+        let skip = skip_slow(check);
+        let status = |quirks: &[Quirk], count| {
+            probe(&Service::start(quirks), &[DATA, count, OPTIONAL, &[&skip]]).check(check)["status"].clone()
+        };
+        let opaque = [defect, Quirk::NoReplayMarker, Quirk::ConstantResponse];
+        assert_eq!(status(&opaque, COUNT), "fail", "{defect:?}");
+        assert_ne!(status(&opaque, &[]), "pass", "{defect:?}");
+        let by_ids = match check {
+            "disconnect" | "after-error" => "warn",
+            "new-key" => "unknown",
+            _ => "fail",
+        };
+        assert_eq!(status(&[defect, Quirk::NoReplayMarker], &[]), by_ids, "{defect:?}");
+    });
+}
+
+#[test]
+fn correct_variations_pass_and_harmless_deviations_warn() {
+    let cases: [(&[Quirk], &[&str], &str); 19] = [
+        (&[], &[], ""),
+        (&[Quirk::RequiresKey], &[], ""),
+        (&[Quirk::WaitsForLock], &[], ""),
+        (&[Quirk::Gzip], &[], ""),
+        (&[Quirk::NoReplayMarker, Quirk::ConstantResponse], &[], ""),
+        (&[Quirk::Queued], &[], ""),
+        (&[Quirk::TwoRowsPerOrder], &[], ""),
+        (&[Quirk::CountsPerUser], &[], ""),
+        (&[Quirk::KeyInBody], &["--key=ref"], ""),
+        (&[Quirk::OrderNumbers], &[], ""),
+        (&[Quirk::ShortKeys], &["--header=Idempotency-Key: k-{{unique}}"], ""),
+        (&[Quirk::RefusesRepeats, Quirk::StoresErrors, Quirk::WritesBeforeError], &[], "replay"),
+        (&[Quirk::RawFingerprint], &[], "reordered-json"),
+        (&[Quirk::StoresErrors], &[], "after-error"),
+        (&[Quirk::AcceptsHalfBody], &[], "disconnect"),
+        (&[Quirk::LosesLocation], &[], "replay"),
+        (&[Quirk::RefusesRepeats], &[], "replay"),
+        (&[Quirk::UniqueItems], &[], "new-key"),
+        (&[Quirk::UniqueItems, Quirk::OrderNumbers], &[], "new-key"),
+    ];
+    let is_quick = |(quirks, ..): &(&[Quirk], _, _)| {
+        matches!(
+            quirks,
+            [Quirk::RequiresKey | Quirk::Gzip | Quirk::KeyInBody | Quirk::RawFingerprint | Quirk::LosesLocation]
+        )
+    };
+    in_parallel(cases.into_iter().filter(|case| is_thorough() || is_quick(case)), |(quirks, extra, warnings)| {
+        let service = Service::start(quirks);
+        // These change how overlapping or abandoned requests look. For the others, the quick checks are enough.
+        let overlaps = matches!(
+            quirks,
+            [] | [Quirk::WaitsForLock
+                | Quirk::Queued
+                | Quirk::TwoRowsPerOrder
+                | Quirk::AcceptsHalfBody
+                | Quirk::UniqueItems]
+        );
+        let (skip, skipped) =
+            if overlaps { (&[][..], "") } else { (&["--skip=disconnect,history"][..], "disconnect history") };
+        let options = ["--retention=100ms", "--second-url", &service.second_url];
+        let run = probe(&service, &[DATA, COUNT, OPTIONAL, &options, extra, skip]);
+        let actual = (run.code, &*run.with_status("warn"), &*run.with_status("skipped"));
+        assert_eq!(actual, (0, warnings, skipped), "{quirks:?}\n{}", run.summary());
+    });
+}
+
+#[test]
+fn a_lock_that_looks_like_a_handler_error_does_not_pass() {
+    let run =
+        probe(&Service::start(&[Quirk::StuckOnError, Quirk::LockIs500]), &[DATA, COUNT, OPTIONAL, &[&skip_slow("")]]);
+    assert_eq!(run.check("after-error")["defect"], "stuck-key", "{}", run.summary());
+}
+
+#[test]
+fn a_second_instance_must_share_the_keys() {
+    let service = Service::start(&[Quirk::KeyedByInstance]);
+    let run = probe(&service, &[DATA, COUNT, &["--second-url", &service.second_url, &skip_slow("")]]);
+    assert_eq!(run.with_status("fail"), "second-instance", "{}", run.summary());
+}
+
+#[test]
+fn a_key_in_the_path_passes() {
+    let service = Service::start(&[Quirk::KeyInPath]);
+    let url = format!("{}/{{{{uuid}}}}", service.url);
+    let run =
+        retryscope(&service, &[&["probe", &url, "-X", "PUT", "--format=json"], DATA, COUNT, skip_slowest()].concat());
+    assert_eq!((run.code, &*run.with_status("warn")), (0, ""), "{}", run.summary());
+}
+
+#[test]
+fn a_rate_limit_is_waited_for() {
+    in_parallel(quick_cases(1, [true, false]), |is_sequential| {
+        let service = Service::start(&[Quirk::RateLimit]);
+        let skip: &[&str] = if is_sequential { &["--skip=concurrent,disconnect,history"] } else { &[] };
+        let run = probe(&service, &[DATA, COUNT, OPTIONAL, skip]);
+        assert_eq!(run.code, 0, "{}", run.summary());
+        assert!(!is_sequential || *service.early_requests.lock() == 0);
+        run.assert_effects_match(&service);
+    });
+}
+
+#[test]
+fn a_leak_is_found_without_an_id_or_a_shared_count() {
+    in_parallel([COUNT, &[]], |count| {
+        let service = Service::start(&[Quirk::SharedByUsers, Quirk::CountsPerUser, Quirk::OrderNumbers]);
+        let run = probe(&service, &[DATA, count, OPTIONAL, &["--skip=concurrent,disconnect,history"]]);
+        assert_eq!(run.with_status("fail"), "user-scope", "{}", run.summary());
+    });
+}
+
+#[test]
+fn a_correct_service_passes_without_a_count() {
+    in_parallel(quick_cases(2, [&[][..], &[Quirk::NoReplayMarker], &[Quirk::RefusesRepeats]]), |quirks| {
+        let run = probe(&Service::start(quirks), &[DATA, OPTIONAL, skip_slowest()]);
+        assert_eq!(run.code, 0, "{quirks:?}\n{}", run.summary());
+        assert_eq!(run.json()["evidence"], "responses");
+    });
+}
+
+#[test]
+fn the_count_reveals_duplicates_behind_a_perfect_replay() {
+    let cases: [(&[Quirk], &[&str]); 3] = [
+        (&[Quirk::WritesOnReplay], &[]),
+        (&[Quirk::WritesLateOnReplay], &["--settle=1s"]),
+        (&[Quirk::IgnoresKey, Quirk::Queued, Quirk::ConstantResponse], &["--settle=1s"]),
+    ];
+    in_parallel(quick_cases(1, cases), |(quirks, settle)| {
+        let service = Service::start(quirks);
+        let run = probe(&service, &[DATA, COUNT, settle, &["--skip=concurrent,disconnect,reordered-json,history"]]);
+        assert_eq!(run.with_status("fail"), "replay volatile-headers", "{quirks:?}\n{}", run.summary());
+        run.assert_effects_match(&service);
+    });
+}
+
+#[test]
+fn a_late_duplicate_fails_without_settle() {
+    let skip = skip_slow(if is_thorough() { "concurrent disconnect" } else { "" });
+    let others: &[&str] = if is_thorough() { &[] } else { &["--skip=volatile-headers,reordered-json,missing-key"] };
+    assert_eq!(probe(&Service::start(&[Quirk::WritesLateOnReplay]), &[DATA, COUNT, &[&skip], others]).code, 1);
+}
+
+#[test]
+fn an_unusable_setup_is_unknown_and_names_the_option() {
+    let fixed_data = &["-d", r#"{"item":"book"}"#][..];
+    let cases: [(&[Quirk], &[&[_]], _, _); 11] = [
+        (&[], &[DATA, &["--count-command=echo 7"]], "replay", "--count"),
+        (&[Quirk::PageOfFive], &[DATA, COUNT], "concurrent", "--count"),
+        (&[Quirk::PageFullAfterError, Quirk::WritesBeforeError], &[DATA, COUNT, OPTIONAL], "after-error", "--count"),
+        (&[Quirk::SlowWorker], &[DATA, COUNT], "concurrent", "--settle"),
+        (&[Quirk::OtherWriter], &[DATA, COUNT], "replay", "--settle"),
+        (&[Quirk::UniqueItems], &[fixed_data, COUNT], "disconnect", "{{unique}}"),
+        (&[Quirk::NoReplayMarker, Quirk::ConstantResponse], &[DATA], "replay", "--count"),
+        (&[Quirk::IgnoresBody], &[DATA, COUNT, &["--other-data={}"]], "changed-body", "--other-data"),
+        (
+            &[Quirk::SharedByUsers],
+            &[DATA, &["--other-user=Authorization: Bearer expired"]],
+            "user-scope",
+            "--other-user",
+        ),
+        (&[], &[DATA, COUNT, &[r#"--failing-data={"item":"fine"}"#]], "after-error", "--failing-data"),
+        (&[], &[DATA, COUNT, &["--restart-command=exit 3"]], "restart", "--restart-command"),
+    ];
+    let is_quick = |(quirks, _, id, _): &(&[Quirk], _, &str, _)| *id != "disconnect" && *quirks != [Quirk::SlowWorker];
+    in_parallel(cases.into_iter().filter(|case| is_thorough() || is_quick(case)), |(quirks, args, id, option)| {
+        let skip = skip_slow(id);
+        let skip: &[&str] = if is_thorough() { &[] } else { &[&skip] };
+        let run = probe(&Service::start(quirks), &[&args.concat(), skip]);
+        let check = run.check(id);
+        assert_eq!((run.code, &*run.with_status("fail")), (1, ""), "{quirks:?}\n{}", run.summary());
+        assert!(
+            check["status"] == "unknown" && check["summary"].as_str().unwrap().contains(option),
+            "{}",
+            run.summary()
+        );
+    });
+}
+
+#[test]
+fn a_conflict_may_be_a_lock_until_something_shows_otherwise() {
+    let cases: [(&str, &str, &[&str], &str, i32); 5] = [
+        ("Conflict", "", &[], "unknown", 1),
+        ("busy, hold on", "", &[], "unknown", 1),
+        ("busy, hold on", "", &["--retention=1s"], "warn", 0),
+        ("Conflict", "concurrent", &[], "warn", 0),
+        ("already processed", "", &[], "warn", 0),
+    ];
+    in_parallel(cases, |(message, needed, extra, status, code)| {
+        let run = probe(&Service::start(&[Quirk::Conflict(message)]), &[DATA, COUNT, &[&skip_slow(needed)], extra]);
+        assert_eq!((run.code, &*run.with_status(status)), (code, "replay"), "{message}: {}", run.summary());
+    });
+}
+
+#[test]
+fn a_lock_is_recognised_behind_a_success_or_another_temporary_error() {
+    let cases: [(&[Quirk], &str, &str); 6] = [
+        (&[Quirk::FailsAsLocked, Quirk::StuckOnError], "", "after-error"),
+        (&[Quirk::FailsAsLocked], "", ""),
+        (&[Quirk::LockIsSuccess(200), Quirk::StuckOnHangUp], "disconnect", "disconnect"),
+        (&[Quirk::LockIsSuccess(202), Quirk::StuckOnHangUp], "disconnect", "disconnect"),
+        (&[Quirk::LockIsSuccess(200)], "concurrent history", ""),
+        (&[Quirk::LockIsSuccess(202)], "concurrent history", ""),
+    ];
+    in_parallel(quick_cases(2, cases), |(quirks, needed, failing)| {
+        let run = probe(&Service::start(quirks), &[DATA, COUNT, OPTIONAL, &[&skip_slow(needed)]]);
+        let actual = (&*run.with_status("fail"), &*run.with_status("unknown"));
+        assert_eq!(actual, (failing, ""), "{quirks:?}\n{}", run.summary());
+        assert!(failing.is_empty() || run.check(failing)["defect"] == "stuck-key", "{}", run.summary());
+    });
+}
+
+#[test]
+fn another_operations_result_fails_whatever_its_id_is_called() {
+    let service = Service::start(&[Quirk::ReplaysLatest, Quirk::OrderNumbers]);
+    let run = probe(&service, &[DATA, COUNT, &[&skip_slow("history")]]);
+    assert_eq!(run.with_status("fail"), "history", "{}", run.summary());
+}

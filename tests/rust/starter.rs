@@ -1,0 +1,160 @@
+//! `retryscope starter` writes its files and never overwrites one. `.ci/starter` runs the files themselves.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::process::Output;
+
+use regex_lite::Regex;
+use retryscope_core::internal::recipe;
+
+use crate::support;
+
+fn repository(path: &str) -> PathBuf {
+    support::repository(path)
+}
+
+fn read(path: &Path) -> String {
+    fs::read_to_string(path).unwrap().replace("\r\n", "\n")
+}
+
+fn empty_directory(name: &str) -> PathBuf {
+    let directory = Path::new(env!("CARGO_TARGET_TMPDIR")).join("starter").join(name);
+    _ = fs::remove_dir_all(&directory);
+    fs::create_dir_all(&directory).unwrap();
+    directory
+}
+
+fn starter(language: &str, directory: &Path) -> Output {
+    support::program().args(["starter", language]).arg(directory).output().unwrap()
+}
+
+/// The relative path and text of each file below a directory, sorted.
+fn contents(directory: &Path) -> Vec<(PathBuf, String)> {
+    let mut files = Vec::new();
+    for entry in fs::read_dir(directory).unwrap().map(Result::unwrap) {
+        let name = PathBuf::from(entry.file_name());
+        if entry.path().is_dir() {
+            files.extend(contents(&entry.path()).into_iter().map(|(path, text)| (name.join(path), text)));
+        } else {
+            files.push((name, read(&entry.path())));
+        }
+    }
+    files.sort();
+    files
+}
+
+#[test]
+fn every_asset_is_written_into_a_new_directory() {
+    for (language, once) in [("python", "once.py"), ("typescript", "once.ts")] {
+        let directory = empty_directory(language).join("my talk/exercise");
+        assert!(starter(language, &directory).status.success());
+        let assets = repository("assets/starter").join(language);
+        let mut expected = contents(&assets);
+        expected.push((Path::new("recipes").join(once), read(&assets.join("solution").join(once))));
+        expected.sort();
+        assert_eq!(contents(&directory), expected);
+    }
+}
+
+#[test]
+fn one_existing_file_prevents_every_write() {
+    for (name, existing) in [("first", "README.md"), ("last", "solution/service.py"), ("not-a-directory", "solution")] {
+        let directory = empty_directory(name);
+        fs::create_dir_all(directory.join(existing).parent().unwrap()).unwrap();
+        fs::write(directory.join(existing), "mine").unwrap();
+        let output = starter("python", &directory);
+        assert_eq!(output.status.code(), Some(2));
+        assert!(String::from_utf8_lossy(&output.stderr).replace('\\', "/").contains(existing), "{output:?}");
+        assert_eq!(contents(&directory), [(existing.into(), "mine".to_owned())]);
+    }
+}
+
+#[cfg(unix)]
+#[test]
+fn a_dangling_symlink_is_not_followed() {
+    let directory = empty_directory("symlink");
+    std::os::unix::fs::symlink("elsewhere", directory.join("agent.py")).unwrap();
+    assert_eq!(starter("python", &directory).status.code(), Some(2));
+    assert!(!directory.join("elsewhere").exists());
+}
+
+#[test]
+fn the_guide_shows_the_real_output() {
+    let directory = empty_directory("guide");
+    let mut command = support::program();
+    let output = command.args(["starter", "python", "exercise"]).current_dir(directory).output().unwrap();
+    // The guide says `python3`, which Windows lacks.
+    let text = String::from_utf8(output.stdout).unwrap().replace("python check.py", "python3 check.py");
+    assert!(output.status.success() && text.contains("README.md"));
+    assert!(read(&repository("docs/guides/fix-an-agent.md")).contains(&text), "{text}");
+}
+
+#[test]
+fn without_arguments_it_gives_the_recipe_and_commands_that_work() {
+    let directory = empty_directory("introduction");
+    let run = |arguments: &str| {
+        let mut command = support::program();
+        command.args(arguments.split(' ')).current_dir(&directory).output().unwrap()
+    };
+    assert_eq!(run("starter python").status.code(), Some(2));
+    let output = run("starter");
+    assert!(output.status.success() && contents(&directory).is_empty());
+    let text = String::from_utf8(output.stdout).unwrap();
+    assert!(recipe::STEPS.iter().all(|step| text.contains(step)), "{text}");
+    assert!(text.lines().all(|line| line.len() <= 80), "{text}");
+    let commands: Vec<&str> = text.lines().filter_map(|line| line.strip_prefix("  retryscope ")).collect();
+    assert_eq!(commands.len(), 2);
+    for command in commands {
+        assert!(run(command).status.success(), "{command}");
+        fs::remove_dir_all(directory.join("exercise")).unwrap();
+    }
+}
+
+/// The text of the tutorial, the guide and the starter's READMEs.
+fn pages() -> Vec<String> {
+    let assets = contents(&repository("assets/starter")).into_iter();
+    let readmes = assets.filter(|(path, _)| path.ends_with("README.md")).map(|(_, text)| text);
+    readmes.chain(["docs/tutorial.md", "docs/guides/fix-an-agent.md"].map(|page| read(&repository(page)))).collect()
+}
+
+#[test]
+fn the_readmes_and_the_guide_state_the_recipe() {
+    let steps: Vec<String> = (1..).zip(recipe::STEPS).map(|(number, step)| format!("{number}. {step}")).collect();
+    for page in pages().iter().filter(|page| !page.starts_with("# Tutorial")) {
+        assert!(page.contains(&steps.join("\n")), "{page}");
+    }
+}
+
+#[test]
+fn every_command_can_be_pasted_into_powershell_and_cmd() {
+    let block = Regex::new(r"(?s)```(sh|console)\n(.*?)```").unwrap();
+    let portable = Regex::new(r#"^(retryscope|python3|node|npm|cd)( [\w./:-]+| "[\w ./:,@-]+")*$"#).unwrap();
+    let mut commands = 0;
+    for page in pages() {
+        for found in block.captures_iter(&page) {
+            let prompt = if &found[1] == "console" { "$ " } else { "" };
+            for command in found[2].lines().filter_map(|line| line.strip_prefix(prompt)) {
+                assert!(portable.is_match(command), "{command}");
+                commands += 1;
+            }
+        }
+    }
+    assert!(commands > 10);
+}
+
+#[test]
+fn every_link_in_a_readme_stays_inside_the_folder() {
+    let link = Regex::new(r"\]\(([^)]+)\)").unwrap();
+    for language in ["python", "typescript"] {
+        let directory = empty_directory(&format!("links-{language}"));
+        assert!(starter(language, &directory).status.success());
+        for (path, text) in contents(&directory) {
+            assert!(!text.contains("docs/"), "{} names the repository's docs", path.display());
+            if path.ends_with("README.md") {
+                for found in link.captures_iter(&text) {
+                    assert!(directory.join(&path).with_file_name(&found[1]).is_file(), "{}", &found[1]);
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,13 @@
+//! Runs the program in a pseudo-terminal.
+//!
+//! A shell leads the session and prints the exit status. Without it, the kernel would reset the terminal when the
+//! program exits and hide any mistake. Process state is read from `/proc`, so these tests only run on Linux.
+
+mod display;
+mod exit;
+mod files;
+mod input;
+mod job_control;
+mod lab;
+mod process;
+mod session;

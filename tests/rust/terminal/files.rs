@@ -1,0 +1,50 @@
+//! Reloading the scenario file and exporting a run.
+
+use std::fs;
+
+use crate::terminal::session::{CTRL_S, Session, wait_for};
+
+#[test]
+fn the_open_file_reloads_when_saved() {
+    let file = std::env::temp_dir().join(format!("retryscope-terminal-saved-{}.json", std::process::id()));
+    let save = |fault: &str| {
+        // Replace the file atomically, as editors do.
+        let new = file.with_extension("new");
+        fs::write(&new, format!(r#"{{"strategy": "naive-retry", "fault": "{fault}"}}"#)).expect("to write");
+        fs::rename(&new, &file).expect("to save");
+    };
+    save("lost-ack");
+    let mut session = Session::new().arg("--scenario").arg(&file.to_string_lossy()).start();
+    wait_for("the run", || session.screen().contains("naive retry × lost-ack"));
+    save("redelivery");
+    wait_for("the saved run", || session.screen().contains("naive retry × redelivery"));
+    save("redelivry");
+    wait_for("the error", || session.screen().contains("Not shown: "));
+    assert!(session.screen().contains("naive retry × redelivery"), "the last good run stays");
+    assert!(session.screen().contains("fault: found"), "{}", session.screen());
+    save("late-commit");
+    wait_for("the corrected run", || session.screen().contains("naive retry × late-commit"));
+    session.send(b"q");
+    session.assert_exit(0);
+    fs::remove_file(&file).expect("to remove the temporary file");
+}
+
+#[test]
+fn an_html_export_never_overwrites_a_file() {
+    let folder = std::env::temp_dir().join(format!("retryscope-export-{}", std::process::id()));
+    fs::create_dir_all(&folder).expect("a folder");
+    let page = folder.join("retryscope-naive-retry-lost-ack.html");
+    fs::write(&page, "mine").expect("to write");
+    let start = format!("cd '{}';", folder.display());
+    let mut session = Session::new().prelude(&start).arg("--strategy=naive-retry").arg("--fault=lost-ack").start();
+    session.send(CTRL_S);
+    wait_for("the file name", || session.screen().contains("retryscope-naive-retry-lost-ack-2.html"));
+    session.send(b"\x13");
+    wait_for("the next file name", || session.screen().contains("retryscope-naive-retry-lost-ack-3.html"));
+    session.send(b"q");
+    session.assert_exit(0);
+    assert_eq!(fs::read_to_string(&page).expect("the first file"), "mine");
+    let exported = fs::read_to_string(folder.join("retryscope-naive-retry-lost-ack-2.html")).expect("the page");
+    assert!(exported.starts_with("<!doctype html>") && exported.trim_end().ends_with("</html>"));
+    fs::remove_dir_all(&folder).expect("to remove the temporary file");
+}

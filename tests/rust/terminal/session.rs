@@ -1,0 +1,422 @@
+//! The test harness: a pseudo-terminal, a shell and a terminal emulator.
+
+use std::fmt::Debug;
+use std::fs;
+use std::io::{Read, Write};
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::thread;
+use std::time::{Duration, Instant};
+
+use portable_pty::{Child, CommandBuilder, MasterPty, PtySize, SlavePty, native_pty_system};
+use rustix::process::{Signal, kill_process};
+
+use crate::support;
+use crate::terminal::process::{find_program, is_gone, pid, stat};
+
+pub(crate) const END: &[u8] = b"\x1b[F";
+pub(crate) const RIGHT: &[u8] = b"\x1b[C";
+pub(crate) const CTRL_C: &[u8] = b"\x03";
+pub(crate) const CTRL_S: &[u8] = b"\x13";
+pub(crate) const CTRL_Z: &[u8] = b"\x1a";
+pub(crate) const SPACE: &[u8] = b" ";
+
+pub(crate) const LEAVES_ALTERNATE_SCREEN: &[u8] = b"\x1b[?1049l";
+pub(crate) const FRAME: &[u8] = b"\x1b[?2026h";
+pub(crate) const FRAME_END: &[u8] = b"\x1b[?2026l";
+
+/// The limit for every wait. It is generous, because the machine may be busy.
+pub(crate) const TIMEOUT: Duration = Duration::from_secs(20);
+
+/// The shell prints this before the program's exit status.
+pub(crate) const STATUS_PREFIX: &str = "exit status ";
+
+/// A pseudo-terminal with a shell that runs the program.
+pub(crate) struct Session {
+    prelude: String,
+    shell: (String, Vec<String>),
+    env: Vec<(String, String)>,
+    arguments: Vec<String>,
+    master: Option<Box<dyn MasterPty + Send>>,
+    slave: Option<Box<dyn SlavePty + Send>>,
+    keyboard: Option<Box<dyn Write + Send>>,
+    child: Option<Box<dyn Child + Send + Sync>>,
+    pub(crate) program: i32,
+    received: Arc<Mutex<Output>>,
+    pause_reading: Arc<AtomicBool>,
+    is_closing: Arc<AtomicBool>,
+    pub(crate) mode_before: String,
+}
+
+/// The program's output, and the emulated screen.
+pub(crate) struct Output {
+    bytes: Vec<u8>,
+    /// How many bytes the emulator has processed.
+    shown: usize,
+    pub(crate) terminal: vt100::Parser,
+}
+
+impl Output {
+    /// Holds back an incomplete synchronized update, as a real terminal does.
+    fn feed(&mut self, bytes: &[u8]) {
+        self.bytes.extend(bytes);
+        let last = |mark: &[u8]| self.bytes.windows(mark.len()).rposition(|window| window == mark);
+        let begun = last(FRAME).filter(|begun| last(FRAME_END) < Some(*begun));
+        let whole = begun.unwrap_or(self.bytes.len()).max(self.shown);
+        self.terminal.process(&self.bytes[self.shown..whole]);
+        self.shown = whole;
+    }
+}
+
+/// The text attributes in use on the screen.
+#[derive(Debug, PartialEq, Eq)]
+pub(crate) struct TextAttributes {
+    pub(crate) bold: bool,
+    pub(crate) inverse: bool,
+    pub(crate) colours: bool,
+}
+
+impl Session {
+    pub(crate) fn new() -> Self {
+        let pair = native_pty_system().openpty(size(80, 24)).expect("a pseudo-terminal");
+        let mut session = Self {
+            prelude: String::new(),
+            shell: ("sh".to_owned(), Vec::new()),
+            env: Vec::new(),
+            arguments: Vec::new(),
+            keyboard: Some(pair.master.take_writer().expect("a keyboard")),
+            master: Some(pair.master),
+            slave: Some(pair.slave),
+            child: None,
+            program: 0,
+            received: Arc::new(Mutex::new(Output {
+                bytes: Vec::new(),
+                shown: 0,
+                terminal: vt100::Parser::new(24, 80, 0),
+            })),
+            pause_reading: Arc::default(),
+            is_closing: Arc::default(),
+            mode_before: String::new(),
+        };
+        session.mode_before = session.mode();
+        session
+    }
+
+    /// Runs a shell script before the program.
+    pub(crate) fn prelude(mut self, script: &str) -> Self {
+        script.clone_into(&mut self.prelude);
+        self
+    }
+
+    /// Uses a shell with job control, in which Enter resumes a stopped program.
+    pub(crate) fn job_control(self) -> Self {
+        self.shell("bash", &["-m"])
+    }
+
+    /// Uses another shell.
+    pub(crate) fn shell(mut self, shell: &str, options: &[&str]) -> Self {
+        let options = options.iter().map(|&option| option.to_owned()).collect();
+        self.shell = (shell.to_owned(), options);
+        self
+    }
+
+    pub(crate) fn env(mut self, name: &str, value: &str) -> Self {
+        self.env.push((name.to_owned(), value.to_owned()));
+        self
+    }
+
+    pub(crate) fn arg(mut self, argument: &str) -> Self {
+        self.arguments.push(argument.to_owned());
+        self
+    }
+
+    /// Starts a debug build with an injected fault.
+    pub(crate) fn start_with_fault(self, fault: &str) -> Self {
+        self.env("RETRYSCOPE_FAULT", fault).start()
+    }
+
+    /// Starts the program and waits until it has drawn something.
+    pub(crate) fn start(self) -> Self {
+        let mut session = self.spawn();
+        let shell = session.child.as_ref().and_then(|shell| shell.process_id()).expect("a process");
+        // Wait for the complete frame, because tests compare later screens with it.
+        wait_for("the program's first frame", || session.count(FRAME_END) > 0);
+        session.program = find_program(i32::try_from(shell).expect("a process id"));
+        assert!(session.lock().terminal.screen().hide_cursor());
+        assert!(session.lock().terminal.screen().bracketed_paste());
+        assert_ne!(session.mode(), session.mode_before, "raw mode is on");
+        session
+    }
+
+    /// Starts the program.
+    pub(crate) fn spawn(mut self) -> Self {
+        // Status 147 (128 + SIGSTOP) means that the program was stopped.
+        let script = format!(
+            "{} \"$0\" \"$@\"; left=$?; while [ $left = 147 ]; do read -r line; fg >/dev/null; left=$?; done
+             echo '{STATUS_PREFIX}'$left.; read -r line",
+            self.prelude
+        );
+        let mut command = CommandBuilder::new(&self.shell.0);
+        command.args(&self.shell.1);
+        command.args(["-c", &script, support::PROGRAM]);
+        command.args(&self.arguments);
+        command.env("TERM", "xterm-256color");
+        command.env("RUST_BACKTRACE", "0");
+        command.env_remove("NO_COLOR");
+        for (name, value) in &self.env {
+            command.env(name, value);
+        }
+        self.start_reader();
+        let slave = self.slave.as_ref().expect("a terminal");
+        self.child = Some(slave.spawn_command(command).expect("a shell"));
+        self
+    }
+
+    /// Feeds the program's output to the emulator on a background thread.
+    fn start_reader(&self) {
+        let master = self.master.as_ref().expect("an open window");
+        let mut reader = master.try_clone_reader().expect("a reader");
+        let received = Arc::clone(&self.received);
+        let pause_reading = Arc::clone(&self.pause_reading);
+        let is_closing = Arc::clone(&self.is_closing);
+        thread::spawn(move || {
+            let mut buffer = [0; 4096];
+            while !is_closing.load(Ordering::SeqCst) {
+                if pause_reading.load(Ordering::SeqCst) {
+                    thread::sleep(Duration::from_millis(5));
+                    continue;
+                }
+                let Ok(count @ 1..) = reader.read(&mut buffer) else {
+                    return;
+                };
+                received.lock().unwrap_or_else(PoisonError::into_inner).feed(&buffer[..count]);
+            }
+        });
+    }
+
+    pub(crate) fn send(&mut self, keys: &[u8]) {
+        let keyboard = self.keyboard.as_mut().expect("an open window");
+        keyboard.write_all(keys).expect("to send the keys");
+    }
+
+    /// Waits until the program has read all pending input.
+    pub(crate) fn wait_until_read(&self) {
+        let terminal = fs::File::open(format!("/proc/{}/fd/0", self.program)).expect("its terminal");
+        wait_for("the keys to be read", || rustix::io::ioctl_fionread(&terminal).expect("a terminal") == 0);
+    }
+
+    pub(crate) fn signal(&self, signal: Signal) {
+        kill_process(pid(self.program), signal).expect("the signal to be sent");
+    }
+
+    pub(crate) fn pause_reading(&self, is_paused: bool) {
+        self.pause_reading.store(is_paused, Ordering::SeqCst);
+    }
+
+    pub(crate) fn resize(&self, columns: u16, rows: u16) {
+        // The emulator panics at tiny sizes and uses too much memory at huge ones.
+        let width = columns.clamp(80, 500);
+        let height = rows.clamp(24, 200);
+        self.lock().terminal.screen_mut().set_size(height, width);
+        let master = self.master.as_ref().expect("an open window");
+        master.resize(size(columns, rows)).expect("a resize");
+    }
+
+    /// Simulates output from another program.
+    pub(crate) fn write_foreign_output(&self, text: &str) {
+        self.lock().terminal.process(text.as_bytes());
+    }
+
+    /// Closes the terminal and returns the program's process ID.
+    pub(crate) fn close_terminal(&mut self) -> i32 {
+        self.is_closing.store(true, Ordering::SeqCst);
+        // Cause some output, because the reader may be blocked.
+        self.send(RIGHT);
+        wait_for("the reader to end", || Arc::strong_count(&self.is_closing) == 1);
+        // Dropping the writer sends end-of-file.
+        self.keyboard = None;
+        self.slave = None;
+        self.master = None;
+        self.program
+    }
+
+    pub(crate) fn lock(&self) -> MutexGuard<'_, Output> {
+        self.received.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// The screen's text without trailing spaces.
+    pub(crate) fn screen(&self) -> String {
+        self.lock().terminal.screen().contents().lines().map(str::trim_end).collect::<Vec<_>>().join("\n")
+    }
+
+    pub(crate) fn received(&self) -> usize {
+        self.lock().bytes.len()
+    }
+
+    pub(crate) fn count(&self, sequence: &[u8]) -> usize {
+        let bytes = &self.lock().bytes;
+        bytes.windows(sequence.len()).filter(|window| *window == sequence).count()
+    }
+
+    pub(crate) fn attributes(&self) -> TextAttributes {
+        let received = self.lock();
+        let screen = received.terminal.screen();
+        let (rows, columns) = screen.size();
+        let mut attributes = TextAttributes { bold: false, inverse: false, colours: false };
+        for (row, column) in (0..rows).flat_map(|row| (0..columns).map(move |c| (row, c))) {
+            let Some(cell) = screen.cell(row, column) else {
+                continue;
+            };
+            attributes.bold |= cell.bold();
+            attributes.inverse |= cell.inverse();
+            attributes.colours |= cell.fgcolor() != vt100::Color::Default;
+            attributes.colours |= cell.bgcolor() != vt100::Color::Default;
+        }
+        attributes
+    }
+
+    /// The terminal's mode, as text to compare.
+    pub(crate) fn mode(&self) -> String {
+        let master = self.master.as_ref().expect("an open window");
+        debug(&master.get_termios().expect("the terminal's mode"))
+    }
+
+    /// The exit status that the shell shows, once it does.
+    pub(crate) fn status(&self) -> Option<u8> {
+        let screen = self.screen();
+        let (_, rest) = screen.split_once(STATUS_PREFIX)?;
+        rest.split_once('.')?.0.parse().ok()
+    }
+
+    pub(crate) fn state(&self) -> Option<char> {
+        stat(self.program)?.first()?.chars().next()
+    }
+
+    /// Processor time spent, in ticks of 10 ms.
+    pub(crate) fn cpu_ticks(&self) -> u64 {
+        let stat = stat(self.program).expect("a running program");
+        [11, 12].map(|field| stat[field].parse::<u64>().expect("ticks")).iter().sum()
+    }
+
+    /// How often the main thread has blocked.
+    pub(crate) fn context_switches(&self) -> String {
+        let status = fs::read_to_string(format!("/proc/{}/status", self.program)).expect("a running program");
+        status.lines().find(|line| line.starts_with("voluntary_ctxt_switches")).expect("a counter").to_owned()
+    }
+
+    pub(crate) fn title_bar(&self) -> String {
+        self.screen().lines().next().unwrap_or_default().to_owned()
+    }
+
+    /// Bytes that the program has request to write.
+    pub(crate) fn written(&self) -> String {
+        let io = fs::read_to_string(format!("/proc/{}/io", self.program)).expect("a program");
+        let line = io.lines().find(|line| line.starts_with("wchar"));
+        line.expect("a counter").to_owned()
+    }
+
+    /// Steps the lesson's clock back and waits for the redraw, which proves that earlier input was handled. Unlike a page
+    /// turn, this draws exactly one frame.
+    pub(crate) fn step(&mut self) {
+        let before = self.screen();
+        self.send(b"<");
+        self.wait_for_change(&before);
+    }
+
+    pub(crate) fn wait_for_change(&self, before: &str) {
+        wait_for("the screen to change", || self.screen() != before);
+    }
+
+    pub(crate) fn wait_for_full_frame(&self) {
+        wait_for("the last row to be painted", || {
+            let received = self.lock();
+            let screen = received.terminal.screen();
+            let columns = screen.size().1;
+            let last = screen.rows(0, columns).last();
+            screen.alternate_screen() && last.is_some_and(|row| !row.trim().is_empty())
+        });
+    }
+
+    pub(crate) fn wait_until_suspended(&self) {
+        wait_for("it to stop", || self.state() == Some('T'));
+        wait_for("the terminal", || !self.lock().terminal.screen().alternate_screen());
+        self.assert_restored();
+    }
+
+    pub(crate) fn resume(&mut self) {
+        self.send(b"\r");
+    }
+
+    pub(crate) fn assert_exit(&self, status: u8) {
+        self.assert_exit_and_restores(status, 1);
+    }
+
+    pub(crate) fn assert_exit_and_restores(&self, status: u8, restores: usize) {
+        wait_for("its exit status", || self.status().is_some());
+        assert_eq!(self.status(), Some(status), "{}", self.screen());
+        self.assert_restored();
+        let times = self.count(LEAVES_ALTERNATE_SCREEN);
+        assert_eq!(times, restores, "times restored");
+    }
+
+    pub(crate) fn assert_restored(&self) {
+        let received = self.lock();
+        let screen = received.terminal.screen();
+        assert!(!screen.alternate_screen(), "the alternate screen is left");
+        assert!(!screen.hide_cursor(), "the cursor is shown");
+        assert_eq!(screen.mouse_protocol_mode(), vt100::MouseProtocolMode::None);
+        assert!(!screen.bracketed_paste(), "bracketed paste is off");
+        assert_eq!(self.mode(), self.mode_before, "raw mode is off");
+    }
+
+    /// Waits for the lab's address to appear, and returns it.
+    pub(crate) fn lab_address(&self) -> String {
+        let address = || self.screen().split_once("The lab serves on http://").map(|(_, rest)| rest.to_owned());
+        wait_for("the address", || address().is_some());
+        address().unwrap_or_default().split_whitespace().next().unwrap_or_default().to_owned()
+    }
+}
+
+impl Drop for Session {
+    fn drop(&mut self) {
+        if self.program > 0 {
+            let _ = kill_process(pid(self.program), Signal::KILL);
+        }
+        if let Some(child) = &mut self.child {
+            let _ = child.kill();
+            let _ = child.wait();
+        }
+    }
+}
+
+fn size(cols: u16, rows: u16) -> PtySize {
+    PtySize { rows, cols, pixel_width: 0, pixel_height: 0 }
+}
+
+fn debug(value: &impl Debug) -> String {
+    format!("{value:?}")
+}
+
+/// Waits for the program to exit by itself. Its last-resort shutdown timeout, 15 s, must not be the cause.
+pub(crate) fn assert_exits(process: i32) {
+    let start = Instant::now();
+    wait_for("the program to exit", || is_gone(process));
+    assert!(start.elapsed() < Duration::from_secs(14), "only the shutdown timeout ended it");
+}
+
+pub(crate) fn wait_for(what: &str, condition: impl Fn() -> bool) {
+    let start = Instant::now();
+    while !condition() {
+        assert!(start.elapsed() < TIMEOUT, "timed out waiting for {what}");
+        thread::sleep(Duration::from_millis(5));
+    }
+}
+
+/// Checks all cases at once. Each spends most of its time waiting for the program.
+pub(crate) fn each_at_once<T: Send>(cases: impl IntoIterator<Item = T>, check: impl Fn(T) + Sync) {
+    thread::scope(|scope| {
+        for case in cases {
+            scope.spawn(|| check(case));
+        }
+    });
+}

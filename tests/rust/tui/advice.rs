@@ -1,0 +1,84 @@
+//! The advice screen, and the marks on the code of the pinned intent key.
+
+use retryscope::tui::app::{App, Screen};
+use retryscope_core::internal::recipe;
+
+use crate::tui::paint::{opened, paint, press, screen, text, words};
+
+const SIZES: [(u16, u16); 4] = [(60, 18), (80, 24), (120, 40), (200, 55)];
+
+fn flat(app: &mut App, size: (u16, u16)) -> String {
+    app.finish_tasks();
+    words(&text(&paint(app, size)))
+}
+
+#[test]
+fn enter_leads_through_the_questions_to_the_advice_and_the_recipe() {
+    let mut app = opened();
+    press(&mut app, "y");
+    for number in 1..=10 {
+        assert!(screen(&app).contains(&format!("question {number} of 10")), "{}", screen(&app));
+        press(&mut app, "Enter");
+    }
+    for size in SIZES {
+        let shown = flat(&mut app, size);
+        for part in [recipe::SUMMARY, "simulated reworded retry", "keys never expire", "Not tested:"] {
+            assert!(shown.contains(part), "{part}\n{shown}");
+        }
+        assert_eq!(shown.contains("def once("), size.1 >= 24, "{shown}");
+    }
+    press(&mut app, "Enter");
+    for size in SIZES {
+        let shown = flat(&mut app, size);
+        assert!(shown.contains("def once(") && shown.contains(recipe::COMMAND), "{shown}");
+    }
+    press(&mut app, "Esc Esc");
+    assert!(screen(&app).contains("question 10 of 10"), "{}", screen(&app));
+    press(&mut app, "Esc");
+    assert_eq!(app.screen, Screen::Run);
+}
+
+#[test]
+fn skipping_to_the_advice_asks_once_about_key_retention() {
+    let mut app = opened();
+    press(&mut app, "y =");
+    assert!(screen(&app).contains("How long does the service keep a key?"), "{}", screen(&app));
+    press(&mut app, "← ← Enter");
+    assert!(flat(&mut app, (80, 24)).contains("A key expires after 24 h."), "{}", screen(&app));
+    press(&mut app, "Esc → → ↓ =");
+    assert!(flat(&mut app, (80, 24)).contains("keys never expire"), "{}", screen(&app));
+}
+
+#[test]
+fn a_contradictory_answer_is_skipped_without_field_names() {
+    let mut app = opened();
+    press(&mut app, "1 y 7 ←");
+    let shown = flat(&mut app, (80, 24));
+    assert!(shown.contains("contradicts your other answers") && !shown.contains("strategy."), "{shown}");
+}
+
+#[test]
+fn a_service_without_keys_gets_no_question_about_keys_and_is_told_to_send_once() {
+    let mut app = opened();
+    press(&mut app, "1 y ← Enter");
+    let shown = flat(&mut app, (80, 24));
+    assert!(shown.contains("question 2 of 6") && shown.contains("Can a client look up"), "{shown}");
+    assert!(
+        !shown.contains("Key retention") && !shown.contains("Client key") && !shown.contains("Not safe"),
+        "{shown}"
+    );
+    // Without a lookup, the client's use of one is no question either.
+    press(&mut app, "→ → Enter");
+    assert!(flat(&mut app, (80, 24)).contains("question 3 of 5"), "{}", screen(&app));
+    press(&mut app, "Enter Enter Enter");
+    for size in SIZES {
+        let shown = flat(&mut app, size);
+        let today = shown.split("Only after the service has changed").next().expect("a first part");
+        assert!(
+            today.contains("so send once") && today.contains("operation ID") && !today.contains("esend"),
+            "{shown}"
+        );
+    }
+    press(&mut app, "Enter");
+    assert!(flat(&mut app, (80, 24)).contains("only once the service takes keys"), "{}", screen(&app));
+}

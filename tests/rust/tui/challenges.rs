@@ -1,0 +1,618 @@
+//! Challenges: solvability, grading, saved progress and file validation.
+
+use insta::assert_snapshot;
+use retryscope::challenge::{Challenge, Kind, STARTER, facts};
+use retryscope::model::{Fault, Scenario};
+use retryscope::search::Bounds;
+use retryscope::search::explore::every_plan;
+use retryscope::sim::alternatives::alternatives;
+use retryscope::sim::simulate;
+use retryscope::trace::Message;
+use retryscope::tui::app::{App, SaveRequest, Screen, StatusMessage};
+use retryscope::tui::challenges::{Challenges, Progress};
+use retryscope::tui::keys::KeyContext;
+use retryscope::tui::theme::Appearance;
+use retryscope_core::internal::challenge::reworded;
+use retryscope_core::internal::circumstance::hashed_key;
+
+use crate::support;
+use crate::tui::paint::{app, paint, press, press_in_vain, screen, text, words};
+
+fn challenge(name: &str) -> Challenge {
+    Challenge::built_in().into_iter().find(|challenge| &*challenge.name == name).expect("a challenge")
+}
+
+fn with_plan(challenge: &Challenge, plan: &str) -> Scenario {
+    let read = Scenario::from_json(&format!(r#"{{"strategy": "naive-retry", "fault": {plan}}}"#)).expect("a plan");
+    Scenario { fault: Fault { plan: read.fault.plan, ..challenge.start().fault }, ..challenge.start() }
+}
+
+#[test]
+fn every_built_in_challenge_is_solvable() {
+    let all = Challenge::built_in();
+    assert!(all.len() >= 12);
+    for challenge in &all {
+        let name = &challenge.name;
+        let start = simulate(&challenge.start()).expect("a short run");
+        assert_eq!(challenge.judge_run(&start), None, "{name} starts unsolved");
+        match challenge.kind {
+            Kind::Break => {
+                let certified = challenge.judge_all(&challenge.start());
+                // Brute force over the same plans: nothing breaks it, or the par is the fewest that does.
+                let calls = if challenge.scenario.others.is_empty() { 2 } else { 3 };
+                let bounds = Bounds { calls, faults: challenge.faults.get(), ..Bounds::default() };
+                let mut fewest: Option<u32> = None;
+                let start = reworded(challenge, &challenge.start());
+                every_plan(&start, &bounds, |plan, _, _| {
+                    let fault = Fault { plan: plan.clone(), ..start.fault.clone() };
+                    let scenario = Scenario { fault, ..start.clone() };
+                    if challenge
+                        .judge_run(&simulate(&scenario).expect("a short run"))
+                        .is_some_and(|judged| judged.score.is_some())
+                    {
+                        let faults = u32::try_from(plan.len()).expect("few");
+                        fewest = Some(fewest.map_or(faults, |fewest| fewest.min(faults)));
+                    }
+                });
+                assert_eq!(challenge.par_of_faults(), fewest, "{name}");
+                assert_eq!(certified.score.is_some(), fewest.is_none(), "{name}: {}", certified.told);
+            }
+            Kind::Read => {
+                let done =
+                    challenge.judge_run(&challenge.truth().expect("a short run")).expect("the true run solves it");
+                assert!(done.score.is_some() && done.at_par, "{name}: {}", done.told);
+                assert_ne!(facts(&start), facts(&challenge.truth().expect("a short run")), "{name}");
+            }
+            Kind::Mend => {
+                let begins = challenge.judge_all(&challenge.start());
+                assert!(
+                    begins.score.is_none() || !begins.at_par,
+                    "{name} starts incorrect or suboptimal: {}",
+                    begins.told
+                );
+                if let Some(plan) = begins.counterexample {
+                    let scenario = Scenario { fault: Fault { plan, ..challenge.start().fault }, ..challenge.start() };
+                    let worst = simulate(&scenario).expect("a short run").worst();
+                    assert!(!worst.is_honest(), "{name}: the counterexample must fail, but is {worst}");
+                }
+                assert!(challenge.par().is_some(), "{name} can be fixed");
+            }
+        }
+    }
+}
+
+#[test]
+fn a_run_is_graded_by_its_outcome() {
+    let one = challenge("Break naive retry");
+    let done = one
+        .judge_run(&simulate(&with_plan(&one, r#"[{"call": 1, "response": "lose"}]"#)).expect("a run"))
+        .expect("done");
+    assert!(done.at_par && done.told.starts_with("You caused a duplicate, reported as completed."), "{}", done.told);
+    let again = one.judge_all(&with_plan(&one, r#"[{"call": 1, "response": "lose"}]"#));
+    assert_eq!(again, done, "a solved run keeps its grade");
+    let nothing = simulate(&with_plan(&one, r#"[{"call": 1, "request": "lose"}]"#)).expect("a run");
+    assert_eq!(one.judge_run(&nothing), None);
+    let many = r#"[{"call": 1, "response": "lose"}, {"call": 2, "response": "lose"}]"#;
+    let many = one.judge_run(&simulate(&with_plan(&one, many)).expect("a run")).expect("it breaks");
+    assert!(many.score.is_none() && many.told.contains("2 faults, and the limit is 1"), "{}", many.told);
+    assert!(one.judge_all(&one.start()).told.contains("1 fault can break it"));
+    // The feedback on an unbreakable strategy states the search bounds.
+    let certified = challenge("Test the pinned key");
+    let certified = certified.judge_all(&certified.start());
+    assert!(certified.at_par && certified.told.contains("at most 2 calls and 2 faults"), "{}", certified.told);
+}
+
+#[test]
+fn a_policy_is_graded_under_every_plan_against_the_best_score() {
+    let fix_it = challenge("Fix naive retry");
+    let wrong = fix_it.judge_all(&fix_it.start());
+    assert!(wrong.score.is_none() && wrong.counterexample.is_some(), "{}", wrong.told);
+    let mut better = fix_it.start();
+    better.strategy.key = retryscope::model::strategy::KeyPolicy::PerIntent;
+    // With one key, the new words would be refused.
+    assert!(fix_it.judge_all(&better).counterexample.is_some());
+    better.strategy.drift = None;
+    let guessing = fix_it.judge_all(&better);
+    assert!(guessing.score.is_none() && guessing.told.contains("the outcome is unknown"), "{}", guessing.told);
+    better.strategy.on_exhausted = retryscope::model::strategy::OnExhausted::Escalate;
+    let judged = fix_it.judge_all(&better);
+    assert!(judged.score.is_some(), "{}", judged.told);
+    assert!(judged.score >= fix_it.par(), "nothing is better than the best");
+    // Under two faults, more attempts mean fewer escalations.
+    let two = challenge("Survive two faults");
+    let begins = two.judge_all(&two.start());
+    let par = two.par().expect("a solvable challenge");
+    assert!(
+        begins.score.expect("the starting policy is correct") > par && begins.told.contains("The best solution"),
+        "{}",
+        begins.told
+    );
+}
+
+#[test]
+fn grading_covers_all_agents_and_keeps_the_given_crash() {
+    let of = |kind: &str, scenario: &str| {
+        let text = format!(r#"{{"name": "x", "kind": "{kind}", "ask": "x", "faults": 1, "scenario": {scenario}}}"#);
+        Challenge::from_json(&text).expect("a challenge")
+    };
+    let other = r#"{"startsAt": "1m", "strategy": "naive-retry", "task": {"id": "b", "tool": "t", "args": {"amountCents": 1}}}"#;
+    let third =
+        format!(r#"{{"strategy": "pinned-intent-key", "fault": "none", "others": [{{"startsAt": "30s"}}, {other}]}}"#);
+    let third = of("break", &third);
+    assert!(third.judge_all(&third.start()).told.contains("1 fault can break it"));
+    let crash = r#""crash": {"at": "3s", "resumeAfter": "5s", "key": "lost", "progress": "lost"}"#;
+    let crashes = of(
+        "mend",
+        &format!(r#"{{"strategy": {{"key": "per-run", "onExhausted": "escalate", {crash}}}, "fault": "none"}}"#),
+    );
+    let mut fixed = crashes.start();
+    fixed.strategy.key = retryscope::model::strategy::KeyPolicy::PerIntent;
+    assert!(crashes.judge_all(&fixed).score.is_some());
+    fixed.strategy.crash = None;
+    assert!(crashes.judge_all(&fixed).score.is_none());
+}
+
+#[test]
+fn an_invalid_file_is_rejected_with_its_position() {
+    for (text, expected) in [
+        ("", "line 1"),
+        ("[]", "found an array"),
+        (r#"{"name": "x"}"#, "kind"),
+        (r#"{"name": "x", "kind": "guess", "ask": "?", "scenario": {}}"#, "break, mend or read"),
+        (
+            r#"{"name": " ", "kind": "break", "ask": "?", "scenario": {"strategy": "guard", "fault": "none"}}"#,
+            "no words",
+        ),
+        (
+            r#"{"name": "x", "kind": "read", "ask": "?", "scenario": {"strategy": "guard", "fault": "none"}}"#,
+            "found no fault",
+        ),
+        (
+            r#"{"name": "x", "kind": "break", "ask": "?", "faults": 9, "scenario": {"strategy": "guard", "fault": "none"}}"#,
+            "faults",
+        ),
+        (r#"{"name": "x", "kind": "break", "ask": "?", "scenario": {"strategy": "gaurd", "fault": "none"}}"#, "guard"),
+        (
+            r#"{"name": "x", "kind": "break", "ask": "?", "hint": [], "scenario": {"strategy": "guard", "fault": "none"}}"#,
+            "hint",
+        ),
+        (
+            r#"{"name": "x", "kind": "break", "ask": "?", "scenario": {"strategy": "guard", "fault": "none", "horizon": "9"}}"#,
+            "horizon",
+        ),
+        (
+            r#"{"name": "x", "kind": "break", "ask": "?", "scenario": {"strategy": {"key": "none", "verify": "by-key"}, "fault": "none"}}"#,
+            "scenario.strategy.verify: found by-key, but the strategy sends no idempotency key; allowed: a key, or look-alike (line 1, column 95)",
+        ),
+    ] {
+        let error = Challenge::from_json(text).expect_err(text).to_string();
+        assert!(error.contains(expected), "{text}\n  said {error}\n  not {expected}");
+    }
+}
+
+#[test]
+fn fault_challenges_can_be_solved_on_the_timeline() {
+    for one in Challenge::built_in().iter().filter(|one| one.kind != Kind::Mend) {
+        let breaks = |scenario: &Scenario| one.judge_run(&simulate(scenario).expect("a run")).is_some_and(|j| j.at_par);
+        let mut runs = vec![reworded(one, &one.start())];
+        for _ in 0..one.faults.get() {
+            let changed = |run: &Scenario| -> Vec<Scenario> {
+                let trace = simulate(run).expect("a run");
+                let of = |message: &Message| alternatives(&trace, message.id).expect("it accepts faults");
+                trace.messages().flat_map(of).map(|one| (*one.scenario).clone()).collect()
+            };
+            runs = runs.iter().flat_map(changed).collect();
+        }
+        let certified = one.judge_all(&one.start()).at_par;
+        assert_eq!(runs.iter().any(breaks), !certified, "{}", one.name);
+    }
+}
+
+#[test]
+fn user_challenges_have_separate_progress() {
+    let first = || vec![Challenge::built_in().swap_remove(0)];
+    let mut app = app("naive-retry", "none", Appearance::default());
+    app.show_challenges(Challenges::new(first(), Progress::default()));
+    press(&mut app, "Enter → ↓ Enter");
+    let progress = app.challenges().progress.clone();
+    let done = |own| Challenges::new(own, progress.clone()).each().next().and_then(|(_, done)| done);
+    assert_eq!((done(first()), done(Vec::new())), (Some(true), None));
+    let starter = Challenge::from_json(STARTER).expect("a valid template");
+    assert!(Challenge::built_in().iter().all(|shipped| shipped.name != starter.name));
+}
+
+#[test]
+fn reset_deletes_saved_progress() {
+    let home = std::env::temp_dir().join(format!("retryscope-reset-{}", std::process::id()));
+    let saved = home.join("retryscope/challenges.json");
+    std::fs::create_dir_all(saved.parent().expect("a folder")).expect("a folder");
+    std::fs::write(&saved, r#"{"One answer too few": true}"#).expect("a file");
+    let output = |args: &[&str]| {
+        let mut command = support::program();
+        let out = command.args(args).env("XDG_STATE_HOME", &home).output().expect("a program");
+        String::from_utf8(out.stdout).expect("text")
+    };
+    assert!(output(&["challenge"]).contains("Break naive retry (done, optimal)"));
+    assert_eq!(output(&["challenge", "--reset"]), "Challenge progress has been reset.\n");
+    assert!(!saved.exists() && !output(&["challenge"]).contains("(done"));
+    std::fs::remove_dir_all(&home).expect("the folder");
+}
+
+#[test]
+fn the_target_is_shown_in_full_at_60x18() {
+    for challenge in Challenge::built_in().into_iter().filter(|challenge| challenge.kind == Kind::Read) {
+        let left: Vec<String> =
+            facts(&challenge.truth().expect("a short run")).iter().map(ToString::to_string).collect();
+        let mut app = app("naive-retry", "none", Appearance::default());
+        app.show_challenges(Challenges::new(vec![challenge], Progress::default()));
+        press(&mut app, "Enter");
+        let output = text(&paint(&app, (60, 18))).split_whitespace().collect::<Vec<_>>().join(" ");
+        assert!(output.contains(&format!("Target: {}.", left.join(", "))), "{output}");
+    }
+}
+
+#[test]
+fn all_fault_choices_fit_on_small_screens() {
+    let mut app = app("naive-retry", "none", Appearance::default());
+    press(&mut app, "j Enter");
+    let choices = [
+        "arrives on time",
+        "is lost",
+        "loses its response",
+        "loses its connection",
+        "arrives late, after 90 s",
+        "arrives twice",
+    ];
+    for size in [(44, 16), (60, 16), (60, 18), (80, 16), (80, 24), (120, 40)] {
+        let shown = text(&paint(&app, size));
+        for choice in choices {
+            // At the minimum width, the first two words tell the choices apart.
+            let start = choice.split(' ').take(2).collect::<Vec<_>>().join(" ");
+            let expected = if size.0 < 60 { &start } else { choice };
+            assert!(shown.contains(expected), "{choice}\n{shown}");
+        }
+    }
+}
+
+#[test]
+fn solving_a_challenge_by_keyboard_saves_progress() {
+    let mut app = app("naive-retry", "none", Appearance::default());
+    press(&mut app, "j");
+    assert_eq!(app.screen, Screen::Challenges);
+    assert_snapshot!("list-80x24", screen(&app));
+    press(&mut app, "Enter u");
+    assert!(screen(&app).contains("Nothing more to undo"));
+    press(&mut app, "!");
+    assert!(screen(&app).contains("Hint 1 of 2: What makes this agent"));
+    assert_eq!(app.take_save(), None, "nothing is solved yet");
+    assert!(screen(&app).contains("Not solved yet."));
+    // Lose response 1.
+    press(&mut app, "→ ↓ Enter");
+    assert_snapshot!("done-60x18", text(&paint(&app, (60, 18))));
+    assert_eq!(app.take_save(), Some(SaveRequest::Progress));
+    let progress = app.challenges().progress.clone();
+    assert_eq!(progress, Progress::from([("One answer too few".to_owned(), true)]));
+    // Removing and re-injecting the fault saves nothing new. The field editor shows the same plan.
+    press(&mut app, "Del");
+    assert_eq!(app.trace().tally().charges, 1);
+    press(&mut app, "↓ Enter Tab");
+    assert_eq!((app.trace().tally().charges, app.key_context()), (2, KeyContext::Edit));
+    let response = app.edit().expect("fields").rows().iter().find(|row| row.label == "response").cloned();
+    assert_eq!(response.and_then(|row| row.value), Some("lose".into()));
+    press(&mut app, "Tab u");
+    assert_eq!((app.trace().tally().charges, app.key_context()), (1, KeyContext::Ladder));
+    assert_eq!(app.take_save(), None);
+    assert!(!screen(&app).contains("change"), "the undo removes every change: {}", screen(&app));
+    press(&mut app, "U u");
+    // Closing a solved challenge selects the next.
+    press(&mut app, "U Esc");
+    assert_eq!((app.screen, app.challenges().choice), (Screen::Challenges, 1));
+    press(&mut app, "Esc i");
+    assert!(app.edit().is_some_and(|edit| edit.rows().len() > 40), "outside of challenges all can be edited");
+    press_in_vain(&mut app, "!");
+    assert!(matches!(&app.told, Some(StatusMessage::News(news)) if news.contains("No challenge is open")));
+}
+
+#[test]
+fn an_incorrect_policy_is_shown_under_its_counterexample() {
+    let all: Vec<Challenge> = vec![challenge("Fix naive retry")];
+    let mut app = app("naive-retry", "none", Appearance::default());
+    app.show_challenges(Challenges::new(all, Progress::default()));
+    press(&mut app, "Enter =");
+    assert!(screen(&app).contains("Not solved. Without a key") && !app.trace().worst().is_honest());
+    // A pinned key is not enough while the code ends in "failed".
+    press(&mut app, "→ → → Enter");
+    assert!(screen(&app).contains("Not solved. If every attempt times out"), "{}", screen(&app));
+    press(&mut app, "↓ ↓ ↓ →");
+    assert!(screen(&app).contains("return \"unknown"), "{}", screen(&app));
+    assert!(screen(&app).contains("Not submitted yet. Press Enter"), "{}", screen(&app));
+    press(&mut app, "Enter");
+    let shown = words(&screen(&app));
+    assert!(shown.contains("Solved!") && shown.contains("Not tested:"), "{}", screen(&app));
+    assert_eq!(app.take_save(), Some(SaveRequest::Progress));
+}
+
+#[test]
+fn a_fix_it_challenge_shows_code_values_and_how_to_submit() {
+    let mut app = app("naive-retry", "none", Appearance::default());
+    press(&mut app, "j 9 Enter → → →");
+    assert_snapshot!("fix-it-80x24", screen(&app));
+    for size in [(60, 18), (80, 24), (120, 40), (200, 55)] {
+        let shown = text(&paint(&app, size));
+        let keys = if size.0 < 80 { "new key  hashed key" } else { "new each attempt  hashed key" };
+        for expected in ["op = pin(\"invoice-7\", args)", "for attempt in", "return \"failed\"", keys, "Enter submit"] {
+            assert!(shown.contains(expected), "{expected}\n{shown}");
+        }
+        assert!(!shown.contains("memo") && !shown.contains("drift"), "{shown}");
+    }
+    press(&mut app, "Tab");
+    assert!(screen(&app).contains("Lookup before a retry") && screen(&app).contains("= submit"), "{}", screen(&app));
+    assert!(!screen(&app).contains("per-intent") && !screen(&app).contains("  escalate"), "{}", screen(&app));
+    press(&mut app, "Tab u u u ↓ → →");
+    assert!(screen(&app).contains("A lookup by key needs a key"), "{}", screen(&app));
+}
+
+#[test]
+fn the_offered_settings_reach_the_best_solution() {
+    for (name, keys) in [
+        ("Fix a reworded retry", "→ → → ↓ ↓ ←"),
+        ("Fix it without keys", "↓ ↓ ← ← ↓ →"),
+        ("Fix naive retry", "→ → → ↓ ↓ ← ↓ →"),
+        ("Survive two faults", "↓ ↓ → →"),
+    ] {
+        let mut app = app("naive-retry", "none", Appearance::default());
+        app.show_challenges(Challenges::new(vec![challenge(name)], Progress::default()));
+        press(&mut app, &format!("Enter {keys} Enter"));
+        assert_eq!(app.challenges().each().next().and_then(|(_, optimal)| optimal), Some(true), "{}", screen(&app));
+    }
+}
+
+/// Runs the program without a terminal, with its own state directory.
+fn retryscope(home: &std::path::Path, args: &[&str]) -> (Option<i32>, String, String) {
+    let output = support::program()
+        .args(args)
+        .env("XDG_STATE_HOME", home)
+        .stdin(std::process::Stdio::null())
+        .output()
+        .expect("the program");
+    let text = |bytes: Vec<u8>| String::from_utf8(bytes).expect("text");
+    (output.status.code(), text(output.stdout), text(output.stderr))
+}
+
+#[test]
+fn the_command_lists_progress_keeps_a_damaged_file_and_checks_user_files() {
+    let home = std::env::temp_dir().join(format!("retryscope-challenges-{}", std::process::id()));
+    let folder = home.join("retryscope");
+    std::fs::create_dir_all(&folder).expect("a folder");
+    let file = folder.join("challenges.json");
+    std::fs::write(&file, r#"{"One answer too few": true}"#).expect("a file");
+    let (status, out, _) = retryscope(&home, &["challenge"]);
+    assert!(status == Some(0) && out.contains("Break naive retry (done, optimal)"), "{out}");
+    std::fs::write(&file, r#"{"One answer"#).expect("a file");
+    let (status, _, err) = retryscope(&home, &["challenge"]);
+    assert_eq!(status, Some(2));
+    assert!(err.contains("line 1") && err.contains("--reset"), "{err}");
+    assert_eq!(std::fs::read_to_string(&file).expect("it is there"), r#"{"One answer"#);
+    assert_eq!(retryscope(&home, &["challenge", "--no-save"]).0, Some(0));
+    assert_eq!(retryscope(&home, &["challenge", "--reset"]).0, Some(0));
+    assert!(!file.exists());
+
+    let own = home.join("own.json");
+    let (_, starter, _) = retryscope(&home, &["challenge", "new"]);
+    std::fs::write(&own, &starter).expect("a file");
+    let own = own.to_string_lossy();
+    let (status, out, _) = retryscope(&home, &["challenge", "check", &own]);
+    assert!(status == Some(0) && out.starts_with("pass") && out.contains("1 fault breaks it"), "{out}");
+    std::fs::write(&*own, starter.replace("break", "guess")).expect("a file");
+    let (status, out, err) = retryscope(&home, &["challenge", "check", &own]);
+    assert!(status == Some(2) && out.is_empty() && err.contains("own.json: kind: found \"guess\""), "{err}");
+
+    // Impossible and already solved challenges fail the check.
+    for (kind, scenario, right, expected) in [
+        ("read", r#""strategy": "naive-retry", "fault": "lost-ack""#, 0, "it can be diagnosed"),
+        ("read", r#""strategy": "naive-retry", "fault": [{ "call": 7, "request": "lose" }]"#, 1, "nothing to find"),
+        (
+            "read",
+            r#""strategy": "naive-retry", "fault": [{ "call": 1, "request": "lose" }, { "call": 2, "request": "lose" }]"#,
+            2,
+            "own.json: faults: found 1, allowed: at least 2",
+        ),
+        (
+            "break",
+            r#""strategy": "naive-retry", "fault": "none", "contract": { "processing": "40s" }"#,
+            1,
+            "nothing to inject",
+        ),
+    ] {
+        let text =
+            format!(r#"{{"name": "Own", "kind": "{kind}", "ask": "Do it.", "faults": 1, "scenario": {{{scenario}}}}}"#);
+        std::fs::write(&*own, text).expect("a file");
+        let (status, out, err) = retryscope(&home, &["challenge", "check", &own]);
+        assert!(status == Some(right) && (out + &err).contains(expected), "{scenario}");
+    }
+    std::fs::write(&*own, starter).expect("a file");
+    let (status, _, err) = retryscope(&home, &["challenge", &own, &own]);
+    assert!(status == Some(2) && err.contains("own.json: name: found \"My own\" again"), "{err}");
+    std::fs::remove_dir_all(&home).expect("to remove the temporary files");
+}
+
+#[test]
+fn other_screens_return_to_the_open_challenge() {
+    let mut app = app("naive-retry", "none", Appearance::default());
+    press(&mut app, "j Enter → ↓ Enter");
+    let done = screen(&app);
+    for keys in ["s Esc", "s s", "o Esc", "o Enter Esc Esc", "e e"] {
+        press(&mut app, keys);
+        assert_eq!(screen(&app), done, "{keys}");
+    }
+    press(&mut app, "Esc");
+    assert_eq!(app.screen, Screen::Challenges);
+}
+
+#[test]
+fn an_abandoned_challenge_does_not_grade_other_runs() {
+    let mut app = app("naive-retry", "lost-ack", Appearance::default());
+    press(&mut app, "j 6 Enter s 4 Enter i");
+    assert_eq!(app.screen, Screen::Edit);
+    press_in_vain(&mut app, "=");
+    press(&mut app, "Esc");
+    assert!(app.challenges().open.is_none());
+    assert_eq!(app.screen, Screen::Run);
+    // Resuming the lesson closes the challenge, so file watching works again.
+    press(&mut app, "j Enter l Esc");
+    assert!(app.follows_file());
+}
+
+#[test]
+fn progress_saved_under_the_former_titles_still_counts() {
+    let titles = [
+        "One answer too few",
+        "It looks first",
+        "A new key each time",
+        "After the report",
+        "One key for one order",
+        "Mend the naive retry",
+        "Two charges, one success",
+        "A crash in between",
+        "Reads that lag",
+        "A short memory",
+        "Beneath the agent",
+        "It asks only once",
+        "Two agents, one key",
+        "Mend it for two faults",
+    ];
+    // The three challenges after the first three are newer than these titles.
+    for (n, title) in (0..3).chain(6..).zip(titles) {
+        let challenges = Challenges::new(Vec::new(), Progress::from([(title.to_owned(), true)]));
+        assert_eq!(challenges.each().position(|(_, solved)| solved.is_some()), Some(n), "{title}");
+    }
+}
+
+#[test]
+fn style_problems_are_warnings_and_the_challenge_still_opens() {
+    assert!(Challenge::built_in().iter().all(|challenge| challenge.warnings().is_empty()));
+    let mut file: serde_json::Value = serde_json::from_str(STARTER).expect("JSON");
+    file["name"] = "name ".repeat(50).into();
+    file["ask"] = "word ".repeat(300).into();
+    file["hints"] = vec!["A hint."; 6].into();
+    let challenge = Challenge::from_json(&file.to_string()).expect("a challenge");
+    let paths: Vec<String> = challenge.warnings().into_iter().map(|warning| warning.path).collect();
+    assert_eq!(paths, ["name", "ask", "hints"]);
+    let mut app = app("naive-retry", "none", Appearance::default());
+    app.show_challenges(Challenges::new(vec![challenge], Progress::default()));
+    assert!(screen(&app).contains("name name"));
+    press(&mut app, "Enter");
+    assert!(screen(&app).contains("word word"));
+}
+
+fn with_list(keys: &str) -> App {
+    let mut app = app("naive-retry", "none", Appearance::default());
+    press(&mut app, &format!("j {keys}"));
+    app
+}
+
+#[test]
+fn a_solved_challenge_shows_its_duplicate_and_its_own_cause() {
+    let (late, lost, copied) = ("↓ ↓ ↓ ↓ Enter", "→ ↓ Enter", "↓ ↓ ↓ ↓ ↓ Enter");
+    for (number, fault, cause, is_best) in [
+        (1, late, "Request 1 took 90 s to arrive", false),
+        (1, lost, "Response 1 was lost", true),
+        (1, copied, "delivered request 1 twice", false),
+        (2, late, "The lookup ran before request 1 arrived", true),
+        (3, lost, "The retry had a new key", true),
+        (4, &format!("{lost} → ↓ ↓ ↓ ↓ ↓ ↓ Enter"), "their hash gave the retry a new key", true),
+    ] {
+        let app = with_list(&format!("{} Enter {fault}", "↓ ".repeat(number - 1)));
+        for size in [(60, 18), (80, 24), (120, 40), (200, 55)] {
+            let shown = words(&text(&paint(&app, size)));
+            assert!(["Solved!", cause, "ch_2", "DUPLICATE"].iter().all(|part| shown.contains(part)), "{shown}");
+        }
+        assert_eq!(
+            app.challenges().each().nth(number - 1).and_then(|(_, mark)| mark),
+            Some(is_best),
+            "{number} {fault}"
+        );
+    }
+}
+
+#[test]
+fn a_late_request_solves_only_the_first_challenge_and_those_about_it() {
+    let mut solved = Vec::new();
+    for challenge in Challenge::built_in() {
+        let run = simulate(&with_plan(&challenge, r#""late-commit""#)).expect("a run");
+        let grade = challenge.judge_run(&run).filter(|grade| grade.score.is_some());
+        solved.extend(grade.map(|grade| (challenge.name.to_string(), grade.at_par)));
+    }
+    let expected =
+        [("Break naive retry", false), ("Break the lookup", true), ("After the report", true), ("Key expiry", true)];
+    assert_eq!(solved, expected.map(|(name, is_best)| (name.to_owned(), is_best)));
+}
+
+#[test]
+fn a_fault_that_bypasses_the_cause_is_acknowledged_but_solves_nothing() {
+    for (keys, excluded) in [("2 Enter ↓ ↓ ↓ ↓ ↓ Enter", "a copy"), ("3 Enter ↓ ↓ ↓ ↓ Enter", "a late request")]
+    {
+        let mut app = with_list(keys);
+        let shown = words(&screen(&app));
+        assert!(shown.contains(&format!("That breaks it too. Now do it without {excluded}")), "{shown}");
+        assert_eq!((app.trace().tally().charges, app.take_save()), (2, None));
+    }
+}
+
+#[test]
+fn only_a_rewording_breaks_the_hashed_key() {
+    let hashed = challenge("Break the hashed key");
+    every_plan(&hashed.start(), &hashed.search_bounds(), |plan, _, _| {
+        let scenario = Scenario { fault: Fault { plan: plan.clone(), ..hashed.start().fault }, ..hashed.start() };
+        assert_eq!(hashed.judge_all(&scenario).score, None, "{}", plan.describe());
+    });
+
+    let mut app = with_list("4 Enter → ↓ Enter →");
+    assert!(screen(&app).contains("is reworded by the model"), "{}", screen(&app));
+    assert_eq!(app.trace().tally().charges, 1);
+    press(&mut app, "↓ ↓ ↓ ↓ ↓ ↓ Enter");
+    assert!(screen(&app).contains("✓ request 2 is reworded by the model"), "{}", screen(&app));
+    assert_eq!(app.trace().tally().charges, 2);
+    press(&mut app, "↓ Enter");
+    assert_eq!(app.trace().tally().charges, 1, "the move can be taken back");
+}
+
+#[test]
+fn the_hashed_key_fails_every_built_in_fix_with_that_run_on_screen() {
+    for challenge in Challenge::built_in().iter().filter(|challenge| challenge.kind == Kind::Mend) {
+        let grade = challenge.judge_all(&Scenario { strategy: hashed_key(), ..challenge.start() });
+        assert!(grade.score.is_none() && grade.counterexample.is_some(), "{}: {}", challenge.name, grade.told);
+    }
+    let app = with_list("5 Enter → → Enter");
+    for size in [(60, 18), (80, 24), (120, 40)] {
+        let shown = words(&text(&paint(&app, size)));
+        let parts = ["Not solved.", "[hashed key]", "Bill for March", "ch_2"];
+        assert!(parts.iter().all(|part| shown.contains(part)), "{shown}");
+    }
+    let shown = words(&screen(&with_list("5 Enter → → → Enter")));
+    assert!(shown.contains("Solved!") && !shown.contains("reworded retries"), "{shown}");
+}
+
+#[test]
+fn only_sending_once_fixes_an_agent_whose_service_takes_no_keys() {
+    for keys in ["→ → → ↓ ↓ ↓ →", "↓ → ↓ ↓ →", "↓ ↓ ← ←"] {
+        let app = with_list(&format!("6 Enter {keys} Enter"));
+        assert!(screen(&app).contains("Not solved.") && !app.trace().worst().is_honest(), "{}", screen(&app));
+    }
+    let shown = words(&screen(&with_list("6 Enter ↓ ↓ ← ← ↓ → Enter")));
+    assert!(shown.contains("Solved!") && shown.contains("Not tested: redelivery"), "{shown}");
+}
+
+#[test]
+fn a_users_own_challenge_is_graded_without_the_built_in_rules() {
+    let released = |name: &str| {
+        let path = format!("{}/tests/data/releases/fc4156b8/files/challenges/{name}.json", env!("CARGO_MANIFEST_DIR"));
+        Challenge::from_json(&std::fs::read_to_string(path).expect("a fixture")).expect("a challenge")
+    };
+    let fix = released("06-fix-naive-retry");
+    assert!(fix.judge_all(&Scenario { strategy: hashed_key(), ..fix.start() }).score.is_some());
+    let naive = released("01-naive-retry");
+    assert!(naive.judge_all(&with_plan(&naive, r#""late-commit""#)).at_par);
+    let keyless = Challenge { name: retryscope::model::Text::new("Mine"), ..challenge("Fix it without keys") };
+    assert_eq!(keyless.par(), None, "no client survives a redelivery");
+}

@@ -1,0 +1,100 @@
+//! The narrow stages of generated scenarios, read back from the screen and compared with their traces.
+
+use proptest::prelude::*;
+use proptest::sample::{Index, select};
+use ratatui::buffer::Buffer;
+use retryscope::model::Time;
+use retryscope::trace::{EventKind, Trace};
+use retryscope::tui::theme::Appearance;
+
+use crate::support::generators::{sensible, times};
+use crate::tui::paint::{open, paint, part_of_row, press_unchecked, row, text};
+
+/// The rows of one narrow stage, each with the second that the axis gives it.
+type Rows = Vec<(u64, String)>;
+
+fn second(at: Time) -> u64 {
+    at.as_ms() / 1_000
+}
+
+/// Reads each run's rows, and checks its borders.
+fn read(buffer: &Buffer) -> Vec<Rows> {
+    let Some(top) = (0..buffer.area.height).find(|y| row(buffer, *y).contains('╭')) else { return Vec::new() };
+    let columns_of = |symbol| (0..buffer.area.width).filter(move |x| buffer[(*x, top)].symbol() == symbol);
+    let boxes: Vec<(u16, u16)> = columns_of("╭").zip(columns_of("╮")).collect();
+    let first = boxes[0].0;
+    let mut runs = vec![Rows::new(); boxes.len()];
+    let mut time = None;
+    for y in (top + 2..).take_while(|y| buffer[(first, *y)].symbol() != "╰") {
+        let axis = part_of_row(buffer, y, first.saturating_sub(14)..first);
+        let shown = axis.split([' ', '│']).rfind(|word| !word.is_empty()).filter(|word| word.contains(':'));
+        time = shown.map(|shown| second(shown.parse().expect("a time"))).or(time);
+        for (rows, (left, right)) in runs.iter_mut().zip(&boxes) {
+            assert!([left, right].iter().all(|x| buffer[(**x, y)].symbol() == "│"), "{}", text(buffer));
+            rows.extend(time.map(|time| (time, part_of_row(buffer, y, left + 1..*right))));
+        }
+    }
+    runs
+}
+
+fn assert_true(rows: &Rows, trace: &Trace, now: Time, screen: &str) {
+    for (time, words) in rows {
+        assert!(*time <= second(now), "{screen}");
+        let mut events = trace.during(Time::from_ms(time * 1_000), Time::from_ms(time * 1_000 + 999).min(now)).iter();
+        let entry = words.split_whitespace().find(|word| word.starts_with("ch_")).filter(|_| !words.contains("finds"));
+        if let Some(id) = entry.filter(|id| !id.ends_with('…')) {
+            let is_commit = |what| match what {
+                EventKind::Committed { charge, .. } | EventKind::Stood { charge } => trace.effect_id(charge) == id,
+                _ => false,
+            };
+            assert!(events.any(|event| is_commit(event.what)), "{id} at {time} s\n{screen}");
+        } else if words.contains("timed out") {
+            let is_timeout = |what| matches!(what, EventKind::TimedOut { .. } | EventKind::LookupTimedOut { .. });
+            assert!(events.any(|event| is_timeout(event.what)), "{words} at {time} s\n{screen}");
+        } else if words.contains("completed") {
+            assert!(events.any(|event| matches!(event.what, EventKind::Reported(_))), "{words} at {time} s\n{screen}");
+        }
+    }
+}
+
+proptest! {
+    #![proptest_config(times(200))]
+
+    #[test]
+    fn every_entry_is_on_the_row_of_its_time(
+        scenario in sensible().boxed(),
+        keys in select(vec!["c", "c c", "x"]),
+        steps in any::<Index>(),
+        size in prop_oneof![Just((80, 24)), Just((120, 40)), (85..170_u16, 18..50_u16)],
+    ) {
+        let mut app = open(&scenario, Appearance::default());
+        press_unchecked(&mut app, keys);
+        press_unchecked(&mut app, &"[ ".repeat(steps.index(12)));
+        let buffer = paint(&app, size);
+        let runs = read(&buffer);
+        let traces = app.visible_runs();
+        if runs.len() == traces.len() && app.screen != retryscope::tui::app::Screen::Run {
+            for (rows, trace) in runs.iter().zip(traces) {
+                assert_true(rows, trace, app.at(), &text(&buffer));
+            }
+        }
+    }
+}
+
+#[test]
+fn every_effect_of_the_16_runs_is_drawn_once() {
+    for scenario in retryscope::model::Scenario::presets() {
+        let mut app = open(&scenario, Appearance::default());
+        for _ in ["by strategy", "by fault"] {
+            press_unchecked(&mut app, "c");
+            let buffer = paint(&app, (80, 24));
+            let runs = read(&buffer);
+            assert_eq!(runs.len(), 4);
+            for (rows, trace) in runs.iter().zip(app.visible_runs()) {
+                assert_true(rows, trace, app.at(), &text(&buffer));
+                let drawn = rows.iter().filter(|(_, words)| words.contains("▶ ch_")).count();
+                assert_eq!(drawn, trace.ledger().len(), "{}", text(&buffer));
+            }
+        }
+    }
+}

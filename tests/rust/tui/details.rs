@@ -1,0 +1,77 @@
+//! The details page.
+
+use insta::assert_snapshot;
+use retryscope::model::{Scenario, json};
+use retryscope::tui::app::Screen;
+use retryscope::tui::theme::Appearance;
+
+use crate::tui::lesson::{each_page, is_question, lesson};
+use crate::tui::paint::{at_end, case, open, opened, press, screen, words};
+
+#[test]
+fn the_details_list_all_parameters() {
+    let mut app = open(&case("16"), Appearance::default());
+    press(&mut app, "d");
+    assert_snapshot!("details-80x24", screen(&app));
+    let first = screen(&app);
+    press(&mut app, "↓");
+    assert_ne!(screen(&app), first);
+    press(&mut app, "Home");
+    assert_eq!(screen(&app), first);
+    press(&mut app, "s");
+    assert_eq!((app.screen, app.overlay), (Screen::Summary, None), "another key closes the details and takes effect");
+}
+
+/// In a list, the details describe the selection and not the run behind it.
+#[test]
+fn the_details_are_those_of_the_chosen_run() {
+    for (keys, run) in [("o ↓ ↓ ↓ d", "naive retry × none"), ("s → ↓ d", "new key per attempt × redelivery")]
+    {
+        let mut app = opened();
+        press(&mut app, keys);
+        let shown = screen(&app);
+        assert!(shown.contains(&format!("Details  {run}")) && shown.contains("Outcome"), "{shown}");
+    }
+    let mut app = opened();
+    press(&mut app, "c ↑ d");
+    assert!(screen(&app).contains("Details  naive retry"));
+    let two = r#"{"strategy": "naive-retry", "fault": "none", "others": [{"strategy": "escalate-at-once"}]}"#;
+    let mut app = open(&json::from_str(two).expect("a scenario"), Appearance::default());
+    press(&mut app, "d");
+    assert!(screen(&app).contains("Strategy  Agent 2: Escalate at once."), "{}", screen(&app));
+}
+
+#[test]
+fn the_details_do_not_reveal_an_answer() {
+    each_page(lesson(), |app| {
+        if is_question(app.lesson_state()) {
+            press(app, "d");
+            assert!(!screen(app).contains("Outcome") && !screen(app).contains("Fault"), "{}", screen(app));
+            press(app, "Esc");
+        }
+    });
+}
+
+#[test]
+fn the_details_of_the_16_runs_fit_and_hold_their_numbers() {
+    for scenario in Scenario::presets() {
+        let mut app = at_end(&scenario);
+        press(&mut app, "d");
+        let shown = words(&screen(&app));
+        for fact in ["Fault ", "Outcome ", "waits 30 s", "At most 3", "backoff is 1 s", "2 s each way", "it is refused"]
+        {
+            assert_eq!(shown.matches(fact).count(), 1, "{fact}\n{}", screen(&app));
+        }
+        assert!(!shown.contains("more lines"), "{}", screen(&app));
+    }
+}
+
+#[test]
+fn the_details_describe_the_fault_before_it_happens() {
+    let mut app = opened();
+    app.future = false;
+    press(&mut app, "d");
+    let shown = words(&screen(&app));
+    assert!(shown.contains("Fault On call 1, the request") && shown.contains("90 s"), "{shown}");
+    assert!(!shown.contains("Outcome"), "{shown}");
+}

@@ -1,0 +1,203 @@
+//! Keys across screens: the clock keys, the menu, the help, and hints about keys.
+
+use retryscope::model::Time;
+use retryscope::tui::app::{App, Overlay, Screen};
+use retryscope::tui::keys::KeyContext;
+
+use crate::tui::paint::{
+    SIZE, open_at, opened, paint, press, press_in_vain, press_unchecked, row, sampled, screen, secs, text,
+};
+
+/// The next key restores the footer.
+#[test]
+fn an_unbound_key_shows_a_hint() {
+    let mut app = opened();
+    let footer = |app: &App| row(&paint(app, SIZE), SIZE.1 - 1);
+    for (there, key, shown) in [
+        ("o", "p", "p does nothing here; on the run screen: next service contract"),
+        ("o", "w", "w does nothing here; on the run screen: explain the outcome"),
+        ("c Home", "x", "x does nothing here; on the run screen: ask a what-if question"),
+        ("c Home", "r", "r does nothing here; in the lab: reset the ledger"),
+    ] {
+        press(&mut app, there);
+        let before = footer(&app);
+        press_in_vain(&mut app, key);
+        assert!(footer(&app).contains(shown), "{}", footer(&app));
+        press_in_vain(&mut app, "Home");
+        assert_eq!(footer(&app), before, "{there} {key}");
+        press(&mut app, "Esc");
+    }
+}
+
+/// A global key either works or explains why it does not.
+#[test]
+fn global_keys_respond_on_every_screen() {
+    for opener in sampled(["Home", "s", "o", "e", "w", "x", "c", "i", "j", "y", "d"], 2) {
+        for key in ["s", "e", "l", "o", "j", "d", "t", "n", "g", "?", ".", "m"] {
+            let mut app = opened();
+            press_unchecked(&mut app, &format!("] ] {opener}"));
+            let before = paint(&app, SIZE);
+            press_unchecked(&mut app, key);
+            assert!(paint(&app, SIZE) != before, "{key} on {opener}\n{}", text(&before));
+        }
+    }
+}
+
+#[test]
+fn angle_brackets_step_the_clock_on_every_screen_that_has_one() {
+    for opener in ["", "x", "c", "i", "j Enter", "j 6 Enter", "l", "l Esc End"] {
+        let mut app = open_at("verify-then-retry", "late-commit", 20);
+        press(&mut app, opener);
+        let start = app.at();
+        let scenario = app.trace().scenario().clone();
+        press(&mut app, "<");
+        assert_eq!(secs(&app) + 1, start.as_ms() / 1_000, "{opener}");
+        press(&mut app, ">");
+        assert_eq!((app.at(), app.trace().scenario()), (start, &scenario), "{opener}");
+    }
+}
+
+#[test]
+fn a_digit_never_leaves_the_lesson() {
+    let mut app = opened();
+    press(&mut app, "l");
+    while !app.lesson_state().is_at_end() {
+        let page = app.lesson_state().progress();
+        press_unchecked(&mut app, "0 1 2 3 4 5 6 7 8 9 f F");
+        assert!(app.lesson().is_some() && app.lesson_state().progress() == page, "{page:?}");
+        press(&mut app, "→");
+    }
+}
+
+/// The menu's entries after the lesson, in order, each with the context that it opens. `Ask` is the quiz.
+const MENU: [KeyContext; 13] = {
+    use KeyContext::{Advice, Ask, Cases, Challenges, Compare, Details, Edit, Map, Run, Search, Summary, WhatIf, Why};
+    [Run, Summary, Why, WhatIf, Compare, Details, Ask, Challenges, Cases, Advice, Edit, Search, Map]
+};
+
+#[test]
+fn the_menu_leads_from_every_screen_to_every_other() {
+    for opener in sampled(["", "s", "w", "l", "c", "o", "j Enter"], 3) {
+        for (index, context) in MENU.into_iter().enumerate() {
+            let mut app = open_at("naive-retry", "lost-ack", 35);
+            press(&mut app, &format!("{opener} m"));
+            press_unchecked(&mut app, &"↓ ".repeat(index + 1));
+            press(&mut app, "Enter");
+            assert_eq!(app.key_context(), context, "from {opener:?}");
+            press(&mut app, if context == KeyContext::Ask { "l" } else { "m Enter" });
+            assert!(app.lesson().is_some(), "from {opener:?} and {context:?}");
+        }
+    }
+}
+
+#[test]
+fn esc_returns_from_the_menu_and_its_screens_to_the_lesson_page() {
+    let mut app = opened();
+    press(&mut app, "l");
+    let page = screen(&app);
+    for keys in ["m Esc", "m m", "m l", "m w Esc", "m x Esc", "m c Esc", "m d Esc", "m o Esc", "m ? Esc Esc"] {
+        press(&mut app, keys);
+        assert_eq!(screen(&app), page, "{keys}");
+    }
+}
+
+#[test]
+fn the_menu_describes_each_screen_in_full() {
+    let mut app = opened();
+    press(&mut app, "m");
+    insta::assert_snapshot!("menu-80x24", screen(&app));
+    insta::assert_snapshot!("menu-120x40", text(&paint(&app, (120, 40))));
+    for _ in 0..=MENU.len() {
+        assert!(!screen(&app).contains('…'), "{}", screen(&app));
+        press(&mut app, "↓");
+    }
+}
+
+#[test]
+fn the_help_opens_on_the_main_keys_and_has_the_rest_behind_them() {
+    let mut app = opened();
+    press(&mut app, "?");
+    let first = screen(&app);
+    for expected in ["step the clock forward", "Timeline", "● an attempt starts", "$ that entry is a duplicate"] {
+        assert!(first.contains(expected), "{expected}\n{first}");
+    }
+    assert!(!first.contains("F3") && !first.contains("a delayed message"), "{first}");
+    press(&mut app, "→");
+    assert!(screen(&app).contains("next theme"), "{}", screen(&app));
+    press(&mut app, "→");
+    assert!(screen(&app).contains("same as"), "{}", screen(&app));
+    press(&mut app, "→");
+    assert!(screen(&app).contains("a delayed message"), "{}", screen(&app));
+    assert_eq!((app.overlay, app.screen, app.at()), (Some(Overlay::Help(3)), Screen::Run, Time::ZERO));
+}
+
+#[test]
+fn the_help_says_where_esc_leads() {
+    for (opener, help, context) in [
+        ("l", "explore this run yourself", KeyContext::Run),
+        ("l s", "go back to the lesson", KeyContext::Lesson),
+        ("l m w", "go back to the lesson", KeyContext::Lesson),
+        ("l m i", "go back to the run", KeyContext::Run),
+        ("m", "close the menu", KeyContext::Run),
+        ("s", "go back to the run", KeyContext::Run),
+        ("End w", "go back to the run", KeyContext::Run),
+        ("s Enter", "go back to the summary", KeyContext::Summary),
+        ("o Enter", "go back to the incidents", KeyContext::Cases),
+        ("j Enter", "go back to the challenges", KeyContext::Challenges),
+        ("j Enter s", "go back to the challenge", KeyContext::Ladder),
+    ] {
+        let mut app = opened();
+        press(&mut app, &format!("{opener} ?"));
+        assert!(screen(&app).contains(&format!("Esc {help}")), "{opener}\n{}", screen(&app));
+        press(&mut app, "Esc Esc");
+        assert_eq!(app.key_context(), context, "{opener}");
+    }
+    let mut app = opened();
+    press(&mut app, "?");
+    assert!(!screen(&app).contains("Esc go back"), "there is nothing to go back to\n{}", screen(&app));
+}
+
+#[test]
+fn a_long_wait_offers_the_jump_at_every_size() {
+    for (opener, hint) in [("", "Press ] to jump"), ("c", "] skips the wait")] {
+        let mut app = open_at("verify-then-retry", "late-commit", 40);
+        press(&mut app, opener);
+        for size in [(44, 16), (60, 18), (80, 24), (120, 40)] {
+            let shown = crate::tui::paint::text(&paint(&app, size));
+            assert!(shown.contains(hint), "{shown}");
+        }
+    }
+    let shown = screen(&open_at("verify-then-retry", "late-commit", 39));
+    assert!(shown.contains("Press ] to jump") && !shown.contains("51 s"), "the length of the wait is hidden\n{shown}");
+    assert!(!screen(&open_at("verify-then-retry", "late-commit", 34)).contains("Press ]"));
+}
+
+#[test]
+#[expect(deprecated, reason = "these are the items under test")]
+fn the_released_table_describes_the_current_keys() {
+    use retryscope::tui::keys::{self, Action};
+    let summary = keys::at(KeyContext::Run).find(|binding| binding.action == Action::Summary);
+    assert_eq!(summary.map(|binding| binding.keys), Some("s F4"));
+    assert_eq!(keys::action(KeyContext::Ask, &crate::tui::paint::key("2")), Some(Action::Nth(1)));
+    let mut app = opened();
+    app.evidence.search.act(Action::Calls(retryscope::tui::choice::StepDirection::Back));
+    assert_eq!(app.evidence.search.bounds.calls, 3);
+}
+
+#[test]
+#[should_panic(expected = "z, key 2 of \"] z\", does nothing")]
+fn a_test_fails_on_an_unbound_key() {
+    press(&mut opened(), "] z");
+}
+
+#[test]
+#[should_panic(expected = "does nothing")]
+fn a_test_fails_on_a_bound_key_without_an_effect() {
+    press(&mut opened(), "Home");
+}
+
+#[test]
+#[should_panic(expected = "has an effect")]
+fn a_test_fails_on_an_effect_that_it_rules_out() {
+    press_in_vain(&mut opened(), "End");
+}

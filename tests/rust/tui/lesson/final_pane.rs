@@ -1,0 +1,116 @@
+//! The lesson's last page: the one summary, its runs, and the questions from the audience.
+
+use retryscope::model::{Scenario, Time};
+use retryscope::tui::app::{App, Screen};
+use retryscope::tui::grid::Cell;
+use retryscope::tui::theme::Appearance;
+use serde_json::json;
+
+use super::{forward, lesson, page, present};
+use crate::tui::paint::{SIZE, opened, paint, press, press_in_vain, screen, text};
+
+fn last_page() -> App {
+    let mut app = lesson();
+    press(&mut app, "End");
+    app
+}
+
+fn is_on_last_page(app: &App) -> bool {
+    app.screen == Screen::Summary && app.lesson().is_some_and(|lesson| lesson.is_at_end() && !lesson.is_advanced())
+}
+
+#[test]
+fn the_last_page_and_the_summary_of_exploration_differ_only_in_their_title_and_keys() {
+    let mut explored = opened();
+    press(&mut explored, "1 F s");
+    for size in [(60, 18), SIZE, (120, 40), (200, 55)] {
+        let body = |app: &App| {
+            let shown = text(&paint(app, size));
+            shown.lines().skip(1).take(usize::from(size.1) - 2).collect::<Vec<_>>().join("\n")
+        };
+        assert_eq!(body(&last_page()), body(&explored));
+    }
+}
+
+#[test]
+fn every_run_can_be_selected_stepped_through_and_left() {
+    for (index, mut scenario) in Scenario::presets().enumerate() {
+        scenario.task.id = retryscope::model::task::Name::new("invoice-7").expect("a name");
+        let mut app = last_page();
+        let cell = app.grid().cells().find(|cell| app.grid().scenario(*cell) == scenario).expect("a cell");
+        press(&mut app, &format!("↑ {} {} Enter", "↓ ".repeat(cell.fault), "→ ".repeat(cell.strategy)));
+        assert_eq!((app.screen, app.at(), app.trace().scenario()), (Screen::Run, Time::ZERO, &scenario));
+        press(&mut app, "→");
+        assert!(app.at() > Time::ZERO);
+        press(&mut app, ["Esc", "s", "End →", "End PgDn"][index % 4]);
+        assert!(is_on_last_page(&app), "{}", screen(&app));
+        assert_eq!(app.grid().choice, cell, "the selection stays");
+    }
+}
+
+#[test]
+fn a_clicker_pages_back_whatever_is_selected() {
+    let last = page(&last_page());
+    for keys in ["PgUp", "←", "Back", "→ → ↓ PgUp", "→ ← ←", "→ Enter ] Esc PgUp", "z PgUp PgUp", "Esc PgUp PgUp"]
+    {
+        let mut app = last_page();
+        press(&mut app, keys);
+        assert_eq!(app.lesson().map(|_| page(&app)), Some(last - 1), "{keys}");
+    }
+    let mut app = last_page();
+    press_in_vain(&mut app, "s");
+    assert!(is_on_last_page(&app), "there is no second summary");
+}
+
+#[test]
+fn other_runs_than_the_page_describes_replace_its_words_until_esc() {
+    for key in ["z", "Z", "P P"] {
+        let mut app = last_page();
+        let before = screen(&app);
+        press(&mut app, key);
+        assert!(!screen(&app).contains("only the pinned key"), "{}", screen(&app));
+        press(&mut app, "Esc");
+        assert_eq!(screen(&app), before, "{key}");
+    }
+}
+
+#[test]
+fn the_right_arrow_reaches_a_closing_page_unless_a_run_is_being_selected() {
+    let summary =
+        json!({ "run": { "strategy": "pinned-intent-key", "fault": "none" }, "screen": "summary", "say": ["All."] });
+    let beats = json!([summary, { "screen": "text", "title": "Thanks" }]);
+    for (keys, expected) in [("→", 2), ("↓ →", 1), ("↓ → → → →", 2)] {
+        let mut app = present(&beats, Appearance::default());
+        press(&mut app, keys);
+        assert_eq!(page(&app), expected, "{keys}");
+        assert!(expected == 2 || app.grid().choice == Cell { strategy: 1, fault: 1 });
+    }
+}
+
+#[test]
+fn every_question_from_the_audience_is_listed_and_leads_back_with_one_key() {
+    let chapters = lesson().lesson_state().lesson.chapters.clone();
+    let questions = &chapters[last_page().lesson_state().beat().chapter + 1..];
+    assert!(questions.len() > 5);
+    for (question, digit) in questions.iter().zip(1..) {
+        let mut app = last_page();
+        press(&mut app, "]");
+        for size in [(60, 18), SIZE, (120, 40)] {
+            let shown = text(&paint(&app, size));
+            assert!(shown.contains(&format!("{digit}  {}", question.title)), "{shown}");
+        }
+        press(&mut app, "Esc");
+        for key in ["s", "End", "PgUp"] {
+            press(&mut app, &format!("] {digit}"));
+            let shown = screen(&app);
+            assert!(shown.contains(&format!("Q&A: {}", question.title)) && shown.contains("s summary"), "{shown}");
+            press(&mut app, key);
+            assert!(is_on_last_page(&app), "{key}");
+        }
+        press(&mut app, &format!("] {digit}"));
+        while app.lesson_state().beat().title == question.title {
+            forward(&mut app);
+        }
+        assert!(is_on_last_page(&app), "paging past the answer returns too");
+    }
+}

@@ -1,0 +1,200 @@
+//! A speaker's own talk: the built-in lesson about their task.
+
+use std::time::Duration;
+
+use retryscope::challenge::Challenge;
+use retryscope::lesson::{Talk, from_str, full_text, quizzes};
+use retryscope::model::{Scenario, Task};
+use retryscope::sim::simulate;
+use retryscope::tui::app::App;
+use retryscope::tui::lesson::LessonState;
+use retryscope::tui::notes_view;
+use retryscope::tui::theme::Appearance;
+use retryscope_core::internal::lesson::{challenge_about, quiz_about};
+use serde_json::json;
+
+use super::navigation::QUIZ;
+use super::{each_page, is_question, start};
+use crate::tui::paint::{SIZE, built_in_lesson, paint, press, sampled, screen, text};
+use crate::tui::stage::Stage;
+
+const EMAIL: &str = include_str!("../../../../assets/scenario-email.json");
+const TICKET: &str = r#"{
+    "task": {
+        "id": "case-9", "tool": "create_ticket", "args": { "title": "Printer is jammed", "priority": 2 },
+        "effect": { "noun": "support ticket", "plural": "support tickets", "verb": "opens", "done": "opened" }
+    },
+    "strategy": "naive-retry", "fault": "lost-ack"
+}"#;
+
+/// Opens a scenario as the command line does, and presses `l`.
+fn lesson_from(scenario: &Scenario, state: LessonState) -> App {
+    let mut app = App::new(scenario, state, Appearance::default()).expect("a short run");
+    press(&mut app, "l");
+    app
+}
+
+fn assert_no_payment(app: &App, size: (u16, u16)) {
+    let notes = notes_view::lines(Some(&app.presenter_notes()), 200);
+    let notes: Vec<String> = notes.into_iter().map(|(_, line)| line).collect();
+    let shown = format!("{}\n{}", text(&paint(app, size)), notes.join("\n")).to_lowercase();
+    for word in ["acme", "charg", "ch_", "$49", "task-42", "{{"] {
+        assert!(!shown.contains(word), "{word}\n{shown}");
+    }
+}
+
+#[test]
+fn no_page_about_another_task_mentions_the_payment() {
+    for file in [EMAIL, TICKET] {
+        let scenario = Scenario::from_json(file).expect("a scenario");
+        let mut all = String::new();
+        each_page(lesson_from(&scenario, built_in_lesson()), |app| {
+            // A real incident stays what it was.
+            if app.lesson_state().staging().source.is_some() {
+                return;
+            }
+            all += &text(&paint(app, (120, 40)));
+            for size in sampled([SIZE, (120, 40), (200, 55)], 3) {
+                assert_no_payment(app, size);
+            }
+            if is_question(app.lesson_state()) {
+                press(app, "1 PgDn");
+                while let Some(wait) = app.wake() {
+                    assert_no_payment(app, SIZE);
+                    app.advance(wait.max(Duration::from_millis(500)));
+                }
+                press(app, "PgUp");
+            }
+        });
+        let task = &scenario.task;
+        for part in [&*task.tool, &*task.effect().plural, &task.effect().id(2), "Q&A: "] {
+            assert!(all.contains(part), "{part}");
+        }
+    }
+}
+
+fn own_talk(scenario: &str) -> App {
+    let task = Scenario::from_json(scenario).expect("a scenario").task;
+    start(LessonState::of_talk(Talk::from_json(&full_text(&task)).expect("a lesson")))
+}
+
+#[test]
+fn the_quiz_uses_the_task_of_the_lesson() {
+    let mut app = own_talk(TICKET);
+    press(&mut app, QUIZ);
+    each_page(app, |app| {
+        assert_eq!(&*app.trace().scenario().task.tool, "create_ticket");
+        assert_no_payment(app, SIZE);
+        let options = app.lesson_state().beat().question.iter().flat_map(|question| &question.options);
+        assert!(options.into_iter().all(|option| !option.why.contains("charge") && !option.why.contains("ch_")));
+    });
+    assert_eq!(quiz_about(&Task::default()).lesson, from_str(quizzes()[0]).expect("a quiz"));
+}
+
+#[test]
+fn the_screens_over_a_page_use_the_task_of_the_lesson() {
+    for keys in ["Esc", "Esc End", "s", "y", "e", "j", "j Enter"] {
+        let mut app = own_talk(TICKET);
+        press(&mut app, keys);
+        app.finish_tasks();
+        assert_no_payment(&app, (120, 40));
+    }
+}
+
+#[test]
+fn a_retold_challenge_has_the_same_run_and_no_payment() {
+    let task = Scenario::from_json(TICKET).expect("a scenario").task;
+    let outcome = |challenge: &Challenge| simulate(&challenge.scenario).expect("a short run").worst();
+    for challenge in Challenge::built_in() {
+        let retold = challenge_about(challenge.clone(), &task);
+        assert_eq!((outcome(&retold), &retold.scenario.task), (outcome(&challenge), &task));
+        let words = format!("{} {} {:?}", retold.name, retold.ask, retold.hints);
+        assert!(["acme", "charg", "pay", "purchase"].iter().all(|word| !words.contains(word)), "{words}");
+    }
+}
+
+#[test]
+fn a_retold_challenge_keeps_its_progress() {
+    let mut app = own_talk(TICKET);
+    app.analysis.challenges.progress.insert("Two charges, one success".to_owned(), true);
+    press(&mut app, "j");
+    let solved = app.challenges().each().filter(|(_, status)| status.is_some());
+    assert_eq!(solved.map(|(challenge, _)| &*challenge.name).collect::<Vec<_>>(), ["One try, two support tickets"]);
+}
+
+fn sms(body: &str) -> Task {
+    let effect = json!({ "noun": "SMS", "plural": "SMSes", "verb": "sends", "done": "sent" });
+    let args = json!({ "to": "+15550100", "body": body });
+    serde_json::from_value(json!({ "id": "order-7", "tool": "send_sms", "args": args, "effect": effect }))
+        .expect("a task")
+}
+
+#[test]
+fn the_rewording_of_an_sms_is_visible_and_no_field_is_cut_to_a_stub() {
+    for body in [
+        "Your parcel arrives today between 9 and 11.",
+        "Code 4821 is valid for ten minutes",
+        "Delivery failed. We will try again on Monday.",
+    ] {
+        let mut reworded = 0;
+        each_page(start(LessonState::of_talk(Talk::from_json(&full_text(&sms(body))).expect("a lesson"))), |app| {
+            let is_reworded = app.lesson_state().staging().model.len() > 1 && app.at() == app.trace().end();
+            for size in [SIZE, (120, 40)].into_iter().filter(|_| is_reworded) {
+                let stage = Stage::of(app, size);
+                let agent = stage.agent();
+                let (errors, others): (Vec<_>, Vec<_>) =
+                    agent.iter().partition(|entry| entry.contains("reads \"Error"));
+                assert_eq!(errors.len(), 1, "{}", stage.screen);
+                let quoted = others.iter().filter_map(|entry| entry.split_once('"')?.1.split(['"', '…']).next());
+                let (first, retry) = match quoted.collect::<Vec<_>>()[..] {
+                    [first, retry] => (first, retry),
+                    // A pinned key resends the words that it saved.
+                    [first, saved, retry, resent] if saved == resent && body.starts_with(saved) => (first, retry),
+                    _ => panic!("{}", stage.screen),
+                };
+                assert!(!first.starts_with(retry) && !retry.starts_with(first), "{}", stage.screen);
+                let entries = [agent.clone(), stage.ledger()].concat();
+                let cut = entries.iter().filter_map(|entry| entry.split_once('…')?.0.split_once(' '));
+                assert!(cut.into_iter().all(|(_, kept)| kept.chars().count() >= 6), "{}", stage.screen);
+                reworded += 1;
+            }
+        });
+        assert!(reworded > 0);
+    }
+}
+
+#[test]
+fn the_changed_words_of_a_long_rewording_are_visible() {
+    let opening = "Your parcel has left our warehouse in Rotterdam and will be delivered";
+    let drift = serde_json::Map::from_iter([("body".to_owned(), format!("{opening} within a day").into())]);
+    let own = retryscope_core::internal::lesson::full_text_with_drift(&sms(&format!("{opening} tomorrow")), &drift);
+    let mut pages = 0;
+    each_page(start(LessonState::of_talk(Talk::from_json(&own.text).expect("a lesson"))), |app| {
+        if app.lesson_state().staging().model.len() > 1 && app.at() == app.trace().end() {
+            let shown = screen(app);
+            assert!(shown.contains("…tomorrow") && shown.contains("…within a day"), "{shown}");
+            pages += 1;
+        }
+    });
+    assert!(pages >= 2);
+}
+
+#[test]
+fn the_printed_lesson_is_the_one_that_l_opens() {
+    let scenario = Scenario::from_json(EMAIL).expect("a scenario");
+    let printed = Talk::from_json(&full_text(&scenario.task)).expect("a valid lesson");
+    for (state, talk) in [(LessonState::built_in(), printed.clone()), (LessonState::built_in_short(), printed.short())]
+    {
+        let opened = lesson_from(&scenario, state);
+        assert_eq!(opened.lesson_state().lesson, talk.lesson);
+        let from_file = start(LessonState::of_talk(talk));
+        assert_eq!(screen(&opened), screen(&from_file));
+    }
+}
+
+#[test]
+fn a_lesson_file_keeps_its_own_task() {
+    let scenario = Scenario::from_json(EMAIL).expect("a scenario");
+    let app = lesson_from(&scenario, LessonState::of_talk(Talk::built_in()));
+    assert!(screen(&app).contains("acme"));
+}

@@ -1,0 +1,104 @@
+//! A speaker never loses the talk: the summary is the same however it is reached, and one key cannot quit.
+
+use retryscope::lesson::{Talk, full_text};
+use retryscope::model::{Fault, Strategy, Task};
+use retryscope::tui::ControlFlow;
+use retryscope::tui::app::{App, Screen};
+use retryscope::tui::lesson::{LessonState, PageKind};
+use serde_json::{Value, json};
+
+use super::{each_page, first_question, lesson, page_where, start};
+use crate::tui::paint::{press, press_in_vain, press_unchecked, screen};
+
+/// A page whose run has a strategy of its own, and a rewording.
+fn mid_talk() -> App {
+    page_where(|lesson| lesson.page().kind == PageKind::Answer && lesson.beat().scenario.strategy.drift.is_some())
+}
+
+fn with_closing_page() -> App {
+    let mut file: Value = serde_json::from_str(&full_text(&Task::default())).expect("JSON");
+    let closing = json!({"title": "Closing", "beats": [{"screen": "text", "title": "Goodbye"}]});
+    file["chapters"].as_array_mut().expect("chapters").push(closing);
+    start(LessonState::of_talk(Talk::from_json(&file.to_string()).expect("a lesson")))
+}
+
+#[track_caller]
+fn assert_shows_the_16_runs(app: &App) {
+    let shown = screen(app);
+    assert_eq!(app.screen, Screen::Summary, "{shown}");
+    assert_eq!((&app.grid().strategies[..], &app.grid().faults[..]), (&Strategy::presets()[..], &Fault::presets()[..]));
+    assert!(shown.contains("7 of 16 runs end in a duplicate") && shown.contains("] questions"), "{shown}");
+}
+
+#[test]
+fn the_summary_has_the_talks_runs_and_questions_however_it_is_reached() {
+    let ways = ["s", "End", "Esc s", "Esc →", "Esc p p s", "x 2 Enter s", "x s", "Esc c s", "m o s", "End Enter p Esc"];
+    for (keys, has_closing_page) in ways.into_iter().flat_map(|keys| [(keys, false), (keys, true)]) {
+        let mut app = if has_closing_page { with_closing_page() } else { lesson() };
+        while app.lesson_state().beat().scenario.strategy.drift.is_none() {
+            super::forward(&mut app);
+        }
+        press(&mut app, keys);
+        assert_shows_the_16_runs(&app);
+        press(&mut app, "]");
+        assert!(screen(&app).contains("What is the ID in a chat?"), "{keys}\n{}", screen(&app));
+    }
+}
+
+#[test]
+fn esc_returns_from_the_summary_to_the_page_or_the_explored_run() {
+    for keys in ["", "Esc", "Esc p", "x 2 Enter"] {
+        let mut app = mid_talk();
+        press(&mut app, keys);
+        let before = (app.lesson().is_some(), app.trace().scenario().clone(), app.at());
+        press(&mut app, "s Esc");
+        assert_eq!((app.lesson().is_some(), app.trace().scenario().clone(), app.at()), before, "{keys}");
+    }
+}
+
+#[test]
+fn a_prepared_question_in_the_middle_of_the_talk_keeps_the_place() {
+    for back in ["→", "←", "s"] {
+        let mut app = mid_talk();
+        let page = screen(&app);
+        press(&mut app, &format!("s ] 1 {back}"));
+        assert_shows_the_16_runs(&app);
+        press(&mut app, "Esc");
+        assert_eq!(screen(&app), page, "{back}");
+    }
+}
+
+#[test]
+fn q_asks_first_between_the_first_and_the_last_page() {
+    for open in [lesson, with_closing_page] {
+        each_page(open(), |app| {
+            let (page, pages) = app.lesson_state().progress();
+            if app.lesson_state().is_advanced() || (page > 1 && page < pages) {
+                press_in_vain(app, "q");
+                assert!(screen(app).contains("Press q again to quit"), "{}", screen(app));
+            }
+            assert_eq!(press_unchecked(app, "q"), ControlFlow::Quit(0), "page {page}");
+        });
+    }
+    let mut app = mid_talk();
+    assert_eq!(press_unchecked(&mut app, "Esc q → q"), ControlFlow::Continue, "another key withdraws the question");
+    assert_eq!(press_unchecked(&mut app, "Ctrl-C"), ControlFlow::Quit(130));
+}
+
+#[test]
+fn the_vertical_arrows_turn_every_page_except_an_open_question() {
+    let mut app = lesson();
+    let page = |app: &App| app.lesson_state().progress().0;
+    press(&mut app, "↓");
+    assert_eq!(page(&app), 2);
+    press(&mut app, "↑");
+    assert_eq!(page(&app), 1);
+
+    let mut app = first_question();
+    let question = page(&app);
+    press(&mut app, "↓ ↓ ↑");
+    assert_eq!(page(&app), question);
+    super::forward(&mut app);
+    press(&mut app, "↑ ↑");
+    assert_eq!(page(&app), question - 1, "an answered question is an ordinary page");
+}

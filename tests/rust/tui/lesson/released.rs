@@ -1,0 +1,76 @@
+//! Lessons that were written for earlier releases.
+
+use ratatui::style::Modifier;
+use retryscope::lesson::{Pane, Talk};
+use retryscope::tui::app::{App, Screen};
+use retryscope::tui::lesson::LessonState;
+use retryscope::tui::theme::Appearance;
+use serde_json::json;
+
+use super::{each_page, present, start};
+use crate::support;
+use crate::tui::paint::{SIZE, find, paint, press, sampled, text, words};
+use crate::tui::sizes::APPEARANCES;
+
+const RELEASES: [&str; 7] = ["bb32724", "7bc0d075", "4187fa44", "c1799591", "6debba20", "761dcb7d", "fc4156b8"];
+const TITLES: [(Pane, &str); 4] =
+    [(Pane::Agent, "Agent "), (Pane::Wire, "In flight"), (Pane::Ledger, "Ledger "), (Pane::Ladder, "Timeline")];
+
+/// The parts of the run screen whose titles are highlighted.
+fn highlighted(app: &App) -> Vec<Pane> {
+    let buffer = paint(app, SIZE);
+    let shown = text(&buffer);
+    // The page's own words can contain a title.
+    let top = shown.lines().position(|row| row.contains("In flight") && row.contains("Ledger ")).expect(&shown);
+    let stage = "\n".repeat(top) + &shown.lines().skip(top).collect::<Vec<_>>().join("\n");
+    let is_highlighted =
+        |title: &str| stage.contains(title) && buffer[find(&stage, title)].modifier.contains(Modifier::REVERSED);
+    TITLES.into_iter().filter(|(_, title)| is_highlighted(title)).map(|(pane, _)| pane).collect()
+}
+
+#[test]
+fn every_page_of_a_released_lesson_shows_its_words_and_its_focus() {
+    let mut focused = 0;
+    for (release, name) in RELEASES.into_iter().flat_map(|release| [(release, "lesson"), (release, "lesson-starter")]) {
+        let file = support::repository(format!("tests/data/releases/{release}/files/{name}.json"));
+        let talk = Talk::from_json(&std::fs::read_to_string(file).expect("a fixture")).expect("a valid lesson");
+        each_page(start(LessonState::of_talk(talk)), |app| {
+            let lesson = app.lesson_state();
+            for size in sampled([SIZE, (60, 18), (120, 40)], 3) {
+                let shown = text(&paint(app, size));
+                let flowing = words(&shown.replace(['█', '▀', '▄'], " "));
+                // Code can stand beside the text.
+                let sentences =
+                    lesson.narration().iter().filter(|_| size.0 <= SIZE.0 || lesson.staging().code.is_none());
+                for sentence in sentences {
+                    assert!(flowing.contains(&sentence.replace('`', "")), "{release}: {sentence}\n{shown}");
+                }
+            }
+            // A chat has no Timeline row.
+            if app.screen == Screen::Run && app.slide().is_none() && lesson.staging().chat.is_none() {
+                let highlighted = highlighted(app);
+                for (pane, title) in TITLES {
+                    let is_focused = lesson.staging().focus.contains(&pane) || lesson.pane() == Some(pane);
+                    assert_eq!(highlighted.contains(&pane), is_focused, "{release}, {}: {title}", lesson.title());
+                }
+                focused += lesson.staging().focus.len();
+            }
+        });
+    }
+    assert!(focused > 20, "{focused}");
+}
+
+#[test]
+fn focus_highlights_its_column_in_every_theme() {
+    let run = json!({ "strategy": "naive-retry", "fault": "lost-ack" });
+    for (name, (pane, _)) in ["agent", "wire", "ledger", "ladder"].into_iter().zip(TITLES) {
+        let mut app =
+            present(&json!([{ "run": run, "at": "end", "focus": [name], "say": ["Look."] }]), Appearance::default());
+        for appearance in APPEARANCES {
+            app.look = appearance;
+            assert_eq!(highlighted(&app), [pane], "{appearance:?}");
+        }
+        press(&mut app, "Esc");
+        assert_eq!(highlighted(&app), [], "exploring highlights nothing");
+    }
+}

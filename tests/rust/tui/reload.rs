@@ -1,0 +1,134 @@
+//! Reloading the scenario file when it is saved.
+
+use std::time::Duration;
+
+use ratatui::Terminal;
+use ratatui::backend::TestBackend;
+use retryscope::model::{Scenario, Text};
+use retryscope::tui::Program;
+use retryscope::tui::app::Screen;
+use retryscope::tui::runtime::Runtime;
+use retryscope::tui::theme::Appearance;
+
+use crate::tui::paint::{key, open, press, screen, text};
+
+use crate::tui::paint::case;
+
+#[test]
+fn an_invalid_reload_keeps_the_last_valid_run() {
+    let mut app = open(&case("03"), Appearance::default());
+    press(&mut app, "]");
+    let at = app.at();
+    let mut typos = case("03").to_expanded_json();
+    let policy = typos["strategy"].as_object_mut().expect("an object");
+    policy.extend([("maxAttemps".to_owned(), 3.into()), ("onRefuse".to_owned(), "retry".into())]);
+    app.reload(Scenario::from_json(&typos.to_string()).map_err(|errors| errors.to_string()));
+    let shown = screen(&app);
+    for hint in ["Not shown: strategy.", "(did you mean \"maxAttempts\"?)", "(did you mean \"onRefused\"?)"] {
+        assert!(shown.contains(hint), "{hint}: {shown}");
+    }
+    assert_eq!(app.trace().scenario(), &case("03"));
+    // The error disappears, but every screen keeps a reminder.
+    for keys in ["]", "c", "e", "s", "o"] {
+        press(&mut app, keys);
+        let shown = screen(&app);
+        assert!(shown.contains("saved file not shown") && !shown.contains("Not shown"), "{shown}");
+    }
+    press(&mut app, "Esc");
+    app.set_clock(at);
+    app.reload(Ok(case("18")));
+    assert_eq!((app.trace().scenario(), app.at()), (&case("18"), at));
+    assert!(!screen(&app).to_lowercase().contains("not shown"));
+}
+
+/// Editing a policy in a file updates the open analysis.
+#[test]
+fn reloading_keeps_the_current_screen() {
+    let mut app = open(&case("03"), Appearance::default());
+    for (key, before) in
+        [("c", Screen::Compare), ("w", Screen::Why), ("x", Screen::WhatIf), ("s", Screen::Summary), ("i", Screen::Edit)]
+    {
+        press(&mut app, key);
+        for file in ["18", "03"] {
+            app.reload(Ok(case(file)));
+            assert_eq!((app.screen, app.trace().scenario()), (before, &case(file)));
+        }
+        // An invalid file is reported in full there too.
+        for over in ["", "d"] {
+            press(&mut app, over);
+            let error = "strategy.maxAttempts: found 0, allowed: a whole number from 1 to 1000 (line 4, column 20)";
+            app.reload(Err(error.to_owned()));
+            let shown = screen(&app).replace('\n', "");
+            assert!(shown.contains("Not shown: strategy") && shown.contains("1000 (line 4, column 20)"), "{shown}");
+        }
+        press(&mut app, "Esc Esc");
+    }
+}
+
+/// In the editor a reload can be undone. A lesson or challenge ignores it.
+#[test]
+fn reloading_preserves_edits_lessons_and_challenges() {
+    let mut app = open(&case("03"), Appearance::default());
+    press(&mut app, "i ↓ →");
+    let own = app.trace().scenario().clone();
+    app.reload(Ok(case("18")));
+    assert_eq!((app.trace().scenario(), app.edit().expect("open").scenario()), (&case("18"), &case("18")));
+    press(&mut app, "u");
+    assert_eq!((app.trace().scenario(), app.edit().expect("open").scenario()), (&own, &own));
+    // It can also be undone if the editor was closed.
+    press(&mut app, "Esc");
+    app.reload(Ok(case("18")));
+    assert_eq!(app.trace().scenario(), &case("18"));
+    press(&mut app, "i u");
+    assert_eq!(app.trace().scenario(), &own);
+    for (into, out) in [("Esc l", "Esc"), ("j Enter", "Esc")] {
+        assert!(app.follows_file());
+        press(&mut app, into);
+        assert!(!app.follows_file(), "{into}");
+        press(&mut app, out);
+    }
+    assert!(app.follows_file());
+}
+
+/// Leaving the lesson does not load the file either, so a clicker can still return to the page.
+#[test]
+fn a_file_saved_during_a_lesson_is_announced_but_not_loaded() {
+    let file = std::env::temp_dir().join(format!("retryscope-tui-saved-{}.json", std::process::id()));
+    let save = |name: &str| std::fs::write(&file, case(name).to_expanded_json().to_string()).expect("a file");
+    save("03");
+    let mut runtime = Runtime::new(open(&case("03"), Appearance::default()), |_, _| Ok(String::new()))
+        .with_watched_file(&file, |file| {
+            Scenario::from_json(&std::fs::read_to_string(file).expect("a file")).map_err(|error| error.to_string())
+        });
+    let mut press = |names: &str| {
+        runtime.advance(Duration::ZERO);
+        for name in names.split_whitespace() {
+            runtime.key(key(name));
+            runtime.advance(Duration::ZERO);
+        }
+        let mut terminal = Terminal::new(TestBackend::new(80, 24)).expect("a buffer");
+        terminal.draw(|frame| runtime.draw(frame)).expect("a buffer");
+        text(terminal.backend().buffer())
+    };
+    press("l ]");
+    save("18");
+    let left = press("Esc");
+    assert!(left.contains("The scenario file was saved meanwhile."), "{left}");
+    let back = press("PgDn");
+    assert!(back.contains("─ 2/"), "{back}");
+    press("Esc");
+    save("04");
+    assert!(press("").contains(&*case("04").name));
+    std::fs::remove_file(&file).expect("a file");
+}
+
+#[test]
+fn reloading_removes_a_deleted_strategy_from_the_grid() {
+    let preset = Scenario::presets().next().expect("a preset");
+    let mut own = preset.clone();
+    own.strategy.name = Text::new("mine");
+    let mut app = open(&own, Appearance::default());
+    assert_eq!(app.grid().strategies.len(), 5);
+    app.reload(Ok(preset));
+    assert_eq!(app.grid().strategies.len(), 4);
+}

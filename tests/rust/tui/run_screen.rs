@@ -1,0 +1,142 @@
+//! The run screen's guarantees: a stable layout, visible controls, the code, and the summary.
+
+use ratatui::layout::Size;
+use retryscope::model::Time;
+use retryscope::tui::Program;
+use retryscope::tui::app::{App, Screen};
+use retryscope::tui::runtime::Runtime;
+use retryscope::tui::theme::Appearance;
+
+use crate::tui::paint::{
+    at_end, case, drawn, find, key, open, opened, paint, presets_and_cases, press, press_unchecked, row, sampled,
+    screen, text,
+};
+use crate::tui::stage::Stage;
+
+const SIZES: [(u16, u16); 5] = [(80, 24), (100, 30), (120, 40), (160, 50), (200, 55)];
+
+#[test]
+fn the_stage_is_in_the_same_rows_in_every_run() {
+    for size in sampled(SIZES, 5) {
+        let rows = |app: &App| {
+            let stage = Stage::of(app, size);
+            [stage.top, stage.bottom, find(&stage.screen, "Timeline").y]
+        };
+        let expected = rows(&opened());
+        for scenario in presets_and_cases() {
+            let app = at_end(&scenario);
+            let shown = text(&paint(&app, size));
+            // Code is shown whole, so a listing that is longer or wider than those of the 16 runs may lower the top.
+            let lines = app.code().expect("code").lines;
+            let is_large = lines.len() > 7 || lines.iter().any(|line| line.text.len() > 45);
+            let skipped = usize::from(is_large && shown.contains("for attempt"));
+            assert_eq!(rows(&app)[skipped..], expected[skipped..], "{shown}");
+        }
+    }
+}
+
+#[test]
+fn block_letters_appear_on_request_or_if_there_is_room_and_keep_the_stage() {
+    for size in SIZES {
+        let mut app = opened();
+        press(&mut app, "End");
+        assert_eq!(text(&paint(&app, size)).contains('█'), size.1 >= 40, "{size:?}");
+        press(&mut app, "g");
+        let shown = Stage::of(&app, size).screen;
+        for part in ["█", "ch_2", "Timeline", "Reported: completed"] {
+            assert!(shown.contains(part), "{part}\n{shown}");
+        }
+    }
+}
+
+#[test]
+fn the_key_for_large_type_switches_it_off_if_it_is_on_by_default() {
+    let mut app = opened();
+    app.resized((120, 40).into());
+    press_unchecked(&mut app, "End g");
+    assert!(!text(&paint(&app, (120, 40))).contains('█'));
+    press(&mut app, "g");
+    assert!(text(&paint(&app, (120, 40))).contains('█'));
+}
+
+#[test]
+fn the_core_controls_are_visible_at_every_width() {
+    let app = opened();
+    for columns in sampled(60..=200, 5) {
+        let buffer = paint(&app, (columns, 18));
+        let footer = row(&buffer, 17);
+        for label in ["tick", "play", "x what if", "c compare", "s summary", "? help", "q quit"] {
+            assert!(footer.contains(label), "{columns}: {footer}");
+        }
+        let strategies = row(&buffer, 1);
+        assert!(strategies.contains("[2 verify then retry]") && strategies.contains("4 pin"), "{strategies}");
+        assert!(row(&buffer, 2).contains("Fault  f  none  lost-ack [late-commit] redelivery"));
+    }
+}
+
+#[test]
+fn the_highlighted_line_follows_the_clock() {
+    let mut app = opened();
+    for expected in ["send(", "sleep", "lookup", "lookup", "send(", "send(", "if success"] {
+        let shown = text(&paint(&app, (120, 40)));
+        let current = shown.lines().find_map(|row| Some(row.split_once("│▸")?.1));
+        assert!(current.is_some_and(|line| line.contains(expected)), "{expected}\n{shown}");
+        press(&mut app, "]");
+    }
+}
+
+#[test]
+fn stepping_past_the_end_opens_the_summary_and_esc_leads_back() {
+    for step in ["→", "]", "PgDn"] {
+        let mut app = opened();
+        press(&mut app, &format!("End {step}"));
+        assert_eq!((app.screen, app.grid().choice), (Screen::Summary, app.grid().chosen));
+        assert!(screen(&app).contains("Pin the key"));
+        press(&mut app, "→ Enter");
+        assert_eq!((app.screen, app.at(), app.grid().chosen.strategy), (Screen::Run, Time::ZERO, 2));
+        assert!(screen(&app).contains("Esc returns to the summary"));
+        press(&mut app, "Esc");
+        assert_eq!(app.screen, Screen::Summary);
+        press(&mut app, "Esc");
+        press_unchecked(&mut app, "Esc");
+        assert_eq!(app.screen, Screen::Run, "Esc does not go round");
+    }
+}
+
+#[test]
+fn the_key_is_not_called_the_fix_if_the_service_ignores_it() {
+    let mut app = opened();
+    press(&mut app, "s P P");
+    assert!(!app.grid().base.contract.stores_keys());
+    assert!(!text(&paint(&app, (200, 55))).contains("Pin the key"));
+}
+
+#[test]
+fn selectors_and_cells_are_clickable() {
+    for (columns, rows) in SIZES {
+        let mut runtime = Runtime::new(opened(), |_, _| Ok(String::new()));
+        runtime.resized(Size::new(columns, rows));
+        let click = |runtime: &mut Runtime, target: &str, expected: &str| {
+            let shown = |runtime: &Runtime| text(&drawn((columns, rows), |frame| runtime.draw(frame)));
+            assert!(runtime.wants_mouse());
+            runtime.click(find(&shown(runtime), target));
+            assert!(shown(runtime).contains(expected), "{}", shown(runtime));
+        };
+        click(&mut runtime, "4 pinned", "[4 pinned intent key]");
+        click(&mut runtime, "redelivery", "pinned intent key × redelivery");
+        runtime.key(key("s"));
+        click(&mut runtime, "2 charges", "Explore  naive retry × lost-ack");
+        runtime.key(key("o"));
+        assert!(!runtime.wants_mouse(), "the sources of the cases can be selected and copied");
+    }
+}
+
+#[test]
+fn warnings_are_plain() {
+    let app = open(&case("07"), Appearance::default());
+    assert!(
+        screen(&app).contains(" Warning: The strategy sends an idempotency key, but the service ignores it."),
+        "{}",
+        screen(&app)
+    );
+}

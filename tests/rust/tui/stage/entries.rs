@@ -1,0 +1,49 @@
+//! The names and the times in ledger entries.
+
+use retryscope::model::Scenario;
+use serde_json::json;
+
+use super::Stage;
+use crate::tui::paint::{SIZE, at_end, case};
+
+fn ledger(file: &serde_json::Value, size: (u16, u16)) -> Vec<String> {
+    Stage::of(&at_end(&Scenario::from_json(&file.to_string()).expect("a scenario")), size).ledger()
+}
+
+#[test]
+fn a_long_name_is_shortened_and_never_dropped() {
+    let names = ["acme", "globex", "ann@example.com", "Wayne Enterprises International Holdings"];
+    for (name, (cents, amount)) in
+        names.into_iter().flat_map(|name| [(4_900, "$49"), (1_999, "$19.99")].map(|sum| (name, sum)))
+    {
+        let task = json!({"id": "t", "tool": "create_charge", "args": {"customer": name, "amountCents": cents}});
+        let file = json!({"strategy": "naive-retry", "fault": "late-commit", "task": task});
+        for size in [SIZE, (90, 24), (100, 30), (120, 40), (200, 55)] {
+            let entries = ledger(&file, size);
+            for id in ["ch_1", "ch_2"] {
+                let start = format!("{id} {}", &name[..4]);
+                assert!(entries.iter().any(|entry| entry.starts_with(&start) && entry.contains(amount)), "{entries:?}");
+            }
+            assert!(entries.iter().any(|entry| entry.contains("DUPLICATE")), "{entries:?}");
+        }
+    }
+}
+
+#[test]
+fn an_entry_is_dated_as_precisely_as_its_request() {
+    let strategy = json!({"key": "none", "timeout": "500ms", "backoff": "100ms"});
+    let file = json!({"strategy": strategy, "fault": "lost-ack", "network": {"latency": "50ms"}});
+    for size in [(70, 24), SIZE, (120, 40)] {
+        let entries = ledger(&file, size);
+        assert!(entries.iter().any(|entry| entry.starts_with("ch_2") && entry.ends_with("00:00.650")), "{entries:?}");
+    }
+}
+
+#[test]
+fn a_slow_service_is_not_shown_checking_the_key_when_it_commits() {
+    for size in [SIZE, (120, 40)] {
+        let entries = Stage::of(&at_end(&case("22")), size).ledger();
+        let remark = entries.last().expect("entries");
+        assert!(remark.contains("same key") && !remark.contains("not "), "{entries:?}");
+    }
+}

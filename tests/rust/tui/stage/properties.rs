@@ -1,0 +1,166 @@
+//! The stage of generated scenarios, crowded with agents, lanes and wide characters, at any size and in any theme.
+
+use std::collections::BTreeSet;
+use std::sync::LazyLock;
+
+use proptest::prelude::*;
+use proptest::sample::{Index, select};
+use regex_lite::Regex;
+use retryscope::model::fault::{Call, CallFault, Copies, RequestDelivery};
+use retryscope::model::scenario::Agent;
+use retryscope::model::{Scenario, SimDuration, Task};
+use retryscope::trace::EventKind;
+use retryscope::tui::app::App;
+use retryscope::tui::theme::Appearance;
+use retryscope::tui::view::SIZE_MIN;
+use serde_json::json;
+
+use super::Stage;
+use super::motion::{Step, assert_hides_the_future, stops};
+use crate::support;
+use crate::support::generators::{sensible, times};
+use crate::tui::paint::{open, paint, press_unchecked};
+use crate::tui::sizes::APPEARANCES;
+
+fn wide_task(number: usize) -> Task {
+    let effect = json!({ "noun": "請求書", "plural": "請求書", "verb": "発行する", "done": "発行済み" });
+    let args = json!({ "customer": "東京都千代田区 👩‍👩‍👧‍👦 永田町一丁目", "amountCents": 4_900 });
+    let task = json!({ "id": format!("注文{number}"), "tool": "請求する", "args": args, "effect": effect });
+    serde_json::from_value(task).expect("a task")
+}
+
+prop_compose! {
+    fn crowded()(
+        mut scenario in sensible().boxed(),
+        agents in select(vec![0, 0, 1, 4]),
+        copies in select(vec![None, None, Some(3), Some(12)]),
+    ) -> Scenario {
+        let later = |number: u64| Agent { starts_at: SimDuration::secs(number), task: None, strategy: None };
+        scenario.others.extend((1..=agents).map(later));
+        if let Some(copies) = copies {
+            let request = RequestDelivery::Copied { copies: Copies::new(copies), apart: SimDuration::secs(20) };
+            scenario.fault.plan.calls.retain(|fault| fault.call.get() != 1);
+            scenario.fault.plan.calls.insert(0, CallFault { request, ..CallFault::none(Call::new(1)) });
+        }
+        scenario
+    }
+}
+
+/// Gives the tasks wide characters if `is_wide`, except in ASCII mode, in which `paint` would reject them.
+fn open_with(mut scenario: Scenario, appearance: Appearance, is_wide: bool) -> App {
+    if is_wide && !appearance.ascii {
+        scenario.task = wide_task(0);
+        for (index, other) in scenario.others.iter_mut().enumerate() {
+            other.task = other.task.take().map(|_| wide_task(index + 1));
+        }
+    }
+    open(&scenario, appearance)
+}
+
+/// The runs of three or more ASCII letters. Shorter ones are units, parts of keys, and symbols in ASCII mode.
+fn words(text: &str) -> impl Iterator<Item = &str> {
+    text.split(|c: char| !c.is_ascii_alphabetic()).filter(|word| word.len() > 2)
+}
+
+/// The words in the string literals of the files that label the stage. A label that is partly overwritten or cut leaves
+/// a word that is not among them.
+static VOCABULARY: LazyLock<BTreeSet<String>> = LazyLock::new(|| {
+    let folder = support::repository("src/screen/tui/view/stage");
+    let literal = Regex::new(r#""[^"\n]*""#).expect("a pattern");
+    let mut vocabulary = BTreeSet::new();
+    let own = ["agent.rs", "arrows.rs", "calls.rs", "effect.rs", "ledger.rs", "messages.rs", "model.rs", "timers.rs"];
+    for file in own.into_iter().chain(["../../../../core/internal/names.rs"]) {
+        let source = std::fs::read_to_string(folder.join(file)).expect("a source file");
+        vocabulary.extend(literal.find_iter(&source).flat_map(|found| words(found.as_str())).map(str::to_owned));
+    }
+    vocabulary
+});
+
+/// The words that come from the run itself.
+fn own_words(app: &App) -> String {
+    let trace = app.trace();
+    let labels = trace.messages().map(|message| format!("{} {}", trace.message_label(message.id), message.word()));
+    let reports = trace.events().iter().filter_map(|event| match event.what {
+        EventKind::Reported(report) => Some(report.to_string()),
+        _ => None,
+    });
+    let fixed = "completed failed agent task acme charge charged one two more than several message messages min days stamp amountCents"
+        .to_owned();
+    labels.chain(reports).chain([fixed]).collect::<Vec<_>>().join(" ")
+}
+
+fn assert_labels_whole(app: &App, stage: &Stage) {
+    let own = own_words(app);
+    let is_known = |word: &str| VOCABULARY.contains(word) || words(&own).any(|known| known == word);
+    let is_key = |word: &str| word.len() <= 4 && word.chars().all(|c| c.is_ascii_hexdigit());
+    for entry in [stage.agent(), stage.in_flight(), stage.ledger()].concat() {
+        assert!(words(&entry).all(|word| is_known(word) || is_key(word)), "{entry}\n{}", stage.screen);
+    }
+    if app.look.ascii {
+        return;
+    }
+    // A row of the In flight column has one label, which no line touches or interrupts.
+    let is_line = |c: char| ('─'..='╿').contains(&c) || "▶◀▼ø".contains(c);
+    for entry in stage.in_flight() {
+        let labels = entry.split(is_line).filter(|part| part.contains(char::is_alphanumeric));
+        assert!(labels.count() <= 1, "{entry}\n{}", stage.screen);
+    }
+}
+
+fn size() -> impl Strategy<Value = (u16, u16)> {
+    prop_oneof![Just((60, 18)), Just((80, 24)), (60..170_u16, 18..50_u16)]
+}
+
+proptest! {
+    #![proptest_config(times(400))]
+
+    #[test]
+    fn borders_stay_intact_and_labels_whole(
+        scenario in crowded(),
+        appearance in select(APPEARANCES.to_vec()),
+        is_wide in any::<bool>(),
+        moments in proptest::collection::vec((any::<Index>(), size()), 3),
+    ) {
+        let mut app = open_with(scenario, appearance, is_wide);
+        let stops = [stops(&app), vec![app.trace().end()]].concat();
+        for (index, size) in moments {
+            app.set_clock(*index.get(&stops));
+            let buffer = paint(&app, size);
+            let stage = Stage::on(&buffer);
+            stage.assert_borders_intact(&buffer);
+            assert_labels_whole(&app, &stage);
+        }
+    }
+
+    #[test]
+    fn a_step_keeps_the_past_and_hides_the_future(scenario in crowded(), index in any::<Index>(), size in size()) {
+        let mut app = open(&scenario, Appearance::default());
+        let stops = stops(&app);
+        if !stops.is_empty() {
+            let step = Step::new(&mut app, *index.get(&stops), size);
+            step.assert_keeps_the_past();
+            assert_hides_the_future(&app, step.from, &step.before);
+        }
+    }
+
+    /// `paint` checks for overflow, control characters and the rules of the theme.
+    #[test]
+    fn any_size_can_be_drawn(
+        scenario in crowded(),
+        appearance in select(APPEARANCES.to_vec()),
+        is_wide in any::<bool>(),
+        index in any::<Index>(),
+        keys in select(vec!["", "g", "C", "n", "i", "w", "space"]),
+        sizes in proptest::collection::vec((0..SIZE_MIN.0 + 2, 0..SIZE_MIN.1 + 2), 2),
+        small in proptest::collection::vec((SIZE_MIN.0..70, SIZE_MIN.1..26), 3),
+    ) {
+        let mut app = open_with(scenario, appearance, is_wide);
+        app.set_clock(*index.get(&[stops(&app), vec![app.trace().end()]].concat()));
+        press_unchecked(&mut app, keys);
+        app.advance(std::time::Duration::from_millis(100));
+        for size in sizes.into_iter().chain(small).chain([(0, 0)]) {
+            let buffer = paint(&app, size);
+            Stage::below(&buffer, 0).inspect(|stage| stage.assert_borders_intact(&buffer));
+        }
+    }
+}

@@ -1,0 +1,131 @@
+//! Reads the stage back from a screen, column by column.
+
+use ratatui::buffer::Buffer;
+use ratatui::style::Modifier;
+use retryscope::tui::app::App;
+
+use crate::tui::paint::{paint, part_of_row, row, text};
+
+/// The symbols of the borders, each with its ASCII form.
+const TOP_CORNERS: [&str; 3] = ["╭", "╮", "."];
+const BOTTOM_CORNERS: [&str; 3] = ["╰", "╯", "'"];
+const HORIZONTAL: [&str; 2] = ["─", "-"];
+const VERTICAL: [&str; 2] = ["│", "|"];
+/// A border from which a message leaves.
+const RIGHT_TEES: [&str; 3] = ["├", "┝", "+"];
+const LEFT_TEES: [&str; 3] = ["┤", "┥", "+"];
+
+#[derive(Debug)]
+pub(crate) struct Stage {
+    /// The screen rows of the top and the bottom border.
+    pub(crate) top: u16,
+    pub(crate) bottom: u16,
+    /// The screen columns of the Agent's two borders, and of the Ledger's.
+    pub(crate) borders: [u16; 4],
+    /// The text of the top and the bottom border.
+    pub(crate) heading: String,
+    pub(crate) footing: String,
+    pub(crate) rows: Vec<Row>,
+    /// The whole screen, for messages.
+    pub(crate) screen: String,
+}
+
+/// The text of each column, without the spaces around it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Row {
+    pub(crate) time: String,
+    /// Whether the time is highlighted as that of the clock.
+    pub(crate) is_now: bool,
+    pub(crate) agent: String,
+    pub(crate) in_flight: String,
+    pub(crate) ledger: String,
+}
+
+impl Stage {
+    #[track_caller]
+    pub(crate) fn of(app: &App, size: (u16, u16)) -> Self {
+        Self::on(&paint(app, size))
+    }
+
+    #[track_caller]
+    pub(crate) fn on(buffer: &Buffer) -> Self {
+        let Some(stage) = Self::below(buffer, 0) else { panic!("there is no stage\n{}", text(buffer)) };
+        stage
+    }
+
+    /// The first stage that starts in row `from` or below it.
+    pub(crate) fn below(buffer: &Buffer, from: u16) -> Option<Self> {
+        let is_corner = |x: &u16, y: u16| TOP_CORNERS.contains(&buffer[(*x, y)].symbol());
+        let (top, heading) = (from..buffer.area.height)
+            .map(|y| (y, row(buffer, y)))
+            .find(|(_, row)| row.contains(" Agent ") && row.contains("In flight") && row.contains(" Ledger "))?;
+        let corners: Vec<u16> = (0..buffer.area.width).filter(|x| is_corner(x, top)).collect();
+        let borders: [u16; 4] = *corners.last_chunk()?;
+        let bottom = (top..buffer.area.height).find(|y| BOTTOM_CORNERS.contains(&buffer[(borders[0], *y)].symbol()))?;
+        let read = |y: u16| {
+            let between = |left: usize| part_of_row(buffer, y, borders[left] + 1..borders[left + 1]).trim().to_owned();
+            Row {
+                time: part_of_row(buffer, y, 0..borders[0]).trim().to_owned(),
+                is_now: (0..borders[0]).any(|x| buffer[(x, y)].modifier.contains(Modifier::REVERSED)),
+                agent: between(0),
+                in_flight: between(1),
+                ledger: between(2),
+            }
+        };
+        let rows = (top + 1..bottom).map(read).collect();
+        Some(Self { top, bottom, borders, heading, footing: row(buffer, bottom), rows, screen: text(buffer) })
+    }
+
+    /// The entries of the Agent column, without blank rows and with single spaces.
+    pub(crate) fn agent(&self) -> Vec<String> {
+        self.entries(|row| &row.agent)
+    }
+
+    pub(crate) fn in_flight(&self) -> Vec<String> {
+        self.entries(|row| &row.in_flight)
+    }
+
+    pub(crate) fn ledger(&self) -> Vec<String> {
+        self.entries(|row| &row.ledger)
+    }
+
+    fn entries(&self, column: impl Fn(&Row) -> &String) -> Vec<String> {
+        self.rows
+            .iter()
+            .map(column)
+            .filter(|text| !text.is_empty())
+            .map(|text| crate::tui::paint::words(text))
+            .collect()
+    }
+
+    /// Whether the top border says that rows are above the view.
+    pub(crate) fn has_scrolled(&self) -> bool {
+        self.heading.contains(['▲', '^'])
+    }
+
+    /// Whether the bottom border says that rows are below the view.
+    pub(crate) fn goes_on_below(&self) -> bool {
+        self.footing.contains(" more")
+    }
+
+    #[track_caller]
+    pub(crate) fn assert_borders_intact(&self, buffer: &Buffer) {
+        let check = |x: u16, y: u16, allowed: &[&[&str]]| {
+            let symbol = buffer[(x, y)].symbol();
+            assert!(allowed.iter().any(|symbols| symbols.contains(&symbol)), "{symbol} at {x},{y}\n{}", self.screen);
+        };
+        let [agent_left, agent_right, ledger_left, ledger_right] = self.borders;
+        for y in self.top + 1..self.bottom {
+            check(agent_left, y, &[&VERTICAL]);
+            check(agent_right, y, &[&VERTICAL, &RIGHT_TEES]);
+            check(ledger_left, y, &[&VERTICAL, &LEFT_TEES]);
+            check(ledger_right, y, &[&VERTICAL]);
+        }
+        for x in self.borders {
+            check(x, self.bottom, &[&BOTTOM_CORNERS]);
+        }
+        for x in (agent_left + 1..agent_right).chain(ledger_left + 1..ledger_right) {
+            check(x, self.bottom, &[&HORIZONTAL]);
+        }
+    }
+}

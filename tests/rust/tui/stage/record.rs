@@ -1,0 +1,74 @@
+//! The record of a pinned key, wherever the model rewords.
+
+use retryscope::model::by_name::Preset as _;
+use retryscope::model::{Fault, Time};
+use retryscope::trace::Snapshot;
+use retryscope::tui::app::App;
+use retryscope::tui::theme::Appearance;
+use serde_json::{Value, json};
+
+use super::Stage;
+use crate::tui::lesson::present;
+use crate::tui::paint::{SIZE, paint};
+
+const WORDS: [&str; 2] = ["subject: \"Chairs for Berlin\"", "subject: \"Berlin: chairs\""];
+
+fn page(strategy: &Value, fault: &str) -> App {
+    let task = json!({ "id": "po-31", "tool": "order", "args": { "quantity": 40, "subject": "Chairs for Berlin" } });
+    let run = json!({ "task": task, "strategy": strategy, "fault": fault });
+    present(&json!([{ "run": run, "at": "end", "model": WORDS, "headline": "A page." }]), Appearance::default())
+}
+
+fn count(entries: &[String], part: &str) -> usize {
+    entries.iter().filter(|entry| entry.contains(part)).count()
+}
+
+#[test]
+fn any_strategy_that_pins_its_key_saves_once_and_resends_the_first_words_under_any_fault() {
+    let own = json!({ "name": "mine", "key": "per-intent", "maxAttempts": 2 });
+    for fault in Fault::all() {
+        let app = page(&own, &fault.name);
+        let retries = usize::from(Snapshot::at(app.trace(), app.at()).attempts().len() > 1);
+        let stage = Stage::of(&app, (160, 70));
+        let agent = stage.agent();
+        let screen = &stage.screen;
+        assert_eq!(count(&agent, "your app supplies the operation ID po-31"), 1, "{screen}");
+        assert_eq!([count(&agent, "harness saves"), count(&agent, "harness resends")], [1, retries], "{screen}");
+        assert_eq!(count(&agent, "┃ 40 \"Chairs for Berlin\" ┃"), 1 + retries, "{screen}");
+        assert_eq!(count(&agent, "under po-31"), 1 + retries, "{screen}");
+        let unsent: Vec<_> = stage.rows.iter().filter(|row| row.in_flight.contains("not sent")).collect();
+        assert_eq!(unsent.len(), retries, "{screen}");
+        assert!(unsent.iter().all(|row| row.agent.contains("Berlin: chairs")), "{screen}");
+    }
+}
+
+#[test]
+fn no_other_key_has_a_record() {
+    let drift = json!({ "args": { "subject": "Berlin: chairs" }, "fromAttempt": 2, "keyFollows": true });
+    for key in ["none", "per-attempt", "per-run", "per-intent"] {
+        let stage = Stage::of(&page(&json!({ "key": key, "drift": drift }), "lost-ack"), (120, 40));
+        assert!(!stage.screen.contains("harness saves") && !stage.screen.contains("not sent"), "{}", stage.screen);
+    }
+}
+
+#[test]
+fn the_record_is_whole_from_the_start_and_does_not_give_away_the_retry() {
+    let mut app = page(&json!("pinned-intent-key"), "lost-ack");
+    for secs in [0, 1, 2, 15, 30] {
+        app.set_clock(Time::from_ms(secs * 1_000));
+        let stage = Stage::of(&app, SIZE);
+        assert_eq!(["┏", "┃ ", "┗"].map(|edge| count(&stage.agent(), edge)), [1; 3], "{}", stage.screen);
+        assert!(!stage.screen.contains("Berlin: chairs") && !stage.screen.contains("not sent"), "{}", stage.screen);
+    }
+}
+
+#[test]
+fn the_record_stays_inside_its_column_at_any_size() {
+    let app = page(&json!("pinned-intent-key"), "late-commit");
+    for columns in (44..=130).step_by(3) {
+        for rows in [16, 18, 24, 40] {
+            let buffer = paint(&app, (columns, rows));
+            Stage::on(&buffer).assert_borders_intact(&buffer);
+        }
+    }
+}

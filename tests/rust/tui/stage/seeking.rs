@@ -1,0 +1,101 @@
+//! Clicks on the two time axes.
+
+use ratatui::buffer::Buffer;
+use ratatui::layout::Position;
+use retryscope::model::Time;
+use retryscope::tui::Program;
+use retryscope::tui::app::App;
+use retryscope::tui::runtime::Runtime;
+
+use super::Stage;
+use crate::tui::lesson::first_question;
+use crate::tui::paint::{SIZE, drawn, find, open_at, press, row, text};
+
+/// A program that is used with the mouse.
+struct Window {
+    runtime: Runtime,
+    size: (u16, u16),
+}
+
+impl Window {
+    fn new(app: App, size: (u16, u16)) -> Self {
+        let mut runtime = Runtime::new(app, |_, _| Ok(String::new()));
+        runtime.resized(size.into());
+        assert!(runtime.wants_mouse());
+        Self { runtime, size }
+    }
+
+    fn buffer(&self) -> Buffer {
+        drawn(self.size, |frame| self.runtime.draw(frame))
+    }
+
+    /// Clicks, and returns the time in the title bar.
+    fn click(&mut self, position: Position) -> Time {
+        self.runtime.click(position);
+        let title = row(&self.buffer(), 0);
+        title.split(' ').find_map(|word| word.parse().ok().filter(|_| word.contains(':'))).expect(&title)
+    }
+
+    /// The cells of the Timeline row's bar.
+    fn timeline(&self) -> Vec<Position> {
+        let screen = text(&self.buffer());
+        let start = find(&screen, "Timeline ");
+        let bar = screen.lines().nth(start.y.into()).and_then(|row| row.split_whitespace().nth(1)).expect("a bar");
+        (start.x + 9..).take(bar.chars().count()).map(|x| Position::new(x, start.y)).collect()
+    }
+
+    /// The cells of the stage's time axis.
+    fn gutter(&self) -> Vec<Position> {
+        let stage = Stage::on(&self.buffer());
+        (stage.top + 1..stage.bottom).map(|y| Position::new(stage.borders[0] - 2, y)).collect()
+    }
+}
+
+#[test]
+fn a_click_on_a_time_of_the_stage_seeks_to_it() {
+    for size in [(60, 18), SIZE, (200, 55)] {
+        let finished = || Window::new(open_at("verify-then-retry", "late-commit", 92), size);
+        let rows = Stage::on(&finished().buffer()).rows;
+        let times = rows.iter().zip(finished().gutter()).filter(|(row, _)| row.time.contains(':'));
+        assert!(times.clone().count() >= 5);
+        for (row, position) in times {
+            assert_eq!(finished().click(position).to_string(), row.time, "{size:?}");
+        }
+    }
+}
+
+#[test]
+fn clicks_along_the_timeline_reach_every_event_in_order() {
+    let app = open_at("verify-then-retry", "late-commit", 10);
+    let events: Vec<Time> = app.trace().events().iter().map(|event| event.at).collect();
+    let mut window = Window::new(app, (120, 24));
+    let times: Vec<Time> = window.timeline().into_iter().map(|position| window.click(position)).collect();
+    assert!(times.is_sorted() && events.iter().all(|at| times.contains(at)), "{times:?}");
+    assert_eq!((times.first(), times.last()), (events.first(), events.last()));
+}
+
+#[test]
+fn a_click_on_an_axis_pauses_playback_and_one_elsewhere_does_not() {
+    let mut app = open_at("verify-then-retry", "late-commit", 10);
+    press(&mut app, "space");
+    let mut window = Window::new(app, SIZE);
+    let stage = Stage::on(&window.buffer());
+    assert_eq!(window.click(Position::new(stage.borders[1] + 5, stage.top + 1)), Time::from_ms(10_000));
+    assert!(window.runtime.wake().is_some());
+    assert_eq!(window.click(window.timeline()[0]), Time::ZERO);
+    assert!(window.runtime.wake().is_none());
+}
+
+#[test]
+fn no_click_seeks_past_an_open_question() {
+    let app = first_question();
+    let asked_at = app.at();
+    assert!(asked_at < app.trace().end());
+    let mut window = Window::new(app, SIZE);
+    for axis in [window.timeline(), window.gutter()] {
+        let times: Vec<Time> = axis.into_iter().map(|position| window.click(position)).collect();
+        assert_eq!((times.iter().min(), times.iter().max()), (Some(&Time::ZERO), Some(&asked_at)));
+    }
+    window.click(*window.timeline().last().expect("a bar"));
+    assert!(text(&window.buffer()).contains("Make your prediction"));
+}

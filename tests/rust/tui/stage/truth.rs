@@ -1,0 +1,201 @@
+//! The stage of generated scenarios, read as a person would read it and compared with the trace.
+
+use std::collections::BTreeSet;
+
+use proptest::prelude::*;
+use proptest::sample::Index;
+use regex_lite::Regex;
+use retryscope::model::by_name::Preset as _;
+use retryscope::model::{Scenario, Time};
+use retryscope::trace::{EventKind, Snapshot, Trace};
+use retryscope::tui::theme::Appearance;
+
+use super::Stage;
+use super::motion::stops;
+use super::reader::Row;
+use crate::support::generators::{sensible, times};
+use crate::tui::paint::{SIZE, at_end, open, open_at, presets_and_cases, sampled};
+
+fn second(text: &str) -> Option<u64> {
+    text.contains(':').then(|| text.parse::<Time>().ok()).flatten().map(|at| at.as_ms() / 1_000)
+}
+
+/// Each row, with the latest time on the axis.
+fn dated(stage: &Stage) -> Vec<(Option<u64>, &Row)> {
+    let mut latest = None;
+    let mut rows = Vec::new();
+    for row in &stage.rows {
+        latest = second(&row.time).or(latest);
+        rows.push((latest, row));
+    }
+    rows
+}
+
+fn happens(trace: &Trace, second: u64, is_it: impl Fn(EventKind) -> bool) -> bool {
+    let start = second * 1_000;
+    trace.during(Time::from_ms(start), Time::from_ms(start + 999)).iter().any(|event| is_it(event.what))
+}
+
+/// Checks that the time that a reader gives an entry, its own or else that of its row, is the time of its event.
+fn assert_dated_truly(trace: &Trace, stage: &Stage) {
+    use EventKind::{Began, Committed, HarnessCrashed, Read, Refused, Replayed, Reported, Stood};
+    for (row_time, row) in dated(stage) {
+        let entry = &row.ledger;
+        let says = |words: &[&str]| words.iter().any(|word| entry.contains(word));
+        let own_time = entry.split_whitespace().next_back().and_then(second);
+        let time = || own_time.or(row_time).unwrap_or_else(|| panic!("{entry} has no time\n{}", stage.screen));
+        let is_true = if let Some(id) = entry.split(' ').next().filter(|word| word.starts_with("ch_")) {
+            let id = id.trim_end_matches('…');
+            happens(
+                trace,
+                time(),
+                |what| matches!(what, Committed { charge, .. } | Stood { charge } if trace.effect_id(charge) == id),
+            )
+        } else if says(&["saves", "ignores", "no key,", "no key:", "is new", "DUPLICATE"]) {
+            happens(trace, time(), |what| matches!(what, Committed { .. }))
+        } else if says(&["replays ch_", "no new", "nothing new"]) {
+            happens(trace, time(), |what| matches!(what, Replayed { .. }))
+        } else if says(&[" yet", "finds", "no match"]) {
+            happens(trace, time(), |what| matches!(what, Read { .. }))
+        } else if says(&["refused", "other args"]) {
+            happens(trace, time(), |what| matches!(what, Refused { .. }))
+        } else {
+            !says(&["starts", "claims"]) || happens(trace, time(), |what| matches!(what, Began { .. }))
+        };
+        assert!(is_true, "{entry}\n{}", stage.screen);
+        let at_row = |is_it: fn(EventKind) -> bool| row_time.is_some_and(|time| happens(trace, time, is_it));
+        if row.agent.contains("completed") {
+            assert!(at_row(|what| matches!(what, Reported(_))), "{}\n{}", row.agent, stage.screen);
+        }
+        if row.agent.contains("crashes") {
+            assert!(at_row(|what| matches!(what, HarnessCrashed { .. })), "{}\n{}", row.agent, stage.screen);
+        }
+        if row.in_flight.contains("unread") || row.in_flight.contains("nobody reads") {
+            assert!(at_row(|what| matches!(what, EventKind::ArrivedToNobody(_))), "{}", stage.screen);
+        }
+    }
+}
+
+/// Checks that no two requests or lookups arrive under one name.
+fn assert_names_unique(stage: &Stage) {
+    let arrival = Regex::new(r" ([^─━│┃]*\d[^─━│┃]*) [─━]*▶$").expect("a pattern");
+    let mut names = BTreeSet::new();
+    for row in &stage.rows {
+        let Some(found) = arrival.captures(&row.in_flight) else { continue };
+        let name = found[1].trim();
+        // An arrow that starts in its own row has its operation ID beside it, in the Agent column.
+        let sender = row
+            .agent
+            .split(' ')
+            .next()
+            .filter(|word| word.starts_with("task-") && row.in_flight.starts_with(['─', '━']));
+        // A column that has no room for the request's name shows only its agent.
+        assert!(!name.contains(' ') || names.insert((sender, name.to_owned())), "{name}\n{}", stage.screen);
+    }
+}
+
+/// Checks that the entries of one task with the same arguments read the same, and that each duplicate is called one.
+fn assert_duplicates_look_alike(trace: &Trace, stage: &Stage) {
+    let mut seen: Vec<(_, Vec<&str>)> = Vec::new();
+    for (index, row) in stage.rows.iter().enumerate() {
+        let mut words = row.ledger.split_whitespace();
+        let id = words.next().unwrap_or_default();
+        let Some(charge) =
+            trace.ledger().iter().take(9).find(|charge| charge.nth > 0 && trace.effect_id(charge.id) == id)
+        else {
+            continue;
+        };
+        let fields: Vec<&str> =
+            words.take_while(|word| second(word).is_none() && !["×", "DUPLICATE"].contains(word)).collect();
+        let identity = (charge.agent, charge.args);
+        assert!(seen.iter().all(|(other, shown)| *other != identity || *shown == fields), "{}", stage.screen);
+        seen.push((identity, fields));
+        if let (2.., Some(below)) = (charge.nth, stage.rows.get(index + 1)) {
+            assert!(
+                row.ledger.contains("DUPLICATE") != below.ledger.contains("DUPLICATE")
+                    || below.ledger.starts_with("ch_"),
+                "{id}\n{}",
+                stage.screen
+            );
+        }
+    }
+}
+
+fn assert_true(trace: &Trace, stage: &Stage) {
+    assert_dated_truly(trace, stage);
+    assert_names_unique(stage);
+}
+
+proptest! {
+    #![proptest_config(times(400))]
+
+    #[test]
+    fn every_entry_has_its_own_time_and_every_request_its_own_name(
+        scenario in sensible().boxed(),
+        moment in any::<Index>(),
+        size in prop_oneof![Just((60, 18)), Just(SIZE), Just((120, 40)), (60..170_u16, 18..50_u16)],
+    ) {
+        let mut app = open(&scenario, Appearance::default());
+        let end = app.trace().end();
+        for at in [end, *moment.get(&[stops(&app), vec![end]].concat())] {
+            app.set_clock(at);
+            assert_true(app.trace(), &Stage::of(&app, size));
+        }
+    }
+}
+
+#[test]
+fn so_do_those_of_the_presets_and_the_incidents() {
+    let strategies = retryscope::model::Strategy::all();
+    let faults = retryscope::model::Fault::all();
+    let pairs = strategies
+        .iter()
+        .flat_map(|strategy| faults.iter().map(|fault| Scenario::new(strategy.clone(), fault.clone())));
+    for scenario in presets_and_cases().chain(sampled(pairs, 5)) {
+        let app = at_end(&scenario);
+        for size in [SIZE, (120, 40)] {
+            let stage = Stage::of(&app, size);
+            assert_true(app.trace(), &stage);
+            assert_duplicates_look_alike(app.trace(), &stage);
+        }
+    }
+}
+
+#[test]
+fn a_duplicate_looks_like_its_original_in_any_domain() {
+    let task = r#"{"id": "vm-7", "tool": "create_vm", "args": {"name": "gpu-worker", "size": "g5.xlarge", "region": "eu-west-1"},
+        "effect": {"noun": "VM", "plural": "VMs", "verb": "creates", "done": "created"}}"#;
+    for fault in ["lost-ack", "late-commit", "redelivery"] {
+        let file = format!(r#"{{"task": {task}, "strategy": "naive-retry", "fault": "{fault}"}}"#);
+        let app = at_end(&Scenario::from_json(&file).expect("a scenario"));
+        for columns in (76..=160).step_by(4) {
+            let stage = Stage::of(&app, (columns, 30));
+            assert_duplicates_look_alike(app.trace(), &stage);
+            assert_eq!(stage.ledger().concat().matches("gpu-worker").count(), 2, "{}", stage.screen);
+        }
+    }
+}
+
+#[test]
+fn runs_that_are_alike_so_far_have_the_same_picture() {
+    for (faults, seconds) in [(["none", "lost-ack"], 0..=1), (["none", "redelivery"], 0..=0)] {
+        for (second, size) in
+            seconds.flat_map(|second| [(60, 18), SIZE, (120, 40), (200, 55)].map(|size| (second, size)))
+        {
+            let [one, other] = faults.map(|fault| Stage::of(&open_at("verify-then-retry", fault, second), size));
+            assert_eq!(one.rows, other.rows, "{}\n{}", one.screen, other.screen);
+            assert!(one.agent().iter().any(|entry| entry.contains("timeout")), "{}", one.screen);
+        }
+    }
+}
+
+#[test]
+fn the_timeline_keeps_the_end_time_to_itself_until_the_end() {
+    let timeline = |second| {
+        let app = open_at("naive-retry", "late-commit", second);
+        let shows_end =
+            Stage::of(&app, SIZE).screen.lines().any(|row| row.starts_with(" Timeline") && row.ends_with("01:32"));
+        (Snapshot::at(app.trace(), app.at()).ended, shows_end)
+    };
+    assert_eq!([0, 91, 92].map(timeline), [(false, false), (false, false), (true, true)]);
+}

@@ -1,0 +1,373 @@
+//! Storyboards: sequences of keys, with the screen after each.
+//!
+//! A frame consists of the key, the clock, the status band and the caption.
+
+use std::fmt::Write as _;
+use std::time::Duration;
+
+use insta::assert_snapshot;
+use proptest::prelude::*;
+use retryscope::model::Scenario;
+use retryscope::tui::ControlFlow;
+use retryscope::tui::app::{App, Screen};
+use retryscope::tui::clock;
+use retryscope::tui::theme::Appearance;
+
+use crate::support::generators::times;
+use crate::tui::paint::{SIZE, open, opened, paint, press, press_in_vain, press_unchecked, row, sampled, screen};
+
+/// A two-line digest of the screen.
+fn frame(app: &App) -> String {
+    let screen = paint(app, SIZE);
+    let bar = row(&screen, 0).replace('─', " ");
+    let bar: Vec<&str> = bar.split("  ").map(str::trim).filter(|part| !part.is_empty()).collect();
+    let status = (1..SIZE.1).map(|y| row(&screen, y)).find(|row| row.contains("Reported: "));
+    let (Some(status), [_, run, clock, state]) = (status, bar.as_slice()) else {
+        return if bar.is_empty() { "(nothing)".to_owned() } else { bar.join(", ") };
+    };
+    let words = |text: &str| text.replace(['─', '╰', '╯'], " ").split_whitespace().collect::<Vec<_>>().join(" ");
+    let caption: String = (3..7).map(|y| row(&screen, y)).collect();
+    format!("{clock} {state}, {run}: {}\n{}", words(&status), words(&caption))
+}
+
+/// Presses keys one by one, with the screen after each. A key in parentheses must do nothing.
+fn storyboard(app: &mut App, names: &str) -> String {
+    let mut story = String::new();
+    for name in names.split_whitespace() {
+        match name.strip_prefix('(').and_then(|name| name.strip_suffix(')')) {
+            Some(name) => press_in_vain(app, name),
+            None => _ = press(app, name),
+        }
+        writeln!(story, "{name:<6}  {}", frame(app).replace('\n', "\n        ")).expect("a string");
+    }
+    story
+}
+
+#[test]
+fn why_verify_then_retry_charges_twice() {
+    let mut app = opened();
+    assert_snapshot!(frame(&app), @r"
+    00:00 ▮▮ paused, verify then retry × late-commit: Reported: nothing yet Ledger: no charge
+    Attempt 1 starts with no idempotency key and a 30 s timeout. → steps the clock, and ] jumps to the next event.
+    ");
+    assert_snapshot!(storyboard(&mut app, "] ] ] ] ] ] ] ] ]"), @r"
+    ]       00:30 ▮▮ paused, verify then retry × late-commit: Reported: nothing yet Ledger: no charge
+            Attempt 1 times out. With no response, the agent cannot know whether the charge was made.
+    ]       00:31 ▮▮ paused, verify then retry × late-commit: Reported: nothing yet Ledger: no charge
+            The agent checks whether attempt 1 made the charge: it sends lookup 1. Request 1 is still in flight.
+    ]       00:33 ▮▮ paused, verify then retry × late-commit: Reported: nothing yet Ledger: no charge
+            The lookup reads the ledger and finds no charge for acme and $49.00. Request 1 is still in flight.
+    ]       00:35 ▮▮ paused, verify then retry × late-commit: Reported: nothing yet Ledger: no charge
+            Attempt 2 starts with no idempotency key and a 30 s timeout. Request 1 is still in flight.
+    ]       00:37 ▮▮ paused, verify then retry × late-commit: Reported: nothing yet Ledger: 1 charge, $49.00
+            The service charges acme $49.00 for request 2: ch_1. Request 1 is still in flight.
+    ]       00:39 ▮▮ paused, verify then retry × late-commit: Reported: completed Ledger: 1 charge, $49.00
+            The agent reports: completed. Request 1 is still in flight. Press ] to jump to the next event.
+    ]       01:30 ▮▮ paused, verify then retry × late-commit: Reported: completed Ledger: 2 charges, $98.00, DUPLICATE
+            The agent believes there is one charge, but the ledger holds 2 charges. The service charges acme $49.00 for request 1: ch_2.
+    ]       01:32 ■ end, verify then retry × late-commit: Reported: completed Ledger: 2 charges, $98.00, DUPLICATE
+            The lookup ran before request 1 arrived, so the agent retried. Without a key, the service could not spot the repeat.
+    ]       Summary of the 16 runs
+    ");
+}
+
+#[test]
+fn back_goes_through_the_same_screens() {
+    for (forward, back) in sampled([("]", "["), ("PgDn", "PgUp"), (">", "<"), ("→", "←")], 3) {
+        let mut app = opened();
+        let mut screens = vec![screen(&app)];
+        while app.at() < app.trace().end() {
+            let at = app.at();
+            press_unchecked(&mut app, forward);
+            assert!(app.at() > at, "{forward}");
+            screens.push(screen(&app));
+        }
+        for before in screens.iter().rev() {
+            assert_eq!(&screen(&app), before, "with {back}");
+            press_unchecked(&mut app, back);
+        }
+        assert_eq!(app.at().as_ms(), 0);
+    }
+}
+
+#[test]
+fn a_wrong_key_loses_nothing() {
+    let mut app = opened();
+    press(&mut app, "] ] ] ]");
+    let before = frame(&app);
+    assert_snapshot!(storyboard(&mut app, "1 Tab f F2 3 2"), @r"
+    1       00:35 ▮▮ paused, naive retry × late-commit: Reported: completed Ledger: 1 charge, $49.00
+            The agent reports: completed. Request 1 is still in flight. Press ] to jump to the next event.
+    Tab     00:35 ▮▮ paused, verify then retry × late-commit: Reported: nothing yet Ledger: no charge
+            Attempt 2 starts with no idempotency key and a 30 s timeout. Request 1 is still in flight.
+    f       00:05 ■ end, verify then retry × redelivery: Reported: completed Ledger: 2 charges, $98.00, DUPLICATE
+            The network delivered request 1 twice. Without a key, the service could not spot the repeat.
+    F2      00:35 ▮▮ paused, verify then retry × late-commit: Reported: nothing yet Ledger: no charge
+            Attempt 2 starts with no idempotency key and a 30 s timeout. Request 1 is still in flight.
+    3       00:35 ▮▮ paused, new key per attempt × late-commit: Reported: completed Ledger: 1 charge, $49.00
+            The agent reports: completed. Request 1 is still in flight. Press ] to jump to the next event.
+    2       00:35 ▮▮ paused, verify then retry × late-commit: Reported: nothing yet Ledger: no charge
+            Attempt 2 starts with no idempotency key and a 30 s timeout. Request 1 is still in flight.
+    ");
+    assert_eq!(frame(&app), before, "the clock is restored after a shorter run");
+    press_in_vain(&mut app, "k z # 7 9 8");
+    assert_eq!(frame(&app), before, "unbound keys do nothing");
+    press(&mut app, "f ←");
+    let moved = app.at();
+    press(&mut app, "F");
+    assert_eq!(app.at(), moved, "the clock was moved in the shorter run");
+}
+
+#[test]
+fn the_summary_opens_a_run() {
+    let mut app = opened();
+    press(&mut app, "s ↑ ←");
+    press_in_vain(&mut app, "←");
+    assert_eq!((app.grid().choice.strategy, app.grid().choice.fault), (0, 1), "the choice stops at the edge");
+    assert_snapshot!(storyboard(&mut app, "Enter s s s Esc"), @r"
+    Enter   00:00 ▮▮ paused, naive retry × lost-ack: Reported: nothing yet Ledger: no charge
+            Attempt 1 starts with no idempotency key and a 30 s timeout. → steps the clock. Esc returns to the summary.
+    s       Summary of the 16 runs
+    s       00:00 ▮▮ paused, naive retry × lost-ack: Reported: nothing yet Ledger: no charge
+            Attempt 1 starts with no idempotency key and a 30 s timeout. → steps the clock, and ] jumps to the next event.
+    s       Summary of the 16 runs
+    Esc     00:00 ▮▮ paused, naive retry × lost-ack: Reported: nothing yet Ledger: no charge
+            Attempt 1 starts with no idempotency key and a 30 s timeout. → steps the clock, and ] jumps to the next event.
+    ");
+}
+
+#[test]
+fn help_closes_and_esc_never_quits() {
+    let mut app = opened();
+    assert_snapshot!(storyboard(&mut app, "? → (s) (3) Esc ? ? (Esc)"), @r"
+    ?       Help, main keys, 1/4, → more, Esc closes
+    →       Help, more keys, 2/4, → more, Esc closes
+    (s)     Help, more keys, 2/4, → more, Esc closes
+    (3)     Help, more keys, 2/4, → more, Esc closes
+    Esc     00:00 ▮▮ paused, verify then retry × late-commit: Reported: nothing yet Ledger: no charge
+            Attempt 1 starts with no idempotency key and a 30 s timeout. → steps the clock, and ] jumps to the next event.
+    ?       Help, main keys, 1/4, → more, Esc closes
+    ?       00:00 ▮▮ paused, verify then retry × late-commit: Reported: nothing yet Ledger: no charge
+            Attempt 1 starts with no idempotency key and a 30 s timeout. → steps the clock, and ] jumps to the next event.
+    (Esc)   00:00 ▮▮ paused, verify then retry × late-commit: Reported: nothing yet Ledger: no charge
+            Attempt 1 starts with no idempotency key and a 30 s timeout. → steps the clock, and ] jumps to the next event.
+    ");
+    assert_eq!(app.at().as_ms(), 0, "keys under the help turn its pages and do nothing else");
+}
+
+#[test]
+fn the_key_that_ends_a_blank_screen_does_nothing_else() {
+    let mut app = opened();
+    press(&mut app, "] ]");
+    assert_snapshot!(storyboard(&mut app, ". → b 3 . Esc"), @r"
+    .       (nothing)
+    →       00:31 ▮▮ paused, verify then retry × late-commit: Reported: nothing yet Ledger: no charge
+            The agent checks whether attempt 1 made the charge: it sends lookup 1. Request 1 is still in flight.
+    b       (nothing)
+    3       00:31 ▮▮ paused, verify then retry × late-commit: Reported: nothing yet Ledger: no charge
+            The agent checks whether attempt 1 made the charge: it sends lookup 1. Request 1 is still in flight.
+    .       (nothing)
+    Esc     00:31 ▮▮ paused, verify then retry × late-commit: Reported: nothing yet Ledger: no charge
+            The agent checks whether attempt 1 made the charge: it sends lookup 1. Request 1 is still in flight.
+    ");
+    assert_eq!(press(&mut app, ". q"), ControlFlow::Quit(0), "it can still be left");
+}
+
+#[test]
+fn changing_speed_while_paused_shows_a_message() {
+    let mut app = opened();
+    press(&mut app, "+");
+    assert!(screen(&app).contains("Playback speed: 8 ticks per second."), "{}", screen(&app));
+}
+
+#[test]
+fn it_plays_and_stops_at_the_end() {
+    let mut app = opened();
+    let mut story = String::new();
+    for what in ["", "space", "1 s", "+", "1 s", "- - -", "1 s", "space", "1 s", "End", "space", "+ + + + +", "10 s"] {
+        if let Some(secs) = what.strip_suffix(" s") {
+            app.advance(Duration::from_secs(secs.parse().expect("a number")));
+        } else {
+            press(&mut app, what);
+        }
+        let frame = frame(&app);
+        let clock = frame.split(',').next().unwrap_or_default();
+        let wake = app.wake().map_or_else(|| "asleep".to_owned(), |wake| format!("wakes in {wake:?}"));
+        writeln!(story, "{what:<12}{clock}, {wake}").expect("a string");
+    }
+    assert_snapshot!(story, @r"
+                00:00 ▮▮ paused, asleep
+    space       00:00 ▶ 4/s, wakes in 33ms
+    1 s         00:04 ▶ 4/s, wakes in 33ms
+    +           00:04 ▶ 8/s, wakes in 33ms
+    1 s         00:12 ▶ 8/s, wakes in 33ms
+    - - -       00:12 ▶ 1/s, wakes in 33ms
+    1 s         00:13 ▶ 1/s, wakes in 33ms
+    space       00:13 ▮▮ paused, asleep
+    1 s         00:13 ▮▮ paused, asleep
+    End         01:32 ■ end, asleep
+    space       00:00 ▶ 1/s, wakes in 33ms
+    + + + + +   00:00 ▶ 32/s, wakes in 31.25ms
+    10 s        01:32 ■ end, asleep
+    ");
+}
+
+#[test]
+fn any_step_pauses() {
+    for step in ["→", "←", "]", "[", "Home", "End", "1", "f", "s", "?", "."] {
+        let mut app = opened();
+        press(&mut app, "] space");
+        assert!(app.wake().is_some());
+        press(&mut app, step);
+        assert!(app.wake().is_none(), "{step}");
+    }
+}
+
+#[test]
+fn themes_cycle() {
+    let mut app = opened();
+    let names: Vec<String> = (0..6)
+        .map(|_| {
+            press(&mut app, "t");
+            app.look.theme.name()
+        })
+        .collect();
+    assert_eq!(names, ["dark", "light", "high-contrast", "mono", "default", "dark"]);
+}
+
+#[test]
+fn caps_lock_and_other_layouts() {
+    // The same physical keys with caps lock, in Cyrillic and in Greek.
+    let frames = |names: &str| {
+        let mut app = opened();
+        let story: Vec<String> = names
+            .split_whitespace()
+            .map(|name| {
+                let flow = press(&mut app, name);
+                format!("{flow:?} {:?} {}", app.look.theme, frame(&app))
+            })
+            .collect();
+        story
+    };
+    let latin = frames("] [ s s t c Esc b b f ? Esc p P o Esc d Esc m m s z Z s");
+    assert_eq!(frames("] [ S S T c Esc B B f ? Esc p P O Esc D Esc M M S z Z S"), latin, "caps lock");
+    assert_eq!(frames("ъ х ы ы е с Esc и и а F1 Esc з З щ Esc в Esc ь ь ы я Я ы"), latin, "Cyrillic");
+    assert_eq!(frames("] [ σ σ τ ψ Esc β β φ ? Esc π Π ο Esc δ Esc μ μ σ ζ Ζ σ"), latin, "Greek");
+    for quit in ["q", "Q", "й", "Й", "F10"] {
+        assert!(frames(quit)[0].starts_with("Quit(0)"), "{quit}");
+    }
+    // The Greek Q key types a semicolon, which also occurs in terminal replies.
+    press_in_vain(&mut opened(), ";");
+}
+
+#[test]
+fn quit_interrupt_and_suspend_work_on_every_screen() {
+    for (name, wish) in
+        [("q", ControlFlow::Quit(0)), ("Ctrl-C", ControlFlow::Quit(130)), ("Ctrl-Z", ControlFlow::Suspend)]
+    {
+        for before in ["", "?", "s", ".", "space"] {
+            let mut app = opened();
+            press(&mut app, before);
+            assert_eq!(press(&mut app, name), wish, "{name} after {before:?}");
+        }
+    }
+}
+
+const KEYS: [&str; 53] = [
+    "→", "←", "↑", "↓", "]", "[", "PgUp", "PgDn", "Home", "End", "space", "+", "-", "1", "2", "3", "4", "5", "Tab",
+    "f", "F", "h", "s", "t", ".", "b", "?", "Esc", "Enter", "F1", "F5", "w", "x", "c", "ъ", "Ctrl-Z", "p", "P", "0",
+    "m", "Z", "o", "d", "k", "з", "π", "e", "r", "y", "z", "C", "g", ">",
+];
+
+#[test]
+fn a_smaller_grid_keeps_the_choice_inside() {
+    let mut app = opened();
+    // A case with a custom strategy, then a preset, then another contract.
+    press(&mut app, "o PgDn ↑ Enter 1 p");
+    assert_valid(&app);
+}
+
+#[test]
+fn returning_to_the_advice_clamps_the_clock() {
+    let mut app = opened();
+    press(&mut app, ". → ] y space s s Esc");
+    assert_valid(&app);
+}
+
+#[test]
+fn leaving_compare_snaps_the_clock_to_a_stop() {
+    // Only the run with the copy has an event between two ticks.
+    let file = r#"{"strategy": "naive-retry", "fault": [{"call": 1, "request": {"copies": 2, "apart": "500ms"}}]}"#;
+    let mut app = open(&Scenario::from_json(file).expect("a scenario"), Appearance::default());
+    press(&mut app, "f c c Home ] ]");
+    assert_eq!((&*app.trace().scenario().fault.name, app.at().as_ms()), ("none", 2_500));
+    press(&mut app, "Esc");
+    assert_valid(&app);
+}
+
+#[test]
+fn returning_to_the_list_pauses_playback() {
+    let mut app = opened();
+    press(&mut app, "o Enter space Esc");
+    assert_eq!(app.screen, Screen::Cases);
+    assert_valid(&app);
+}
+
+/// Checks that the clock is at a stop, the selection is in the grid, and the screen renders.
+fn assert_valid(app: &App) {
+    let at = app.at();
+    let on_screen = app.visible_runs();
+    assert!(at <= on_screen.iter().map(|trace| trace.end()).max().expect("a run"));
+    let on_tick = at.as_ms().is_multiple_of(1_000);
+    assert!(on_tick || on_screen.iter().any(|trace| trace.events().iter().any(|event| event.at == at)));
+    for cell in [app.grid().chosen, app.grid().choice] {
+        assert!(cell.strategy < app.grid().strategies.len() && cell.fault < app.grid().faults.len());
+    }
+    assert_eq!(&app.grid().scenario(app.grid().chosen), app.trace().scenario());
+    let is_visible = app.overlay.is_none() && matches!(app.screen, Screen::Run | Screen::WhatIf | Screen::Compare);
+    // An answer's playback is suspended under an overlay.
+    assert!(!app.player.playing || is_visible || app.is_playing_answer(), "playback is suspended");
+    paint(app, SIZE);
+}
+
+proptest! {
+    #![proptest_config(times(200))]
+
+    #[test]
+    fn any_keys_leave_a_valid_state(names in proptest::collection::vec((0..KEYS.len(), 0_u64..400), 0..60)) {
+        let mut app = opened();
+        for (name, wait_ms) in names {
+            press_unchecked(&mut app, KEYS[name]);
+            app.advance(Duration::from_millis(wait_ms));
+            assert_valid(&app);
+        }
+    }
+
+    #[test]
+    fn stepping_back_undoes_stepping_forward(
+        names in proptest::collection::vec(0..KEYS.len(), 0..20),
+        steps in 0_usize..120,
+    ) {
+        let mut app = opened();
+        for name in names {
+            press_unchecked(&mut app, KEYS[name]);
+        }
+        press_unchecked(&mut app, ". . Esc Esc");
+        // From a case, Esc leads to the list first.
+        while app.screen != Screen::Run || app.lesson().is_some() {
+            press_unchecked(&mut app, "Esc");
+        }
+        // Clear the hint that appears after leaving the lesson.
+        press(&mut app, "n n");
+        let began = screen(&app);
+        let ahead = std::iter::successors(Some(app.at()), |at| {
+            Some(clock::next_stop(&[app.trace()], *at)).filter(|next| next > at)
+        });
+        // A step past the end would open the summary.
+        let steps = steps.min(ahead.count() - 1);
+        for name in std::iter::repeat_n("→", steps).chain(std::iter::repeat_n("←", steps)) {
+            press_unchecked(&mut app, name);
+        }
+        prop_assert_eq!(screen(&app), began);
+    }
+}

@@ -1,0 +1,20 @@
+//! The What if screen, and the circumstances that it puts in force.
+
+mod circumstances;
+mod messages;
+mod questions;
+
+use retryscope::tui::app::App;
+
+use crate::tui::paint::press;
+
+/// Opens the list and selects a question by its number, from 1 to 12.
+fn select(app: &mut App, number: usize) {
+    press(app, &format!("x {}", "↓ ".repeat(number - 1)));
+}
+
+/// Opens the run of a question on the stage.
+fn ask(app: &mut App, number: usize) {
+    select(app, number);
+    press(app, "Enter");
+}

@@ -1,0 +1,133 @@
+//! Circumstances stay in force when the strategy or the fault changes.
+
+use insta::assert_snapshot;
+use retryscope::model::{Scenario, Strategy, Text};
+use retryscope::trace::{EventKind, Trace};
+use retryscope::tui::app::App;
+use retryscope::tui::lesson::PageKind;
+use retryscope::tui::theme::Appearance;
+use retryscope_core::internal::circumstance::{Circumstance, apply, hashed_key, is_hashed};
+
+use super::ask;
+use crate::tui::lesson::{each_page, lesson, page_where};
+use crate::tui::paint::{app, case, open, paint, press, press_unchecked, screen, text};
+
+fn charges(app: &App) -> Vec<usize> {
+    app.visible_runs().iter().map(|run| run.ledger().len()).collect()
+}
+
+fn restarts(run: &Trace) -> bool {
+    run.events().iter().any(|event| matches!(event.what, EventKind::HarnessResumed { .. }))
+}
+
+/// The answer that the reworded retry makes a second charge.
+fn reworded_retry() -> App {
+    page_where(|lesson| lesson.page().kind == PageKind::Answer && is_hashed(&lesson.beat().scenario.strategy))
+}
+
+#[test]
+fn the_lessons_rewording_happens_to_every_strategy() {
+    let mut app = reworded_retry();
+    press(&mut app, "Esc");
+    for strategy in ["1", "3", "4", "5"] {
+        press(&mut app, strategy);
+        press_unchecked(&mut app, "End");
+        let shown = text(&paint(&app, (120, 40)));
+        assert!(shown.contains("Bill for March") && shown.contains("the model rewords its retry"), "{shown}");
+    }
+    press(&mut app, "c");
+    assert_eq!(charges(&app), [2, 1, 2, 1, 2]);
+    assert_snapshot!("compare_reworded", screen(&app));
+    press(&mut app, "f");
+    assert_eq!(charges(&app), [2, 2, 2, 1, 2]);
+}
+
+#[test]
+fn the_pinned_keys_page_keeps_its_rewording_although_nothing_new_is_sent() {
+    let mut app = page_where(|lesson| {
+        let model = &lesson.staging().model;
+        model.len() > 1 && model[0] != model[1] && lesson.beat().scenario.strategy.drift.is_none()
+    });
+    press(&mut app, "Esc 5");
+    assert!(is_hashed(&app.trace().scenario().strategy));
+    assert_eq!(charges(&app), [2]);
+}
+
+#[test]
+fn a_question_stays_in_force_under_every_strategy_and_fault() {
+    let mut app = app("naive-retry", "lost-ack", Appearance::default());
+    ask(&mut app, 1);
+    for key in ["2", "f", "3", "f", "4", "f", "p"] {
+        press(&mut app, key);
+        assert!(restarts(app.trace()), "{key}");
+        assert!(screen(&app).contains("What if   the agent restarts"), "{}", screen(&app));
+    }
+    for key in ["c", "c"] {
+        press(&mut app, key);
+        assert!(app.visible_runs().into_iter().all(restarts));
+        assert!(screen(&app).contains("In each run, the agent restarts."), "{}", screen(&app));
+    }
+}
+
+#[test]
+fn the_restart_of_a_scenario_happens_to_the_other_strategies_too() {
+    let mut app = app("resume-without-key", "lost-ack", Appearance::default());
+    press(&mut app, "c");
+    assert!(app.visible_runs().into_iter().all(restarts));
+    assert_eq!(charges(&app), [2, 2, 2, 1, 2]);
+}
+
+#[test]
+fn the_fix_meets_the_same_circumstances_in_the_pinned_keys_own_column() {
+    for number in [1, 4, 7, 8, 11] {
+        let mut app = app("naive-retry", "lost-ack", Appearance::default());
+        ask(&mut app, number);
+        let named = screen(&app).lines().nth(3).expect("a row").to_owned();
+        press(&mut app, "w Enter");
+        let shown = screen(&app);
+        assert!(shown.contains("[4 pinned intent key]") && shown.contains(&named), "{shown}");
+        assert_eq!(charges(&app), [1]);
+    }
+}
+
+#[test]
+fn another_amount_is_no_rewording_and_compare_says_which_run_has_it() {
+    let file = r#"{"fault": "lost-ack", "strategy": {"key": "per-intent",
+        "drift": {"fromAttempt": 2, "args": {"amountCents": 9900}, "keyFollows": false}}}"#;
+    let mut app = open(&Scenario::from_json(file).expect("a scenario"), Appearance::default());
+    press(&mut app, "c");
+    let shown = screen(&app);
+    assert!(shown.contains("change only in the retry of run 5") && !shown.contains("rewords"), "{shown}");
+}
+
+#[test]
+fn a_second_purchase_leaves_out_the_hashed_key_which_cannot_be_simulated() {
+    let mut app = reworded_retry();
+    press(&mut app, "Esc 4");
+    ask(&mut app, 6);
+    assert_eq!(app.grid().strategies, Strategy::presets());
+}
+
+#[test]
+fn a_rewording_goes_by_the_fields_of_a_strategy_and_not_by_its_name() {
+    let [.., pinned] = Strategy::presets();
+    for (strategy, name, charges) in [(pinned, "hashed-key", 1), (hashed_key(), "pinned-intent-key", 2)] {
+        let strategy = Strategy { name: Text::new(name), ..strategy };
+        let scenario = Scenario { strategy, ..case("03") };
+        let rewording = [Circumstance::rewording(&scenario.task)];
+        let reworded = apply(&scenario, &rewording);
+        assert_eq!(open(&reworded, Appearance::default()).trace().ledger().len(), charges, "{name}");
+        assert_eq!(apply(&reworded, &rewording), reworded);
+    }
+}
+
+#[test]
+fn every_run_of_the_lessons_task_has_its_operation_id() {
+    each_page(lesson(), |app| {
+        let task = &app.trace().scenario().task;
+        assert!(&*task.tool != "create_charge" || &*task.id == "invoice-7", "{}", screen(app));
+    });
+    let mut app = lesson();
+    press(&mut app, "End → → → Enter");
+    assert!(text(&paint(&app, (120, 40))).contains("pin(\"invoice-7\""));
+}

@@ -1,0 +1,184 @@
+//! The causes and the closing sentences, with the trace as the oracle.
+
+use std::fmt::Write as _;
+
+use insta::assert_snapshot;
+use std::collections::BTreeSet;
+
+use proptest::prelude::*;
+use proptest::strategy::Strategy as _;
+use regex_lite::Regex;
+use retryscope::model::{Fault, Scenario, Strategy, gallery};
+use retryscope::trace::{EventKind, Message, Payload, Response, Trace};
+use retryscope::tui::app::App;
+use retryscope::tui::view::caption_text;
+use retryscope::tui::why::Why;
+
+use crate::support::generators::{sensible, times};
+use crate::tui::paint::{at_end, press_unchecked};
+
+fn causes(trace: &Trace) -> Vec<String> {
+    Why::new(trace, trace.end()).links.into_iter().map(|link| link.sentence).collect()
+}
+
+#[test]
+fn the_incidents_and_the_less_usual_runs() {
+    let presets = [
+        ("naive-retry", "error-after"),
+        ("naive-retry", "service-crash"),
+        ("resume-without-key", "lost-ack"),
+        ("sdk-retries", "late-commit"),
+        ("keyless-first-attempt", "lost-ack"),
+        ("timeout-is-success", "lost-request"),
+        ("escalate-at-once", "lost-ack"),
+    ];
+    let presets = presets.map(|(strategy, fault)| {
+        let scenario = Scenario::new(Strategy::preset(strategy).unwrap(), Fault::preset(fault).unwrap());
+        (format!("{strategy} under {fault}"), scenario)
+    });
+    let mut text = String::new();
+    for (name, scenario) in gallery::cases().map(|(name, case)| (name.to_owned(), case)).chain(presets) {
+        let app = at_end(&scenario);
+        writeln!(text, "{name}\n  {}", caption_text(&app).1).unwrap();
+        for (cause, number) in causes(app.trace()).iter().zip(1..) {
+            writeln!(text, "  {number} {cause}").unwrap();
+        }
+    }
+    assert_snapshot!("causes", text);
+}
+
+#[test]
+fn the_closing_sentence_counts_the_deliveries() {
+    for (copies, times) in [(2, "twice"), (3, "three times"), (100, "a total of 100 times")] {
+        let fault = format!(r#"[{{"call": 1, "request": {{"copies": {copies}, "apart": "1s"}}}}]"#);
+        let app = at_end(&Scenario::from_json(&format!(r#"{{"strategy": "naive-retry", "fault": {fault}}}"#)).unwrap());
+        assert!(caption_text(&app).1.starts_with(&format!("The network delivered request 1 {times}.")));
+    }
+}
+
+#[test]
+fn the_closing_sentence_explains_every_duplicate() {
+    let lost = r#"{"call": 1, "response": "lose"}"#;
+    let late = |call, delay| format!(r#"{{"call": {call}, "request": {{"delay": "{delay}"}}}}"#);
+    for (fault, closing) in [
+        (
+            format!(r#"{lost}, {{"call": 2, "response": "lose"}}"#),
+            "Response 1 was lost, so the agent retried, and the same happened again.",
+        ),
+        (
+            format!(r#"{lost}, {{"call": 2, "request": {{"copies": 2, "apart": "1s"}}}}"#),
+            "Response 1 was lost, so the agent retried; also, the network delivered request 2 twice.",
+        ),
+        (
+            format!("{}, {}", late(1, "80s"), late(2, "70s")),
+            "Request 1 took 80 s to arrive, so the agent retried; also, request 2 took 70 s",
+        ),
+    ] {
+        let app =
+            at_end(&Scenario::from_json(&format!(r#"{{"strategy": "naive-retry", "fault": [{fault}]}}"#)).unwrap());
+        assert_eq!(app.trace().ledger().len(), 3);
+        assert!(caption_text(&app).1.starts_with(closing), "{}", caption_text(&app).1);
+    }
+}
+
+/// Checks each claim of a sentence against the events.
+fn assert_supported(trace: &Trace, sentence: &str) {
+    let lower = sentence.to_lowercase();
+    let has = |is_it: &dyn Fn(EventKind) -> bool| trace.events().iter().any(|event| is_it(event.what));
+    let named = |message: &&Message| {
+        let name = trace.message_label(message.id);
+        let operations: BTreeSet<&str> = trace.agents().map(|agent| &*trace.task_of(agent).id).collect();
+        let name = match trace.agents().len() {
+            1 => name,
+            agents if agents == operations.len() => format!("{}'s {name}", trace.task_of(message.agent).id),
+            _ => format!("{}'s {name}", message.agent),
+        };
+        lower.match_indices(&name).any(|(at, _)| {
+            let rest = &lower[at + name.len()..];
+            !rest.starts_with(" (") && !rest.starts_with(|c: char| c.is_ascii_digit())
+        })
+    };
+    let mut messages = trace.messages().filter(named);
+    let claims: [(&str, bool); 9] = [
+        (" was lost,", trace.messages().filter(named).any(|message| message.arrives_at().is_none())),
+        ("crashed and forgot", has(&|what| matches!(what, EventKind::HarnessResumed { progress_kept: false, .. }))),
+        ("the service crashed", has(&|what| matches!(what, EventKind::ServiceCrashed { .. }))),
+        ("the lookup", has(&|what| matches!(what, EventKind::Sent(Message { payload: Payload::Lookup { .. }, .. })))),
+        ("in data that was", has(&|what| matches!(what, EventKind::Read { found: None, lag, .. } if !lag.is_zero()))),
+        ("the sdk", has(&|what| matches!(what, EventKind::Resending { .. }))),
+        ("recognised the key", has(&|what| matches!(what, EventKind::Replayed { .. }))),
+        ("without a key", trace.ledger().iter().any(|charge| charge.nth > 1 && charge.key.is_none())),
+        (
+            "returned an error",
+            trace
+                .messages()
+                .any(|message| matches!(message.payload, Payload::Response { answer: Response::Error { .. }, .. })),
+        ),
+    ];
+    for (claim, is_true) in claims {
+        assert!(is_true || !lower.contains(claim), "{sentence}");
+    }
+    if let Some(found) = Regex::new(r"delivered .* (twice|\w+ times)").unwrap().captures(&lower) {
+        let original = messages.next().expect(sentence);
+        let is_delivery = |message: &Message| {
+            message.id == original.id
+                || matches!(message.payload, Payload::Request { copy_of, .. } if copy_of == Some(original.id))
+        };
+        let arrivals = trace.events().iter().filter(|event| match event.what {
+            EventKind::Arrived(id) => is_delivery(trace.message(id)),
+            EventKind::Unheard { message } => {
+                is_delivery(trace.message(message)) && !has(&|what| what == EventKind::Arrived(message))
+            }
+            _ => false,
+        });
+        let words = ["twice", "three", "four", "five", "six", "seven", "eight", "nine", "ten"];
+        let count = found[1].trim_end_matches(" times");
+        let count =
+            words.iter().position(|word| *word == count).map_or_else(|| count.parse().unwrap(), |index| index + 2);
+        assert_eq!(arrivals.count(), count, "{sentence}");
+    }
+}
+
+/// A repeat by one agent that forgot the first request in a crash must be blamed on that crash.
+fn assert_crash_is_named(app: &App) {
+    let trace = app.trace();
+    let [first, second] = trace.ledger() else { return };
+    let requests: Vec<_> =
+        trace.messages().filter(|message| matches!(message.payload, Payload::Request { .. })).collect();
+    let ([one, other], true) = (&requests[..], first.agent == second.agent && second.nth == 2) else { return };
+    let between = trace.during(one.sent_at, other.sent_at).iter().filter(|event| event.agent == first.agent);
+    let mut between = between
+        .skip_while(|event| event.what != EventKind::Sent(**one))
+        .take_while(|event| event.what != EventKind::Sent(**other));
+    if between.any(|event| matches!(event.what, EventKind::HarnessResumed { progress_kept: false, .. }))
+        && matches!(other.payload, Payload::Request { copy_of: None, .. })
+    {
+        assert!(caption_text(app).1.contains("crashed"), "{}", caption_text(app).1);
+    }
+}
+
+proptest! {
+    #![proptest_config(times(1_000))]
+
+    #[test]
+    fn the_causes_are_few_in_order_and_true(scenario in sensible().boxed()) {
+        let mut app = at_end(&scenario);
+        let trace = app.trace();
+        let why = Why::new(trace, trace.end());
+        let closing = caption_text(&app).1;
+        prop_assert!(why.links.len() <= 4 && why.links.is_sorted_by_key(|link| link.at), "{:#?}", why.links);
+        for sentence in why.links.iter().map(|link| &*link.sentence).chain(closing.split_inclusive(". ").flat_map(|sentence| sentence.split("; also, "))) {
+            assert_supported(trace, sentence);
+        }
+        if trace.ledger().iter().any(|charge| charge.nth > 1) {
+            prop_assert!(why.links.len() >= 2, "a duplicate needs a repeat, and a reason why it ran");
+            prop_assert!(closing.ends_with(&why.links[why.links.len() - 1].sentence), "{closing}");
+        }
+        assert_crash_is_named(&app);
+        if why.wrong.is_some() {
+            press_unchecked(&mut app, "w Enter");
+            let fixed = app.trace();
+            prop_assert!(fixed.worst().is_honest(), "{:?} after {:?}", fixed.worst(), why.said);
+        }
+    }
+}
