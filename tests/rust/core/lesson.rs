@@ -236,8 +236,9 @@ fn the_study_page_has_the_figures_of_its_source_and_the_guide_has_the_earlier_on
     let shown: Vec<String> = bars.iter().map(Bar::value).collect();
     assert_eq!(shown, repository.iter().map(|percent| format!("{percent}%")).collect::<Vec<_>>());
     assert!(paragraph(&beat.say).contains("The faults were injected"));
-    let earlier = format!("reported {}% and {}%", version_1[0], version_1[1]);
-    assert!(include_str!("../../../docs/guides/talk.md").contains(&earlier), "{earlier}");
+    // The guide prepares the speaker for the paper's other figures.
+    let guide = include_str!("../../../docs/guides/talk.md");
+    assert!(version_1.iter().all(|percent| guide.contains(&format!(" {percent}%"))), "{version_1:?}");
 }
 
 #[test]

@@ -110,6 +110,7 @@ fn keyed_clients_are_charged_once_each_despite_lost_responses() {
 
 #[test]
 fn a_thousand_concurrent_clients_are_served() {
+    retryscope_platform::net::raise_open_file_limit(16_384);
     let lab = open(setup("none", Contract::default()));
     let head =
         format!("POST /charges HTTP/1.1\r\nhost: lab\r\nconnection: close\r\ncontent-length: {}\r\n\r\n", ACME.len());
@@ -168,33 +169,28 @@ fn large_heads_from_many_are_refused_and_others_are_served() {
     assert_eq!(charges(&lab), 20);
 }
 
-/// The memory of this process in MB, if the system reports it.
-fn held_mb() -> Option<u64> {
-    let status = std::fs::read_to_string("/proc/self/status").ok()?;
-    let line = status.lines().find_map(|line| line.strip_prefix("VmRSS:"))?;
-    Some(line.trim().trim_end_matches("kB").trim().parse::<u64>().ok()? / 1024)
-}
-
 #[test]
 fn distinct_keys_and_arguments_are_bounded() {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().expect("a runtime");
     let engine = Engine::new(setup("none", Contract::default()));
-    let before = held_mb();
     let asked = |n: usize, args: Args| {
         let came = runtime.block_on(engine.charge(Some(&format!("{n:0>250}")), args, CallHooks::default()));
         matches!(came, Ok(Some(_)))
     };
     let acme = || Args::of("acme", 4_900);
     let keys = if effort::is_thorough() { KEYS_MAX } else { 2_000 };
-    assert!(KEYS_MAX >= 100_000 && (0..keys).all(|n| asked(n, acme())), "keys up to the limit are accepted");
+    // The runtime has only this thread, so the counter sees all of the engine's memory and none of the other tests'.
+    let usage = allocation_counter::measure(|| {
+        assert!(KEYS_MAX >= 100_000 && (0..keys).all(|n| asked(n, acme())), "keys up to the limit are accepted");
+    });
     assert_eq!(engine.inspect(|live, _| live.charges().len()), keys);
     if !effort::is_thorough() {
         return;
     }
     assert!(!asked(KEYS_MAX, acme()), "one more is refused");
     assert!(asked(0, acme()), "a known key is still accepted");
-    let grown = held_mb().zip(before).map_or(0, |(now, before)| now.saturating_sub(before));
-    assert!(grown < 500, "{grown} MB");
+    let held_mb = usage.bytes_max >> 20;
+    assert!((1..500).contains(&held_mb), "{held_mb} MB");
     engine.reset(None);
     let long = "x".repeat(60_000);
     let taken = (0..1_000).take_while(|n| asked(*n, Args::of(&format!("{long}{n}"), 1))).count();

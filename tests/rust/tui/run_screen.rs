@@ -16,7 +16,7 @@ use crate::tui::stage::Stage;
 const SIZES: [(u16, u16); 5] = [(80, 24), (100, 30), (120, 40), (160, 50), (200, 55)];
 
 #[test]
-fn the_stage_is_in_the_same_rows_in_every_run() {
+fn the_stage_keeps_its_rows_and_only_a_large_listing_lowers_its_top() {
     for size in sampled(SIZES, 5) {
         let rows = |app: &App| {
             let stage = Stage::of(app, size);

@@ -1,7 +1,7 @@
 //! Runs the real coordinator through every order of events for three calls, and checks the three promises.
 //!
-//! `cargo test` explores two calls through two guards in each setup, and three calls through one guard in the default
-//! one, with trusted keys and with guessed timeouts. A guard may crash and restart, and writes end in any order.
+//! `cargo test` explores two calls through two guards in each setup. A guard may crash and restart, and writes end in any
+//! order. `RETRYSCOPE_THOROUGH=1` adds three calls through one guard: by default, with trusted keys and with guessed timeouts.
 //! `RETRYSCOPE_EXHAUSTIVE=1` explores three calls through two guards in each setup.
 
 mod memory;
@@ -424,6 +424,12 @@ fn assert_promises_hold(setup: Setup) {
     assert_explored(Setup { calls, guards: 2, ..setup });
 }
 
+/// Three calls take most of a minute without optimisation, so a plain `cargo test` explores two.
+fn assert_one_guard_keeps_promises(setup: Setup) {
+    let is_thorough = std::env::var_os("RETRYSCOPE_THOROUGH").is_some_and(|value| !value.is_empty() && value != "0");
+    assert_explored(Setup { calls: if is_thorough { 3 } else { 2 }, ..setup });
+}
+
 fn assert_explored(setup: Setup) {
     let states = check(setup, setup).unwrap();
     eprintln!("{setup:?}: {states} states");
@@ -432,7 +438,7 @@ fn assert_explored(setup: Setup) {
 
 #[test]
 fn no_order_of_events_breaks_a_promise() {
-    assert_explored(DEFAULT);
+    assert_one_guard_keeps_promises(DEFAULT);
     assert_promises_hold(DEFAULT);
 }
 
@@ -443,7 +449,7 @@ fn with_a_stated_timeout_a_late_reply_excuses_nothing() {
 
 #[test]
 fn a_guessed_timeout_needs_no_person_and_is_not_repeated_silently() {
-    assert_explored(Setup { has_guesses: true, ..DEFAULT });
+    assert_one_guard_keeps_promises(Setup { has_guesses: true, ..DEFAULT });
 }
 
 #[test]
@@ -459,7 +465,7 @@ fn guards_in_two_environments_share_only_refusals_and_warnings() {
 
 #[test]
 fn with_trusted_keys_every_repeat_has_the_first_key() {
-    assert_explored(TRUSTING);
+    assert_one_guard_keeps_promises(TRUSTING);
     assert_promises_hold(TRUSTING);
 }
 
