@@ -78,6 +78,9 @@ fn routes_respond_as_before() {
                 changes.extend(differences(&target, &released.json, &serde_json::from_str(body).unwrap_or_default()));
             }
         }
+        // The mock's MCP server states the program's version.
+        let version = format!(r#".serverInfo.version: was "0.1.0", is "{}""#, env!("CARGO_PKG_VERSION"));
+        changes.retain(|change| !change.ends_with(&version));
         assert!(changes.is_empty(), "{}", changes.join("\n"));
     }
 }
