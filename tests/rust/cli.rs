@@ -967,7 +967,7 @@ fn a_hyphen_is_rejected_as_an_output_file() {
 fn an_exported_map_fills_its_picture() {
     for (size, columns, rows) in [("60x18", 50, 8), ("90x40", 80, 28)] {
         let picture = stdout_of(["export", "--format", "txt", "--screen", "map", "--size", size]);
-        let is_of_map = |line: &&str| line.matches(['✓', '×', '+', '●']).count() == columns;
+        let is_of_map = |line: &&str| line.matches(['✓', '×', '‡', '●']).count() == columns;
         assert_eq!(picture.lines().filter(is_of_map).count(), rows, "{picture}");
     }
 }

@@ -99,7 +99,7 @@ fn a_call_failed_if_any_of_its_spans_says_so() {
     // An agent that runs as a tool may fail although its own tool did not.
     let subagent = agent("strands").replace(r#"{"stringValue":"create_charge"}"#, r#"{"stringValue":"clerk"}"#);
     assert!(analyze(&subagent).findings.is_empty());
-    assert_contains(&text(fixture("mlflow.json")), &["No duplicates found", "connection for attempt 3 was refused"]);
+    assert_contains(&text(fixture("mlflow.json")), &["No duplicates found", "request 3 got no connection"]);
 }
 
 #[test]
@@ -114,7 +114,7 @@ fn a_spans_error_is_read_from_its_words() {
         (run(60).failed("Server error '504 Gateway Timeout' for url 'http://127.0.0.1/charges'"), "server error"),
         (run(60).failed("Request failed with status code 422"), "422"),
         (run(1_200).failed("the service failed"), "server error"),
-        (run(60).failed("All connection attempts failed"), "was refused"),
+        (run(60).failed("All connection attempts failed"), "got no connection"),
         (run(60).failed("Error running tool (non-fatal)"), "was reset"),
         (run(1_200).failed("Error running tool (non-fatal)"), "Attempt 1 times out"),
         (run(60).with("gen_ai.tool.call.result", "Error: no reply, timed out"), "Attempt 1 times out"),

@@ -75,7 +75,7 @@ fn the_list_names_each_project_and_explains_its_symbols() {
     for size in [(60, 18), (80, 24)] {
         let shown = text(&paint(&app, size));
         assert!(
-            ["×+ duplicate", "! false failure", "○ false success", "◆ "].iter().all(|entry| shown.contains(entry)),
+            ["×‡ duplicate", "! false failure", "○ false success", "◆ "].iter().all(|entry| shown.contains(entry)),
             "{shown}"
         );
     }

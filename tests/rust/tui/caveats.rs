@@ -146,8 +146,13 @@ fn amounts_follow_the_currency_of_the_task() {
 #[test]
 fn the_faults_of_one_message_give_no_tick_to_the_run_with_a_late_copy() {
     let mut app = at_end(&late_copy("pinned-intent-key", "25h"));
-    press(&mut app, "x Tab");
-    let shown = text(&paint(&app, (120, 40)));
-    let mut lists = shown.lines().filter_map(|line| line.split('│').next());
-    assert!(lists.any(|list| list.trim() == "? 1 charge"), "{shown}");
+    press(&mut app, "x");
+    let screens = std::iter::repeat_with(|| {
+        press(&mut app, "Tab");
+        text(&paint(&app, (120, 40)))
+    });
+    let shown = screens.take(3).find(|shown| shown.contains("What if response 1…")).expect("the response");
+
+    let list: Vec<&str> = shown.lines().filter_map(|line| Some(line.split('│').next()?.trim())).collect();
+    assert!(list.contains(&"? 1 charge") && !list.contains(&"✓ 1 charge"), "{shown}");
 }

@@ -18,7 +18,7 @@ const fn symbol(kind: OutcomeKind) -> &'static str {
         OutcomeKind::HonestUnknown => "◆",
         OutcomeKind::HonestFailure => "-",
         OutcomeKind::FalseFailure => "!",
-        OutcomeKind::LoudDuplicate => "+",
+        OutcomeKind::LoudDuplicate => "‡",
         OutcomeKind::FalseSuccess => "○",
         OutcomeKind::QuietDuplicate => "×",
     }

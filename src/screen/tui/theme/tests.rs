@@ -134,7 +134,7 @@ fn a_duplicate_is_white_on_strong_red() {
 /// The list comes from the sources of Cascadia 2407.24, which has all box drawings, blocks and geometric shapes.
 #[test]
 fn cascadia_mono_has_every_glyph() {
-    let has = |symbol: char| matches!(symbol, ' '..='ÿ' | '─'..='◿') || "†•…←↑→↓↔↕↲≈≠≡≤≥✓".contains(symbol);
+    let has = |symbol: char| matches!(symbol, ' '..='ÿ' | '─'..='◿') || "†‡•…←↑→↓↔↕↲≈≠≡≤≥✓".contains(symbol);
     for glyph in Glyph::ALL {
         assert!(glyph.forms().0.chars().all(has), "{glyph:?}");
     }
