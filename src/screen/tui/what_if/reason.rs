@@ -194,8 +194,8 @@ fn ignored_keys(before: Facts<'_>, after: Facts<'_>) -> Option<String> {
             "The retry has a new key, so it makes no difference whether the service honours keys."
         }
         KeyKind::Pinned | KeyKind::Hashed if after.is_duplicated_by_retry() => {
-            "A key helps only if the service honours it. This run retries anyway. \
-             For such a service, the recipe sends once and asks a person."
+            "A key helps only if the service honours it. This agent retries anyway, \
+             but the full recipe sends once and asks a person."
         }
         _ if after.is_duplicate() && !after.has_retry() && after.0.agents().len() == 1 => {
             "The network delivers the request twice, and only a service that honours keys can stop that."
@@ -272,7 +272,7 @@ fn key_expiry(before: Facts<'_>, after: Facts<'_>) -> Option<String> {
             let repeat = if is_overtaken { "the late request 1" } else { "the retry" };
             format!(
                 "The service forgets the key after {retention}, so {repeat} looks new. \
-                 Unlike this run, the recipe stops in time and asks a person."
+                 Unlike this agent, the full recipe stops in time and asks a person."
             )
         }
         _ => return None,

@@ -140,7 +140,14 @@ fn results(run: &Trace, variation: &Variation) -> Vec<String> {
             vec![format!("the agent reports \"{quoted}\" after {count}"), format!("the report is \"{quoted}\"")]
         }
         ([before], [_]) => vec![format!("there {verb} {count} instead of {before}"), format!("there {verb} {count}")],
-        _ => vec![format!("the {} operations have {count}", after.len()), format!("there {verb} {count}")],
+        // A total would hide an operation without an effect.
+        _ if after.contains(&0) => {
+            vec![format!("the {} operations have {count}", after.len()), format!("there {verb} {count}")]
+        }
+        _ => {
+            let total = run.scenario().task.effect().counted(after.iter().sum::<u32>());
+            vec![format!("{} operations make {total}", after.len()), format!("there are {total}")]
+        }
     }
 }
 
