@@ -74,9 +74,18 @@ impl Grid {
     /// The standard grid around an edited scenario.
     #[expect(clippy::needless_pass_by_value, reason = "a released signature")]
     pub fn edited(&self, edited: Scenario) -> Self {
-        let [opened, _] = &self.own;
         let (edited, circumstances) = self.separate_exactly(&edited);
-        Self::of(edited.clone(), Sets::default(), [opened.clone(), edited], circumstances)
+
+        // An edit that keeps its name, as in a challenge, replaces the original, because nobody could tell them apart.
+        let mut opened = self.own[0].clone();
+        if opened.strategy.name == edited.strategy.name {
+            opened.strategy = edited.strategy.clone();
+        }
+        if opened.fault.name == edited.fault.name {
+            opened.fault = edited.fault.clone();
+        }
+
+        Self::of(edited.clone(), Sets::default(), [opened, edited], circumstances)
     }
 
     /// The standard grid around an existing run.
