@@ -594,6 +594,35 @@ fn the_hashed_key_fails_every_built_in_fix_with_that_run_on_screen() {
 }
 
 #[test]
+fn a_failed_fix_names_the_next_step() {
+    let shown = words(&screen(&with_list("5 Enter → → Enter")));
+    assert!(shown.contains("so the agent retried. Try another setting."), "{shown}");
+}
+
+#[test]
+fn the_summary_lists_the_players_fault_or_strategy_once() {
+    for (keys, name) in [("Enter ↓ ↓ Enter s", "yours"), ("5 Enter → → s", "mine"), ("6 Enter ↓ ↓ ← s", "mine")]
+    {
+        let shown = text(&paint(&with_list(keys), (200, 55)));
+        let (_title, table) = shown.split_once('\n').expect("several rows");
+        assert_eq!(table.split_whitespace().filter(|word| *word == name).count(), 1, "{shown}");
+    }
+}
+
+#[test]
+fn the_count_of_hidden_challenges_leaves_out_the_headings() {
+    for steps in 0..Challenge::built_in().len() {
+        let shown = text(&paint(&with_list(&"↓ ".repeat(steps)), (60, 18)));
+        let listed = shown
+            .lines()
+            .filter(|line| ["break it", "fix it", "diagnose"].iter().any(|kind| line.trim_end().ends_with(kind)));
+        let counts = shown.lines().find(|line| line.contains(" more ")).expect("a count of hidden rows");
+        let hidden: usize = counts.split_whitespace().filter_map(|word| word.parse::<usize>().ok()).sum();
+        assert_eq!(listed.count() + hidden, Challenge::built_in().len(), "{shown}");
+    }
+}
+
+#[test]
 fn only_sending_once_fixes_an_agent_whose_service_takes_no_keys() {
     for keys in ["→ → → ↓ ↓ ↓ →", "↓ → ↓ ↓ →", "↓ ↓ ← ←"] {
         let app = with_list(&format!("6 Enter {keys} Enter"));

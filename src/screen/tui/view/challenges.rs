@@ -64,7 +64,8 @@ fn draw_list(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, challeng
     let selected = rows.iter().position(is_selected).unwrap_or(0);
     let name_columns = challenges.each().map(|(challenge, _)| width(&challenge.name)).max().unwrap_or(0);
 
-    list::draw(frame, area, appearance, (selected, rows.len()), |n, room| {
+    let is_heading = |n: usize| matches!(rows[n], Row::Heading(_));
+    list::draw_with_headings(frame, area, appearance, (Some(selected), rows.len()), is_heading, |n, room| {
         let words = LineBuilder::new(appearance);
         let (index, challenge, done) = match rows[n] {
             Row::Heading(heading) => return words.text(StyleRole::Title, heading),

@@ -39,7 +39,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
     let Some(edit) = app.edit() else { return };
     let changes = match edit.changes() {
         0 => String::new(),
-        n => format!("{}  ", counted(n, "change")),
+        n => format!("{}  ", counted(n, "edit")),
     };
     let open = app.challenges().opened();
     let picker = app.challenges().fault_picker();

@@ -28,6 +28,18 @@ pub(super) fn draw_optional(
     (selected, len): (Option<usize>, usize),
     row: impl Fn(usize, usize) -> LineBuilder,
 ) {
+    draw_with_headings(frame, area, appearance, (selected, len), |_| false, row);
+}
+
+/// Like [`draw_optional`], for a list in which some rows are headings. The count of hidden rows leaves those out.
+pub(super) fn draw_with_headings(
+    frame: &mut Frame<'_>,
+    area: Rect,
+    appearance: Appearance,
+    (selected, len): (Option<usize>, usize),
+    is_heading: impl Fn(usize) -> bool,
+    row: impl Fn(usize, usize) -> LineBuilder,
+) {
     let cut = len > usize::from(area.height);
     let shown = window(selected.unwrap_or(0), len, area.height.saturating_sub(u16::from(cut)));
     let room = usize::from(area.width).saturating_sub(2);
@@ -38,7 +50,8 @@ pub(super) fn draw_optional(
         }
     }
     if cut && area.height > 1 {
-        let text = format!("  {}", beyond(shown.start, len - shown.end));
+        let items = |rows: Range<usize>| rows.filter(|n| !is_heading(*n)).count();
+        let text = format!("  {}", beyond(items(0..shown.start), items(shown.end..len)));
         let last = Rect { y: area.bottom() - 1, height: 1, ..area };
         write(frame, last, &Line::styled(text, appearance.style(StyleRole::Dim)));
     }
@@ -53,6 +66,7 @@ pub(super) fn above(area: Rect, len: usize, description_rows: usize, least: usiz
 
 pub(super) fn beyond(above: usize, below: usize) -> String {
     match (above, below) {
+        (0, 0) => String::new(),
         (0, below) => format!("{below} more below"),
         (above, 0) => format!("{above} more above"),
         (above, below) => format!("{above} more above, {below} below"),

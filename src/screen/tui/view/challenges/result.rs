@@ -32,14 +32,20 @@ pub(in crate::tui::view) fn draw_cause(frame: &mut Frame<'_>, area: Rect, app: &
     let world = Snapshot::at(trace, trace.end());
     let cause = History { trace, world: &world }.explain();
     let mut sentences = [cause.headline, cause.detail];
+    let is_fix = app.challenges().chosen().kind == Kind::Mend;
     // The player of a fix cannot change the fault, so the reason why the key did not help comes first.
-    if app.challenges().chosen().kind == Kind::Mend && world.is_duplicate() && !sentences[1].is_empty() {
+    if is_fix && world.is_duplicate() && !sentences[1].is_empty() {
         sentences.reverse();
     }
 
     let [point, detail] = sentences;
     let rest = chrome::headline(frame, area, app.appearance(), &format!("{verdict} {point}"), ROWS_MIN);
-    paragraph(frame, rest, &wrapped(app.appearance(), StyleRole::Text, &detail, columns_in(area)))
+    let wrap = |text: &str| wrapped(app.appearance(), StyleRole::Text, text, columns_in(area));
+    let plain = wrap(&detail);
+    let with_next_step = wrap(format!("{detail} Try another setting.").trim_start());
+    // The next step must not take a row from the stage.
+    let shows_next_step = is_fix && with_next_step.len() == plain.len();
+    paragraph(frame, rest, if shows_next_step { &with_next_step } else { &plain })
 }
 
 /// Draws a challenge that the player's faults have solved. The list of faults shrinks to its selected row.
