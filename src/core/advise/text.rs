@@ -76,7 +76,7 @@ impl Advice {
     fn lines_for_today(&self) -> Vec<String> {
         let Some(today) = &self.meanwhile else { return Vec::new() };
         let heading = if self.sends_once() {
-            "Your service takes no keys, so send once:"
+            "If your service takes no keys, send once:"
         } else {
             "Your client can limit the damage today:"
         };
@@ -86,7 +86,7 @@ impl Advice {
     /// What to ask of the service, and the client's changes that are safe only afterwards.
     fn lines_for_service(&self, answers: &[Answer], changed: &Scenario, fix: &Fix) -> Vec<String> {
         let (requests, own): (Vec<Answer>, Vec<Answer>) = answers.iter().cloned().partition(Answer::is_of_service);
-        let mut lines = vec!["The client cannot fix the rest alone:".to_owned()];
+        let mut lines = vec!["The remaining risk needs a change to the service:".to_owned()];
         lines.extend(todo(&requests, changed).iter().map(|request| format!("- {request}")));
 
         // By then, the client has today's policy. The answers in `own` cover its timeout and its restarts, and it need
@@ -98,7 +98,7 @@ impl Advice {
         let strategy = Strategy { timeout, on_unverified, transport, crash, ..today.clone() };
         let by_then = Scenario { strategy, ..changed.clone() };
         let later = [todo(&own, changed), changes(&by_then, fix)].concat();
-        lines.extend(steps("Only after the service has changed:", later, changed, fix));
+        lines.extend(steps("Only after that change to the service:", later, changed, fix));
         lines
     }
 }

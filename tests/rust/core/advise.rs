@@ -710,7 +710,7 @@ fn advice_leads_with_the_clients_steps_and_resends_only_after_the_service_has_ch
         let summary = advice.fix_summary();
         let (today, later) = summary.split_once("Ask the service owner").expect("a request to the service");
         assert!(today.contains("let a person decide") && !today.contains("esend"), "{summary}");
-        assert!(later.contains("Only after the service has changed:"), "{summary}");
+        assert!(later.contains("Only after that change to the service:"), "{summary}");
         assert_eq!(advice.meanwhile.as_ref().map(|today| &today.strategy), Some(&advice.recommended().strategy));
         assert_eq!((advice.recommended().strategy.max_attempts.get(), position(&advice, "esend")), (1, None));
     }

@@ -73,9 +73,9 @@ fn a_service_without_keys_gets_no_question_about_keys_and_is_told_to_send_once()
     press(&mut app, "Enter Enter Enter");
     for size in SIZES {
         let shown = flat(&mut app, size);
-        let today = shown.split("Only after the service has changed").next().expect("a first part");
+        let today = shown.split("Only after that change to the service").next().expect("a first part");
         assert!(
-            today.contains("so send once") && today.contains("operation ID") && !today.contains("esend"),
+            today.contains("takes no keys, send once") && today.contains("operation ID") && !today.contains("esend"),
             "{shown}"
         );
     }

@@ -630,6 +630,7 @@ fn only_sending_once_fixes_an_agent_whose_service_takes_no_keys() {
     }
     let shown = words(&screen(&with_list("6 Enter ↓ ↓ ← ← ↓ → Enter")));
     assert!(shown.contains("Solved!") && shown.contains("Not tested: redelivery"), "{shown}");
+    assert!(shown.contains("for attempt in 1 to 1:") && !shown.contains("new_args"), "{shown}");
 }
 
 #[test]

@@ -51,7 +51,11 @@ pub(super) fn listing(strategy: &Strategy, scenario: &Scenario) -> Vec<Statement
         add(key_step(strategy), &text);
     }
     add(Step::Loop, &format!("for attempt in 1 to {}:", strategy.max_attempts));
-    if let Some(drift) = strategy.drift.as_ref().filter(|_| rewords(strategy)) {
+    if let Some(drift) = &strategy.drift
+        && rewords(strategy)
+        // Leave out a line that can never run. A restart adds attempts.
+        && (drift.from_attempt.get() <= strategy.max_attempts.get() || strategy.crash.is_some())
+    {
         add(Step::Drift, &format!("if attempt >= {}: args = new_args()", drift.from_attempt));
     }
     match strategy.memo {

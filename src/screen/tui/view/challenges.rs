@@ -157,7 +157,7 @@ pub(super) fn task(challenge: &Challenge, open: &OpenChallenge) -> (StyleRole, S
                 Kind::Mend => " Press = to submit your fix.",
                 Kind::Read => "",
             };
-            let hint = if challenge.hints.is_empty() { "" } else { " ! shows a hint." };
+            let hint = if challenge.hints.is_empty() { "" } else { " Press ! for a hint." };
             (StyleRole::Text, format!("{submit}{hint}").trim_start().to_owned())
         }
     }
