@@ -594,6 +594,15 @@ fn the_hashed_key_fails_every_built_in_fix_with_that_run_on_screen() {
 }
 
 #[test]
+fn a_break_challenge_offers_to_call_it_impossible_until_it_is_solved() {
+    let footer = |keys| text(&paint(&with_list(keys), (120, 40))).trim_end().lines().last().unwrap().to_owned();
+    let unsolved = footer("Enter");
+    assert!(unsolved.contains("= impossible") && !unsolved.contains("submit"), "{unsolved}");
+    let solved = footer("Enter → ↓ Enter");
+    assert!(solved.contains("Esc back") && !solved.contains('='), "{solved}");
+}
+
+#[test]
 fn a_failed_fix_names_the_next_step() {
     let shown = words(&screen(&with_list("5 Enter → → Enter")));
     assert!(shown.contains("so the agent retried. Try another setting."), "{shown}");

@@ -5,6 +5,7 @@ use ratatui::layout::Rect;
 
 use super::layout;
 use super::lines::{LineBuilder, write};
+use crate::challenge::Kind;
 use crate::model::text::width;
 use crate::tui::app::App;
 use crate::tui::choice::StepDirection::Forward;
@@ -114,6 +115,14 @@ fn label(app: &App, context: Context, binding: &Binding) -> Option<&'static str>
         (Action::Close, Context::Lesson | Context::Question) if !app.is_in_menu_quiz() => Some("explore"),
         (Action::Move(_) | Action::Contract(_), Context::Advice) if app.shows_advice() => None,
         (Action::Check, Context::Advice) if app.shows_advice() => Some("apply"),
+        // A run that breaks the strategy counts at once, so all that is left to submit is the claim that none exists.
+        (Action::Check, Context::FaultPicker) => match app.challenges().opened() {
+            Some((challenge, open)) if challenge.kind == Kind::Break => {
+                let is_solved = open.judged.as_ref().is_some_and(|grade| grade.score.is_some());
+                (!is_solved).then_some("impossible")
+            }
+            _ => binding.footer,
+        },
         (Action::Close, Context::Typing) => Some("cancel"),
         (Action::Close, Context::Run) if app.takes_question_back() => Some("undo"),
         (Action::Close, Context::Run | Context::Recorded | Context::Live) => {
