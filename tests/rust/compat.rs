@@ -23,11 +23,12 @@ const FOURTH: &str = "c1799591";
 const FIFTH: &str = "6debba20";
 const SIXTH: &str = "761dcb7d";
 const SEVENTH: &str = "fc4156b8";
-const RELEASES: [&str; 7] = [FIRST, SECOND, THIRD, FOURTH, FIFTH, SIXTH, SEVENTH];
+const EIGHTH: &str = "fcd44bd1";
+const RELEASES: [&str; 8] = [FIRST, SECOND, THIRD, FOURTH, FIFTH, SIXTH, SEVENTH, EIGHTH];
 /// The releases that have the lab, challenges and saved progress.
-const SINCE_SECOND: [&str; 6] = [SECOND, THIRD, FOURTH, FIFTH, SIXTH, SEVENTH];
+const SINCE_SECOND: [&str; 7] = [SECOND, THIRD, FOURTH, FIFTH, SIXTH, SEVENTH, EIGHTH];
 /// The releases that have the probe.
-const SINCE_THIRD: [&str; 5] = [THIRD, FOURTH, FIFTH, SIXTH, SEVENTH];
+const SINCE_THIRD: [&str; 6] = [THIRD, FOURTH, FIFTH, SIXTH, SEVENTH, EIGHTH];
 
 fn fixtures(release: &str) -> PathBuf {
     support::data("releases").join(release)
