@@ -9,7 +9,7 @@ mod deprecated;
 pub(crate) mod questionnaire;
 mod remedy;
 mod rewording;
-mod send_once;
+pub(crate) mod send_once;
 mod text;
 
 use std::sync::atomic::AtomicBool;

@@ -1,21 +1,51 @@
 //! Items that retryscope's own crates and tests share. They are not part of the API, and can change in any release.
-
-pub mod advise;
-pub mod caveat;
-pub mod challenge;
-pub mod circumstance;
-pub mod fix;
-pub mod lesson;
-pub mod live;
-pub mod names;
-pub mod outcome;
-pub mod recipe;
+//!
+//! This module only re-exports. Each item is defined in the module of its subject.
 
 pub use crate::model::currency::Currency;
-use crate::trace::world::Charge;
-use crate::trace::{Trace, cause};
+pub use crate::recipe::fix;
+pub use crate::trace::key_miss::why_not_deduplicated;
+pub use crate::verdict::caveat;
 
-/// Why the service committed `duplicate` although `original` has the same key, as a clause.
-pub fn why_not_deduplicated(trace: &Trace, duplicate: &Charge, original: &Charge) -> String {
-    cause::why_not_deduplicated(trace, duplicate, original)
+pub mod advise {
+    pub use crate::advise::questionnaire::is_relevant;
+    pub use crate::advise::send_once::recipe_condition;
+}
+
+pub mod challenge {
+    pub use crate::challenge::built_in::{
+        HEADINGS, is_fix_without_keys, offers_rewording, reworded, rewording, untested,
+    };
+}
+
+pub mod circumstance {
+    pub use crate::what_if::*;
+}
+
+pub mod lesson {
+    pub use crate::challenge::built_in::challenge_about;
+    pub use crate::lesson::check::idle_marks;
+    pub use crate::lesson::presentation::*;
+    pub use crate::lesson::retelling::quiz_about;
+    pub use crate::lesson::staging::{Bar, Step};
+    pub use crate::lesson::template::{OwnLesson, full_text_with_drift};
+}
+
+pub mod live {
+    pub use crate::sim::live::gateway::fail_at_gateway;
+}
+
+pub mod names {
+    pub use crate::trace::names::*;
+    pub use crate::trace::story::brief::named_sentence;
+}
+
+pub mod outcome {
+    pub use crate::model::kind::words::{Words, words};
+    pub use crate::verdict::{Judgement, of_run};
+}
+
+pub mod recipe {
+    pub use crate::lesson::outline::outline;
+    pub use crate::recipe::{COMMAND, NEXT_STEP, STEPS, SUMMARY};
 }

@@ -24,6 +24,7 @@ pub mod strategy;
 pub mod task;
 pub mod text;
 pub mod time;
+pub(crate) mod wording;
 
 pub use contract::Contract;
 #[allow(deprecated, reason = "kept at its released path")]

@@ -16,6 +16,23 @@ struct Layers {
     order: &'static [&'static [&'static str]],
 }
 
+const CORE: Layers = Layers {
+    crate_root: "src/core",
+    parent: "",
+    order: &[
+        &["model"],
+        &["trace"],
+        &["sim"],
+        &["verdict"],
+        &["search"],
+        &["recipe", "what_if"],
+        &["lesson"],
+        &["challenge"],
+        &["advise"],
+        &["internal"],
+    ],
+};
+
 const OUTSIDE: Layers = Layers {
     crate_root: "src/outside",
     parent: "",
@@ -36,11 +53,7 @@ const LAB: Layers = Layers {
 };
 
 const ALL: [Layers; 6] = [
-    Layers {
-        crate_root: "src/core",
-        parent: "",
-        order: &[&["model"], &["trace"], &["sim"], &["search"], &["lesson"], &["challenge"], &["advise"]],
-    },
+    CORE,
     Layers { crate_root: "src", parent: "", order: &[&["export"], &["room"], &["cli"]] },
     OUTSIDE,
     LAB,
@@ -157,8 +170,8 @@ fn modules_only_use_lower_layers() {
 }
 
 #[test]
-fn every_network_module_has_a_layer() {
-    for layers in [OUTSIDE, LAB] {
+fn every_module_has_a_layer() {
+    for layers in [CORE, OUTSIDE, LAB] {
         for file in rust_files(&layers.directory()).iter().filter(|file| file.parent() == Some(&layers.directory())) {
             let name = file.file_stem().unwrap().to_str().unwrap();
             assert!(
@@ -186,6 +199,14 @@ fn every_way_to_reach_a_forbidden_module_is_found() {
         let paths = used_paths(source, Path::new(module));
         assert_eq!(paths.iter().all(|path| layers.allows(name, path)), is_allowed, "{module}: {source}");
     }
+}
+
+#[test]
+fn the_internal_module_of_the_core_only_re_exports() {
+    let definition = Regex::new(r"\b(fn|struct|enum|trait|impl|const|static|type) |mod \w+;").unwrap();
+    let source = fs::read_to_string(support::repository("src/core/internal.rs")).unwrap();
+    let mut code = source.lines().filter(|line| !line.trim_start().starts_with("//"));
+    assert_eq!(code.find(|line| definition.is_match(line)), None);
 }
 
 /// The core's manifest sets `test = false`, so a unit test there would never run.

@@ -2,10 +2,10 @@
 
 use super::questionnaire::{ATTEMPTS, CLIENT_KEY, LOOKUP};
 use super::{Question, answered, questions};
-use crate::internal::recipe;
 use crate::model::number::counted;
 use crate::model::strategy::{KeyPolicy, OnExhausted, Verify};
 use crate::model::{Scenario, Strategy};
+use crate::recipe;
 use crate::search::fix::Fix;
 
 /// Lists the changes of a fix, each without a full stop.

@@ -1,10 +1,10 @@
 //! The checklist: the steps of the fix, then the precautions that apply to the recommended scenario.
 
 use super::{Advice, Answer, Remedy};
-use crate::internal::recipe;
 use crate::model::Scenario;
 use crate::model::contract::{InProgress, ReadPath, Repeat};
 use crate::model::strategy::{KeyPolicy, Verify};
+use crate::recipe;
 
 pub fn of(advice: &Advice) -> Vec<String> {
     // The client's steps that are safe only after the service has changed are left out, because nobody should tick

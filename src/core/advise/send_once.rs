@@ -2,9 +2,9 @@
 
 use std::sync::atomic::AtomicBool;
 
-use super::{bounds, for_search};
-use crate::internal::{fix, recipe};
+use super::{Advice, bounds, for_search};
 use crate::model::{Scenario, SimDuration};
+use crate::recipe::{self, fix};
 use crate::search::fix::{Fix, is_wrong};
 use crate::search::safety;
 
@@ -39,4 +39,9 @@ pub(super) fn steps(current: &Scenario) -> Vec<String> {
     ];
     let (_, further) = fix::sending_once(current);
     always.map(str::to_owned).into_iter().chain(further).collect()
+}
+
+/// The condition that goes before the recipe, if following it today would resend to a service without keys.
+pub fn recipe_condition(advice: &Advice) -> Option<&'static str> {
+    advice.sends_once().then_some("Send once for now. Pin the key only once the service takes keys.")
 }

@@ -2,8 +2,8 @@
 
 use super::rewording::RewordedRetry;
 use super::{Advice, Answer, Remedy, bounds, changes, for_search, needs_service_change};
-use crate::internal::outcome;
 use crate::model::fault::{CallFault, RequestDelivery};
+use crate::model::kind::words::words;
 use crate::model::number::{counted, thousands};
 use crate::model::strategy::{KeyPolicy, Verify};
 use crate::model::{Scenario, Strategy};
@@ -30,7 +30,7 @@ impl Advice {
             format!("Simulated an agent crash and {} runs: {bounds}, or every attempt failing.", thousands(now.plans));
         match &now.wrong {
             Some((_, kind)) => {
-                let verdict = format!("Not safe: it can {}.", outcome::words(*kind).action);
+                let verdict = format!("Not safe: it can {}.", words(*kind).action);
                 let Some(failure) = self.failure() else { return vec![verdict, tried] };
                 // A hint is about a crash, and the number of runs with faults says nothing about that.
                 vec![verdict, format!("Example: {}.", failure.describe()), failure.hint().unwrap_or(tried)]
@@ -180,7 +180,7 @@ pub(super) fn remaining_failures(scenario: &Scenario, outcomes: &SweepResult) ->
         Trigger::Crash(_) => "after a crash".to_owned(),
         _ => format!("in {} of {} simulated runs", thousands(outcomes.wrongs), thousands(outcomes.plans)),
     };
-    let harm = outcome::words(failure.counterexample.kind).action;
+    let harm = words(failure.counterexample.kind).action;
     Some(format!("It still fails {extent}: it can {harm}. Example: {}.", failure.describe()))
 }
 

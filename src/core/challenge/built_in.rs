@@ -9,11 +9,11 @@
 use std::sync::LazyLock;
 
 use super::{Challenge, Kind};
-use crate::internal::circumstance::{self, Circumstance, Rewording, hashed_key, is_hashed};
 use crate::lesson::retelling::retell;
 use crate::model::fault::{MessageDelivery, RequestDelivery};
 use crate::model::gallery::files;
 use crate::model::{FaultPlan, Scenario, Task};
+use crate::what_if::{self as circumstance, Circumstance, Rewording, hashed_key, is_hashed};
 
 const FILES: [(&str, &str); 17] = files! { "challenges":
     "01-naive-retry" "02-verify-then-retry" "03-new-key-each-time" "04-hashed-key"

@@ -1,7 +1,7 @@
 //! Grades a solution: a run by its outcome, and a policy or a claim by a bounded exhaustive search.
 
 use super::{Challenge, Kind, built_in};
-use crate::internal::outcome;
+use crate::model::kind::words::words;
 use crate::model::number::{counted, thousands};
 use crate::model::strategy::{KeyPolicy, OnExhausted};
 use crate::model::{FaultPlan, Scenario, Strategy, Text};
@@ -205,7 +205,7 @@ impl Challenge {
 
 /// A wrong outcome in the lesson's words.
 const fn harm(kind: OutcomeKind) -> &'static str {
-    outcome::words(kind).result
+    words(kind).result
 }
 
 /// Whether the policy asks a person after its last attempt. Any other report would be a guess.

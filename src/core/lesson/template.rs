@@ -7,15 +7,14 @@ mod placeholders;
 
 use std::borrow::Cow;
 
-pub(crate) use placeholders::next_id;
 use placeholders::{Filling, Placeholders, placeholders};
 use serde_json::{Map, Value};
 
 use super::Finding;
-use super::rewording::Rewording;
 use crate::model::Task;
 use crate::model::json::{Document, Errors};
 use crate::model::text::is_hidden;
+use crate::model::wording::Wordings;
 
 const TEMPLATE: &str = include_str!("../assets/lesson.json");
 
@@ -35,7 +34,7 @@ pub struct OwnLesson {
 
 /// Like [`full_text`], but the model rewords its retry as the `args` of a strategy's `drift` say, if they change a text.
 pub fn full_text_with_drift(task: &Task, drift: &Map<String, Value>) -> OwnLesson {
-    let own = Rewording::in_drift(task, drift);
+    let own = Wordings::in_drift(task, drift);
     let unused = drift.keys().filter(|name| own.as_ref().is_none_or(|own| own.name != **name)).cloned().collect();
     let text = fill(TEMPLATE, &placeholders(task, own), printable);
     OwnLesson { text: text.expect("every placeholder of the built-in lesson has a value"), unused }

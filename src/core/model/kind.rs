@@ -4,7 +4,7 @@ pub use super::deprecated::Kind;
 use serde::{Deserialize, Serialize};
 use strum::{IntoStaticStr, VariantArray};
 
-use crate::internal::outcome;
+pub(crate) mod words;
 
 /// The outcome for one agent: the ledger's verdict combined with the reported status. An honest unknown is correct.
 #[derive(
@@ -63,12 +63,12 @@ impl OutcomeKind {
 
     /// The display name, such as `quiet duplicate`.
     pub const fn words(self) -> &'static str {
-        outcome::words(self).term
+        words::words(self).term
     }
 
     /// A one-sentence explanation.
     pub const fn meaning(self) -> &'static str {
-        outcome::words(self).meaning
+        words::words(self).meaning
     }
 }
 

@@ -82,3 +82,17 @@ impl Default for Task {
         Self { id: name("task-42"), tool: name("create_charge"), args: Args::of("acme", 4_900), effect: None }
     }
 }
+
+/// The name after this one: `invoice-8` after `invoice-7`, and `renewal-2` after `renewal`.
+pub(crate) fn successor(name: &str) -> String {
+    let stem = name.trim_end_matches(|c: char| c.is_ascii_digit());
+    let digits = &name[stem.len()..];
+    match digits.parse::<u32>() {
+        Ok(number) => format!("{stem}{:01$}", u64::from(number) + 1, digits.len()),
+        Err(_) => format!("{name}-2"),
+    }
+}
+
+pub(crate) fn next_id(id: &Name) -> Name {
+    Name::new(&successor(id)).or_else(|_| Name::new("next-operation")).expect("a short name")
+}

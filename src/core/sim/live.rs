@@ -16,6 +16,7 @@ use crate::trace::{ChargeId, Event, EventKind, Key, MessageId, Observed, Payload
 mod clock;
 mod deprecated;
 mod faults;
+pub(crate) mod gateway;
 mod input;
 mod intents;
 mod journal;

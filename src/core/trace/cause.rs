@@ -1,12 +1,9 @@
-//! Why the service did not recognise a key, and the types in which the Why screen lists its causes.
+//! The types in which the Why screen lists its causes.
 
 pub use super::deprecated::Kind;
 #[expect(deprecated, reason = "kept at their released paths")]
 pub use super::deprecated::cause::{chain, why_again};
-use super::world::Charge;
-use super::{EventKind, Trace};
 use crate::model::Time;
-use crate::model::contract::{InProgress, KeyRecording, Keys, Retention};
 
 /// One step in a chain of causes.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -36,49 +33,4 @@ pub enum LinkKind {
     Decision,
     /// The root cause.
     Fault,
-}
-
-/// Why the service ran a request although an earlier charge has its key, as a clause.
-pub(crate) fn why_not_deduplicated(trace: &Trace, charge: &Charge, before: &Charge) -> String {
-    let contract = &trace.scenario().contract;
-    if let Some(until) = unlocked_before(trace, charge, before) {
-        return format!("the lock on the key expired at {until}, before the first request had finished");
-    }
-    match contract.retention {
-        _ if contract.keys == Keys::Ignored => "the service ignores idempotency keys".to_owned(),
-        Retention::For(kept) if charge.at.since(before.at) >= kept => {
-            format!("the idempotency key had expired after {}", kept.human())
-        }
-        _ if contract.in_progress == InProgress::BothRun
-            && processing_start(trace, charge).is_none_or(|came| came < before.at) =>
-        {
-            "the service checked the key before the first request had finished".to_owned()
-        }
-        _ if contract.recorded == KeyRecording::After => {
-            "the service had crashed before it recorded the key".to_owned()
-        }
-        _ => "the service did not find the key".to_owned(),
-    }
-}
-
-/// When the service started on a charge's request: on arrival, or after holding it.
-fn processing_start(trace: &Trace, charge: &Charge) -> Option<Time> {
-    let came = trace.message(charge.request?).arrives_at()?;
-    let waits = trace.during(came, charge.at).iter().rev().find_map(|event| match event.what {
-        EventKind::Held { request, until } if charge.request == Some(request) => until,
-        _ => None,
-    });
-    Some(waits.unwrap_or(came))
-}
-
-/// When the earlier request's lock expired, if this charge's request started between then and the earlier commit.
-fn unlocked_before(trace: &Trace, charge: &Charge, before: &Charge) -> Option<Time> {
-    let contract = &trace.scenario().contract;
-    if !contract.locks_keys() {
-        return None;
-    }
-    let locked = contract.lock.limit()?;
-    let unlocked = processing_start(trace, before)? + locked;
-    let came = processing_start(trace, charge)?;
-    (unlocked..before.at).contains(&came).then_some(unlocked)
 }

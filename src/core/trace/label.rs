@@ -1,8 +1,8 @@
 //! Names for messages and effects in text and on screen. Attempt 2 sends "request 2" and gets "response 2".
 
 use super::{ChargeId, Message, MessageId, Notice, Payload, Response, Trace};
-use crate::internal::names;
 use crate::model::AgentId;
+use crate::trace::names;
 
 impl Trace {
     /// The id shown for a ledger entry. It follows the task's noun: `ch_1` for a charge, `em_1` for an e-mail.

@@ -4,11 +4,11 @@ use serde::ser::SerializeMap as _;
 use serde::{Serialize, Serializer};
 use serde_json::{Map, Value};
 
-use crate::internal::recipe;
-use crate::lesson::rewording::{Rewording, excerpt, last_word};
-use crate::model::task::{Args, Name};
+use crate::model::task::{Args, Name, next_id, successor};
 use crate::model::text::{capital, fit, width};
+use crate::model::wording::{Wordings, excerpt, last_word};
 use crate::model::{Task, Text};
+use crate::recipe;
 
 /// The width of the arguments in a sentence.
 const SENTENCE_COLUMNS: usize = 56;
@@ -56,9 +56,9 @@ fn task_as_written<S: Serializer>(task: &Task, serializer: S) -> Result<S::Ok, S
 pub(super) type Placeholders = Vec<(&'static str, Filling)>;
 
 /// Without a rewording of the author's `own`, the task gets a generated one.
-pub(super) fn placeholders(task: &Task, own: Option<Rewording>) -> Placeholders {
+pub(super) fn placeholders(task: &Task, own: Option<Wordings>) -> Placeholders {
     let steps = ["step 1", "step 2", "step 3", "step 4"].into_iter().zip(recipe::STEPS.map(words)).collect();
-    let varied = &own.unwrap_or_else(|| Rewording::of(task, payer(task).is_some()));
+    let varied = &own.unwrap_or_else(|| Wordings::of(task, payer(task).is_some()));
     [
         vocabulary(task),
         story(task),
@@ -143,7 +143,7 @@ fn tool_call(task: &Task) -> String {
 }
 
 /// The task in two wordings, for the pages on which the model retries.
-fn rewording(task: &Task, rewording: &Rewording) -> Placeholders {
+fn rewording(task: &Task, rewording: &Wordings) -> Placeholders {
     let patch = |text: &str| Args::new(rewording.patch(text)).expect("free text is neither customer nor amount");
     let name = fit(&rewording.name, VALUE_MIN, "…");
     let quoted = |text: &str, other: &str| format!("\"{}\"", excerpt(text, other, WORDING_COLUMNS));
@@ -160,7 +160,7 @@ fn rewording(task: &Task, rewording: &Rewording) -> Placeholders {
 }
 
 /// The task with the argument that the model rewords, which it may have lacked.
-fn with_free_text(task: &Task, rewording: &Rewording) -> Task {
+fn with_free_text(task: &Task, rewording: &Wordings) -> Task {
     let args = task.args.patched(&rewording.patch(&rewording.first)).expect("free text is neither customer nor amount");
     Task { args, ..task.clone() }
 }
@@ -174,22 +174,8 @@ fn short_id(id: &Name) -> String {
     fit(id, ID_COLUMNS, "…")
 }
 
-/// The name after this one: `invoice-8` after `invoice-7`, and `renewal-2` after `renewal`.
-fn successor(name: &str) -> String {
-    let stem = name.trim_end_matches(|c: char| c.is_ascii_digit());
-    let digits = &name[stem.len()..];
-    match digits.parse::<u32>() {
-        Ok(number) => format!("{stem}{:01$}", u64::from(number) + 1, digits.len()),
-        Err(_) => format!("{name}-2"),
-    }
-}
-
-pub(crate) fn next_id(id: &Name) -> Name {
-    Name::new(&successor(id)).or_else(|_| Name::new("next-operation")).expect("a short name")
-}
-
 /// The task under its operation ID, and a second operation with the same arguments.
-fn operations(task: &Task, rewording: &Rewording) -> Placeholders {
+fn operations(task: &Task, rewording: &Wordings) -> Placeholders {
     let first = operation_id(task);
     let second = next_id(&first);
     vec![
@@ -202,7 +188,7 @@ fn operations(task: &Task, rewording: &Rewording) -> Placeholders {
 }
 
 /// The task with another value for an argument that matters, such as the amount.
-fn material_change(task: &Task, rewording: &Rewording) -> Placeholders {
+fn material_change(task: &Task, rewording: &Wordings) -> Placeholders {
     let (name, value) = changed_argument(task, &rewording.name);
     let field = if name == "amountCents" { "amount".to_owned() } else { field_in_words(name) };
     let fields = if payer(task).is_some() { format!("{field} or customer") } else { field.clone() };

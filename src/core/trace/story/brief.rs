@@ -1,9 +1,9 @@
 //! Short narration: a few words for an event, and a headline for an instant.
 
 use super::{sentence, with_agent};
-use crate::internal::names::{self, NO_CONNECTION, REFUSED};
 use crate::model::Time;
 use crate::model::text::capital;
+use crate::trace::names::{self, NO_CONNECTION, REFUSED};
 use crate::trace::{Delivery, Event, EventKind, Message, Payload, Response, Trace};
 
 /// A short predicate to follow a run's name, as in `naive retry times out`.

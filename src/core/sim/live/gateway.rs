@@ -1,6 +1,6 @@
-//! What the lab needs from a live run, beyond its public methods.
+//! The errors that a gateway in front of the service adds to a live run.
 
-use crate::sim::live::Live;
+use super::Live;
 use crate::trace::Response;
 
 /// Ends a call whose response was lost with a gateway's server error.

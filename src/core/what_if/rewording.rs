@@ -3,10 +3,10 @@
 use serde_json::{Map, Value};
 
 use super::{is_hashed, strategies};
-use crate::lesson::rewording::{self, is_free_text};
 use crate::model::number::WholeNumber;
 use crate::model::strategy::{Drift, KeyPolicy};
 use crate::model::text::fit;
+use crate::model::wording::{Wordings, excerpt, is_free_text};
 use crate::model::{Scenario, Task, Text};
 
 /// The widths to which an argument's name and its text are cut, as in the lesson.
@@ -26,7 +26,7 @@ impl Rewording {
     /// Rewords the task's free text. A task without any gets a description.
     pub fn of(task: &Task) -> Self {
         let is_payment = &*task.effect().noun == "charge" && task.args.customer().is_some();
-        let words = rewording::Rewording::of(task, is_payment);
+        let words = Wordings::of(task, is_payment);
         let mut first = words.patch(&words.first);
         // The lesson trims the text, but an argument that the task has must stay as it is.
         for (name, value) in &mut first {
@@ -71,7 +71,7 @@ impl Rewording {
         let [first, retry] = [&self.first, &self.retry].map(|words| words.get(name).and_then(Value::as_str));
         let row = |text: Option<&str>, other: Option<&str>| match text {
             Some(text) => {
-                let shown = rewording::excerpt(&Text::new(text), &Text::new(other.unwrap_or_default()), TEXT_COLUMNS);
+                let shown = excerpt(&Text::new(text), &Text::new(other.unwrap_or_default()), TEXT_COLUMNS);
                 Text::new(&format!("{label}: \"{shown}\""))
             }
             None => Text::new(&format!("no {label}")),

@@ -3,7 +3,6 @@
 //! *Refused* means only that the service rejected the key or the arguments, which no retry can change. For example, a
 //! 409 is a *conflict*, and a client that stops if it is refused still retries that.
 
-pub use crate::trace::story::brief::named_sentence;
 use crate::trace::{Message, Notice, Payload, Refusal, Response, Trace};
 
 /// The words for one kind of message.

@@ -1,10 +1,10 @@
 //! The changes that bring a retry policy in line with the recipe. Each has one sentence and one effect.
 
-use crate::internal::recipe;
 use crate::model::contract::Keys;
 use crate::model::number::counted;
 use crate::model::strategy::{Attempts, Backoff, KeyPolicy, OnExhausted, Reaction, SuccessCache, Survival, Verify};
 use crate::model::{Scenario, SimDuration, Strategy};
+use crate::recipe;
 
 const SHORT_BACKOFF: SimDuration = SimDuration::secs(1);
 

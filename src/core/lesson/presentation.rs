@@ -1,12 +1,8 @@
-//! The parts of lessons that the screen, the exports and the command line share.
+//! Reads the parts of a page that its released types keep private.
 
-pub use crate::challenge::built_in::challenge_about;
-pub use crate::lesson::check::idle_marks;
-pub use crate::lesson::retelling::quiz_about;
-use crate::lesson::rewording::Rewording;
-pub use crate::lesson::staging::{Bar, Step};
-pub use crate::lesson::template::{OwnLesson, full_text_with_drift};
+use super::staging::{Bar, Step};
 use crate::lesson::{BeatStaging, Code, Listing, Staging};
+use crate::model::wording::Wordings;
 use crate::model::{SimDuration, Task, Text};
 
 /// The numbered steps of a page's code, in order. Generated code has none.
@@ -34,6 +30,6 @@ pub const fn chapter_duration(beat: &BeatStaging) -> Option<SimDuration> {
 
 /// The name of the argument that the lesson's model rewords, and its value in the retry.
 pub fn reworded_argument(task: &Task) -> [String; 2] {
-    let Rewording { name, retry, .. } = Rewording::of(task, false);
+    let Wordings { name, retry, .. } = Wordings::of(task, false);
     [name, retry]
 }

@@ -5,7 +5,8 @@
 
 use serde_json::Value;
 
-use super::outcome::{Judgement, words};
+use super::Judgement;
+use crate::model::kind::words::words;
 use crate::model::task::{Args, payee};
 use crate::model::{Effect, Scenario, SimDuration, Time};
 use crate::sim::simulate;

@@ -1,6 +1,6 @@
 //! The fix for one run: the settings that have to change, and the scenario with exactly those changes.
 //!
-//! The client always gets every part of [the recipe](super::recipe) that it lacks. A smaller change could be right
+//! The client always gets every part of [the recipe](super) that it lacks. A smaller change could be right
 //! only by luck: a retry without a key corrects a lost request, but duplicates after a lost response. The service gets
 //! only the changes without which the run stays wrong.
 //!
@@ -13,11 +13,11 @@ mod service;
 use client::ClientChange;
 use service::ServiceChange;
 
-use super::caveat;
 use crate::model::by_name::Preset as _;
 use crate::model::{Scenario, SimDuration, Strategy, Text, Time};
 use crate::sim::simulate;
 use crate::trace::{Event, EventKind, OutcomeKind, Refusal, Trace};
+use crate::verdict::caveat;
 
 /// Changes after which a run is right, or ends in an honest unknown.
 #[derive(Clone, Debug)]

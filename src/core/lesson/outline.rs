@@ -1,26 +1,10 @@
-//! The one fix that retryscope recommends, "pin the key", in the words that every screen and report uses.
+//! The recipe as code, for the screens and reports that give advice.
 
 use std::sync::LazyLock;
 
-use crate::lesson::{Code, Listing, Talk};
+use super::{Code, Listing, Talk};
 use crate::model::Text;
-
-/// The recipe in full.
-pub const STEPS: [&str; 4] = [
-    "Take an operation ID from your own data.",
-    "Pin the key: save it and the first arguments under that ID, before sending.",
-    "Resend exactly those, however the model rewords its call.",
-    "If no response settles the outcome, report unknown and let a person decide.",
-];
-
-/// The second and third step in one sentence, which fits a row of 80 columns after a short label.
-pub const SUMMARY: &str = "Pin the key: save it and the first arguments, and resend those.";
-
-/// The command that writes an implementation of the recipe.
-pub const COMMAND: &str = "retryscope starter";
-
-/// The sentence that ends a piece of advice.
-pub const NEXT_STEP: &str = "`retryscope starter` writes tested code for this recipe.";
+use crate::recipe::STEPS;
 
 /// The recipe as code, from its page in the built-in lesson. It is an outline, which leaves out much of the starter's
 /// `once`.

@@ -1,4 +1,4 @@
-//! How the model in the built-in lesson words a retry differently.
+//! How a simulated model words a retry differently.
 //!
 //! Generated wordings differ in their first word, because only a few words fit on the stage. An author's may differ
 //! anywhere, so the stage gets an [`excerpt`].
@@ -29,14 +29,14 @@ const OPENINGS: [(&str, &str); 13] = [
     ("Can't", "Unable to"),
 ];
 
-/// An argument that the model words differently when it retries.
-pub(crate) struct Rewording {
+/// The two wordings of an argument that the model changes when it retries.
+pub(crate) struct Wordings {
     pub(crate) name: String,
     pub(crate) first: String,
     pub(crate) retry: String,
 }
 
-impl Rewording {
+impl Wordings {
     /// Varies the task's longest free text. A task without any gets a description.
     pub(crate) fn of(task: &Task, is_payment: bool) -> Self {
         let free_texts = texts(task).filter(|(name, text)| is_free_text(name, text));
@@ -100,7 +100,7 @@ fn texts(task: &Task) -> impl Iterator<Item = (&String, &str)> {
 }
 
 /// `order` for `purchase order`.
-pub(super) fn last_word(words: &str) -> &str {
+pub(crate) fn last_word(words: &str) -> &str {
     words.split_whitespace().next_back().unwrap_or_default()
 }
 

@@ -10,13 +10,13 @@ mod rewording;
 pub use question::{Change, Obstacle, Question};
 pub use rewording::Rewording;
 
-use crate::lesson::template::next_id;
 use crate::model::by_name::Preset;
 use crate::model::contract::{Keys, Retention, StoredOutcomes};
 use crate::model::fault::{Call, MessageDelivery, ServiceOutcome};
 use crate::model::number::WholeNumber;
 use crate::model::scenario::Agent;
 use crate::model::strategy::{Attempts, Crash, Drift, KeyPolicy, OnExhausted, Survival, Verify};
+use crate::model::task::next_id;
 use crate::model::{Scenario, SimDuration, Strategy, Task, Text};
 use crate::sim::Simulator;
 use crate::trace::{Event, EventKind, Message, Payload, Recorder};
